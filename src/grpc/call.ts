@@ -1,6 +1,7 @@
 import type { Ownership } from "../h2/index.ts";
 import type { Caller } from "./caller.ts";
 import type { Metadata } from "./metadata.ts";
+import type { Span } from "./span.ts";
 import type { GrpcStatus } from "./status.ts";
 
 /** An encoded message, whole or in consecutive parts. */
@@ -17,6 +18,8 @@ export interface ServerCall {
   readonly path: string;
   readonly metadata: Metadata;
   readonly caller: Caller;
+  /** Address and port at which the server got the call, if the transport knows them. */
+  readonly localAddress?: string;
   /** The deadline, in the clock of the connection's `nowMs`; undefined without one. */
   readonly deadlineMs: number | undefined;
   /** False after the call has ended in any way. */
@@ -25,6 +28,8 @@ export interface ServerCall {
   readonly bufferedBytes: number;
   /** For the application's own use. */
   context: unknown;
+  /** The application sets this if it traces the call. The span ends with the call. */
+  span?: Span | undefined;
 
   /** Called with each request message. The bytes are valid during the callback. */
   onMessage: (message: Uint8Array, call: ServerCall) => void;

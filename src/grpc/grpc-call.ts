@@ -22,7 +22,8 @@ import { encodeMetadata, type Metadata } from "./metadata.ts";
 import type { MethodStats } from "./method-stats.ts";
 import { CONTENT_TYPE_GRPC, type RequestHead } from "./request-head.ts";
 import type { GrpcServerConnection } from "./server.ts";
-import { Code, encodeMessage, type GrpcStatus } from "./status.ts";
+import type { Span } from "./span.ts";
+import { CANCELED, Code, encodeMessage, type GrpcStatus, OK } from "./status.ts";
 
 /** Longer replies are not compressed: that would block the event loop. */
 const GZIP_BYTES_MAX = 1024 * 1024;
@@ -70,6 +71,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   #headSent = false;
   #open = true;
   context: unknown = undefined;
+  span: Span | undefined = undefined;
   onMessage: (message: Uint8Array, call: ServerCall) => void = ignore;
   onHalfClose: (call: ServerCall) => void = ignore;
   onCancel: (reason: CancelReason, call: ServerCall) => void = ignore;
@@ -95,6 +97,10 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     return head.caller;
   }
 
+  get localAddress(): string {
+    return this.#connection.local;
+  }
+
   get metadata(): Metadata {
     return this.#head.metadata;
   }
@@ -117,7 +123,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   reply(message: Message, ownership: Ownership = "copy"): void {
     if (!this.#open) return;
     this.#sendMessage(message, ownership);
-    this.#finish(Code.ok);
+    this.#finish(OK);
     this.#http.sendTrailers(this.#stream, OK_TRAILERS);
   }
 
@@ -129,7 +135,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
 
   end(status: GrpcStatus, trailers?: Iterable<readonly [string, string]>): void {
     if (!this.#open) return;
-    this.#finish(status.code);
+    this.#finish(status);
     const fields = statusFields(status);
     if (trailers !== undefined) fields.push(...encodeMetadata(trailers));
     if (this.#headSent) this.#http.sendTrailers(this.#stream, fields);
@@ -150,7 +156,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
 
   reset(origin: ResetOrigin): void {
     if (!this.#open) return;
-    this.#finish(Code.canceled);
+    this.#finish(CANCELED);
     this.onCancel(
       origin === "peer" ? "reset by client" : origin === "us" ? "refused" : "connection lost",
       this,
@@ -267,9 +273,10 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     this.#http.sendHead(this.#stream, fields, false);
   }
 
-  #finish(code: number): void {
+  #finish(status: GrpcStatus): void {
     this.#open = false;
-    this.#stats?.ended(code, this.#begunAt);
+    this.#stats?.ended(status.code, this.#begunAt);
+    this.span?.end(status);
     this.#connection.service.deadlines.remove(this);
     this.#connection.answers.forget(this);
     this.#reader?.stop();

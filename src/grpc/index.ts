@@ -19,5 +19,6 @@ export { Metadata } from "./metadata.ts";
 export { type CallType, MethodStats } from "./method-stats.ts";
 export { GrpcServerConnection } from "./server.ts";
 export { GrpcService, type GrpcServiceOptions, type Gzip } from "./service.ts";
-export { Code, codeName, type GrpcStatus, OK } from "./status.ts";
+export type { Attributes, Span } from "./span.ts";
+export { CANCELED, Code, codeName, type GrpcStatus, OK } from "./status.ts";
 export { INSTANT_MS, TIMEOUT_UNIT_MS } from "./timeout.ts";

@@ -32,6 +32,8 @@ interface ServerOptions extends Omit<ConnectionOptions<StreamHandler>, "role" | 
   readonly wantsTurn?: () => void;
   /** The client's address, for the log. */
   readonly remote?: () => string;
+  /** The server's address, for traces. */
+  readonly local?: () => string;
   /** See `Caller`. */
   readonly commonName?: string | undefined;
   /**
@@ -48,6 +50,7 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
   readonly #service: GrpcService;
   readonly #onFlush: () => void;
   readonly #remote: (() => string) | undefined;
+  readonly #local: (() => string) | undefined;
   readonly #onPlain: PlainHandler | undefined;
   readonly #isPlainOnly: boolean;
   #nowMs: number;
@@ -60,6 +63,7 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
     this.#service = options.service;
     this.#onFlush = options.wantsFlush;
     this.#remote = options.remote;
+    this.#local = options.local;
     this.#onPlain = options.onPlain;
     this.#isPlainOnly = options.isPlainOnly ?? false;
     this.commonName = options.commonName;
@@ -74,6 +78,10 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
 
   get remote(): string {
     return this.#remote?.() ?? "";
+  }
+
+  get local(): string {
+    return this.#local?.() ?? "";
   }
 
   get closeReason(): CloseReason | undefined {

@@ -11,6 +11,7 @@ export interface GrpcStatus {
   readonly isUnprocessed?: boolean;
 }
 
+export const CANCELED: GrpcStatus = { code: CODE.canceled, message: "context canceled" };
 export const OK: GrpcStatus = { code: CODE.ok, message: "" };
 
 const PLAIN = /^[ -$&-~]*$/;

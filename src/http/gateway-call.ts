@@ -2,6 +2,7 @@ import { copyBytes } from "../base/index.ts";
 import {
   type Caller,
   callerOf,
+  CANCELED,
   Code,
   DEADLINE_EXCEEDED,
   type GrpcStatus,
@@ -9,7 +10,9 @@ import {
   messageLength,
   type Metadata,
   type MethodStats,
+  OK,
   type ServerCall,
+  type Span,
 } from "../grpc/index.ts";
 import { after, type Timer } from "../timers/index.ts";
 import { METHODS } from "../rpc/index.ts";
@@ -28,7 +31,6 @@ const AT_ONCE_BYTES = 64 * 1024;
  */
 const HALF_CLOSED_MS = 5000;
 const HALF_CLOSED_IN_QUEUE_MS = 50;
-const CANCELED: GrpcStatus = { code: Code.canceled, message: "context canceled" };
 
 export interface GatewayCallOptions {
   readonly route: Route;
@@ -47,6 +49,7 @@ export class GatewayCall implements ServerCall {
   readonly metadata: Metadata;
   readonly deadlineMs: number | undefined;
   context: unknown;
+  span: Span | undefined;
   onMessage: ServerCall["onMessage"] = () => {};
   onHalfClose: ServerCall["onHalfClose"] = () => {};
   onCancel: ServerCall["onCancel"] = () => {};
@@ -102,7 +105,7 @@ export class GatewayCall implements ServerCall {
   /** Sends the answer of a unary call. */
   reply(message: Message, ownership?: "copy" | "owned"): void {
     if (!this.#isOpen) return;
-    this.#close(Code.ok);
+    this.#close(OK);
     this.#stats?.sent(messageLength(message));
     const { response } = this.#route;
     if (message instanceof Uint8Array && message.length <= AT_ONCE_BYTES) {
@@ -132,7 +135,7 @@ export class GatewayCall implements ServerCall {
    */
   end(status: GrpcStatus): void {
     if (!this.#isOpen) return;
-    this.#close(status.code);
+    this.#close(status);
     if (this.#route.type === "unary") return this.#reply.fail(status);
     if (!this.#hasBegun) {
       if (status.code === Code.ok) this.#reply.endEmpty();
@@ -168,14 +171,15 @@ export class GatewayCall implements ServerCall {
   #gone(): void {
     this.#writer.stop();
     if (!this.#isOpen) return;
-    this.#close(Code.canceled);
+    this.#close(CANCELED);
     this.onCancel("connection lost", this);
   }
 
-  #close(code: number): void {
+  #close(status: GrpcStatus): void {
     this.#isOpen = false;
     this.#timer?.stop();
-    this.#stats?.ended(code, this.#begunAt);
+    this.#stats?.ended(status.code, this.#begunAt);
+    this.span?.end(status);
   }
 }
 

@@ -224,6 +224,7 @@ class SocketConnection implements Worker {
     this.grpc = new GrpcServerConnection({
       ...settings,
       remote: () => endText(socket.remoteAddress, socket.remotePort),
+      local: () => endText(socket.localAddress, socket.localPort),
       wantsFlush: () => {
         if (!this.#receiving) server.flushSoon(this);
       },

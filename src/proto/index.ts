@@ -18,6 +18,8 @@ export {
 } from "./kv-codec.ts";
 export {
   BYTES,
+  FIXED32,
+  FIXED64,
   ProtoError,
   Reader,
   Utf8Error,

@@ -1,7 +1,7 @@
 import { PermissionCheck, Replies, type State } from "../apply/index.ts";
 import { Arena, type SliceResult, type Slices } from "../base/index.ts";
 import type { Caller } from "../grpc/index.ts";
-import type { LogLines, Member, ProposalWaiter, Slicer } from "../member/index.ts";
+import type { LogLines, Member, Slicer } from "../member/index.ts";
 import { encodeMessage, fail, type Init, type Schema } from "../proto/index.ts";
 import type { Authorizer } from "./access/authorizer.ts";
 import type { Logins } from "./access/logins.ts";
@@ -10,6 +10,7 @@ import { Health } from "./handlers/health.ts";
 import type { WatchService } from "./handlers/watch.ts";
 import { ClientSlots } from "./load/client-slots.ts";
 import { SharedWork } from "./load/shared-work.ts";
+import { notingResult, type TracedWaiter } from "./stats/spans.ts";
 import type { UnaryCall } from "./unary-call.ts";
 
 export interface Limits {
@@ -117,10 +118,12 @@ export class HandlerContext {
   }
 
   /** Proposes a request in the name of the caller. `apply` checks the caller's permissions. */
-  proposeAs(caller: Caller, field: number, request: Uint8Array, waiter: ProposalWaiter): void {
+  proposeAs(caller: Caller, field: number, request: Uint8Array, waiter: TracedWaiter): void {
     const identity = this.authorizer.identify(caller);
-    if (identity === undefined) waiter.fail(fail("invalidAuthToken"));
-    else this.member.propose(field, request, waiter, identity);
+    if (identity === undefined) return waiter.fail(fail("invalidAuthToken"));
+    const { span } = waiter;
+    this.member.propose(field, request, span ? notingResult(span, waiter) : waiter, identity);
+    span?.event("Send raft proposal");
   }
 
   /** Checks requests that do not go through the log, by the rights that the caller has now. */

@@ -1,6 +1,6 @@
 import type { Applied } from "../apply/index.ts";
 import { concatBytes } from "../base/index.ts";
-import type { Caller, Message, ServerCall } from "../grpc/index.ts";
+import type { Caller, Message, ServerCall, Span } from "../grpc/index.ts";
 import type { Member, Outcome, ProposalWaiter } from "../member/index.ts";
 import { type Failure, fail } from "../proto/index.ts";
 import { type Counts, countsOf, traceOf, UNCOUNTED } from "./stats/slow-requests.ts";
@@ -11,6 +11,8 @@ import { type Counts, countsOf, traceOf, UNCOUNTED } from "./stats/slow-requests
  */
 export interface UnaryCall extends ProposalWaiter {
   readonly caller: Caller;
+  /** The innermost span of a traced call. A handler replaces it with the span of its operation. */
+  span?: Span | undefined;
   /** False when the client does not wait for the reply any more. */
   readonly isOpen: boolean;
   /**
@@ -33,10 +35,12 @@ export interface UnaryCall extends ProposalWaiter {
 export class RemoteCall implements UnaryCall {
   readonly #call: ServerCall;
   protected readonly member: Member;
+  span: Span | undefined;
 
   constructor(call: ServerCall, member: Member) {
     this.#call = call;
     this.member = member;
+    this.span = call.span;
   }
 
   get caller(): Caller {

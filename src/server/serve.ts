@@ -21,6 +21,7 @@ import { KvServer, type KvServerOptions } from "./kv-server.ts";
 import { tlsOf } from "./auto-tls.ts";
 import { prepareClientTls } from "./client-tls.ts";
 import { nameFields, urlFields, versionFields } from "./status/log-fields.ts";
+import { openTracer } from "./traces.ts";
 import { newWebs } from "./web.ts";
 
 /**
@@ -55,6 +56,7 @@ export async function serve(
   await links.listen();
   const tls = prepareClientTls(config, logger);
   const openPorts = await openClientPorts(config, logger);
+  const tracer = config.tracing && (await openTracer(config.tracing, logger));
   // The member flushes replies, and needs this function before there is a gRPC server.
   let grpc: GrpcServer | undefined = undefined;
   const server = await openServer(config, {
@@ -70,18 +72,19 @@ export async function serve(
   const { member, api } = server;
   memory.watch((ms, work) => member.every(ms, work));
   const stats = methodStats(config);
+  const onCall = tracer?.around(api.serve) ?? api.serve;
   const stderr = new Descriptor(2);
   grpc = new GrpcServer({
     ...grpcOptions(config, member),
     stats,
-    onCall: withHeaderLog(api.serve, process.env["GODEBUG"], (text) => stderr.write(text)),
+    onCall: withHeaderLog(onCall, process.env["GODEBUG"], (text) => stderr.write(text)),
     onError: onFatal,
   });
   const loop = new LoopMeter();
   const { hub, requests } = api;
   const network = links.metrics;
   const sources = { member, network, grpc, hub, stats, requests, config, loop, memory };
-  const webs = newWebs({ sources, onCall: api.serve, logger, onError: onFatal });
+  const webs = newWebs({ sources, onCall, logger, onError: onFatal });
   const ports = new ClientPorts({
     openPorts,
     grpc,
@@ -108,6 +111,7 @@ export async function serve(
       logger.info("closing etcd server", nameFields(config));
       await server.stop(endCalls);
       links.close();
+      await tracer?.close();
       logger.info("closed etcd server", nameFields(config));
     },
   };

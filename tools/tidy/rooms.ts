@@ -51,6 +51,11 @@ export const ROOMS: Readonly<Record<string, Room>> = {
   http: { kind: "edge", imports: ["base", "timers", "proto", "h1", "h2", "grpc", "rpc", "net"] },
   client: { kind: "edge", imports: ["base", "timers", "proto", "h2", "grpc", "net"] },
   observe: { kind: "edge", imports: ["base", "disk", "timers"] },
+  tracing: {
+    kind: "edge",
+    imports: ["base", "timers", "proto", "grpc", "client"],
+    types: ["observe"],
+  },
   keys: { kind: "edge", imports: ["base", "timers"] },
   credentials: { kind: "edge", imports: ["base", "timers", "proto", "net"], types: ["rpc"] },
   cli: { kind: "edge", imports: ["base", "timers"] },

@@ -16,6 +16,7 @@ import { deleteRange } from "../handlers/kv.ts";
 import * as lease from "../handlers/lease.ts";
 import { range } from "../handlers/range.ts";
 import { txn } from "../handlers/txn.ts";
+import { watchSpan } from "../stats/spans.ts";
 import { settle, type UnaryCall, whole } from "../unary-call.ts";
 
 /** Time to live of a lease that the server grants to a client without one. Nobody renews it. */
@@ -144,12 +145,15 @@ export class LocalClient {
     const stream = hub.open(sink);
     this.#giveUp = () => reject(new Refused(fail("contextCanceled")));
     this.#resume = () => stream.drained();
-    stream.create({ ...PLAIN_WATCH, key, rangeEnd, startRevision });
+    const request = { ...PLAIN_WATCH, key, rangeEnd, startRevision };
+    const span = this.#call.span && watchSpan(this.#call.span, request);
+    stream.create(request);
     try {
       return await promise;
     } finally {
       this.#giveUp = this.#resume = () => {};
       stream.close();
+      span?.end();
     }
   }
 
@@ -167,6 +171,7 @@ export class LocalClient {
     const { promise, resolve, reject } = deferred<Uint8Array>();
     const call: UnaryCall = {
       caller: this.#call.caller,
+      span: this.#call.span,
       // Clean-up goes on after the caller has gone.
       isOpen: true,
       whenRoom: (work) => work(),
@@ -176,7 +181,11 @@ export class LocalClient {
       settle: (applied) => settle(call, applied),
     };
     handler(this.#context, encodeMessage(request, message), call);
-    return decodeMessage(response, await promise);
+    try {
+      return decodeMessage(response, await promise);
+    } finally {
+      if (call.span !== this.#call.span) call.span?.end();
+    }
   }
 }
 

@@ -10,14 +10,16 @@ import {
   REQUEST,
 } from "../../proto/index.ts";
 import type { HandlerContext } from "../context.ts";
+import { deleteSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
 export function put(context: HandlerContext, request: Uint8Array, call: UnaryCall): void {
   const decoded = decodePutRequest(new Reader(request));
   if (context.refuseForQuota(costOfPut(decoded), call)) return;
   const refusal = checkPut(decoded);
-  if (refusal !== undefined) call.fail(fail(refusal));
-  else context.propose(REQUEST.put, request, call);
+  if (refusal !== undefined) return call.fail(fail(refusal));
+  call.span &&= call.span.child("put", { key: decoded.key });
+  context.propose(REQUEST.put, request, call);
 }
 
 /**
@@ -25,9 +27,11 @@ export function put(context: HandlerContext, request: Uint8Array, call: UnaryCal
  * scarce. A deletion helps then: the next compaction removes the deleted keys from memory.
  */
 export function deleteRange(context: HandlerContext, request: Uint8Array, call: UnaryCall): void {
-  const refusal = checkDeleteRange(decodeDeleteRangeRequest(new Reader(request)));
-  if (refusal !== undefined) call.fail(fail(refusal));
-  else context.proposeAs(call.caller, REQUEST.deleteRange, request, call);
+  const decoded = decodeDeleteRangeRequest(new Reader(request));
+  const refusal = checkDeleteRange(decoded);
+  if (refusal !== undefined) return call.fail(fail(refusal));
+  call.span &&= deleteSpan(call.span, decoded);
+  context.proposeAs(call.caller, REQUEST.deleteRange, request, call);
 }
 
 /** With `physical` the client gets the reply when the page file has lost the compacted records. */
@@ -36,6 +40,7 @@ export function compact(context: HandlerContext, request: Uint8Array, call: Unar
   const { member } = context;
   const begun = member.now();
   context.proposeAs(call.caller, REQUEST.compaction, request, {
+    span: call.span?.child("compact", { is_physical: physical, rev: revision }),
     fail: (failure) => call.fail(failure),
     settle: ({ error, message }) => {
       const appliedAt = member.now();

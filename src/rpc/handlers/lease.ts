@@ -23,17 +23,16 @@ const POSITIVE = 0x7fff_ffff_ffff_ffffn;
 export function grant(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const request = decodeMessage(api.LeaseGrantRequest, bytes);
   if (context.refuseForQuota(LEASE_COST, call)) return;
-  if (request.ID !== 0n) {
-    context.propose(REQUEST.leaseGrant, bytes, call);
-    return;
-  }
-  const ID = context.member.nextId() & POSITIVE;
-  const drawn = encodeMessage(api.LeaseGrantRequest, { TTL: request.TTL, ID });
-  context.propose(REQUEST.leaseGrant, drawn, call);
+  const { TTL } = request;
+  const ID = request.ID || context.member.nextId() & POSITIVE;
+  call.span &&= call.span.child("lease_grant", { id: ID, ttl: TTL });
+  const withId = ID === request.ID ? bytes : encodeMessage(api.LeaseGrantRequest, { TTL, ID });
+  context.propose(REQUEST.leaseGrant, withId, call);
 }
 
 export function revoke(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
-  decodeMessage(api.LeaseRevokeRequest, bytes);
+  const { ID } = decodeMessage(api.LeaseRevokeRequest, bytes);
+  call.span &&= call.span.child("lease_revoke", { id: ID });
   context.proposeAs(call.caller, REQUEST.leaseRevoke, bytes, call);
 }
 
@@ -158,10 +157,12 @@ export function keepAlive(context: HandlerContext, call: ServerCall): void {
     while (waiting.length > 0) {
       for (const id of waiting.splice(0)) {
         if (!call.isOpen) return;
+        const span = call.span?.child("lease_renew", { id });
         const denial = await context.slicer.run(refusalToRenew(context, call.caller, id));
         if (denial !== undefined) return call.end(fail(denial));
         const renewed = await member.renewals.renew(id);
         if (typeof renewed !== "number") return call.end(renewed);
+        span?.end();
         send(id, renewed);
       }
     }
@@ -172,6 +173,7 @@ export function keepAlive(context: HandlerContext, call: ServerCall): void {
     const isAtOnce = renewing === undefined && mayRenewAtOnce(context, call.caller, id);
     const ttlSeconds = isAtOnce ? member.renewals.renewAtOnce(id) : undefined;
     if (ttlSeconds !== undefined) {
+      call.span?.child("lease_renew", { id }).end();
       send(id, ttlSeconds);
       return;
     }

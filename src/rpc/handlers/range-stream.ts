@@ -15,6 +15,7 @@ import {
   Writer,
 } from "../../proto/index.ts";
 import type { HandlerContext } from "../context.ts";
+import { rangeStreamSpan } from "../stats/spans.ts";
 
 /**
  * Keys in the first chunk. Later chunks have more or fewer keys, depending on their size in bytes.
@@ -43,6 +44,7 @@ export function rangeStream(context: HandlerContext, call: ServerCall): void {
       call.end(refusal);
       return;
     }
+    if (call.span !== undefined) rangeStreamSpan(call.span, request);
     const run = () => new RangeSender(context, call, request).run();
     const send = () => context.member.spawn(context.slots.serve(call, run));
     if (request.serializable) send();

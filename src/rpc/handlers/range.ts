@@ -13,6 +13,7 @@ import {
 import type { HandlerContext } from "../context.ts";
 import { mayRead, shedding } from "../load/shedding.ts";
 import { type RangeReply, rangeDetails } from "../stats/slow-requests.ts";
+import { rangeSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
 export function range(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
@@ -22,6 +23,7 @@ export function range(context: HandlerContext, bytes: Uint8Array, call: UnaryCal
     call.fail(fail(refusal));
     return;
   }
+  call.span &&= rangeSpan(call.span, request);
   // The read may have to wait, and the buffer behind `bytes` is used again after this function.
   request.key = context.arena.copy(request.key);
   if (request.rangeEnd.length > 0) request.rangeEnd = context.arena.copy(request.rangeEnd);

@@ -16,6 +16,7 @@ import {
 import type { HandlerContext } from "../context.ts";
 import { shedding } from "../load/shedding.ts";
 import { countsOfTxn, foundByTxn } from "../stats/slow-requests.ts";
+import { txnSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
 /** Transactions that write go through the log; the others read the store as a Range does. */
@@ -27,6 +28,7 @@ export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCal
     call.fail(fail(refusal));
     return;
   }
+  call.span &&= txnSpan(call.span, decoded);
   if (!isReadOnly(decoded)) {
     context.propose(REQUEST.txn, request, call);
     return;

@@ -1,5 +1,5 @@
 import { textToBytes } from "../../base/index.ts";
-import { codeName, type ServerCall } from "../../grpc/index.ts";
+import { codeName, type ServerCall, type Span } from "../../grpc/index.ts";
 import type {
   EventBatch,
   Watcher,
@@ -16,6 +16,7 @@ import {
   type WatchControl,
   type WatchCreateRequest,
 } from "../../proto/index.ts";
+import { watchSpan } from "../stats/spans.ts";
 import type { WatchService } from "./watch.ts";
 
 /** A client that sends requests and reads no replies is cut off when so many bytes wait for it. */
@@ -40,6 +41,8 @@ export class WatchCall implements WatchSink {
   #isClosed = false;
   readonly #periodMs: number;
   #noticeAtMs: number | undefined;
+  /** The spans of the watches by their ids, if the call is traced. */
+  #spans: Map<bigint, Span> | undefined;
 
   constructor(service: WatchService, call: ServerCall, onClose: () => void) {
     this.#call = call;
@@ -73,6 +76,7 @@ export class WatchCall implements WatchSink {
   }
 
   compacted(watcher: Watcher, compactRevision: number): boolean {
+    this.#endSpan(watcher.id);
     return this.#sendControl(0, { watchId: watcher.id, canceled: true, compactRevision });
   }
 
@@ -89,6 +93,7 @@ export class WatchCall implements WatchSink {
         return this.#create(request.create);
       case "cancel":
         if (this.#stream.cancel(request.watchId)) {
+          this.#endSpan(request.watchId);
           this.#reply({ watchId: request.watchId, canceled: true });
         }
         return;
@@ -116,7 +121,14 @@ export class WatchCall implements WatchSink {
     if (failure !== undefined) return this.#replyRefused(failure);
     const made = this.#stream.create(request);
     if (typeof made === "string") return this.#replyRefused(REFUSALS[made]);
+    const { span } = this.#call;
+    if (span !== undefined) (this.#spans ??= new Map()).set(made.id, watchSpan(span, request));
     this.#reply({ watchId: made.id, created: true });
+  }
+
+  #endSpan(watchId: bigint): void {
+    this.#spans?.get(watchId)?.end();
+    this.#spans?.delete(watchId);
   }
 
   #refuse({ startRevision, key, rangeEnd }: WatchCreateRequest): string | undefined {

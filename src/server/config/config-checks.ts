@@ -27,6 +27,7 @@ export function checkSettings(settings: Settings, gates: Features, say: Say): vo
     throw new FlagError(UNADVERTISED);
   }
   checkCompactionMode(settings.text("auto-compaction-mode"));
+  checkTracing(settings);
   checkGates(gates, say);
   const hashCheckMs = settings.ms("compact-hash-check-time");
   if (hashCheckMs <= 0) {
@@ -132,6 +133,14 @@ function checkCompactionMode(mode: string): void {
   const problem = mode === "" ? "undefined" : "unknown";
   const what = mode === "" ? "" : ` ${quoteText(mode)}`;
   throw new FlagError(`${problem} auto-compaction-mode${what}`);
+}
+
+function checkTracing(settings: Settings): void {
+  const rate = settings.number("distributed-tracing-sampling-rate");
+  if (!settings.isOn("enable-distributed-tracing") || (rate >= 0 && rate <= 1e6)) return;
+  const problem = `tracing sampling rate must be ${rate < 0 ? "positive" : "less than 1000000"}`;
+  // The misspelling is etcd's.
+  throw new FlagError(`distributed tracing configurition is not valid: (${problem})`);
 }
 
 function checkTls(settings: Settings): void {

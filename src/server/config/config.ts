@@ -1,4 +1,5 @@
 import { joinHostPort, type TlsSettings } from "../../net/index.ts";
+import type { TracingSettings } from "../../tracing/index.ts";
 import { checkSettings } from "./config-checks.ts";
 import { type Features, type GateName, parseFeatures } from "./features.ts";
 import { FLAGS } from "./flag-table.ts";
@@ -74,6 +75,8 @@ export interface Config {
   readonly hasGateway: boolean;
   readonly hasPprof: boolean;
   readonly metrics: "basic" | "extensive";
+  /** Undefined while traces are off. */
+  readonly tracing: TracingSettings | undefined;
   /** Origins whose pages may call the HTTP API; `*` or an empty list allows all. */
   readonly cors: readonly string[];
   /** Allowed values of the header `Host`; `*` or an empty list allows all. */
@@ -180,6 +183,7 @@ export function makeConfig(
     ...intervals(settings, say),
     ...autoCompaction(settings),
     ...services(settings),
+    tracing: tracing(settings),
     auth: auth(settings),
     featureGates,
     features: namedFeatures(featureGates),
@@ -263,6 +267,16 @@ function services(settings: Settings) {
     metrics: settings.text("metrics") === "extensive" ? ("extensive" as const) : ("basic" as const),
     cors: settings.text("cors") === "*" ? ["*"] : settings.urls("cors"),
     hostWhitelist: settings.list("host-whitelist"),
+  };
+}
+
+function tracing(settings: Settings): TracingSettings | undefined {
+  if (!settings.isOn("enable-distributed-tracing")) return undefined;
+  return {
+    address: settings.text("distributed-tracing-address"),
+    serviceName: settings.text("distributed-tracing-service-name"),
+    instanceId: settings.text("distributed-tracing-instance-id"),
+    samplesPerMillion: settings.number("distributed-tracing-sampling-rate"),
   };
 }
 

@@ -338,6 +338,22 @@ const LOG = {
   "warning-unary-request-duration": flag("duration", "300ms", "log requests that take longer"),
 } satisfies Flags;
 
+const TRACES = {
+  "enable-distributed-tracing": flag("bool", false, "send traces to an OpenTelemetry collector"),
+  "distributed-tracing-address": flag(
+    "string",
+    "localhost:4317",
+    "where the collector takes OTLP over gRPC",
+  ),
+  "distributed-tracing-service-name": flag("string", "etcd", "name of the cluster in traces"),
+  "distributed-tracing-instance-id": flag("string", "", "name of this member in traces"),
+  "distributed-tracing-sampling-rate": flag(
+    "int",
+    0,
+    "calls of a million that are traced, beside those that their clients trace",
+  ),
+} satisfies Flags;
+
 const CHECKS = {
   "corrupt-check-time": flag("duration", "0s", "how often members compare all data; 0s never"),
   "compact-hash-check-time": flag(
@@ -403,11 +419,6 @@ const WITHOUT_EFFECT = {
       "--v2-deprecation is deprecated and scheduled for removal in v3.8. " +
       "The default value is enforced, ignoring user input.",
   },
-  "enable-distributed-tracing": warned("bool", false, "send traces to a collector"),
-  "distributed-tracing-address": idle("string", "localhost:4317", "where the collector is"),
-  "distributed-tracing-service-name": idle("string", "etcd", "name of the service in traces"),
-  "distributed-tracing-instance-id": idle("string", "", "name of the instance in traces"),
-  "distributed-tracing-sampling-rate": idle("int", 0, "requests of a million that are traced"),
   "unsafe-no-fsync": warned("bool", false, "do not wait for the disk; quord waits anyway"),
 } satisfies Flags;
 
@@ -422,6 +433,7 @@ export const FLAG_GROUPS: Readonly<Record<string, Flags>> = {
   "TLS between members": PEER_TLS,
   HTTP,
   "Logs and metrics": LOG,
+  Traces: TRACES,
   "Checks, features and repair": CHECKS,
   "TLS for clients, and users": CLIENT_SECURITY,
   "Flags of etcd without effect": WITHOUT_EFFECT,
@@ -456,6 +468,7 @@ export const FLAGS = {
   ...PEER_TLS,
   ...HTTP,
   ...LOG,
+  ...TRACES,
   ...CHECKS,
   ...CLIENT_SECURITY,
   ...WITHOUT_EFFECT,
