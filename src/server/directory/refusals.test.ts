@@ -165,7 +165,7 @@ const REFUSALS: readonly Refusal[] = [
   {
     what: "a page file that ends before the log begins",
     prepare: inPages(holdUpTo(152)),
-    says: /ends at entry 152, before the log's snapshot at 153/,
+    says: /ends at entry 152, before the log's snapshot at 153.*failed to find database snapshot/,
   },
   {
     what: "a page file that is missing",

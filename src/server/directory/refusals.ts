@@ -38,7 +38,9 @@ export function refuseUnservable({ memberId, state, log }: Contents, config: Con
 export function missingData(storedIndex: number, snapshotIndex: number): BootError {
   return new BootError(
     `the page file (member/snap/db) ends at entry ${storedIndex}, before the log's ` +
-      `snapshot at ${snapshotIndex}: the data between them is missing`,
+      `snapshot at ${snapshotIndex}: the data between them is missing: ` +
+      // Runbooks search for etcd's words.
+      "failed to find database snapshot file (snap: snapshot file doesn't exist)",
   );
 }
 
