@@ -34,8 +34,9 @@ const counts = { passed: 0, failed: 0, skipped: 0 };
 async function runTest(name: string): Promise<keyof typeof counts> {
   if (name in LEFT_OUT) return "skipped";
   const run = { suite, programs, lastRelease, only: `^${name}$`, timeoutMs: TEST_MS_MAX };
-  const { code, output } = await runSuite(run);
-  if (code === 0) return /^--- SKIP/m.test(output) ? "skipped" : "passed";
+  const { output } = await runSuite(run);
+  // The exit status does not count: it is 1 after each test that leaves a server stopping.
+  if (/^PASS$/m.test(output)) return /^--- SKIP/m.test(output) ? "skipped" : "passed";
   console.log(output.slice(-SHOWN_CHARACTERS));
   return "failed";
 }
