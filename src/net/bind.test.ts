@@ -29,7 +29,7 @@ async function listen(host: string, found: LookupAddress[] = [], port = 0): Prom
   const server = createServer((socket) => socket.end());
   servers.push(server);
   const address = { kind: "tcp", secure: false, host, port } as const;
-  await listenOn(server, address, () => Promise.resolve(found));
+  await listenOn(server, address, { lookUp: () => Promise.resolve(found) });
   return server.address() as AddressInfo;
 }
 

@@ -15,6 +15,11 @@ const WILDCARDS = new Set(["", ...EVERYWHERE]);
 /** Errors of a machine that does not have the address, or its family. */
 const ABSENT = new Set(["EADDRNOTAVAIL", "EAFNOSUPPORT"]);
 
+interface BindOptions {
+  readonly lookUp?: LookUp | undefined;
+  readonly reusePort?: boolean | undefined;
+}
+
 /**
  * Resolves when `server` listens. If a name has several addresses, the first IPv4 address is used,
  * as by Go's `net.Listen`. A socket file of an earlier run is replaced. Rejects with Go's text and
@@ -23,7 +28,7 @@ const ABSENT = new Set(["EADDRNOTAVAIL", "EAFNOSUPPORT"]);
 export async function listenOn(
   server: Server,
   address: Address,
-  lookUp: LookUp = systemLookUp,
+  { lookUp = systemLookUp, reusePort = false }: BindOptions = {},
 ): Promise<void> {
   if (address.kind === "unix") {
     removeSocketFile(address.path);
@@ -37,7 +42,7 @@ export async function listenOn(
   for (const one of hosts) {
     const place = `tcp ${joinHostPort(isEverywhere ? host : one, port)}`;
     try {
-      return await attempt(server, { host: one, port }, place);
+      return await attempt(server, { host: one, port, reusePort }, place);
     } catch (error) {
       problem ??= error;
       if (!ABSENT.has((error as NodeJS.ErrnoException).code ?? "")) throw error;

@@ -54,6 +54,16 @@ test("an address that is slow to answer is not given up for the next", async () 
   assert.equal(lines.sockets.get("::1")!.destroyed, false);
 });
 
+test("from a local address, only addresses of its family are tried", async () => {
+  const lines = new Lines("::1", "127.0.0.1");
+  const options = { ...lines.options, localAddress: "127.0.0.2" };
+  const socket = dial(HOST, options);
+  assert.equal(await lines.next(), "127.0.0.1");
+  lines.fail("127.0.0.1");
+  await assert.rejects(socket, /127.0.0.1 failed/);
+  await assert.rejects(dial({ host: "::1", port: 1 }, options), /no suitable address found/);
+});
+
 test("a host is not there when each of its addresses has failed, the first of which is told", async () => {
   const lines = new Lines("10.0.0.1", "10.0.0.2");
   const socket = dial(HOST, lines.options);

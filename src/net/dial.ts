@@ -17,6 +17,8 @@ export interface DialOptions {
   readonly signal?: AbortSignal | undefined;
   /** The buffer for input, see Node's `onread`. */
   readonly onread?: OnReadOpts | undefined;
+  /** The IP address to connect from. Only addresses of its family are tried. */
+  readonly localAddress?: string | undefined;
   readonly lookUp?: LookUp | undefined;
   readonly connect?: Connect | undefined;
 }
@@ -39,10 +41,12 @@ export async function dial(place: Place, options: DialOptions): Promise<Socket> 
   const abort = (): void => race.end(signal?.reason);
   signal?.addEventListener("abort", abort);
   if (signal?.aborted === true) abort();
-  placesOf(place, lookUp).then(
-    (places) => race.begin(places),
-    (error: Error) => race.end(error),
-  );
+  placesOf(place, lookUp)
+    .then((places) => from(options.localAddress, places))
+    .then(
+      (places) => race.begin(places),
+      (error: Error) => race.end(error),
+    );
   try {
     const socket = await race.winner;
     keepAlive(socket);
@@ -74,6 +78,13 @@ async function placesOf(place: Place, lookUp: LookUp): Promise<NetConnectOpts[]>
   return found
     .toSorted((a, b) => rank(a) - rank(b))
     .map(({ address }) => ({ host: address, port }));
+}
+
+function from(localAddress: string | undefined, places: NetConnectOpts[]): NetConnectOpts[] {
+  if (localAddress === undefined) return places;
+  const suitable = places.filter((one) => "path" in one || isIP(one.host!) === isIP(localAddress));
+  if (suitable.length > 0) return suitable.map((one) => Object.assign(one, { localAddress }));
+  throw new Error(`dial tcp: address ${joinHostPort(localAddress, 0)}: no suitable address found`);
 }
 
 /** Connects to several addresses of one host. The first connection that succeeds is kept. */

@@ -7,6 +7,7 @@ export {
   parseTcpAddress,
   placeOf,
   plainAddress,
+  shortAddress,
 } from "./addresses.ts";
 export { crypto } from "./late-modules.ts";
 export { readFile, readPem } from "./pem.ts";

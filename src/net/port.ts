@@ -10,6 +10,8 @@ export interface PortOptions {
   readonly connectionsMax?: number | undefined;
   /** Limit of connections that wait for `serve`. For another one the oldest is closed. */
   readonly waitingMax?: number | undefined;
+  /** Shares a TCP port with other processes that ask for the same (SO_REUSEPORT). Not on macOS. */
+  readonly reusePort?: boolean | undefined;
   /** Called with errors of accepting, for example EMFILE. The port stays open. */
   readonly onError?: ((error: Error) => void) | undefined;
 }
@@ -35,7 +37,7 @@ export class Port {
   /** Opens a port. Rejects with etcd's text if the address is not available. */
   static async open(address: Address, options: PortOptions = {}): Promise<Port> {
     const port = new Port(options);
-    await listenOn(port.#server, address);
+    await listenOn(port.#server, address, options);
     port.#server.on("error", (error) => options.onError?.(error));
     return port;
   }

@@ -13,7 +13,6 @@ export interface Call {
   readonly body?: Uint8Array;
   /** Without it the request has a connection of its own. */
   readonly agent?: Agent | undefined;
-  /** The certificates for `https` URLs. */
   readonly identity?: Identity | undefined;
   readonly dialTimeoutMs: number;
   /** The limit for the whole request. */

@@ -8,8 +8,11 @@ import {
   type TlsIdentity,
 } from "../net/index.ts";
 
-/** The certificate that this member sends to peers over TLS. */
-export type Identity = Pick<TlsIdentity, "client">;
+/** How this member appears to its peers, which may compare its certificate with its address. */
+export interface Identity extends Pick<TlsIdentity, "client"> {
+  /** The IP address to connect from. Without it the system chooses. */
+  readonly localAddress?: string | undefined;
+}
 
 /** The address in a peer's URL, and the `Host` field for it. */
 export interface Target {
@@ -39,7 +42,7 @@ export interface OpenOptions {
 export async function open({ isSecure, place }: Target, options: OpenOptions): Promise<Socket> {
   const { identity, timeoutMs, signal } = options;
   const until = performance.now() + timeoutMs;
-  const raw = await dialPlace(place, options);
+  const raw = await dialPlace(place, { ...options, localAddress: identity?.localAddress });
   if (!isSecure) return raw;
   const secured = { ...("host" in place && { host: place.host }), ...identity?.client() };
   return handshake(raw, secured, { timeoutMs: until - performance.now(), signal });

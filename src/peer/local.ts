@@ -31,7 +31,6 @@ export interface TransportOptions {
   readonly readTimeoutMs: number;
   /** How long a write may wait for the peer (etcd: `ConnWriteTimeout`). */
   readonly writeTimeoutMs: number;
-  /** The certificates for peers with `https` URLs. */
   readonly identity?: Identity | undefined;
   readonly lines: Lines;
   /** Called when a peer reports that this member was removed. The member must stop. */

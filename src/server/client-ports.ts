@@ -17,6 +17,7 @@ import {
 } from "../net/index.ts";
 import type { Logger } from "../observe/index.ts";
 import { isSecure, type PortsTls } from "./client-tls.ts";
+import type { Config } from "./config/config.ts";
 import { startError } from "./config/flags.ts";
 
 export interface PortsOptions {
@@ -29,11 +30,6 @@ export interface PortsOptions {
   readonly metricsWeb: WebOptions;
   readonly logger: Logger;
   readonly onError: (error: unknown) => void;
-}
-
-export interface ClientUrls {
-  readonly listenClientUrls: readonly string[];
-  readonly listenClientHttpUrls: readonly string[];
 }
 
 /** Pages, and the HTTP/1 server that all ports with these pages share. */
@@ -57,8 +53,9 @@ type PortsByAddress = ReadonlyMap<string, Port>;
  * Opens the ports for clients before the member starts. The start fails early if a port is in use,
  * and clients that connect early wait instead of being refused. Throws FlagError.
  */
-export async function openClientPorts(urls: ClientUrls, logger: Logger): Promise<PortsByAddress> {
-  const { listenClientUrls, listenClientHttpUrls } = urls;
+export async function openClientPorts(config: Config, logger: Logger): Promise<PortsByAddress> {
+  const { listenClientUrls, listenClientHttpUrls } = config;
+  logger.info("configuring client listeners", { "listen-client-urls": listenClientUrls });
   const both = listenClientHttpUrls.find((url) => listenClientUrls.some(isAt(url)));
   if (both !== undefined) {
     throw startError(
@@ -67,15 +64,15 @@ export async function openClientPorts(urls: ClientUrls, logger: Logger): Promise
   }
   const openPorts = new Map<string, Port>();
   for (const url of distinct([...listenClientUrls, ...listenClientHttpUrls])) {
-    openPorts.set(addressIn(url), await open(url, logger));
+    openPorts.set(addressIn(url), await open(url, config, logger));
   }
   return openPorts;
 }
 
-async function open(url: string, logger: Logger): Promise<Port> {
+async function open(url: string, { sockets }: Config, logger: Logger): Promise<Port> {
   const onError = (error: Error): void => logger.warn("accepting a connection failed", { error });
   try {
-    return await Port.open(parseAddress(url), { onError });
+    return await Port.open(parseAddress(url), { onError, reusePort: sockets.reusePort });
   } catch (error) {
     throw startError((error as Error).message);
   }
@@ -92,7 +89,7 @@ export class ClientPorts {
   }
 
   /** Serves gRPC and HTTP on the same ports, or on separate ones if HTTP has ports of its own. */
-  serveClients({ listenClientUrls, listenClientHttpUrls }: ClientUrls): void {
+  serveClients({ listenClientUrls, listenClientHttpUrls }: Config): void {
     const site = this.#newSite(this.#options.web);
     const secure = this.#options.tls.clients;
     const traffic = listenClientHttpUrls.length > 0 ? "grpc" : "grpc+http";
@@ -100,12 +97,13 @@ export class ClientPorts {
     this.#serveAll(listenClientHttpUrls, { traffic: "http", site, secure });
   }
 
-  async listenForMetrics(urls: readonly string[]): Promise<void> {
+  async listenForMetrics(config: Config): Promise<void> {
+    const urls = config.listenMetricsUrls;
     if (urls.length === 0) return;
     const { metricsWeb, tls, logger } = this.#options;
     const offer: Offer = { traffic: "http", site: this.#newSite(metricsWeb), secure: tls.metrics };
     for (const url of distinct(urls)) {
-      this.#serve(await open(url, logger), urls.filter(isAt(url)), offer);
+      this.#serve(await open(url, config, logger), urls.filter(isAt(url)), offer);
       logger.info("serving metrics", { address: url });
     }
   }

@@ -22,7 +22,11 @@ export class Links {
     this.#logger = logger;
     this.#identity = new TlsIdentity(config.peerTls, logger);
     const { readTimeoutMs } = config.peerTimes;
-    const options = { identity: this.#identity, readTimeoutMs };
+    const options = {
+      identity: this.#identity,
+      readTimeoutMs,
+      reusePort: config.sockets.reusePort,
+    };
     this.#port = new PeerPort(config.listenPeerUrls, logger, options);
   }
 
@@ -30,8 +34,13 @@ export class Links {
    * Opens the peer ports. Requests wait there until `serve`. Rejects if a port cannot be opened.
    */
   async listen(): Promise<void> {
+    const { peerTls, listenPeerUrls, sockets } = this.#config;
+    if (sockets.reusePort || sockets.reuseAddress) {
+      const fields = { "reuse-address": sockets.reuseAddress, "reuse-port": sockets.reusePort };
+      this.#logger.info("configuring socket options", fields);
+    }
+    this.#logger.info("configuring peer listeners", { "listen-peer-urls": listenPeerUrls });
     checkAtStart(() => this.#identity.checkCiphers());
-    const { peerTls, listenPeerUrls } = this.#config;
     if (this.#identity.hasCertificate) {
       this.#logger.info("starting with peer TLS", tlsFields(peerTls));
     }
@@ -59,7 +68,7 @@ export class Links {
 
   /** Makes the links of the member that receives messages in `inbox`. */
   readonly connect = (inbox: PeerInbox): Transport => {
-    const { advertisePeerUrls, electionMs, peerTimes } = this.#config;
+    const { advertisePeerUrls, electionMs, peerTimes, localAddress } = this.#config;
     const options = {
       peerUrls: advertisePeerUrls,
       version: SERVER_VERSION,
@@ -67,7 +76,7 @@ export class Links {
       dialTimeoutMs: dialTimeoutMs(electionMs),
       requestTimeoutMs: requestTimeoutMs(electionMs),
       ...peerTimes,
-      identity: this.#identity,
+      identity: { client: () => this.#identity.client(), localAddress },
       lines: this.#logger,
       onRemoved: this.remove,
     };

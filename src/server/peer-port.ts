@@ -16,6 +16,8 @@ export interface PeerPortOptions {
   readonly identity?: TlsIdentity;
   /** Time to wait for the head of a request on a connection (etcd: `ConnReadTimeout`). */
   readonly readTimeoutMs?: number;
+  /** See `PortOptions`. */
+  readonly reusePort?: boolean;
 }
 
 const READ_TIMEOUT_MS = 5000;
@@ -33,6 +35,7 @@ export class PeerPort {
   readonly #logger: Logger;
   readonly #identity: TlsIdentity | undefined;
   readonly #readTimeoutMs: number;
+  readonly #reusePort: boolean | undefined;
   readonly #urls: readonly string[];
   readonly #listeners: Listener[] = [];
   readonly #transport = Promise.withResolvers<Transport>();
@@ -44,6 +47,7 @@ export class PeerPort {
     this.#urls = urls;
     this.#logger = logger;
     this.#identity = options.identity;
+    this.#reusePort = options.reusePort;
     this.#readTimeoutMs = options.readTimeoutMs ?? READ_TIMEOUT_MS;
   }
 
@@ -65,6 +69,7 @@ export class PeerPort {
         onHttp1: this.#serveHttp1,
         headTimeoutMs: this.#readTimeoutMs,
         secure,
+        reusePort: this.#reusePort,
         onError: (error) => this.#logger.warn("accepting a connection of a peer failed", { error }),
       });
       await listener.listen(address);

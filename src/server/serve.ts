@@ -94,7 +94,7 @@ export async function serve(
     logger,
     onError: onFatal,
   });
-  await ports.listenForMetrics(config.listenMetricsUrls);
+  await ports.listenForMetrics(config);
   const unwatchFiles = watchOpenFiles(logger);
   const endCalls = async () => {
     loop.stop();

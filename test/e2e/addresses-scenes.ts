@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { createServer } from "node:http";
 import { connect } from "node:net";
 import { pipeline } from "node:stream";
@@ -78,6 +79,45 @@ async function commands(side: Side, lines: readonly string[]): Promise<string> {
   for (const line of lines) ends.push(`${line}: ${await side.ctl(line)}`);
   return ends.join("\n");
 }
+
+/** An address that the scene gives to this machine. */
+const OWN = "198.51.100.7";
+
+/** The addresses from which a member calls a peer on loopback: while it joins, and while it runs. */
+async function sourcesOfCalls(side: Side, gates: string): Promise<string> {
+  const [own, other] = [`http://${OWN}:2380`, "http://127.0.0.1:2390"];
+  const flags = ["--name=m", `--initial-advertise-peer-urls=${own}`, `--feature-gates=${gates}`];
+  const peer = createServer((_, response) => response.writeHead(404).end()).listen(
+    2390,
+    "127.0.0.1",
+  );
+  const source = async (): Promise<string> => (await once(peer, "connection"))[0].remoteAddress;
+  must(`ip addr add ${OWN}/32 dev lo`);
+  const joining = source();
+  const joins = ["--initial-cluster-state=existing", `--initial-cluster=m=${own},n=${other}`];
+  await during(side, [...flags, ...joins], () => joining);
+  const running = await during(side, flags, async () => {
+    const added = side.ctl(`member add n --learner --peer-urls=${other}`);
+    return (await Promise.all([source(), added])).join(", ");
+  });
+  must(`ip addr del ${OWN}/32 dev lo`);
+  peer.close();
+  return `${await joining}, ${running}`;
+}
+
+const sockets: Scene[] = [
+  ...["SetMemberLocalAddr=true", "SetMemberLocalAddr=false"].map((gates) => ({
+    name: `sockets: calls to peers with ${gates}`,
+    see: (side: Side) => sourcesOfCalls(side, gates),
+  })),
+  {
+    name: "sockets: two servers on the same ports",
+    see: (side) => {
+      const flags = [...everyListenerAt("127.0.0.1"), "--socket-reuse-port"];
+      return during(side, flags, () => open(side, ...flags));
+    },
+  },
+];
 
 const reached: Scene[] = [
   {
@@ -224,6 +264,7 @@ const slow: Scene = {
 };
 
 export const SCENES: readonly Scene[] = [
+  ...sockets,
   ...reached,
   ...listening,
   ...withoutIPv6,

@@ -155,6 +155,12 @@ const CHECKS: readonly Case[] = [
   more("--tls-min-version=TLS1.3 --tls-max-version=TLS1.2"),
   more("--tls-min-version=TLS1.3 --cipher-suites=x"),
   more("--discovery-fallback=proxy"),
+  more(
+    "--discovery-fallback=exit --discovery-user=u --discovery-dial-timeout=1m --discovery-key=k",
+  ),
+  more("--socket-reuse-port --pre-vote=false --max-learners=3 --election-timeout=550"),
+  more("--feature-gates=AllAlpha=true,InitialCorruptCheck=false --wal-dir={dir}/wal"),
+  moreInFile("socket-options: {reuse-address: true}\n"),
   more("--distributed-tracing-sampling-rate=-1"),
   more("--enable-distributed-tracing --distributed-tracing-sampling-rate=-1"),
   more("--enable-distributed-tracing --distributed-tracing-sampling-rate=1000001"),

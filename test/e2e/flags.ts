@@ -1,6 +1,7 @@
 /**
- * The same command lines, variables and configuration files for etcd and quord: both must start, or
- * both must end with the same status and say the same of what is wrong or doubtful.
+ * The same command lines, variables and configuration files for etcd and quord: both must start and
+ * log the same settings, or both must end with the same status. Both must say the same of what is
+ * wrong or doubtful.
  *
  *   npm run flags -- [--only REGEXP]
  */
@@ -47,7 +48,8 @@ async function run(kind: Kind, test: Case, place: Place): Promise<Outcome> {
   endWithUs(child);
   const { end, output } = await watch(child);
   dropDir(dir);
-  return { end, said: said(output).map((line) => line.replaceAll(dir, "{dir}")) };
+  const lines = [...said(output), ...(end === "started" ? settingsIn(output) : [])];
+  return { end, said: lines.map((line) => line.replaceAll(dir, "{dir}")) };
 }
 
 function watch(child: ChildProcess): Promise<{ end: string; output: string }> {
@@ -86,6 +88,9 @@ const ELSEWHERE = new Set([
   "failed to update storage version",
 ]);
 
+/** Messages of the level "info" that are compared. */
+const OF_SETTINGS = /environment variable|will be ignored|socket options|member local address/;
+
 /** Messages that matter, without time and place; of other text the first line. */
 function said(output: string): string[] {
   const lines = output.split("\n").filter((line) => line !== "");
@@ -93,11 +98,22 @@ function said(output: string): string[] {
   const entries = lines.flatMap((line) => {
     if (!line.startsWith("{")) return [];
     const { level, ts: _ts, caller: _caller, stacktrace: _stack, ...rest } = JSON.parse(line);
-    if (level === "info" && !/environment variable|will be ignored/.test(rest.msg)) return [];
+    if (level === "info" && !OF_SETTINGS.test(rest.msg)) return [];
     return ELSEWHERE.has(rest.msg) ? [] : [JSON.stringify({ level, ...rest })];
   });
   // etcd checks, and warns, twice.
   return [...new Set([...texts.slice(0, 1), ...entries])];
+}
+
+/** Fields of the start line that describe the program and its runtime. */
+const OF_THE_PROGRAM = /^(ts|caller|git-sha|(etcd|go|node)-version|max-cpu-.*)$/;
+
+/** The settings in the log line of a start, in its order. */
+function settingsIn(output: string): string[] {
+  const line = /^\{.*"msg":"starting an etcd server".*$/m.exec(output)?.[0] ?? "{}";
+  return Object.entries(JSON.parse(line))
+    .filter(([name]) => !OF_THE_PROGRAM.test(name))
+    .map(([name, value]) => `${name}: ${JSON.stringify(value)}`);
 }
 
 async function main(): Promise<number> {
@@ -111,7 +127,7 @@ async function main(): Promise<number> {
     const quord = await run("quord", test, place);
     if (agrees(test, etcd, quord)) continue;
     differing++;
-    console.log(`${test.name}\n  etcd:  ${show(etcd)}\n  quord: ${show(quord)}`);
+    console.log(`${test.name}\n  etcd:  ${show(etcd, quord)}\n  quord: ${show(quord, etcd)}`);
   }
   console.log(`flags: ${tests.length} settings, ${differing} differ`);
   return differing === 0 ? 0 : 1;
@@ -123,6 +139,9 @@ function agrees({ quord: expected, sameEnd }: Case, etcd: Outcome, quord: Outcom
   return isDeepStrictEqual({ ...etcd }, { ...quord });
 }
 
-const show = ({ end, said }: Outcome): string => `${end}\n         ${said.join("\n         ")}`;
+/** The end, and the lines that the other program has not said in the same place. */
+function show({ end, said }: Outcome, other: Outcome): string {
+  return [end, ...said.filter((line, i) => line !== other.said[i])].join("\n         ");
+}
 
 process.exit(await main());

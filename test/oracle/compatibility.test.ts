@@ -6,7 +6,7 @@ import { Readable } from "node:stream";
 import { test } from "node:test";
 import { main as ctl } from "../../src/ctl/main.ts";
 import { METHODS } from "../../src/rpc/index.ts";
-import { FLAGS, type Flag } from "../../src/server/config/flag-table.ts";
+import { FLAG_GROUPS, FLAGS } from "../../src/server/config/flag-table.ts";
 import { main as utl } from "../../src/utl/main.ts";
 import { ROOT } from "../lib/binaries.ts";
 
@@ -59,10 +59,11 @@ test("every method of the API is there", () => {
 });
 
 test("every flag of the server is there, and one without effect is not called done", () => {
-  for (const [name, flag] of Object.entries<Flag>(FLAGS)) {
+  for (const name of Object.keys(FLAGS)) {
     const state = stateOf(`--${name}`, "Flags of the server");
     assert(state !== undefined, `--${name} is missing`);
-    if (flag.later !== undefined) assert.notEqual(state, "done", `--${name}`);
+    if (name in FLAG_GROUPS["Flags of etcd without effect"]!)
+      assert.notEqual(state, "done", `--${name}`);
     else assert.notEqual(state, "later", `--${name}`);
   }
 });

@@ -44,19 +44,12 @@ export async function bootstrap(
   await checkFounding(config, names, lines);
   const founding = found(config, names);
   if (founding.members.length > 1) await refuseSecondBootstrap(founding, config, lines);
-  return config.discovery === undefined ? founding : discoverMembers(founding, config, lines);
+  return config.discovery.token === "" ? founding : discoverMembers(founding, config, lines);
 }
 
-/**
- * The settings with `initialCluster` filled in: from DNS, or with this member alone when discovery
- * has yet to find the others. The discovery token then is the cluster's token, too.
- */
+/** The settings with `initialCluster` from DNS, if they name a domain. */
 async function withInitialCluster(config: Config, lines: LogLines): Promise<Config> {
-  const { discovery, discoverySrv, name, advertisePeerUrls } = config;
-  if (discovery !== undefined) {
-    const initialCluster = advertisePeerUrls.map((url) => `${name}=${url}`).join(",");
-    return { ...config, initialCluster, initialClusterToken: discovery.token };
-  }
+  const { discoverySrv, name } = config;
   if (discoverySrv.domain === "") return config;
   const { discoverBySrv } = await import("./discovery-srv.ts");
   const initialCluster = await discoverBySrv({ config, lines }).catch((error: unknown) => {
@@ -78,7 +71,7 @@ async function discoverMembers(
   const { discover } = await import("./discovery.ts");
   lines.info("Bootstrapping cluster using v3 discovery.");
   const initialCluster = await discover({
-    discovery: config.discovery!,
+    discovery: config.discovery,
     memberId: idToHex(alone.ids.memberId),
     self: urlsMapText(readNames(config.initialCluster)),
     lines,

@@ -78,7 +78,7 @@ async function meet(endpoint: string, ...flags: readonly string[]): Promise<stri
   const sleep = (): Promise<void> => Promise.reject(new Error("once is enough"));
   const lines = { info: () => {}, warn };
   try {
-    return await discover({ discovery: discovery!, memberId: "1", self: SELF, lines, sleep });
+    return await discover({ discovery, memberId: "1", self: SELF, lines, sleep });
   } catch (error) {
     return error instanceof FlagError ? error.message : why;
   }

@@ -39,7 +39,7 @@ export async function checkFounding(
 export function checkJoining(config: Config, names: UrlsMap): void {
   checkLocalName(config, names);
   checkUnique(names);
-  if (config.discovery === undefined) return;
+  if (config.discovery.token === "") return;
   throw startError("discovery URL should not be set when joining existing initial cluster");
 }
 

@@ -192,8 +192,9 @@ async function isDowngradeEnabled(
   return false;
 }
 
-function wayTo(urls: readonly string[], { electionMs, peerTls }: Config): Way {
-  const identity = new TlsIdentity(peerTls);
+function wayTo(urls: readonly string[], { electionMs, peerTls, localAddress }: Config): Way {
+  const tls = new TlsIdentity(peerTls);
+  const identity = { client: () => tls.client(), localAddress };
   const timeoutMs = requestTimeoutMs(electionMs);
   return { urls, identity, timeoutMs, dialTimeoutMs: dialTimeoutMs(electionMs) };
 }

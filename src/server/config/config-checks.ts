@@ -192,16 +192,16 @@ function checkGates(gates: Features, say: Say): void {
   );
 }
 
-/** Warnings for deprecated flags, and for flags that have no effect yet. */
+/** Warnings for deprecated flags, and for flags that have no effect. */
 export function flagWarnings(flags: ParsedFlags): Note[] {
   const settings = new Settings(flags);
   const notes: Note[] = [];
   for (const [name, flag] of Object.entries<Flag>(FLAGS)) {
     if (!settings.isSet(name as FlagName)) continue;
     if (flag.deprecated !== undefined) notes.push({ level: "warn", message: flag.deprecated });
-    if (flag.later === "warn" && settings.differs(name as FlagName)) {
+    if (flag.isWarned && settings.differs(name as FlagName)) {
       const fields = { "flag-name": name };
-      notes.push({ level: "warn", message: "the flag has no effect yet", fields });
+      notes.push({ level: "warn", message: "the flag has no effect", fields });
     }
   }
   return notes;

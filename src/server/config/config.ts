@@ -1,10 +1,11 @@
 import { joinHostPort, type TlsSettings } from "../../net/index.ts";
 import type { TracingSettings } from "../../tracing/index.ts";
 import { checkSettings } from "./config-checks.ts";
-import { type Features, type GateName, parseFeatures } from "./features.ts";
+import { type Features, type GateName, givenGates, parseFeatures } from "./features.ts";
 import { FLAGS } from "./flag-table.ts";
 import type { ParsedFlags, Say } from "./flags.ts";
 import { autoCompaction, intervals, peerTimes } from "./intervals.ts";
+import { localAddressIn } from "./local-address.ts";
 import { Settings } from "./settings.ts";
 
 /** Room for gRPC framing and metadata above the largest request (etcd: `grpcOverheadBytes`). */
@@ -24,6 +25,10 @@ export interface Config {
   readonly listenClientHttpUrls: readonly string[];
   readonly listenPeerUrls: readonly string[];
   readonly listenMetricsUrls: readonly string[];
+  /** Options of listening sockets. Node sets SO_REUSEADDR in any case, as Go does. */
+  readonly sockets: { readonly reusePort: boolean; readonly reuseAddress: boolean };
+  /** The IP address from which to connect to peers; undefined lets the system choose. */
+  readonly localAddress: string | undefined;
   readonly peerTls: TlsSettings;
   readonly clientTls: TlsSettings;
   /** For which side the member signs its own certificate, and for how many years it is valid. */
@@ -37,7 +42,7 @@ export interface Config {
   readonly initialClusterToken: string;
   readonly initialClusterState: "new" | "existing";
   /** The service where members of a new cluster find each other, instead of `initialCluster`. */
-  readonly discovery: Discovery | undefined;
+  readonly discovery: Discovery;
   /** The DNS domain that names the members, instead of `initialCluster`; empty for none. */
   readonly discoverySrv: { readonly domain: string; readonly name: string };
   readonly forceNewCluster: boolean;
@@ -88,6 +93,8 @@ export interface Config {
     readonly bcryptCost: number;
   };
   readonly featureGates: Features;
+  /** The gates that the settings name. */
+  readonly givenGates: ReadonlyMap<string, boolean>;
   readonly features: {
     readonly compactHashCheck: boolean;
     readonly fastLeaseKeepAlive: boolean;
@@ -101,6 +108,7 @@ export interface Config {
 
 /** A running etcd cluster in which the members of a new cluster register to find each other. */
 export interface Discovery {
+  /** Empty if the members are not found by discovery. */
   readonly token: string;
   readonly endpoints: readonly string[];
   readonly dialTimeoutMs: number;
@@ -154,10 +162,10 @@ export function makeConfig(
     electionMs: settings.number("election-timeout"),
     electionTickAdvance: settings.isOn("initial-election-tick-advance"),
     preVote: settings.isOn("pre-vote"),
-    listenClientUrls: settings.urls("listen-client-urls"),
-    listenClientHttpUrls: settings.urls("listen-client-http-urls"),
-    listenPeerUrls: settings.urls("listen-peer-urls"),
-    listenMetricsUrls: settings.urls("listen-metrics-urls"),
+    ...listeners(settings),
+    localAddress: featureGates.get("SetMemberLocalAddr")
+      ? localAddressIn(advertisePeerUrls, say)
+      : undefined,
     peerTls: tlsSettings(settings, "peer"),
     clientTls: tlsSettings(settings, "client"),
     autoTls: {
@@ -169,7 +177,7 @@ export function makeConfig(
     advertiseClientUrls: advertised(settings, CLIENT_URLS, tell),
     advertisePeerUrls,
     initialCluster: initialCluster(settings, name, advertisePeerUrls),
-    initialClusterToken: settings.text("initial-cluster-token"),
+    initialClusterToken: settings.text("discovery-token") || settings.text("initial-cluster-token"),
     initialClusterState: settings.text("initial-cluster-state") === "existing" ? "existing" : "new",
     discovery: discovery(settings),
     discoverySrv: {
@@ -186,7 +194,23 @@ export function makeConfig(
     tracing: tracing(settings),
     auth: auth(settings),
     featureGates,
+    givenGates: givenGates(settings.text("feature-gates")),
     features: namedFeatures(featureGates),
+  };
+}
+
+function listeners(
+  settings: Settings,
+): Pick<Config, "sockets" | (keyof Config & `listen${string}`)> {
+  return {
+    listenClientUrls: settings.urls("listen-client-urls"),
+    listenClientHttpUrls: settings.urls("listen-client-http-urls"),
+    listenPeerUrls: settings.urls("listen-peer-urls"),
+    listenMetricsUrls: settings.urls("listen-metrics-urls"),
+    sockets: {
+      reusePort: settings.isOn("socket-reuse-port"),
+      reuseAddress: settings.isOn("socket-reuse-address"),
+    },
   };
 }
 
@@ -218,12 +242,10 @@ function cipherSuites(settings: Settings): string[] {
   return settings.isSet("cipher-suites") ? settings.text("cipher-suites").split(",") : [];
 }
 
-function discovery(settings: Settings): Discovery | undefined {
-  const endpoints = settings.list("discovery-endpoints");
-  if (endpoints.length === 0) return undefined;
+function discovery(settings: Settings): Discovery {
   return {
     token: settings.text("discovery-token"),
-    endpoints,
+    endpoints: settings.list("discovery-endpoints"),
     dialTimeoutMs: settings.ms("discovery-dial-timeout"),
     requestTimeoutMs: settings.ms("discovery-request-timeout"),
     user: settings.text("discovery-user"),
@@ -322,11 +344,11 @@ function advertised(
   return [`http://${joinHostPort(host, Number(port))}`];
 }
 
-/** Without any flag about the cluster, the member is its only member. */
+/** The member is alone without any flag about the cluster, and until discovery has found others. */
 function initialCluster(settings: Settings, name: string, peerUrls: readonly string[]): string {
-  const isFound = settings.list("discovery-endpoints").length > 0;
-  if (isFound || settings.text("discovery-srv") !== "") return "";
+  const alone = peerUrls.map((url) => `${name}=${url}`).join(",");
+  if (settings.text("discovery-token") !== "") return alone;
+  if (settings.text("discovery-srv") !== "") return "";
   if (settings.isSet("initial-cluster")) return settings.text("initial-cluster");
-  if (name === NAME_DEFAULT) return `${name}=${FLAGS["initial-advertise-peer-urls"].default}`;
-  return peerUrls.map((url) => `${name}=${url}`).join(",");
+  return name === NAME_DEFAULT ? `${name}=${FLAGS["initial-advertise-peer-urls"].default}` : alone;
 }

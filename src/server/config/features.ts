@@ -44,14 +44,23 @@ export function gatesProblem(text: string): string | undefined {
 
 /** The state of every gate: its default, or the value in `--feature-gates`. Throws GoTextError. */
 export function parseFeatures(text: string): Features {
-  const pairs = parsePairs(text);
+  const given = givenGates(text);
   const features = new Map<string, boolean>();
-  for (const whole of Object.keys(WHOLE_STAGES)) features.set(whole, pairs.get(whole) ?? false);
-  for (const [name, { isDefault, stage }] of Object.entries<Gate>(GATES)) {
-    const whole = pairs.get(stage === "ALPHA" ? "AllAlpha" : "AllBeta");
-    features.set(name, pairs.get(name) ?? whole ?? isDefault);
+  for (const whole of Object.keys(WHOLE_STAGES)) features.set(whole, given.get(whole) ?? false);
+  for (const [name, { isDefault }] of Object.entries<Gate>(GATES)) {
+    features.set(name, given.get(name) ?? isDefault);
   }
   return features as Map<GateName, boolean>;
+}
+
+/** The gates that `--feature-gates` sets, by name or by stage. Throws GoTextError. */
+export function givenGates(text: string): ReadonlyMap<string, boolean> {
+  const given = new Map(parsePairs(text));
+  for (const [name, { stage }] of Object.entries<Gate>(GATES)) {
+    const isOpen = given.get(name) ?? given.get(stage === "ALPHA" ? "AllAlpha" : "AllBeta");
+    if (isOpen !== undefined) given.set(name, isOpen);
+  }
+  return given;
 }
 
 function parsePairs(text: string): ReadonlyMap<string, boolean> {

@@ -24,15 +24,13 @@ export type Kind =
   /** A flag of older releases: accepts any value and does nothing. */
   | "ignored";
 
-/** How a flag that is not implemented yet reacts to a value other than its default. */
-type Later = "warn" | "ignore";
-
 export interface Flag {
   readonly kind: Kind;
   readonly default: string;
   readonly help: string;
   readonly valid?: readonly string[];
-  readonly later?: Later;
+  /** The flag has no effect, and a value other than its default gets a warning. */
+  readonly isWarned?: true;
   /** etcd's warning when the flag is set. */
   readonly deprecated?: string;
 }
@@ -43,16 +41,9 @@ const flag = (kind: Kind, value: string | number | boolean, help: string): Flag 
   help,
 });
 
-/** Not implemented; safe to ignore, with a warning. */
 const warned = (kind: Kind, value: string | number | boolean, help: string): Flag => ({
   ...flag(kind, value, help),
-  later: "warn",
-});
-
-/** Has no meaning for quord. */
-const idle = (kind: Kind, value: string | number | boolean, help: string): Flag => ({
-  ...flag(kind, value, help),
-  later: "ignore",
+  isWarned: true,
 });
 
 const ignored = flag("ignored", "", "");
@@ -97,6 +88,7 @@ const ADDRESSES = {
     "where to serve HTTP; --listen-client-urls then serve only gRPC",
   ),
   "listen-metrics-urls": flag("urls", "", "where to serve /metrics and health checks, too"),
+  "socket-reuse-port": flag("bool", false, "share the ports with other processes; not on macOS"),
 } satisfies Flags;
 
 const CLUSTER = {
@@ -171,6 +163,10 @@ const CLUSTER = {
   ),
   "discovery-user": flag("string", "", "user in the discovery cluster: name:password, or a name"),
   "discovery-password": flag("string", "", "password, if --discovery-user is only a name"),
+  "discovery-fallback": {
+    ...flag("choice", "exit", "what to do if discovery fails; only exit is left"),
+    valid: ["exit", "proxy"],
+  },
 } satisfies Flags;
 
 const LIMITS = {
@@ -401,19 +397,14 @@ const CLIENT_SECURITY = {
 
 const WITHOUT_EFFECT = {
   "memory-mlock": warned("bool", false, "keep the database in memory"),
-  "backend-bbolt-freelist-type": idle("string", "map", "array or map"),
-  "socket-reuse-port": warned("bool", false, "share the ports with other processes"),
-  "socket-reuse-address": idle(
+  "backend-bbolt-freelist-type": flag("string", "map", "array or map"),
+  "socket-reuse-address": flag(
     "bool",
     false,
     "listen on a port that was just given up; quord always can",
   ),
-  "discovery-fallback": {
-    ...idle("choice", "exit", "exit: there is no other"),
-    valid: ["exit", "proxy"],
-  },
   "v2-deprecation": {
-    ...idle("choices", "write-only", "the default always counts"),
+    ...flag("choices", "write-only", "the default always counts"),
     valid: ["write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
     deprecated:
       "--v2-deprecation is deprecated and scheduled for removal in v3.8. " +

@@ -228,7 +228,7 @@ test("deprecated flags and flags without effect give a warning", () => {
     notes.map(({ message }) => message),
     [
       "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.",
-      "the flag has no effect yet",
+      "the flag has no effect",
     ],
   );
   const said: string[] = [];

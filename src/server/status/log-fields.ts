@@ -4,7 +4,7 @@ import { formatDuration } from "../../base/index.ts";
 import { idToHex, SERVER_VERSION, shortVersion } from "../../cluster/index.ts";
 import type { Member } from "../../member/index.ts";
 import type { TlsSettings } from "../../net/index.ts";
-import type { Config } from "../config/config.ts";
+import type { Config, Discovery } from "../config/config.ts";
 import { QUORD_VERSION } from "./version.ts";
 
 const QUOTA_BYTES_DEFAULT = 2 ** 31;
@@ -19,33 +19,67 @@ export function startFields(config: Config, { isInitialized }: { isInitialized: 
   return {
     "etcd-version": SERVER_VERSION,
     "git-sha": `quord-${QUORD_VERSION}`,
+    "go-version": "none",
     "node-version": process.versions.node,
+    "go-os": process.platform,
+    "go-arch": process.arch === "x64" ? "amd64" : process.arch,
+    "max-cpu-set": availableParallelism(),
     "max-cpu-available": availableParallelism(),
     "member-initialized": isInitialized,
     name: config.name,
     "data-dir": config.dataDir,
     "wal-dir": config.walDir,
+    "wal-dir-dedicated": config.walDir,
     "member-dir": join(config.dataDir, "member"),
+    "force-new-cluster": config.forceNewCluster,
     "heartbeat-interval": formatDuration(config.tickMs),
-    "election-timeout": formatDuration(config.electionMs),
+    "election-timeout": formatDuration(config.electionMs - (config.electionMs % config.tickMs)),
+    "initial-election-tick-advance": config.electionTickAdvance,
     "snapshot-count": config.snapshotEntries,
     "max-wals": config.walsMax,
     "max-snapshots": config.snapshotsMax,
     "snapshot-catchup-entries": config.snapshotCatchUpEntries,
     ...urlFields(config),
+    "local-address": config.localAddress ?? "",
     cors: config.cors,
     "host-whitelist": config.hostWhitelist,
-    "initial-cluster": isInitialized ? "" : config.initialCluster,
+    "initial-cluster": isInitialized ? "" : config.initialCluster.split(",").toSorted().join(","),
     "initial-cluster-state": config.initialClusterState,
     "initial-cluster-token": isInitialized ? "" : config.initialClusterToken,
     "quota-backend-bytes": config.quotaBytes || QUOTA_BYTES_DEFAULT,
     "max-request-bytes": config.requestBytesMax,
     "max-concurrent-streams": config.concurrentStreamsMax,
+    "pre-vote": config.preVote,
     "feature-gates": gatesText(config),
+    "initial-corrupt-check": config.features.initialCorruptCheck,
     "corrupt-check-time-interval": formatDuration(config.corruptCheckMs),
     "compact-check-time-interval": formatDuration(config.compactHashCheckMs),
     "auto-compaction-mode": config.autoCompactionMode,
     "auto-compaction-retention": retention,
+    "auto-compaction-interval": retention,
+    ...discoveryFields(config.discovery),
+    "downgrade-check-interval": formatDuration(config.downgradeCheckMs),
+    "max-learners": config.learnersMax,
+    "v2-deprecation": "write-only",
+  };
+}
+
+function discoveryFields(discovery: Discovery): object {
+  const { secure } = discovery;
+  return {
+    "discovery-token": discovery.token,
+    "discovery-endpoints": discovery.endpoints.join(","),
+    "discovery-dial-timeout": formatDuration(discovery.dialTimeoutMs),
+    "discovery-request-timeout": formatDuration(discovery.requestTimeoutMs),
+    "discovery-keepalive-time": formatDuration(discovery.keepAliveMs),
+    "discovery-keepalive-timeout": formatDuration(discovery.keepAliveTimeoutMs),
+    "discovery-insecure-transport": secure.isPlain,
+    "discovery-insecure-skip-tls-verify": secure.unverified,
+    "discovery-cert": secure.certFile,
+    "discovery-key": secure.keyFile,
+    "discovery-cacert": secure.caFile,
+    // A password may follow the name.
+    "discovery-user": discovery.user.split(":")[0],
   };
 }
 
@@ -81,8 +115,8 @@ export function versionFields({ ids, state }: Pick<Member, "ids" | "state">): ob
   };
 }
 
-function gatesText({ featureGates }: Config): string {
-  return [...featureGates]
+function gatesText({ givenGates }: Config): string {
+  return [...givenGates]
     .map(([name, isOpen]) => `${name}=${isOpen}`)
     .toSorted()
     .join(",");
