@@ -10,6 +10,7 @@ export { Deadline } from "./deadline.ts";
 export { dial } from "./dial.ts";
 export { Election } from "./election.ts";
 export { parseEndpoint } from "./endpoint.ts";
+export { insight } from "./insight.ts";
 export { FROM_KEY, kv, prefixEnd } from "./kv.ts";
 export { keepAlive, keepAliveOnce, lease } from "./lease.ts";
 export { maintenance } from "./maintenance.ts";

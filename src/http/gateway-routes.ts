@@ -214,6 +214,8 @@ const TABLE: readonly (readonly [string, string, Schema<object>, Schema<object>]
   ["election/leader", "v3electionpb.Election/Leader", api.LeaderRequest, api.LeaderResponse],
   ["election/resign", "v3electionpb.Election/Resign", api.ResignRequest, api.ResignResponse],
   ["election/observe", "v3electionpb.Election/Observe", api.LeaderRequest, api.LeaderResponse],
+  ["quord/activity", "quordpb.Insight/Activity", api.ActivityRequest, api.ActivityResponse],
+  ["quord/ages", "quordpb.Insight/RevisionAges", api.RevisionAgesRequest, api.RevisionAgesResponse],
 ];
 
 const STREAMS: ReadonlyMap<string, CallType> = new Map([

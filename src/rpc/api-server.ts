@@ -9,6 +9,8 @@ import { HandlerContext, type Limits, type MemoryPort } from "./context.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import type { Health } from "./handlers/health.ts";
 import { WatchService } from "./handlers/watch.ts";
+import { Activity } from "./insight/activity.ts";
+import { RevisionTimes } from "./insight/revision-times.ts";
 import { METHODS } from "./methods.ts";
 import type { ClientRequests } from "./stats/client-requests.ts";
 
@@ -26,8 +28,8 @@ export interface ApiServerOptions {
   readonly fragmentBytes: number;
 }
 
-/** How often the server looks for progress notices that are due. */
-const WATCH_TICK_MS = 100;
+/** How often the server samples its revision, and looks for notices and reports that are due. */
+const TICK_MS = 100;
 
 /** Memory that a watch may need. It makes a watch a heavy request, which is refused first. */
 const WATCH_BYTES = 128 * 1024;
@@ -64,18 +66,26 @@ export class ApiServer {
       progressIntervalMs: options.progressIntervalMs,
       fragmentBytes: options.fragmentBytes,
     });
+    const activity = new Activity(member, this.hub, () => this.requests.total);
+    const revisionTimes = new RevisionTimes(member, () => member.state.store.currentRevision);
     this.#context = new HandlerContext({
       ...options,
       authorizer,
       logins: new Logins(member, credentials, lines),
       watches,
+      activity,
+      revisionTimes,
       serviceNames: SERVICE_NAMES,
     });
     this.health = this.#context.health;
     const dispatcher = new Dispatcher(this.#context);
     this.requests = dispatcher.requests;
     this.serve = (call) => dispatcher.serve(call);
-    member.every(WATCH_TICK_MS, () => watches.tick(member.now()));
+    member.every(TICK_MS, () => {
+      watches.tick(member.now());
+      activity.tick();
+      revisionTimes.tick();
+    });
     member.every(electionMs, () => dispatcher.lookForLeader());
     member.every(electionMs, () => member.state.auth.tokens.expire());
   }
@@ -89,18 +99,26 @@ export class ApiServer {
     return failure ?? (refusal && fail(refusal));
   }
 
+  /** Call when the member has applied a request of its own, and so all earlier writes. */
+  started(): void {
+    this.#context.revisionTimes.caughtUp();
+  }
+
   /** Tells the watches what a write has changed. */
   publish(changes: ChangeList): void {
     this.hub.publish(changes);
+    this.#context.activity.wrote(changes);
   }
 
   /** Call when a snapshot has replaced the store: the watches continue from its history. */
   restored(): void {
     this.hub.restored(this.#context.state.store);
+    this.#context.revisionTimes.fellBehind();
   }
 
-  /** Ends the calls that wait for a lock or an election. Watches end with their connections. */
+  /** Ends calls that wait for a lock, an election or a report. Watches end with their connections. */
   endWaiting(): void {
     this.#context.recipeCalls.end(fail("stopped"));
+    this.#context.activity.end(fail("stopped"));
   }
 }

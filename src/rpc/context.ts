@@ -8,6 +8,8 @@ import type { Logins } from "./access/logins.ts";
 import { RecipeCalls } from "./concurrency/recipe-calls.ts";
 import { Health } from "./handlers/health.ts";
 import type { WatchService } from "./handlers/watch.ts";
+import type { Activity } from "./insight/activity.ts";
+import type { RevisionTimes } from "./insight/revision-times.ts";
 import { ClientSlots } from "./load/client-slots.ts";
 import { SharedWork } from "./load/shared-work.ts";
 import { notingResult, type TracedWaiter } from "./stats/spans.ts";
@@ -35,6 +37,8 @@ export interface ContextOptions {
   readonly authorizer: Authorizer;
   readonly logins: Logins;
   readonly watches: WatchService;
+  readonly activity: Activity;
+  readonly revisionTimes: RevisionTimes;
   readonly limits: Limits;
   readonly memory: MemoryPort;
   readonly lines: LogLines;
@@ -55,6 +59,8 @@ export class HandlerContext {
   readonly memory: MemoryPort;
   readonly lines: LogLines;
   readonly health: Health;
+  readonly activity: Activity;
+  readonly revisionTimes: RevisionTimes;
   readonly serviceNames: readonly string[];
   readonly sharedWork = new SharedWork();
   readonly slots = new ClientSlots();
@@ -72,6 +78,8 @@ export class HandlerContext {
     this.replies = new Replies(member.ids);
     this.limits = options.limits;
     this.watches = options.watches;
+    this.activity = options.activity;
+    this.revisionTimes = options.revisionTimes;
     this.memory = options.memory;
     this.lines = options.lines;
     this.health = new Health(options.lines);

@@ -1,7 +1,7 @@
 /**
  * The API of etcd. `methods.ts` lists all methods; `dispatcher.ts` takes a call to its handler;
  * `handlers/` has a file for each gRPC service; `access/` finds out which user calls;
- * `api-server.ts` puts the parts together.
+ * `insight/` keeps the counts and times that quordctl shows; `api-server.ts` puts the parts together.
  */
 export type {
   CredentialsPort,

@@ -5,6 +5,7 @@ import * as auth from "./handlers/auth.ts";
 import * as cluster from "./handlers/cluster.ts";
 import * as election from "./handlers/election.ts";
 import * as health from "./handlers/health.ts";
+import * as insight from "./handlers/insight.ts";
 import * as kv from "./handlers/kv.ts";
 import * as lease from "./handlers/lease.ts";
 import * as lock from "./handlers/lock.ts";
@@ -36,7 +37,9 @@ export interface UnaryMethod extends Row<"unary", UnaryHandler> {
 }
 
 /** Unary, but may wait for other clients; the handler learns when its own client has gone. */
-export type WaitingMethod = Row<"waiting", WaitingHandler>;
+export interface WaitingMethod extends Row<"waiting", WaitingHandler> {
+  readonly learner?: true;
+}
 
 export interface StreamMethod extends Row<"stream", StreamHandler> {
   readonly learner?: true;
@@ -124,6 +127,9 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/v3electionpb.Election/Leader": waiting("keys", election.leader),
     "/v3electionpb.Election/Observe": stream("keys", election.observe),
     "/v3electionpb.Election/Resign": waiting("keys", election.resign),
+
+    "/quordpb.Insight/Activity": { ...waiting("root", insight.activity), learner: true },
+    "/quordpb.Insight/RevisionAges": unary("user", insight.revisionAges),
 
     "/grpc.health.v1.Health/Check": unary("nothing", health.check),
     "/grpc.health.v1.Health/List": unary("nothing", health.list),

@@ -70,10 +70,11 @@ export class KvServer {
   }
 
   /** Starts the member. Resolves when the cluster knows its name; clients can be served then. */
-  start(): Promise<void> {
+  async start(): Promise<void> {
     this.member.start();
     const { name, advertiseClientUrls: clientUrls } = this.#config;
-    return this.member.publish({ name, clientUrls });
+    await this.member.publish({ name, clientUrls });
+    this.api.started();
   }
 
   /**

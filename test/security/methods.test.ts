@@ -60,6 +60,8 @@ const TABLE: Record<string, [answers: string[], request: object, served?: string
   Defragment: [ROOT, {}],
   MoveLeader: [ROOT, { targetID: 1n }, "bad leader transferee"],
   Downgrade: [ROOT, { version: "x" }, "wrong downgrade target version format"],
+  Activity: [ROOT, { durationMs: 1 }],
+  RevisionAges: [USER, {}],
   "Health/Check": [OPEN, {}],
   "Health/List": [OPEN, {}],
   "Health/Watch": [OPEN, {}],

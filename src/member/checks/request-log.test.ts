@@ -115,3 +115,13 @@ test("a trace names the steps that took their share of the time", () => {
   };
   assert.deepEqual(lines, [["info", "trace", fields]]);
 });
+
+test("the latest slow calls are kept in short, and no fast one, also at log level debug", () => {
+  const { log } = listen({ isTalkative: true });
+  const request = { ...call.request, text: "x".repeat(1000) };
+  for (let ms = 200; ms > 90; ms--) log.answered({ ...call, request, ms });
+  assert.deepEqual(
+    log.slowRequests().map((slow) => [slow.durationMs, slow.request.length]),
+    Array.from({ length: 20 }, (_, i) => [120 - i, 200]),
+  );
+});

@@ -1,4 +1,5 @@
 import type { Applied } from "../../apply/index.ts";
+import { bytesToText, textToBytes } from "../../base/index.ts";
 import {
   api,
   decodeMessage,
@@ -55,6 +56,10 @@ const SPELLED_BYTES_MAX = 16 * 1024;
 /** Log lines per second. Of further ones, one in a hundred is written, as etcd's log does. */
 const LINES_PER_SECOND = 100;
 
+/** The latest slow calls stay in memory, each with the beginning of its request. */
+const KEPT_CALLS = 20;
+const KEPT_CHARS = 200;
+
 /**
  * Log lines about slow requests. Their texts are etcd's, because people search and alert for them.
  * Texts are built only for lines that are written: this must not make a slow server slower.
@@ -66,6 +71,8 @@ export class RequestLog {
   readonly #calls: Sample;
   readonly #options: RequestLogOptions;
   readonly #logsAll: boolean;
+  readonly #slowMs: number;
+  readonly #kept: { readonly at: number; readonly call: Omit<api.SlowRequest, "ageMs"> }[] = [];
   #traces = 0;
 
   constructor(options: RequestLogOptions) {
@@ -74,7 +81,8 @@ export class RequestLog {
     this.#entries = new Sample(options.time);
     this.#calls = new Sample(options.time);
     this.#logsAll = lines.isOn("debug");
-    this.limitMs = this.#logsAll ? -1 : Math.min(TRACE_MS, warningApplyMs, warningUnaryMs);
+    this.#slowMs = Math.min(TRACE_MS, warningApplyMs, warningUnaryMs);
+    this.limitMs = this.#logsAll ? -1 : this.#slowMs;
   }
 
   /** An entry was applied. `applied` has a reply only on the member whose client waits for it. */
@@ -139,8 +147,10 @@ export class RequestLog {
   /**
    * A call was answered. At log level debug there is a line for each call, otherwise for slow ones.
    */
-  answered({ path, remote, ms, request, response }: CallStats): void {
+  answered(call: CallStats): void {
+    const { path, remote, ms, request, response } = call;
     const { lines, text, warningUnaryMs } = this.#options;
+    if (ms > this.#slowMs) this.#keep(call);
     if (!this.#logsAll && ms <= warningUnaryMs) return;
     const fields = {
       "start time": text.timeAgo(ms),
@@ -155,6 +165,19 @@ export class RequestLog {
     };
     if (this.#logsAll) lines.debug("request stats", fields);
     else lines.warn("request stats", fields);
+  }
+
+  #keep({ path, remote, ms, request }: CallStats): void {
+    // The text is copied, because a slice of a string keeps the whole string in memory.
+    const text = bytesToText(textToBytes(request.text.slice(0, KEPT_CHARS)));
+    const call = { durationMs: Math.round(ms), method: path, client: remote, request: text };
+    if (this.#kept.push({ at: this.#options.time.now(), call }) > KEPT_CALLS) this.#kept.shift();
+  }
+
+  /** The latest slow calls, oldest first. */
+  slowRequests(): api.SlowRequest[] {
+    const now = this.#options.time.now();
+    return this.#kept.map(({ at, call }) => ({ ageMs: Math.round(now - at), ...call }));
   }
 
   /** Writes a trace. Steps that took only a small part of the time are left out. */

@@ -41,6 +41,7 @@ export class WatchHub {
   #generation = 0;
   readonly #wake: () => void;
   readonly #sentAtOnceMax: number;
+  readonly #streams = new Set<WatchStream>();
   readonly #synced = new WatcherIndex();
   /** Watchers that are behind and whose stream has room, the longest waiting first. */
   readonly #ready = new Set<Watcher>();
@@ -77,7 +78,14 @@ export class WatchHub {
 
   open(sink: WatchSink): WatchStream {
     this.counters.streams++;
-    return new WatchStream(this, sink);
+    const stream = new WatchStream(this, sink);
+    this.#streams.add(stream);
+    return stream;
+  }
+
+  /** All watchers. Watchers may come and go between the steps of the iteration. */
+  *watchers(): Iterable<Watcher> {
+    for (const stream of this.#streams) yield* stream.watchers();
   }
 
   /** Events in backlogs, counted once for each watcher that is to get them. */
@@ -186,7 +194,8 @@ export class WatchHub {
   }
 
   /** For streams. */
-  streamClosed(): void {
+  streamClosed(stream: WatchStream): void {
+    this.#streams.delete(stream);
     this.counters.streams--;
   }
 

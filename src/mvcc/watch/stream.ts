@@ -113,7 +113,12 @@ export class WatchStream {
   close(): void {
     for (const watcher of this.#watchers.values()) this.#hub.removeWatcher(watcher);
     this.#watchers.clear();
-    this.#hub.streamClosed();
+    this.#hub.streamClosed(this);
+  }
+
+  /** For the hub. */
+  watchers(): Iterable<Watcher> {
+    return this.#watchers.values();
   }
 
   /** For the hub: sends events. The stream must have room. */

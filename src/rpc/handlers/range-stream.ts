@@ -94,7 +94,7 @@ class RangeSender {
   }
 
   async run(): Promise<void> {
-    const { member, state, authorizer } = this.#context;
+    const { member, state, authorizer, activity } = this.#context;
     const { store, auth } = state;
     const denial = authorizer.refusalToRead(this.#call.caller, this.#request);
     if (denial !== undefined) return this.#call.end(fail(denial));
@@ -112,6 +112,7 @@ class RangeSender {
       const query = { ...this.#request, key, revision, limit, withoutCount: !countOnly };
       const result = await this.#context.slicer.run(store.range(query));
       if (typeof result === "string") return this.#call.end(fail(result));
+      activity.read(this.#request.key, result.kvs.byteLength, this.#sent === 0 ? 1 : 0);
       this.#sent += result.kvs.length;
       const next = result.more ? keyAfterLast(result) : undefined;
       if (next === undefined || this.#sent === total) {

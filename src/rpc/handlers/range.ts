@@ -1,5 +1,6 @@
 import { checkRange } from "../../apply/index.ts";
 import type { SliceResult, Slices } from "../../base/index.ts";
+import { messageLength } from "../../grpc/index.ts";
 import { errorText, OPERATION } from "../../member/index.ts";
 import type { RangeResult, RevisionRefusal } from "../../mvcc/index.ts";
 import {
@@ -101,6 +102,8 @@ class RangeRead {
     const { kvs } = result;
     const message = this.#context.replies.range(result, this.#context.raftTerm);
     if (slowMs !== undefined) this.#logSlow(slowMs, undefined, { result, message });
+    const { activity } = this.#context;
+    if (activity.isRecording) activity.read(this.#request.key, messageLength(message));
     // The next reply reuses a lent buffer, so what cannot be sent now is copied.
     this.#call.reply(message, kvs.isLent ? "copy" : undefined);
     kvs.release();

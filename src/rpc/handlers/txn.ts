@@ -30,6 +30,7 @@ export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCal
   }
   call.span &&= txnSpan(call.span, decoded);
   if (!isReadOnly(decoded)) {
+    context.activity.readByTxn(decoded, 0);
     context.propose(REQUEST.txn, request, call);
     return;
   }
@@ -69,6 +70,7 @@ async function readTxn(
     if (context.member.requestLog.shouldLogRead(waitedMs + ms, ms)) {
       logSlow(context, call, { bytes, ms, waitedMs, message, error });
     }
+    context.activity.readByTxn(request, message?.length ?? 0);
     call.settle({ error, message });
     return;
   }

@@ -20,6 +20,11 @@ export class ClientRequests {
     this.#tally(type, metadata.get("client-api-version") ?? UNKNOWN).count++;
   }
 
+  /** The number of all calls. */
+  get total(): number {
+    return [...this.entries()].reduce((sum, { count }) => sum + count, 0);
+  }
+
   *entries(): Iterable<RequestTally> {
     yield* this.#unary.values();
     yield* this.#stream.values();

@@ -3,9 +3,10 @@ import type { Family, Labels, Sample } from "../../../observe/index.ts";
 import type { Sources } from "./metrics.ts";
 
 /**
- * As in etcd, series of these services appear with the first call; all others exist from the start.
+ * Series of locks and elections appear with the first call, as in etcd, and so do those of quord's
+ * own service. All others exist from the start.
  */
-const SHOWN_LATER = /^\/v3(lock|election)pb\./;
+const SHOWN_LATER = /^\/(v3lock|v3election|quord)pb\./;
 
 /** The metrics of grpc-prometheus, one series for each method. */
 export function grpcFamilies({ stats }: Sources): Family[] {
