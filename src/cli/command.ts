@@ -19,6 +19,8 @@ export interface Command<C> {
   readonly example?: string;
   /** The heading in the root's help under which the command is listed. */
   readonly group?: string;
+  /** etcd's tool lacks the command. It has no abbreviation, so that `t` still stands for `txn`. */
+  readonly isExtra?: boolean;
   readonly flags: Flags;
   /** Flags that the subcommands take, too. */
   readonly persistentFlags?: Flags;
@@ -232,7 +234,9 @@ function takesNext(arg: string, flags: Flags): boolean {
 /** Finds a command by its name, or by a beginning that no other name has. */
 function matching<C>(commands: readonly Command<C>[], typed: string): Command<C> | undefined {
   const exact = commands.find((command) => nameOf(command) === typed);
-  const candidates = commands.filter((command) => nameOf(command).startsWith(typed));
+  const candidates = commands.filter(
+    (command) => command.isExtra !== true && nameOf(command).startsWith(typed),
+  );
   return exact ?? (candidates.length === 1 ? candidates[0] : undefined);
 }
 
@@ -243,13 +247,18 @@ function unknownCommand<C>(path: Path<C>, rest: readonly string[]): string | und
   if (at < 0) return undefined;
   const typed = rest[at]!;
   const near = (path[0]!.commands ?? [])
-    .map(nameOf)
-    .filter(
-      (name) => distance(typed.toLowerCase(), name) <= 2 || name.startsWith(typed.toLowerCase()),
-    );
+    .filter((command) => isNear(command, typed.toLowerCase()))
+    .map(nameOf);
   const hint =
     near.length === 0 ? "" : `\n\nDid you mean this?\n${near.map((n) => `\t${n}\n`).join("")}`;
   return `unknown command "${typed}" for "${nameOf(path[0]!)}"${hint}`;
+}
+
+/** An extra command is proposed only for a near miss, so that other errors read as etcd's do. */
+function isNear(command: Command<never>, typed: string): boolean {
+  const name = nameOf(command);
+  if (command.isExtra === true) return distance(typed, name) <= 1;
+  return distance(typed, name) <= 2 || name.startsWith(typed);
 }
 
 /** Levenshtein distance: the number of letters to change, add or drop. */
