@@ -36,7 +36,7 @@ const BUNDLE: BuildOptions = {
 };
 
 /** The bundles contain these libraries, whose licenses have to come with them. */
-const LICENSES = { yaml: "LICENSE", bcryptjs: "LICENSE", jose: "LICENSE.md" };
+const LICENSES = { yaml: "LICENSE", bcryptjs: "LICENSE", jose: "LICENSE.md", diff: "LICENSE" };
 
 rmSync(`${root}dist`, { recursive: true, force: true });
 const start = await startOfProcess();

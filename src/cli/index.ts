@@ -53,7 +53,7 @@ export { Descriptor, type Output } from "./output.ts";
 export { ignoredSignals, userEnvironment } from "./launched.ts";
 export { Page } from "./page.ts";
 export { Progress } from "./progress.ts";
-export type { Table } from "./table.ts";
+export { columnsOf, type Table } from "./table.ts";
 export { usageText } from "./usage.ts";
 export { FORMATS, type Format, render, type View } from "./view.ts";
 export { lookUpSrv, type SrvRecord } from "./srv.ts";

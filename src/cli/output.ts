@@ -6,8 +6,11 @@ import { EXIT } from "./command.ts";
 export interface Output {
   write(chunk: string | Uint8Array): unknown;
   readonly isTTY?: boolean;
-  /** The width of a terminal. */
+  /** The size of a terminal. */
   readonly columns?: number;
+  readonly rows?: number;
+  /** Resolves when all is written. A long output waits for it, so that it does not fill memory. */
+  flushed?(): Promise<void>;
 }
 
 /** The status that a shell reports for a program that SIGPIPE ended. */
@@ -34,13 +37,16 @@ export class Descriptor implements Output {
     return this.#nodeStream().columns;
   }
 
+  get rows(): number {
+    return this.#nodeStream().rows;
+  }
+
   write(chunk: string | Uint8Array): void {
     let rest: Uint8Array = typeof chunk === "string" ? Buffer.from(chunk) : chunk;
     while (rest.length > 0 && this.#stream === undefined) rest = rest.subarray(this.#some(rest));
     if (rest.length > 0) this.#stream!.write(rest);
   }
 
-  /** Resolves when all is written. */
   flushed(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#stream === undefined) resolve();

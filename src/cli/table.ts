@@ -39,7 +39,7 @@ const WIDE =
 const NARROW = /[\p{M}\u200b-\u200d]/gu;
 
 /** The width of a text in columns of a terminal. */
-function columnsOf(text: string): number {
+export function columnsOf(text: string): number {
   const wide = text.match(WIDE)?.length ?? 0;
   const none = text.match(NARROW)?.length ?? 0;
   return [...text].length + wide - none;

@@ -15,7 +15,6 @@ type Row = readonly [group: string, name: string, short: string, load: Load];
 
 /**
  * After a typing mistake quordctl proposes similar commands in this order, which is etcdctl's.
- * Put a command that etcdctl lacks at the end.
  */
 const ROWS: readonly Row[] = [
   [
@@ -159,7 +158,26 @@ const ROWS: readonly Row[] = [
   ],
 ];
 
+/** Commands that etcdctl lacks. */
+const EXTRA_ROWS: readonly Row[] = [
+  [
+    KEYS,
+    "diff",
+    "Show what changed between two revisions",
+    () => import("./commands/diff.ts").then((m) => m.diff),
+  ],
+  [
+    CLUSTER,
+    "top",
+    "Show members, busy prefixes, watchers and slow requests",
+    () => import("./commands/top.ts").then((m) => m.top),
+  ],
+];
+
 /** All commands. The code of each is loaded when it is called. */
 export function commands(program: string): readonly Command<Ctl>[] {
-  return ROWS.map(([group, name, short, load]) => lazy(name, short, () => load(program), group));
+  const command = ([group, name, short, load]: Row): Command<Ctl> =>
+    lazy(name, short, () => load(program), group);
+  const extra = (row: Row): Command<Ctl> => ({ ...command(row), isExtra: true });
+  return [...ROWS.map(command), ...EXTRA_ROWS.map(extra)];
 }

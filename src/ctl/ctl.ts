@@ -35,6 +35,8 @@ export interface ConnectOptions {
   readonly status?: number;
   /** Replaces the access by the global flags. */
   readonly access?: Access;
+  /** Writes no log lines about failed calls: the command explains them itself. */
+  readonly isQuiet?: boolean;
 }
 
 /** The credentials of the user, and the settings for TLS. */
@@ -113,6 +115,13 @@ export class Ctl {
     return this.flags["write-out"] as Format;
   }
 
+  /** Throws `Exit` if `--write-out` names another format. */
+  requireFormat(...formats: readonly Format[]): void {
+    this.configure();
+    if (formats.includes(this.format)) return;
+    throw new Exit(EXIT.badFeature, `${this.format} not supported as output format`);
+  }
+
   show(view: AnswerView): void {
     this.out(render(view, this.format, (page) => new AnswerLines(page, this.flags.hex)));
   }
@@ -183,15 +192,16 @@ export class Ctl {
       ...credentials,
       ...this.#limits(status),
       tls,
-      onFailedAttempt: (attempt) => this.err(report(attempt)),
+      onFailedAttempt: options.isQuiet ? undefined : (attempt) => this.err(report(attempt)),
     });
-    this.#clients.push(client);
     const deadline = Deadline.within(client.dialTimeoutMs);
     try {
       await client.authenticate(deadline);
     } catch (error) {
+      client.close();
       throw new Exit(status, describeError(error, deadline));
     }
+    this.#clients.push(client);
     return client;
   }
 

@@ -5,6 +5,9 @@ import { endWithUs, freshDir, type Member } from "../lib/processes.ts";
 import { atTerminal, textOfTerminal } from "../lib/terminal.ts";
 import { candidateNames, helpOutline } from "./help-outline.ts";
 
+/** Lines of help and of completion with the commands and flags that only quordctl has. */
+const EXTRAS = /^ *(diff|top|--human)\n/gm;
+
 const TIMEOUT_MS = 20_000;
 /** How long a command has run when something happens to it. */
 const MEANWHILE_MS = 2_500;
@@ -96,9 +99,9 @@ export interface Served {
  * otherwise tidied.
  */
 export function comparable(line: string, text: string, tidied: (text: string) => string): string {
-  if (line.startsWith("__complete")) return candidateNames(text);
+  if (line.startsWith("__complete")) return candidateNames(text).replace(EXTRAS, "");
   const outline = helpOutline(text);
-  return outline === text ? tidied(text) : outline;
+  return outline === text ? tidied(text) : `${outline}\n`.replace(EXTRAS, "");
 }
 
 /** One program, and the server it talks to. */

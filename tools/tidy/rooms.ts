@@ -62,7 +62,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
   ctl: {
     kind: "edge",
     imports: ["base", "timers", "proto", "net", "client", "cli"],
-    folders: ["printers", "commands"],
+    folders: ["printers", "top", "commands"],
   },
   utl: {
     kind: "edge",

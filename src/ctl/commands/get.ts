@@ -51,12 +51,14 @@ With <range_end>, the command reads all keys from <key> up to <range_end>, which
 is not read itself. Each key and each value is printed on a line of its own.`,
   example: `
 quordctl put greeting hello
-quordctl get greeting`,
-  flags: getFlags,
+quordctl get greeting
+quordctl get greeting --human`,
+  flags: { ...getFlags, human: boolFlag("show values readably, with revision, age and lease") },
   run: async ({ args, context: ctl }, flags) => {
     const request = rangeRequest(args, flags);
     const deadline = await commandDeadline(ctl);
-    const client = await ctl.connect();
+    if (flags.human && ctl.format !== "simple") badArgs("--human is only for `--write-out=simple`");
+    const client = await ctl.connect(undefined, { isQuiet: flags.human });
     const answer = flags.stream
       ? await readStream(client, request, deadline)
       : await range(client, request, deadline);
@@ -66,7 +68,9 @@ quordctl get greeting`,
     if (flags["print-value-only"] && ctl.format !== "simple") {
       badArgs("print-value-only is only for `--write-out=simple`");
     }
-    showRange(ctl, answer, { valueOnly: flags["print-value-only"] });
+    if (!flags.human) return showRange(ctl, answer, { valueOnly: flags["print-value-only"] });
+    const { showHuman } = await import("./get-human.ts");
+    await showHuman(ctl, client, answer, flags);
   },
 });
 

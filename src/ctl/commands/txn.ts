@@ -26,7 +26,7 @@ import type { Page } from "../../cli/index.ts";
 import { keyValueLines } from "../printers/simple.ts";
 import { messageView } from "../printers/view.ts";
 import { deleteFields, deleteLines, deleteRequest, del } from "./del.ts";
-import { get, type GetFlags, rangeRequest } from "./get.ts";
+import { get, type GetFlags, getFlags, rangeRequest } from "./get.ts";
 import { put, putFields, putLines, putRequest } from "./put.ts";
 
 export const txn = define({
@@ -91,7 +91,7 @@ const REQUESTS: Command<Ctl> = {
   flags: {},
   commands: [
     lazy("put", "", async () => put),
-    lazy("get", "", async () => get),
+    lazy("get", "", async () => ({ ...get, flags: getFlags })),
     lazy("del", "", async () => del),
   ],
 };

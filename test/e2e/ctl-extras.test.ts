@@ -1,0 +1,155 @@
+/** The commands that etcdctl lacks, against real servers: quord, and etcd if it is built. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { after, before, describe, test } from "node:test";
+import { assertRefused, type Run, runCtl } from "../../src/ctl/testing.ts";
+import type { Report } from "../../src/ctl/top/report.ts";
+import { ctlProgram, peer } from "../lib/binaries.ts";
+import { endWithUs, type Member, startMember } from "../lib/processes.ts";
+import { atTerminal } from "../lib/terminal.ts";
+
+const PATIENT = "--command-timeout=1m";
+/** Every request counts as slow. */
+const FLAGS = ["--max-txn-ops=6000", "--bcrypt-cost=4", "--warning-unary-request-duration=1ns"];
+
+let member: Member;
+
+function ctl(line: string, stdin = ""): Promise<Run> {
+  return runCtl([`--endpoints=${member.endpoint}`, PATIENT, ...line.split(" ")], { stdin });
+}
+
+async function out(line: string, stdin = ""): Promise<string> {
+  const run = await ctl(line, stdin);
+  assert.equal(run.status, 0, run.err);
+  return String(run.out);
+}
+
+async function checkDiff(): Promise<void> {
+  await out("txn", "\nput a [1,2]\nput b old\nput c same\nput d kept\n\n\n");
+  for (const line of ["put a [1,3]", "del b", "put c same", "put e new", "put f 1", "del f"])
+    await out(line);
+  const run = await ctl("diff 2..");
+  assert.equal(
+    String(run.out) + run.err,
+    `changed a  (revision 3)
+    [
+      1,
+  -   2
+  +   3
+    ]
+deleted b
+  - old
+changed c  (revision 5)
+  (same value)
+added   e  (revision 6)
+  + new
+Revisions 2..8: 1 added, 2 changed, 1 deleted
+`,
+  );
+  assert.equal(await out("diff 8..2 b d --keys-only"), "added   b\nchanged c\n");
+  assert.deepEqual(JSON.parse(await out("diff 2..7 f -w json")), {
+    change: "added",
+    after: { key: "Zg==", create_revision: 7, mod_revision: 7, version: 1, value: "MQ==" },
+  });
+}
+
+async function checkPages(): Promise<void> {
+  const puts = Array.from({ length: 5002 }, (_, i) => `put p/${1000 + i} v\n`);
+  await out("txn", `\n${puts.join("")}\n\n`);
+  // `t` stands for `txn`, as with etcdctl, although `top` begins with the same letter.
+  await out("t", "\ndel p/1000\nput p/6000 w\ndel p/6001\n\n\n");
+  assert.equal(
+    await out("diff 9..10 p/ --prefix --keys-only"),
+    "deleted p/1000\nchanged p/6000\ndeleted p/6001\n",
+  );
+}
+
+async function checkRefusals(): Promise<void> {
+  await out("compaction 5");
+  const required = "etcdserver: mvcc: required revision";
+  await assertRefused(ctl, [
+    ["diff 4..6", 1, `cannot read revision 4: ${required} has been compacted`],
+    ["diff 5..99", 1, `cannot read revision 99: ${required} is a future revision`],
+    ["diff 0..3", 128, 'bad revisions "0..3": expected FROM..TO or FROM.., with numbers from 1 on'],
+    ["diff 5..5 -w table", 4, "table not supported as output format"],
+    ["get a --human -w json", 128, "--human is only for `--write-out=simple`"],
+    ["top --interval=2m", 128, "--interval must be from 100ms to 1m0s"],
+    ["top --depth=0", 128, "--depth must be from 1 to 16"],
+  ]);
+}
+
+async function checkHuman(): Promise<void> {
+  const [, id] = (await out("lease grant 7200")).split(" ");
+  await out(`put h hello --lease=${id}`);
+  const age = member.kind === "quord" ? "[^,]+ old" : "age unknown";
+  const facts = `revision 11, ${age}, version 1, created at revision 11, 5 B`;
+  const run = await ctl("get h --human");
+  assert.match(
+    String(run.out) + run.err,
+    new RegExp(`^h\n  ${facts}\n  lease ${id}, \\w+ of 2h left\n  \\| hello\n$`),
+  );
+  await out(`lease revoke ${id}`);
+  assert.match(await out("get h --human --rev=11"), /lease \w+, ended\n/);
+}
+
+async function checkReports(): Promise<void> {
+  await out("txn", 'value("s") != "secret"\n\nput s secret\n\n\n');
+  const text = await out("top --interval=100ms --count=2 -w json");
+  const reports = text
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line) as Report);
+  assert.deepEqual(
+    reports.map(({ members }) => members[0]!.role),
+    ["leader", "leader"],
+  );
+  const txn = reports[0]!.slow_requests?.find(({ request }) => request.includes('key:"s"'));
+  assert.equal(txn?.method, member.kind === "quord" ? "/etcdserverpb.KV/Txn" : undefined);
+  assert.doesNotMatch(text, /secret/);
+}
+
+async function checkTerminal(): Promise<void> {
+  const words = [`--endpoints=${member.endpoint}`, PATIENT, "top", "--interval=100ms"];
+  const child = spawn(...atTerminal(ctlProgram("quord"), words), {
+    env: { ...process.env, TERM: "xterm" },
+  });
+  endWithUs(child);
+  let shown = "";
+  child.stdout.on("data", (chunk: Buffer) => {
+    if (!shown.includes("leader") && (shown + chunk).includes("leader")) child.stdin.write("q");
+    shown += chunk;
+  });
+  assert.deepEqual(await once(child, "close"), [0, null]);
+  assert.ok(shown.startsWith("\x1b[?1049h") && shown.endsWith("\x1b[?25h\x1b[?1049l"), shown);
+}
+
+async function checkUsers(): Promise<void> {
+  for (const line of ["user add root:r", "user add u:p", "role add r", "user grant-role u r"])
+    await out(line);
+  await out("role grant-permission r read a");
+  await out("auth enable");
+  await assertRefused(ctl, [
+    ["top", 1, "top needs a user with the role root: etcdserver: user name is empty"],
+    ["top --user=u:p", 1, "top needs a user with the role root: etcdserver: permission denied"],
+    ["diff 5.. --user=u:p", 1, "etcdserver: permission denied"],
+  ]);
+  assert.match(await out("top --user=root:r --interval=100ms"), /BUSIEST PREFIXES/);
+  assert.match(await out("get a --human --user=u:p"), /revision 3, [^,]*old/);
+  assert.equal(await out("diff 5.. a --user=u:p"), "");
+}
+
+for (const kind of ["quord", "etcd"] as const) {
+  describe(`against ${kind}`, { skip: kind === "etcd" && peer("etcd") === undefined }, () => {
+    before(async () => (member = await startMember(kind, { flags: FLAGS })));
+    after(() => member.stop());
+    test("diff shows the net change between two revisions", checkDiff);
+    test("diff goes on behind the end of a page", checkPages);
+    test("errors name the revision or the flag that is at fault", checkRefusals);
+    test("get --human shows the age if the server knows it, and the lease", checkHuman);
+    test("top prints reports as JSON, with slow requests but without their values", checkReports);
+    if (kind === "etcd") return;
+    test("top gives the terminal back", checkTerminal);
+    test("top is for root, the others for any user who may read the keys", checkUsers);
+  });
+}
