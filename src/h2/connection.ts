@@ -188,6 +188,7 @@ export class Connection<Owner> {
   sendHead(stream: Stream<Owner>, fields: readonly EncodedField[], last: boolean): void {
     if (stream.localEnded || stream.closed) return;
     stream.localEnded = last;
+    stream.headSent = true;
     this.#sender.headers(stream, fields, last);
     this.#pings?.entitle();
     this.#flushSoon();

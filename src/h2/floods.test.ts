@@ -131,6 +131,15 @@ test("a client may say NO_ERROR to each request that was answered early", () => 
   assert.equal(server.connection.isOpen, true);
 });
 
+test("a client may end any number of watches that the server has confirmed", () => {
+  const server = Subject.server();
+  server.onHead = (stream) => {
+    server.connection.sendHead(stream, [new EncodedField(":status", "200")], false);
+  };
+  for (let i = 0; i < 5000; i++) server.feed(headers(streamId(i)), rst(streamId(i), 8));
+  assert.equal(server.connection.isOpen, true);
+});
+
 test("bodies that come after an early answer are no mistake, however many", () => {
   const server = Subject.server();
   server.onHead = (stream) => {

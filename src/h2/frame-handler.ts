@@ -123,9 +123,12 @@ export class FrameHandler<Owner> implements FrameSink {
     if (streams.isIdle(id)) violation("RST_STREAM on an idle stream");
     const code = readUint32(bytes, start);
     const stream = streams.get(id);
-    // Clients send NO_ERROR for a request that is already answered. All other resets discard work
-    // of the server.
-    const harmless = stream === undefined && code === ErrorCode.noError;
+    // Clients send NO_ERROR for a request that is already answered, and a reset is their only way
+    // to end a watch. All other resets discard work of the server.
+    const harmless =
+      stream === undefined
+        ? code === ErrorCode.noError
+        : stream.headSent && !stream.remoteEnded && stream.queuedBytes === 0;
     if (role === "server" && !harmless) {
       this.#connection.floods.resets.count(this.#connection.nowMs);
     }

@@ -12,6 +12,8 @@ export class Stream<Owner> {
   owner: Owner | undefined = undefined;
   /** The peer's header list was received. The next one is its trailers. */
   headReceived = false;
+  /** This side has sent its header list. */
+  headSent = false;
   /** The peer has sent END_STREAM. */
   remoteEnded = false;
   /** This side has ended its half. END_STREAM may still be queued. */
