@@ -56,4 +56,4 @@ export { Progress } from "./progress.ts";
 export { columnsOf, type Table } from "./table.ts";
 export { usageText } from "./usage.ts";
 export { FORMATS, type Format, render, type View } from "./view.ts";
-export { lookUpSrv, type SrvRecord } from "./srv.ts";
+export { type ClientRecord, lookUpClientRecords, lookUpSrv, type SrvRecord } from "./srv.ts";

@@ -28,8 +28,8 @@ test("the records of the first name that has any are returned, lowest priority n
   };
   const search = { domains: ["x", "y", "z"], dots: 1 };
   const found = [
-    { host: "n1", port: 1 },
-    { host: "n2", port: 2 },
+    { host: "n1", port: 1, priority: 1, weight: 0 },
+    { host: "n2", port: 2, priority: 2, weight: 0 },
   ];
   assert.deepEqual(await lookUpSrv("a", ask, search), found);
   assert.deepEqual(asked, ["a.x.", "a.y."]);

@@ -11,6 +11,41 @@ export interface SrvRecord {
   readonly port: number;
 }
 
+/** Of the records with the lowest priority number, those with more weight are chosen more often. */
+interface Rank {
+  readonly priority: number;
+  readonly weight: number;
+}
+
+/** A member as its clients find it in DNS. */
+export interface ClientRecord extends Rank {
+  readonly url: string;
+}
+
+/**
+ * The members in the SRV records of a domain, those with TLS first. `name` is the suffix of the
+ * service, or "". Rejects with etcd's text if there are no records at all.
+ */
+export async function lookUpClientRecords(domain: string, name: string): Promise<ClientRecord[]> {
+  const lookUp = async (service: string, scheme: string): Promise<ClientRecord[]> => {
+    const records = await lookUpSrv(`_${service}${name && `-${name}`}._tcp.${domain}`);
+    return records.map(({ host, port, priority, weight }) => ({
+      url: `${scheme}://${host}:${port}`,
+      priority,
+      weight,
+    }));
+  };
+  const both = await Promise.allSettled([
+    lookUp("etcd-client-ssl", "https"),
+    lookUp("etcd-client", "http"),
+  ]);
+  if (both.every((found) => found.status === "rejected")) {
+    const reasons = both.map((found) => (found as PromiseRejectedResult).reason.message);
+    throw new Error(`dns lookup errors: ${reasons.join(" and ")}`);
+  }
+  return both.flatMap((found) => (found.status === "fulfilled" ? found.value : []));
+}
+
 /**
  * The SRV records of a name such as `_etcd-client._tcp.example.com`, the lowest priority number
  * first. Short names are completed by the system's search domains. Rejects with Go's error text.
@@ -19,7 +54,7 @@ export async function lookUpSrv(
   name: string,
   ask: (name: string) => Promise<Found[]> = resolveSrv,
   search: NameSearch = systemSearch(),
-): Promise<SrvRecord[]> {
+): Promise<(SrvRecord & Rank)[]> {
   let problem: unknown;
   for (const full of fullNames(name, search)) {
     try {
@@ -33,10 +68,15 @@ export async function lookUpSrv(
   throw new Error(`lookup ${name} on ${server()}: ${reason}`, { cause: problem });
 }
 
-function places(records: readonly Found[]): SrvRecord[] {
+function places(records: readonly Found[]): (SrvRecord & Rank)[] {
   return records
     .toSorted((a, b) => a.priority - b.priority || b.weight - a.weight)
-    .map(({ name: host, port }) => ({ host: host.replace(/\.$/, ""), port }));
+    .map(({ name: host, port, priority, weight }) => ({
+      host: host.replace(/\.$/, ""),
+      port,
+      priority,
+      weight,
+    }));
 }
 
 function systemSearch(): NameSearch {

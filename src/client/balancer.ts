@@ -1,75 +1,99 @@
 import { CODE } from "../proto/index.ts";
 import { after, type Timer } from "../timers/index.ts";
 import { type Dial, type DialOptions, StatusError, type ClientConnection } from "./connection.ts";
+import { type CallContext, within } from "./context.ts";
 
-const BACKOFF_FIRST_MS = 1_000;
-const BACKOFF_MAX_MS = 120_000;
-const BACKOFF_GROWTH = 1.6;
+/** The pause between attempts to connect stays short, so that a member's return is noticed soon. */
+const BACKOFF_FIRST_MS = 100;
+const BACKOFF_MAX_MS = 1_000;
+/** How long a member that has failed a call gets no calls, if there are other members. */
+const DEMOTED_MS = 1_000;
 
-/** A call that waits for a connection. */
-interface Waiter {
-  resolve(connection: ClientConnection): void;
-  reject(error: StatusError): void;
+export interface BalancerOptions extends DialOptions {
+  readonly endpoints: readonly string[];
+  readonly dial: Dial;
+  /** A call that has waited this long for a connection fails as Unavailable. */
+  readonly connectWaitMs?: number | undefined;
 }
 
 /**
  * Keeps a connection to each endpoint, opened by the first call and again after it has broken.
- * Calls take turns over the open connections; while there is none, a call waits for one until its
- * deadline.
+ * Calls take turns over the open connections; while there is none, a call waits for one.
  */
 export class Balancer {
-  readonly #dial: Dial;
-  readonly #options: DialOptions;
+  readonly #options: BalancerOptions;
   #slots: Slot[];
   /** Endpoints that were replaced. Calls may still be under way on their connections. */
-  readonly #dropped: Slot[] = [];
-  readonly #waiters = new Set<Waiter>();
+  #dropped: Slot[] = [];
+  readonly #waiters = new Set<PromiseWithResolvers<ClientConnection>>();
+  readonly #closing = new AbortController();
   #turn = 0;
-  #closed = false;
   #lastError: string | undefined;
 
-  constructor(endpoints: readonly string[], dial: Dial, options: DialOptions) {
-    this.#dial = dial;
+  constructor(options: BalancerOptions) {
     this.#options = options;
-    this.#slots = endpoints.map((endpoint) => new Slot(endpoint));
+    this.#slots = options.endpoints.map((endpoint) => new Slot(endpoint));
   }
 
   get size(): number {
     return this.#slots.length;
   }
 
+  get endpoints(): string[] {
+    return this.#slots.map(({ endpoint }) => endpoint);
+  }
+
+  get isClosed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
   /** Calls under way stay on their connections; new calls go to these endpoints. */
   setEndpoints(endpoints: readonly string[]): void {
-    const known = new Map(this.#slots.map((slot) => [slot.endpoint, slot]));
+    const known = new Map([...this.#dropped, ...this.#slots].map((slot) => [slot.endpoint, slot]));
     this.#slots = endpoints.map((endpoint) => known.get(endpoint) ?? new Slot(endpoint));
     for (const slot of this.#slots) known.delete(slot.endpoint);
-    for (const slot of known.values()) this.#dropped.push(slot);
+    this.#dropped = [...known.values()].filter((slot) => slot.isBusy || slot.open !== undefined);
     if (this.#waiters.size > 0) this.#connectAll();
   }
 
-  /** Rejects with DeadlineExceeded. */
-  async pick(timeoutMs: number | undefined): Promise<ClientConnection> {
-    const open = this.#slots.flatMap((slot) => (slot.open === undefined ? [] : [slot.open]));
-    // A server that could not be reached may be back.
-    if (open.length < this.#slots.length) this.#connectAll();
-    if (open.length > 0) return open[this.#turn++ % open.length]!;
-    const { promise, resolve, reject } = Promise.withResolvers<ClientConnection>();
-    const waiter = { resolve, reject };
+  /** The connection whose turn it is; undefined if none is open. */
+  pick(): ClientConnection | undefined {
+    let demoted: Slot | undefined;
+    for (let left = this.#slots.length; left > 0; left--) {
+      const slot = this.#slots[this.#turn++ % this.#slots.length]!;
+      // A server that could not be reached may be back.
+      if (slot.open === undefined) this.#connectAll();
+      else if (slot.isInGoodStanding) return slot.open;
+      else if (demoted === undefined || slot.demotedUntil < demoted.demotedUntil) demoted = slot;
+    }
+    return demoted?.open;
+  }
+
+  /** The next connection that opens. Call after `pick` has found none. Rejects with `StatusError`. */
+  async wait(context: CallContext): Promise<ClientConnection> {
+    if (this.isClosed) throw closed();
+    const waiter = Promise.withResolvers<ClientConnection>();
+    const { connectWaitMs = Infinity } = this.#options;
+    const timer = after(connectWaitMs, () => waiter.reject(this.#unreachable()));
     this.#waiters.add(waiter);
-    const timer =
-      timeoutMs === undefined ? undefined : after(timeoutMs, () => reject(this.#late()));
-    return promise.finally(() => {
-      timer?.stop();
+    try {
+      return await within(waiter.promise, context, () => this.#late());
+    } finally {
+      timer.stop();
       this.#waiters.delete(waiter);
-    });
+    }
+  }
+
+  /** Prefers the other connections for a while. */
+  demote(connection: ClientConnection): void {
+    const slot = this.#slots.find((each) => each.connection === connection);
+    if (slot !== undefined) slot.demotedUntil = performance.now() + DEMOTED_MS;
   }
 
   close(): void {
-    this.#closed = true;
+    this.#closing.abort();
     for (const slot of [...this.#slots, ...this.#dropped]) slot.close();
-    for (const waiter of this.#waiters) {
-      waiter.reject(new StatusError(CODE.canceled, "grpc: the client connection is closing"));
-    }
+    for (const waiter of this.#waiters) waiter.reject(closed());
   }
 
   #late(): StatusError {
@@ -77,7 +101,12 @@ export class Balancer {
       this.#lastError === undefined
         ? "context deadline exceeded while waiting for connections to become ready"
         : `latest balancer error: connection error: desc = "${this.#lastError}"`;
-    return new StatusError(CODE.deadlineExceeded, why);
+    return new StatusError(CODE.deadlineExceeded, why, true);
+  }
+
+  #unreachable(): StatusError {
+    const why = this.#lastError ?? "no connection has opened in time";
+    return new StatusError(CODE.unavailable, `no member is reachable: ${why}`, true);
   }
 
   /** Begins at a random endpoint, so that short-lived clients do not all use the first one. */
@@ -88,39 +117,44 @@ export class Balancer {
   }
 
   #connect(slot: Slot): void {
-    if (slot.busy || slot.open !== undefined || this.#closed) return;
-    slot.busy = true;
-    this.#dial(slot.endpoint, this.#options).then(
+    if (slot.isBusy || slot.open !== undefined || this.isClosed) return;
+    slot.isBusy = true;
+    this.#options.dial(slot.endpoint, { ...this.#options, signal: this.#closing.signal }).then(
       (connection) => this.#connected(slot, connection),
       (error: Error) => this.#failed(slot, error),
     );
   }
 
   #connected(slot: Slot, connection: ClientConnection): void {
-    slot.busy = false;
+    slot.isBusy = false;
     slot.failures = 0;
     slot.connection = connection;
-    if (this.#closed || !this.#slots.includes(slot)) return connection.close();
+    if (this.isClosed || !this.#slots.includes(slot)) return connection.close();
     for (const waiter of this.#waiters) waiter.resolve(connection);
   }
 
   #failed(slot: Slot, error: Error): void {
+    if (this.isClosed) return;
     this.#lastError = error.message;
-    const backoff = BACKOFF_FIRST_MS * BACKOFF_GROWTH ** slot.failures++;
-    slot.timer = after(Math.min(backoff, BACKOFF_MAX_MS), () => {
-      slot.busy = false;
-      if (this.#waiters.size > 0) this.#connect(slot);
+    const backoff = Math.min(BACKOFF_FIRST_MS * 2 ** slot.failures++, BACKOFF_MAX_MS);
+    slot.timer = after(backoff * (1 - Math.random() / 2), () => {
+      slot.isBusy = false;
+      if (this.#waiters.size > 0) this.#connectAll();
     });
   }
 }
+
+const closed = (): StatusError =>
+  new StatusError(CODE.canceled, "grpc: the client connection is closing", true);
 
 /** One endpoint and the connection to it. */
 class Slot {
   readonly endpoint: string;
   connection: ClientConnection | undefined;
   /** A connection is being opened, or the next attempt is scheduled. */
-  busy = false;
+  isBusy = false;
   failures = 0;
+  demotedUntil = 0;
   timer: Timer | undefined;
 
   constructor(endpoint: string) {
@@ -129,6 +163,11 @@ class Slot {
 
   get open(): ClientConnection | undefined {
     return this.connection?.usable === true ? this.connection : undefined;
+  }
+
+  get isInGoodStanding(): boolean {
+    if (this.connection?.isSuspect === true) return false;
+    return this.demotedUntil === 0 || this.demotedUntil < performance.now();
   }
 
   close(): void {

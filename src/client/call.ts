@@ -1,4 +1,5 @@
 import type { Init, Schema } from "../proto/index.ts";
+import type { StatusError } from "./connection.ts";
 
 /** Whether a call may be sent again after the connection broke under it. */
 export type RetryPolicy = "repeatable" | "once";
@@ -42,4 +43,9 @@ export interface MessageStream<Q, R> {
   /** Undefined when the server ended well. Rejects with `StatusError`. */
   next(): Promise<R | undefined>;
   cancel(): void;
+  /**
+   * Tells the client why the stream has failed, so that the next stream gets a new token or another
+   * member. Returns true if the cause is sure to be one of these two.
+   */
+  report(error: StatusError): boolean;
 }

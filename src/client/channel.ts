@@ -1,16 +1,14 @@
 import type { Socket } from "node:net";
-import {
-  type ClientCallOptions,
-  type ClientCallEvents,
-  type GrpcClientCall,
-  GrpcClientConnection,
-} from "../grpc/index.ts";
+import { EMPTY_BYTES } from "../base/index.ts";
+import { type ClientCallEvents, type GrpcClientCall, GrpcClientConnection } from "../grpc/index.ts";
 import { BufferPool, type KeepaliveOptions } from "../h2/index.ts";
 import { DeadlineWatch, writeOutput } from "../net/index.ts";
 import { CODE } from "../proto/index.ts";
 import { after, every, type Timer } from "../timers/index.ts";
 import { PulledStream, UnaryEvents } from "./channel-calls.ts";
 import type { Address } from "./endpoint.ts";
+import { health } from "./maintenance.ts";
+import { SilenceDetector } from "./silence.ts";
 import { openSocket, peerOf, readError } from "./socket.ts";
 import {
   type ByteStream,
@@ -36,27 +34,30 @@ const TIMEOUT_MS = 20_000;
  * the reason in grpc-go's words.
  */
 export async function connectChannel(address: Address, options: DialOptions): Promise<Channel> {
-  const { timeoutMs = TIMEOUT_MS } = options;
-  const socket = await openSocket(address, options.tls, timeoutMs);
+  const { timeoutMs = TIMEOUT_MS, signal } = options;
+  const socket = await openSocket(address, options.tls, { timeoutMs, signal });
   const channel = new Channel(socket, address, options);
-  const timer = after(timeoutMs, () => socket.destroy());
+  const giveUp = (): void => void socket.destroy();
+  const timer = after(timeoutMs, giveUp);
+  signal?.addEventListener("abort", giveUp);
   try {
     await channel.settled();
     return channel;
   } finally {
     timer.stop();
+    signal?.removeEventListener("abort", giveUp);
   }
 }
 
 /** When to ping a silent server, and how long to wait for its answer. */
 export function keepaliveOf(
-  options: Pick<DialOptions, "keepAliveMs" | "keepAliveTimeoutMs">,
+  options: Pick<DialOptions, "keepAliveMs" | "keepAliveTimeoutMs" | "pingsWhenIdle">,
 ): KeepaliveOptions {
   const { keepAliveMs, keepAliveTimeoutMs } = options;
   return {
     intervalMs: keepAliveMs > 0 ? Math.max(keepAliveMs, KEEP_ALIVE_MS_MIN) : Infinity,
     timeoutMs: keepAliveTimeoutMs || TIMEOUT_MS,
-    withoutStreams: false,
+    withoutStreams: options.pingsWhenIdle ?? false,
   };
 }
 
@@ -69,6 +70,7 @@ export class Channel implements ClientConnection {
   readonly #settled = Promise.withResolvers<void>();
   readonly #ticker: Timer;
   readonly #deadlines: DeadlineWatch;
+  readonly #silence: SilenceDetector | undefined;
   #flushing = false;
 
   /** `socket` is connected. */
@@ -89,6 +91,7 @@ export class Channel implements ClientConnection {
     });
     this.#deadlines = new DeadlineWatch(this.#grpc, EXPIRE_MS);
     this.#ticker = every(TICK_MS, () => this.#grpc.tick(performance.now())).unref();
+    this.#silence = options.silenceMs === undefined ? undefined : this.#detect(options.silenceMs);
     this.#listen();
     this.#flush();
   }
@@ -102,32 +105,45 @@ export class Channel implements ClientConnection {
     return this.#grpc.isUsable;
   }
 
-  /** A call with callbacks, which run after this method has returned. */
-  #call(path: string, options: ClientCallOptions, events: ClientCallEvents): GrpcClientCall {
-    const call = this.#grpc.call(path, options, events, performance.now());
+  get isSuspect(): boolean {
+    return this.#silence?.isSuspect ?? false;
+  }
+
+  #call(path: string, options: CallOptions, events: ClientCallEvents): GrpcClientCall {
+    const { signal } = options;
+    if (signal === undefined) return this.#begin(path, options, events);
+    const cancel = (): void => call.cancel();
+    const call = this.#begin(path, options, {
+      onMessage: (message) => events.onMessage(message),
+      onEnd: (status, trailers) => {
+        signal.removeEventListener("abort", cancel);
+        events.onEnd(status, trailers);
+      },
+    });
+    signal.addEventListener("abort", cancel);
+    if (signal.aborted) cancel();
+    return call;
+  }
+
+  #begin(path: string, options: CallOptions, events: ClientCallEvents): GrpcClientCall {
+    const head = { metadata: Object.entries(options.metadata), timeoutMs: options.timeoutMs };
+    const call = this.#grpc.call(path, head, events, performance.now());
     this.#deadlines.wake();
     return call;
   }
 
   /** One request, one response. */
-  unary(
-    path: string,
-    request: Uint8Array,
-    options: CallOptions & { signal?: AbortSignal | undefined },
-  ): Promise<Uint8Array> {
+  unary(path: string, request: Uint8Array, options: CallOptions): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       const refusal = this.#refuseSend(request);
       if (refusal !== undefined) return reject(refusal);
-      const call = this.#call(path, callOptions(options), new UnaryEvents(resolve, reject));
-      call.sendLast(request);
-      options.signal?.addEventListener("abort", () => call.cancel(), { once: true });
-      if (options.signal?.aborted === true) call.cancel();
+      this.#call(path, options, new UnaryEvents(resolve, reject)).sendLast(request);
     });
   }
 
   stream(path: string, options: CallOptions): ByteStream {
     const stream = new PulledStream((message) => this.#refuseSend(message));
-    stream.call = this.#call(path, callOptions(options), stream);
+    stream.call = this.#call(path, options, stream);
     return stream;
   }
 
@@ -137,9 +153,22 @@ export class Channel implements ClientConnection {
     this.#flush();
   }
 
+  #detect(silenceMs: number): SilenceDetector {
+    const { http } = this.#grpc;
+    return new SilenceDetector(silenceMs, {
+      isWaiting: () => http.openStreams > 0 && http.canOpen,
+      // A refusal is a sign of life, too.
+      probe: () => void this.unary(health.path, EMPTY_BYTES, { metadata: {} }).catch(() => {}),
+      onDead: () => this.#lost(`no answer from ${this.peer.remote} for ${silenceMs} ms`),
+    });
+  }
+
   #listen(): void {
     const socket = this.#socket;
-    socket.on("data", (chunk) => this.#grpc.receive(chunk, performance.now()));
+    socket.on("data", (chunk) => {
+      this.#silence?.heard();
+      this.#grpc.receive(chunk, performance.now());
+    });
     socket.on("drain", () => this.#flush());
     socket.on("end", () => this.#lost("EOF"));
     socket.on("error", (error) => this.#lost(readError(error, this.peer)));
@@ -148,6 +177,7 @@ export class Channel implements ClientConnection {
 
   #lost(reason: string): void {
     this.#ticker.stop();
+    this.#silence?.stop();
     this.#deadlines.stop();
     this.#settled.promise.catch(() => {});
     this.#settled.reject(new Error(`error reading server preface: ${reason}`));
@@ -175,8 +205,4 @@ export class Channel implements ClientConnection {
     const text = `trying to send message larger than max (${message.length} vs. ${this.#sendBytesMax})`;
     return new StatusError(CODE.resourceExhausted, text);
   }
-}
-
-function callOptions(options: CallOptions): ClientCallOptions {
-  return { metadata: Object.entries(options.metadata), timeoutMs: options.timeoutMs };
 }

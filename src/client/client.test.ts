@@ -8,7 +8,7 @@ import { describeError, type FailedAttempt } from "./client.ts";
 import { Deadline } from "./deadline.ts";
 import { authorityOf, parseEndpoint } from "./endpoint.ts";
 import { FROM_KEY, kv, prefixEnd } from "./kv.ts";
-import { keepAlive } from "./lease.ts";
+import { keepAlive } from "./keep-alive.ts";
 import { FakeConnection, fakeClient } from "./testing.ts";
 import { StatusError } from "./connection.ts";
 
@@ -43,13 +43,34 @@ test("a read is repeated if the server was unavailable, a write is not", async (
   await assert.rejects(writing.call(kv.put, { key }), unavailable);
 });
 
+test("a write that the server has canceled is not repeated: it may have been applied", async () => {
+  for (const code of [1, 4]) {
+    const error = new StatusError(code, "etcdserver: request canceled");
+    await assert.rejects(fakeClient({ unary: failing(error) }).call(kv.put, { key }), error);
+  }
+});
+
+test("a write goes on to another member when the first has no leader", async () => {
+  const unary = failing(new StatusError(14, fail("noLeader").message));
+  const client = fakeClient({ unary }, { endpoints: ["a:1", "b:1"], prefersLeader: true });
+  await assert.doesNotReject(client.call(kv.put, { key }));
+});
+
+test("a call that is given up while it waits for a connection is never sent", async () => {
+  let isWanted = true;
+  const client = fakeClient({ unary: () => assert.fail("sent") });
+  const put = client.call(kv.put, { key }, { isWanted: () => isWanted });
+  isWanted = false;
+  await assert.rejects(put, /context canceled/);
+});
+
 test("a refusal is final even for a read", async () => {
   const compacted = new StatusError(11, fail("compacted").message);
   const client = fakeClient({ unary: failing(compacted) });
   await assert.rejects(client.call(kv.range, { key }), compacted);
 });
 
-test("a token that the server forgot is fetched anew", async () => {
+test("a token that the server forgot is fetched anew, once for all calls", async () => {
   let tokens = 0;
   const seen: unknown[] = [];
   const client = fakeClient(
@@ -68,8 +89,8 @@ test("a token that the server forgot is fetched anew", async () => {
     { username: "root", password: "secret" },
   );
   await client.authenticate();
-  await client.call(kv.put, { key });
-  assert.deepEqual(seen, ["token-1", "token-2"]);
+  await Promise.all([client.call(kv.put, { key }), client.call(kv.put, { key })]);
+  assert.deepEqual(seen, ["token-1", "token-1", "token-2", "token-2"]);
 });
 
 test("with authentication off, a user name and a password are ignored", async () => {
@@ -83,7 +104,7 @@ test("a call waits for a connection until its deadline", async () => {
   const dial = () => Promise.reject(new Error("dial tcp a:1: connect: connection refused"));
   const client = fakeClient({}, { dial });
   const deadline = Deadline.in(20);
-  const error = await client.call(kv.range, { key }, deadline).catch((e: unknown) => e);
+  const error = await client.call(kv.range, { key }, { deadline }).catch((e: unknown) => e);
   assert.ok(error instanceof StatusError);
   assert.equal(
     error.withCode,
@@ -179,12 +200,11 @@ test("a call that a stopping server has not begun goes to another server, even a
   );
   while (!asked.includes("a:1")) await client.call(kv.put, { key });
   assert.equal(asked.at(-1), "b:1");
-  const stopping = clusterOf(["a:1"], () => {
-    throw new StatusError(14, "draining", true);
-  });
-  await assert.rejects(stopping.client.call(kv.put, { key }), /draining/);
+  const unary = () => Promise.reject(new StatusError(14, "draining", true));
+  const stopping = fakeClient({ unary }, { attemptsMax: 3 });
+  await assert.rejects(stopping.call(kv.put, { key }), /draining/);
   client.close();
-  stopping.client.close();
+  stopping.close();
 });
 
 test("after `sync`, calls go to the voting members only", async () => {
@@ -302,7 +322,7 @@ test("a lease of 9,000,000 seconds is renewed once in 34 days", async (t) => {
   const time = new MockTimers(t);
   const { client, counts } = renewing(9_000_000, { dialTimeoutMs: 2000 });
   const stop = new AbortController();
-  const renewals = keepAlive(client, 7n, stop.signal);
+  const renewals = keepAlive(client, 7n, { signal: stop.signal });
   await renewals.next();
   const second = renewals.next();
   await time.pass(34 * DAY_MS);

@@ -1,3 +1,4 @@
+import { concatBytes, EMPTY_BYTES } from "../base/index.ts";
 import {
   api,
   CODE,
@@ -8,18 +9,19 @@ import {
   type Init,
 } from "../proto/index.ts";
 import { sleep } from "../timers/index.ts";
-import { Balancer } from "./balancer.ts";
+import { Balancer, type BalancerOptions } from "./balancer.ts";
 import { type MessageStream, type Streaming, type Unary, unary } from "./call.ts";
 import { cluster } from "./cluster.ts";
-import { Deadline } from "./deadline.ts";
 import {
   type CallOptions,
-  type Dial,
-  type DialOptions,
+  type ClientConnection,
   type ConnectionInfo,
   StatusError,
-  type ClientConnection,
 } from "./connection.ts";
+import { type CallContext, canceled, late, within } from "./context.ts";
+import { Deadline } from "./deadline.ts";
+import { type Credentials, isStaleToken, Login } from "./login.ts";
+import { Namespace } from "./namespace.ts";
 
 const ATTEMPTS_MAX = 100;
 const BACKOFF_MS = 25;
@@ -29,6 +31,7 @@ const AUTHENTICATE = unary(
   "/etcdserverpb.Auth/Authenticate",
   api.AuthenticateRequest,
   api.AuthenticateResponse,
+  "repeatable",
 );
 
 /** One failed attempt of a call, for the log. */
@@ -39,18 +42,16 @@ export interface FailedAttempt {
   readonly peer: ConnectionInfo | undefined;
 }
 
-export interface ClientOptions extends DialOptions {
-  readonly endpoints: readonly string[];
-  readonly dial: Dial;
+export interface ClientOptions extends BalancerOptions, Credentials {
   /**
    * Time for signing in, and for the first renewal of a lease; 0 is no limit. The name is etcd's:
    * opening a connection has a limit of its own, `timeoutMs`.
    */
   readonly dialTimeoutMs?: number;
-  readonly username?: string | undefined;
-  readonly password?: string | undefined;
-  /** A token that stands for the user, instead of name and password. */
-  readonly token?: string | undefined;
+  /** Attempts of one call; 100 by default. */
+  readonly attemptsMax?: number;
+  /** A call goes to a member without a leader only after the other members have refused it. */
+  readonly prefersLeader?: boolean;
   readonly onFailedAttempt?: ((attempt: FailedAttempt) => void) | undefined;
 }
 
@@ -59,112 +60,155 @@ const refusals = new Set(errorNames.map((name) => fail(name).message));
 
 /**
  * Calls any member of a cluster: picks an open connection, adds the user's token, and repeats
- * failed calls where that is safe.
+ * failed calls where that is safe. All methods reject with `StatusError`.
  */
 export class Client {
   readonly #options: ClientOptions;
   readonly #balancer: Balancer;
-  #token = "";
-  #closed = false;
+  readonly #login: Login;
+  #namespace = new Namespace(EMPTY_BYTES);
 
-  constructor(options: ClientOptions) {
+  /** With a `parent`, the client uses the parent's connections and token. */
+  constructor(options: ClientOptions, parent?: Client) {
     this.#options = options;
-    this.#balancer = new Balancer(options.endpoints, options.dial, options);
+    this.#balancer = parent === undefined ? new Balancer(options) : parent.#balancer;
+    this.#login = parent === undefined ? new Login(options) : parent.#login;
   }
 
   get dialTimeoutMs(): number {
     return this.#options.dialTimeoutMs ?? 0;
   }
 
-  /** Signs in, if there are a user name and a password. Rejects with `StatusError`. */
-  async authenticate(deadline: Deadline = Deadline.never): Promise<void> {
-    const { username = "", password = "", token = "" } = this.#options;
-    if (token !== "") this.#token = token;
-    if (token !== "" || username === "" || password === "") return;
-    try {
-      const answer = await this.call(AUTHENTICATE, { name: username, password }, deadline);
-      this.#token = answer.token;
-    } catch (error) {
-      const disabled = fail("authNotEnabled").message;
-      if (!(error instanceof StatusError) || error.message !== disabled) throw error;
-    }
+  get endpoints(): readonly string[] {
+    return this.#balancer.endpoints;
   }
 
-  /** Rejects with `StatusError`. */
-  async call<Q, R>(
-    method: Unary<Q, R>,
-    request: Init<Q>,
-    deadline: Deadline = Deadline.never,
-  ): Promise<R> {
-    const bytes = encodeMessage(method.request, request);
+  get isClosed(): boolean {
+    return this.#balancer.isClosed;
+  }
+
+  /** A view of this client in which all keys have a prefix. Closing one of the two closes both. */
+  namespaced(prefix: Uint8Array): Client {
+    const view = new Client(this.#options, this);
+    view.#namespace = new Namespace(concatBytes([this.#namespace.prefix, prefix]));
+    return view;
+  }
+
+  /** A client like this one with connections of its own. */
+  fork(): Client {
+    const fork = new Client({ ...this.#options, endpoints: this.endpoints });
+    fork.#namespace = this.#namespace;
+    return fork;
+  }
+
+  /** Signs in, if there are a user name and a password. Otherwise the first call does that. */
+  authenticate(deadline: Deadline = Deadline.within(this.dialTimeoutMs)): Promise<void> {
+    return this.#login.signIn((user) => this.call(AUTHENTICATE, user, { deadline }));
+  }
+
+  async call<Q, R>(method: Unary<Q, R>, request: Init<Q>, context: CallContext = {}): Promise<R> {
+    const answer = await this.forward(method, encodeMessage(method.request, request), context);
+    return decodeMessage(method.response, answer);
+  }
+
+  /** Like `call`, with encoded messages. In a namespace it may reject with ProtoError. */
+  async forward(
+    method: Unary<unknown, unknown>,
+    request: Uint8Array,
+    context: CallContext,
+  ): Promise<Uint8Array> {
+    const { path } = method;
+    const { attemptsMax = ATTEMPTS_MAX, prefersLeader = false } = this.#options;
+    const bytes = this.#enter(method, request);
     for (let attempt = 0; ; attempt++) {
       if (attempt > 0) await this.#backOff(attempt);
+      if (this.#login.token === undefined && method !== AUTHENTICATE) await this.#signIn(context);
+      let connection: ClientConnection | undefined;
+      let call: CallOptions | undefined;
       try {
-        const answer = await this.#attempt(method.path, bytes, attempt, deadline);
-        return decodeMessage(method.response, answer);
+        if (context.deadline?.expired === true) throw late(true);
+        connection = this.#balancer.pick() ?? (await this.#balancer.wait(context));
+        call = this.#callOptions(context, prefersLeader && attempt < this.#balancer.size - 1);
+        return this.#leave(method, await connection.unary(path, bytes, call));
       } catch (error) {
-        if (!(error instanceof StatusError) || attempt + 1 >= ATTEMPTS_MAX) throw error;
-        if (!(await this.#mayRetry(method, error, deadline))) throw error;
+        if (!(error instanceof StatusError) || this.isClosed) throw error;
+        // A server that stops says which calls it has not begun. That is routine (gRFC A6).
+        if (call === undefined || !error.isUnprocessed) {
+          this.#options.onFailedAttempt?.({ path, attempt, error, peer: connection?.peer });
+        }
+        if (call === undefined || context.signal?.aborted === true) throw error;
+        const mayRetry = this.#learn(error, connection!, call) || isTransient(method, error);
+        if (!mayRetry || attempt + 1 >= attemptsMax || context.deadline?.expired) throw error;
       }
     }
   }
 
-  async #attempt(
-    path: string,
-    request: Uint8Array,
-    attempt: number,
-    deadline: Deadline,
-    { isMoved } = { isMoved: false },
-  ): Promise<Uint8Array> {
-    let connection: ClientConnection | undefined;
-    try {
-      if (attempt === 0 && deadline.expired) throw late();
-      connection = await this.#balancer.pick(deadline.remainingMs);
-      return await connection.unary(path, request, this.#callOptions(deadline));
-    } catch (error) {
-      if (!(error instanceof StatusError)) throw error;
-      // A server that stops says which calls it has not begun. Another one can take them (gRFC A6).
-      if (error.isUnprocessed && !isMoved) {
-        return this.#attempt(path, request, attempt, deadline, { isMoved: true });
-      }
-      throw this.#failed(path, attempt, error, connection?.peer);
-    }
+  /** Opens a stream. The stream is not opened again when it breaks. */
+  async stream<Q, R>(
+    method: Streaming<Q, R>,
+    context: CallContext = {},
+  ): Promise<MessageStream<Q, R>> {
+    const stream = await this.forwardStream(method, context);
+    return {
+      ...stream,
+      send: (request) => stream.send(encodeMessage(method.request, request)),
+      next: async () => {
+        const bytes = await stream.next();
+        return bytes === undefined ? undefined : decodeMessage(method.response, bytes);
+      },
+    };
   }
 
-  #failed(
-    path: string,
-    attempt: number,
-    error: StatusError,
-    peer: ConnectionInfo | undefined,
-  ): StatusError {
-    if (!this.#closed) this.#options.onFailedAttempt?.({ path, attempt, error, peer });
-    return error;
+  /** Like `stream`, with encoded messages. */
+  async forwardStream(
+    method: Streaming<unknown, unknown>,
+    context: CallContext,
+  ): Promise<MessageStream<Uint8Array, Uint8Array>> {
+    if (context.deadline?.expired === true) throw late(true);
+    if (this.#login.token === undefined) await this.#signIn(context);
+    const connection = this.#balancer.pick() ?? (await this.#balancer.wait(context));
+    const call = this.#callOptions(context, false);
+    const stream = connection.stream(method.path, call);
+    return {
+      send: (request) => stream.send(this.#enter(method, request)),
+      end: () => stream.end(),
+      cancel: () => stream.cancel(),
+      next: async () => {
+        const bytes = await stream.next();
+        return bytes === undefined ? undefined : this.#leave(method, bytes);
+      },
+      report: (error) => this.#learn(error, connection, call),
+    };
   }
 
-  async #mayRetry<Q, R>(
-    method: Unary<Q, R>,
-    error: StatusError,
-    deadline: Deadline,
-  ): Promise<boolean> {
-    if (error.isContextError) return !deadline.expired;
-    if (this.#tokenIsStale(error)) {
-      await this.authenticate(deadline);
-      return true;
-    }
-    if (error.message === fail("notSupportedForLearner").message && this.#balancer.size > 1) {
-      return true;
-    }
-    return method.retry === "repeatable" && error.code === CODE.unavailable;
+  /** Sends all later calls to the voting members that the cluster lists. */
+  async sync(context: CallContext = {}): Promise<void> {
+    const { members } = await this.call(cluster.memberList, { linearizable: true }, context);
+    const voting = members.filter(({ name, isLearner }) => name !== "" && !isLearner);
+    const endpoints = voting.flatMap(({ clientURLs }) => clientURLs);
+    if (endpoints.length > 0) this.#balancer.setEndpoints(endpoints);
   }
 
-  #tokenIsStale(error: StatusError): boolean {
-    if (this.#options.token !== undefined) return false;
-    const { username = "", password = "" } = this.#options;
-    if (error.message === fail("userEmpty").message) return username !== "" && password !== "";
-    return (
-      error.message === fail("invalidAuthToken").message ||
-      error.message === fail("authOldRevision").message
-    );
+  close(): void {
+    this.#balancer.close();
+  }
+
+  /** Other calls share the sign-in, so the limits of this call only end its wait. */
+  #signIn(context: CallContext): Promise<void> {
+    return within(this.authenticate(), context, () => late(true));
+  }
+
+  /**
+   * Draws the lessons of a failure for later calls. Returns true if the member has done nothing
+   * with the call, and another attempt may succeed.
+   */
+  #learn(error: StatusError, connection: ClientConnection, { metadata }: CallOptions): boolean {
+    if (isStaleToken(error.message)) return this.#login.expire(metadata["token"] ?? "");
+    const isLearner = error.is("notSupportedForLearner");
+    if (isLearner || error.isOutage) this.#balancer.demote(connection);
+    if (isLearner) return this.#balancer.size > 1;
+    if (error.is("noLeader") || error.is("proposalDropped")) return "hasleader" in metadata;
+    return error.isUnprocessed;
   }
 
   /** Pauses after every n-th attempt, where n is a majority of the endpoints. */
@@ -174,54 +218,31 @@ export class Client {
     await sleep(BACKOFF_MS * (1 + BACKOFF_JITTER * (Math.random() * 2 - 1)));
   }
 
-  /** Opens a stream. Rejects with `StatusError` if there is no connection by the deadline. */
-  async stream<Q, R>(
-    method: Streaming<Q, R>,
-    options: { deadline?: Deadline; requireLeader?: boolean } = {},
-  ): Promise<MessageStream<Q, R>> {
-    const deadline = options.deadline ?? Deadline.never;
-    if (deadline.expired) throw late();
-    await this.authenticate(deadline);
-    const connection = await this.#balancer.pick(deadline.remainingMs);
-    const call = this.#callOptions(deadline);
-    const leader = options.requireLeader === true ? { hasleader: "true" } : {};
-    const stream = connection.stream(method.path, {
-      ...call,
-      metadata: { ...call.metadata, ...leader },
-    });
-    return {
-      send: (request) => stream.send(encodeMessage(method.request, request)),
-      end: () => stream.end(),
-      cancel: () => stream.cancel(),
-      next: async () => {
-        const bytes = await stream.next();
-        return bytes === undefined ? undefined : decodeMessage(method.response, bytes);
-      },
-    };
+  /** Throws if the caller has given up. */
+  #callOptions(context: CallContext, prefersLeader: boolean): CallOptions {
+    const { deadline, signal, attemptMs = Infinity } = context;
+    if (signal?.aborted === true || context.isWanted?.() === false) throw canceled();
+    const metadata: Record<string, string> = { "client-api-version": "3.7" };
+    if (this.#login.token) metadata["token"] = this.#login.token;
+    if (prefersLeader || context.requireLeader === true) metadata["hasleader"] = "true";
+    Object.assign(metadata, context.metadata);
+    const timeoutMs = Math.min(deadline?.remainingMs ?? Infinity, attemptMs);
+    return { metadata, signal, timeoutMs: timeoutMs === Infinity ? undefined : timeoutMs };
   }
 
-  /**
-   * Sends all later calls to the members that the cluster lists, instead of the given endpoints.
-   */
-  async sync(deadline: Deadline = Deadline.never): Promise<void> {
-    const { members } = await this.call(cluster.memberList, { linearizable: true }, deadline);
-    const voting = members.filter(({ name, isLearner }) => name !== "" && !isLearner);
-    this.#balancer.setEndpoints(voting.flatMap(({ clientURLs }) => clientURLs));
+  #enter({ path, request }: Streaming<unknown, unknown>, bytes: Uint8Array): Uint8Array {
+    return this.#namespace.covers(path) ? this.#namespace.enter(request, bytes) : bytes;
   }
 
-  #callOptions(deadline: Deadline): CallOptions {
-    const token = this.#token === "" ? {} : { token: this.#token };
-    const metadata = { "client-api-version": "3.7", ...token };
-    return { metadata, timeoutMs: deadline.remainingMs };
-  }
-
-  close(): void {
-    this.#closed = true;
-    this.#balancer.close();
+  #leave({ path, response }: Streaming<unknown, unknown>, bytes: Uint8Array): Uint8Array {
+    return this.#namespace.covers(path) ? this.#namespace.leave(response, bytes) : bytes;
   }
 }
 
-const late = () => new StatusError(CODE.deadlineExceeded, "context deadline exceeded");
+/** Whether a call that the member may have executed is worth, and safe for, another attempt. */
+function isTransient({ retry }: Unary<unknown, unknown>, error: StatusError): boolean {
+  return retry === "repeatable" && error.isOutage;
+}
 
 /**
  * The reason of a failed call, for users: etcd's own errors plainly, others with their gRPC code.

@@ -1,4 +1,4 @@
-import { CODE, codeName } from "../proto/index.ts";
+import { CODE, codeName, type ErrorName, fail } from "../proto/index.ts";
 
 export const USER_AGENT = "grpc-node-quord/1.0";
 
@@ -11,6 +11,8 @@ export interface ClientConnection {
   stream(path: string, call: CallOptions): ByteStream;
   /** False once the connection is broken or the server closes it: dial again. */
   readonly usable: boolean;
+  /** The server is late with the answer to a probe, see `silenceMs`. */
+  readonly isSuspect?: boolean;
   readonly peer: ConnectionInfo;
   close(): void;
 }
@@ -20,6 +22,7 @@ export interface CallOptions {
   readonly metadata: Readonly<Record<string, string>>;
   /** Milliseconds from now until the call fails with DeadlineExceeded. */
   readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Both halves of a stream. */
@@ -46,6 +49,12 @@ export interface DialOptions {
   readonly keepAliveMs: number;
   /** How long the answer to a ping may take; 0 is 20 seconds. */
   readonly keepAliveTimeoutMs: number;
+  /** Pings also while no call is open. */
+  readonly pingsWhenIdle?: boolean;
+  /** A server that has calls open, and answers nothing for this time, is disconnected. */
+  readonly silenceMs?: number | undefined;
+  /** Gives up connecting. */
+  readonly signal?: AbortSignal;
   readonly receiveBytesMax: number;
   readonly sendBytesMax: number;
   readonly tls: ClientTls | undefined;
@@ -85,8 +94,14 @@ export class StatusError extends Error {
     return `rpc error: code = ${codeName(this.code)} desc = ${this.message}`;
   }
 
-  /** Whether the call's deadline has passed, or the caller has canceled the call. */
-  get isContextError(): boolean {
-    return this.code === CODE.deadlineExceeded || this.code === CODE.canceled;
+  /** Whether the member, or the way to it, has failed: the request itself may be right. */
+  get isOutage(): boolean {
+    const { code } = this;
+    return code === CODE.unavailable || code === CODE.deadlineExceeded || code === CODE.canceled;
+  }
+
+  /** Whether this is the error of etcd with that name. */
+  is(name: ErrorName): boolean {
+    return this.message === fail(name).message;
   }
 }

@@ -3,7 +3,8 @@ import type { Client } from "./client.ts";
 import { kv, prefixEnd } from "./kv.ts";
 import { memberKey } from "./mutex.ts";
 import type { Session } from "./session.ts";
-import { oldestOf, waitForOlder, watchUntil } from "./waiting.ts";
+import { oldestOf, waitForOlder } from "./waiting.ts";
+import { Watch } from "./watch.ts";
 
 const PUT = 0;
 const DELETE = 1;
@@ -70,7 +71,7 @@ export class Election {
     if (kvs.length > 0) return single(header, kvs[0]!);
     const range = { key: this.#prefix, rangeEnd: prefixEnd(this.#prefix) };
     const request = { ...range, startRevision: header?.revision ?? 0 };
-    for await (const { header, events } of watchUntil(client, request, signal)) {
+    for await (const { header, events } of new Watch(client, request, { signal })) {
       const pair = events.find(({ type }) => type === PUT)?.kv;
       if (pair !== undefined && header !== undefined) {
         return single({ ...header, revision: pair.modRevision }, pair);
@@ -88,7 +89,7 @@ async function* follow(
   request: { readonly key: Uint8Array; readonly startRevision: number },
   signal: AbortSignal,
 ): AsyncGenerator<api.RangeResponse, boolean> {
-  for await (const { header, events } of watchUntil(client, request, signal)) {
+  for await (const { header, events } of new Watch(client, request, { signal })) {
     for (const { type, kv: pair } of events) {
       if (type === DELETE) return true;
       if (pair !== undefined) yield single(header, pair);

@@ -1,4 +1,5 @@
 import { basename } from "node:path";
+import type { ClientTls } from "./connection.ts";
 
 /** The parts of an endpoint. */
 export interface Address {
@@ -25,6 +26,12 @@ export function parseEndpoint(endpoint: string): Address {
   const target = (url?.[2] ?? endpoint).replace("%25", "%");
   const tls = scheme === "https" ? "required" : scheme === "http" ? "never" : "optional";
   return { target, socket: false, serverName: target, tls };
+}
+
+/** The scheme of an endpoint, if it has one, decides whether the client's TLS is used. */
+export function tlsFor(address: Address, tls: ClientTls | undefined): ClientTls | undefined {
+  if (address.tls === "optional") return tls;
+  return address.tls === "required" ? (tls ?? {}) : undefined;
 }
 
 /** An endpoint without its scheme. */

@@ -6,16 +6,21 @@ export { auth } from "./auth.ts";
 export { type MessageStream, type Streaming, type Unary, unary } from "./call.ts";
 export { Client, type ClientOptions, describeError, type FailedAttempt } from "./client.ts";
 export { cluster } from "./cluster.ts";
+export type { CallContext } from "./context.ts";
 export { Deadline } from "./deadline.ts";
 export { dial } from "./dial.ts";
 export { Election } from "./election.ts";
 export { parseEndpoint } from "./endpoint.ts";
 export { insight } from "./insight.ts";
 export { FROM_KEY, kv, prefixEnd } from "./kv.ts";
-export { keepAlive, keepAliveOnce, lease } from "./lease.ts";
-export { maintenance } from "./maintenance.ts";
+export { keepAlive, keepAliveOnce } from "./keep-alive.ts";
+export { lease } from "./lease.ts";
+export { isStaleToken } from "./login.ts";
+export { health, maintenance } from "./maintenance.ts";
 export { Mutex } from "./mutex.ts";
 export { readTlsFiles } from "../net/index.ts";
+export { fetchPage } from "./page.ts";
+export { decodeEndpoint, encodeEndpoint, Registration } from "./registration.ts";
 export { Session } from "./session.ts";
 export {
   type ClientTls,
@@ -25,4 +30,6 @@ export {
   StatusError,
   type ClientConnection,
 } from "./connection.ts";
-export { type WatchAnswer, WatchClient } from "./watch.ts";
+export { waitForDelete } from "./waiting.ts";
+export { Watch, whyCanceled } from "./watch.ts";
+export { type WatchAnswer, WatchClient } from "./watch-client.ts";

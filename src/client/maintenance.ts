@@ -43,3 +43,11 @@ export const maintenance = {
     api.SnapshotResponse,
   ),
 } as const;
+
+/** The cheapest call that a member answers. It needs no user. */
+export const health = unary(
+  "/grpc.health.v1.Health/Check",
+  api.HealthCheckRequest,
+  api.HealthCheckResponse,
+  "repeatable",
+);

@@ -1,5 +1,16 @@
+import type { api } from "../proto/index.ts";
 import type { Client } from "./client.ts";
-import { keepAlive, lease } from "./lease.ts";
+import { StatusError } from "./connection.ts";
+import type { CallContext } from "./context.ts";
+import { Deadline } from "./deadline.ts";
+import { keepAlive, type KeepAliveOptions } from "./keep-alive.ts";
+import { lease } from "./lease.ts";
+
+/** The limits are those of the grant. */
+export interface SessionOptions extends CallContext, Pick<KeepAliveOptions, "renewalsPerTtl"> {
+  /** Called when a renewal shows that the cluster has had an election. */
+  readonly onNewTerm?: () => void;
+}
 
 /** Keeps a lease alive for as long as this process runs. After that, the lease and its keys go. */
 export class Session {
@@ -7,29 +18,71 @@ export class Session {
   readonly leaseId: bigint;
   /** Resolves when the lease is lost, or the session closed. */
   readonly done: Promise<void>;
-  readonly #closing = new AbortController();
+  /** The highest raft term in the answers so far. */
+  raftTerm: number;
+  readonly #ending = new AbortController();
+  #expiry: Deadline;
 
-  private constructor(client: Client, leaseId: bigint) {
+  private constructor(
+    client: Client,
+    grant: api.LeaseGrantResponse,
+    expiry: Deadline,
+    options: SessionOptions,
+  ) {
     this.client = client;
-    this.leaseId = leaseId;
-    this.done = this.#renew();
+    this.leaseId = grant.ID;
+    this.raftTerm = grant.header?.raftTerm ?? 0;
+    this.#expiry = expiry;
+    this.done = this.#renew(options).finally(() => this.close());
   }
 
   /** Grants a lease and keeps it alive from then on. Rejects with `StatusError`. */
-  static async open(client: Client, ttlSeconds: number): Promise<Session> {
-    const { ID } = await client.call(lease.grant, { TTL: ttlSeconds });
-    return new Session(client, ID);
+  static async open(
+    client: Client,
+    ttlSeconds: number,
+    options: SessionOptions = {},
+  ): Promise<Session> {
+    for (;;) {
+      const sentAt = performance.now();
+      const grant = await client.call(lease.grant, { TTL: ttlSeconds }, options);
+      const leftMs = grant.TTL * 1_000 - (performance.now() - sentAt);
+      // After a long wait for the cluster, too little of the TTL is certain. That lease expires.
+      if (leftMs > grant.TTL * 500) return new Session(client, grant, Deadline.in(leftMs), options);
+    }
   }
 
-  async #renew(): Promise<void> {
-    const answers = keepAlive(this.client, this.leaseId, this.#closing.signal);
-    while ((await answers.next()).done !== true) {
-      // Only the end of the renewals matters.
-    }
+  /** Aborts when the lease is lost, or the session closed. */
+  get signal(): AbortSignal {
+    return this.#ending.signal;
+  }
+
+  /** False once the lease may have expired, even if no timer has run since. */
+  get isAlive(): boolean {
+    return !this.signal.aborted && !this.#expiry.expired;
   }
 
   /** Ends the renewals; the lease then expires. */
   close(): void {
-    this.#closing.abort();
+    this.#ending.abort();
+  }
+
+  /** Ends the renewals, and deletes the lease with its keys. Rejects with `StatusError`. */
+  async revoke(context: CallContext): Promise<void> {
+    this.close();
+    try {
+      await this.client.call(lease.revoke, { ID: this.leaseId }, context);
+    } catch (error) {
+      if (!(error instanceof StatusError) || !error.is("leaseNotFound")) throw error;
+    }
+  }
+
+  async #renew({ renewalsPerTtl, onNewTerm }: SessionOptions): Promise<void> {
+    const options = { signal: this.signal, expiry: this.#expiry, renewalsPerTtl };
+    for await (const answer of keepAlive(this.client, this.leaseId, options)) {
+      this.#expiry = answer.expiry;
+      if ((answer.header?.raftTerm ?? 0) <= this.raftTerm) continue;
+      this.raftTerm = answer.header!.raftTerm;
+      onNewTerm?.();
+    }
   }
 }

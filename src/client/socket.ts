@@ -14,26 +14,34 @@ import type { Address } from "./endpoint.ts";
 import { type ClientTls, type ConnectionInfo, USER_AGENT } from "./connection.ts";
 import { dialThrough } from "./tunnel.ts";
 
+interface SocketOptions {
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+  /** The protocol that TLS negotiates; HTTP/2 by default. */
+  readonly protocol?: "http/1.1";
+}
+
 /** Connects to a server. Rejects with an error whose message is the reason in grpc-go's words. */
 export async function openSocket(
   address: Address,
   tls: ClientTls | undefined,
-  timeoutMs: number,
+  limits: SocketOptions,
 ): Promise<Socket> {
-  const until = performance.now() + timeoutMs;
-  const raw = await connect(address, timeoutMs);
-  return tls === undefined ? raw : secured(raw, address, tls, until - performance.now());
+  const until = performance.now() + limits.timeoutMs;
+  const raw = await connect(address, limits);
+  if (tls === undefined) return raw;
+  return secured(raw, address, tls, { ...limits, timeoutMs: until - performance.now() });
 }
 
-async function connect(address: Address, timeoutMs: number): Promise<Socket> {
+async function connect(address: Address, limits: SocketOptions): Promise<Socket> {
   try {
     const { target, socket } = address;
-    if (socket) return await dial({ path: target }, { timeoutMs });
+    if (socket) return await dial({ path: target }, limits);
     const place = hostAndPort(target);
     // grpc-go looks for an HTTPS proxy, with and without TLS.
     const proxy = proxyFor({ scheme: "https", ...place }, process.env);
-    if (proxy === undefined) return await dial(place, { timeoutMs });
-    return await dialThrough(proxy, { target, userAgent: USER_AGENT, timeoutMs });
+    if (proxy === undefined) return await dial(place, limits);
+    return await dialThrough(proxy, { target, userAgent: USER_AGENT, ...limits });
   } catch (error) {
     const why = networkErrorText(error as Error);
     throw new Error(`transport: Error while dialing: ${why}`, { cause: error });
@@ -44,13 +52,14 @@ async function secured(
   raw: Socket,
   address: Address,
   tls: ClientTls,
-  timeoutMs: number,
+  limits: SocketOptions,
 ): Promise<Socket> {
-  const options = tlsOptions(address, tls);
-  const socket = await handshake(raw, options, { timeoutMs }).catch((error: Error) => {
+  const { protocol = "h2" } = limits;
+  const options = { ...tlsOptions(address, tls), ALPNProtocols: [protocol] };
+  const socket = await handshake(raw, options, limits).catch((error: Error) => {
     throw handshakeError(error, tls.authorities?.length === 0 ? NO_AUTHORITY : "");
   });
-  if (socket.alpnProtocol === "h2") return socket;
+  if (protocol !== "h2" || socket.alpnProtocol === "h2") return socket;
   socket.destroy();
   throw handshakeError(new Error("credentials: cannot check peer: missing selected ALPN property"));
 }
@@ -69,7 +78,6 @@ function tlsOptions(address: Address, tls: ClientTls): ConnectionOptions {
     ? address.serverName.replace(/:[^:]*$/, "")
     : hostAndPort(address.target).host;
   const options: ConnectionOptions = {
-    ALPNProtocols: ["h2"],
     rejectUnauthorized: tls.unverified !== true,
     host: tls.serverName ?? host,
     checkServerIdentity: serverProblem,

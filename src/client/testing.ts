@@ -27,8 +27,9 @@ export class FakeConnection implements ClientConnection {
     return this.#handlers.unary!(path, request, call);
   }
 
-  stream(path: string): ByteStream {
+  stream(path: string, { signal }: CallOptions): ByteStream {
     const stream = new FakeStream();
+    signal?.addEventListener("abort", () => stream.cancel());
     this.#handlers.stream!(path, stream);
     return stream;
   }

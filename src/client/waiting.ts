@@ -1,13 +1,8 @@
-import { api, CODE, type Init } from "../proto/index.ts";
+import { api, type Init } from "../proto/index.ts";
 import type { Client } from "./client.ts";
 import { kv, prefixEnd } from "./kv.ts";
-import { StatusError } from "./connection.ts";
-import { type WatchAnswer, WatchClient } from "./watch.ts";
-
-const DELETE = 1;
-
-/** The error of a wait whose signal has aborted. */
-export const canceled = (): StatusError => new StatusError(CODE.canceled, "context canceled");
+import { canceled } from "./context.ts";
+import { Watch, type WatchOptions, whyCanceled } from "./watch.ts";
 
 /** A request for the key with this prefix that was created first. */
 export function oldestOf(prefix: Uint8Array): Init<api.RangeRequest> {
@@ -18,23 +13,6 @@ export function oldestOf(prefix: Uint8Array): Init<api.RangeRequest> {
     sortOrder: api.SORT_ORDER.ASCEND,
     sortTarget: api.SORT_TARGET.CREATE,
   };
-}
-
-/** The answers to one watch, until the watch ends or the signal aborts. */
-export async function* watchUntil(
-  client: Client,
-  request: Init<api.WatchCreateRequest>,
-  signal: AbortSignal,
-): AsyncGenerator<WatchAnswer, void> {
-  const watcher = new WatchClient(client);
-  const close = () => watcher.close();
-  signal.addEventListener("abort", close, { once: true });
-  try {
-    if (!signal.aborted) yield* watcher.watch(request);
-  } finally {
-    signal.removeEventListener("abort", close);
-    close();
-  }
 }
 
 /**
@@ -48,25 +26,31 @@ export async function waitForOlder(
   signal: AbortSignal,
 ): Promise<void> {
   for (;;) {
-    const { header, kvs } = await client.call(kv.range, {
-      ...oldestOf(prefix),
-      sortOrder: api.SORT_ORDER.DESCEND,
-      maxCreateRevision: createdMax,
-    });
+    const { header, kvs } = await client.call(
+      kv.range,
+      {
+        ...oldestOf(prefix),
+        sortOrder: api.SORT_ORDER.DESCEND,
+        maxCreateRevision: createdMax,
+      },
+      { signal },
+    );
     if (kvs.length === 0) return;
-    await waitForDelete(client, kvs[0]!.key, header?.revision ?? 0, signal);
+    await waitForDelete(client, kvs[0]!.key, (header?.revision ?? 0) + 1, { signal });
   }
 }
 
-async function waitForDelete(
+/** Waits until a key is deleted, or a compaction hides whether it was: read the key afterwards. */
+export async function waitForDelete(
   client: Client,
   key: Uint8Array,
   startRevision: number,
-  signal: AbortSignal,
+  options: WatchOptions,
 ): Promise<void> {
-  for await (const answer of watchUntil(client, { key, startRevision }, signal)) {
-    if (answer.events.some(({ type }) => type === DELETE)) return;
-    if (answer.error !== undefined) throw new StatusError(CODE.unknown, answer.error);
+  const request = { key, startRevision, filters: [api.FILTER_TYPE.NOPUT] };
+  for await (const answer of new Watch(client, request, options)) {
+    if (answer.events.length > 0 || answer.compactRevision > 0) return;
+    if (answer.canceled) throw whyCanceled(answer);
   }
   throw canceled();
 }

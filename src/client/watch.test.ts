@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { fail } from "../proto/index.ts";
 import { type FakeStream, fakeClient, watchAnswer, watchRequest } from "./testing.ts";
 import { StatusError } from "./connection.ts";
-import { WatchClient } from "./watch.ts";
+import { WatchClient } from "./watch-client.ts";
 
 const key = (text: string) => Buffer.from(text);
 const put = (revision: number) => ({ kv: { key: key("k"), modRevision: revision } });
@@ -90,7 +90,7 @@ test("a permanent error ends all watches", async () => {
   watcher.close();
 });
 
-test("progress is told to every watch of the stream", async () => {
+test("progress is told to every watch of the set", async () => {
   const { client } = watchServer(() => {});
   const watcher = new WatchClient(client);
   const first = watcher.watch({ key: key("a") });

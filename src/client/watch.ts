@@ -3,201 +3,113 @@ import { sleep } from "../timers/index.ts";
 import { type MessageStream, streaming } from "./call.ts";
 import type { Client } from "./client.ts";
 import { StatusError } from "./connection.ts";
+import type { CallContext } from "./context.ts";
 
 const WATCH = streaming("/etcdserverpb.Watch/Watch", api.WatchRequest, api.WatchResponse);
-const RECONNECT_MS = 50;
+/** The pause before a watch resumes grows by one step with each failure in a row. */
+const RESUME_STEP_MS = 25;
+const RESUME_MAX_MS = 250;
 
-/** An answer to one watch. The last one has an `error`, which says why the watch ended. */
-export interface WatchAnswer extends api.WatchResponse {
-  error?: string;
+export interface WatchOptions extends Pick<CallContext, "signal" | "metadata"> {
+  /** Ends the watch when its member has no leader. By default the watch moves to another member. */
+  readonly endsWithoutLeader?: boolean;
 }
 
-type WatchMessages = MessageStream<api.WatchRequest, api.WatchResponse>;
+type WatchStream = MessageStream<api.WatchRequest, api.WatchResponse>;
 
-/** One watch, with the answers that were not read yet. */
-class Subscription {
-  readonly request: Init<api.WatchCreateRequest>;
-  /** The revision at which the watch goes on after a lost connection. */
+/**
+ * One watch that outlives its connections: it resumes at any member behind the last revision that
+ * it has yielded, so no event is missed and none comes twice. Each watch has a stream of its own,
+ * so flow control holds back the member for a slow reader, and for that reader only.
+ *
+ * The iterator yields the member's responses, with one `created` for each stream. It ends after a
+ * response with `canceled`, and after `close` or the signal. It throws `StatusError` when another
+ * attempt would fail, too.
+ */
+export class Watch implements AsyncIterable<api.WatchResponse> {
+  /** All events before this revision were yielded. 0 until a watch without a start is created. */
   nextRevision: number;
-  id: number | undefined;
-  readonly #queue: WatchAnswer[] = [];
-  #wake: (() => void) | undefined;
-  #closed = false;
+  readonly #client: Client;
+  readonly #request: Init<api.WatchCreateRequest>;
+  readonly #options: WatchOptions;
+  readonly #closing = new AbortController();
+  #stream: WatchStream | undefined;
+  #wantsProgress = false;
+  #failures = 0;
 
-  constructor(request: Init<api.WatchCreateRequest>) {
-    this.request = request;
+  constructor(client: Client, request: Init<api.WatchCreateRequest>, options: WatchOptions = {}) {
+    this.#client = client;
+    this.#request = request;
+    this.#options = options;
     this.nextRevision = request.startRevision ?? 0;
   }
 
-  push(answer: WatchAnswer): void {
-    this.#queue.push(answer);
-    this.#wake?.();
-  }
-
-  close(): void {
-    this.#closed = true;
-    this.#wake?.();
-  }
-
-  async *answers(): AsyncGenerator<WatchAnswer, void> {
-    for (;;) {
-      while (this.#queue.length > 0) yield this.#queue.shift()!;
-      if (this.#closed) return;
-      await new Promise<void>((wake) => {
-        this.#wake = wake;
-      });
-    }
-  }
-}
-
-/**
- * Runs many watches over one stream. After a lost connection each watch goes on over the next one,
- * from its own revision, so that no event is missed and none comes twice.
- */
-export class WatchClient {
-  readonly #client: Client;
-  readonly #subscriptions = new Set<Subscription>();
-  /** Watches that the server has yet to create. It answers in the order of the requests. */
-  #creating: Subscription[] = [];
-  #stream: WatchMessages | undefined;
-  #running = false;
-  #closed = false;
-  #progressWanted = 0;
-
-  constructor(client: Client) {
-    this.#client = client;
-  }
-
-  /** Ends after an answer with an `error`, or after `close`. */
-  watch(request: Init<api.WatchCreateRequest>): AsyncGenerator<WatchAnswer, void> {
-    const subscription = new Subscription(request);
-    this.#subscriptions.add(subscription);
-    if (this.#stream !== undefined) this.#create(this.#stream, subscription);
-    this.#start();
-    return subscription.answers();
-  }
-
-  /** Asks for an answer without events, with the revision that all watches have reached. */
+  /** Asks for a response without events. A member ignores that while the watch is behind. */
   requestProgress(): void {
-    if (this.#stream === undefined) this.#progressWanted++;
-    else this.#stream.send({ progressRequest: {} });
-    this.#start();
+    this.#wantsProgress = this.#stream === undefined;
+    this.#stream?.send({ progressRequest: {} });
   }
 
-  close(): void {
-    this.#closed = true;
-    this.#stream?.cancel();
-    for (const subscription of this.#subscriptions) subscription.close();
-  }
+  readonly close = (): void => this.#closing.abort();
 
-  #start(): void {
-    if (this.#running) return;
-    this.#running = true;
-    void this.#run();
-  }
-
-  async #run(): Promise<void> {
-    while (!this.#closed) {
-      try {
-        await this.#follow(await this.#client.stream(WATCH, { requireLeader: true }));
-      } catch (error) {
-        if (this.#closed) return;
-        if (isFinal(error)) return this.#failAll(error);
+  async *[Symbol.asyncIterator](): AsyncGenerator<api.WatchResponse, void> {
+    const { signal } = this.#options;
+    signal?.addEventListener("abort", this.close);
+    if (signal?.aborted === true) this.close();
+    try {
+      while (yield* this.#followMember()) {
+        const pauseMs = Math.min(++this.#failures * RESUME_STEP_MS, RESUME_MAX_MS);
+        await sleep(pauseMs, this.#closing.signal);
       }
+    } finally {
+      signal?.removeEventListener("abort", this.close);
+    }
+  }
+
+  /** Yields the responses of one stream. Returns whether the watch resumes on another. */
+  async *#followMember(): AsyncGenerator<api.WatchResponse, boolean> {
+    const { signal } = this.#closing;
+    const context = { signal, metadata: this.#options.metadata, requireLeader: true };
+    try {
+      const stream = (this.#stream = await this.#client.stream(WATCH, context));
+      stream.send({ createRequest: { ...this.#request, startRevision: this.nextRevision } });
+      if (this.#wantsProgress) this.requestProgress();
+      for (let answer; (answer = await stream.next()) !== undefined && !signal.aborted; ) {
+        if (answer.canceled && stream.report(whyCanceled(answer))) return true;
+        this.#advance(answer);
+        yield answer;
+        if (answer.canceled) return false;
+      }
+      return !signal.aborted;
+    } catch (error) {
+      if (signal.aborted) return false;
+      if (!(error instanceof StatusError) || !this.#mayResume(error)) throw error;
+      return true;
+    } finally {
+      this.#stream?.cancel();
       this.#stream = undefined;
-      await sleep(RECONNECT_MS);
     }
   }
 
-  async #follow(stream: WatchMessages): Promise<void> {
-    this.#stream = stream;
-    this.#creating = [];
-    for (const subscription of this.#subscriptions) this.#create(stream, subscription);
-    for (; this.#progressWanted > 0; this.#progressWanted--) stream.send({ progressRequest: {} });
-    for (;;) {
-      const answer = await stream.next();
-      if (answer === undefined) return;
-      this.#dispatch(answer);
-    }
+  #advance({ header, created, canceled, events }: api.WatchResponse): void {
+    this.#failures = 0;
+    if (canceled || (created && this.nextRevision !== 0)) return;
+    // The header of a response with events may be ahead of the events that are still to come.
+    const reached = events.at(-1)?.kv?.modRevision ?? header?.revision ?? 0;
+    this.nextRevision = Math.max(this.nextRevision, reached + 1);
   }
 
-  #create(stream: WatchMessages, subscription: Subscription): void {
-    subscription.id = undefined;
-    this.#creating.push(subscription);
-    const startRevision = subscription.nextRevision;
-    stream.send({ createRequest: { ...subscription.request, startRevision } });
-  }
-
-  #dispatch(answer: api.WatchResponse): void {
-    if (answer.created) {
-      this.#created(answer);
-      return;
-    }
-    for (const subscription of this.#subscriptions) {
-      if (answer.watchId === -1 || answer.watchId === subscription.id) {
-        this.#deliver(subscription, answer);
-      }
-    }
-  }
-
-  #created(answer: api.WatchResponse): void {
-    const subscription = this.#creating.shift();
-    if (subscription === undefined) return;
-    subscription.id = answer.watchId;
-    if (answer.canceled) this.#deliver(subscription, answer);
-    else if (subscription.nextRevision === 0) {
-      subscription.nextRevision = (answer.header?.revision ?? 0) + 1;
-    }
-  }
-
-  #deliver(subscription: Subscription, answer: api.WatchResponse): void {
-    const revision = answer.header?.revision ?? 0;
-    const last = answer.events.at(-1)?.kv?.modRevision ?? revision;
-    subscription.nextRevision = Math.max(subscription.nextRevision, last + 1);
-    if (!answer.canceled) {
-      subscription.push(answer);
-      return;
-    }
-    subscription.push({ ...answer, error: whyCanceled(answer) });
-    this.#drop(subscription);
-  }
-
-  #drop(subscription: Subscription): void {
-    this.#subscriptions.delete(subscription);
-    subscription.close();
-  }
-
-  #failAll(error: unknown): void {
-    const text = error instanceof StatusError ? error.message : String(error);
-    for (const subscription of this.#subscriptions) {
-      const empty = {
-        header: undefined,
-        watchId: 0,
-        created: false,
-        compactRevision: 0,
-        events: [],
-      };
-      subscription.push({
-        ...empty,
-        canceled: true,
-        cancelReason: "",
-        fragment: false,
-        error: text,
-      });
-      this.#drop(subscription);
-    }
-    this.#running = false;
+  #mayResume(error: StatusError): boolean {
+    if (this.#client.isClosed) return false;
+    if (error.is("noLeader") && this.#options.endsWithoutLeader === true) return false;
+    return this.#stream?.report(error) === true || error.isOutage || error.code === CODE.internal;
   }
 }
 
-function whyCanceled(answer: api.WatchResponse): string {
-  if (answer.compactRevision !== 0) return fail("compacted").message;
-  return answer.cancelReason === "" ? fail("futureRev").message : answer.cancelReason;
-}
-
-/** Whether another attempt would fail, too. */
-function isFinal(error: unknown): boolean {
-  if (!(error instanceof StatusError)) return true;
-  if (error.message === fail("noLeader").message) return true;
-  return error.code !== CODE.unavailable && error.code !== CODE.internal;
+/** The error behind a response with `canceled`. */
+export function whyCanceled({ compactRevision, cancelReason }: api.WatchResponse): StatusError {
+  if (compactRevision === 0 && cancelReason !== "")
+    return new StatusError(CODE.unknown, cancelReason);
+  const { code, message } = fail(compactRevision === 0 ? "futureRev" : "compacted");
+  return new StatusError(code, message);
 }

@@ -54,7 +54,7 @@ export async function callOrExit<Q, R>(
 ): Promise<R> {
   const { describeError } = await import("../client/index.ts");
   try {
-    return await client.call(method, request, style.deadline);
+    return await client.call(method, request, style);
   } catch (error) {
     const reason = describeError(error, style.deadline);
     throw new Exit(style.status ?? EXIT.error, style.describe?.(reason) ?? reason);

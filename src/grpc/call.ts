@@ -26,6 +26,8 @@ export interface ServerCall {
   readonly isOpen: boolean;
   /** Bytes of the answer that were not sent yet. */
   readonly bufferedBytes: number;
+  /** The same for all calls of the connection, if calls share one. */
+  readonly connectionBufferedBytes?: number;
   /** For the application's own use. */
   context: unknown;
   /** The application sets this if it traces the call. The span ends with the call. */

@@ -17,7 +17,7 @@ import {
   messagePrefix,
   PREFIX_BYTES,
 } from "./message-reader.ts";
-import { encodeMetadata, Metadata } from "./metadata.ts";
+import { Metadata } from "./metadata.ts";
 import { readResponse } from "./response-head.ts";
 import { Code, type GrpcStatus } from "./status.ts";
 import { formatTimeout } from "./timeout.ts";
@@ -131,8 +131,7 @@ export class GrpcClientCall extends Expiring implements MessageSink {
     if (this.deadlineMs !== undefined) {
       fields.push(new EncodedField("grpc-timeout", formatTimeout(this.deadlineMs - nowMs)));
     }
-    if (this.#options.metadata !== undefined)
-      fields.push(...encodeMetadata(this.#options.metadata));
+    for (const entry of this.#options.metadata ?? []) fields.push(this.#connection.fieldOf(entry));
     const stream = http.open(fields, false);
     stream.owner = this;
     this.#stream = stream;

@@ -12,6 +12,7 @@ import {
 } from "../h2/index.ts";
 import { type ClientCallEvents, type ClientCallOptions, GrpcClientCall } from "./client-call.ts";
 import { Deadlines } from "./deadlines.ts";
+import { encodeMetadata } from "./metadata.ts";
 import { CONTENT_TYPE_GRPC } from "./request-head.ts";
 import { Code, type GrpcStatus } from "./status.ts";
 
@@ -43,6 +44,8 @@ export class GrpcClientConnection implements ConnectionHandler<GrpcClientCall> {
   readonly deadlines: Deadlines;
   readonly #common: readonly EncodedField[];
   readonly #paths = new Map<string, EncodedField>();
+  /** The last field of each name of the metadata. Most calls repeat these. */
+  readonly #metadata = new Map<string, EncodedField>();
   #waiting: GrpcClientCall[] = [];
   #closing = false;
   nowMs: number;
@@ -133,6 +136,15 @@ export class GrpcClientConnection implements ConnectionHandler<GrpcClientCall> {
   requestFields(call: GrpcClientCall): EncodedField[] {
     const scheme = this.options.secure ? SCHEME_HTTPS : SCHEME_HTTP;
     return [METHOD_POST, scheme, this.#pathField(call.path), ...this.#common];
+  }
+
+  fieldOf(entry: readonly [name: string, value: string]): EncodedField {
+    const [name, value] = entry;
+    const last = this.#metadata.get(name);
+    if (last?.value === value && !name.endsWith("-bin")) return last;
+    const field = encodeMetadata([entry])[0]!;
+    this.#metadata.set(name, field);
+    return field;
   }
 
   forget(call: GrpcClientCall): void {

@@ -113,6 +113,10 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     return this.#stream.queuedBytes;
   }
 
+  get connectionBufferedBytes(): number {
+    return this.#http.queuedBytes;
+  }
+
   whenRoom(work: () => void): void {
     if (!this.#open) return;
     const { answers } = this.#connection;

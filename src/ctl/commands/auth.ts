@@ -29,7 +29,7 @@ quordctl auth enable`,
 async function enableWithRoot(client: Client, deadline: Deadline): Promise<void> {
   const { auth, describeError } = await import("../../client/index.ts");
   try {
-    await client.call(auth.enable, {}, deadline);
+    await client.call(auth.enable, {}, { deadline });
   } catch (error) {
     const reason = describeError(error, deadline);
     if (reason !== fail("rootRoleNotExist").message) throw new Exit(EXIT.error, reason);

@@ -42,7 +42,7 @@ export async function removeKeys(
   deadline?: Deadline,
 ): Promise<number> {
   const request = { key: prefix, rangeEnd: prefixEnd(prefix) };
-  const { header } = await client.call(kv.deleteRange, request, deadline);
+  const { header } = await client.call(kv.deleteRange, request, { deadline });
   return header!.revision;
 }
 

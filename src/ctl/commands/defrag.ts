@@ -24,7 +24,7 @@ returns free space by itself. A server of etcd answers nobody until it is done.`
       const started = performance.now();
       const took = () => `took ${formatDuration(performance.now() - started)}`;
       try {
-        await client.call(maintenance.defragment, {}, deadline);
+        await client.call(maintenance.defragment, {}, { deadline });
         ctl.out(`Finished defragmenting etcd member[${endpoint}]. ${took()}\n`);
       } catch (error) {
         failed = true;

@@ -52,7 +52,7 @@ async function checkHealth(ctl: Ctl, endpoint: string): Promise<Health> {
   const deadline = await commandDeadline(ctl);
   let failure = "";
   try {
-    await client.call(kv.range, { key: Buffer.from("health") }, deadline);
+    await client.call(kv.range, { key: Buffer.from("health") }, { deadline });
   } catch (error) {
     // A refusal is an answer, too: the cluster has a quorum.
     const reason = describeError(error, deadline);
@@ -70,7 +70,7 @@ async function checkAlarms(
 ): Promise<string> {
   const { maintenance } = await import("../../client/index.ts");
   try {
-    const { alarms } = await client.call(maintenance.alarm, {}, deadline);
+    const { alarms } = await client.call(maintenance.alarm, {}, { deadline });
     if (alarms.length === 0) return "";
     const names = alarms.map(({ alarm }) => ALARM_NAMES[alarm] ?? "UNKNOWN");
     return `Active Alarm(s): ${names.map((name) => `${name} `).join("")}`;
@@ -132,7 +132,7 @@ Prints a line for each server. A table names the columns.`,
     let failed = false;
     for (const endpoint of await targets(ctl, flags.cluster)) {
       const result = await ask(ctl, endpoint, (client, deadline) =>
-        client.call(maintenance.status, {}, deadline),
+        client.call(maintenance.status, {}, { deadline }),
       );
       if (typeof result !== "string") list.push({ endpoint, answer: result });
       else {
@@ -277,7 +277,7 @@ Members of a healthy cluster print the same hash for the same revision.`,
     let failure = "";
     for (const endpoint of await targets(ctl, flags.cluster)) {
       const result = await ask(ctl, endpoint, (client, deadline) =>
-        client.call(maintenance.hashKv, { revision: flags.rev }, deadline),
+        client.call(maintenance.hashKv, { revision: flags.rev }, { deadline }),
       );
       if (typeof result !== "string") list.push({ endpoint, answer: result });
       else {

@@ -23,7 +23,7 @@ export async function showHuman(
     return;
   }
   const [ages, leases] = await Promise.all([
-    client.call(insight.revisionAges, {}, await commandDeadline(ctl)).catch(unknown),
+    client.call(insight.revisionAges, {}, { deadline: await commandDeadline(ctl) }).catch(unknown),
     leaseTexts(ctl, client, kvs),
   ]);
   for (const [i, pair] of kvs.entries()) {
@@ -54,7 +54,7 @@ async function leaseTexts(
   const deadline = await commandDeadline(ctl);
   const ids = new Set(pairs.map((pair) => pair.lease).filter((id) => id !== 0n));
   const answers = pipelined(ids, async (ID) => {
-    const answer = await client.call(lease.timeToLive, { ID }, deadline).catch(unknown);
+    const answer = await client.call(lease.timeToLive, { ID }, { deadline }).catch(unknown);
     return [ID, timeLeft(answer)] as const;
   });
   const texts = new Map<bigint, string>();

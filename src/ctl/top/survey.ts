@@ -101,7 +101,9 @@ export class Survey {
   async #activity(endpoint: string, request: api.ActivityRequest): Promise<Reading["activity"]> {
     const client = await this.#client(endpoint);
     try {
-      return await client.call(insight.activity, request, this.#deadline(request.durationMs));
+      return await client.call(insight.activity, request, {
+        deadline: this.#deadline(request.durationMs),
+      });
     } catch (error) {
       if (error instanceof StatusError && error.code === CODE.unimplemented) return undefined;
       throw error;
@@ -109,7 +111,11 @@ export class Survey {
   }
 
   async #status(endpoint: string): Promise<api.StatusResponse> {
-    return (await this.#client(endpoint)).call(maintenance.status, {}, this.#deadline());
+    return (await this.#client(endpoint)).call(
+      maintenance.status,
+      {},
+      { deadline: this.#deadline() },
+    );
   }
 
   /** Takes the first list that a source gives. Without any, the members stay as they were. */
@@ -117,7 +123,7 @@ export class Survey {
     const lists = sources.map(async ({ endpoint }) => {
       // A learner refuses the call as "unavailable", which the client would repeat.
       const method = { ...cluster.memberList, retry: "once" } as const;
-      return (await this.#client(endpoint)).call(method, {}, this.#deadline());
+      return (await this.#client(endpoint)).call(method, {}, { deadline: this.#deadline() });
     });
     const list = await Promise.any(lists).catch(() => undefined);
     if (list === undefined) return;

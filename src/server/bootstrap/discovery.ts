@@ -176,7 +176,7 @@ class DiscoveryClient {
     const key = this.#keys.member(memberId);
     const request = { key: textToBytes(key), value: textToBytes(self) };
     await this.#persist("register member itself", () =>
-      this.#client.call(kv.put, request, this.#deadline()),
+      this.#client.call(kv.put, request, { deadline: this.#deadline() }),
     );
     lines.info("register member itself successfully", {
       ...this.fields,
@@ -213,7 +213,7 @@ class DiscoveryClient {
   #range(key: string, isPrefix = false): Promise<api.RangeResponse> {
     const bytes = textToBytes(key);
     const request = { key: bytes, ...(isPrefix && { rangeEnd: prefixEnd(bytes) }) };
-    return this.#client.call(kv.range, request, this.#deadline());
+    return this.#client.call(kv.range, request, { deadline: this.#deadline() });
   }
 
   #deadline(): Deadline {

@@ -1,0 +1,89 @@
+import { compareRegions, concatBytes, EMPTY_BYTES, equalBytes } from "../base/index.ts";
+import {
+  api,
+  BYTES,
+  type FieldInfo,
+  ProtoError,
+  Reader,
+  type Schema,
+  Writer,
+} from "../proto/index.ts";
+import { FROM_KEY, prefixEnd } from "./kv.ts";
+
+/** Limit of nested transactions, which protects the stack. */
+const DEPTH_MAX = 1_000;
+
+/** The services whose keys are in the namespace. Permissions of roles name whole keys. */
+const SERVICES = /^\/etcdserverpb\.(KV|Watch|Lease)\//;
+
+/** Returns the new value of a field with a key; undefined drops the field. */
+type Rename = (key: Uint8Array, field: FieldInfo) => Uint8Array | undefined;
+
+/**
+ * Puts a prefix before the keys of requests, and takes it from the keys of responses (etcd:
+ * `client/v3/namespace`). It works on encoded messages, so values are copied but never decoded.
+ */
+export class Namespace {
+  readonly prefix: Uint8Array;
+
+  constructor(prefix: Uint8Array) {
+    this.prefix = prefix;
+  }
+
+  /** Whether the messages of a method have to be rewritten. */
+  covers(path: string): boolean {
+    return this.prefix.length > 0 && SERVICES.test(path);
+  }
+
+  /** Rewrites a request. Throws ProtoError. */
+  enter(schema: Schema<unknown>, request: Uint8Array): Uint8Array {
+    return renameKeys(schema, request, (key, { name }) =>
+      name === "rangeEnd" && equalBytes(key, FROM_KEY)
+        ? prefixEnd(this.prefix)
+        : concatBytes([this.prefix, key]),
+    );
+  }
+
+  /** Rewrites a response. Keys of a lease that are outside the namespace are left out. */
+  leave(schema: Schema<unknown>, response: Uint8Array): Uint8Array {
+    const { prefix } = this;
+    const { length } = prefix;
+    return renameKeys(schema, response, (key) =>
+      key.length >= length && compareRegions(key, 0, length, prefix, 0, length) === 0
+        ? key.subarray(length)
+        : undefined,
+    );
+  }
+}
+
+function renameKeys(root: Schema<unknown>, message: Uint8Array, rename: Rename): Uint8Array {
+  const writer = new Writer(message.length + 64);
+  const writeKey = (key: Uint8Array, field: FieldInfo): void => {
+    const renamed = rename(key, field);
+    if (renamed !== undefined) writer.messageField(field.number, renamed);
+  };
+  const copy = (schema: Schema<unknown>, reader: Reader, depth: number): void => {
+    if (depth > DEPTH_MAX) throw new ProtoError("messages are nested too deep");
+    // In a transaction or a watch an empty key stands for the prefix itself, as in etcd. A key
+    // that the message does have comes later, and replaces this one.
+    const keyField =
+      depth > 0 && schema !== api.KeyValue && schema.fields.find(({ name }) => name === "key");
+    if (keyField) writeKey(EMPTY_BYTES, keyField);
+    for (let start = reader.at; reader.next(); start = reader.at) {
+      const field = reader.tag % 8 === BYTES ? schema.byNumber.get(reader.tag >>> 3) : undefined;
+      if (field?.of !== undefined) {
+        const opened = writer.open(field.number);
+        copy(field.of(), reader.nested(), depth + 1);
+        writer.close(opened);
+      } else if (field?.kind === "bytes" && field.name !== "value") {
+        const key = reader.view();
+        if (key.length > 0) writeKey(key, field);
+      } else {
+        reader.skip();
+        writer.raw(message.subarray(start, reader.at));
+      }
+    }
+  };
+  copy(root, new Reader(message), 0);
+  return writer.view();
+}
