@@ -25,8 +25,11 @@ export function tlsOf(side: Side, config: Config, logger: Logger): TlsSettings {
     logger.warn(`ignoring ${side} auto TLS since certs given`);
     return given;
   }
+  const { listenPeerUrls, listenClientUrls, listenClientHttpUrls } = config;
+  const urls = side === "peer" ? listenPeerUrls : [...listenClientUrls, ...listenClientHttpUrls];
+  const folder = resolve(config.dataDir, "fixtures", side);
   try {
-    const { certFile, keyFile } = selfSigned(side, config, logger);
+    const { certFile, keyFile } = selfSigned({ folder, urls, years: config.autoTls.years }, logger);
     const shown = { clientCertFile: certFile, clientKeyFile: keyFile };
     return { ...given, certFile, keyFile, ...shown, trustsAnybody: true };
   } catch (error) {
@@ -35,18 +38,16 @@ export function tlsOf(side: Side, config: Config, logger: Logger): TlsSettings {
   }
 }
 
-function selfSigned(
-  side: Side,
-  config: Config,
+/** The certificate and the key in a folder. If they are missing, makes them for the URLs' hosts. */
+export function selfSigned(
+  { folder, urls, years }: { folder: string; urls: readonly string[]; years: number },
   logger: Logger,
 ): Pick<TlsSettings, "certFile" | "keyFile"> {
-  const { years } = config.autoTls;
   if (years === 0) {
     const error = "selfSignedCertValidity is invalid,it should be greater than 0";
     logger.warn("cannot generate cert", { error });
     throw new Error(error);
   }
-  const folder = resolve(config.dataDir, "fixtures", side);
   makeDirectories(folder, 0o700);
   const files = { certFile: join(folder, "cert.pem"), keyFile: join(folder, "key.pem") };
   if (isThere(files.certFile) && isThere(files.keyFile)) return files;
@@ -55,8 +56,6 @@ function selfSigned(
   logger.warn("automatically generate certificates", {
     "certificate-validity-bound-not-after": until.toISOString(),
   });
-  const { listenPeerUrls, listenClientUrls, listenClientHttpUrls } = config;
-  const urls = side === "peer" ? listenPeerUrls : [...listenClientUrls, ...listenClientHttpUrls];
   const hosts = urls.map(hostOf).filter((host) => host !== "");
   const { cert, key } = selfSign({ hosts, from, until });
   write(files.certFile, cert, 0o644);

@@ -41,7 +41,9 @@ async function main(argv: readonly string[]): Promise<void> {
     process.exit(await orText("quord dev", runDev(argv.slice(1))));
   }
   if (argv[0] === "gateway" || argv[0] === "grpc-proxy") {
-    throw new FlagError(`quord ${argv[0]} is not supported yet`, "text");
+    const { runProxy } = await import("./proxies/main.ts");
+    const status = await runProxy(argv);
+    return status === 0 ? undefined : process.exit(status);
   }
   const config = await configure(argv);
   if (config === undefined) return;

@@ -4,6 +4,7 @@ import { connect } from "node:net";
 import { pipeline } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import { serveDns } from "../lib/dns.ts";
+import { startProxy } from "../lib/proxy.ts";
 import { askAndEnd, isOpen, type Side } from "./addresses-side.ts";
 import { type Machine, must } from "./machine.ts";
 import { writeOverSlowLine } from "./slow-line.ts";
@@ -230,6 +231,26 @@ const found: Scene[] = [
       dns.close();
       const asked = dns.asked.filter((one) => one.startsWith("SRV "));
       return [seen, ...new Set(asked.toSorted())].join("\n");
+    },
+  },
+  {
+    name: "the gateway and the grpc-proxy find their members in DNS",
+    see: async (side, machine) => {
+      const dns = await serveDns(ZONE, "127.0.0.1");
+      machine.resolver = ["nameserver 127.0.0.1"];
+      const seen = await during(side, [], async () => {
+        const answers: string[] = [];
+        const flags = ["--discovery-srv=corp.test", "--insecure-discovery"];
+        for (const command of ["gateway", "grpc-proxy"] as const) {
+          const proxy = await startProxy(command, ["127.0.0.1:1"], { kind: side.kind, flags });
+          answers.push(await side.ctl(`put a b --endpoints=${proxy.endpoint}`));
+          answers.push(`ends by ${(await proxy.stop()).signal}`);
+        }
+        return answers.join("\n");
+      });
+      machine.resolver = [];
+      dns.close();
+      return seen;
     },
   },
   {

@@ -56,6 +56,11 @@ export const ROOMS: Readonly<Record<string, Room>> = {
     imports: ["base", "timers", "proto", "grpc", "client"],
     types: ["observe"],
   },
+  proxy: {
+    kind: "edge",
+    imports: ["base", "timers", "proto", "grpc", "net", "http", "client"],
+    types: ["observe"],
+  },
   keys: { kind: "edge", imports: ["base", "timers"] },
   credentials: { kind: "edge", imports: ["base", "timers", "proto", "net"], types: ["rpc"] },
   cli: { kind: "edge", imports: ["base", "timers"] },

@@ -40,7 +40,9 @@ export function checkSettings(settings: Settings, gates: Features, say: Say): vo
       "Note that etcd might run into issue when multiple members have the same default name";
     say({ level: "warn", message, fields: { name: FLAGS.name.default } });
   }
-  checkTls(settings);
+  checkTlsVersions((flag) => settings.text(flag), {
+    hasSuites: settings.text("cipher-suites") !== "",
+  });
   checkAutoTls(settings, "peer");
   checkAutoTls(settings, "client");
 }
@@ -143,18 +145,21 @@ function checkTracing(settings: Settings): void {
   throw new FlagError(`distributed tracing configurition is not valid: (${problem})`);
 }
 
-function checkTls(settings: Settings): void {
-  const least = settings.text("tls-min-version");
-  const most = settings.text("tls-max-version");
-  for (const version of [least, most]) {
-    if (["", "TLS1.2", "TLS1.3"].includes(version)) continue;
-    const name = quoteText(version);
-    throw new FlagError(`unexpected TLS version ${name} (must be one of: TLS1.2, TLS1.3)`);
+/** With `namesFlag`, the error of an unknown version begins with its flag, as in etcd's proxy. */
+export function checkTlsVersions(
+  text: (flag: "tls-min-version" | "tls-max-version") => string,
+  { hasSuites, namesFlag }: { readonly hasSuites: boolean; readonly namesFlag?: boolean },
+): void {
+  for (const flag of ["tls-min-version", "tls-max-version"] as const) {
+    if (["", "TLS1.2", "TLS1.3"].includes(text(flag))) continue;
+    const why = `unexpected TLS version ${quoteText(text(flag))} (must be one of: TLS1.2, TLS1.3)`;
+    throw new FlagError(namesFlag ? `${flag} is invalid: ${why}` : why);
   }
+  const [least, most] = [text("tls-min-version"), text("tls-max-version")];
   if (most !== "" && least > most) {
     throw new FlagError(`min version (${least}) is greater than max version (${most})`);
   }
-  if (least === "TLS1.3" && settings.text("cipher-suites") !== "") {
+  if (least === "TLS1.3" && hasSuites) {
     throw new FlagError("cipher suites cannot be configured when only TLS1.3 is enabled");
   }
 }

@@ -218,7 +218,6 @@ function tlsSettings(settings: Settings, side: "client" | "peer"): TlsSettings {
   const prefix = side === "peer" ? "peer-" : "";
   // Of the listeners for clients, only those for metrics compare addresses with certificates.
   const comparer = side === "peer" ? "peer" : "metrics";
-  const most = settings.text("tls-max-version");
   return {
     certFile: settings.text(`${prefix}cert-file`),
     keyFile: settings.text(`${prefix}key-file`),
@@ -232,7 +231,17 @@ function tlsSettings(settings: Settings, side: "client" | "peer"): TlsSettings {
     trustsAnybody: false,
     skipsClientHosts: settings.isOn(`${comparer}-skip-client-san-verification`),
     cipherSuites: cipherSuites(settings),
-    minVersion: settings.text("tls-min-version") === "TLS1.3" ? "TLSv1.3" : "TLSv1.2",
+    ...tlsVersions(settings.text("tls-min-version"), settings.text("tls-max-version")),
+  };
+}
+
+/** Node's names for the values of `--tls-min-version` and `--tls-max-version`. */
+export function tlsVersions(
+  least: string,
+  most: string,
+): Pick<TlsSettings, "minVersion" | "maxVersion"> {
+  return {
+    minVersion: least === "TLS1.3" ? "TLSv1.3" : "TLSv1.2",
     maxVersion: most === "" ? undefined : most === "TLS1.3" ? "TLSv1.3" : "TLSv1.2",
   };
 }

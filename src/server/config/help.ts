@@ -9,6 +9,8 @@ export const hint = (name: string): string => `Usage:
   ${name} --version
   ${name} --help
   ${name} dev --members 3
+  ${name} gateway start --help
+  ${name} grpc-proxy start --help
   ${name} shims DIR
 `;
 

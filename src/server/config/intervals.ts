@@ -27,7 +27,7 @@ export function intervals(settings: Settings, say: Say) {
     compactHashCheckMs: settings.ms("compact-hash-check-time"),
     downgradeCheckMs: settings.ms("downgrade-check-time"),
     watchProgressMs: watchProgressMs(settings, say),
-    keepAlive: keepAlive(settings),
+    keepAlive: keepAlive((flag) => settings.ms(flag)),
   };
 }
 
@@ -71,11 +71,13 @@ function watchProgressMs(settings: Settings, say: Say): number {
 }
 
 /** etcd's help says that 0 disables pings; in fact grpc-go then uses its own defaults. */
-function keepAlive(settings: Settings) {
+export function keepAlive(
+  ms: (flag: `grpc-keepalive-${"min-time" | "interval" | "timeout"}`) => number,
+): { minMs: number; intervalMs: number; timeoutMs: number } {
   const [apartMs, intervalMs, timeoutMs] = [
-    settings.ms("grpc-keepalive-min-time"),
-    settings.ms("grpc-keepalive-interval"),
-    settings.ms("grpc-keepalive-timeout"),
+    ms("grpc-keepalive-min-time"),
+    ms("grpc-keepalive-interval"),
+    ms("grpc-keepalive-timeout"),
   ];
   const isSet = intervalMs > 0 && timeoutMs > 0;
   return {

@@ -22,18 +22,10 @@ export class Health {
   }
 
   async page({ query }: RequestHead): Promise<Page> {
-    const logger = this.#logger;
     const reason = await this.#problem(query);
-    if (reason !== undefined) {
-      this.failures++;
-      const output = healthJson("false", reason);
-      logger.warn("/health error", { output, "status-code": 503 });
-      return errorPage(503, output);
-    }
-    this.successes++;
-    logger.debug("/health OK", { "status-code": 200 });
-    const fields = { "Content-Type": "text/plain; charset=utf-8" };
-    return { status: 200, fields, body: healthJson("true", "") };
+    if (reason === undefined) this.successes++;
+    else this.failures++;
+    return healthPage(reason, this.#logger);
   }
 
   /** The reason why the member is unhealthy. Checks in etcd's order: alarms, the leader, a read. */
@@ -68,6 +60,18 @@ export class Health {
     }
     return undefined;
   }
+}
+
+/** Makes and logs the answer to `/health`. Without a reason it says that all is well. */
+export function healthPage(reason: string | undefined, logger: Logger): Page {
+  if (reason !== undefined) {
+    const output = healthJson("false", reason);
+    logger.warn("/health error", { output, "status-code": 503 });
+    return errorPage(503, output);
+  }
+  logger.debug("/health OK", { "status-code": 200 });
+  const fields = { "Content-Type": "text/plain; charset=utf-8" };
+  return { status: 200, fields, body: healthJson("true", "") };
 }
 
 /** Escapes `<`, `>` and `&`, as Go's JSON encoder does. */

@@ -9,7 +9,7 @@ import type { Sources } from "./metrics.ts";
 const SHOWN_LATER = /^\/(v3lock|v3election|quord)pb\./;
 
 /** The metrics of grpc-prometheus, one series for each method. */
-export function grpcFamilies({ stats }: Sources): Family[] {
+export function grpcFamilies({ stats }: Pick<Sources, "stats">): Family[] {
   const shown = () =>
     [...stats.values()].filter(({ path, started }) => started > 0 || !SHOWN_LATER.test(path));
   const counter = (name: string, help: string, value: (method: MethodStats) => number): Family => ({

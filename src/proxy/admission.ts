@@ -1,0 +1,41 @@
+/** Calls that wait for a member, and the bytes of their requests. One client may have a quarter. */
+const CALLS_MAX = 40_000;
+const BYTES_MAX = 256 * 1024 * 1024;
+const CLIENT_SHARE = 0.25;
+
+interface Load {
+  calls: number;
+  bytes: number;
+}
+
+/** Bounds what the proxy holds for its clients while members are slow or away. */
+export class Admission {
+  readonly #total: Load = { calls: 0, bytes: 0 };
+  readonly #byClient = new Map<string, Load>();
+
+  /** Returns false at a bound. Otherwise call `leave` with the same arguments later. */
+  enter(client: string, bytes: number): boolean {
+    const own = this.#byClient.get(client) ?? { calls: 0, bytes: 0 };
+    if (!hasRoom(own, CLIENT_SHARE) || !hasRoom(this.#total, 1)) return false;
+    this.#byClient.set(client, own);
+    this.#count(own, 1, bytes);
+    return true;
+  }
+
+  leave(client: string, bytes: number): void {
+    const own = this.#byClient.get(client)!;
+    this.#count(own, -1, -bytes);
+    if (own.calls === 0) this.#byClient.delete(client);
+  }
+
+  #count(own: Load, calls: number, bytes: number): void {
+    for (const load of [own, this.#total]) {
+      load.calls += calls;
+      load.bytes += bytes;
+    }
+  }
+}
+
+function hasRoom({ calls, bytes }: Load, share: number): boolean {
+  return calls < CALLS_MAX * share && bytes < BYTES_MAX * share;
+}

@@ -1,0 +1,77 @@
+import { resolve } from "node:path";
+import type { ClientTls } from "../../client/index.ts";
+import {
+  commonNameOf,
+  crypto,
+  readTlsFiles,
+  Reloaded,
+  type Secure,
+  TlsIdentity,
+  tlsServer,
+} from "../../net/index.ts";
+import type { Logger } from "../../observe/index.ts";
+import { selfSigned } from "../auto-tls.ts";
+import { tlsVersions } from "../config/config.ts";
+import { tlsFields } from "../status/log-fields.ts";
+import type { ProxyFlags } from "./proxy-flags.ts";
+
+/** TLS with clients; undefined if no flag asks for it. Throws with etcd's texts. */
+export function tlsForClients(flags: ProxyFlags, logger: Logger): Secure | undefined {
+  const { "cert-file": certFile, "key-file": keyFile, "trusted-ca-file": trustedCaFile } = flags;
+  const isGiven = certFile + keyFile + trustedCaFile !== "";
+  if (!isGiven && !flags["auto-tls"]) return undefined;
+  const wish = {
+    folder: resolve(flags["data-dir"], "fixtures", "proxy"),
+    urls: [`https://${flags["listen-addr"]}`],
+    years: flags["self-signed-cert-validity"],
+  };
+  const settings = {
+    ...(isGiven ? { certFile, keyFile } : selfSigned(wish, logger)),
+    ...tlsVersions(flags["tls-min-version"], flags["tls-max-version"]),
+    trustedCaFile,
+    crlFile: flags["client-crl-file"],
+    cipherSuites: flags["listen-cipher-suites"],
+    clientCertFile: "",
+    clientKeyFile: "",
+    clientCertAuth: false,
+    allowedNames: [],
+    allowedHosts: [],
+    trustsAnybody: false,
+    skipsClientHosts: true,
+  };
+  const identity = new TlsIdentity(settings, logger);
+  if (!identity.hasCertificate) {
+    throw new Error(
+      `cannot listen on TLS for ${flags["listen-addr"]}: KeyFile and CertFile are not presented`,
+    );
+  }
+  identity.check();
+  logger.info("gRPC proxy server TLS", tlsFields(settings));
+  return tlsServer({ identity, endpoint: "client", checksAddresses: false, lines: logger });
+}
+
+/** TLS with members; undefined if no flag asks for it. Throws with etcd's texts. */
+export function tlsForMembers(flags: ProxyFlags, logger: Logger): Reloaded<ClientTls> | undefined {
+  const { cert: certFile, key: keyFile, cacert: caFile } = flags;
+  const unverified = flags["insecure-skip-tls-verify"];
+  if (certFile + keyFile + caFile === "" && !unverified) return undefined;
+  const load = (): ClientTls => {
+    const files = readTlsFiles({ certFile, keyFile, caFile });
+    const shown = files.certificate && new (crypto().X509Certificate)(files.certificate);
+    const name = shown && commonNameOf(shown.toLegacyObject());
+    // Members would take every caller without a token for the user with this name.
+    if (name) throw new Error(`cert has non empty Common Name (${name}): ${certFile}`);
+    return { ...files, unverified };
+  };
+  const tls = new Reloaded({
+    files: [certFile, keyFile, caFile].filter(Boolean),
+    load,
+    lines: logger,
+  });
+  tls.current();
+  if (unverified)
+    logger.warn("--insecure-skip-tls-verify was given: any server can pose as a member");
+  const info = `cert = ${certFile}, key = ${keyFile}, trusted-ca = ${caFile}`;
+  logger.info("gRPC proxy client TLS", { "tls-info": info });
+  return tls;
+}
