@@ -11,10 +11,11 @@ import { type Kind, needPeer } from "../test/lib/binaries.ts";
 import { median } from "../test/lib/figures.ts";
 import { Pki } from "../test/lib/pki.ts";
 import { freePort, type Member, run, startMember } from "../test/lib/processes.ts";
-import { generate, progressLine, type Target } from "./generate.ts";
-import { type Load, LOADS, READ_KEY, type Sample } from "./loads.ts";
+import type { Target } from "./generate.ts";
+import { type Load, LOADS, READ_KEY } from "./loads.ts";
 import { comparisonTable, times } from "./report.ts";
 import { writeSection } from "./sections.ts";
+import { measure, samplesIn, type Series, warmUp } from "./series.ts";
 
 const PUT = LOADS.find(({ name }) => name === "put, 100 clients")!;
 const GET = LOADS.find(({ name }) => name === "linearizable get, 100 clients")!;
@@ -26,16 +27,6 @@ const rounds = given.number("rounds", { full: 9, quick: 1 });
 const seconds = given.number("seconds", { full: 3, quick: 2 });
 const pki = new Pki("rsa");
 for (const name of ["server", "client"]) pki.issue(name, { key: "rsa" });
-
-/** A warm server under one load, and its figures so far. */
-interface Series {
-  readonly kind: Kind;
-  readonly load: Load;
-  readonly target: Target;
-  /** Requests that fill the time of one run. */
-  readonly total: number;
-  readonly samples: Sample[];
-}
 
 /** The user is not root, so that each put is checked against the range of a role. */
 const USERS: readonly (readonly string[])[] = [
@@ -62,14 +53,8 @@ async function start(kind: Kind, commands: typeof USERS): Promise<[Member, Targe
   return [member, { endpoints: [url], pids: [member.pid], flags: pki.clientFlags("client") }];
 }
 
-async function warmUp(kind: Kind, load: Load, target: Target): Promise<Series> {
-  const { perSecond } = await generate(target, load, load.warmup);
-  return { kind, load, target, total: Math.round(perSecond * seconds), samples: [] };
-}
-
 function section(all: readonly Series[]): string {
-  const samplesOf = (kind: Kind, name: string): Sample[] =>
-    all.find((series) => series.kind === kind && series.load.name === name)!.samples;
+  const samplesOf = samplesIn(all);
   const cpu = (kind: Kind, { name }: Load): number =>
     median(samplesOf(kind, name).map(({ cpuMicros }) => cpuMicros));
   const costs = KINDS.map((kind) => times(cpu(kind, USER_PUT) / cpu(kind, PUT)));
@@ -94,15 +79,10 @@ for (const kind of KINDS) {
   const [guarded, guardedTarget] = await start(kind, USERS);
   const flags = [...pki.clientFlags("client"), "--user=app:secret"];
   members.push(open, guarded);
-  all.push(await warmUp(kind, USER_PUT, { ...guardedTarget, flags }));
-  all.push(await warmUp(kind, PUT, target), await warmUp(kind, GET, target));
+  all.push(await warmUp(kind, USER_PUT, { ...guardedTarget, flags }, seconds));
+  all.push(await warmUp(kind, PUT, target, seconds), await warmUp(kind, GET, target, seconds));
 }
-for (let round = 0; round < rounds; round++) {
-  for (const { kind, load, target, total, samples } of round % 2 === 0 ? all : all.toReversed()) {
-    samples.push(await generate(target, load, total));
-    console.log(progressLine(kind, load.name, samples.at(-1)!));
-  }
-}
+await measure(all, rounds);
 await Promise.all(members.map((member) => member.kill()));
 console.log(`\n${section(all)}`);
 if (!given.isQuick) writeSection("With TLS", section(all));

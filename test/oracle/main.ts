@@ -11,6 +11,7 @@
  * `--peer quord` quord is compared with itself, which needs no etcd and proves that it is
  * deterministic; with `--self` etcd is compared with itself, which proves that the comparison is.
  * The scenes `users` and `jwt` send half of `--requests` each; `--skip random` runs scenes only.
+ * So do `proxy`, `proxies` and `namespace`, which go through grpc-proxies.
  * With `--members 3` each side is a cluster, and one that does not lead is asked.
  */
 import { setTimeout as sleep } from "node:timers/promises";
@@ -143,9 +144,10 @@ async function main(): Promise<number> {
     isEqual = await play("random", options, [], (session) => mainScene(session, options));
   }
   for (const name of isEqual ? chosenScenes(values.scenes, values.members) : []) {
-    const { flags, run } = SCENES[name]!;
+    const { flags, run, wrap } = SCENES[name]!;
+    const own = { ...options, make: wrap?.(options.make) ?? options.make };
     isEqual =
-      (await play(name, options, flags, (session) => run(session, options.requests))) && isEqual;
+      (await play(name, own, flags, (session) => run(session, options.requests))) && isEqual;
   }
   return isEqual ? 0 : 1;
 }

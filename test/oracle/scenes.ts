@@ -17,6 +17,8 @@ import * as kv from "./kv.ts";
 import type { Session } from "./session.ts";
 import type { Side } from "./side.ts";
 import { usersScene } from "./users.ts";
+import { proxyScene } from "./proxies.ts";
+import type { Maker } from "./server.ts";
 import { Difference } from "./world.ts";
 
 export interface Scene {
@@ -25,6 +27,8 @@ export interface Scene {
   readonly isLong: boolean;
   /** Left out where each side is a cluster. */
   readonly isForOne?: boolean;
+  /** Puts something in front of the servers. */
+  readonly wrap?: (make: Maker) => Maker;
   readonly run: (session: Session, requests: number) => Promise<void>;
 }
 
@@ -58,6 +62,9 @@ const padKey = (pad: number) => text(`pad/${pad}`);
 export const SCENES: Readonly<Record<string, Scene>> = {
   users: usersScene("simple"),
   jwt: usersScene("jwt"),
+  proxy: proxyScene("ours"),
+  proxies: proxyScene("both"),
+  namespace: proxyScene("both", ["--namespace=ns/"]),
   quota: {
     flags: ["--quota-backend-bytes", `${QUOTA_BYTES}`, "--max-request-bytes", `${32 * MIB}`],
     isLong: false,

@@ -9,6 +9,7 @@ import {
   type WatchResponse,
 } from "../lib/api.ts";
 import { pathOf, type Duplex } from "../lib/grpc.ts";
+import { comparedReply } from "./allowed-proxy.ts";
 import type { Draw } from "./draw.ts";
 import { plain, type Plain } from "./plain.ts";
 import type { Side } from "./side.ts";
@@ -17,6 +18,7 @@ import type { World } from "./world.ts";
 /** By then everything that will ever come has come. */
 const QUIET_TIMEOUT_MS = 20_000;
 const PROGRESS_EVERY_MS = 20;
+const CATCH_UP_MS = 300;
 const WATCHERS_MAX = 6;
 
 type Create = MessageInitShape<typeof WatchCreateRequestSchema>;
@@ -42,7 +44,10 @@ class Received {
   readonly duplex: Duplex;
   readonly #last = new Map<bigint, { revision: bigint; fragment: boolean }>();
 
-  constructor(side: Side) {
+  readonly #world: World;
+
+  constructor(side: Side, world: World) {
+    this.#world = world;
     this.duplex = side.client.duplex(pathOf(Watch.method.watch), (bytes) => {
       this.#take(fromBinary(WatchResponseSchema, bytes));
     });
@@ -61,7 +66,7 @@ class Received {
     if (message.canceled) this.cancelled++;
     const list = this.lists.get(message.watchId) ?? [];
     this.lists.set(message.watchId, list);
-    if (isReply) list.push(plain(message));
+    if (isReply) list.push(plain(comparedReply(message, this.#world.proxied)));
     for (const event of message.events) list.push(plain(event));
     if (message.events.length > 0) this.#checkRevisions(message);
   }
@@ -94,7 +99,7 @@ export class WatchPair {
 
   constructor(world: World) {
     this.#world = world;
-    this.#received = [new Received(world.sides[0]), new Received(world.sides[1])];
+    this.#received = [new Received(world.sides[0], world), new Received(world.sides[1], world)];
   }
 
   get size(): number {
@@ -109,6 +114,8 @@ export class WatchPair {
 
   async create(value: Create): Promise<void> {
     this.#world.requests++;
+    // etcd's proxy ignores the id that a client chooses.
+    if (this.#world.proxied === "both") value.watchId = 0n;
     const before = this.#received[1].created;
     this.#send({ case: "createRequest", value });
     await this.#until("creation", value, (received) => received.created > before);
@@ -141,7 +148,10 @@ export class WatchPair {
   /** Waits until both servers have sent the same and say that nothing is left to send. */
   async settle(): Promise<void> {
     const { revision } = this.#world.model;
-    const canTell = this.#startMax <= revision;
+    // etcd's proxy does not answer requests for progress.
+    const isSilent = this.#world.proxied === "both";
+    if (isSilent) await sleep(CATCH_UP_MS);
+    const canTell = this.#startMax <= revision && !isSilent;
     const deadline = performance.now() + QUIET_TIMEOUT_MS;
     for (;;) {
       this.#noteReplies();

@@ -6,6 +6,7 @@ import { Prng } from "../../src/base/index.ts";
 import { CompactionResponseSchema } from "../lib/api.ts";
 import { pathOf } from "../lib/grpc.ts";
 import { forgive, sameSpaces } from "./allowed.ts";
+import { avoidFaultsOfProxy, forgiveCached, isSameRefusal } from "./allowed-proxy.ts";
 import { gatewayPaths } from "./gateway-paths.ts";
 import { jsonText } from "./json-text.ts";
 import { Model } from "./model.ts";
@@ -24,6 +25,9 @@ export interface Outcome<M> {
 /** A request that the two servers answered differently. */
 export class Difference extends Error {}
 
+/** Which sides are behind a grpc-proxy. */
+export type Proxied = "ours" | "both";
+
 export class World {
   readonly prng: Prng;
   readonly model = new Model();
@@ -31,6 +35,7 @@ export class World {
   readonly sides: readonly [Side, Side];
   /** Requests sent to each so far. */
   requests = 0;
+  proxied: Proxied | undefined;
 
   constructor(seed: number, sides: readonly [Side, Side]) {
     this.prng = new Prng(seed);
@@ -63,7 +68,8 @@ export class World {
     method: Method<I, O>,
     request: MessageShape<I>,
   ): Promise<Outcome<MessageShape<O>>> {
-    const paths = gatewayPaths(method);
+    if (this.proxied === "both") avoidFaultsOfProxy(request);
+    const paths = this.proxied ? [] : gatewayPaths(method);
     if (paths.length > 0 && this.prng.oneIn(25)) {
       return this.gateway(method, request, paths[this.prng.below(paths.length)]!);
     }
@@ -73,6 +79,7 @@ export class World {
       return side.fast.unary(pathOf(method), bytes);
     });
     const name = pathOf(method);
+    if (this.proxied === "both" && isSameRefusal(a, b)) return { ...a, message: undefined };
     if (a.code !== b.code || sameSpaces(a.text) !== sameSpaces(b.text)) {
       this.differ(name, plain(request), { ...a, body: "" }, { ...b, body: "" });
     }
@@ -198,6 +205,7 @@ export class World {
     standInLeases(this.sides[1], b);
     const asItCame = plain(b);
     forgive(request, a, b);
+    if (this.proxied) forgiveCached(request, a, b);
     if (differences(plain(a), plain(b)).length > 0) {
       this.differ(`${name} ${asSent ?? ""}`, plain(request), plain(a), asItCame);
     }

@@ -1,0 +1,42 @@
+/**
+ * Measures quord's grpc-proxy beside etcd's, both in front of one member of quord.
+ *
+ *   npm run bench:proxy -- [--rounds 5] [--quick]
+ *
+ * The full run writes its section of docs/benchmarks.md. --quick is one round that writes nothing.
+ */
+import { availableParallelism } from "node:os";
+import { readArguments } from "../test/cluster/command.ts";
+import { ctlProgram } from "../test/lib/binaries.ts";
+import { run, startMember } from "../test/lib/processes.ts";
+import { startProxy } from "../test/lib/proxy.ts";
+import { LOADS, READ_KEY } from "./loads.ts";
+import { comparisonTable } from "./report.ts";
+import { writeSection } from "./sections.ts";
+import { measure, samplesIn, type Series, warmUp } from "./series.ts";
+
+const SECONDS = 2;
+const loads = LOADS.filter(({ name }) => /^(put|\w+ get), 100 clients/.test(name));
+const given = readArguments(["rounds"]);
+const rounds = given.number("rounds", { full: 5, quick: 1 });
+
+const member = await startMember("quord");
+await run(ctlProgram("quord"), ["--endpoints", member.endpoint, "put", READ_KEY, "v".repeat(256)]);
+const all: Series[] = [];
+for (const kind of ["quord", "etcd"] as const) {
+  const { endpoint, pid } = await startProxy("grpc-proxy", [member.endpoint], { kind });
+  const target = { endpoints: [endpoint], pids: [pid] };
+  for (const load of loads)
+    all.push(await warmUp(kind, { ...load, warmup: 30_000 }, target, SECONDS));
+}
+await measure(all, rounds);
+const section = `Written by \`npm run bench:proxy\`.
+
+The grpc-proxies of quord and of etcd 3.7.3 in turn, in front of one member of quord.
+CPU time is the proxy's alone. Generator, proxy and member share ${availableParallelism()} cores.
+Medians over ${rounds} rounds of about ${SECONDS} s.
+
+${comparisonTable(loads, samplesIn(all))}`;
+console.log(`\n${section}`);
+if (!given.isQuick) writeSection("Through a proxy", section);
+process.exit(0);
