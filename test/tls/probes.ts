@@ -113,7 +113,9 @@ export function sClient(words: string, pattern = /^New, (TLS\S+),/m): Probe {
 export const startError: Probe = async (stage) => {
   const member = stage.members[0]!;
   if (member.alive()) return "started";
-  return JSON.parse(member.log().trim().split("\n").at(-1)!).error;
+  // Other goroutines of etcd may log after its fatal line.
+  const lines = member.log().split("\n");
+  return JSON.parse(lines.findLast((line) => line.includes('"error":'))!).error;
 };
 
 /**
