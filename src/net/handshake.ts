@@ -2,6 +2,8 @@ import { isIP, type Socket } from "node:net";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { after } from "../timers/index.ts";
 import { tls } from "./late-modules.ts";
+import { verifyError } from "./node-internals.ts";
+import { ALERT, prepareAlert } from "./tls-alert.ts";
 
 /**
  * Runs the TLS handshake on a connection to a server, whose certificate must be valid for `host`.
@@ -16,7 +18,7 @@ export function handshake(
   const { host } = options;
   // A server with several certificates chooses one by this name.
   const name = host !== undefined && isIP(host) === 0 ? { servername: host } : {};
-  const socket = tls().connect({ ...name, ...options, socket: raw });
+  const socket = connectWithAlerts(raw, { ...name, ...options });
   const fail = (error: Error): void => {
     socket.destroy();
     reject(error);
@@ -34,5 +36,24 @@ export function handshake(
     signal?.removeEventListener("abort", abort);
     socket.off("close", closed);
     socket.off("error", fail);
+  });
+}
+
+/** Sends an alert just before Node refuses the server's certificate and destroys the socket. */
+function connectWithAlerts(raw: Socket, options: ConnectionOptions): TLSSocket {
+  if (options.rejectUnauthorized === false) return tls().connect({ ...options, socket: raw });
+  const { checkServerIdentity = tls().checkServerIdentity } = options;
+  const socket = tls().connect({
+    ...options,
+    socket: raw,
+    checkServerIdentity: (host, certificate) => {
+      const problem = checkServerIdentity(host, certificate);
+      if (problem !== undefined) sendAlert(ALERT.badCertificate);
+      return problem;
+    },
+  });
+  const sendAlert = prepareAlert(raw, socket, "client");
+  return socket.prependOnceListener("secure", () => {
+    if (verifyError(socket) !== undefined) sendAlert(ALERT.badCertificate);
   });
 }

@@ -1,21 +1,22 @@
 /**
- * The three things that a TLS server needs and that Node's typed interface lacks. `tls.Server`
+ * The things that a TLS server needs and that Node's typed interface lacks. `tls.Server`
  * would hide two of them, but it cannot take a finished context or trust an intermediate authority.
  * If a release of Node drops one, the function throws: no client gets in unverified.
  */
+import { writeSync } from "node:fs";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 
 interface Internals {
   /** Null when the socket is closed. */
-  readonly _handle: { readStart(): void; readStop(): void } | null;
+  readonly _handle: { readonly fd: number; readStart(): void; readStop(): void } | null;
   readonly ssl: { verifyError(): NodeJS.ErrnoException | null };
   _releaseControl(): void;
 }
 
 const internals = (socket: Socket): Internals => socket as unknown as Internals;
 
-/** Why OpenSSL does not trust the client's certificate; undefined if it does. */
+/** Why OpenSSL does not trust the other side's certificate; undefined if it does. */
 export function verifyError(socket: TLSSocket): NodeJS.ErrnoException | undefined {
   return internals(socket).ssl.verifyError() ?? undefined;
 }
@@ -34,4 +35,14 @@ export function setReading(raw: Socket, { isReading }: { readonly isReading: boo
   if (handle === null) return;
   if (isReading) handle.readStart();
   else handle.readStop();
+}
+
+/** Writes a few bytes at once to a connection whose stream a TLS socket has taken over. */
+export function writeBelowTls(raw: Socket, bytes: Uint8Array): void {
+  const handle = internals(raw)["_handle"];
+  try {
+    if (handle !== null) writeSync(handle.fd, bytes);
+  } catch {
+    // The other side has gone, or does not read.
+  }
 }

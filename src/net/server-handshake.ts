@@ -6,6 +6,7 @@ import { endText } from "./addresses.ts";
 import type { Handshake, HandshakeLine } from "./handshake-line.ts";
 import { tls } from "./late-modules.ts";
 import { emitAllErrors, setReading } from "./node-internals.ts";
+import { prepareAlert, type SendAlert } from "./tls-alert.ts";
 import { tlsText } from "./tls-text.ts";
 
 /** A client that sends more than one full record before its handshake begins is disconnected. */
@@ -18,7 +19,7 @@ export interface ServerHandshakeOptions {
   /** Called when the handshake begins, so that it uses the newest files. */
   readonly socketOptions: () => TLSSocketOptions;
   /** The handshake is complete. The client's certificate may still be one that nobody trusts. */
-  readonly onSecure: (socket: TLSSocket) => void;
+  readonly onSecure: (socket: TLSSocket, endWithAlert: SendAlert) => void;
   /** The connection has been closed. `reason` is in Go's words. */
   readonly onFailed: (reason: string, socket: TLSSocket | undefined) => void;
 }
@@ -68,8 +69,13 @@ export class ServerHandshake implements Handshake {
     const socket = this.#socket;
     emitAllErrors(socket);
     socket.on("error", this.#onError);
+    const sendAlert = prepareAlert(raw, socket, "server");
+    const endWithAlert = (alert: number): void => {
+      sendAlert(alert);
+      socket.destroy();
+    };
     socket.once("secure", () => {
-      if (this.#finish()) this.#options.onSecure(socket);
+      if (this.#finish()) this.#options.onSecure(socket, endWithAlert);
     });
   }
 

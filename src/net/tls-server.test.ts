@@ -4,14 +4,17 @@ import { writeFileSync } from "node:fs";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from "node:tls";
 import { freshDir } from "../../test/lib/processes.ts";
 import {
+  handshake,
   Listener,
   TlsIdentity,
   type TlsSettings,
   tlsClientOf,
   tlsServer,
+  tlsText,
   writeOutput,
 } from "./index.ts";
 import { CERTIFICATES, NO_TLS_FILES } from "./testing.ts";
@@ -75,6 +78,37 @@ test("a certificate names its client only with clientCertAuth", async () => {
   const { dial } = await listen({ clientCertAuth: false });
   assert.equal(await ask(dial(as("other"))), "undefined");
   assert.equal(await ask(dial(as("stranger"))), "refused");
+});
+
+const SUITES_1_3 = [
+  "TLS_AES_128_GCM_SHA256",
+  "TLS_AES_256_GCM_SHA384",
+  "TLS_CHACHA20_POLY1305_SHA256",
+];
+
+test("a client whose certificate is refused gets an alert, with every kind of record", async () => {
+  const { dial } = await listen({ allowedNames: ["peer.quord"] });
+  const alertOf = async (options: ConnectionOptions): Promise<string | undefined> =>
+    once(dial(options).resume(), "close").then(() => "none", tlsText);
+  const ways: ConnectionOptions[] = SUITES_1_3.map((ciphers) => ({ ciphers }));
+  for (const way of [...ways, { maxVersion: "TLSv1.2" } as const]) {
+    assert.equal(await alertOf({ ...as("other"), ...way }), "remote error: tls: bad certificate");
+    assert.match((await alertOf({ ...as("stranger"), ...way }))!, /unknown certificate authority/);
+  }
+});
+
+test("a server whose certificate is refused gets an alert", async () => {
+  const { place, errors } = await listen();
+  for (const [options, code] of [
+    [{ ca: CERTIFICATES["stranger.crt"] }, /^(UNABLE_TO_|SELF_SIGNED_)/],
+    [{ ca: CERTIFICATES["ca.crt"], servername: "elsewhere" }, /ALTNAME/],
+  ] as const) {
+    const raw = connect(place);
+    await once(raw, "connect");
+    await assert.rejects(handshake(raw, options, { timeoutMs: 60_000 }), { code });
+    while (errors.length === 0) await sleep(5);
+    assert.deepEqual(errors.splice(0), ["remote error: tls: bad certificate"]);
+  }
 });
 
 test("one context serves all connections until certificate and key have both changed", async () => {

@@ -10,8 +10,9 @@ import type { Protocol, Secure } from "./listener.ts";
 import { verifyError } from "./node-internals.ts";
 import { carriedBy } from "./reset.ts";
 import { ServerHandshake } from "./server-handshake.ts";
+import { ALERT, type SendAlert } from "./tls-alert.ts";
 import type { TlsIdentity } from "./tls-identity.ts";
-import { NO_CERTIFICATE, verifyText } from "./tls-text.ts";
+import { NO_CERTIFICATE, verifyAlert, verifyText } from "./tls-text.ts";
 
 /** Limit of a handshake (etcd: `tlsHandshakeTimeout`). */
 const HANDSHAKE_MS = 10_000;
@@ -68,10 +69,13 @@ export function tlsServer(options: TlsServerOptions): Secure {
         error: reason,
       });
     };
-    const onSecure = async (socket: TLSSocket): Promise<void> => {
-      const verdict = await judge(socket, plainAddress(remoteAddress ?? ""), options).catch(
-        (error: Error): Refusal => ({ reason: error.message }),
-      );
+    const onSecure = async (socket: TLSSocket, endWithAlert: SendAlert): Promise<void> => {
+      const verdict = await judge(
+        socket,
+        endWithAlert,
+        plainAddress(remoteAddress ?? ""),
+        options,
+      ).catch((error: Error): Refusal => ({ reason: error.message }));
       if ("reason" in verdict) return refuse(verdict, socket);
       carriedBy(socket, raw);
       clients.set(socket, verdict);
@@ -81,26 +85,35 @@ export function tlsServer(options: TlsServerOptions): Secure {
       line,
       timeoutMs,
       socketOptions,
-      onSecure: (socket) => void onSecure(socket),
+      onSecure: (socket, endWithAlert) => void onSecure(socket, endWithAlert),
       onFailed: (reason, socket) => refuse({ reason }, socket),
     }).start(head);
   };
 }
 
-/** Decides on the client at `address`, whose handshake is complete. */
+/**
+ * Decides on the client at `address`, whose handshake is complete. A client at a wrong address gets
+ * no alert, as with etcd: that check waits for DNS.
+ */
 async function judge(
   socket: TLSSocket,
+  endWithAlert: SendAlert,
   address: string,
   { identity, checksAddresses }: TlsServerOptions,
 ): Promise<TlsClient | Refusal> {
   if (!identity.demandsCertificates) return { commonName: undefined };
   const distrust = verifyError(socket);
-  if (distrust !== undefined) return { reason: verifyText(distrust.code ?? "") };
+  if (distrust !== undefined) {
+    const { code = "" } = distrust;
+    endWithAlert(verifyAlert(code));
+    return { reason: verifyText(code) };
+  }
   const chain = socket.getPeerX509Certificate();
   if (chain === undefined) return { reason: NO_CERTIFICATE };
   const certificate = chain.toLegacyObject();
   let problem = identity.objection(certificate, serialsOf(chain));
-  if (checksAddresses) problem ??= await clientProblem(address, certificate);
+  if (problem !== undefined) endWithAlert(ALERT.badCertificate);
+  else if (checksAddresses) problem = await clientProblem(address, certificate);
   if (problem !== undefined) return { reason: problem.message, names: namesOf(certificate) };
   return { commonName: identity.settings.clientCertAuth ? commonNameOf(certificate) : undefined };
 }

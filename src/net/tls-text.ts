@@ -1,6 +1,8 @@
 // Go's texts for errors of TLS that Node and OpenSSL report. Operators search for Go's texts, and
 // Node's contain advice for other programs.
 
+import { ALERT } from "./tls-alert.ts";
+
 /** Texts for certificates that are not accepted. */
 const VERIFY_TEXTS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: "certificate has expired or is not yet valid",
@@ -69,6 +71,12 @@ export function tlsText({ code = "", message }: NodeJS.ErrnoException): string |
 /** Why a certificate is not accepted, by OpenSSL's code. */
 export function verifyText(code: string): string {
   return notVerified(`x509: ${VERIFY_TEXTS[code] ?? UNKNOWN_AUTHORITY}`);
+}
+
+/** The alert that Go sends for a certificate, by OpenSSL's code. */
+export function verifyAlert(code: string): number {
+  if (code === "CERT_HAS_EXPIRED" || code === "CERT_NOT_YET_VALID") return ALERT.certificateExpired;
+  return code in VERIFY_TEXTS ? ALERT.badCertificate : ALERT.unknownCa;
 }
 
 export const notVerified = (why: string): string => `tls: failed to verify certificate: ${why}`;

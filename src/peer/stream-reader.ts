@@ -1,4 +1,4 @@
-import { bytesToText, networkErrorText } from "../base/index.ts";
+import { bytesToText } from "../base/index.ts";
 import type { Message } from "../proto/index.ts";
 import { sleep } from "../timers/index.ts";
 import { compareMajorMinor, INCOMPATIBLE, WRONG_CLUSTER } from "./compatibility.ts";
@@ -210,7 +210,7 @@ class Stream {
     socket.setKeepAlive(true, timeoutMs, PROBE_MS, PROBES);
     const giveUpAfter = (ms: number) => new IdleTimer(ms, () => this.#fail(SILENCE));
     let silence = giveUpAfter(START_MS);
-    socket.on("error", (error) => this.#fail(networkErrorText(error)));
+    socket.on("error", (error) => this.#fail(reasonOf(error)));
     socket.on("end", () => socket.destroy());
     this.ended = new Promise((resolve) => {
       socket.on("close", () => {
