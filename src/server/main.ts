@@ -60,12 +60,14 @@ async function main(argv: readonly string[]): Promise<void> {
   // Keeps the process alive until a signal or `exit`: timers of the member do not, and before the
   // ports are open nothing else might.
   after(Infinity, () => {});
-  const running = await serve(config, logger, die);
+  // A script may stop the member as soon as it is ready. A leader has to hand over even then.
+  const running: Running = await serve(config, logger, die, () =>
+    stopOnSignals({ logger, stop: () => running.stop(), die }),
+  );
   let wasReady = false;
   void running.removed.then(() => endRemoved(running, { wasReady }, die));
   await running.ready;
   wasReady = true;
-  stopOnSignals({ logger, stop: () => running.stop(), die });
   notifySystemd(process.env, logger);
   settleEngine();
 }

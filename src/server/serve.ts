@@ -43,12 +43,13 @@ export interface Running {
 /**
  * Runs a member as a process: opens the ports, starts the server behind them, and serves metrics.
  * Resolves when the server is there; `ready` may take longer, as a new cluster waits for its
- * members.
+ * members. `beforeReady` is called before the log says that clients are served.
  */
 export async function serve(
   settings: Config,
   logger: Logger,
   onFatal: (error: unknown) => void,
+  beforeReady = (): void => {},
 ): Promise<Running> {
   const config = { ...settings, peerTls: tlsOf("peer", settings, logger) };
   const memory = newMemoryGauge(config, logger);
@@ -105,7 +106,7 @@ export async function serve(
     ports.close();
   };
   return {
-    ready: beReady(server, config, { ports, links, loop, logger }),
+    ready: beReady(server, config, { ports, links, loop, logger, beforeReady }),
     removed: links.removed,
     stop: async () => {
       logger.info("closing etcd server", nameFields(config));
@@ -132,7 +133,13 @@ async function openServer(
 async function beReady(
   server: KvServer,
   config: Config,
-  parts: { ports: ClientPorts; links: Links; loop: LoopMeter; logger: Logger },
+  parts: {
+    ports: ClientPorts;
+    links: Links;
+    loop: LoopMeter;
+    logger: Logger;
+    beforeReady: () => void;
+  },
 ): Promise<void> {
   const { ports, links, loop, logger } = parts;
   const { member, api } = server;
@@ -144,6 +151,7 @@ async function beReady(
   links.serve();
   await started;
   if (member.isStopped) return;
+  parts.beforeReady();
   ports.serveClients(config);
   loop.start(LOOP_METER_MS);
   logger.info("ready to serve client requests");

@@ -18,6 +18,26 @@ test("a second signal does not cut a clean stop short", async () => {
   assert.equal(member.log().match(/received signal; shutting down/g)?.length, 1);
 });
 
+test("a signal that follows the line about being ready stops the member cleanly", async () => {
+  const [client, peer] = [await freePort(), await freePort()].map(
+    (port) => `http://127.0.0.1:${port}`,
+  );
+  const urls = [
+    `--listen-client-urls=${client}`,
+    `--advertise-client-urls=${client}`,
+    `--listen-peer-urls=${peer}`,
+  ];
+  const child = spawn(serverProgram("quord"), urls, { cwd: freshDir() });
+  endWithUs(child);
+  let log = "";
+  child.stderr.on("data", (chunk: Buffer) => {
+    log += chunk;
+    if (log.includes("ready to serve client requests")) child.kill("SIGTERM");
+  });
+  await once(child, "close");
+  assert.match(log, /closed etcd server/);
+});
+
 const AS_FIRST = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"];
 
 /** Starts a member of two, of which the other never starts, and returns when it waits. */
