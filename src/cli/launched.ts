@@ -1,13 +1,14 @@
 /**
  * Makes a process that was started by a launcher in `bin/` behave like a Go program: its name, and
- * its answers to signals. Programs on Node cannot see some facts, which the launcher puts into the
- * environment:
+ * its answers to signals. Programs on Node cannot see some facts, which the launcher (in a release,
+ * tools/release/prelude.c) puts into the environment:
  *
  *   QUORD_CALLED   the name that the program was called by
  *   QUORD_IGNORED  the signals that the parent process ignores, each behind a space
  *   QUORD_KEPT_*   the user's variables for other programs on Node
  */
 import { writeFileSync } from "node:fs";
+import { basename } from "node:path";
 
 /** Signals that Go programs ignore. In Node they end the process or open its debugger. */
 const WITHOUT_EFFECT: readonly NodeJS.Signals[] = [
@@ -26,8 +27,18 @@ const ENDING: readonly NodeJS.Signals[] = ["SIGHUP", "SIGINT", "SIGTERM"];
 /** The exit status of a Go program after SIGQUIT, and after any ending signal as process 1. */
 const STATUS_SIGNALLED = 2;
 
+/** Whether this process is an executable of a release, which has Node and the bundle inside. */
+export function isExecutable(): boolean {
+  return process.getBuiltinModule("node:sea").isSea();
+}
+
 /** Sets the name of the process and its signal handlers. Programs call this first. */
 export function settle(env: NodeJS.ProcessEnv): void {
+  if (isExecutable()) {
+    env["QUORD_CALLED"] = basename(process.argv0);
+    // The prelude has passed QUORD_NODE_OPTIONS to Node under this name.
+    if (env["NODE_OPTIONS"] === env["QUORD_NODE_OPTIONS"]) delete env["NODE_OPTIONS"];
+  }
   const ignored = ignoredSignals(env);
   for (const signal of [...WITHOUT_EFFECT, ...ignored]) process.on(signal, () => {});
   process.on("SIGQUIT", () => {
@@ -50,7 +61,7 @@ function endFirst(signal: NodeJS.Signals): void {
 function showName(name: string): void {
   const line = [name, ...process.argv.slice(2)].join(" ");
   // `rawArgs` reads arguments that are no text from the command line of the process.
-  if (!line.includes("\ufffd")) process.title = line;
+  if (!isExecutable() && !line.includes("\ufffd")) process.title = line;
   try {
     writeFileSync("/proc/self/comm", name);
   } catch {}

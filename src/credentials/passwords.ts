@@ -7,9 +7,6 @@ import type { PasswordPort } from "../rpc/index.ts";
 import { after, type Timer } from "../timers/index.ts";
 import type { BcryptJob } from "./bcrypt-thread.ts";
 
-/** The source beside this file, or the bundle beside the server's bundle. */
-const THREAD = join(import.meta.dirname, `bcrypt-thread${extname(import.meta.filename)}`);
-
 /** The thread needs about 10 MiB, so it ends after this time without a job. */
 const IDLE_MS = 10_000;
 
@@ -62,8 +59,7 @@ export class Passwords implements PasswordPort {
   async #run<T>(job: BcryptJob): Promise<T | Failure> {
     this.#idle?.stop();
     try {
-      const { Worker } = process.getBuiltinModule("node:worker_threads");
-      const thread = (this.#thread ??= new Worker(THREAD, { execArgv: [], name: "bcrypt" }));
+      const thread = (this.#thread ??= startThread());
       thread.ref();
       thread.postMessage(job, []);
       const [answer] = await once(thread, "message");
@@ -81,4 +77,14 @@ export class Passwords implements PasswordPort {
     void this.#thread?.terminate();
     this.#thread = undefined;
   }
+}
+
+/** The thread's code is an asset of the executable, or a file beside this source or its bundle. */
+function startThread(): Worker {
+  const { Worker } = process.getBuiltinModule("node:worker_threads");
+  const { getAsset, isSea } = process.getBuiltinModule("node:sea");
+  const code = isSea()
+    ? getAsset("bcrypt-thread.cjs", "utf8")
+    : join(import.meta.dirname, `bcrypt-thread${extname(import.meta.filename)}`);
+  return new Worker(code, { eval: isSea(), execArgv: [], name: "bcrypt" });
 }

@@ -4,8 +4,8 @@ import type { Logger } from "../observe/index.ts";
 
 /**
  * Tells systemd that the member serves, for units with `Type=notify`. Writes to the socket that the
- * launcher has connected (notify-socket.sh). Without that socket it runs `systemd-notify`, which
- * systemd accepts from root, or if the unit has `NotifyAccess=all`.
+ * launcher has connected (notify-socket.sh, or tools/release/prelude.c). Without that socket it
+ * runs `systemd-notify`, which systemd accepts from root, or if the unit has `NotifyAccess=all`.
  */
 export function notifySystemd(env: NodeJS.ProcessEnv, logger: Logger): void {
   logger.info("notifying init daemon");

@@ -1,7 +1,8 @@
-import { rm, symlink } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { rm, stat, symlink } from "node:fs/promises";
+import { join } from "node:path";
 import { makeDirectories } from "../disk/index.ts";
 import { FlagError } from "./config/flags.ts";
+import { commandPath } from "./machine/installation.ts";
 
 const LAUNCHERS = { etcd: "quord", etcdctl: "quordctl", etcdutl: "quordutl" };
 
@@ -10,11 +11,12 @@ export async function writeShims(args: readonly string[]): Promise<void> {
   const [directory, ...rest] = args;
   if (directory === undefined || rest.length > 0)
     throw new FlagError("usage: quord shims DIR", "text");
+  // A link to a missing command could replace the executable itself, if that was renamed to etcd.
+  for (const command of Object.values(LAUNCHERS)) await stat(commandPath(command));
   makeDirectories(directory);
-  const bin = resolve(import.meta.dirname, "..", "bin");
   for (const [name, command] of Object.entries(LAUNCHERS)) {
     const path = join(directory, name);
     await rm(path, { force: true });
-    await symlink(join(bin, command), path);
+    await symlink(commandPath(command), path);
   }
 }

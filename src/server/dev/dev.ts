@@ -8,6 +8,7 @@ import { join, relative } from "node:path";
 import { createInterface } from "node:readline";
 import { Descriptor, ignoredSignals } from "../../cli/index.ts";
 import { makeDirectories } from "../../disk/index.ts";
+import { commandPath } from "../machine/installation.ts";
 import { DevMember, print } from "./member.ts";
 import { DevError, type Options, readOptions, SHAPE_FILE, USAGE } from "./options.ts";
 
@@ -189,10 +190,11 @@ const ACTIONS: Readonly<Record<string, (member: DevMember) => unknown>> = {
   resume: (member) => member.signal("SIGCONT"),
 };
 
-/** The command for the client: in a checkout its path, else its name. */
+/** The command for the client: its path if that is below the working directory, else its name. */
 function clientCommand(): string {
-  const path = relative(process.cwd(), join(import.meta.dirname, "..", "bin", "quordctl"));
-  return existsSync(path) && !path.startsWith("..") ? path : "quordctl";
+  const path = relative(process.cwd(), commandPath("quordctl"));
+  if (!existsSync(path) || path.startsWith("..")) return "quordctl";
+  return path.includes("/") ? path : `./${path}`;
 }
 
 /** Whether the process with the id in the file runs. */

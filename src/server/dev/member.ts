@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, sleep } from "../../timers/index.ts";
+import { serverArguments } from "../machine/installation.ts";
 import { DevError, type Options } from "./options.ts";
 
 /** A member that takes longer counts as failed. */
@@ -49,10 +50,9 @@ export class DevMember {
 
   start(): void {
     const log = openSync(this.#log, "a");
-    // The file with which Node was started: the loader of the bundle, or a source.
-    const program = [...process.execArgv, process.mainModule?.filename ?? process.argv[1]!];
-    const child = spawn(process.execPath, [...program, ...this.#flags()], {
-      stdio: ["ignore", log, log],
+    const child = spawn(process.execPath, [...serverArguments(), ...this.#flags()], {
+      // "ignore" would open /dev/null, which a chroot may lack.
+      stdio: ["pipe", log, log],
       // Ctrl-C must reach this process only, which then stops the members in order.
       detached: true,
     });
