@@ -7,7 +7,9 @@ import { createHash } from "node:crypto";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { build, type BuildOptions } from "esbuild";
 import { callers } from "./callers.ts";
+import { SNAPSHOT_FLAGS } from "./launcher.ts";
 import { serverLoader, toolLoader } from "./loaders.ts";
+import { withMember } from "./snapshot/member.ts";
 
 const COMMANDS = {
   quord: "src/server/main.ts",
@@ -66,6 +68,29 @@ await build({
 });
 for (const [library, file] of Object.entries(LICENSES)) {
   copyFileSync(`${root}node_modules/${library}/${file}`, `${root}dist/${library}.LICENSE`);
+}
+await buildSnapshot();
+
+/** The start-up snapshot of the tools. Without one they work, too, but start more slowly. */
+async function buildSnapshot(): Promise<void> {
+  const script = "dist/snapshot/tools.cjs";
+  await build({
+    ...BUNDLE,
+    entryPoints: ["tools/snapshot/entry.ts"],
+    outfile: script,
+    // A tool would start itself if its file were the one that Node was started with.
+    define: { "import.meta.filename": '""' },
+  });
+  const args = [...SNAPSHOT_FLAGS, "--snapshot-blob=dist/snapshot/tools.blob", "--build-snapshot"];
+  await withMember([process.execPath, `${root}dist/quord.cjs`], (endpoint) =>
+    // Only the Node that built a snapshot can read it, and the launcher starts this one.
+    execFileSync(`${root}node_modules/.bin/node`, [...args, script], {
+      cwd: root,
+      env: { QUORD_WARM_UP: endpoint },
+      stdio: "pipe",
+      timeout: 60_000,
+    }),
+  ).catch((error: Error) => console.warn(`The tools get no start-up snapshot: ${error.message}`));
 }
 
 /** Code that a process runs first: loading its bundle takes longer than the start of Node. */

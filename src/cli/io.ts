@@ -52,26 +52,30 @@ export class LineReader {
 /** The `main` of a program. Returns the exit status; the output may not be written yet. */
 export type Main = (argv: readonly string[], env: NodeJS.ProcessEnv, io: Io) => Promise<number>;
 
-/**
- * Runs a program if Node was started with this file. Ends the process when all output is written,
- * even if sockets and timers are still open.
- */
+/** Calls `runMain` if Node was started with this file. */
 export async function runIfMain(file: string, main: Main, argv: readonly string[]): Promise<void> {
-  if (process.argv[1] === undefined || !isFile(process.argv[1], file)) return;
+  if (process.argv[1] !== undefined && isFile(process.argv[1], file)) await runMain(main, argv);
+}
+
+/** Runs a program. Ends the process when all output is written, even if sockets are still open. */
+export async function runMain(main: Main, argv: readonly string[]): Promise<void> {
   // If Node runs out of work before `main` has returned, something went wrong.
   process.exitCode = 1;
-  const stdout = new Descriptor(1);
-  const stderr = new Descriptor(2);
-  const io = {
-    stdout,
-    stderr,
+  const io = processIo();
+  const status = await main(argv, process.env, io);
+  await Promise.all([io.stdout.flushed(), io.stderr.flushed()]);
+  process.exit(status);
+}
+
+/** The standard input and outputs of this process. */
+export function processIo(): Io & Record<"stdout" | "stderr", Descriptor> {
+  return {
+    stdout: new Descriptor(1),
+    stderr: new Descriptor(2),
     get stdin() {
       return process.stdin;
     },
   };
-  const status = await main(argv, process.env, io);
-  await Promise.all([stdout.flushed(), stderr.flushed()]);
-  process.exit(status);
 }
 
 function isFile(path: string, file: string): boolean {

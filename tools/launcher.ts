@@ -1,0 +1,19 @@
+/** Settings that bin/quord defines. Snapshots and the executables of a release must use the same. */
+import { readFileSync } from "node:fs";
+
+const script = readFileSync(new URL("../bin/quord", import.meta.url), "utf8");
+
+function words(variable: string): readonly string[] {
+  const value = new RegExp(`^${variable}='([^']+)'`, "m").exec(script)?.[1];
+  if (value === undefined) throw new Error(`bin/quord does not set ${variable}`);
+  return value.split(/\s+/);
+}
+
+/** Node's flags for the server. */
+export const SERVER_FLAGS: readonly string[] = words("_server_flags");
+
+/** Node's flags for building the snapshot of the tools, and for starting from it. */
+export const SNAPSHOT_FLAGS: readonly string[] = words("_snapshot_flags");
+
+/** Environment variables that Node must not see. */
+export const HIDDEN_VARIABLES: readonly string[] = words("_hidden");

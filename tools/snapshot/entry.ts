@@ -1,0 +1,65 @@
+/**
+ * The script from which Node builds the start-up snapshot of quordctl and quordutl. It runs the
+ * most frequent commands once, against the member at QUORD_WARM_UP, so that the snapshot has their
+ * modules loaded and their functions compiled.
+ *
+ * Every later run inherits the module-level state of these commands. Their modules must therefore
+ * not keep the environment, the time or random numbers, and must load node:tls and node:http only
+ * on use: Node cannot put those two into a snapshot.
+ */
+import { basename } from "node:path";
+// `settle` would load this module in every run.
+import "node:sea";
+import { startupSnapshot } from "node:v8";
+import { processIo, runMain } from "../../src/cli/io.ts";
+import { settle } from "../../src/cli/launched.ts";
+import { main as ctl } from "../../src/ctl/main.ts";
+import { rawArgs } from "../../src/ctl/raw-args.ts";
+import { after, type Timer } from "../../src/timers/index.ts";
+import { main as utl } from "../../src/utl/main.ts";
+
+const WARM_UP: readonly string[] = [
+  "version",
+  "put key value",
+  "get key",
+  "get key --prefix --write-out json",
+  "del key",
+  "endpoint health",
+  "endpoint status",
+  "member list",
+];
+
+async function warmUp(endpoint: string): Promise<void> {
+  for (const line of WARM_UP) {
+    const argv = ["--endpoints", endpoint, "--dial-timeout=1m", "--command-timeout=1m"];
+    const status = await ctl([...argv, ...line.split(" ")], {}, processIo());
+    if (status !== 0) throw new Error(`quordctl ${line} ended with status ${status}`);
+  }
+  resetTimers();
+}
+
+/**
+ * Node remembers the time for which it has set libuv's timer, and does not set it for later times.
+ * A snapshot keeps that memory but not libuv's timer, so timeouts would never fire. A timer that
+ * fires corrects the memory: before the snapshot, and again after it if unref'd timers were left.
+ */
+function resetTimers(): Timer {
+  return after(0, () => {});
+}
+
+function start(): void {
+  settle(process.env);
+  resetTimers().unref();
+  // The launcher passes the command's name. An executable finds here the path it was called by.
+  const [, command = "", ...argv] = process.argv;
+  if (basename(command).includes("utl")) void runMain(utl, argv);
+  else void runMain(ctl, rawArgs(argv));
+}
+
+if (startupSnapshot.isBuildingSnapshot()) {
+  startupSnapshot.setDeserializeMainFunction(start);
+  void warmUp(process.env["QUORD_WARM_UP"]!);
+} else {
+  // The release for macOS runs this script without a snapshot.
+  start();
+}

@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { ROOT } from "../../test/lib/binaries.ts";
+import { freePort } from "../../test/lib/processes.ts";
+
+test("the build has made the snapshot of the tools", () => {
+  assert.ok(existsSync(join(ROOT, "dist/snapshot/tools.blob")), "npm run build says why not");
+});
+
+test("a tool from the snapshot has timers that fire, and its own clock and time zone", async () => {
+  const args = [`--endpoints=127.0.0.1:${await freePort()}`, "--command-timeout=1s", "get", "key"];
+  const before = Date.now();
+  const { stderr } = spawnSync(join(ROOT, "bin/quordctl"), args, {
+    env: { ...process.env, TZ: "Asia/Kolkata" },
+    encoding: "utf8",
+    timeout: 60_000,
+  });
+  assert.match(stderr, /Error: context deadline exceeded\n$/);
+  const { ts } = JSON.parse(stderr.split("\n")[0]!) as { ts: string };
+  assert.match(ts, /\+0530$/);
+  assert.ok(Date.parse(ts) >= before, ts);
+});
