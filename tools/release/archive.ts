@@ -1,0 +1,25 @@
+/** The archive to unpack and run. */
+import { commands, ETCD_NAMES, licenses, manual } from "./contents.ts";
+import type { Executables } from "./executables.ts";
+import { type Platform, releaseName } from "./platforms.ts";
+import { ownFile, under, writeTree } from "./system.ts";
+import { type Compression, tarXz } from "./tar.ts";
+
+/** Writes a tar.xz with one folder to `out`. */
+export function writeArchive(
+  out: string,
+  platform: Platform,
+  built: Executables,
+  compression: Compression,
+): void {
+  const unit = ownFile("debian/quord.service").toString().replace("/usr/bin/", "/usr/local/bin/");
+  const files = {
+    ...commands(built),
+    ...ETCD_NAMES,
+    ...licenses(built.nodeLicense),
+    ...manual(),
+    ...(platform.os === "linux" ? { "quord.service": unit } : {}),
+  };
+  const name = releaseName(platform);
+  tarXz(writeTree(under(name, files)), name, out, compression);
+}

@@ -1,0 +1,83 @@
+/** The blobs that make Node a single executable application (SEA): scripts, caches and flags. */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { buildSync } from "esbuild";
+import { SERVER_FLAGS, SNAPSHOT_FLAGS } from "../launcher.ts";
+import { type Command, withMember } from "../snapshot/member.ts";
+import { ownFile, run, writeTree } from "./system.ts";
+
+/** One thing for each of the two executables. */
+export interface Pair<T> {
+  readonly server: T;
+  readonly tools: T;
+}
+
+/** The fields of Node's SEA configuration that differ between blobs. Paths are relative. */
+interface Config {
+  readonly main: string;
+  readonly execArgv: readonly string[];
+  /** Whether Node obeys NODE_OPTIONS. Only the prelude makes that safe. */
+  readonly execArgvExtension: "env" | "none";
+  readonly assets?: Readonly<Record<string, string>>;
+  readonly useSnapshot?: boolean;
+}
+
+const ASSETS = ["quord.cjs", "quord.cache", "bcrypt-thread.cjs"];
+const SERVER = {
+  main: "server.cjs",
+  execArgv: SERVER_FLAGS,
+  assets: Object.fromEntries(ASSETS.map((name) => [name, name])),
+};
+
+/** Blobs with a code cache and a snapshot. They fit only the binary that `node` runs. */
+export async function compiledBlobs(node: Command): Promise<Pair<Buffer>> {
+  const dir = writeScripts();
+  const tools = await withMember([...node, ...SERVER_FLAGS, join(dir, SERVER.main)], (endpoint) =>
+    makeBlob(["env", `QUORD_WARM_UP=${endpoint}`, ...node], dir, {
+      main: "tools.cjs",
+      execArgv: SNAPSHOT_FLAGS,
+      execArgvExtension: "env",
+      useSnapshot: true,
+    }),
+  );
+  return { server: makeBlob(node, dir, { ...SERVER, execArgvExtension: "env" }), tools };
+}
+
+/** Blobs of source text alone. They fit the version of `node` on every platform. */
+export function portableBlobs(node: Command): Pair<Buffer> {
+  const dir = writeScripts();
+  return {
+    server: makeBlob(node, dir, { ...SERVER, execArgvExtension: "none" }),
+    tools: makeBlob(node, dir, { main: "tools.cjs", execArgv: [], execArgvExtension: "none" }),
+  };
+}
+
+function writeScripts(): string {
+  const { outputFiles } = buildSync({
+    entryPoints: [join(import.meta.dirname, "server-entry.ts")],
+    bundle: true,
+    platform: "node",
+    minifyWhitespace: true,
+    write: false,
+  });
+  const bundle = ownFile("../../dist/quord.main.cjs").toString();
+  return writeTree({
+    "server.cjs": outputFiles[0]!.text,
+    "quord.cjs": `(function(require,__filename,__dirname){${bundle}\n})`,
+    "quord.cache": "",
+    "bcrypt-thread.cjs": ownFile("../../dist/bcrypt-thread.cjs"),
+    "tools.cjs": ownFile("../../dist/snapshot/tools.cjs"),
+  });
+}
+
+function makeBlob(node: Command, dir: string, config: Config): Buffer {
+  const execArgv = ["--disable-sigusr1", ...config.execArgv];
+  const whole = { ...config, execArgv, output: "blob", disableExperimentalSEAWarning: true };
+  writeFileSync(join(dir, "sea.json"), JSON.stringify(whole));
+  // V8 refuses compiled code that was made under other flags.
+  run([...node, ...execArgv, "--experimental-sea-config", "sea.json"], {
+    cwd: dir,
+    env: { PATH: process.env["PATH"] },
+  });
+  return readFileSync(join(dir, "blob"));
+}

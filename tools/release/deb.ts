@@ -1,0 +1,42 @@
+/** The Debian package. See deb(5). dpkg-deb cannot give xz the dictionary that halves its size. */
+import { join } from "node:path";
+import { QUORD_VERSION } from "../../src/server/status/version.ts";
+import { commands, licenses, manual } from "./contents.ts";
+import type { Executables } from "./executables.ts";
+import type { Linux } from "./platforms.ts";
+import { ownFile, run, under, writeTree } from "./system.ts";
+import { type Compression, tarXz } from "./tar.ts";
+
+/** Writes the package to `out`. It leaves etcd's names to Debian's packages of etcd. */
+export function writeDeb(
+  out: string,
+  { arch }: Linux,
+  built: Executables,
+  compression: Compression,
+): void {
+  const data = writeTree({
+    ...under("usr/bin", commands(built)),
+    ...under("usr/share/doc/quord", { ...licenses(built.nodeLicense), ...manual() }),
+    "usr/share/doc/quord/copyright": ownFile("debian/copyright"),
+    "etc/default/quord": ownFile("debian/quord.default"),
+    "lib/systemd/system/quord.service": ownFile("debian/quord.service"),
+  });
+  const fields = [
+    // For dpkg a tilde marks a pre-release.
+    `Version: ${QUORD_VERSION.replace("-", "~")}`,
+    `Architecture: ${arch}`,
+    `Installed-Size: ${Number.parseInt(run(["du", "-sk", "--apparent-size", data]), 10)}`,
+  ];
+  const control = writeTree({
+    control: `${ownFile("debian/control")}${fields.join("\n")}\n`,
+    conffiles: "/etc/default/quord\n",
+    md5sums: run(["find", "lib", "usr", "-type", "f", "-exec", "md5sum", "{}", "+"], { cwd: data }),
+    postinst: { program: ownFile("debian/postinst") },
+    prerm: { program: ownFile("debian/prerm") },
+    postrm: { program: ownFile("debian/postrm") },
+  });
+  const cwd = writeTree({ "debian-binary": "2.0\n" });
+  tarXz(control, ".", join(cwd, "control.tar.xz"), "light");
+  tarXz(data, ".", join(cwd, "data.tar.xz"), compression);
+  run(["ar", "rcD", out, "debian-binary", "control.tar.xz", "data.tar.xz"], { cwd });
+}

@@ -1,0 +1,113 @@
+/*
+ * Does in the Linux executables of a release what bin/quord does in a checkout, and hands the same
+ * variables to src/cli/launched.ts. JavaScript comes too late for this work: by then Node has reset
+ * the ignored signals, obeyed its environment and started threads. Node also cannot open a datagram
+ * socket of the Unix domain.
+ *
+ * prelude.ts makes this code the first constructor of Node's binary, and defines IS_SERVER and
+ * HIDDEN_VARIABLES. The code has no writable data, and links only to functions that Node imports.
+ */
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <malloc.h>
+#include <signal.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+enum { KIB = 1024, MIB = 1024 * KIB, HUGE_PAGE_BYTES = 2 * MIB, OPEN_FILES_MIN = 32 };
+
+/* With fewer open files Node cannot start, and does not say why. */
+static void check_open_files(const char *program) {
+  struct rlimit64 limit;
+  if (getrlimit64(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_max >= OPEN_FILES_MIN) return;
+  fprintf(fdopen(STDERR_FILENO, "w"),
+          "%s: too many open files: the limit is %d (ulimit -n), and %d are needed\n", program,
+          (int)limit.rlim_max, OPEN_FILES_MIN);
+  exit(1);
+}
+
+static void hide_variables(void) {
+  static const char *const names[] = {HIDDEN_VARIABLES, NULL};
+  for (const char *const *name = names; *name != NULL; name++) {
+    const char *value = getenv(*name);
+    if (value == NULL) continue;
+    char kept[64];
+    snprintf(kept, sizeof kept, "QUORD_KEPT_%s", *name);
+    setenv(kept, value, 1);
+    unsetenv(*name);
+  }
+}
+
+static int is_ignored(int signal) {
+  struct sigaction action;
+  return sigaction(signal, NULL, &action) == 0 && action.sa_handler == SIG_IGN;
+}
+
+static void note_ignored_signals(void) {
+  char names[sizeof " SIGHUP SIGINT"];
+  snprintf(names, sizeof names, "%s%s", is_ignored(SIGHUP) ? " SIGHUP" : "",
+           is_ignored(SIGINT) ? " SIGINT" : "");
+  setenv("QUORD_IGNORED", names, 1);
+}
+
+/* glibc has read its MALLOC_* variables already, and Node does not import mallopt. */
+static void set_malloc(int option, int value) {
+  int (*set)(int, int) = dlsym(RTLD_DEFAULT, "mallopt");
+  if (set != NULL) set(option, value);
+}
+
+/* Node copies the tools' snapshot into the heap. In small pages that takes 2,500 page faults. */
+static void use_huge_pages(void) {
+  const int bytes = 10 * MIB;
+  set_malloc(M_MMAP_THRESHOLD, 2 * bytes);
+  set_malloc(M_TRIM_THRESHOLD, 2 * bytes);
+  void *heap;
+  if (posix_memalign(&heap, HUGE_PAGE_BYTES, bytes) != 0) return;
+  madvise(heap, bytes, MADV_HUGEPAGE);
+  free(heap);
+}
+
+/* Opens the socket to which src/server/notify.ts writes. See sd_notify(3). */
+static void connect_to_systemd(void) {
+  const char *path = getenv("NOTIFY_SOCKET");
+  struct sockaddr_un address = {.sun_family = AF_UNIX};
+  size_t length = path == NULL ? 0 : strlen(path);
+  if (length == 0 || length > sizeof address.sun_path) return;
+  memcpy(address.sun_path, path, length);
+  if (path[0] == '@') address.sun_path[0] = '\0';
+  int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return;
+  if (connect(fd, &address, offsetof(struct sockaddr_un, sun_path) + length) != 0) {
+    close(fd);
+    return;
+  }
+  char value[32];
+  snprintf(value, sizeof value, "%d:%d", getpid(), fd);
+  setenv("QUORD_NOTIFY_FD", value, 1);
+}
+
+/* The function whose place in .init_array the prelude takes. */
+void first_constructor(int argc, char **argv, char **envp);
+
+void prelude(int argc, char **argv, char **envp) {
+  check_open_files(argv[0]);
+  hide_variables();
+  note_ignored_signals();
+  const char *options = getenv("QUORD_NODE_OPTIONS");
+  if (options != NULL) setenv("NODE_OPTIONS", options, 1);
+  if (IS_SERVER) {
+    set_malloc(M_ARENA_MAX, 1);
+    set_malloc(M_TRIM_THRESHOLD, 128 * KIB);
+    connect_to_systemd();
+  } else {
+    use_huge_pages();
+  }
+  first_constructor(argc, argv, envp);
+}

@@ -1,0 +1,41 @@
+/** Compiles prelude.c for a place inside Node's binary. */
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { HIDDEN_VARIABLES } from "../launcher.ts";
+import { type Constructor, Elf } from "./elf.ts";
+import type { Linux } from "./platforms.ts";
+import { run, writeTree } from "./system.ts";
+
+/**
+ * Returns the prelude for the binary at the path `node`. Its calls of libc go through that binary's
+ * procedure linkage table, so linking fails for a function that Node does not import.
+ */
+export function compilePrelude(
+  { triplet }: Linux,
+  node: string,
+  { isServer }: { readonly isServer: boolean },
+): Constructor {
+  const { firstConstructor, freeAddress } = new Elf(readFileSync(node));
+  const symbols = run([`${triplet}-nm`, "--dynamic", "--synthetic", node]);
+  const imports = [...symbols.matchAll(/^(\w+) \w (\w+)@plt$/gm)];
+  const cwd = writeTree({
+    "prelude.ld": `
+      ${imports.map(([, address, name]) => `${name} = 0x${address};`).join("\n")}
+      first_constructor = ${firstConstructor};
+      ENTRY(prelude)
+      SECTIONS {
+        .text ${freeAddress} : { *(.text* .rodata*) }
+        /DISCARD/ : { *(*) }
+      }`,
+  });
+  const flags = [
+    ["-Os", "-Wall", "-Wextra", "-Werror", "-fno-pie", "-fno-stack-protector", "-U_FORTIFY_SOURCE"],
+    ["-static", "-nostdlib", "-Wl,--build-id=none", "-T", "prelude.ld", "-o", "prelude"],
+    `-DIS_SERVER=${Number(isServer)}`,
+    `-DHIDDEN_VARIABLES=${HIDDEN_VARIABLES.map((name) => `"${name}"`).join()}`,
+  ].flat();
+  run([`${triplet}-gcc`, ...flags, join(import.meta.dirname, "prelude.c")], { cwd });
+  run([`${triplet}-objcopy`, "--output-target=binary", "prelude", "code"], { cwd });
+  const { entry } = new Elf(readFileSync(join(cwd, "prelude")));
+  return { code: readFileSync(join(cwd, "code")), entry };
+}
