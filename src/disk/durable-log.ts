@@ -24,7 +24,7 @@ export class DurableLog {
   async saveSnapshot(meta: SnapshotMeta, v2json: Uint8Array): Promise<void> {
     await this.#snapshots.save({ meta, data: v2json });
     await this.#wal.saveSnapshot(meta);
-    await this.#snapshots.purge(meta.index);
+    await this.#snapshots.purge(meta);
   }
 
   /**
@@ -34,7 +34,7 @@ export class DurableLog {
   async installSnapshot(snapshot: Snapshot, hardState: HardState): Promise<void> {
     await this.#snapshots.save(snapshot);
     await this.#wal.installSnapshot(snapshot.meta, hardState);
-    await this.#snapshots.purge(snapshot.meta.index);
+    await this.#snapshots.purge(snapshot.meta);
   }
 
   release(index: number): Promise<void> {

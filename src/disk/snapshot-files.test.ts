@@ -79,13 +79,16 @@ test("adopting a database that is not there names it", async () => {
   });
 });
 
-test("purging keeps the newest files, and all databases from the snapshot on", async () => {
+test("the newest files that the log names are kept, and all files from the snapshot on", async () => {
   const { files, snapshots, warnings } = make();
   for (const index of [1, 2, 3, 10]) await snapshots.save(snapshotAt(index));
   for (const index of [2, 3, 11, 12]) await receive(snapshots, index, [1]);
   files.addFile("/snap/db", new Uint8Array(1));
-  await snapshots.purge(3);
+  await snapshots.purge(snapshotAt(3).meta);
+  assert.ok((await files.readdir("/snap")).includes("0000000000000001-0000000000000001.snap"));
+  await snapshots.trim();
   assert.deepEqual((await files.readdir("/snap")).toSorted(), [
+    "0000000000000001-0000000000000002.snap",
     "0000000000000001-0000000000000003.snap",
     "0000000000000001-000000000000000a.snap",
     "0000000000000003.snap.db",

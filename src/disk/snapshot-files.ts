@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { systemErrorText } from "../base/index.ts";
-import type { Snapshot } from "../proto/index.ts";
+import type { Snapshot, SnapshotMeta } from "../proto/index.ts";
 import { encodeSnapFile, snapDatabaseIndex, snapDatabaseName, snapFileName } from "../wal/index.ts";
 import { ReceivedFile } from "./received-file.ts";
 import { type FileIo, orDiskError, renameFile, syncDirectory, writeNewFile } from "./file-io.ts";
@@ -21,6 +21,8 @@ export interface SnapshotFilesOptions {
 export class SnapshotFiles {
   readonly #options: SnapshotFilesOptions;
   #temporaries = 0;
+  /** The file of the newest snapshot that this process has written to the log. */
+  #logged = "";
 
   constructor(options: SnapshotFilesOptions) {
     this.#options = options;
@@ -70,18 +72,32 @@ export class SnapshotFiles {
   }
 
   /**
-   * Removes received databases of older snapshots, and the oldest `.snap` files beyond the number
-   * to keep. Other received databases stay, because they may be about to be adopted.
+   * Call when the log names this snapshot. Removes received databases of older snapshots. Other
+   * received databases stay, because they may be about to be adopted.
    */
-  async purge(snapshotIndex: number): Promise<void> {
-    const { kept, warn } = this.#options;
-    const isOld = (file: string) => (snapDatabaseIndex(file) ?? snapshotIndex) < snapshotIndex;
+  purge({ term, index }: SnapshotMeta): Promise<void> {
+    this.#logged = snapFileName(term, index);
+    return this.#tryToRemove((files) =>
+      files.filter((file) => (snapDatabaseIndex(file) ?? index) < index),
+    );
+  }
+
+  /**
+   * Removes the oldest `.snap` files beyond the number to keep. A file that the log does not name
+   * yet is not counted: after a crash, the start needs the file before it.
+   */
+  trim(): Promise<void> {
+    const isLogged = (file: string): boolean => file.endsWith(".snap") && file <= this.#logged;
+    return this.#tryToRemove((files) =>
+      oldest(files.filter(isLogged).toSorted(), this.#options.kept),
+    );
+  }
+
+  async #tryToRemove(choose: (files: string[]) => readonly string[]): Promise<void> {
     try {
-      const files = (await this.#list()).toSorted();
-      const snaps = files.filter((file) => file.endsWith(".snap"));
-      await this.#remove([...files.filter(isOld), ...oldest(snaps, kept)]);
+      await this.#remove(choose(await this.#list()));
     } catch (error) {
-      warn(`cannot remove old snapshots: ${systemErrorText(error as Error)}`);
+      this.#options.warn(`cannot remove old snapshots: ${systemErrorText(error as Error)}`);
     }
   }
 

@@ -62,6 +62,9 @@ export interface Booted {
 const SNAPSHOT_BYTES = 64 * 1024 * 1024;
 const SNAPSHOT_CATCH_UP_BYTES = 16 * 1024 * 1024;
 
+/** How often old `.snap` files are removed (etcd: `purgeFileInterval`). */
+const TRIM_MS = 30_000;
+
 /** Opens or creates the data directory, and makes the member from it. */
 export async function bootIn(dir: DataDir, options: BootOptions, host: Host): Promise<Booted> {
   const { config, logger, onRevision } = options;
@@ -113,6 +116,7 @@ export async function bootIn(dir: DataDir, options: BootOptions, host: Host): Pr
     ...(options.onRemoved === undefined ? {} : { onRemoved: options.onRemoved }),
     metrics,
   });
+  member.every(TRIM_MS, () => member.spawn(snapshots.trim()));
   logStart(logger, ids, { isNew: opened === undefined, commit: opened?.hardState?.commit ?? 0 });
   return { member, store: state.store, isNew: bootstrap?.isFounder === true };
 }
