@@ -14,6 +14,7 @@ const SHOWN_CHARACTERS = 200_000;
 
 /** Tests that are never run, and why. */
 const LEFT_OUT: Readonly<Record<string, string>> = {
+  TestNoMetricsMissing: "demands the metrics of Go's runtime",
   TestEtcdPeerLocalAddr: "dials a public address",
   TestCtlV3MemberAddAsLearnerWithOneMemberDown: "makes members dial another machine",
 };
