@@ -66,7 +66,7 @@ test("the v2 store holds each member as 3.6 expects it", () => {
     isLearner: false,
   };
   const learner = { ...started, id: 1n, clientUrls: [], isLearner: true };
-  const dump = JSON.parse(bytesToText(v2StoreJson([started, learner], "3.7.0")));
+  const dump = JSON.parse(bytesToText(v2StoreJson([started, learner], "3.7.0", [0xabn])));
   const root = dump.Root.Children["0"].Children;
   const member = root.members.Children["6183134728c20dcd"].Children;
   assert.deepEqual(member.raftAttributes, {
@@ -81,6 +81,7 @@ test("the v2 store holds each member as 3.6 expects it", () => {
   const second = root.members.Children["1"].Children;
   assert.deepEqual(Object.keys(second), ["raftAttributes"]);
   assert.equal(second.raftAttributes.Value, '{"peerURLs":["http://a:2380"],"isLearner":true}');
+  assert.equal(root.removed_members.Children.ab.Path, "/0/removed_members/ab");
   assert.equal(root.version.Value, "3.7.0");
   assert.equal(dump.WatcherHub.EventHistory.Queue.Events.length, 1000);
   assert.deepEqual(dump.Root.Children["1"].Children, {});

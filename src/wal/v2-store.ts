@@ -16,12 +16,21 @@ type Tree = string | { readonly [name: string]: Tree };
  * The data of a raft snapshot: a dump of etcd's v2 store with the members. etcd has not read it
  * since 3.7. But a 3.6 member that gets the snapshot, or is started on this directory, reads its
  * members from it and stops if it is not such a dump. `version` is the cluster's, for example
- * `3.7.0`, or empty before it is known.
+ * `3.7.0`, or empty before it is known. `removedIds` are those of members that have left.
  */
-export function v2StoreJson(members: readonly StoredMember[], version: string): Uint8Array {
+export function v2StoreJson(
+  members: readonly StoredMember[],
+  version: string,
+  removedIds: readonly bigint[] = [],
+): Uint8Array {
   const named = members.map((member) => [member.id.toString(16), attributes(member)]);
+  const removed = removedIds.map((id) => [id.toString(16), ""]);
   const tree: Tree = {
-    "0": { members: Object.fromEntries(named), ...(version === "" ? {} : { version }) },
+    "0": {
+      members: Object.fromEntries(named),
+      ...(removed.length === 0 ? {} : { removed_members: Object.fromEntries(removed) }),
+      ...(version === "" ? {} : { version }),
+    },
     "1": {},
   };
   return textToBytes(

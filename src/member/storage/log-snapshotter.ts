@@ -9,7 +9,11 @@ import type { AllLines, LogPort, TimePort } from "../ports.ts";
 import type { SentSnapshots } from "./sent-snapshots.ts";
 
 /** The content of a `.snap` file: the members and the version, in the format of etcd's v2 store. */
-export type SnapshotData = (members: readonly ClusterMember[], version: string) => Uint8Array;
+export type SnapshotData = (
+  members: readonly ClusterMember[],
+  version: string,
+  removedIds: readonly bigint[],
+) => Uint8Array;
 
 /**
  * Bytes of entries kept for members that are receiving a snapshot. If there are more, those members
@@ -101,9 +105,14 @@ export class LogSnapshotter {
    */
   async #save(index: number, term: number): Promise<void> {
     const { storage, log, lines, time, metrics, state } = this.#options;
-    const confState = confStateOf(state.members.allKnown());
+    const { members } = state;
+    const confState = confStateOf(members.allKnown());
     const marshalling = time.now();
-    const data = this.#options.snapshotData(state.members.allKnown(), state.members.version);
+    const data = this.#options.snapshotData(
+      members.allKnown(),
+      members.version,
+      members.removedIds(),
+    );
     metrics.storage.snapshotMarshal.observe((time.now() - marshalling) / 1000);
     await this.#options.committed();
     if (this.#options.isStopped()) {

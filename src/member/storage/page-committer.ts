@@ -25,6 +25,7 @@ export interface Position {
   readonly index: number;
   readonly term: number;
   readonly members: readonly ClusterMember[];
+  readonly removedIds: readonly bigint[];
   /** The version of the cluster; empty before the first leader has set it. */
   readonly version: string;
 }
@@ -72,7 +73,13 @@ export class PageCommitter {
 
   #position(): Position {
     const { storedIndex: index, storedTerm: term, members } = this.#state;
-    return { index, term, members: members.allKnown(), version: members.version };
+    return {
+      index,
+      term,
+      members: members.allKnown(),
+      removedIds: members.removedIds(),
+      version: members.version,
+    };
   }
 
   /** Whether `maybeCommit` has something to do. */

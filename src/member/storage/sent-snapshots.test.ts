@@ -31,7 +31,13 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER]) {
   const failed: bigint[] = [];
   const sleeping: (() => void)[] = [];
   let opened = 0;
-  const position: Position = { index: 40, term: 3, members: ids.map(member), version: "3.7.0" };
+  const position: Position = {
+    index: 40,
+    term: 3,
+    members: ids.map(member),
+    removedIds: [],
+    version: "3.7.0",
+  };
   const world = { isStopped: false, position };
   const snapshots = new SentSnapshots({
     db,

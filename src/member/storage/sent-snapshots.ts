@@ -72,7 +72,7 @@ export class SentSnapshots {
     const { to } = message;
     await committed();
     if (isStopped()) return;
-    const { index, term, members, version } = this.#options.durable();
+    const { index, term, members, version, removedIds } = this.#options.durable();
     // A member that is not in the configuration of the snapshot would refuse it.
     if (!members.some(({ id }) => id === to)) {
       this.#release(to, sending);
@@ -81,7 +81,7 @@ export class SentSnapshots {
     }
     const image = new PinnedImage(db.pin(), pageFile.open()).hold();
     const meta = { index, term, confState: confStateOf(members) };
-    const data = snapshotData(members, version);
+    const data = snapshotData(members, version, removedIds);
     network.sendSnapshot({ ...message, snapshot: { meta, data } }, image);
   }
 
