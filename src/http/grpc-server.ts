@@ -6,7 +6,7 @@ import {
   GrpcService,
   type MethodStats,
 } from "../grpc/index.ts";
-import { DeadlineWatch, endText, writeOutput } from "../net/index.ts";
+import { DeadlineWatch, destroyAfter, endText, writeOutput } from "../net/index.ts";
 import { after, every, type Timer } from "../timers/index.ts";
 import { gzip } from "./gzip.ts";
 import { Intake, SHORT_BYTES, type Worker } from "./intake.ts";
@@ -67,6 +67,7 @@ export class GrpcServer {
   #dirty: SocketConnection[] = [];
   /** Connections whose only output is answers to pings. */
   readonly #waiting = new Set<SocketConnection>();
+  #pongs: Timer | undefined;
   #onEmpty: () => void = () => {};
 
   constructor(options: GrpcServerOptions) {
@@ -118,7 +119,7 @@ export class GrpcServer {
   }
 
   flushLater(connection: SocketConnection): void {
-    if (this.#waiting.size === 0) after(PONG_MS, () => this.#flushWaiting());
+    if (this.#waiting.size === 0) this.#pongs = after(PONG_MS, () => this.#flushWaiting());
     this.#waiting.add(connection);
   }
 
@@ -140,6 +141,7 @@ export class GrpcServer {
   /** Closes all connections at once. */
   close(): void {
     this.#ticker.stop();
+    this.#pongs?.stop();
     this.#deadlines.stop();
     for (const connection of this.#connections) connection.close();
   }
@@ -312,7 +314,7 @@ class SocketConnection implements Worker {
     if (this.#ended) return;
     this.#ended = true;
     this.#socket.end();
-    after(LINGER_MS, () => this.#socket.destroy()).unref();
+    destroyAfter(this.#socket, LINGER_MS);
   }
 
   #abort(text: string): void {

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import { Http1Connection, type Http1Request } from "../h1/index.ts";
-import { plainAddress, tlsClientOf, writeOutput } from "../net/index.ts";
+import { destroyAfter, plainAddress, tlsClientOf, writeOutput } from "../net/index.ts";
 import { after, every, type Timer } from "../timers/index.ts";
 import { Http1Exchange } from "./exchange.ts";
 import type { Intake, Worker } from "./intake.ts";
@@ -26,6 +26,7 @@ export class Http1Server {
   readonly #connections = new Set<SocketConnection>();
   readonly #ticker: Timer;
   #date = "";
+  #dateExpiry: Timer | undefined;
 
   constructor(options: Http1ServerOptions) {
     this.options = options;
@@ -40,16 +41,17 @@ export class Http1Server {
     connection.start(head);
   }
 
-  /** Stops the timer. Connections stay open. */
+  /** Stops the timers. Connections stay open. */
   close(): void {
     this.#ticker.stop();
+    this.#dateExpiry?.stop();
   }
 
   /** The value of the `Date` field, which changes once a second. */
   date(): string {
     if (this.#date === "") {
       this.#date = new Date().toUTCString();
-      after(1000 - (Date.now() % 1000), () => (this.#date = "")).unref();
+      this.#dateExpiry = after(1000 - (Date.now() % 1000), () => (this.#date = "")).unref();
     }
     return this.#date;
   }
@@ -178,7 +180,7 @@ class SocketConnection implements Worker {
     this.#socket.end();
     // Reads on, because closing a socket with unread input would discard the answer.
     this.#socket.resume();
-    after(LINGER_MS, () => this.#socket.destroy()).unref();
+    destroyAfter(this.#socket, LINGER_MS);
   }
 
   // --- Requests ----------------------------------------------------------------------------------

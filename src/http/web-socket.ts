@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { after } from "../timers/index.ts";
+import { destroyAfter } from "../net/index.ts";
 import { type Exchange, type Fields, Http1Head, type RequestHead } from "./exchange.ts";
 import type { Intake, Worker } from "./intake.ts";
 import { BUFFERED_BYTES_MAX } from "./part-writer.ts";
@@ -212,7 +212,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#socket.end();
-    after(LINGER_MS, () => this.#socket.destroy()).unref();
+    destroyAfter(this.#socket, LINGER_MS);
   }
 
   #gone(): void {

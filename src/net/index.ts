@@ -27,6 +27,7 @@ export {
   type Takeover,
 } from "./listener.ts";
 export { toNodeServer } from "./node-server.ts";
+export { destroyAfter } from "./linger.ts";
 export { Port } from "./port.ts";
 export { whyUrlsDiffer } from "./same-urls.ts";
 export { selfSign, type SelfSigned } from "./self-signed.ts";
