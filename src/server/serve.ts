@@ -1,19 +1,15 @@
 import { Descriptor } from "../cli/index.ts";
 import { idToHex } from "../cluster/index.ts";
 import { prepareDataDir } from "../disk/index.ts";
-import { MethodStats } from "../grpc/index.ts";
-import { callType, GrpcServer, Intake } from "../http/index.ts";
-import type { Member } from "../member/index.ts";
-import { LoopMeter, type Logger } from "../observe/index.ts";
-import { METHODS } from "../rpc/index.ts";
+import type { Logger, LoopMeter } from "../observe/index.ts";
 import { bootstrap } from "./bootstrap/bootstrap.ts";
-import { type Config, GRPC_OVERHEAD_BYTES } from "./config/config.ts";
+import type { Config } from "./config/config.ts";
 import { openCredentials } from "./credentials.ts";
 import { collectGarbage } from "./machine/engine.ts";
 import { machine } from "./machine/host.ts";
 import { cgroupLimitBytes, MemoryGauge } from "./machine/memory.ts";
-import { clientTurns } from "./client-turns.ts";
-import { ClientPorts, openClientPorts } from "./client-ports.ts";
+import { type Front, newFront } from "./front.ts";
+import { type ClientPorts, openClientPorts } from "./client-ports.ts";
 import { withHeaderLog } from "./status/header-log.ts";
 import { watchOpenFiles } from "./status/open-files.ts";
 import { Links } from "./links.ts";
@@ -22,7 +18,6 @@ import { tlsOf } from "./auto-tls.ts";
 import { prepareClientTls } from "./client-tls.ts";
 import { nameFields, urlFields, versionFields } from "./status/log-fields.ts";
 import { openTracer } from "./traces.ts";
-import { newWebs } from "./web.ts";
 
 /**
  * Time after which the server begins to measure its event loop, so that the start does not count.
@@ -59,42 +54,33 @@ export async function serve(
   const openPorts = await openClientPorts(config, logger);
   const tracer = config.tracing && (await openTracer(config.tracing, logger));
   // The member flushes replies, and needs this function before there is a gRPC server.
-  let grpc: GrpcServer | undefined = undefined;
+  let front: Front | undefined = undefined;
   const server = await openServer(config, {
     logger,
     memory,
     credentials: openCredentials(config, logger),
     bootstrap: () => bootstrap(config, logger, () => links.beginBootstrap()),
-    flush: () => grpc?.flushAll(),
+    flush: () => front?.grpc.flushAll(),
     connect: links.connect,
     onRemoved: links.remove,
     onFatal,
   });
   const { member, api } = server;
   memory.watch((ms, work) => member.every(ms, work));
-  const stats = methodStats(config);
-  const onCall = tracer?.around(api.serve) ?? api.serve;
+  const traced = tracer?.around(api.serve) ?? api.serve;
   const stderr = new Descriptor(2);
-  grpc = new GrpcServer({
-    ...grpcOptions(config, member),
-    stats,
-    onCall: withHeaderLog(onCall, process.env["GODEBUG"], (text) => stderr.write(text)),
-    onError: onFatal,
-  });
-  const loop = new LoopMeter();
-  const { hub, requests } = api;
-  const network = links.metrics;
-  const sources = { member, network, grpc, hub, stats, requests, config, loop, memory };
-  const webs = newWebs({ sources, onCall, logger, onError: onFatal });
-  const ports = new ClientPorts({
-    openPorts,
-    grpc,
-    tls,
-    web: webs.client,
-    metricsWeb: webs.metrics,
+  front = newFront(server, {
+    config,
     logger,
+    memory,
+    network: links.metrics,
+    openPorts,
+    tls,
+    onCall: traced,
+    onGrpcCall: withHeaderLog(traced, process.env["GODEBUG"], (text) => stderr.write(text)),
     onError: onFatal,
   });
+  const { grpc, ports, loop } = front;
   await ports.listenForMetrics(config);
   const unwatchFiles = watchOpenFiles(logger);
   const endCalls = async () => {
@@ -165,24 +151,4 @@ function newMemoryGauge({ memoryLimitBytes }: Config, logger: Logger): MemoryGau
     collect: collectGarbage,
     onScarce: (fields) => logger.warn("memory is scarce; refusing requests", fields),
   });
-}
-
-function grpcOptions(config: Config, member: Member) {
-  const { requestBytesMax, concurrentStreamsMax, keepAlive } = config;
-  return {
-    intake: new Intake(clientTurns(member)),
-    methods: new Set(METHODS.keys()),
-    messageBytesMax: requestBytesMax + GRPC_OVERHEAD_BYTES,
-    streamsMax: concurrentStreamsMax,
-    keepalive: { ...keepAlive, withoutStreams: true },
-    pingPolicy: { intervalMsMin: keepAlive.minMs, withoutStreams: false },
-  };
-}
-
-/** Counters for the calls of each method; `--metrics=extensive` adds their times. */
-function methodStats({ metrics }: Config): Map<string, MethodStats> {
-  const clock = metrics === "extensive" ? () => performance.now() : undefined;
-  return new Map(
-    [...METHODS.keys()].map((path) => [path, new MethodStats(path, callType(path), clock)]),
-  );
 }
