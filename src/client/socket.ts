@@ -3,6 +3,7 @@ import type { ConnectionOptions } from "node:tls";
 import { errnoWord, networkErrorText } from "../base/index.ts";
 import {
   dial,
+  dialInProcess,
   endText,
   handshake,
   proxyFor,
@@ -36,6 +37,7 @@ export async function openSocket(
 async function connect(address: Address, limits: SocketOptions): Promise<Socket> {
   try {
     const { target, socket } = address;
+    if (address.isInProcess) return dialInProcess(target);
     if (socket) return await dial({ path: target }, limits);
     const place = hostAndPort(target);
     // grpc-go looks for an HTTPS proxy, with and without TLS.

@@ -15,6 +15,7 @@ export { DurableLog } from "./durable-log.ts";
 export { DiskError, type FileIo, nodeFileIo } from "./file-io.ts";
 export { LockError, lockFile } from "./lock.ts";
 export { makeDirectories } from "./make-directories.ts";
+export { MemoryFiles } from "./memory-files.ts";
 export { PageFiles } from "./page-files.ts";
 export { SnapshotFiles, type SnapshotFilesOptions } from "./snapshot-files.ts";
 export {

@@ -28,7 +28,8 @@ export {
 } from "./listener.ts";
 export { toNodeServer } from "./node-server.ts";
 export { destroyAfter } from "./linger.ts";
-export { Port } from "./port.ts";
+export { dialInProcess, listenInProcess } from "./in-process.ts";
+export { type Acceptor, Port } from "./port.ts";
 export { whyUrlsDiffer } from "./same-urls.ts";
 export { selfSign, type SelfSigned } from "./self-signed.ts";
 export { tlsText } from "./tls-text.ts";

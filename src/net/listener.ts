@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 import { every, type Timer } from "../timers/index.ts";
 import type { Address } from "./addresses.ts";
 import { keepAlive } from "./keep-alive.ts";
-import { Port, type PortOptions } from "./port.ts";
+import { type Acceptor, Port, type PortOptions } from "./port.ts";
 
 /** The first bytes of a client that speaks HTTP/2 (RFC 9113 §3.4). */
 const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
@@ -59,7 +59,7 @@ export class Listener {
   readonly #pending = new Map<Socket, number>();
   readonly #sockets = new Set<Socket>();
   readonly #sweeper: Timer;
-  #port: Port | undefined;
+  #port: Acceptor | undefined;
 
   constructor(options: ListenerOptions) {
     this.#options = options;
@@ -74,7 +74,7 @@ export class Listener {
   }
 
   /** Serves a port that is already open. */
-  serve(port: Port): void {
+  serve(port: Acceptor): void {
     this.#port = port;
     port.serve((socket) => this.#accept(socket));
   }

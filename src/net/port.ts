@@ -16,6 +16,9 @@ export interface PortOptions {
   readonly onError?: ((error: Error) => void) | undefined;
 }
 
+/** A source of connections for a `Listener`. */
+export type Acceptor = Pick<Port, "number" | "serve" | "close">;
+
 /**
  * A listening socket. Clients can connect as soon as `Port.open` has opened it, and wait until a
  * `Listener` serves them.

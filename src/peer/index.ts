@@ -12,6 +12,6 @@ export {
   type Way,
 } from "./calls.ts";
 export { type Lines, REMOVED, type TransportOptions } from "./local.ts";
-export type { PeerMetrics, PeerCounter, PeerHistogram } from "./metrics.ts";
+export { type PeerCounter, type PeerHistogram, PeerMetrics } from "./metrics.ts";
 export { createPeerServer } from "./server.ts";
 export { Transport } from "./transport.ts";

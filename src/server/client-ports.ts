@@ -7,6 +7,7 @@ import {
   type WebOptions,
 } from "../http/index.ts";
 import {
+  type Acceptor,
   Listener,
   parseAddress,
   placeOf,
@@ -47,7 +48,7 @@ interface Offer {
 }
 
 /** Open ports by address, such as `127.0.0.1:2379`. */
-type PortsByAddress = ReadonlyMap<string, Port>;
+type PortsByAddress = ReadonlyMap<string, Acceptor>;
 
 /**
  * Opens the ports for clients before the member starts. The start fails early if a port is in use,
@@ -141,7 +142,7 @@ export class ClientPorts {
   }
 
   /** A port that `urls` name with both `http` and `https` serves both. */
-  #serve(port: Port, urls: readonly string[], offer: Offer): void {
+  #serve(port: Acceptor, urls: readonly string[], offer: Offer): void {
     const listener = new Listener({
       onHttp2: this.#http2(offer),
       onHttp1: offer.traffic === "grpc" ? undefined : offer.site.onHttp1,

@@ -91,4 +91,5 @@ export const ROOMS: Readonly<Record<string, Room>> = {
     imports: "all",
     folders: ["config", "machine", "bootstrap", "directory", "status", "dev", "."],
   },
+  testing: { kind: "edge", imports: "all" },
 };

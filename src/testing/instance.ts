@@ -1,0 +1,134 @@
+import type { FileIo } from "../disk/index.ts";
+import type { ServerCall } from "../grpc/index.ts";
+import type { Member } from "../member/index.ts";
+import type { Acceptor } from "../net/index.ts";
+import type { Logger } from "../observe/index.ts";
+import { PeerMetrics } from "../peer/index.ts";
+import { CODE } from "../proto/index.ts";
+import {
+  type Config,
+  type Front,
+  type Host,
+  KvServer,
+  machine,
+  MemoryGauge,
+  newFront,
+  openCredentials,
+  prepareClientTls,
+} from "../server/index.ts";
+import { MemberClock } from "./clock.ts";
+import { DIR } from "./disk.ts";
+import { MemoryLinks, type Network } from "./links.ts";
+import { inlinePasswords } from "./passwords.ts";
+
+/** The files of a server on a disk begin with 80 MB together. */
+const SEGMENT_BYTES = 256 * 1024;
+const PAGE_GROWTH_BYTES = 1024 * 1024;
+
+const KEEP_ALIVE = "/etcdserverpb.Lease/LeaseKeepAlive";
+
+export interface InstanceOptions {
+  readonly config: Config;
+  readonly logger: Logger;
+  readonly disk: FileIo;
+  readonly port: Acceptor;
+  readonly network: Network;
+  /** The cluster has removed the member. The caller must kill it. */
+  readonly onRemoved: () => void;
+  /** The member cannot go on. The caller must kill it. */
+  readonly onFatal: (error: unknown) => void;
+}
+
+/** One run of a member, from its start until it is killed. It stands for a process of quord. */
+export class Instance {
+  readonly clock = new MemberClock();
+  /** Set when `start` has resolved. */
+  member!: Member;
+  isServing = false;
+  readonly #options: InstanceOptions;
+  readonly #memory = new MemoryGauge({ limitBytes: Number.POSITIVE_INFINITY });
+  #keepAlives: ServerCall[] = [];
+  #links: MemoryLinks | undefined;
+  #front: Front | undefined;
+
+  constructor(options: InstanceOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when the member runs. It serves clients later, when it has reached a majority. */
+  async start(): Promise<void> {
+    const { config, logger, port, onFatal } = this.#options;
+    const server = await this.#open();
+    this.member = server.member;
+    this.#front = newFront(server, {
+      config,
+      logger,
+      memory: this.#memory,
+      network: new PeerMetrics(),
+      openPorts: new Map([[`127.0.0.1:${port.number}`, port]]),
+      tls: prepareClientTls(config, logger),
+      onCall: (call) => {
+        if (call.path === KEEP_ALIVE) this.#keepAlives = [...this.#openKeepAlives(), call];
+        server.api.serve(call);
+      },
+      onError: onFatal,
+    });
+    this.#links?.start();
+    this.#serve(server, this.#front).catch(onFatal);
+  }
+
+  /** Ends the streams that renew leases. Clients open new ones, and so learn of lost leases. */
+  endKeepAlives(): void {
+    for (const call of this.#openKeepAlives()) {
+      call.end({ code: CODE.unavailable, message: "test server: leases may have expired" });
+    }
+  }
+
+  kill(): void {
+    this.clock.stop();
+    void this.#links?.stop();
+    this.#front?.ports.close();
+    this.#front?.grpc.close();
+  }
+
+  #openKeepAlives(): ServerCall[] {
+    return this.#keepAlives.filter((call) => call.isOpen);
+  }
+
+  #open(): Promise<KvServer> {
+    const { config, logger, disk, network, onRemoved, onFatal } = this.#options;
+    const time = this.clock;
+    const host: Host = {
+      ...machine(),
+      io: disk,
+      lock: async () => {},
+      time,
+      segmentBytes: SEGMENT_BYTES,
+      pageGrowthBytes: PAGE_GROWTH_BYTES,
+    };
+    const { tokens } = openCredentials(config, logger);
+    return KvServer.open(
+      DIR,
+      {
+        config,
+        logger,
+        memory: this.#memory,
+        credentials: { tokens, passwords: inlinePasswords(config.auth.bcryptCost) },
+        flush: () => this.#front?.grpc.flushAll(),
+        connect: (inbox) => (this.#links = new MemoryLinks(inbox, { network, time, onRemoved })),
+        onRemoved,
+        onFatal,
+      },
+      host,
+    );
+  }
+
+  async #serve(server: KvServer, { ports }: Front): Promise<void> {
+    await server.start();
+    // A member that was killed meanwhile gets no further turn.
+    await this.clock.nextTurn();
+    ports.serveClients(this.#options.config);
+    server.api.health.startServing();
+    this.isServing = true;
+  }
+}
