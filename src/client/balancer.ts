@@ -1,7 +1,7 @@
 import { CODE } from "../proto/index.ts";
 import { after, type Timer } from "../timers/index.ts";
 import { type Dial, type DialOptions, StatusError, type ClientConnection } from "./connection.ts";
-import { type CallContext, within } from "./context.ts";
+import { type CallContext, late, within } from "./context.ts";
 
 /** The pause between attempts to connect stays short, so that a member's return is noticed soon. */
 const BACKOFF_FIRST_MS = 100;
@@ -77,7 +77,7 @@ export class Balancer {
     const timer = after(connectWaitMs, () => waiter.reject(this.#unreachable()));
     this.#waiters.add(waiter);
     try {
-      return await within(waiter.promise, context, () => this.#late());
+      return await within(waiter.promise, context, () => this.lateError());
     } finally {
       timer.stop();
       this.#waiters.delete(waiter);
@@ -96,7 +96,9 @@ export class Balancer {
     for (const waiter of this.#waiters) waiter.reject(closed());
   }
 
-  #late(): StatusError {
+  /** The error of a call whose deadline has passed before it could be sent. */
+  lateError(): StatusError {
+    if (this.#slots.some((slot) => slot.open !== undefined)) return late(true);
     const why =
       this.#lastError === undefined
         ? "context deadline exceeded while waiting for connections to become ready"

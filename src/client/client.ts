@@ -120,13 +120,14 @@ export class Client {
     const { path } = method;
     const { attemptsMax = ATTEMPTS_MAX, prefersLeader = false } = this.#options;
     const bytes = this.#enter(method, request);
+    let cause: StatusError | undefined;
     for (let attempt = 0; ; attempt++) {
       if (attempt > 0) await this.#backOff(attempt);
       if (this.#login.token === undefined && method !== AUTHENTICATE) await this.#signIn(context);
       let connection: ClientConnection | undefined;
       let call: CallOptions | undefined;
       try {
-        if (context.deadline?.expired === true) throw late(true);
+        if (context.deadline?.expired === true) throw Object.assign(late(true), { cause });
         connection = this.#balancer.pick() ?? (await this.#balancer.wait(context));
         call = this.#callOptions(context, prefersLeader && attempt < this.#balancer.size - 1);
         return this.#leave(method, await connection.unary(path, bytes, call));
@@ -139,6 +140,7 @@ export class Client {
         if (call === undefined || context.signal?.aborted === true) throw error;
         const mayRetry = this.#learn(error, connection!, call) || isTransient(method, error);
         if (!mayRetry || attempt + 1 >= attemptsMax || context.deadline?.expired) throw error;
+        cause = error;
       }
     }
   }
@@ -195,7 +197,7 @@ export class Client {
 
   /** Other calls share the sign-in, so the limits of this call only end its wait. */
   #signIn(context: CallContext): Promise<void> {
-    return within(this.authenticate(), context, () => late(true));
+    return within(this.authenticate(), context, () => this.#balancer.lateError());
   }
 
   /**

@@ -6,10 +6,10 @@ export { auth } from "./auth.ts";
 export { type MessageStream, type Streaming, type Unary, unary } from "./call.ts";
 export { Client, type ClientOptions, describeError, type FailedAttempt } from "./client.ts";
 export { cluster } from "./cluster.ts";
-export type { CallContext } from "./context.ts";
+export { type CallContext, within } from "./context.ts";
 export { Deadline } from "./deadline.ts";
 export { dial } from "./dial.ts";
-export { Election } from "./election.ts";
+export { observeLeader } from "./election.ts";
 export { parseEndpoint } from "./endpoint.ts";
 export { insight } from "./insight.ts";
 export { FROM_KEY, kv, prefixEnd } from "./kv.ts";
@@ -17,10 +17,15 @@ export { keepAlive, keepAliveOnce } from "./keep-alive.ts";
 export { lease } from "./lease.ts";
 export { isStaleToken } from "./login.ts";
 export { health, maintenance } from "./maintenance.ts";
-export { Mutex } from "./mutex.ts";
+export { Mutex, SessionExpired } from "./mutex.ts";
 export { readTlsFiles } from "../net/index.ts";
 export { fetchPage } from "./page.ts";
-export { decodeEndpoint, encodeEndpoint, Registration } from "./registration.ts";
+export {
+  decodeEndpoint,
+  encodeEndpoint,
+  HEARTBEATS_PER_TTL,
+  Registration,
+} from "./registration.ts";
 export { Session } from "./session.ts";
 export {
   type ClientTls,
@@ -30,6 +35,6 @@ export {
   StatusError,
   type ClientConnection,
 } from "./connection.ts";
-export { waitForDelete } from "./waiting.ts";
+export { oldestOf, queueOf, waitForDelete } from "./waiting.ts";
 export { Watch, whyCanceled } from "./watch.ts";
 export { type WatchAnswer, WatchClient } from "./watch-client.ts";

@@ -8,6 +8,7 @@ import { Deadline } from "./deadline.ts";
 import { lease } from "./lease.ts";
 
 type Renewal = api.LeaseKeepAliveResponse;
+type Renewals = MessageStream<api.LeaseKeepAliveRequest, Renewal>;
 
 const RETRY_MS = 100;
 /** Time for the first answer, if the client has no `dialTimeoutMs`. */
@@ -19,7 +20,8 @@ const ATTEMPT_MS_MIN = 400;
 export async function keepAliveOnce(client: Client, id: bigint): Promise<Renewal> {
   const stream = await client.stream(lease.keepAlive);
   try {
-    return await renew(stream, id);
+    stream.send({ ID: id });
+    return await answerOn(stream);
   } finally {
     stream.end();
     stream.cancel();
@@ -49,21 +51,26 @@ export async function* keepAlive(
   const goesOn = (): boolean => !expiry.expired && signal?.aborted !== true && !client.isClosed;
   while (goesOn()) {
     const attempt = new AbortController();
-    let stream: MessageStream<api.LeaseKeepAliveRequest, Renewal> | undefined;
+    let stream: Renewals | undefined;
     try {
       const context = { requireLeader: true, signal: attempt.signal };
       stream = await within(client.stream(lease.keepAlive, context), { deadline: expiry, signal });
-      while (goesOn()) {
+      let next = answerOn(stream);
+      do {
         const sentAt = performance.now();
         const leftMs = expiry.remainingMs!;
         const deadline = Deadline.in(Math.min(leftMs, Math.max(leftMs / 3, ATTEMPT_MS_MIN)));
-        const answer = await within(renew(stream, id), { deadline, signal });
+        stream.send({ ID: id });
+        const answer = await within(next, { deadline, signal });
         if (answer.TTL <= 0) return;
         const [ttlMs, tookMs] = [answer.TTL * 1_000, performance.now() - sentAt];
         expiry = Deadline.in(ttlMs - tookMs);
         yield { ...answer, expiry };
-        await sleep(ttlMs / renewalsPerTtl - tookMs, signal);
-      }
+        // If the stream breaks during the pause, the lease is renewed elsewhere at once.
+        next = answerOn(stream);
+        const pause = sleep(ttlMs / renewalsPerTtl - tookMs, attempt.signal);
+        await within(Promise.race([pause, next]), { signal });
+      } while (goesOn());
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       if (goesOn()) stream?.report(error);
@@ -79,11 +86,7 @@ function firstAnswerMs({ dialTimeoutMs }: Client): number {
   return dialTimeoutMs === 0 ? FIRST_ANSWER_MS : Math.max(0, dialTimeoutMs) + 1_000;
 }
 
-async function renew(
-  stream: MessageStream<api.LeaseKeepAliveRequest, Renewal>,
-  id: bigint,
-): Promise<Renewal> {
-  stream.send({ ID: id });
+async function answerOn(stream: Renewals): Promise<Renewal> {
   const answer = await stream.next();
   if (answer === undefined) throw new StatusError(CODE.unknown, "EOF");
   return answer;

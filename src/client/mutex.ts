@@ -1,59 +1,115 @@
-import { api } from "../proto/index.ts";
+import { EMPTY_BYTES } from "../base/index.ts";
+import { api, type Init } from "../proto/index.ts";
+import { sleep } from "../timers/index.ts";
+import { StatusError } from "./connection.ts";
 import { kv } from "./kv.ts";
 import type { Session } from "./session.ts";
-import { oldestOf, waitForOlder } from "./waiting.ts";
+import { oldestOf, queueOf, waitForOlder } from "./waiting.ts";
+import { Watch } from "./watch.ts";
+
+const RETRY_MS = 50;
+/** No other client writes the key, so deleting it twice does no harm. */
+const DELETE = { ...kv.deleteRange, retry: "repeatable" } as const;
+
+/** The session ended, or the key was deleted, before the turn of this client came. */
+export class SessionExpired extends Error {
+  constructor() {
+    super("mutex: session is expired");
+  }
+}
+
+export interface MutexOptions {
+  /** The value of the key. In an election it is the candidate's proposal. */
+  readonly value?: Uint8Array;
+  /** Ends the key. Mutexes of one session exclude each other only if their suffixes differ. */
+  readonly suffix?: string;
+}
 
 /**
- * A lock that clients share, in the way of etcd's clients: each client puts a key of its own below
- * the lock's name, and the client whose key was created first holds the lock. The key is deleted
- * with the session's lease.
+ * One turn at a lock, or at the lead of an election, in the way of etcd's clients: each client puts
+ * a key of its own below the name, and the key that was created first wins. The key is deleted with
+ * the session's lease.
  */
 export class Mutex {
   /** The key of this client. */
   readonly key: Uint8Array;
+  /** The revision at which the key was created. It grows from holder to holder. */
+  createRevision = 0;
   readonly #session: Session;
   readonly #prefix: Uint8Array;
+  readonly #value: Uint8Array;
+  /** A request to create the key got no answer. A slow member may still apply it. */
+  #hasStrayRequest = false;
 
-  constructor(session: Session, name: Uint8Array) {
+  constructor(session: Session, name: Uint8Array, options: MutexOptions = {}) {
+    const { value = EMPTY_BYTES, suffix = "" } = options;
     this.#session = session;
-    this.#prefix = Buffer.concat([name, Buffer.from("/")]);
-    this.key = memberKey(this.#prefix, session);
+    this.#prefix = queueOf(name);
+    this.#value = value;
+    const own = BigInt.asUintN(64, session.leaseId).toString(16) + suffix;
+    this.key = Buffer.concat([this.#prefix, Buffer.from(own)]);
   }
 
   /**
-   * Resolves with the revision at which this client got the lock. Rejects with `StatusError`, also
-   * if the signal aborts or the session ends before that.
+   * Resolves with the revision at which this client got the lock. Without `waits` it resolves with
+   * 0 if another client has the lock. Rejects with `SessionExpired` or `StatusError`, also when the
+   * signal aborts. Call `unlock` in every case.
    */
-  async lock(signal: AbortSignal): Promise<number> {
+  async lock(callerSignal: AbortSignal, { waits } = { waits: true }): Promise<number> {
     const { client } = this.#session;
+    const signal = AbortSignal.any([callerSignal, this.#session.signal]);
+    try {
+      const { header, responses } = await this.#enqueue(signal);
+      const [mine, owner] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
+      this.createRevision = mine?.createRevision ?? header!.revision;
+      if (owner?.createRevision === this.createRevision) return header!.revision;
+      if (!waits) return 0;
+      await waitForOlder(client, this.#prefix, this.createRevision - 1, signal);
+      const now = await client.call(kv.range, { key: this.key }, { signal });
+      if (now.kvs[0]?.createRevision === this.createRevision) return now.header!.revision;
+    } catch (error) {
+      if (!this.#session.signal.aborted) throw error;
+    }
+    throw new SessionExpired();
+  }
+
+  /** Deletes the key. After the session, its lease does that. Rejects with `StatusError`. */
+  async unlock(): Promise<void> {
+    const { client, signal } = this.#session;
+    if (signal.aborted || (this.createRevision === 0 && !this.#hasStrayRequest)) return;
+    const { header } = await client.call(DELETE, { key: this.key }, { signal });
+    if (!this.#hasStrayRequest) return;
+    this.#hasStrayRequest = false;
+    this.#sweep(header!.revision + 1).catch(() => this.#session.close());
+  }
+
+  /** The comparison makes it safe to repeat the transaction. */
+  async #enqueue(signal: AbortSignal): Promise<api.TxnResponse> {
+    const { client, leaseId: lease } = this.#session;
     const { key } = this;
     const oldest = { requestRange: oldestOf(this.#prefix) };
-    const answer = await client.call(kv.txn, {
+    const request: Init<api.TxnRequest> = {
       compare: [{ key, target: api.COMPARE_TARGET.CREATE, createRevision: 0 }],
-      success: [{ requestPut: { key, lease: this.#session.leaseId } }, oldest],
+      success: [{ requestPut: { key, value: this.#value, lease } }, oldest],
       failure: [{ requestRange: { key } }, oldest],
-    });
-    const revision = answer.header?.revision ?? 0;
-    const mine = answer.responses[0]?.responseRange?.kvs[0]?.createRevision ?? revision;
-    const owner = answer.responses[1]?.responseRange?.kvs[0];
-    if (owner === undefined || owner.createRevision === mine) return revision;
-    try {
-      await waitForOlder(client, this.#prefix, mine - 1, signal);
-      const { header, kvs } = await client.call(kv.range, { key });
-      if (kvs.length > 0) return header?.revision ?? 0;
-    } catch (error) {
-      await this.unlock();
-      throw error;
+    };
+    for (; ; await sleep(RETRY_MS)) {
+      try {
+        return await client.call(kv.txn, request, { signal, requireLeader: true });
+      } catch (error) {
+        if (!(error instanceof StatusError) || !error.isOutage) throw error;
+        this.#hasStrayRequest = true;
+        if (signal.aborted || client.isClosed) throw error;
+      }
     }
-    throw new Error("mutex: session is expired");
   }
 
-  async unlock(): Promise<void> {
-    await this.#session.client.call(kv.deleteRange, { key: this.key });
+  /** Deletes the key whenever it comes back. It would block the lock while the session lives. */
+  async #sweep(startRevision: number): Promise<void> {
+    const { client, signal } = this.#session;
+    const request = { key: this.key, startRevision, filters: [api.FILTER_TYPE.NODELETE] };
+    for await (const { events, canceled } of new Watch(client, request, { signal })) {
+      if (events.length > 0 || canceled) await client.call(DELETE, { key: this.key }, { signal });
+    }
   }
-}
-
-/** The key of a session below the name of a lock or an election. */
-export function memberKey(prefix: Uint8Array, session: Session): Uint8Array {
-  return Buffer.concat([prefix, Buffer.from(BigInt.asUintN(64, session.leaseId).toString(16))]);
 }

@@ -45,7 +45,7 @@ export interface RegistrationOptions {
   /** Asked at each heartbeat. While it says no, the keys are withdrawn. */
   isWell?(): Promise<boolean>;
   /** Called after the keys were written, and whenever `isWell` has said no. */
-  onState(isRegistered: boolean): void;
+  onState(): void;
   /** Called with each failure. Another attempt follows. */
   onError(error: StatusError): void;
 }
@@ -57,6 +57,8 @@ export class Registration {
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
   #session: Session | undefined;
+  /** The session on whose lease the keys were last written. */
+  #written: Session | undefined;
   /** Aborted when the stored keys are missing or out of date. */
   #stored = new AbortController();
 
@@ -64,6 +66,10 @@ export class Registration {
     this.#client = client;
     this.#options = options;
     this.#running = this.#run();
+  }
+
+  get isRegistered(): boolean {
+    return this.#written?.isAlive ?? false;
   }
 
   /** Withdraws the keys. If that fails, they go when the lease expires. */
@@ -101,7 +107,8 @@ export class Registration {
     const pairs = this.#options.pairs(session.raftTerm);
     const success = pairs.map((pair) => ({ requestPut: { ...pair, lease: session.leaseId } }));
     const { header } = await this.#client.call(kv.txn, { success }, context);
-    this.#options.onState(true);
+    this.#written = session;
+    this.#options.onState();
     // A user who may write the key but not read it goes without this watch.
     waitForDelete(this.#client, pairs[0]!.key, header!.revision + 1, {
       signal: stored.signal,
@@ -126,6 +133,6 @@ export class Registration {
   async #withdraw(context: CallContext): Promise<void> {
     await this.#session?.revoke(context);
     this.#session = undefined;
-    this.#options.onState(false);
+    this.#options.onState();
   }
 }

@@ -16,6 +16,8 @@ export interface SessionOptions extends CallContext, Pick<KeepAliveOptions, "ren
 export class Session {
   readonly client: Client;
   readonly leaseId: bigint;
+  /** The TTL that was granted. Members raise one that is too short. */
+  readonly ttlSeconds: number;
   /** Resolves when the lease is lost, or the session closed. */
   readonly done: Promise<void>;
   /** The highest raft term in the answers so far. */
@@ -31,6 +33,7 @@ export class Session {
   ) {
     this.client = client;
     this.leaseId = grant.ID;
+    this.ttlSeconds = grant.TTL;
     this.raftTerm = grant.header?.raftTerm ?? 0;
     this.#expiry = expiry;
     this.done = this.#renew(options).finally(() => this.close());

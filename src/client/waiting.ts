@@ -4,6 +4,9 @@ import { kv, prefixEnd } from "./kv.ts";
 import { canceled } from "./context.ts";
 import { Watch, type WatchOptions, whyCanceled } from "./watch.ts";
 
+/** The prefix of the keys of a lock or an election. */
+export const queueOf = (name: Uint8Array): Uint8Array => Buffer.concat([name, Buffer.from("/")]);
+
 /** A request for the key with this prefix that was created first. */
 export function oldestOf(prefix: Uint8Array): Init<api.RangeRequest> {
   return {
@@ -40,16 +43,17 @@ export async function waitForOlder(
   }
 }
 
-/** Waits until a key is deleted, or a compaction hides whether it was: read the key afterwards. */
+/** Waits until a key is deleted. Resolves with false if a compaction hides whether it was. */
 export async function waitForDelete(
   client: Client,
   key: Uint8Array,
   startRevision: number,
   options: WatchOptions,
-): Promise<void> {
+): Promise<boolean> {
   const request = { key, startRevision, filters: [api.FILTER_TYPE.NOPUT] };
   for await (const answer of new Watch(client, request, options)) {
-    if (answer.events.length > 0 || answer.compactRevision > 0) return;
+    if (answer.events.length > 0) return true;
+    if (answer.compactRevision > 0) return false;
     if (answer.canceled) throw whyCanceled(answer);
   }
   throw canceled();

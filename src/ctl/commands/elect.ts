@@ -1,10 +1,11 @@
 import { boolFlag, EXIT, Exit } from "../../cli/index.ts";
-import type { Client, Election, Session } from "../../client/index.ts";
+import type { Client, Mutex, Session } from "../../client/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, define, orExit } from "../define.ts";
 import { aborted, interrupts } from "../interrupts.ts";
 import { showRange } from "../printers/range.ts";
 import { argBytes } from "../raw-args.ts";
+import { lockOrExit } from "./lock.ts";
 
 const TTL_SECONDS = 60;
 
@@ -25,18 +26,26 @@ quordctl elect workers --listen`,
     const [name = "", proposal] = args;
     if (proposal === undefined && !listen) badArgs("no proposal argument but -l not set");
     if (proposal !== undefined && listen) badArgs("proposal given but -l is set");
-    const { Election, Session } = await import("../../client/index.ts");
+    const { Mutex, Session } = await import("../../client/index.ts");
     const session = await orExit(() => Session.open(client, TTL_SECONDS));
-    const election = new Election(session, argBytes(name));
-    if (proposal === undefined) await observe(ctl, election);
-    else await campaign(ctl, client, session, election, argBytes(proposal));
+    if (proposal === undefined) await observe(ctl, client, argBytes(name));
+    else
+      await campaign(
+        ctl,
+        session,
+        new Mutex(session, argBytes(name), { value: argBytes(proposal) }),
+      );
   },
 });
 
-async function observe(ctl: Ctl, election: Election): Promise<void> {
+/** Shows each leader until an interrupt. */
+async function observe(ctl: Ctl, client: Client, name: Uint8Array): Promise<void> {
+  const { observeLeader } = await import("../../client/index.ts");
   const signal = interrupts();
   try {
-    for await (const leader of election.observe(signal)) showRange(ctl, leader);
+    for await (const leader of observeLeader(client, name, signal)) {
+      if (leader.kvs.length > 0) showRange(ctl, leader);
+    }
   } catch (error) {
     if (error instanceof Exit) throw error;
   }
@@ -44,18 +53,12 @@ async function observe(ctl: Ctl, election: Election): Promise<void> {
 }
 
 /** Shows the key once this candidate is elected, and leads until an interrupt. */
-async function campaign(
-  ctl: Ctl,
-  client: Client,
-  session: Session,
-  election: Election,
-  proposal: Uint8Array,
-): Promise<void> {
+async function campaign(ctl: Ctl, session: Session, mutex: Mutex): Promise<void> {
   const signal = interrupts();
-  await orExit(() => election.campaign(proposal, signal));
+  await lockOrExit(mutex, signal);
   const { kv } = await import("../../client/index.ts");
-  showRange(ctl, await callOrExit(client, kv.range, { key: election.key }));
+  showRange(ctl, await callOrExit(session.client, kv.range, { key: mutex.key }));
   await Promise.race([aborted(signal), session.done]);
   if (!signal.aborted) throw new Exit(EXIT.error, "elect: session expired");
-  await orExit(() => election.resign());
+  await orExit(() => mutex.unlock());
 }

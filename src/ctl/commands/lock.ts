@@ -34,12 +34,22 @@ quordctl lock backup -- sh -c 'echo "holding $ETCD_LOCK_KEY"'`,
     const session = await orExit(() => Session.open(client, ttlOf(ctl, flags.ttl)));
     const signal = interrupts();
     const mutex = new Mutex(session, argBytes(args[0]!));
-    const revision = await orExit(() => mutex.lock(signal));
+    const revision = await lockOrExit(mutex, signal);
     const command = args.slice(1);
     if (command.length > 0) return runLocked(mutex, revision, command);
     await holdUntil(ctl, client, session, mutex, signal);
   },
 });
+
+/** Waits for the lock. After a failure or an interrupt, leaves the queue and throws `Exit`. */
+export async function lockOrExit(mutex: Mutex, signal: AbortSignal): Promise<number> {
+  try {
+    return await orExit(() => mutex.lock(signal));
+  } catch (error) {
+    await mutex.unlock().catch(() => {});
+    throw error;
+  }
+}
 
 function ttlOf(ctl: Ctl, ttl: number): number {
   if (ttl > 0) return ttl;
