@@ -61,6 +61,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
     imports: ["base", "timers", "proto", "grpc", "net", "http", "client"],
     types: ["observe"],
   },
+  sdk: { kind: "edge", imports: ["base", "timers", "proto", "net", "client"] },
   keys: { kind: "edge", imports: ["base", "timers"] },
   credentials: { kind: "edge", imports: ["base", "timers", "proto", "net"], types: ["rpc"] },
   cli: { kind: "edge", imports: ["base", "timers"] },

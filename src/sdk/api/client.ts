@@ -1,0 +1,80 @@
+import type {
+  Bytes,
+  CallOptions,
+  DeleteOptions,
+  DeleteResult,
+  Entry,
+  Keys,
+  PutOptions,
+  PutResult,
+  Range,
+  RangeOptions,
+  ReadOptions,
+} from "./keys.ts";
+import type { Lease, LeaseOptions, Locks, Session } from "./leases.ts";
+import type { Schema } from "./schema.ts";
+import type { Txn } from "./txn.ts";
+import type { Watcher, WatchOptions } from "./watch.ts";
+
+export interface ConnectOptions {
+  /** Members or proxies: `host:port`, `http://…`, `https://…` or `unix:…`. A text may have commas. */
+  readonly endpoints: string | readonly string[];
+  /** The client signs in with the first call, and again when its token has expired. */
+  readonly user?: { readonly name: string; readonly password: string } | undefined;
+  /** A JWT from elsewhere, in place of `user`. */
+  readonly token?: string | undefined;
+  /** Turns TLS on. `https://` endpoints have it anyway, with the system's authorities. */
+  readonly tls?: TlsOptions | undefined;
+  /** Time for a call with all its attempts; 10,000 by default. */
+  readonly timeoutMs?: number | undefined;
+  /** A member that answers nothing for this time is disconnected; 5,000 by default. */
+  readonly silenceMs?: number | undefined;
+}
+
+/** Paths of PEM files. Each new connection uses their newest valid contents. */
+export interface TlsOptions {
+  /** The authorities that sign the members' certificates; the system's by default. */
+  readonly caFile?: string | undefined;
+  readonly certFile?: string | undefined;
+  readonly keyFile?: string | undefined;
+  /** The name in the members' certificates, if it is not the host of the endpoint. */
+  readonly serverName?: string | undefined;
+}
+
+/** Connections to a cluster. They keep the process alive until `close`. */
+export interface Client extends KeySpace, AsyncDisposable {
+  /** Removes the history of all keys before a revision. */
+  compact(revision: number, options?: CallOptions): Promise<void>;
+  /** Ends all watches, revokes all leases, locks and registrations, and disconnects. */
+  close(): Promise<void>;
+}
+
+/** All keys of a cluster, or those of a namespace. Each of its locks has a lease of its own. */
+export interface KeySpace extends Locks<LeaseOptions> {
+  /** Undefined if the key does not exist. */
+  get(key: Bytes, options?: ReadOptions): Promise<Entry | undefined>;
+  /** The value as JSON, with the type of the schema. Rejects with `ValidationError`. */
+  getJson<T>(key: Bytes, schema: Schema<T>, options?: ReadOptions): Promise<T | undefined>;
+  /** Reads page by page, all pages at one revision. */
+  range(keys: Keys, options?: RangeOptions): Range;
+  count(keys: Keys, options?: ReadOptions): Promise<number>;
+  put(key: Bytes, value: Bytes, options?: PutOptions): Promise<PutResult>;
+  /** Stores JSON. With a schema, it rejects with `ValidationError` where `getJson` would. */
+  putJson<T = unknown>(
+    key: Bytes,
+    value: NoInfer<T>,
+    options?: PutOptions & { readonly schema?: Schema<unknown, T> },
+  ): Promise<PutResult>;
+  delete(keys: Keys, options?: DeleteOptions): Promise<DeleteResult>;
+  txn(): Txn;
+  /** Begins at once, and sees every later write of this client. For writes of others await `ready`. */
+  watch(keys: Keys, options?: WatchOptions): Watcher;
+  lease(options?: LeaseOptions): Promise<Lease>;
+  session(options?: LeaseOptions): Promise<Session>;
+  /** The entry of an election's leader; undefined if nobody leads. */
+  leader(name: Bytes, options?: CallOptions): Promise<Entry | undefined>;
+  /** The same now, and after each change. */
+  observe(name: Bytes, options?: Pick<CallOptions, "signal">): AsyncIterable<Entry | undefined>;
+  /** A view in which all keys have this prefix. It shares the client's connections. */
+  namespace(prefix: Bytes): KeySpace;
+}

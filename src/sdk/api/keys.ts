@@ -1,0 +1,91 @@
+import type { Schema } from "./schema.ts";
+
+/** A key or a value. Text is stored as UTF-8. */
+export type Bytes = string | Uint8Array;
+
+/** One key; all keys with a prefix; or the keys from `from` on, up to and without `to`. */
+export type Keys =
+  | Bytes
+  | { readonly prefix: Bytes }
+  | { readonly from: Bytes; readonly to?: Bytes };
+
+/** The limits of one call. */
+export interface CallOptions {
+  /** Cancels the call, which rejects with the signal's reason. A write may still take effect. */
+  readonly signal?: AbortSignal | undefined;
+  /** Time for all attempts together, in place of the client's `timeoutMs`. */
+  readonly timeoutMs?: number | undefined;
+}
+
+/** A key with its value, as of one revision. */
+export interface Entry {
+  /** The key as UTF-8. */
+  readonly key: string;
+  readonly keyBytes: Uint8Array;
+  /** The value as UTF-8. */
+  readonly text: string;
+  readonly bytes: Uint8Array;
+  /** The revision that created the key. */
+  readonly createRevision: number;
+  /** The revision of its last change. */
+  readonly modRevision: number;
+  /** The number of writes since it was created, from 1. */
+  readonly version: number;
+  /** The id of its lease. */
+  readonly lease: bigint | undefined;
+  /** The value as JSON, with the type of the schema. Rejects with `ValidationError`. */
+  json<T = unknown>(schema?: Schema<T>): Promise<NoInfer<T>>;
+}
+
+/** A read is linearizable by default: it sees every write that was acknowledged before it. */
+export interface ReadOptions extends CallOptions {
+  /** Reads the state of an earlier revision. */
+  readonly revision?: number | undefined;
+  /** Accepts the state of any one member, which may be old. This works without a leader. */
+  readonly serializable?: boolean | undefined;
+}
+
+/** `timeoutMs` applies to each page. */
+export interface RangeOptions extends ReadOptions {
+  /** Entries in one request; 1,000 by default. */
+  readonly pageSize?: number | undefined;
+  /** Entries in all. */
+  readonly limit?: number | undefined;
+  /** Leaves the values empty. */
+  readonly keysOnly?: boolean | undefined;
+}
+
+/** Entries in the order of their keys. Throws `CompactedError` if its revision is removed meanwhile. */
+export interface Range extends AsyncIterable<Entry> {
+  /** The revision of all pages; 0 before the first. Watch from `revision + 1` to miss nothing. */
+  readonly revision: number;
+  toArray(): Promise<Entry[]>;
+}
+
+export interface PutOptions extends CallOptions {
+  /** A lease, or its id. The key is deleted when the lease ends. */
+  readonly lease?: { readonly id: bigint } | bigint | undefined;
+  /** Seconds after which the key is deleted, by a new lease that nobody renews. */
+  readonly ttl?: number | undefined;
+  /** Asks for the entry that is replaced. */
+  readonly previous?: boolean | undefined;
+}
+
+export interface PutResult {
+  readonly revision: number;
+  /** The replaced entry, if it was asked for. */
+  readonly previous: Entry | undefined;
+}
+
+export interface DeleteOptions extends CallOptions {
+  /** Asks for the entries that are deleted. */
+  readonly previous?: boolean | undefined;
+}
+
+export interface DeleteResult {
+  readonly revision: number;
+  /** The number of deleted keys. */
+  readonly deleted: number;
+  /** The deleted entries, if they were asked for. */
+  readonly previous: Entry[];
+}

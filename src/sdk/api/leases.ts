@@ -1,0 +1,53 @@
+import type { Bytes, CallOptions } from "./keys.ts";
+import type { Comparison } from "./txn.ts";
+
+export interface LeaseOptions extends CallOptions {
+  /** Whole seconds for which the lease outlives this process; 10 by default. */
+  readonly ttl?: number | undefined;
+}
+
+/** A lease that the client renews until it is revoked or lost. */
+export interface Lease extends AsyncDisposable {
+  readonly id: bigint;
+  /** The seconds that were granted. Members raise a TTL that is too short, by default to 2. */
+  readonly ttl: number;
+  /** False once the lease may have expired. It reads the clock, so it is right after a pause, too. */
+  readonly isAlive: boolean;
+  /** Aborts with `LeaseLostError`, or with `ClosedError` if this program has ended the lease. */
+  readonly signal: AbortSignal;
+  /** Deletes the lease and its keys. Never rejects: if no member answers in 2 s, the lease expires. */
+  revoke(): Promise<void>;
+}
+
+/** Ways to be the only one. They exclude `etcdctl lock`, `etcdctl elect` and Go's clients, too. */
+export interface Locks<Options> {
+  /** Waits for the lock, in the order of arrival. Without `timeoutMs` or `signal` it waits for ever. */
+  lock(name: Bytes, options?: Options): Promise<Lock>;
+  /** Takes the lock only if it is free. */
+  tryLock(name: Bytes, options?: Options): Promise<Lock | undefined>;
+  /** Waits, like `lock`, until this candidate leads. Observers then see `value`. */
+  campaign(name: Bytes, value: Bytes, options?: Options): Promise<Leadership>;
+}
+
+/** One lease for keys, locks and elections that are to end together. */
+export interface Session extends Lease, Locks<CallOptions> {}
+
+/** A lock that is held. A holder can lose it at any moment, so guard writes by `held` or `token`. */
+export interface Lock extends AsyncDisposable {
+  /** The fencing token: higher for each later holder. Other systems should refuse lower ones. */
+  readonly token: number;
+  /** A condition that holds exactly while the lock is held, for the same namespace. */
+  readonly held: Comparison;
+  /** False once the lock may have passed on. */
+  readonly isHeld: boolean;
+  /** Aborts with `LockLostError`, or with `ClosedError` after `release`. */
+  readonly signal: AbortSignal;
+  /** Never rejects: if no member answers, the lock ends with its lease. */
+  release(): Promise<void>;
+}
+
+/** The lead of an election. `release` resigns. */
+export interface Leadership extends Lock {
+  /** Changes the value that observers see. Rejects with `LockLostError` if the lead is lost. */
+  proclaim(value: Bytes, options?: CallOptions): Promise<void>;
+}

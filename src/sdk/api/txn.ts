@@ -1,0 +1,73 @@
+import type {
+  Bytes,
+  CallOptions,
+  DeleteOptions,
+  DeleteResult,
+  Entry,
+  Keys,
+  PutOptions,
+  PutResult,
+  RangeOptions,
+} from "./keys.ts";
+
+/** A transaction: all of one branch is applied, in one revision. Each method returns a new builder. */
+export interface Txn<Success extends unknown[] = [], Failure extends unknown[] = []> {
+  /** Adds conditions. Without any, the transaction succeeds. */
+  if(...comparisons: Comparison[]): Txn<Success, Failure>;
+  /** Adds operations that run if all conditions hold. */
+  do<R extends unknown[]>(
+    ...operations: { [I in keyof R]: Operation<R[I]> }
+  ): Txn<[...Success, ...R], Failure>;
+  /** Adds operations that run otherwise. */
+  else<R extends unknown[]>(
+    ...operations: { [I in keyof R]: Operation<R[I]> }
+  ): Txn<Success, [...Failure, ...R]>;
+  commit(options?: CallOptions): Promise<TxnResult<Success, Failure>>;
+}
+
+/** `results` has one item for each operation of the branch that ran. */
+export type TxnResult<Success, Failure> =
+  | { readonly succeeded: true; readonly revision: number; readonly results: Success }
+  | { readonly succeeded: false; readonly revision: number; readonly results: Failure };
+
+/** A condition of a transaction. `compare` makes them. */
+export interface Comparison {
+  readonly kind: "comparison";
+}
+
+/** A step of a transaction. `op` makes them. */
+export interface Operation<Result> {
+  readonly kind: "operation";
+  /** Never set: it carries the type. */
+  readonly result?: [Result];
+}
+
+export type Relation = "=" | "!=" | "<" | ">";
+
+/** A condition on several keys holds if it holds for each. A missing key has the numbers 0. */
+export interface Comparisons {
+  exists(keys: Keys): Comparison;
+  missing(keys: Keys): Comparison;
+  /** Never holds for a missing key. */
+  value(keys: Keys, relation: Relation, value: Bytes): Comparison;
+  version(keys: Keys, relation: Relation, version: number): Comparison;
+  createRevision(keys: Keys, relation: Relation, revision: number): Comparison;
+  modRevision(keys: Keys, relation: Relation, revision: number): Comparison;
+  lease(keys: Keys, relation: Relation, id: bigint): Comparison;
+}
+
+/** The calls of the client as steps of a transaction. */
+export interface Operations {
+  get(key: Bytes): Operation<Entry | undefined>;
+  /** All entries at once, without pages. */
+  range(keys: Keys, options?: Pick<RangeOptions, "limit" | "keysOnly">): Operation<Entry[]>;
+  count(keys: Keys): Operation<number>;
+  put(
+    key: Bytes,
+    value: Bytes,
+    options?: Pick<PutOptions, "lease" | "previous">,
+  ): Operation<PutResult>;
+  delete(keys: Keys, options?: Pick<DeleteOptions, "previous">): Operation<DeleteResult>;
+  /** A nested transaction. */
+  txn<S extends unknown[], F extends unknown[]>(txn: Txn<S, F>): Operation<TxnResult<S, F>>;
+}

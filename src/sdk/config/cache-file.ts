@@ -1,0 +1,77 @@
+import { randomUUID } from "node:crypto";
+import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { dirname } from "node:path";
+import { parseJson } from "../json.ts";
+import type { Texts } from "./tree.ts";
+
+const VERSION = 1;
+
+/** The keys as they are stored, so that a newer program checks them by its own schema. */
+export interface Snapshot {
+  readonly revision: number;
+  readonly texts: Texts;
+}
+
+/** The last good configuration on disk. Failures go to `onError`: the cluster is the real source. */
+export class CacheFile {
+  readonly #path: string;
+  readonly #prefix: string;
+  readonly #onError: (error: Error) => void;
+  #unsaved: Snapshot | undefined;
+  /** Resolves when all snapshots so far are written. */
+  saved: Promise<void> = Promise.resolve();
+
+  constructor(path: string, prefix: string, onError: (error: Error) => void) {
+    this.#path = path;
+    this.#prefix = prefix;
+    this.#onError = onError;
+  }
+
+  /** Undefined if the file is missing or unusable. */
+  async load(): Promise<Snapshot | undefined> {
+    try {
+      const file = parseJson(await readFile(this.#path, "utf8")) as Record<string, unknown>;
+      const { version, prefix, revision, texts } = file;
+      if (version !== VERSION) throw new Error(`it has the version ${version}, not ${VERSION}`);
+      if (prefix !== this.#prefix) throw new Error(`it belongs to the prefix ${prefix}`);
+      const hasTexts = Object.values(texts ?? [0]).every((text) => typeof text === "string");
+      if (typeof revision !== "number" || !hasTexts)
+        throw new Error("it lacks its revision or texts");
+      return { revision, texts: texts as Texts };
+    } catch (error) {
+      const { code, name, message } = error as NodeJS.ErrnoException;
+      if (code !== "ENOENT")
+        this.#fail("read", name === "SyntaxError" ? "it is not JSON in UTF-8" : message);
+      return undefined;
+    }
+  }
+
+  /** Of the snapshots that come during a write, only the last is written. */
+  save(snapshot: Snapshot): void {
+    if (this.#unsaved === undefined) this.saved = this.saved.then(() => this.#write());
+    this.#unsaved = snapshot;
+  }
+
+  /** Replaces the file whole. Only its owner may read it, because settings may be secrets. */
+  async #write(): Promise<void> {
+    const text = JSON.stringify(
+      { version: VERSION, prefix: this.#prefix, ...this.#unsaved },
+      null,
+      2,
+    );
+    this.#unsaved = undefined;
+    const part = `${this.#path}.${randomUUID()}`;
+    try {
+      await mkdir(dirname(part), { recursive: true });
+      await writeFile(part, `${text}\n`, { mode: 0o600, flag: "wx", flush: true });
+      await rename(part, this.#path);
+    } catch (error) {
+      await rm(part).catch(() => {});
+      this.#fail("write", (error as Error).message);
+    }
+  }
+
+  #fail(verb: string, reason: string): void {
+    this.#onError(new Error(`cannot ${verb} the cached configuration ${this.#path}: ${reason}`));
+  }
+}

@@ -1,0 +1,81 @@
+import { type ClientTls, dial, kv, parseEndpoint, Client as RpcClient } from "../client/index.ts";
+import { readTlsFiles, Reloaded } from "../net/index.ts";
+import type { Client, ConnectOptions, TlsOptions } from "./api/client.ts";
+import type { CallOptions } from "./api/keys.ts";
+import { duration, wholeNumber } from "./arguments.ts";
+import { Core } from "./core.ts";
+import { Space } from "./space.ts";
+
+const OPTIONS: readonly string[] = ["endpoints", "user", "token", "tls", "timeoutMs", "silenceMs"];
+const TLS_OPTIONS: readonly string[] = ["caFile", "certFile", "keyFile", "serverName"];
+/** The limits of messages are left to the members. */
+const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
+
+/**
+ * Makes a client of quord, or of etcd 3.5 to 3.7. It connects with its first call. Throws if an
+ * option, or a file of TLS, is wrong.
+ */
+export function connect(options: ConnectOptions): Client {
+  const endpoints = endpointsOf(options);
+  checkNames(options, OPTIONS);
+  const { user, token, timeoutMs = 10_000, silenceMs = 5_000 } = options;
+  if (user !== undefined && !(user.name && user.password))
+    throw new TypeError("user needs a name and a password");
+  const tls = options.tls && tlsOf(options.tls);
+  const rpc = new RpcClient({
+    endpoints,
+    dial: (endpoint, limits) => dial(endpoint, { ...limits, tls: tls?.current() }),
+    tls: undefined,
+    username: user?.name,
+    password: user?.password,
+    token,
+    timeoutMs: duration(silenceMs, "silenceMs"),
+    silenceMs,
+    attemptsMax: Infinity,
+    prefersLeader: true,
+    keepAliveMs: 0,
+    keepAliveTimeoutMs: 0,
+    sendBytesMax: MESSAGE_BYTES_MAX,
+    receiveBytesMax: MESSAGE_BYTES_MAX,
+  });
+  const core = Core.of(rpc, duration(timeoutMs, "timeoutMs"));
+  const close = (): Promise<void> => core.close();
+  const compact = async (revision: number, call: CallOptions = {}): Promise<void> => {
+    await core.call(kv.compact, { revision: wholeNumber(revision, "the revision", 1) }, call);
+  };
+  return Object.assign(new Space(core), { compact, close, [Symbol.asyncDispose]: close });
+}
+
+function endpointsOf(options: ConnectOptions | undefined): string[] {
+  const given = options?.endpoints ?? [];
+  const endpoints = (typeof given === "string" ? given.split(",") : given)
+    .map((each) => each.trim())
+    .filter(Boolean);
+  if (endpoints.length === 0) throw new TypeError('connect needs { endpoints: ["host:port"] }');
+  for (const endpoint of endpoints) {
+    const { target, socket, tls } = parseEndpoint(endpoint);
+    if (!socket && !/:\d+$/.test(target))
+      throw new TypeError(`the endpoint ${endpoint} has no port`);
+    if (tls === "never" && options?.tls)
+      throw new TypeError(`the endpoint ${endpoint} would not use tls`);
+  }
+  return endpoints;
+}
+
+/** A misspelled option would silently connect without its user or its certificate. */
+function checkNames(options: object, known: readonly string[]): void {
+  const unknown = Object.keys(options).find((name) => !known.includes(name));
+  if (unknown !== undefined)
+    throw new TypeError(`unknown option ${unknown}; there are ${known.join(", ")}`);
+}
+
+function tlsOf(options: TlsOptions): Reloaded<ClientTls> {
+  checkNames(options, TLS_OPTIONS);
+  const { caFile = "", certFile = "", keyFile = "", serverName } = options;
+  const tls = new Reloaded({
+    files: [caFile, certFile, keyFile].filter(Boolean),
+    load: () => ({ ...readTlsFiles({ caFile, certFile, keyFile }), serverName }),
+  });
+  tls.current();
+  return tls;
+}

@@ -1,0 +1,62 @@
+import { Deadline, Session } from "../client/index.ts";
+import { CODE } from "../proto/index.ts";
+import { ClosedError, LeaseLostError } from "./api/errors.ts";
+import type { Lease, LeaseOptions } from "./api/leases.ts";
+import { ttlOf } from "./arguments.ts";
+import type { Core, Lifetime } from "./core.ts";
+
+/** A program that ends does not wait longer for a cluster that is away. */
+const REVOKE_MS = 2_000;
+
+export class KeptLease implements Lease {
+  readonly id: bigint;
+  readonly ttl: number;
+  readonly session: Session;
+  readonly #ending = new AbortController();
+  readonly #life: Lifetime;
+
+  private constructor(core: Core, session: Session) {
+    this.id = session.leaseId;
+    this.ttl = session.ttlSeconds;
+    this.session = session;
+    const name = `the lease ${this.id.toString(16)}`;
+    this.#life = core.lifetime(undefined, async () => {
+      this.#ending.abort(new ClosedError(`${name} was revoked`, CODE.canceled));
+      await session
+        .revoke({ deadline: Deadline.in(REVOKE_MS), attemptMs: REVOKE_MS / 2 })
+        .catch(() => {});
+    });
+    void session.done.then(() => {
+      this.#ending.abort(new LeaseLostError(`${name} is lost`, CODE.notFound));
+      // A new leader may have prolonged the lease. Its locks are to pass on without that delay.
+      return this.revoke();
+    });
+  }
+
+  static async grant(core: Core, options: LeaseOptions): Promise<KeptLease> {
+    let session: Session | undefined;
+    try {
+      session = await Session.open(core.rpc, ttlOf(options), core.contextOf(options));
+      return new KeptLease(core, session);
+    } catch (error) {
+      session?.close();
+      throw core.failure(error, options.signal);
+    }
+  }
+
+  get isAlive(): boolean {
+    return !this.signal.aborted && this.session.isAlive;
+  }
+
+  get signal(): AbortSignal {
+    return this.#ending.signal;
+  }
+
+  revoke(): Promise<void> {
+    return this.#life.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.revoke();
+  }
+}

@@ -1,0 +1,163 @@
+import { bytesToText } from "../base/index.ts";
+import { kv, Mutex, SessionExpired, waitForDelete } from "../client/index.ts";
+import { CODE } from "../proto/index.ts";
+import { ClosedError, LeaseLostError, LockLostError } from "./api/errors.ts";
+import type { Bytes, CallOptions } from "./api/keys.ts";
+import type { Leadership, LeaseOptions, Session } from "./api/leases.ts";
+import type { Comparison } from "./api/txn.ts";
+import { bytesOf, ttlOf } from "./arguments.ts";
+import type { Core } from "./core.ts";
+import { KeptLease } from "./lease.ts";
+import { compare, op } from "./operations.ts";
+import { TxnBuilder } from "./txn.ts";
+
+interface Wish {
+  readonly name: Bytes;
+  readonly value: Bytes;
+  readonly waits: boolean;
+  /** Without a session, the lock gets a lease of its own. */
+  readonly session?: KeptLease;
+}
+
+/** Gives each lock of a session another key, so that two tasks of one session exclude each other. */
+let turns = 0;
+
+/** Takes a lock, or the lead of an election. Undefined if it is taken and the wish is not to wait. */
+export async function acquire(
+  core: Core,
+  wish: Wish,
+  options: LeaseOptions,
+): Promise<Leadership | undefined> {
+  const ttl = ttlOf(options);
+  const timeoutMs = options.timeoutMs ?? (wish.waits ? Infinity : undefined);
+  const { signal, close } = core.lifetime(options.signal);
+  const taking = take(core, wish, { ttl, signal });
+  try {
+    return await core.wait(taking, { signal, timeoutMs });
+  } catch (error) {
+    // The lock may have come just as the caller gave up.
+    taking.then((lock) => lock?.release()).catch(() => {});
+    throw error;
+  } finally {
+    await close();
+  }
+}
+
+/** A waiter that has lost its own lease, as in a long outage, joins the queue again. */
+async function take(
+  core: Core,
+  wish: Wish,
+  { ttl, signal }: { ttl: number; signal: AbortSignal },
+): Promise<HeldLock | undefined> {
+  const { session, waits } = wish;
+  const [name, value] = [bytesOf(wish.name, "the name"), bytesOf(wish.value, "the value")];
+  for (;;) {
+    const lease = session ?? (await KeptLease.grant(core, { ttl, signal, timeoutMs: Infinity }));
+    const mutex = new Mutex(lease.session, name, { value, suffix: session ? `-${++turns}` : "" });
+    // If the key cannot be deleted, only the end of its lease lets the next holder in.
+    const leave = (): Promise<void> =>
+      session ? mutex.unlock().catch(() => lease.session.close()) : lease.revoke();
+    try {
+      const revision = await mutex.lock(signal, { waits });
+      if (!lease.isAlive) throw new SessionExpired();
+      if (revision > 0) return new HeldLock({ core, lease, mutex, leave }, revision);
+      await leave();
+      return undefined;
+    } catch (error) {
+      const failure = core.failure(error, signal);
+      await leave();
+      if (session || !(failure instanceof LeaseLostError)) throw failure;
+    }
+  }
+}
+
+export function sessionOf(core: Core, session: KeptLease): Session {
+  const campaign = async (
+    name: Bytes,
+    value: Bytes,
+    options: CallOptions = {},
+  ): Promise<Leadership> => (await acquire(core, { name, value, waits: true, session }, options))!;
+  return Object.assign(session, {
+    campaign,
+    lock: (name: Bytes, options?: CallOptions) => campaign(name, "", options),
+    tryLock: (name: Bytes, options: CallOptions = {}) =>
+      acquire(core, { name, value: "", waits: false, session }, options),
+  });
+}
+
+interface Parts {
+  readonly core: Core;
+  readonly lease: KeptLease;
+  readonly mutex: Mutex;
+  leave(): Promise<void>;
+}
+
+class HeldLock implements Leadership {
+  readonly token: number;
+  readonly held: Comparison;
+  readonly #parts: Parts;
+  readonly #ending = new AbortController();
+  #left: Promise<void> | undefined;
+
+  /** The lock was seen to be held at `revision`. */
+  constructor(parts: Parts, revision: number) {
+    const { lease, mutex } = parts;
+    this.#parts = parts;
+    this.token = mutex.createRevision;
+    this.held = compare.createRevision(mutex.key, "=", this.token);
+    lease.signal.addEventListener("abort", this.#lose);
+    this.#untilDeleted(revision).then(this.#lose, this.#lose);
+  }
+
+  get isHeld(): boolean {
+    return !this.signal.aborted && this.#parts.lease.isAlive;
+  }
+
+  get signal(): AbortSignal {
+    return this.#ending.signal;
+  }
+
+  async proclaim(value: Bytes, options?: CallOptions): Promise<void> {
+    const { core, lease, mutex } = this.#parts;
+    const txn = new TxnBuilder(core).if(this.held).do(op.put(mutex.key, value, { lease }));
+    if (!(await txn.commit(options)).succeeded) throw this.#lost();
+  }
+
+  release(): Promise<void> {
+    return this.#end(new ClosedError("the lock was released", CODE.canceled));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
+
+  readonly #lose = (): void => {
+    if (this.signal.aborted) return;
+    const { reason } = this.#parts.lease.signal;
+    void this.#end(reason instanceof ClosedError ? reason : this.#lost());
+  };
+
+  #end(reason: Error): Promise<void> {
+    this.#parts.lease.signal.removeEventListener("abort", this.#lose);
+    this.#ending.abort(reason);
+    return (this.#left ??= this.#parts.leave());
+  }
+
+  #lost(): LockLostError {
+    return new LockLostError(
+      `the lock ${bytesToText(this.#parts.mutex.key)} is lost`,
+      CODE.aborted,
+    );
+  }
+
+  async #untilDeleted(heldAt: number): Promise<void> {
+    const { core, mutex } = this.#parts;
+    const { signal } = this;
+    for (let revision = heldAt; ; ) {
+      if (await waitForDelete(core.rpc, mutex.key, revision + 1, { signal })) return;
+      const { header, kvs } = await core.rpc.call(kv.range, { key: mutex.key }, { signal });
+      if (kvs[0]?.createRevision !== this.token) return;
+      revision = header!.revision;
+    }
+  }
+}

@@ -1,0 +1,137 @@
+import { bytesToText } from "../base/index.ts";
+import { kv, lease, observeLeader, oldestOf, queueOf } from "../client/index.ts";
+import type { KeySpace } from "./api/client.ts";
+import type {
+  Bytes,
+  CallOptions,
+  DeleteOptions,
+  DeleteResult,
+  Entry,
+  Keys,
+  PutOptions,
+  PutResult,
+  Range,
+  RangeOptions,
+  ReadOptions,
+} from "./api/keys.ts";
+import type { Leadership, Lease, LeaseOptions, Lock, Session } from "./api/leases.ts";
+import type { Schema } from "./api/schema.ts";
+import type { Txn } from "./api/txn.ts";
+import type { Watcher, WatchOptions } from "./api/watch.ts";
+import { bytesOf, putRequest, rangeOf, ttlOf } from "./arguments.ts";
+import type { Core } from "./core.ts";
+import { deleteResult, firstEntry, putResult } from "./entry.ts";
+import { readJson } from "./json.ts";
+import { KeptLease } from "./lease.ts";
+import { acquire, sessionOf } from "./lock.ts";
+import { PagedRange, read } from "./range.ts";
+import { TxnBuilder } from "./txn.ts";
+import { ResumingWatcher } from "./watcher.ts";
+
+/** The methods of a client and of its namespaces. `api/client.ts` describes them. */
+export class Space implements KeySpace {
+  readonly #core: Core;
+
+  constructor(core: Core) {
+    this.#core = core;
+  }
+
+  static coreOf(space: KeySpace): Core {
+    if (space instanceof Space) return space.#core;
+    throw new TypeError("the first argument must be a client from connect(), or a namespace of it");
+  }
+
+  async get(key: Bytes, options: ReadOptions = {}): Promise<Entry | undefined> {
+    return firstEntry(await read(this.#core, { key: bytesOf(key, "the key") }, options));
+  }
+
+  async getJson<T>(key: Bytes, schema: Schema<T>, options?: ReadOptions): Promise<T | undefined> {
+    return (await this.get(key, options))?.json(schema);
+  }
+
+  range(keys: Keys, options: RangeOptions = {}): Range {
+    return new PagedRange(this.#core, rangeOf(keys), options);
+  }
+
+  async count(keys: Keys, options: ReadOptions = {}): Promise<number> {
+    return (await read(this.#core, { ...rangeOf(keys), countOnly: true }, options)).count;
+  }
+
+  async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutResult> {
+    let request = putRequest(key, value, options);
+    if (options.ttl !== undefined) {
+      if (options.lease !== undefined) throw new TypeError("a key has a ttl or a lease, not both");
+      const { ID } = await this.#core.call(lease.grant, { TTL: ttlOf(options) }, options);
+      request = { ...request, lease: ID };
+    }
+    const response = await this.#core.call(kv.put, request, options);
+    return putResult(response, response.header!.revision);
+  }
+
+  async putJson(
+    key: Bytes,
+    value: unknown,
+    options: PutOptions & { readonly schema?: Schema } = {},
+  ): Promise<PutResult> {
+    const text = JSON.stringify(value);
+    if (options.schema) await readJson(bytesToText(bytesOf(key, "the key")), text, options.schema);
+    return this.put(key, text, options);
+  }
+
+  async delete(keys: Keys, options: DeleteOptions = {}): Promise<DeleteResult> {
+    const request = { ...rangeOf(keys), prevKv: options.previous };
+    const response = await this.#core.call(kv.deleteRange, request, options);
+    return deleteResult(response, response.header!.revision);
+  }
+
+  txn(): Txn {
+    return new TxnBuilder<[], []>(this.#core);
+  }
+
+  watch(keys: Keys, options: WatchOptions = {}): Watcher {
+    return new ResumingWatcher(this.#core, rangeOf(keys), options);
+  }
+
+  lease(options: LeaseOptions = {}): Promise<Lease> {
+    return KeptLease.grant(this.#core, options);
+  }
+
+  async session(options: LeaseOptions = {}): Promise<Session> {
+    return sessionOf(this.#core, await KeptLease.grant(this.#core, options));
+  }
+
+  lock(name: Bytes, options?: LeaseOptions): Promise<Lock> {
+    return this.campaign(name, "", options);
+  }
+
+  tryLock(name: Bytes, options: LeaseOptions = {}): Promise<Lock | undefined> {
+    return acquire(this.#core, { name, value: "", waits: false }, options);
+  }
+
+  async campaign(name: Bytes, value: Bytes, options: LeaseOptions = {}): Promise<Leadership> {
+    return (await acquire(this.#core, { name, value, waits: true }, options))!;
+  }
+
+  async leader(name: Bytes, options: CallOptions = {}): Promise<Entry | undefined> {
+    return firstEntry(
+      await read(this.#core, oldestOf(queueOf(bytesOf(name, "the name"))), options),
+    );
+  }
+
+  async *observe(name: Bytes, options: CallOptions = {}): AsyncGenerator<Entry | undefined, void> {
+    const { signal, close } = this.#core.lifetime(options.signal);
+    try {
+      const leaders = observeLeader(this.#core.rpc, bytesOf(name, "the name"), signal);
+      for await (const leader of leaders) yield firstEntry(leader);
+    } catch (error) {
+      if (!signal.aborted) throw this.#core.failure(error);
+    } finally {
+      await close();
+    }
+    options.signal?.throwIfAborted();
+  }
+
+  namespace(prefix: Bytes): KeySpace {
+    return new Space(this.#core.namespace(bytesOf(prefix, "the prefix")));
+  }
+}

@@ -1,0 +1,79 @@
+import assert from "node:assert/strict";
+import { copyFileSync } from "node:fs";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { AuthError, connect, PermissionDeniedError } from "../../src/sdk/index.ts";
+import { Auth } from "../lib/api.ts";
+import { Pki } from "../lib/pki.ts";
+import { freePort } from "../lib/processes.ts";
+import { metric } from "../lib/until.ts";
+import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
+
+const pki = new Pki();
+pki.issue("server");
+const flags = ["--bcrypt-cost=4", "--auth-token-ttl=1", ...pki.serverFlags("server")];
+const member = await oneMember(flags);
+
+test("a certificate that is replaced on disk is used for the next connection", async (t) => {
+  const endpoint = `https://localhost:${await freePort()}`;
+  flags.push(`--listen-client-urls=http://${member.endpoint},${endpoint}`);
+  await member.kill();
+  member.start(PROGRAM);
+  await member.serving();
+  pki.issue("client", { years: [2001, 2002] });
+  pki.issue("renewed");
+  const tls = {
+    caFile: pki.path("ca.crt"),
+    certFile: pki.path("client.crt"),
+    keyFile: pki.path("client.key"),
+  };
+  const client = clientOf(t, { endpoint }, { tls });
+  await assert.rejects(client.get("k", { timeoutMs: 500 }), { name: "TimeoutError" });
+  copyFileSync(pki.path("renewed.crt"), tls.certFile);
+  copyFileSync(pki.path("renewed.key"), tls.keyFile);
+  assert.equal(await client.get("k"), undefined);
+  assert.throws(
+    () => connect({ endpoints: endpoint, tls: { caFile: "/missing.crt" } }),
+    /missing\.crt/,
+  );
+});
+
+test("calls, watches and leases go on when users are turned on, and when tokens expire", async (t) => {
+  const user = { name: "app", password: "secret" };
+  const line = await Line.to(t, member);
+  const [writer, watching] = [clientOf(t, member, { user }), clientOf(t, line, { user })];
+  const lease = await clientOf(t, member, { user }).lease({ ttl: 3 });
+  await writer.put("k", "0");
+  for (const name of ["root", "app"]) {
+    await member.client.call(Auth.method.userAdd, { name, password: "secret" });
+    await member.client.call(Auth.method.roleAdd, { name });
+    await member.client.call(Auth.method.userGrantRole, { user: name, role: name });
+  }
+  await member.client.call(Auth.method.roleGrantPermission, {
+    name: "app",
+    perm: { permType: 2, key: Buffer.from("k") },
+  });
+  await member.client.call(Auth.method.authEnable, {});
+  const events = take(
+    watching.watch("k", { fromRevision: (await writer.put("k", "1")).revision }),
+    2,
+  );
+  const refused = () =>
+    metric(`${member.endpoint}/metrics`, /handled_total.*Unauthenticated.*"Range"/);
+  do await sleep(3_200).then(() => writer.get("k"));
+  while ((await refused()) === 0);
+  line.heal();
+  await writer.put("k", "2", { lease });
+  assert.deepEqual(
+    (await events).map(({ entry }) => entry?.text),
+    ["1", "2"],
+  );
+  await assert.rejects(writer.get("other"), PermissionDeniedError);
+  await assert.rejects(writer.watch("other", { fromRevision: 1 }).ready, PermissionDeniedError);
+  await assert.rejects(writer.lock("other"), PermissionDeniedError);
+  await assert.rejects(clientOf(t, member).get("k"), AuthError);
+  await assert.rejects(
+    clientOf(t, member, { user: { ...user, password: "no" } }).get("k"),
+    AuthError,
+  );
+});

@@ -1,0 +1,232 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import * as v from "valibot";
+import { z } from "zod";
+import {
+  ClosedError,
+  CompactedError,
+  compare,
+  connect,
+  InvalidArgumentError,
+  op,
+  QuordError,
+  ResourceExhaustedError,
+  TimeoutError,
+  UnavailableError,
+  ValidationError,
+} from "../../src/sdk/index.ts";
+import { freePort } from "../lib/processes.ts";
+import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
+
+const member = await oneMember();
+
+test("a value comes back as text, as bytes, and from an earlier revision", async (t) => {
+  const client = clientOf(t, member);
+  const { revision } = await client.put("a", "1");
+  const binary = Uint8Array.of(0, 255, 128);
+  assert.equal((await client.put("a", binary, { previous: true })).previous?.text, "1");
+  const entry = (await client.get("a"))!;
+  assert.deepEqual(
+    [[...entry.bytes], entry.version, entry.createRevision],
+    [[...binary], 2, revision],
+  );
+  assert.equal((await client.get("a", { revision, serializable: true }))?.text, "1");
+  assert.equal((await client.delete("a")).deleted, 1);
+  assert.equal(await client.get("a"), undefined);
+});
+
+test("JSON is checked by a schema of any library, in both directions", async (t) => {
+  const client = clientOf(t, member);
+  const schemas = [z.object({ port: z.number() }), v.objectAsync({ port: v.number() })];
+  for (const schema of schemas) {
+    await client.putJson("json", { port: 1 }, { schema });
+    await assert.rejects(client.putJson("json", { port: Number.NaN }, { schema }), ValidationError);
+    assert.deepEqual(await client.getJson("json", schema), { port: 1 });
+    await client.put("json", '\uFEFF{"port":"x"}\r\n');
+    await assert.rejects(client.getJson("json", schema), /json is invalid: port: /);
+  }
+  await client.put("json", "{");
+  await assert.rejects((await client.get("json"))!.json(), /not JSON/);
+});
+
+test("a range in a namespace has the keys of the model, for any page size", async (t) => {
+  const client = clientOf(t, member);
+  const key = fc
+    .array(fc.constantFrom(0, 1, 255), { minLength: 1, maxLength: 3 })
+    .map((each) => Buffer.from(each));
+  let runs = 0;
+  const property = fc.asyncProperty(
+    fc.uniqueArray(key, { selector: (each) => each.join() }),
+    key,
+    fc.integer({ min: 1, max: 4 }),
+    async (keys, from, pageSize) => {
+      const space = client.namespace("model/").namespace(Uint8Array.of(200 - runs++, 255));
+      await space
+        .txn()
+        .do(...keys.map((each) => op.put(each, "")))
+        .commit();
+      const sorted = keys.toSorted(Buffer.compare);
+      const list = async (...args: Parameters<typeof space.range>) =>
+        (await space.range(...args).toArray()).map(({ keyBytes }) => Buffer.from(keyBytes));
+      assert.deepEqual(await list({ prefix: "" }, { pageSize, limit: 5 }), sorted.slice(0, 5));
+      assert.deepEqual(
+        await list({ from }, { pageSize }),
+        sorted.filter((each) => each.compare(from) >= 0),
+      );
+      assert.deepEqual(
+        await list({ from: "", to: from }, { pageSize }),
+        sorted.filter((each) => each.compare(from) < 0),
+      );
+      assert.equal(
+        await space.count({ prefix: from }),
+        keys.filter((each) => each.indexOf(from) === 0).length,
+      );
+    },
+  );
+  await fc.assert(property, { numRuns: 40, endOnFailure: true });
+});
+
+test("all pages of a range are of one revision, or it says that the revision is gone", async (t) => {
+  const client = clientOf(t, member);
+  for (const key of ["p/1", "p/2", "p/3"]) await client.put(key, "old");
+  const pages = client.range({ prefix: "p/" }, { pageSize: 1 })[Symbol.asyncIterator]();
+  await pages.next();
+  const { revision } = await client.put("p/2", "new");
+  assert.equal((await pages.next()).value.text, "old");
+  await client.compact(revision);
+  await assert.rejects(pages.next(), CompactedError);
+});
+
+test("a transaction runs one branch, and has a result for each of its operations", async (t) => {
+  const space = clientOf(t, member).namespace("txn/");
+  const nested = space
+    .txn()
+    .if(compare.value("k", "=", "1"), compare.version("k", "<", 2))
+    .do(op.delete("k", { previous: true }));
+  const txn = space
+    .txn()
+    .if(compare.missing("k"))
+    .do(op.put("k", "1"), op.count({ prefix: "" }))
+    .else(op.range({ prefix: "" }), op.txn(nested));
+  const first = await txn.commit();
+  assert.deepEqual(
+    [first.succeeded, first.results],
+    [true, [{ revision: first.revision, previous: undefined }, 1]],
+  );
+  const second = await txn.commit();
+  assert.ok(!second.succeeded && second.results[1].succeeded);
+  assert.deepEqual(
+    [second.results[0][0]?.key, second.results[1].results[0].previous[0]?.text],
+    ["k", "1"],
+  );
+});
+
+test("a watch sees the writes that follow it, and none before", async (t) => {
+  const space = clientOf(t, member).namespace("watch/");
+  await space.put("a", "0");
+  const [all, deletes] = [
+    space.watch({ prefix: "" }, { previous: true }),
+    space.watch("a", { only: "delete" }),
+  ];
+  await space.txn().do(op.put("a", "1"), op.put("b", "2")).commit();
+  const { revision } = await space.delete("a");
+  const seen = (await take(all.revisions(), 2)).map((events) =>
+    events.map(({ key, previous, entry }) => `${key} ${previous?.text} ${entry?.text}`),
+  );
+  assert.deepEqual(seen, [["a 0 1", "b undefined 2"], ["a 1 undefined"]]);
+  assert.equal((await take(deletes, 1))[0]!.revision, revision);
+});
+
+test("a watch resumes after a cut, and says so if its history was compacted meanwhile", async (t) => {
+  const [direct, line] = [clientOf(t, member), await Line.to(t, member)];
+  const watcher = clientOf(t, line).watch("cut");
+  await watcher.ready;
+  const events = watcher[Symbol.asyncIterator]();
+  line.cut();
+  await direct.put("cut", "1");
+  line.heal();
+  assert.equal((await events.next()).value.entry.text, "1");
+  line.cut();
+  await direct.put("cut", "2");
+  const { revision } = await direct.put("cut", "3");
+  await direct.compact(revision);
+  line.heal();
+  await assert.rejects(
+    events.next(),
+    (error) => error instanceof CompactedError && error.compactRevision === revision,
+  );
+});
+
+test("a signal ends calls and watches with its reason; close ends them quietly", async (t) => {
+  const client = clientOf(t, member);
+  const stop = new AbortController();
+  const { signal } = stop;
+  const pending = [
+    take(client.watch("s", { signal }), 1),
+    client.get("s", { signal }),
+    take(client.observe("s", { signal }), 2),
+  ];
+  stop.abort(new Error("enough"));
+  await Promise.all(pending.map((each) => assert.rejects(each, /enough/)));
+  const loop = take(client.watch("s"), 1);
+  client.watch("never read");
+  await client[Symbol.asyncDispose]();
+  assert.deepEqual(await loop, []);
+  await assert.rejects(client.get("s"), ClosedError);
+});
+
+test("errors are classes with etcd's codes and texts", async (t) => {
+  const client = clientOf(t, member);
+  await assert.rejects(
+    client.put("", "1"),
+    new InvalidArgumentError("etcdserver: key is not provided", 3),
+  );
+  await assert.rejects(client.put("k", "1", { lease: 7n }), { name: "LeaseLostError", code: 5 });
+  await assert.rejects(client.put("k", new Uint8Array(3_000_000)), ResourceExhaustedError);
+  await assert.rejects(client.get("k", { revision: 2 ** 40 }), QuordError);
+});
+
+test("a failed write says whether it may have been applied", async (t) => {
+  const nowhere = clientOf(t, { endpoint: `127.0.0.1:${await freePort()}` }, { timeoutMs: 200 });
+  await assert.rejects(
+    nowhere.put("k", "1"),
+    (error) => error instanceof TimeoutError && !error.mayHaveApplied,
+  );
+  const line = await Line.to(t, member);
+  const client = clientOf(t, line, { silenceMs: 1_000 });
+  await client.get("k");
+  line.cut();
+  await assert.rejects(
+    client.put("k", "1"),
+    (error) =>
+      error instanceof UnavailableError &&
+      error.mayHaveApplied &&
+      /no answer from/.test(error.message),
+  );
+});
+
+test("wrong arguments from JavaScript are refused with their cause", async (t) => {
+  const client = clientOf(t, member);
+  const wrong = (value: unknown) => value as never;
+  assert.throws(() => connect(wrong({ hosts: "a:1" })), /needs \{ endpoints/);
+  assert.throws(() => connect({ endpoints: "http://a" }), /has no port/);
+  assert.throws(
+    () => connect(wrong({ endpoints: "a:1", username: "u" })),
+    /unknown option username/,
+  );
+  assert.throws(() => client.txn().do(wrong("put")), /must come from/);
+  await assert.rejects(client.put("k", wrong(1)), /the value must be a string or a Uint8Array/);
+  await assert.rejects(client.delete(wrong({ prefix: undefined })), /prefix must be/);
+  await assert.rejects(client.delete(wrong({ from: "a", to: undefined })), /to must be/);
+  await assert.rejects(client.lease(wrong(5)), /\{ ttl: seconds \}/);
+});
+
+test("a watch says so when the cluster has gone back to an earlier revision", async (t) => {
+  const watcher = clientOf(t, member).watch("k");
+  await watcher.ready;
+  await member.kill();
+  member.forget();
+  member.start(PROGRAM);
+  await assert.rejects(take(watcher, 1), /gone back from revision/);
+});
