@@ -93,6 +93,11 @@ test("a token that the server forgot is fetched anew, once for all calls", async
   assert.deepEqual(seen, ["token-1", "token-1", "token-2", "token-2"]);
 });
 
+test("a user without a token repeats a write that a change of roles has overtaken", async () => {
+  const unary = failing(new StatusError(3, fail("authOldRevision").message));
+  await assert.doesNotReject(fakeClient({ unary }).call(kv.put, { key }));
+});
+
 test("with authentication off, a user name and a password are ignored", async () => {
   const off = new StatusError(9, fail("authNotEnabled").message);
   const client = fakeClient({ unary: failing(off) }, { username: "root", password: "x" });

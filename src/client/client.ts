@@ -205,7 +205,11 @@ export class Client {
    * with the call, and another attempt may succeed.
    */
   #learn(error: StatusError, connection: ClientConnection, { metadata }: CallOptions): boolean {
-    if (isStaleToken(error.message)) return this.#login.expire(metadata["token"] ?? "");
+    if (isStaleToken(error.message)) {
+      const { token = "" } = metadata;
+      // The user of a certificate has no token, and gets the current revision with each call.
+      return this.#login.expire(token) || (token === "" && error.is("authOldRevision"));
+    }
     const isLearner = error.is("notSupportedForLearner");
     if (isLearner || error.isOutage) this.#balancer.demote(connection);
     if (isLearner) return this.#balancer.size > 1;
