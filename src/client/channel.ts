@@ -21,7 +21,7 @@ import {
 } from "./connection.ts";
 
 /** How often deadlines are checked, while a call has one. */
-const EXPIRE_MS = 10;
+const EXPIRE_MS = 20;
 /** Servers disconnect clients that ping more often. grpc-go has the same minimum. */
 const KEEP_ALIVE_MS_MIN = 10_000;
 /** How often to check whether a ping is due. */

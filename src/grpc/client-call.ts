@@ -1,6 +1,5 @@
 import { allocBytes, EMPTY_BYTES } from "../base/index.ts";
 import {
-  EncodedField,
   ErrorCode,
   errorName,
   type HeaderList,
@@ -129,7 +128,9 @@ export class GrpcClientCall extends Expiring implements MessageSink {
     const { http, nowMs } = this.#connection;
     const fields = this.#connection.requestFields(this);
     if (this.deadlineMs !== undefined) {
-      fields.push(new EncodedField("grpc-timeout", formatTimeout(this.deadlineMs - nowMs)));
+      // In whole milliseconds, most calls have the same timeout, which is then encoded once.
+      const timeout = formatTimeout(Math.round(this.deadlineMs - nowMs));
+      fields.push(this.#connection.fieldOf(["grpc-timeout", timeout]));
     }
     for (const entry of this.#options.metadata ?? []) fields.push(this.#connection.fieldOf(entry));
     const stream = http.open(fields, false);

@@ -169,9 +169,15 @@ export function emptyMessage<T>(schema: Schema<T>): T {
 
 // --- Encoding ---
 
+/** Reused, because allocating a buffer costs more than encoding a small message. */
+let scratch = new Writer();
+const SCRATCH_BYTES_MAX = 64 * 1024;
+
 export function encodeMessage<T>(schema: Schema<T>, message: Init<T>): Uint8Array {
-  const writer = new Writer();
+  const writer = scratch;
+  writer.reset();
   writeMessage(writer, schema, message as Loose);
+  if (writer.bytes.length > SCRATCH_BYTES_MAX) scratch = new Writer();
   return writer.copy();
 }
 
