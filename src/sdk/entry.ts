@@ -2,7 +2,7 @@ import { bytesToText } from "../base/index.ts";
 import type { api } from "../proto/index.ts";
 import type { DeleteResult, Entry, PutResult } from "./api/keys.ts";
 import type { Schema } from "./api/schema.ts";
-import { readJson } from "./json.ts";
+import { readJson, utf8Of } from "./json.ts";
 
 /** The text is decoded when it is read, because a value may be large and binary. */
 class StoredEntry implements Entry {
@@ -28,8 +28,8 @@ class StoredEntry implements Entry {
     return bytesToText(this.bytes);
   }
 
-  json<T>(schema?: Schema<T>): Promise<T> {
-    return readJson(this.key, this.text, schema);
+  async json<T>(schema?: Schema<T>): Promise<T> {
+    return readJson(this.key, utf8Of(this.key, this.bytes), schema);
   }
 
   /** For logs. The lease is in hexadecimal, as quordctl shows it. */

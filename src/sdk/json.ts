@@ -1,9 +1,17 @@
+import { isUtf8 } from "node:buffer";
+import { bytesToText } from "../base/index.ts";
 import { CODE } from "../proto/index.ts";
 import { ValidationError } from "./api/errors.ts";
 import type { Issue, Schema } from "./api/schema.ts";
 
 /** Editors on Windows put a byte order mark before JSON. Throws SyntaxError. */
 export const parseJson = (text: string): unknown => JSON.parse(text.replace(/^\uFEFF/, ""));
+
+/** Throws `ValidationError` for other encodings, whose text would be silently wrong. */
+export function utf8Of(subject: string, bytes: Uint8Array): string {
+  if (isUtf8(bytes)) return bytesToText(bytes);
+  throw invalid(subject, [{ message: "the text is not in UTF-8" }]);
+}
 
 /** Parses and checks the value of a key. Rejects with `ValidationError`. */
 export async function readJson<T>(key: string, text: string, schema?: Schema<T>): Promise<T> {
@@ -12,7 +20,7 @@ export async function readJson<T>(key: string, text: string, schema?: Schema<T>)
     value = parseJson(text);
   } catch {
     // The parser's message quotes the value, which may be a secret.
-    throw invalid(key, [{ message: "the value is not JSON in UTF-8" }]);
+    throw invalid(key, [{ message: "the value is not JSON" }]);
   }
   return schema === undefined ? (value as T) : validate(key, value, schema);
 }

@@ -63,6 +63,13 @@ test("one key may hold the whole configuration, and no key reaches a prototype",
   assert.deepEqual([JSON.stringify(value), "x" in {}], ['{"__proto__":{"x":"1"}}', false]);
 });
 
+test("a value in another encoding is refused, not misread", async (t) => {
+  const client = clientOf(t, member);
+  await client.put("latin", Buffer.from('"Grüße"', "latin1"));
+  await assert.rejects(watchConfig(client, "latin", z.string()), /not in UTF-8/);
+  await assert.rejects(client.getJson("latin", z.string()), /not in UTF-8/);
+});
+
 test("a program starts from its cache while the cluster is away, and catches up later", async (t) => {
   const [direct, line] = [clientOf(t, member), await Line.to(t, member)];
   const cacheFile = join(freshDir(), "new", "config.json");

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { parseJson } from "../json.ts";
+import { parseJson, utf8Of } from "../json.ts";
 import type { Texts } from "./tree.ts";
 
 const VERSION = 1;
@@ -30,9 +30,10 @@ export class CacheFile {
   /** Undefined if the file is missing or unusable. */
   async load(): Promise<Snapshot | undefined> {
     try {
-      const file = parseJson(await readFile(this.#path, "utf8")) as Record<string, unknown>;
+      const file = parseJson(utf8Of("it", await readFile(this.#path))) as Record<string, unknown>;
       const { version, prefix, revision, texts } = file;
-      if (version !== VERSION) throw new Error(`it has the version ${version}, not ${VERSION}`);
+      if (version !== VERSION)
+        throw new Error(`it has the version ${JSON.stringify(version)}, not ${VERSION}`);
       if (prefix !== this.#prefix) throw new Error(`it belongs to the prefix ${prefix}`);
       const hasTexts = Object.values(texts ?? [0]).every((text) => typeof text === "string");
       if (typeof revision !== "number" || !hasTexts)

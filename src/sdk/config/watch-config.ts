@@ -4,7 +4,7 @@ import { UnavailableError, ValidationError } from "../api/errors.ts";
 import type { Schema } from "../api/schema.ts";
 import type { Lifetime } from "../core.ts";
 import { notify, warn } from "../failures.ts";
-import { checkSchema, validate } from "../json.ts";
+import { checkSchema, utf8Of, validate } from "../json.ts";
 import { mirror, type State } from "../mirror.ts";
 import { Space } from "../space.ts";
 import { CacheFile, type Snapshot } from "./cache-file.ts";
@@ -161,6 +161,9 @@ class Follower<T> implements LiveConfig<T> {
 }
 
 function snapshotOf({ entries, revision }: State, prefix: string): Snapshot {
-  const pairs = Array.from(entries.values(), ({ key, text }) => [key.slice(prefix.length), text]);
+  const pairs = Array.from(entries.values(), ({ key, bytes }) => [
+    key.slice(prefix.length),
+    utf8Of(key, bytes),
+  ]);
   return { revision, texts: Object.fromEntries(pairs) };
 }
