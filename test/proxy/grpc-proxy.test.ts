@@ -13,7 +13,7 @@ import {
   WatchRequestSchema,
   WatchResponseSchema,
 } from "../lib/api.ts";
-import { ctlProgram, serverProgram } from "../lib/binaries.ts";
+import { ctlProgram, peer, serverProgram } from "../lib/binaries.ts";
 import { pathOf } from "../lib/grpc.ts";
 import { Pki } from "../lib/pki.ts";
 import { freePort, freshDir, type Member, run, startMember } from "../lib/processes.ts";
@@ -183,7 +183,9 @@ test("proxies register, list each other as the members, and withdraw when they s
 
 test("a leased key is read without a member, until another proxy writes it", async (t) => {
   const flag = "--experimental-leasing-prefix=owners/";
-  const [[reader], [writer]] = [await proxyWith(t, flag), await proxyWith(t, flag)];
+  const [reader] = await proxyWith(t, flag);
+  const other = { kind: peer("etcd") ? "etcd" : "quord", flags: [flag] } as const;
+  const [writer] = await using(t, startProxy("grpc-proxy", [member.endpoint], other));
   await writer.put("leased", "1");
   await until(
     async () => (await reader.get("leased")) && (await direct.get("owners/leased")) === "",
@@ -191,7 +193,9 @@ test("a leased key is read without a member, until another proxy writes it", asy
   process.kill(member.pid, "SIGSTOP");
   assert.equal(await reader.get("leased").finally(() => process.kill(member.pid, "SIGCONT")), "1");
   await writer.put("leased", "2");
-  assert.equal(await reader.get("leased"), "2");
+  assert.deepEqual([await writer.get("leased"), await reader.get("leased")], ["2", "2"]);
+  await reader.put("leased", "3");
+  assert.equal(await writer.get("leased"), "3");
 });
 
 test("with ordering, no read comes from a member that is behind", async (t) => {
@@ -284,6 +288,18 @@ test("TLS works on both sides, and the proxy's certificate may name no user", as
   assert.equal((await run(ctlProgram("quord"), [...save, ...shown("server")])).code, 0);
   await assert.rejects(plain.get("k"));
   assert.equal(await metric(`${metrics}/metrics`, /^etcd_server_has_leader/), 1);
+});
+
+test("both proxies have the flags of etcd's", { skip: !peer("etcd") }, async () => {
+  for (const command of ["gateway", "grpc-proxy"]) {
+    const [ours, theirs] = await Promise.all(
+      (["quord", "etcd"] as const).map(async (kind) => {
+        const { stdout } = await run(serverProgram(kind), [command, "start", "--help"]);
+        return stdout.match(/(?<=^ {6})--[\w-]+/gm)!.sort();
+      }),
+    );
+    assert.deepEqual(ours, theirs);
+  }
 });
 
 test("wrong flags end the proxy with status 1 and the cause", async () => {
