@@ -51,6 +51,15 @@ test("a member serves, and its log names the source of each line", async (t) => 
   assert.match(box.output, /"caller":"server\/notify.ts:\d+"/);
 });
 
+for (const proxy of ["gateway", "grpc-proxy"]) {
+  test(`quord ${proxy} passes requests on`, async (t) => {
+    const member = await start(t, "/opt/quord");
+    const box = await start(t, `/opt/quord ${proxy} start --endpoints=127.0.0.1:2379`);
+    assert.equal(await ctl(box, "--endpoints=127.0.0.1:23790 put a 1"), "OK\n");
+    assert.equal(await ctl(member, "get a"), "a\n1\n");
+  });
+}
+
 test("the commands go by etcd's names, in the archive and through quord shims", async (t) => {
   const box = await start(t, "/opt/etcd");
   await box.exec("/opt/quord", "shims", "/tmp/shims");

@@ -1,5 +1,5 @@
 /** The blobs that make Node a single executable application (SEA): scripts, caches and flags. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
 import { SERVER_FLAGS, SNAPSHOT_FLAGS } from "../launcher.ts";
@@ -40,6 +40,7 @@ export async function compiledBlobs(node: Command): Promise<Pair<Buffer>> {
       useSnapshot: true,
     }),
   );
+  if (statSync(join(dir, "quord.cache")).size === 0) throw new Error("the server wrote no cache");
   return { server: makeBlob(node, dir, { ...SERVER, execArgvExtension: "env" }), tools };
 }
 
