@@ -4,7 +4,7 @@ import { after, type Timer } from "../timers/index.ts";
 
 /**
  * Disk and links are in memory, so a request needs a number of turns of the event loop, however
- * slow the machine is. A write through a follower needs about ten.
+ * slow the machine is.
  */
 const SETTLE_TURNS = 64;
 

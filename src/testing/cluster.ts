@@ -10,6 +10,11 @@ import { wipe } from "./wipe.ts";
 
 /** A wait fails after this many looks, which are at least a millisecond apart. */
 const LOOKS_MAX = 30_000;
+/** A client may never open its keep-alive stream again, so this wait ends early and silently. */
+const RENEWAL_LOOKS_MAX = 500;
+
+/** More than the longest TTL. Far larger times are too coarse as floating-point numbers. */
+const PUSH_MS_MAX = 1e13;
 
 /** The default `--heartbeat-interval`. */
 const TICK_MS = 100;
@@ -68,7 +73,10 @@ export class LocalCluster implements TestCluster {
     return this.#inOrder(async () => {
       await this.#start(this.#remaining.filter(({ isRunning }) => !isRunning));
       const leader = await this.#leader();
-      await wipe(leader);
+      // If the leader fails, `wipe` never settles, but the second wait reports the failure.
+      let isOver = false;
+      const wiping = wipe(leader).finally(() => (isOver = true));
+      await Promise.all([wiping, this.#until("the store is empty", () => isOver)]);
       await this.#spread(leader);
     });
   }
@@ -134,10 +142,12 @@ export class LocalCluster implements TestCluster {
   }
 
   async #advance(ms: number): Promise<void> {
-    if (!Number.isFinite(ms) || ms < 0) {
-      throw new RangeError(`the clock advances by 0 or more milliseconds, not by ${inspect(ms)}`);
+    if (!Number.isFinite(ms) || ms < 0 || ms > PUSH_MS_MAX) {
+      throw new RangeError(`the clock advances by 0 to ${PUSH_MS_MAX} ms, not by ${inspect(ms)}`);
     }
     if (!this.#hasMajority) return this.#push(ms);
+    // A renewal that is under way belongs to the time before the push.
+    await settle();
     // A leader that is elected after the push would give all leases their full time again.
     const leader = await this.#leader();
     await this.#push(ms);
@@ -157,10 +167,20 @@ export class LocalCluster implements TestCluster {
 
   /** Brings the changes that the leader has applied to the other members and to the clients. */
   async #spread({ state: { appliedIndex } }: Member): Promise<void> {
+    // Clients that have given a lease up because of these changes end their streams meanwhile.
+    await settle();
     await this.#until("the members have caught up", () =>
       this.#running.every(({ member }) => member.state.appliedIndex >= appliedIndex),
     );
-    for (const instance of this.#running) instance.endKeepAlives();
+    await this.#renewLeases();
+  }
+
+  /** Breaks the keep-alive streams. Clients then renew their leases at once, or learn of the loss. */
+  async #renewLeases(): Promise<void> {
+    const running = this.#running;
+    const opened = (): number => running.reduce((sum, one) => sum + one.keepAlivesOpened, 0);
+    const expected = running.reduce((sum, one) => sum + one.endKeepAlives(), opened());
+    for (let looks = 0; looks < RENEWAL_LOOKS_MAX && opened() < expected; looks++) await sleep(1);
     await settle();
   }
 

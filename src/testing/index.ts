@@ -5,8 +5,6 @@
 import { LocalCluster } from "./cluster.ts";
 import type { TestCluster, TestOptions, TestServer } from "./types.ts";
 
-export type { TestClock, TestCluster, TestMember, TestOptions, TestServer } from "./types.ts";
-
 /**
  * Starts one member with an empty store in memory. Resolves when it serves clients. Rejects if an
  * option or a flag is wrong, or if the requested port is in use.
@@ -22,3 +20,5 @@ export function startTestServer(options: TestOptions = {}): Promise<TestServer> 
 export function cluster(size: number = 3, options: TestOptions = {}): Promise<TestCluster> {
   return LocalCluster.start(size, options);
 }
+
+export type { TestOptions, TestServer, TestClock, TestCluster, TestMember } from "./types.ts";

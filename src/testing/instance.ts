@@ -21,11 +21,13 @@ import { DIR } from "./disk.ts";
 import { MemoryLinks, type Network } from "./links.ts";
 import { inlinePasswords } from "./passwords.ts";
 
-/** The files of a server on a disk begin with 80 MB together. */
+/** Far less than on a disk, so that a new member has little memory to fill. */
 const SEGMENT_BYTES = 256 * 1024;
 const PAGE_GROWTH_BYTES = 1024 * 1024;
 
 const KEEP_ALIVE = "/etcdserverpb.Lease/LeaseKeepAlive";
+
+const isOpen = (call: ServerCall): boolean => call.isOpen;
 
 export interface InstanceOptions {
   readonly config: Config;
@@ -45,6 +47,8 @@ export class Instance {
   /** Set when `start` has resolved. */
   member!: Member;
   isServing = false;
+  /** Counts the streams that clients have opened to renew leases. */
+  keepAlivesOpened = 0;
   readonly #options: InstanceOptions;
   readonly #memory = new MemoryGauge({ limitBytes: Number.POSITIVE_INFINITY });
   #keepAlives: ServerCall[] = [];
@@ -68,7 +72,7 @@ export class Instance {
       openPorts: new Map([[`127.0.0.1:${port.number}`, port]]),
       tls: prepareClientTls(config, logger),
       onCall: (call) => {
-        if (call.path === KEEP_ALIVE) this.#keepAlives = [...this.#openKeepAlives(), call];
+        if (call.path === KEEP_ALIVE) this.#addKeepAlive(call);
         server.api.serve(call);
       },
       onError: onFatal,
@@ -77,11 +81,13 @@ export class Instance {
     this.#serve(server, this.#front).catch(onFatal);
   }
 
-  /** Ends the streams that renew leases. Clients open new ones, and so learn of lost leases. */
-  endKeepAlives(): void {
-    for (const call of this.#openKeepAlives()) {
+  /** Ends the streams that renew leases. Returns their number. */
+  endKeepAlives(): number {
+    const open = this.#keepAlives.filter(isOpen);
+    for (const call of open) {
       call.end({ code: CODE.unavailable, message: "test server: leases may have expired" });
     }
+    return open.length;
   }
 
   kill(): void {
@@ -91,8 +97,9 @@ export class Instance {
     this.#front?.grpc.close();
   }
 
-  #openKeepAlives(): ServerCall[] {
-    return this.#keepAlives.filter((call) => call.isOpen);
+  #addKeepAlive(call: ServerCall): void {
+    this.keepAlivesOpened++;
+    this.#keepAlives = [...this.#keepAlives.filter(isOpen), call];
   }
 
   #open(): Promise<KvServer> {

@@ -66,8 +66,7 @@ export class LocalMember implements TestMember {
       network,
       onRemoved: () => {
         this.isRemoved = true;
-        // The member first answers the client that has removed it.
-        instance.clock.soon(() => this.stop());
+        this.stop();
       },
       onFatal: (cause) => {
         this.stop();

@@ -41,7 +41,7 @@ export interface TestClock {
   /**
    * Lets `ms` milliseconds pass in one step. Resolves when the leases that expired are revoked on
    * all running members. While no majority runs, no lease expires. Rejects with a RangeError if
-   * `ms` is negative or not finite.
+   * `ms` is not a number from 0 to 1e13.
    */
   advance(ms: number): Promise<void>;
 }

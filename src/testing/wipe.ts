@@ -22,9 +22,10 @@ export async function wipe(leader: Member): Promise<void> {
   for (const role of auth.roles.names()) {
     await propose(REQUEST.authRoleDelete, api.AuthRoleDeleteRequest, { role });
   }
+  const leases = await leader.slicer.run(lessor.ids());
   // All keys go in one revision. Otherwise each revoked lease would pass a lock to the next waiter.
   await propose(REQUEST.deleteRange, api.DeleteRangeRequest, ALL_KEYS);
-  for (const ID of await leader.slicer.run(lessor.ids())) {
+  for (const ID of leases) {
     await propose(REQUEST.leaseRevoke, api.LeaseRevokeRequest, { ID });
   }
 }
