@@ -8,6 +8,7 @@ import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { build, type BuildOptions } from "esbuild";
 import { callers } from "./callers.ts";
 import { SNAPSHOT_FLAGS } from "./launcher.ts";
+import { buildLibraries } from "./library/build.ts";
 import { serverLoader, toolLoader } from "./loaders.ts";
 import { withMember } from "./snapshot/member.ts";
 
@@ -69,7 +70,7 @@ await build({
 for (const [library, file] of Object.entries(LICENSES)) {
   copyFileSync(`${root}node_modules/${library}/${file}`, `${root}dist/${library}.LICENSE`);
 }
-await buildSnapshot();
+await Promise.all([buildLibraries(), buildSnapshot()]);
 
 /** The start-up snapshot of the tools. Without one they work, too, but start more slowly. */
 async function buildSnapshot(): Promise<void> {

@@ -8,6 +8,7 @@ const CHECKS: Readonly<Record<string, readonly string[]>> = {
   format: ["biome", "format", "."],
   rooms: ["node", "tools/tidy.ts"],
   "unused members": ["node", "tools/unused-members.ts"],
+  "reference pages": ["node", "tools/library/reference.ts", "--check"],
 };
 
 /** Resolves with whether the check passed. What it printed is shown only if it did not. */

@@ -1,0 +1,41 @@
+/**
+ * `npm run reference`: writes docs/client.md and docs/testing.md from the heading "Reference" on,
+ * from the public types and their docstrings. With `--check` it fails if a page is stale instead.
+ */
+import { execFileSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { type Declaration, publicDeclarations, ROOT } from "./declarations.ts";
+
+const HEADING = "\n## Reference\n";
+const NOTE = "<!-- `npm run reference` writes the rest of this page from the types. -->";
+const SEPARATOR = "\n// ---\n";
+
+for (const [name, declarations] of await publicDeclarations()) {
+  const page = `docs/${name}.md`;
+  const old = readFileSync(join(ROOT, page), "utf8");
+  const text = formatted(page, `${old.split(HEADING)[0]}${HEADING}\n${reference(declarations)}\n`);
+  if (!process.argv.includes("--check")) writeFileSync(join(ROOT, page), text);
+  else if (text !== old) {
+    console.error(`${page} does not match the types: run "npm run reference"`);
+    process.exitCode = 1;
+  }
+}
+
+function reference(declarations: readonly Declaration[]): string {
+  const source = declarations.map(({ code }) => `declare ${code}`).join(SEPARATOR);
+  const codes = formatted("all.d.ts", source)
+    .replace(/^declare /gm, "")
+    .split(SEPARATOR);
+  const sections = declarations.flatMap(({ name, comment }, i) => [
+    name === declarations[i - 1]?.name ? "" : `### \`${name}\``,
+    comment.replace(/^\/\*\*|\*\/$|^ \*(?!\/) ?/gm, "").trim(),
+    `\`\`\`ts\n${codes[i]!.trim()}\n\`\`\``,
+  ]);
+  return [NOTE, ...sections].filter(Boolean).join("\n\n");
+}
+
+function formatted(path: string, input: string): string {
+  const args = ["format", `--stdin-file-path=${path}`];
+  return execFileSync("biome", args, { cwd: ROOT, input, encoding: "utf8" });
+}
