@@ -1,0 +1,29 @@
+import { connect, LeaseLostError } from "quord/client";
+import { startTestServer } from "quord/testing";
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
+import { hold, holder } from "../seats.js";
+
+// Fake timers stop neither the client nor the server.
+vi.useFakeTimers();
+
+let server, client;
+beforeAll(async () => {
+  server = await startTestServer({ port: false });
+  client = connect({ endpoints: server.endpoints });
+});
+beforeEach(() => server.reset());
+afterAll(() => client.close().then(() => server.close()));
+
+test("a hold without a lease stays", async () => {
+  await hold(client, "1A", "bob");
+  await server.clock.advance(3600_000);
+  expect(await holder(client, "1A")).toBe("bob");
+});
+
+test("a hold ends when its customer is silent for an hour", async () => {
+  const lease = await client.lease({ ttl: 3600 });
+  expect(await hold(client, "1A", "ann", lease)).toBe(true);
+  await server.clock.advance(3600_000);
+  expect(await holder(client, "1A")).toBeUndefined();
+  await expect(hold(client, "1A", "ann", lease)).rejects.toThrow(LeaseLostError);
+});

@@ -1,0 +1,75 @@
+/**
+ * `npm run examples [-- NAME...]`: packs quord, installs the package into a copy of each folder of
+ * examples/, and runs the folder as its README says. The folder `consumer` beside this file runs in
+ * the same way, and gets the code examples of quord's own README.
+ */
+import assert from "node:assert/strict";
+import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { skip } from "../cluster/command.ts";
+import { ROOT } from "../lib/binaries.ts";
+import { freshDir, run } from "../lib/processes.ts";
+import { blocksOf, hasNamespaces, runBlocks } from "./readme.ts";
+
+const CONSUMER = join(import.meta.dirname, "consumer");
+const EXAMPLES = readdirSync(join(ROOT, "examples")).map((name) => join(ROOT, "examples", name));
+
+if (!(await hasNamespaces())) skip("needs ip and namespaces");
+// The commands get the shell of a user, without the settings of this `npm run`.
+for (const name of Object.keys(process.env)) if (name.startsWith("npm_")) delete process.env[name];
+process.env["NO_COLOR"] = "1";
+
+const names = process.argv.slice(2);
+const folders = [CONSUMER, ...EXAMPLES].filter(
+  (folder) => names.length === 0 || names.includes(basename(folder)),
+);
+assert.ok(folders.length >= names.length, `not all of ${names.join(", ")} are examples`);
+const tarball = await pack();
+await Promise.all(folders.map(check));
+
+async function check(folder: string): Promise<void> {
+  try {
+    const copy = await install(folder);
+    if (folder === CONSUMER) addReadmeExamples(copy);
+    // The namespace has no registry, so `install` has run this command before.
+    const blocks = blocksOf(join(copy, "README.md")).map(({ language, code }) => ({
+      language,
+      code: code.replace(/^npm install$/m, ""),
+    }));
+    const output = await runBlocks(copy, blocks);
+    console.log(`${names.length > 0 ? output : ""}ok     ${basename(folder)}`);
+  } catch (error) {
+    console.log(`FAILED ${basename(folder)}: ${(error as Error).message}`);
+    process.exitCode = 1;
+  }
+}
+
+async function npm(...args: string[]): Promise<void> {
+  const { code, stderr } = await run("npm", args, { timeoutMs: 300_000 });
+  assert.equal(code, 0, stderr);
+}
+
+async function pack(): Promise<string> {
+  const folder = freshDir();
+  await npm("pack", ROOT, "--ignore-scripts", "--pack-destination", folder);
+  return join(folder, readdirSync(folder)[0]!);
+}
+
+/** Resolves to a copy of the folder that depends on the tarball instead of the checkout. */
+async function install(folder: string): Promise<string> {
+  const copy = freshDir();
+  const filter = (path: string) => !["node_modules", "package-lock.json"].includes(basename(path));
+  cpSync(folder, copy, { recursive: true, filter });
+  const manifest = join(copy, "package.json");
+  writeFileSync(manifest, readFileSync(manifest, "utf8").replace(/file:[./]+/, `file:${tarball}`));
+  await npm("install", "--prefix", copy, "--prefer-offline", "--no-audit", "--no-fund");
+  return copy;
+}
+
+function addReadmeExamples(folder: string): void {
+  const examples = blocksOf(join(ROOT, "README.md")).filter(({ language }) => language === "ts");
+  for (const [i, { code }] of examples.entries()) {
+    for (const ending of ["mts", "mjs"])
+      writeFileSync(join(folder, `readme${i + 1}.${ending}`), code);
+  }
+}
