@@ -261,7 +261,10 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
       this.#http.sendData(this.#stream, messagePrefix(0, length), message, ownership);
     } else {
       this.#http.sendData(this.#stream, messagePrefix(0, length), EMPTY_BYTES);
-      for (const part of message) this.#http.sendData(this.#stream, EMPTY_BYTES, part, ownership);
+      for (const part of message) {
+        // Peers take many empty frames for an attack.
+        if (part.length > 0) this.#http.sendData(this.#stream, EMPTY_BYTES, part, ownership);
+      }
     }
   }
 

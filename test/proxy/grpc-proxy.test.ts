@@ -14,6 +14,7 @@ import {
   WatchResponseSchema,
 } from "../lib/api.ts";
 import { ctlProgram, peer, serverProgram } from "../lib/binaries.ts";
+import { connect as connectClient } from "../../src/sdk/index.ts";
 import { pathOf } from "../lib/grpc.ts";
 import { Pki } from "../lib/pki.ts";
 import { freePort, freshDir, type Member, run, startMember } from "../lib/processes.ts";
@@ -54,6 +55,15 @@ test("1,000 watchers of a key cost the member one watch, and none after they hav
   assert.equal(await metric(`${proxy.endpoint}/proxy/metrics`, /watchers_coalescing_total/), 999);
   for (const stream of streams) stream.close();
   await until(async () => (await watchersAt(member)) === 0);
+});
+
+test("many streams of one connection come and go, and no side takes them for a flood", async () => {
+  const streams = () => metric(`${proxy.endpoint}/proxy/metrics`, /started_total.*"Watch"/);
+  const before = await streams();
+  await using client = connectClient({ endpoints: proxy.endpoint });
+  const watchers = Array.from({ length: 300 }, (_, i) => client.watch(`stream/${i}`));
+  await Promise.all(watchers.map(({ ready }) => ready));
+  assert.equal((await streams()) - before, 300);
 });
 
 test("a watcher from the past gets its history, and then shares the watch of the others", async () => {

@@ -22,6 +22,7 @@ import type { Sink, Watcher } from "./watcher.ts";
 const UNREAD_BYTES_MAX = 16 * 1024 * 1024;
 /** The same for one stream, so that the stream does not take all room of its connection. */
 const STREAM_BYTES_MAX = 4 * 1024 * 1024;
+const COPIED_BYTES_MAX = 2048;
 /** The watch id in responses that are about no watch. */
 const NO_WATCH = encodeWatchIdField(-1n);
 
@@ -186,7 +187,10 @@ export class WatchCall implements Sink {
 
   #send(idField: Uint8Array, message: Uint8Array, reached: number): void {
     this.#toldRevision = Math.max(this.#toldRevision, reached);
-    this.#hasRoom = this.#call.send([idField, message], "owned");
+    // Each part becomes a frame. Long messages are shared among the watchers instead of copied.
+    const parts = [idField, message];
+    const whole = message.length > COPIED_BYTES_MAX ? parts : Buffer.concat(parts);
+    this.#hasRoom = this.#call.send(whole, "owned");
   }
 
   #see(header: api.ResponseHeader | undefined): void {
