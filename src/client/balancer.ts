@@ -8,6 +8,11 @@ const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 1_000;
 /** How long a member that has failed a call gets no calls, if there are other members. */
 const DEMOTED_MS = 1_000;
+/** Connections to one endpoint. When all are full, calls wait for a free stream. */
+const CONNECTIONS_MAX = 64;
+
+/** Begins the error of a call that was never sent. The grpc-proxy passes it on to its clients. */
+export const UNREACHABLE = "no member is reachable";
 
 export interface BalancerOptions extends DialOptions {
   readonly endpoints: readonly string[];
@@ -18,16 +23,17 @@ export interface BalancerOptions extends DialOptions {
 
 /**
  * Keeps a connection to each endpoint, opened by the first call and again after it has broken.
- * Calls take turns over the open connections; while there is none, a call waits for one.
+ * Calls take turns over the open connections; while there is none, a call waits for one. If
+ * watches take all streams that a member permits on a connection, another one is opened.
  */
 export class Balancer {
   readonly #options: BalancerOptions;
   #slots: Slot[];
   /** Endpoints that were replaced. Calls may still be under way on their connections. */
   #dropped: Slot[] = [];
-  readonly #waiters = new Set<PromiseWithResolvers<ClientConnection>>();
+  readonly #waiters = new Set<PromiseWithResolvers<void>>();
   readonly #closing = new AbortController();
-  #turn = 0;
+  #turn = Math.floor(Math.random() * 2 ** 20);
   #lastError: string | undefined;
 
   constructor(options: BalancerOptions) {
@@ -52,7 +58,7 @@ export class Balancer {
     const known = new Map([...this.#dropped, ...this.#slots].map((slot) => [slot.endpoint, slot]));
     this.#slots = endpoints.map((endpoint) => known.get(endpoint) ?? new Slot(endpoint));
     for (const slot of this.#slots) known.delete(slot.endpoint);
-    this.#dropped = [...known.values()].filter((slot) => slot.isBusy || slot.open !== undefined);
+    this.#dropped = [...known.values()].filter((slot) => slot.isBusy || slot.usable.length > 0);
     if (this.#waiters.size > 0) this.#connectAll();
   }
 
@@ -69,15 +75,15 @@ export class Balancer {
     return demoted?.open;
   }
 
-  /** The next connection that opens. Call after `pick` has found none. Rejects with `StatusError`. */
-  async wait(context: CallContext): Promise<ClientConnection> {
+  /** Resolves when a connection opens. Call after `pick` has failed. Rejects with `StatusError`. */
+  async wait(context: CallContext): Promise<void> {
     if (this.isClosed) throw closed();
-    const waiter = Promise.withResolvers<ClientConnection>();
+    const waiter = Promise.withResolvers<void>();
     const { connectWaitMs = Infinity } = this.#options;
     const timer = after(connectWaitMs, () => waiter.reject(this.#unreachable()));
     this.#waiters.add(waiter);
     try {
-      return await within(waiter.promise, context, () => this.lateError());
+      await within(waiter.promise, context, () => this.lateError());
     } finally {
       timer.stop();
       this.#waiters.delete(waiter);
@@ -86,7 +92,7 @@ export class Balancer {
 
   /** Prefers the other connections for a while. */
   demote(connection: ClientConnection): void {
-    const slot = this.#slots.find((each) => each.connection === connection);
+    const slot = this.#slots.find((each) => each.connections.includes(connection));
     if (slot !== undefined) slot.demotedUntil = performance.now() + DEMOTED_MS;
   }
 
@@ -108,7 +114,7 @@ export class Balancer {
 
   #unreachable(): StatusError {
     const why = this.#lastError ?? "no connection has opened in time";
-    return new StatusError(CODE.unavailable, `no member is reachable: ${why}`, true);
+    return new StatusError(CODE.unavailable, `${UNREACHABLE}: ${why}`, true);
   }
 
   /** Begins at a random endpoint, so that short-lived clients do not all use the first one. */
@@ -128,11 +134,15 @@ export class Balancer {
   }
 
   #connected(slot: Slot, connection: ClientConnection): void {
+    if (!connection.usable) {
+      connection.close();
+      return this.#failed(slot, new Error("the connection is draining"));
+    }
     slot.isBusy = false;
     slot.failures = 0;
-    slot.connection = connection;
+    slot.connections = [...slot.usable, connection];
     if (this.isClosed || !this.#slots.includes(slot)) return connection.close();
-    for (const waiter of this.#waiters) waiter.resolve(connection);
+    for (const waiter of this.#waiters) waiter.resolve();
   }
 
   #failed(slot: Slot, error: Error): void {
@@ -149,10 +159,10 @@ export class Balancer {
 const closed = (): StatusError =>
   new StatusError(CODE.canceled, "grpc: the client connection is closing", true);
 
-/** One endpoint and the connection to it. */
+/** One endpoint and the connections to it. */
 class Slot {
   readonly endpoint: string;
-  connection: ClientConnection | undefined;
+  connections: ClientConnection[] = [];
   /** A connection is being opened, or the next attempt is scheduled. */
   isBusy = false;
   failures = 0;
@@ -164,16 +174,21 @@ class Slot {
   }
 
   get open(): ClientConnection | undefined {
-    return this.connection?.usable === true ? this.connection : undefined;
+    const roomy = this.connections.find(({ usable, isFull }) => usable && isFull !== true);
+    return roomy ?? this.usable[CONNECTIONS_MAX - 1];
+  }
+
+  get usable(): ClientConnection[] {
+    return this.connections.filter(({ usable }) => usable);
   }
 
   get isInGoodStanding(): boolean {
-    if (this.connection?.isSuspect === true) return false;
+    if (this.open?.isSuspect === true) return false;
     return this.demotedUntil === 0 || this.demotedUntil < performance.now();
   }
 
   close(): void {
     this.timer?.stop();
-    this.connection?.close();
+    for (const connection of this.connections) connection.close();
   }
 }

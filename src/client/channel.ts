@@ -105,6 +105,10 @@ export class Channel implements ClientConnection {
     return this.#grpc.isUsable;
   }
 
+  get isFull(): boolean {
+    return !this.#grpc.http.canOpen;
+  }
+
   get isSuspect(): boolean {
     return this.#silence?.isSuspect ?? false;
   }
@@ -197,7 +201,11 @@ export class Channel implements ClientConnection {
     this.#flushing = false;
     this.#grpc.openWaiting();
     writeOutput(this.#socket, this.#grpc);
-    if (this.#grpc.closeReason !== undefined) this.#socket.end(() => this.#socket.destroy());
+    if (this.#grpc.closeReason === undefined) return;
+    // Unsent bytes belong to calls that have ended. A server that does not read them would keep
+    // the socket, and with it the process, alive.
+    this.#socket.end(() => this.#socket.destroy());
+    if (this.#socket.writableLength > 0) after(TICK_MS, () => this.#socket.destroy()).unref();
   }
 
   #refuseSend(message: Uint8Array): StatusError | undefined {

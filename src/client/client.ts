@@ -128,7 +128,8 @@ export class Client {
       let call: CallOptions | undefined;
       try {
         if (context.deadline?.expired === true) throw Object.assign(late(true), { cause });
-        connection = this.#balancer.pick() ?? (await this.#balancer.wait(context));
+        while ((connection = this.#balancer.pick()) === undefined)
+          await this.#balancer.wait(context);
         call = this.#callOptions(context, prefersLeader && attempt < this.#balancer.size - 1);
         return this.#leave(method, await connection.unary(path, bytes, call));
       } catch (error) {
@@ -168,7 +169,8 @@ export class Client {
   ): Promise<MessageStream<Uint8Array, Uint8Array>> {
     if (context.deadline?.expired === true) throw late(true);
     if (this.#login.token === undefined) await this.#signIn(context);
-    const connection = this.#balancer.pick() ?? (await this.#balancer.wait(context));
+    let connection: ClientConnection | undefined;
+    while ((connection = this.#balancer.pick()) === undefined) await this.#balancer.wait(context);
     const call = this.#callOptions(context, false);
     const stream = connection.stream(method.path, call);
     return {

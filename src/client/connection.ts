@@ -11,6 +11,8 @@ export interface ClientConnection {
   stream(path: string, call: CallOptions): ByteStream;
   /** False once the connection is broken or the server closes it: dial again. */
   readonly usable: boolean;
+  /** The server's limit of streams is reached. */
+  readonly isFull?: boolean;
   /** The server is late with the answer to a probe, see `silenceMs`. */
   readonly isSuspect?: boolean;
   readonly peer: ConnectionInfo;

@@ -3,6 +3,7 @@
  * keep-alives that survive a lost connection.
  */
 export { auth } from "./auth.ts";
+export { UNREACHABLE } from "./balancer.ts";
 export { type MessageStream, type Streaming, type Unary, unary } from "./call.ts";
 export { Client, type ClientOptions, describeError, type FailedAttempt } from "./client.ts";
 export { cluster } from "./cluster.ts";

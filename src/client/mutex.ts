@@ -59,7 +59,7 @@ export class Mutex {
     const { client } = this.#session;
     const signal = AbortSignal.any([callerSignal, this.#session.signal]);
     try {
-      const { header, responses } = await this.#enqueue(signal);
+      const { header, responses } = await this.#enqueue();
       const [mine, owner] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
       this.createRevision = mine?.createRevision ?? header!.revision;
       if (owner?.createRevision === this.createRevision) return header!.revision;
@@ -83,9 +83,12 @@ export class Mutex {
     this.#sweep(header!.revision + 1).catch(() => this.#session.close());
   }
 
-  /** The comparison makes it safe to repeat the transaction. */
-  async #enqueue(signal: AbortSignal): Promise<api.TxnResponse> {
-    const { client, leaseId: lease } = this.#session;
+  /**
+   * The comparison makes it safe to repeat the transaction. The caller's signal does not cancel it,
+   * so that its outcome is known.
+   */
+  async #enqueue(): Promise<api.TxnResponse> {
+    const { client, leaseId: lease, signal } = this.#session;
     const { key } = this;
     const oldest = { requestRange: oldestOf(this.#prefix) };
     const request: Init<api.TxnRequest> = {

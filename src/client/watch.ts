@@ -4,6 +4,7 @@ import { type MessageStream, streaming } from "./call.ts";
 import type { Client } from "./client.ts";
 import { StatusError } from "./connection.ts";
 import type { CallContext } from "./context.ts";
+import { FROM_KEY, kv } from "./kv.ts";
 
 const WATCH = streaming("/etcdserverpb.Watch/Watch", api.WatchRequest, api.WatchResponse);
 /** The pause before a watch resumes grows by one step with each failure in a row. */
@@ -13,6 +14,11 @@ const RESUME_MAX_MS = 250;
 export interface WatchOptions extends Pick<CallContext, "signal" | "metadata"> {
   /** Ends the watch when its member has no leader. By default the watch moves to another member. */
   readonly endsWithoutLeader?: boolean;
+  /**
+   * Ends the watch, as a compaction would, when the cluster has gone back to an earlier revision.
+   * After a restore from a backup, the watch would silently skip changes up to its old revision.
+   */
+  readonly endsAfterRestore?: boolean;
 }
 
 type WatchStream = MessageStream<api.WatchRequest, api.WatchResponse>;
@@ -36,6 +42,8 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
   #stream: WatchStream | undefined;
   #wantsProgress = false;
   #failures = 0;
+  /** The highest revision that the cluster is known to have had. */
+  #highestRevision = 0;
 
   constructor(client: Client, request: Init<api.WatchCreateRequest>, options: WatchOptions = {}) {
     this.#client = client;
@@ -50,7 +58,8 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
     this.#stream?.send({ progressRequest: {} });
   }
 
-  readonly close = (): void => this.#closing.abort();
+  // The default reason is an exception, whose stack costs more than all the rest.
+  readonly close = (): void => this.#closing.abort("closed");
 
   async *[Symbol.asyncIterator](): AsyncGenerator<api.WatchResponse, void> {
     const { signal } = this.#options;
@@ -76,6 +85,7 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
       if (this.#wantsProgress) this.requestProgress();
       for (let answer; (answer = await stream.next()) !== undefined && !signal.aborted; ) {
         if (answer.canceled && stream.report(whyCanceled(answer))) return true;
+        if (answer.created && !answer.canceled) answer = await this.#checkHistory(answer, context);
         this.#advance(answer);
         yield answer;
         if (answer.canceled) return false;
@@ -91,11 +101,31 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
     }
   }
 
+  /** A low revision may also come from a member that lags. A linearizable read tells which. */
+  async #checkHistory(
+    created: api.WatchResponse,
+    context: CallContext,
+  ): Promise<api.WatchResponse> {
+    const highest = this.#highestRevision;
+    if (!this.#options.endsAfterRestore || (created.header?.revision ?? 0) >= highest)
+      return created;
+    const key = this.#request.key?.length ? this.#request.key : FROM_KEY;
+    const { revision } = (await this.#client.call(kv.range, { key, countOnly: true }, context))
+      .header!;
+    if (revision >= highest) return created;
+    const cancelReason = `the cluster has gone back from revision ${highest} to ${revision}`;
+    return { ...created, canceled: true, compactRevision: revision, cancelReason };
+  }
+
   #advance({ header, created, canceled, events }: api.WatchResponse): void {
     this.#failures = 0;
+    // etcd's proxy confirms a shared watch with its start, which the cluster may not have reached.
+    const revision = header?.revision ?? 0;
+    const isEcho = created && revision === this.nextRevision;
+    if (!isEcho) this.#highestRevision = Math.max(this.#highestRevision, revision);
     if (canceled || (created && this.nextRevision !== 0)) return;
     // The header of a response with events may be ahead of the events that are still to come.
-    const reached = events.at(-1)?.kv?.modRevision ?? header?.revision ?? 0;
+    const reached = events.at(-1)?.kv?.modRevision ?? revision;
     this.nextRevision = Math.max(this.nextRevision, reached + 1);
   }
 

@@ -110,7 +110,11 @@ export class GrpcClientCall extends Expiring implements MessageSink {
 
   /** Cancels the call. `onEnd` is called with `status`. */
   cancel(status: GrpcStatus = { code: Code.canceled, message: "context canceled" }): void {
-    this.#giveUp(ErrorCode.cancel, status);
+    const { resets, nowMs } = this.#connection;
+    // When many calls are given up at once, the server is left to end them at their deadlines.
+    const endsAnyway = this.#open && this.#halfClosed && this.deadlineMs !== undefined;
+    if (endsAnyway && !resets.take(nowMs)) this.#end(status, NO_METADATA);
+    else this.#giveUp(ErrorCode.cancel, status);
   }
 
   /** Stops the server after what its window still permits, for a caller that cannot keep up. */

@@ -7,6 +7,7 @@ import {
   ErrorCode,
   errorName,
   type HeaderList,
+  RateLimit,
   type ResetOrigin,
   type Stream,
 } from "../h2/index.ts";
@@ -42,6 +43,8 @@ export class GrpcClientConnection implements ConnectionHandler<GrpcClientCall> {
   readonly options: GrpcClientOptions;
   readonly http: Connection<GrpcClientCall>;
   readonly deadlines: Deadlines;
+  /** Half of the resets for which a member of quord would close the connection. */
+  readonly resets: RateLimit = new RateLimit({ burst: 500, perSecond: 50 });
   readonly #common: readonly EncodedField[];
   readonly #paths = new Map<string, EncodedField>();
   /** The last field of each name of the metadata. Most calls repeat these. */

@@ -17,3 +17,4 @@ export type { KeepaliveOptions, PingPolicy } from "./keepalive.ts";
 export { BufferPool } from "./output.ts";
 export type { Ownership } from "./sender.ts";
 export type { Stream } from "./stream.ts";
+export { RateLimit } from "./limits.ts";
