@@ -45,7 +45,7 @@ export class KvProxy {
     const request = decodeRangeRequest(new Reader(bytes));
     if (!request.serializable) {
       const leased = await this.#options.leasing?.read(request, context);
-      const response = leased ?? (await this.#read(kv.range, bytes, context));
+      const response = this.#isUsable(leased) ? leased : await this.#read(kv.range, bytes, context);
       // A serializable read that follows must not go back behind this one.
       if (this.cache.size > 0) this.cache.invalidate(spanOf(request));
       return response;
@@ -54,7 +54,7 @@ export class KvProxy {
     const name = `${context.metadata?.["token"] ?? ""}\n${bytesToKey(bytes)}`;
     const floor = this.#highestRevision;
     const cached = this.cache.get(name);
-    if (cached !== undefined && (!this.#options.isOrdered || revisionOf(cached) >= floor)) {
+    if (this.#isUsable(cached)) {
       this.hits++;
       return cached;
     }
@@ -72,7 +72,11 @@ export class KvProxy {
     try {
       if (written.length === 0) return await this.#read(method, bytes, context);
       const guarded = this.#options.leasing?.write(op, context);
-      return this.#seen(await (guarded ?? this.#client.forward(method, bytes, context)));
+      const before = this.#highestRevision;
+      const response = await (guarded ?? this.#client.forward(method, bytes, context));
+      // Only a cluster that was restored answers a write with a lower revision than before.
+      if (revisionOf(response) < before) this.#highestRevision = 0;
+      return this.#seen(response);
     } finally {
       // A client whose comparison has failed reads the key again, and needs the new value.
       const stale = this.cache.size === 0 ? [] : [...written, ...(op.requestTxn?.compare ?? [])];
@@ -90,6 +94,11 @@ export class KvProxy {
         throw new StatusError(CODE.unknown, NO_GREATER_REVISION);
       }
     }
+  }
+
+  #isUsable(kept: Uint8Array | undefined): kept is Uint8Array {
+    if (kept === undefined) return false;
+    return !this.#options.isOrdered || revisionOf(kept) >= this.#highestRevision;
   }
 
   #seen(response: Uint8Array): Uint8Array {

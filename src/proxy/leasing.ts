@@ -13,7 +13,7 @@ import {
 } from "../client/index.ts";
 import type { Logger } from "../observe/index.ts";
 import { api, encodeMessage, type Init, type RangeRequest } from "../proto/index.ts";
-import { sleep } from "../timers/index.ts";
+import { every, sleep } from "../timers/index.ts";
 import { statusOf } from "./calls.ts";
 import { type KeyRange, writtenBy } from "./spans.ts";
 
@@ -31,6 +31,8 @@ const { CREATE, LEASE } = api.COMPARE_TARGET;
 interface Tenure {
   readonly session: Session;
   readonly claims: Map<string, { response?: api.RangeResponse }>;
+  /** Up to this header's revision, no claimed key has changed. */
+  progress?: api.ResponseHeader | undefined;
 }
 
 /**
@@ -79,7 +81,13 @@ export class Leasing {
     const claim = tenure.claims.get(bytesToKey(request.key));
     const mayClaim = claim === undefined && tenure.claims.size < KEYS_MAX;
     const response = mayClaim ? await this.#claim(tenure, request.key, context) : claim?.response;
-    return response && encodeMessage(api.RangeResponse, response);
+    if (response === undefined) return undefined;
+    // Clients watch from the revision of a read, so it must not fall behind compactions.
+    const isLater = !mayClaim && (tenure.progress?.revision ?? 0) > response.header!.revision;
+    return encodeMessage(
+      api.RangeResponse,
+      isLater ? { ...response, header: tenure.progress } : response,
+    );
   }
 
   /** Runs a write when no reader owns its keys. Returns the encoded response. */
@@ -102,9 +110,13 @@ export class Leasing {
     const { session, claims } = tenure;
     const all = this.#markers({ key: EMPTY_BYTES, rangeEnd: FROM_KEY });
     const signal = AbortSignal.any([session.signal, closing]);
-    for await (const answer of new Watch(this.#client, all, { signal })) {
+    const watch = new Watch(this.#client, all, { signal, endsAfterRestore: true });
+    const timer = every(RETRY_MS, () => watch.requestProgress());
+    void session.done.then(() => timer.stop());
+    for await (const answer of watch) {
       if (answer.canceled) throw whyCanceled(answer);
       this.#tenure = tenure;
+      if (!answer.created && answer.events.length === 0) tenure.progress = answer.header;
       for (const { type, kv: marker } of answer.events) {
         const { key, value, lease, createRevision } = marker!;
         const name = bytesToKey(key.subarray(this.#prefix.length));

@@ -202,6 +202,9 @@ test("a leased key is read without a member, until another proxy writes it", asy
   );
   process.kill(member.pid, "SIGSTOP");
   assert.equal(await reader.get("leased").finally(() => process.kill(member.pid, "SIGCONT")), "1");
+  const later = BigInt(await direct.put("unrelated", ""));
+  const header = async () => (await reader.call(KV.method.range, { key: bytes("leased") })).header!;
+  await until(async () => (await header()).revision >= later, 20_000);
   await writer.put("leased", "2");
   assert.deepEqual([await writer.get("leased"), await reader.get("leased")], ["2", "2"]);
   await reader.put("leased", "3");
@@ -272,6 +275,22 @@ test("a proxy without members says so, and its watchers go on when one is back",
   const second = await back.put("k", "2");
   await until(() => stream.revisions.length >= 2);
   assert.deepEqual([stream.revisions, await client.get("k")], [[first, second], "2"]);
+});
+
+test("when the cluster goes back to an earlier revision, watches end and new ones work", async (t) => {
+  const [, own] = await using(t, startMember("quord"));
+  const [client] = await using(t, startProxy("grpc-proxy", [own.endpoint]));
+  const stream = new WatchStream(client);
+  await stream.create({ key: bytes("k") });
+  for (let i = 0; i < 3; i++) await client.put("k", "old");
+  await until(() => stream.revisions.length === 3);
+  await own.kill();
+  await using(t, startMember("quord", { ports: own.ports }));
+  await until(() => stream.responses.at(-1)!.compactRevision > 0n, 20_000);
+  await stream.create({ key: bytes("k") });
+  await client.put("k", "new");
+  await until(() => stream.revisions.length === 4);
+  assert.deepEqual(stream.revisions, [2, 3, 4, 2]);
 });
 
 test("TLS works on both sides, and the proxy's certificate may name no user", async (t) => {

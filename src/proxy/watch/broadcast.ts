@@ -36,7 +36,10 @@ export class Broadcast {
     this.from = this.nextRevision = startRevision;
     const { key, rangeEnd } = request;
     const everything = { key, rangeEnd, startRevision, prevKv: true, progressNotify: true };
-    this.#watch = new Watch(client, everything, { metadata: metadataOf(token) });
+    this.#watch = new Watch(client, everything, {
+      metadata: metadataOf(token),
+      endsAfterRestore: true,
+    });
   }
 
   add(watcher: Watcher): void {

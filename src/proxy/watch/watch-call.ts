@@ -34,7 +34,7 @@ export class WatchCall implements Sink {
   readonly #watchers = new Map<bigint, Watcher>();
   readonly #parked = new Set<Watcher>();
   #nextId = 0n;
-  /** The header with the highest revision so far. */
+  /** The newest header so far. */
   #header: api.ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
   /** The highest revision that the client may take as reached by one of its watches. */
   #toldRevision = 0;
@@ -112,15 +112,16 @@ export class WatchCall implements Sink {
   #create(request: WatchCreateRequest, verdict: api.ResponseHeader | string): void {
     if (!this.#call.isOpen) return;
     if (typeof verdict === "string") return this.#refuse(verdict);
-    this.#see(verdict);
+    this.#header = verdict;
     const { from, to } = spanOf(request);
     if (request.startRevision < 0) return this.#refuse(fail("compacted").message);
     if (from >= to) return this.#refuse("mvcc: watcher range is empty");
     if (request.watchId !== 0n && this.#watchers.has(request.watchId)) {
       return this.#refuse("mvcc: duplicate watch ID provided on the WatchStream");
     }
-    const id = request.watchId === 0n ? this.#freeId() : request.watchId;
     const subject = { token: tokenOf(this.#call), request };
+    if (!this.#groups.hasRoomFor(subject)) return this.#refuse(fail("tooManyRequests").message);
+    const id = request.watchId === 0n ? this.#freeId() : request.watchId;
     const revision = this.#groups.currentRevision(subject, verdict);
     const nextRevision = request.startRevision || revision + 1;
     const idField = encodeWatchIdField(id);
@@ -143,7 +144,9 @@ export class WatchCall implements Sink {
   #cancel(id: bigint): void {
     const watcher = this.#watchers.get(id);
     if (watcher === undefined) return;
-    this.#remove(watcher);
+    this.#watchers.delete(id);
+    this.#parked.delete(watcher);
+    this.#groups.leave(watcher);
     this.#reply(watcher.idField, { header: this.#header, canceled: true });
   }
 
@@ -211,18 +214,14 @@ export class WatchCall implements Sink {
     this.#parked.clear();
   }
 
-  #remove(watcher: Watcher): void {
-    this.#watchers.delete(watcher.id);
-    this.#parked.delete(watcher);
-    this.#groups.leave(watcher);
-  }
-
   #end(status: GrpcStatus): void {
     this.#call.end(status);
     this.#close();
   }
 
   #close(): void {
-    for (const watcher of this.#watchers.values()) this.#remove(watcher);
+    this.#groups.leaveSoon(this.#watchers.values());
+    this.#watchers.clear();
+    this.#parked.clear();
   }
 }

@@ -14,6 +14,10 @@ const MERGE_MS = 250;
 /** Every broadcast asks for its progress this often, so that it resumes behind compactions. */
 const REFRESH_TICKS = 40;
 
+/** A group takes about 25 KB. A watch that would begin another one is refused. */
+const GROUPS_MAX = 50_000;
+const LEAVES_PER_TURN = 100;
+
 type Subject = Pick<Watcher, "token" | "request">;
 
 /**
@@ -30,6 +34,7 @@ export class WatchGroups implements BroadcastEvents {
   readonly #groups = new Map<string, Set<Broadcast>>();
   readonly #checks = new Batches<api.TxnResponse>();
   readonly #timer: Timer = every(MERGE_MS, () => this.#tick()).unref();
+  readonly #leaving: Watcher[] = [];
   #ticks = 0;
 
   constructor(client: Client) {
@@ -45,20 +50,22 @@ export class WatchGroups implements BroadcastEvents {
   /**
    * Asks a member whether a caller may read a range now: the rights of a token may have changed
    * since its broadcast began. Members check both branches of a transaction, so the range is not
-   * read. Resolves with the member's header, and rejects with `StatusError`.
+   * read. Resolves with a linearizable header, and rejects with `StatusError`.
    */
   async check(subject: Subject): Promise<api.ResponseHeader> {
     const { key, rangeEnd } = subject.request;
     // A watch may have an empty key, but a range may not.
-    const failure = [
-      { requestRange: { key: key.length > 0 ? key : FROM_KEY, rangeEnd, serializable: true } },
-    ];
+    const failure = [{ requestRange: { key: key.length > 0 ? key : FROM_KEY, rangeEnd } }];
     const context = { metadata: metadataOf(subject.token) };
     const ask = (): Promise<api.TxnResponse> => this.#client.call(CHECK, { failure }, context);
     return (await this.#checks.ask(groupOf(subject), ask)).header!;
   }
 
-  /** The revision for a watcher that starts now. Its member may lag behind a broadcast's. */
+  hasRoomFor(subject: Subject): boolean {
+    return this.#groups.size < GROUPS_MAX || this.#groups.has(groupOf(subject));
+  }
+
+  /** The revision for a watcher that starts now. A broadcast may have gone on since the check. */
   currentRevision(subject: Subject, { revision }: api.ResponseHeader): number {
     const group = [...(this.#groups.get(groupOf(subject)) ?? [])];
     return group.reduce((highest, { from }) => Math.max(highest, from - 1), revision);
@@ -88,6 +95,17 @@ export class WatchGroups implements BroadcastEvents {
     if (broadcast?.watchers.size === 0) this.#dissolve(broadcast);
   }
 
+  /** For the watchers of a client that has gone. Thousands in one turn would delay other clients. */
+  leaveSoon(watchers: Iterable<Watcher>): void {
+    const wasIdle = this.#leaving.length === 0;
+    for (const watcher of watchers) this.#leaving.push(watcher);
+    const slice = (): void => {
+      for (const watcher of this.#leaving.splice(-LEAVES_PER_TURN)) this.leave(watcher);
+      if (this.#leaving.length > 0) setImmediate(slice);
+    };
+    if (wasIdle && this.#leaving.length > 0) setImmediate(slice);
+  }
+
   close(): void {
     this.#timer.stop();
   }
@@ -105,8 +123,13 @@ export class WatchGroups implements BroadcastEvents {
   }
 
   ended(broadcast: Broadcast, cause: api.WatchResponse | StatusError): void {
+    // A member gives no reason for a compaction. `Watch` gives one for a restore.
+    const isRestore =
+      "cancelReason" in cause && cause.compactRevision > 0 && cause.cancelReason !== "";
+    if (isRestore) this.compactRevision = 0;
     for (const watcher of this.#dissolve(broadcast)) {
       if (cause instanceof StatusError) watcher.sink.failed(cause);
+      else if (isRestore) watcher.sink.canceled(watcher, cause);
       else if (isStaleToken(cause.cancelReason)) {
         // Only the client can get a new token. It does so when it opens its stream again.
         watcher.sink.failed(
