@@ -35,6 +35,11 @@ export function rangeOf(keys: Keys): KeyRange {
   return compareBytes(rangeEnd, FROM_KEY) <= 0 ? NO_KEYS : { key, rangeEnd };
 }
 
+/** Other clients have this option. Ignoring it would touch one key where the caller meant many. */
+export function refusePrefixOption(options: object): void {
+  if ("prefix" in options) throw new TypeError('write { prefix: "…" } in place of the key');
+}
+
 const orFirst = (key: Uint8Array): Uint8Array => (key.length > 0 ? key : FROM_KEY);
 
 export function putRequest(key: Bytes, value: Bytes, options: PutOptions): Init<api.PutRequest> {

@@ -1,4 +1,4 @@
-import { isStaleToken, SessionExpired, StatusError } from "../client/index.ts";
+import { isStaleToken, SessionExpired, StatusError, UNREACHABLE } from "../client/index.ts";
 import { CODE, errorNames, fail } from "../proto/index.ts";
 import {
   AuthError,
@@ -29,7 +29,8 @@ export function publicError(error: unknown, { isWrite } = { isWrite: false }): u
   if (name === "leaseNotFound") return new LeaseLostError(message, code);
   if (name === "authFailed" || isStaleToken(message)) return new AuthError(message, code);
   if (name === "tooManyRequests") return new ResourceExhaustedError(message, code);
-  const wasRefused = name === "noLeader" || name === "proposalDropped";
+  const wasRefused =
+    name === "noLeader" || name === "proposalDropped" || message.startsWith(UNREACHABLE);
   const mayHaveApplied = isWrite && !error.isUnprocessed && !wasRefused;
   if (code === CODE.deadlineExceeded) {
     const last = error.cause instanceof StatusError ? ` after: ${error.cause.message}` : "";

@@ -6,7 +6,7 @@ import { ttlOf } from "./arguments.ts";
 import type { Core, Lifetime } from "./core.ts";
 
 /** A program that ends does not wait longer for a cluster that is away. */
-const REVOKE_MS = 2_000;
+export const REVOKE_MS = 2_000;
 
 export class KeptLease implements Lease {
   readonly id: bigint;

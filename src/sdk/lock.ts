@@ -7,7 +7,7 @@ import type { Leadership, LeaseOptions, Session } from "./api/leases.ts";
 import type { Comparison } from "./api/txn.ts";
 import { bytesOf, ttlOf } from "./arguments.ts";
 import type { Core } from "./core.ts";
-import { KeptLease } from "./lease.ts";
+import { KeptLease, REVOKE_MS } from "./lease.ts";
 import { compare, op } from "./operations.ts";
 import { TxnBuilder } from "./txn.ts";
 
@@ -124,7 +124,8 @@ class HeldLock implements Leadership {
   }
 
   release(): Promise<void> {
-    return this.#end(new ClosedError("the lock was released", CODE.canceled));
+    const left = this.#end(new ClosedError("the lock was released", CODE.canceled));
+    return this.#parts.core.wait(left, { timeoutMs: REVOKE_MS }).catch(() => {});
   }
 
   [Symbol.asyncDispose](): Promise<void> {

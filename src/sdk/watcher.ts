@@ -1,10 +1,10 @@
 import { bytesToText } from "../base/index.ts";
 import { Watch, whyCanceled } from "../client/index.ts";
-import { api, CODE, fail } from "../proto/index.ts";
+import { api, fail } from "../proto/index.ts";
 import { every } from "../timers/index.ts";
 import { CompactedError } from "./api/errors.ts";
 import type { Watcher, WatchEvent, WatchOptions } from "./api/watch.ts";
-import { type KeyRange, wholeNumber } from "./arguments.ts";
+import { type KeyRange, refusePrefixOption, wholeNumber } from "./arguments.ts";
 import type { Core, Lifetime } from "./core.ts";
 import { entryOf } from "./entry.ts";
 import { read } from "./range.ts";
@@ -24,6 +24,9 @@ export class ResumingWatcher implements Watcher {
 
   constructor(core: Core, keys: KeyRange, options: WatchOptions) {
     wholeNumber(options.fromRevision, "fromRevision", 1);
+    refusePrefixOption(options);
+    if (options.only && !(options.only in FILTERS))
+      throw new TypeError('only must be "put" or "delete"');
     this.#core = core;
     this.#keys = keys;
     this.#options = options;
@@ -70,13 +73,9 @@ export class ResumingWatcher implements Watcher {
     try {
       const startRevision = fromRevision ?? (await this.#now()) + 1;
       const request = { ...this.#keys, startRevision, prevKv, filters: only && FILTERS[only] };
-      watch = new Watch(this.#core.rpc, request, { signal });
-      let highest = 0;
+      watch = new Watch(this.#core.rpc, request, { signal, endsAfterRestore: true });
       for await (const response of watch) {
         if (response.canceled) throw cancellation(response);
-        const revision = response.header?.revision ?? 0;
-        if (response.created && revision < highest) await this.#checkHistory(highest);
-        highest = Math.max(highest, revision);
         yield response;
       }
     } catch (error) {
@@ -93,23 +92,13 @@ export class ResumingWatcher implements Watcher {
     this.#core.beforeWrites(answer);
     return (await answer).header!.revision;
   }
-
-  /** After a restore from a backup, the watch would silently skip changes up to its old revision. */
-  async #checkHistory(seen: number): Promise<void> {
-    const now = await this.#now();
-    if (now >= seen) return;
-    throw new CompactedError(
-      `the cluster has gone back from revision ${seen} to ${now}`,
-      CODE.outOfRange,
-    );
-  }
 }
 
 function cancellation(response: api.WatchResponse): Error {
   const { code, message } = fail("compacted");
-  const { compactRevision } = response;
+  const { compactRevision, cancelReason } = response;
   return compactRevision > 0
-    ? new CompactedError(message, code, compactRevision)
+    ? new CompactedError(cancelReason || message, code, compactRevision)
     : whyCanceled(response);
 }
 

@@ -56,6 +56,10 @@ test("a configuration changes atomically, and only to valid states", async (t) =
 
 test("one key may hold the whole configuration, and no key reaches a prototype", async (t) => {
   const client = clientOf(t, member);
+  await client.put("wholesale/id", "12345678901234567890");
+  assert.deepEqual((await watchConfig(client, "wholesale", z.unknown())).value, {
+    id: "12345678901234567890",
+  });
   await client.putJson("whole", { min: 1, max: 1 });
   assert.deepEqual((await watchConfig(client, "whole", Pool)).value, { min: 1, max: 1 });
   await client.put("odd/__proto__/x", "1");

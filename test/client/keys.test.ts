@@ -176,6 +176,25 @@ test("a signal ends calls and watches with its reason; close ends them quietly",
   await assert.rejects(client.get("s"), ClosedError);
 });
 
+test("thousands of aborted calls cost another call nothing", async (t) => {
+  const line = await Line.to(t, member);
+  const client = clientOf(t, line);
+  await client.get("k");
+  const stop = new AbortController();
+  const other = client.put("k", "1");
+  const aborted = Array.from({ length: 2_000 }, () => client.put("k", "", { signal: stop.signal }));
+  stop.abort();
+  await Promise.all([other, client.get("k"), Promise.allSettled(aborted)]);
+  assert.equal(line.connections, 1);
+});
+
+test("more watches than a member permits on one connection block nothing", async (t) => {
+  const client = clientOf(t, await oneMember(["--max-concurrent-streams=5"]));
+  const watchers = Array.from({ length: 12 }, () => client.watch("k", { fromRevision: 1 }));
+  await client.put("k", "1");
+  for (const watcher of watchers.toReversed()) assert.equal((await take(watcher, 1)).length, 1);
+});
+
 test("errors are classes with etcd's codes and texts", async (t) => {
   const client = clientOf(t, member);
   await assert.rejects(
@@ -219,6 +238,9 @@ test("wrong arguments from JavaScript are refused with their cause", async (t) =
   await assert.rejects(client.put("k", wrong(1)), /the value must be a string or a Uint8Array/);
   await assert.rejects(client.delete(wrong({ prefix: undefined })), /prefix must be/);
   await assert.rejects(client.delete(wrong({ from: "a", to: undefined })), /to must be/);
+  await assert.rejects(client.delete("k", wrong({ prefix: true })), /in place of the key/);
+  assert.throws(() => client.watch("k", wrong({ prefix: true })), /in place of the key/);
+  assert.throws(() => client.watch("k", { only: wrong("PUT") }), /only must be/);
   await assert.rejects(client.lease(wrong(5)), /\{ ttl: seconds \}/);
 });
 

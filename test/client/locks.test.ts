@@ -13,6 +13,7 @@ import { Lease } from "../lib/api.ts";
 import { ctlProgram, peer } from "../lib/binaries.ts";
 import { run } from "../lib/processes.ts";
 import { until } from "../lib/until.ts";
+import { watchersAt } from "../proxy/app.ts";
 import { clientOf, Line, oneMember } from "./stage.ts";
 
 const member = await oneMember();
@@ -74,6 +75,7 @@ test("a waiter that gives up, at any moment, leaves no key behind", async (t) =>
   }
   await until(async () => (await client.count({ prefix: "busy/" })) === 1);
   assert.ok(session.isAlive);
+  await until(async () => (await watchersAt(member)) === 1, 20_000);
 });
 
 test("a holder that is cut off knows it before the next has the lock, and its writes fail", async (t) => {

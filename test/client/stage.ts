@@ -47,6 +47,10 @@ export class Line {
     return line;
   }
 
+  get connections(): number {
+    return this.#sockets.size / 2;
+  }
+
   cut(): void {
     this.#isCut = true;
   }

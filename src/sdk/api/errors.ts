@@ -71,7 +71,7 @@ export class LockLostError extends QuordError {
   override readonly name = "LockLostError";
 }
 
-/** This program has closed the client, or ended the lease or the lock. */
+/** This program has ended the client, the lease or the lock. A write under way may still apply. */
 export class ClosedError extends QuordError {
   override readonly name = "ClosedError";
 }

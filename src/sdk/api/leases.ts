@@ -42,7 +42,7 @@ export interface Lock extends AsyncDisposable {
   readonly isHeld: boolean;
   /** Aborts with `LockLostError`, or with `ClosedError` after `release`. */
   readonly signal: AbortSignal;
-  /** Never rejects: if no member answers, the lock ends with its lease. */
+  /** Never rejects, and waits at most 2 s. The lock ends with its lease at the latest. */
   release(): Promise<void>;
 }
 

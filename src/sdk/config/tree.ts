@@ -30,7 +30,9 @@ export function treeOf(subject: string, texts: Texts, parse: (text: string) => u
   );
 }
 
+/** An id with more digits than a number holds stays text. */
 export function jsonOrText(text: string): unknown {
+  if (/^\s*-?\d+\s*$/.test(text) && !Number.isSafeInteger(Number(text))) return text;
   try {
     return parseJson(text);
   } catch {

@@ -160,10 +160,11 @@ class Follower<T> implements LiveConfig<T> {
   }
 }
 
+/** A prefix that ends within a word takes whole names only: `shop/a`, but not `shopping/a`. */
 function snapshotOf({ entries, revision }: State, prefix: string): Snapshot {
-  const pairs = Array.from(entries.values(), ({ key, bytes }) => [
-    key.slice(prefix.length),
-    utf8Of(key, bytes),
-  ]);
+  const isWord = /[\p{L}\p{N}]$/u.test(prefix);
+  const pairs = [...entries.values()]
+    .filter(({ key }) => !isWord || `${key}/`.startsWith(`${prefix}/`))
+    .map(({ key, bytes }) => [key.slice(prefix.length), utf8Of(key, bytes)]);
   return { revision, texts: Object.fromEntries(pairs) };
 }
