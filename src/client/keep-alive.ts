@@ -51,6 +51,7 @@ export async function* keepAlive(
   const goesOn = (): boolean => !expiry.expired && signal?.aborted !== true && !client.isClosed;
   while (goesOn()) {
     const attempt = new AbortController();
+    let pauseMs = RETRY_MS;
     let stream: Renewals | undefined;
     try {
       const context = { requireLeader: true, signal: attempt.signal };
@@ -65,6 +66,7 @@ export async function* keepAlive(
         if (answer.TTL <= 0) return;
         const [ttlMs, tookMs] = [answer.TTL * 1_000, performance.now() - sentAt];
         expiry = Deadline.in(ttlMs - tookMs);
+        pauseMs = 0;
         yield { ...answer, expiry };
         // If the stream breaks during the pause, the lease is renewed elsewhere at once.
         next = answerOn(stream);
@@ -74,7 +76,7 @@ export async function* keepAlive(
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       if (goesOn()) stream?.report(error);
-      await sleep(Math.min(RETRY_MS, expiry.remainingMs!), signal);
+      await sleep(Math.min(pauseMs, expiry.remainingMs!), signal);
     } finally {
       attempt.abort();
     }

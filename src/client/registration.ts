@@ -92,8 +92,9 @@ export class Registration {
       } catch (error) {
         if (!(error instanceof StatusError)) throw error;
         if (error.is("leaseNotFound")) this.#session?.close();
-        if (!signal.aborted) this.#options.onError(error);
+        else if (!signal.aborted) this.#options.onError(error);
         this.#stored.abort();
+        if (error.is("leaseNotFound")) continue;
         await sleep(error.isOutage ? RETRY_MS : heartbeatMs, signal);
       }
     }

@@ -35,9 +35,19 @@ export function rangeOf(keys: Keys): KeyRange {
   return compareBytes(rangeEnd, FROM_KEY) <= 0 ? NO_KEYS : { key, rangeEnd };
 }
 
-/** Other clients have this option. Ignoring it would touch one key where the caller meant many. */
-export function refusePrefixOption(options: object): void {
-  if ("prefix" in options) throw new TypeError('write { prefix: "…" } in place of the key');
+/** A misspelled option would silently store a key without its TTL, or connect without its user. */
+export function checkNames(options: object, known: readonly string[]): void {
+  if (typeof options !== "object")
+    throw new TypeError(`options are an object with ${known.join(", ")}`);
+  const unknown = Object.keys(options).find((name) => !known.includes(name));
+  if (unknown === "prefix") throw new TypeError('write { prefix: "…" } in place of the key');
+  if (unknown !== undefined)
+    throw new TypeError(`unknown option ${unknown}; there are ${known.join(", ")}`);
+}
+
+/** The same for the options of a call, which include `CallOptions`. */
+export function checkOptions<T extends object>(options: T, ...known: (keyof T & string)[]): void {
+  checkNames(options, [...known, "signal", "timeoutMs"]);
 }
 
 const orFirst = (key: Uint8Array): Uint8Array => (key.length > 0 ? key : FROM_KEY);
@@ -62,6 +72,5 @@ export function duration(ms: number, name: string): number {
 }
 
 export function ttlOf(options: { readonly ttl?: number | undefined }): number {
-  if (typeof options !== "object") throw new TypeError("the TTL is an option: { ttl: seconds }");
   return wholeNumber(options.ttl ?? TTL_SECONDS, "ttl", 1);
 }

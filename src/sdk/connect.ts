@@ -2,7 +2,7 @@ import { type ClientTls, dial, kv, parseEndpoint, Client as RpcClient } from "..
 import { readTlsFiles, Reloaded } from "../net/index.ts";
 import type { Client, ConnectOptions, TlsOptions } from "./api/client.ts";
 import type { CallOptions } from "./api/keys.ts";
-import { duration, wholeNumber } from "./arguments.ts";
+import { checkNames, duration, wholeNumber } from "./arguments.ts";
 import { Core } from "./core.ts";
 import { Space } from "./space.ts";
 
@@ -60,13 +60,6 @@ function endpointsOf(options: ConnectOptions | undefined): string[] {
       throw new TypeError(`the endpoint ${endpoint} would not use tls`);
   }
   return endpoints;
-}
-
-/** A misspelled option would silently connect without its user or its certificate. */
-function checkNames(options: object, known: readonly string[]): void {
-  const unknown = Object.keys(options).find((name) => !known.includes(name));
-  if (unknown !== undefined)
-    throw new TypeError(`unknown option ${unknown}; there are ${known.join(", ")}`);
 }
 
 function tlsOf(options: TlsOptions): Reloaded<ClientTls> {

@@ -2,7 +2,7 @@ import { type CallContext, type Client, Deadline, type Unary, within } from "../
 import { CODE, type Init } from "../proto/index.ts";
 import { ClosedError } from "./api/errors.ts";
 import type { CallOptions, ReadOptions } from "./api/keys.ts";
-import { duration, refusePrefixOption } from "./arguments.ts";
+import { duration } from "./arguments.ts";
 import { publicError } from "./failures.ts";
 
 /** What a client shares with its namespaces. */
@@ -41,7 +41,6 @@ export class Core {
   }
 
   async call<Q, R>(method: Unary<Q, R>, request: Init<Q>, options: ReadOptions): Promise<R> {
-    refusePrefixOption(options);
     const context = this.contextOf(options);
     const isWrite = method.retry === "once";
     const { barriers } = this.#shared;

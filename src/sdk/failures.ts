@@ -34,7 +34,11 @@ export function publicError(error: unknown, { isWrite } = { isWrite: false }): u
   const mayHaveApplied = isWrite && !error.isUnprocessed && !wasRefused;
   if (code === CODE.deadlineExceeded) {
     const last = error.cause instanceof StatusError ? ` after: ${error.cause.message}` : "";
-    return new TimeoutError(message + last, code, mayHaveApplied);
+    const text = message.replace(
+      /^latest balancer error: .*?desc = "(.*)"$/s,
+      `timed out, ${UNREACHABLE}: $1`,
+    );
+    return new TimeoutError(text + last, code, mayHaveApplied);
   }
   if (wasRefused || error.isOutage || code === CODE.unavailable || code === CODE.internal) {
     return new UnavailableError(message, code, mayHaveApplied);

@@ -2,7 +2,7 @@ import { Deadline, Session } from "../client/index.ts";
 import { CODE } from "../proto/index.ts";
 import { ClosedError, LeaseLostError } from "./api/errors.ts";
 import type { Lease, LeaseOptions } from "./api/leases.ts";
-import { ttlOf } from "./arguments.ts";
+import { checkOptions, ttlOf } from "./arguments.ts";
 import type { Core, Lifetime } from "./core.ts";
 
 /** A program that ends does not wait longer for a cluster that is away. */
@@ -34,6 +34,7 @@ export class KeptLease implements Lease {
   }
 
   static async grant(core: Core, options: LeaseOptions): Promise<KeptLease> {
+    checkOptions(options, "ttl");
     let session: Session | undefined;
     try {
       session = await Session.open(core.rpc, ttlOf(options), core.contextOf(options));

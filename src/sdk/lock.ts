@@ -5,7 +5,7 @@ import { ClosedError, LeaseLostError, LockLostError } from "./api/errors.ts";
 import type { Bytes, CallOptions } from "./api/keys.ts";
 import type { Leadership, LeaseOptions, Session } from "./api/leases.ts";
 import type { Comparison } from "./api/txn.ts";
-import { bytesOf, ttlOf } from "./arguments.ts";
+import { bytesOf, checkOptions, ttlOf } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { KeptLease, REVOKE_MS } from "./lease.ts";
 import { compare, op } from "./operations.ts";
@@ -28,6 +28,7 @@ export async function acquire(
   wish: Wish,
   options: LeaseOptions,
 ): Promise<Leadership | undefined> {
+  checkOptions(options, "ttl");
   const ttl = ttlOf(options);
   const timeoutMs = options.timeoutMs ?? (wish.waits ? Infinity : undefined);
   const { signal, close } = core.lifetime(options.signal);

@@ -1,7 +1,7 @@
 import { api, type Init } from "../proto/index.ts";
 import type { Keys } from "./api/keys.ts";
 import type { Comparisons, Operations, Relation, Txn } from "./api/txn.ts";
-import { bytesOf, putRequest, rangeOf, wholeNumber } from "./arguments.ts";
+import { bytesOf, checkNames, putRequest, rangeOf, wholeNumber } from "./arguments.ts";
 import { deleteResult, entryOf, firstEntry, putResult } from "./entry.ts";
 import type { Condition, Step, TxnBuilder } from "./txn.ts";
 
@@ -56,7 +56,7 @@ export const op: Operations = {
     ),
   count: (keys) => reading({ ...rangeOf(keys), countOnly: true }, ({ count }) => count),
   put: (key, value, options = {}) => {
-    if ("ttl" in options) throw new TypeError("a put in a transaction takes a lease, not a ttl");
+    checkNames(options, ["lease", "previous"]);
     const requestPut = putRequest(key, value, options);
     return step({ requestPut }, ({ responsePut }, revision) => putResult(responsePut!, revision));
   },

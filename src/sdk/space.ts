@@ -18,7 +18,7 @@ import type { Leadership, Lease, LeaseOptions, Lock, Session } from "./api/lease
 import type { Schema } from "./api/schema.ts";
 import type { Txn } from "./api/txn.ts";
 import type { Watcher, WatchOptions } from "./api/watch.ts";
-import { bytesOf, putRequest, rangeOf, ttlOf } from "./arguments.ts";
+import { bytesOf, checkOptions, putRequest, rangeOf, ttlOf } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { deleteResult, firstEntry, putResult } from "./entry.ts";
 import { readJson } from "./json.ts";
@@ -42,6 +42,7 @@ export class Space implements KeySpace {
   }
 
   async get(key: Bytes, options: ReadOptions = {}): Promise<Entry | undefined> {
+    checkOptions(options, "revision", "serializable");
     return firstEntry(await read(this.#core, { key: bytesOf(key, "the key") }, options));
   }
 
@@ -50,14 +51,17 @@ export class Space implements KeySpace {
   }
 
   range(keys: Keys, options: RangeOptions = {}): Range {
+    checkOptions(options, "revision", "serializable", "pageSize", "limit", "keysOnly");
     return new PagedRange(this.#core, rangeOf(keys), options);
   }
 
   async count(keys: Keys, options: ReadOptions = {}): Promise<number> {
+    checkOptions(options, "revision", "serializable");
     return (await read(this.#core, { ...rangeOf(keys), countOnly: true }, options)).count;
   }
 
   async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutResult> {
+    checkOptions(options, "lease", "ttl", "previous");
     let request = putRequest(key, value, options);
     if (options.ttl !== undefined) {
       if (options.lease !== undefined) throw new TypeError("a key has a ttl or a lease, not both");
@@ -71,14 +75,15 @@ export class Space implements KeySpace {
   async putJson(
     key: Bytes,
     value: unknown,
-    options: PutOptions & { readonly schema?: Schema } = {},
+    { schema, ...options }: PutOptions & { readonly schema?: Schema } = {},
   ): Promise<PutResult> {
     const text = JSON.stringify(value);
-    if (options.schema) await readJson(bytesToText(bytesOf(key, "the key")), text, options.schema);
+    if (schema) await readJson(bytesToText(bytesOf(key, "the key")), text, schema);
     return this.put(key, text, options);
   }
 
   async delete(keys: Keys, options: DeleteOptions = {}): Promise<DeleteResult> {
+    checkOptions(options, "previous");
     const request = { ...rangeOf(keys), prevKv: options.previous };
     const response = await this.#core.call(kv.deleteRange, request, options);
     return deleteResult(response, response.header!.revision);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import { op, TimeoutError, watchConfig } from "../../src/sdk/index.ts";
 import { freshDir } from "../lib/processes.ts";
@@ -35,13 +36,13 @@ test("a configuration changes atomically, and only to valid states", async (t) =
   const { revision } = await set(5, 9);
   await client.put("app/pool/max", "3");
   await client.put("app/pool", "{}");
-  await until(() => told.length === 3);
+  await config.sync();
   assert.deepEqual([config.value.pool, config.revision], [{ min: 5, max: 9 }, revision]);
   await client
     .txn()
     .do(op.delete("app/pool"), op.put("app/pool/min", "3"), op.put("app/name", "plain text"))
     .commit();
-  await until(() => told.length === 4);
+  await config.sync();
   assert.deepEqual(told, [
     "none 5 9",
     "min > max",
@@ -65,6 +66,17 @@ test("one key may hold the whole configuration, and no key reaches a prototype",
   await client.put("odd/__proto__/x", "1");
   const { value } = await watchConfig(client, "odd/", z.unknown(), { values: "text" });
   assert.deepEqual([JSON.stringify(value), "x" in {}], ['{"__proto__":{"x":"1"}}', false]);
+});
+
+test("sync waits for puts and deletes that are still being checked", async (t) => {
+  const client = clientOf(t, member);
+  const slow = z.unknown().refine(() => sleep(20, true));
+  const config = await watchConfig(client, "slow/", slow);
+  for (const key of ["a", "b"]) await client.put(`slow/${key}`, "1");
+  await client.delete("slow/a");
+  await client.put("elsewhere", "");
+  await config.sync();
+  assert.deepEqual(config.value, { b: 1 });
 });
 
 test("a value in another encoding is refused, not misread", async (t) => {

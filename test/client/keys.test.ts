@@ -241,7 +241,8 @@ test("wrong arguments from JavaScript are refused with their cause", async (t) =
   await assert.rejects(client.delete("k", wrong({ prefix: true })), /in place of the key/);
   assert.throws(() => client.watch("k", wrong({ prefix: true })), /in place of the key/);
   assert.throws(() => client.watch("k", { only: wrong("PUT") }), /only must be/);
-  await assert.rejects(client.lease(wrong(5)), /\{ ttl: seconds \}/);
+  await assert.rejects(client.lease(wrong(5)), /options are an object with ttl/);
+  await assert.rejects(client.put("k", "v", wrong({ TTL: 5 })), /unknown option TTL/);
 });
 
 test("a watch says so when the cluster has gone back to an earlier revision", async (t) => {

@@ -30,7 +30,7 @@ test("a consumer follows the instances, and picks them in turn", async (t) => {
   await until(() => service.instances.length === 2);
   assert.notEqual(service.pick(), service.pick());
   await b.close();
-  await until(() => told.length === 4);
+  await service.sync();
   assert.deepEqual(told, ["b:1", "ValidationError", "a:1,b:1", "a:1"]);
 });
 

@@ -1,11 +1,13 @@
 import { isDeepStrictEqual } from "node:util";
 import type { KeySpace } from "../api/client.ts";
 import { UnavailableError, ValidationError } from "../api/errors.ts";
+import type { CallOptions } from "../api/keys.ts";
 import type { Schema } from "../api/schema.ts";
-import type { Lifetime } from "../core.ts";
+import { checkOptions } from "../arguments.ts";
+import type { Core, Lifetime } from "../core.ts";
 import { notify, warn } from "../failures.ts";
 import { checkSchema, utf8Of, validate } from "../json.ts";
-import { mirror, type State } from "../mirror.ts";
+import { Mirror, type State } from "../mirror.ts";
 import { Space } from "../space.ts";
 import { CacheFile, type Snapshot } from "./cache-file.ts";
 import { deepFreeze, jsonOrText, treeOf } from "./tree.ts";
@@ -38,6 +40,8 @@ export interface LiveConfig<T> extends AsyncDisposable {
   readonly revision: number;
   /** Whether `value` still comes from the cache file. */
   readonly isCached: boolean;
+  /** Waits until the cluster's present state is taken or rejected, as after a write of your own. */
+  sync(options?: CallOptions): Promise<void>;
   /** Stops following. `value` stays readable. */
   close(): Promise<void>;
 }
@@ -54,7 +58,8 @@ export async function watchConfig<T>(
   options: ConfigOptions<NoInfer<T>> = {},
 ): Promise<LiveConfig<T>> {
   checkSchema(schema);
-  const config = new Follower(client, prefix, schema, options);
+  checkOptions(options, "onChange", "onReject", "onError", "cacheFile", "values");
+  const config = new Follower(Space.coreOf(client), prefix, schema, options);
   try {
     await config.start();
     return config;
@@ -68,7 +73,8 @@ class Follower<T> implements LiveConfig<T> {
   value!: T;
   revision = 0;
   isCached = false;
-  readonly #client: KeySpace;
+  readonly #core: Core;
+  readonly #mirror: Mirror;
   readonly #prefix: string;
   readonly #schema: Schema<T>;
   readonly #options: ConfigOptions<T>;
@@ -78,15 +84,16 @@ class Follower<T> implements LiveConfig<T> {
   #starting: PromiseWithResolvers<void> | undefined = Promise.withResolvers();
   #texts: Snapshot["texts"] | undefined;
 
-  constructor(client: KeySpace, prefix: string, schema: Schema<T>, options: ConfigOptions<T>) {
+  constructor(core: Core, prefix: string, schema: Schema<T>, options: ConfigOptions<T>) {
     const { cacheFile, signal, onError = warn } = options;
-    this.#client = client;
+    this.#core = core;
     this.#prefix = prefix;
     this.#schema = schema;
     this.#options = options;
     if (cacheFile)
       this.#cache = new CacheFile(cacheFile, prefix, (error) => notify(onError, error));
-    this.#life = Space.coreOf(client).lifetime(signal, async () => this.#cache?.saved);
+    this.#life = core.lifetime(signal, async () => this.#cache?.saved);
+    this.#mirror = new Mirror(core, prefix, this.#life.signal);
   }
 
   async start(): Promise<void> {
@@ -101,13 +108,17 @@ class Follower<T> implements LiveConfig<T> {
       timeoutMs: this.isCached ? (timeoutMs ?? START_WITH_CACHE_MS) : Infinity,
     };
     try {
-      await Space.coreOf(this.#client).wait(this.#starting!.promise, limits);
+      await this.#core.wait(this.#starting!.promise, limits);
       await this.#cache?.saved;
     } catch (error) {
       const cacheHelps = error instanceof UnavailableError || error instanceof ValidationError;
       if (!this.isCached || !cacheHelps) throw error;
     }
     this.#starting = undefined;
+  }
+
+  sync(options?: CallOptions): Promise<void> {
+    return this.#mirror.sync(options);
   }
 
   close(): Promise<void> {
@@ -121,11 +132,7 @@ class Follower<T> implements LiveConfig<T> {
   async #follow(): Promise<void> {
     const timeoutMs = this.isCached ? undefined : this.#options.timeoutMs;
     const onError = (error: Error): void => this.#report(error, 0);
-    for await (const state of mirror(this.#client, this.#prefix, {
-      signal: this.#life.signal,
-      timeoutMs,
-      onError,
-    })) {
+    for await (const state of this.#mirror.states(timeoutMs, onError)) {
       try {
         await this.#adopt(snapshotOf(state, this.#prefix), { isCached: false });
         this.#starting?.resolve();

@@ -2,10 +2,11 @@ import { isDeepStrictEqual } from "node:util";
 import { decodeEndpoint } from "../../client/index.ts";
 import type { KeySpace } from "../api/client.ts";
 import type { CallOptions, Entry } from "../api/keys.ts";
+import { checkOptions } from "../arguments.ts";
 import type { Core, Lifetime } from "../core.ts";
 import { notify, warn } from "../failures.ts";
 import { invalid } from "../json.ts";
-import { mirror, type State } from "../mirror.ts";
+import { Mirror, type State } from "../mirror.ts";
 import { Space } from "../space.ts";
 import { HeartbeatMonitor } from "./heartbeat-monitor.ts";
 import { prefixOf } from "./layout.ts";
@@ -40,6 +41,8 @@ export interface Service extends AsyncDisposable {
   pick(): Instance | undefined;
   /** Like `pick`, but waits for an instance. Rejects with `TimeoutError`. */
   wait(options?: CallOptions): Promise<Instance>;
+  /** Waits until `instances` shows the cluster's present state, as after `register` in a test. */
+  sync(options?: CallOptions): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -49,10 +52,10 @@ export async function discover(
   service: string,
   options: DiscoverOptions = {},
 ): Promise<Service> {
-  const prefix = prefixOf(service);
-  const directory = new Directory(Space.coreOf(client), options);
+  checkOptions(options, "onChange", "onError", "checkLeases");
+  const directory = new Directory(Space.coreOf(client), prefixOf(service), options);
   try {
-    await directory.start(client, prefix);
+    await directory.start();
     return directory;
   } catch (error) {
     await directory.close();
@@ -73,32 +76,27 @@ class Directory implements Service {
   readonly #options: DiscoverOptions;
   readonly #life: Lifetime;
   readonly #listings = new Map<string, Listing>();
-  readonly #waiters = new Set<() => void>();
+  readonly #mirror: Mirror;
   /** Consumers that start together begin at different instances. */
   #turn = Math.floor(Math.random() * 2 ** 20);
   #hasStarted = false;
 
-  constructor(core: Core, options: DiscoverOptions) {
+  constructor(core: Core, prefix: string, options: DiscoverOptions) {
     this.#core = core;
     this.#options = options;
     this.#life = core.lifetime(options.signal, async () => {
       for (const { monitor } of this.#listings.values()) monitor?.stop();
-      for (const wake of this.#waiters) wake();
     });
+    this.#mirror = new Mirror(core, prefix, this.#life.signal);
   }
 
-  start(client: KeySpace, prefix: string): Promise<void> {
+  start(): Promise<void> {
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     const { signal } = this.#life;
     const onError = (error: Error): void =>
       this.#hasStarted ? this.#report(error) : reject(error);
     const follow = async (): Promise<void> => {
-      for await (const state of mirror(client, prefix, {
-        signal,
-        timeoutMs: this.#options.timeoutMs,
-        onError,
-      })) {
-        if (signal.aborted) return;
+      for await (const state of this.#mirror.states(this.#options.timeoutMs, onError)) {
         this.#update(state);
         this.#hasStarted = true;
         resolve();
@@ -113,13 +111,13 @@ class Directory implements Service {
   }
 
   async wait(options: CallOptions = {}): Promise<Instance> {
-    while (this.instances.length === 0) {
-      this.#life.signal.throwIfAborted();
-      const { promise, resolve } = Promise.withResolvers<void>();
-      this.#waiters.add(resolve);
-      await this.#core.wait(promise, options).finally(() => this.#waiters.delete(resolve));
-    }
+    const hasAny = (): boolean => this.instances.length > 0;
+    while (!hasAny()) await this.#mirror.until(hasAny, options);
     return this.pick()!;
+  }
+
+  sync(options?: CallOptions): Promise<void> {
+    return this.#mirror.sync(options);
   }
 
   close(): Promise<void> {
@@ -166,7 +164,7 @@ class Directory implements Service {
       .sort((a, b) => (a.address < b.address ? -1 : 1));
     if (isDeepStrictEqual(living, this.instances)) return;
     this.instances = Object.freeze(living);
-    for (const wake of this.#waiters) wake();
+    this.#mirror.wake();
     if (this.#hasStarted) notify(this.#options.onChange, this.instances);
   }
 

@@ -2,7 +2,7 @@ import { textToBytes } from "../../base/index.ts";
 import { Deadline, encodeEndpoint, Registration as Keeper, within } from "../../client/index.ts";
 import type { KeySpace } from "../api/client.ts";
 import { TimeoutError, UnavailableError } from "../api/errors.ts";
-import { ttlOf } from "../arguments.ts";
+import { checkOptions, ttlOf } from "../arguments.ts";
 import { notify, publicError, warn } from "../failures.ts";
 import { Space } from "../space.ts";
 import { prefixOf, skyDnsPair } from "./layout.ts";
@@ -45,6 +45,7 @@ export async function register(
   address: string,
   options: RegisterOptions = {},
 ): Promise<Registration> {
+  checkOptions(options, "ttl", "metadata", "check", "skydns", "onError");
   const core = Space.coreOf(client);
   const { check, skydns, timeoutMs, onError = warn } = options;
   if (typeof address !== "string" || address === "")
