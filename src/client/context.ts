@@ -11,7 +11,7 @@ export interface CallContext {
   readonly signal?: AbortSignal | undefined;
   /** Asked before each attempt is sent. Unlike `signal`, it leaves a running attempt alone. */
   readonly isWanted?: (() => boolean) | undefined;
-  /** Time for one attempt of a repeatable call. The next attempt goes to another member. */
+  /** Time for one attempt. A repeatable call then goes to another member. */
   readonly attemptMs?: number | undefined;
   /** A member without a leader refuses the call, and ends the stream when it loses its leader. */
   readonly requireLeader?: boolean | undefined;

@@ -27,7 +27,7 @@ export {
   HEARTBEATS_PER_TTL,
   Registration,
 } from "./registration.ts";
-export { Session } from "./session.ts";
+export { attemptMsFor, Session } from "./session.ts";
 export {
   type ClientTls,
   type Dial,

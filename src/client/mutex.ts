@@ -2,8 +2,9 @@ import { EMPTY_BYTES } from "../base/index.ts";
 import { api, type Init } from "../proto/index.ts";
 import { sleep } from "../timers/index.ts";
 import { StatusError } from "./connection.ts";
+import type { CallContext } from "./context.ts";
 import { kv } from "./kv.ts";
-import type { Session } from "./session.ts";
+import { attemptMsFor, type Session } from "./session.ts";
 import { oldestOf, queueOf, waitForOlder } from "./waiting.ts";
 import { Watch } from "./watch.ts";
 
@@ -37,6 +38,7 @@ export class Mutex {
   createRevision = 0;
   readonly #session: Session;
   readonly #prefix: Uint8Array;
+  readonly #context: CallContext;
   readonly #value: Uint8Array;
   /** A request to create the key got no answer. A slow member may still apply it. */
   #hasStrayRequest = false;
@@ -46,6 +48,8 @@ export class Mutex {
     this.#session = session;
     this.#prefix = queueOf(name);
     this.#value = value;
+    const { signal, ttlSeconds } = session;
+    this.#context = { signal, requireLeader: true, attemptMs: attemptMsFor(ttlSeconds) };
     const own = BigInt.asUintN(64, session.leaseId).toString(16) + suffix;
     this.key = Buffer.concat([this.#prefix, Buffer.from(own)]);
   }
@@ -77,7 +81,7 @@ export class Mutex {
   async unlock(): Promise<void> {
     const { client, signal } = this.#session;
     if (signal.aborted || (this.createRevision === 0 && !this.#hasStrayRequest)) return;
-    const { header } = await client.call(DELETE, { key: this.key }, { signal });
+    const { header } = await client.call(DELETE, { key: this.key }, this.#context);
     if (!this.#hasStrayRequest) return;
     this.#hasStrayRequest = false;
     this.#sweep(header!.revision + 1).catch(() => this.#session.close());
@@ -98,7 +102,7 @@ export class Mutex {
     };
     for (; ; await sleep(RETRY_MS)) {
       try {
-        return await client.call(kv.txn, request, { signal, requireLeader: true });
+        return await client.call(kv.txn, request, this.#context);
       } catch (error) {
         if (!(error instanceof StatusError) || !error.isOutage) throw error;
         this.#hasStrayRequest = true;

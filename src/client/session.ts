@@ -12,6 +12,12 @@ export interface SessionOptions extends CallContext, Pick<KeepAliveOptions, "ren
   readonly onNewTerm?: () => void;
 }
 
+/**
+ * Time for one attempt of a session's write. A member that has forwarded a write to a failed leader
+ * would wait for many seconds.
+ */
+export const attemptMsFor = (ttlSeconds: number): number => Math.max(1_000, ttlSeconds * 250);
+
 /** Keeps a lease alive for as long as this process runs. After that, the lease and its keys go. */
 export class Session {
   readonly client: Client;

@@ -1,4 +1,4 @@
-import { Deadline, Session } from "../client/index.ts";
+import { attemptMsFor, Deadline, Session } from "../client/index.ts";
 import { CODE } from "../proto/index.ts";
 import { ClosedError, LeaseLostError } from "./api/errors.ts";
 import type { Lease, LeaseOptions } from "./api/leases.ts";
@@ -7,6 +7,7 @@ import type { Core, Lifetime } from "./core.ts";
 
 /** A program that ends does not wait longer for a cluster that is away. */
 export const REVOKE_MS = 2_000;
+const REVOKE_MS_MAX = 60_000;
 
 export class KeptLease implements Lease {
   readonly id: bigint;
@@ -22,9 +23,9 @@ export class KeptLease implements Lease {
     const name = `the lease ${this.id.toString(16)}`;
     this.#life = core.lifetime(undefined, async () => {
       this.#ending.abort(new ClosedError(`${name} was revoked`, CODE.canceled));
-      await session
-        .revoke({ deadline: Deadline.in(REVOKE_MS), attemptMs: REVOKE_MS / 2 })
-        .catch(() => {});
+      // Each election prolongs the lease, so the attempts go on after the caller's wait.
+      const limits = { deadline: Deadline.in(REVOKE_MS_MAX), attemptMs: REVOKE_MS / 2 };
+      await core.wait(session.revoke(limits), { timeoutMs: REVOKE_MS }).catch(() => {});
     });
     void session.done.then(() => {
       this.#ending.abort(new LeaseLostError(`${name} is lost`, CODE.notFound));
@@ -37,7 +38,11 @@ export class KeptLease implements Lease {
     checkOptions(options, "ttl");
     let session: Session | undefined;
     try {
-      session = await Session.open(core.rpc, ttlOf(options), core.contextOf(options));
+      const ttl = ttlOf(options);
+      session = await Session.open(core.rpc, ttl, {
+        ...core.contextOf(options),
+        attemptMs: attemptMsFor(ttl),
+      });
       return new KeptLease(core, session);
     } catch (error) {
       session?.close();

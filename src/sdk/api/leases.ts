@@ -15,7 +15,7 @@ export interface Lease extends AsyncDisposable {
   readonly isAlive: boolean;
   /** Aborts with `LeaseLostError`, or with `ClosedError` if this program has ended the lease. */
   readonly signal: AbortSignal;
-  /** Deletes the lease and its keys. Never rejects: if no member answers in 2 s, the lease expires. */
+  /** Deletes the lease and its keys. Never rejects, and waits at most 2 s for a member. */
   revoke(): Promise<void>;
 }
 
