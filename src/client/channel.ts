@@ -201,11 +201,12 @@ export class Channel implements ClientConnection {
     this.#flushing = false;
     this.#grpc.openWaiting();
     writeOutput(this.#socket, this.#grpc);
-    if (this.#grpc.closeReason === undefined) return;
+    if (this.#grpc.closeReason === undefined || !this.#socket.writable) return;
     // Unsent bytes belong to calls that have ended. A server that does not read them would keep
     // the socket, and with it the process, alive.
-    this.#socket.end(() => this.#socket.destroy());
-    if (this.#socket.writableLength > 0) after(TICK_MS, () => this.#socket.destroy()).unref();
+    const destroy = (): void => void this.#socket.destroy();
+    const linger = after(TICK_MS, destroy);
+    this.#socket.once("close", () => linger.stop()).end(destroy);
   }
 
   #refuseSend(message: Uint8Array): StatusError | undefined {
