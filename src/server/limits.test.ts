@@ -101,7 +101,7 @@ test("with more than 5000 committed entries to apply, new proposals are refused"
   const { member } = server;
   const puts = Array.from({ length: 8000 }, (_, i) => server.put(`k${i}`));
   const isBehind = () => member.committedIndex - member.state.appliedIndex > 5000;
-  for (let turns = 0; !isBehind() && turns < 10_000; turns++) await new Promise(setImmediate);
+  while (!isBehind() && member.state.appliedIndex < puts.length) await new Promise(setImmediate);
   assert.equal(await server.put("late"), TOO_MANY);
   assert.deepEqual(new Set(await Promise.all(puts)), new Set(["done"]));
   assert.equal(await server.put("late"), "done");
