@@ -18,8 +18,11 @@ export function isSameRefusal(ours: Answer, theirs: Answer): boolean {
 /** Takes out of a request what etcd's proxy answers unlike a member. */
 export function avoidFaultsOfProxy(request: Message): void {
   if (request.$typeName === "etcdserverpb.RangeRequest") {
+    const range = request as RangeRequest;
+    // Of these two mistakes, it names the other one than a member.
+    if (range.key.length === 0) range.sortOrder = range.sortTarget = 0;
     // Its cache misses the changes of nested transactions and of revoked leases.
-    (request as RangeRequest).serializable = false;
+    range.serializable = false;
   } else if (request.$typeName === "etcdserverpb.TxnRequest") {
     const txn = request as TxnRequest;
     for (const branch of ["success", "failure"] as const) {

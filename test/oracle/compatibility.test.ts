@@ -12,7 +12,7 @@ import { ROOT } from "../lib/binaries.ts";
 
 type Main = typeof ctl;
 
-const STATES = new Set(["done", "later", "different"]);
+const STATES = new Set(["done", "different"]);
 
 interface Row {
   readonly section: string;
@@ -54,7 +54,7 @@ test("each row says what it is, and why or what shows it", () => {
 test("every method of the API is there", () => {
   for (const path of METHODS.keys()) {
     const state = stateOf(path.slice(1), "gRPC");
-    assert(state !== undefined && state !== "later", path);
+    assert(state !== undefined, path);
   }
 });
 
@@ -64,7 +64,6 @@ test("every flag of the server is there, and one without effect is not called do
     assert(state !== undefined, `--${name} is missing`);
     if (name in FLAG_GROUPS["Flags of etcd without effect"]!)
       assert.notEqual(state, "done", `--${name}`);
-    else assert.notEqual(state, "later", `--${name}`);
   }
 });
 

@@ -121,6 +121,10 @@ export class WatchPair {
     await this.#until("creation", value, (received) => received.created > before);
     this.#startMax = Math.max(this.#startMax, Number(value.startRevision ?? 0n));
     this.#noteReplies();
+    // etcd's proxy joins later watchers to a watch that a compaction has ended.
+    const { proxied, model } = this.#world;
+    const isCompacted = value.startRevision && value.startRevision < model.compacted;
+    if (proxied === "both" && isCompacted) await this.settle();
   }
 
   /** Cancels a watcher that is open, or an id that is not. Waits for all its events first. */

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { createHook } from "node:async_hooks";
 import { once } from "node:events";
+import { hash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { createServer } from "node:net";
 import { setImmediate } from "node:timers/promises";
@@ -24,7 +25,8 @@ async function stateOfProcess() {
     files: readdirSync("."),
     listeners: process.eventNames().map((name) => [name, process.listenerCount(name)]),
     title: process.title,
-    environment: { ...process.env },
+    // A failure prints these values, and variables may hold secrets.
+    environment: hash("sha256", JSON.stringify(process.env)),
     globals: Reflect.ownKeys(globalThis),
   };
 }
