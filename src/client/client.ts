@@ -168,6 +168,8 @@ export class Client {
     context: CallContext,
   ): Promise<MessageStream<Uint8Array, Uint8Array>> {
     if (context.deadline?.expired === true) throw late(true);
+    // Authentication may have been turned on since the last sign-in, and a stream is not repeated.
+    this.#login.expire("");
     if (this.#login.token === undefined) await this.#signIn(context);
     let connection: ClientConnection | undefined;
     while ((connection = this.#balancer.pick()) === undefined) await this.#balancer.wait(context);
