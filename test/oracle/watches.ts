@@ -114,17 +114,19 @@ export class WatchPair {
 
   async create(value: Create): Promise<void> {
     this.#world.requests++;
-    // etcd's proxy ignores the id that a client chooses.
-    if (this.#world.proxied === "both") value.watchId = 0n;
+    const { proxied, model, requests } = this.#world;
+    if (proxied === "both") {
+      // etcd's proxy ignores the id that a client chooses. And it does not report a compaction to a
+      // watcher that can share an older watch of the same keys.
+      value.watchId = 0n;
+      const isCompacted = value.startRevision && value.startRevision < model.compacted;
+      if (isCompacted) value.key = Buffer.from(`alone/${requests}`);
+    }
     const before = this.#received[1].created;
     this.#send({ case: "createRequest", value });
     await this.#until("creation", value, (received) => received.created > before);
     this.#startMax = Math.max(this.#startMax, Number(value.startRevision ?? 0n));
     this.#noteReplies();
-    // etcd's proxy joins later watchers to a watch that a compaction has ended.
-    const { proxied, model } = this.#world;
-    const isCompacted = value.startRevision && value.startRevision < model.compacted;
-    if (proxied === "both" && isCompacted) await this.settle();
   }
 
   /** Cancels a watcher that is open, or an id that is not. Waits for all its events first. */
