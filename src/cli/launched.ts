@@ -5,6 +5,7 @@
  *
  *   QUORD_CALLED   the name that the program was called by
  *   QUORD_IGNORED  the signals that the parent process ignores, each behind a space
+ *   QUORD_TUNED    set if GLIBC_TUNABLES is the launcher's, and not the user's
  *   QUORD_KEPT_*   the user's variables for other programs on Node
  */
 import { writeFileSync } from "node:fs";
@@ -39,6 +40,8 @@ export function settle(env: NodeJS.ProcessEnv): void {
     // The prelude has passed QUORD_NODE_OPTIONS to Node under this name.
     if (env["NODE_OPTIONS"] === env["QUORD_NODE_OPTIONS"]) delete env["NODE_OPTIONS"];
   }
+  if (env["QUORD_TUNED"] !== undefined) delete env["GLIBC_TUNABLES"];
+  delete env["QUORD_TUNED"];
   const ignored = ignoredSignals(env);
   for (const signal of [...WITHOUT_EFFECT, ...ignored]) process.on(signal, () => {});
   process.on("SIGQUIT", () => {
