@@ -9,6 +9,8 @@ import { Deadline } from "./deadline.ts";
 import { authorityOf, parseEndpoint } from "./endpoint.ts";
 import { FROM_KEY, kv, prefixEnd } from "./kv.ts";
 import { keepAlive } from "./keep-alive.ts";
+import { Mutex } from "./mutex.ts";
+import { Session } from "./session.ts";
 import { FakeConnection, fakeClient } from "./testing.ts";
 import { StatusError } from "./connection.ts";
 
@@ -346,6 +348,19 @@ test("with any dial timeout there is time for the first renewal of a lease", asy
     assert.equal(value?.TTL, 60, String(dialTimeoutMs));
     client.close();
   }
+});
+
+test("a caller that gives up while it joins the queue does not get a free lock", async (t) => {
+  const stop = new AbortController();
+  const unary = (path: string) => {
+    if (path.endsWith("Grant")) return encodeMessage(api.LeaseGrantResponse, { ID: 7n, TTL: 60 });
+    stop.abort();
+    const responses = [{ responsePut: {} }, { responseRange: { kvs: [{ createRevision: 2 }] } }];
+    return encodeMessage(api.TxnResponse, { header: { revision: 2 }, responses });
+  };
+  const session = await Session.open(fakeClient({ unary, stream: () => {} }), 60);
+  t.after(() => session.close());
+  await assert.rejects(new Mutex(session, key).lock(stop.signal), /context canceled/);
 });
 
 test("clients that make one call each spread over the endpoints", async () => {

@@ -2,7 +2,7 @@ import { EMPTY_BYTES } from "../base/index.ts";
 import { api, type Init } from "../proto/index.ts";
 import { sleep } from "../timers/index.ts";
 import { StatusError } from "./connection.ts";
-import type { CallContext } from "./context.ts";
+import { type CallContext, canceled } from "./context.ts";
 import { kv } from "./kv.ts";
 import { attemptMsFor, type Session } from "./session.ts";
 import { oldestOf, queueOf, waitForOlder } from "./waiting.ts";
@@ -66,6 +66,7 @@ export class Mutex {
       const { header, responses } = await this.#enqueue();
       const [mine, owner] = responses.map(({ responseRange }) => responseRange?.kvs[0]);
       this.createRevision = mine?.createRevision ?? header!.revision;
+      if (signal.aborted) throw canceled();
       if (owner?.createRevision === this.createRevision) return header!.revision;
       if (!waits) return 0;
       await waitForOlder(client, this.#prefix, this.createRevision - 1, signal);
@@ -115,8 +116,9 @@ export class Mutex {
   async #sweep(startRevision: number): Promise<void> {
     const { client, signal } = this.#session;
     const request = { key: this.key, startRevision, filters: [api.FILTER_TYPE.NODELETE] };
-    for await (const { events, canceled } of new Watch(client, request, { signal })) {
-      if (events.length > 0 || canceled) await client.call(DELETE, { key: this.key }, { signal });
+    for await (const answer of new Watch(client, request, { signal })) {
+      if (answer.events.length > 0 || answer.canceled)
+        await client.call(DELETE, { key: this.key }, { signal });
     }
   }
 }
