@@ -67,9 +67,10 @@ export class Balancer {
     let demoted: Slot | undefined;
     for (let left = this.#slots.length; left > 0; left--) {
       const slot = this.#slots[this.#turn++ % this.#slots.length]!;
+      const { open } = slot;
       // A server that could not be reached may be back.
-      if (slot.open === undefined) this.#connectAll();
-      else if (slot.isInGoodStanding) return slot.open;
+      if (open === undefined) this.#connectAll();
+      else if (open.isSuspect !== true && !slot.isDemoted) return open;
       else if (demoted === undefined || slot.demotedUntil < demoted.demotedUntil) demoted = slot;
     }
     return demoted?.open;
@@ -182,9 +183,8 @@ class Slot {
     return this.connections.filter(({ usable }) => usable);
   }
 
-  get isInGoodStanding(): boolean {
-    if (this.open?.isSuspect === true) return false;
-    return this.demotedUntil === 0 || this.demotedUntil < performance.now();
+  get isDemoted(): boolean {
+    return this.demotedUntil > 0 && this.demotedUntil >= performance.now();
   }
 
   close(): void {

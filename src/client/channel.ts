@@ -2,7 +2,7 @@ import type { Socket } from "node:net";
 import { EMPTY_BYTES } from "../base/index.ts";
 import { type ClientCallEvents, type GrpcClientCall, GrpcClientConnection } from "../grpc/index.ts";
 import { BufferPool, type KeepaliveOptions } from "../h2/index.ts";
-import { DeadlineWatch, writeOutput } from "../net/index.ts";
+import { DeadlineWatch, destroyAfter, writeOutput } from "../net/index.ts";
 import { CODE } from "../proto/index.ts";
 import { after, every, type Timer } from "../timers/index.ts";
 import { PulledStream, UnaryEvents } from "./channel-calls.ts";
@@ -204,9 +204,8 @@ export class Channel implements ClientConnection {
     if (this.#grpc.closeReason === undefined || !this.#socket.writable) return;
     // Unsent bytes belong to calls that have ended. A server that does not read them would keep
     // the socket, and with it the process, alive.
-    const destroy = (): void => void this.#socket.destroy();
-    const linger = after(TICK_MS, destroy);
-    this.#socket.once("close", () => linger.stop()).end(destroy);
+    this.#socket.end(() => this.#socket.destroy());
+    destroyAfter(this.#socket, TICK_MS);
   }
 
   #refuseSend(message: Uint8Array): StatusError | undefined {

@@ -18,7 +18,7 @@ import {
 } from "./message-reader.ts";
 import { Metadata } from "./metadata.ts";
 import { readResponse } from "./response-head.ts";
-import { Code, type GrpcStatus } from "./status.ts";
+import { CANCELED, Code, type GrpcStatus } from "./status.ts";
 import { formatTimeout } from "./timeout.ts";
 
 /** The callbacks of a call. `onEnd` is called once, and last. */
@@ -109,7 +109,7 @@ export class GrpcClientCall extends Expiring implements MessageSink {
   }
 
   /** Cancels the call. `onEnd` is called with `status`. */
-  cancel(status: GrpcStatus = { code: Code.canceled, message: "context canceled" }): void {
+  cancel(status: GrpcStatus = CANCELED): void {
     const { resets, nowMs } = this.#connection;
     // When many calls are given up at once, the server is left to end them at their deadlines.
     const endsAnyway = this.#open && this.#halfClosed && this.deadlineMs !== undefined;
