@@ -1,7 +1,7 @@
 /** What all calls through the proxy have in common. */
 import { type CallContext, StatusError } from "../client/index.ts";
 import type { GrpcStatus, ServerCall } from "../grpc/index.ts";
-import { CODE, ProtoError } from "../proto/index.ts";
+import { malformed } from "../rpc/index.ts";
 
 const PASSED_ON = ["client-api-version", "traceparent", "tracestate"];
 
@@ -33,8 +33,5 @@ export function contextOf(call: ServerCall): CallContext {
 
 /** The status that ends a call after an error. Rethrows errors that are bugs. */
 export function statusOf(error: unknown): GrpcStatus {
-  if (error instanceof StatusError) return error;
-  if (!(error instanceof ProtoError)) throw error;
-  const message = "grpc: error unmarshalling request: proto: cannot parse invalid wire-format data";
-  return { code: CODE.internal, message };
+  return error instanceof StatusError ? error : malformed(error);
 }

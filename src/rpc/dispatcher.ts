@@ -33,7 +33,7 @@ export class Dispatcher {
     try {
       method.handler(this.#context, request, unary);
     } catch (error) {
-      unary.fail(malformed(error, UNARY_MALFORMED));
+      unary.fail(malformed(error));
     }
   };
 
@@ -104,7 +104,7 @@ export class Dispatcher {
       try {
         method.handler(this.#context, request, call);
       } catch (error) {
-        call.end(malformed(error, UNARY_MALFORMED));
+        call.end(malformed(error));
       }
     };
   }
@@ -144,7 +144,7 @@ function noRequest(call: ServerCall): void {
 }
 
 /** The status for a request that cannot be decoded. Rethrows other errors: they are bugs. */
-function malformed(error: unknown, complaint: string): Failure {
+export function malformed(error: unknown, complaint: string = UNARY_MALFORMED): Failure {
   if (!(error instanceof ProtoError)) throw error;
   const isText = error instanceof Utf8Error;
   const reason = isText ? error.message : "proto: cannot parse invalid wire-format data";

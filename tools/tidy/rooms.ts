@@ -58,7 +58,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
   },
   proxy: {
     kind: "edge",
-    imports: ["base", "timers", "proto", "grpc", "net", "http", "client"],
+    imports: ["base", "timers", "proto", "grpc", "rpc", "net", "http", "client"],
     types: ["observe"],
   },
   sdk: { kind: "edge", imports: ["base", "timers", "proto", "net", "client"] },

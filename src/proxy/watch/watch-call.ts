@@ -11,6 +11,7 @@ import {
   type Init,
   type WatchCreateRequest,
 } from "../../proto/index.ts";
+import { WATCH_REFUSALS } from "../../rpc/index.ts";
 import { statusOf, tokenOf } from "../calls.ts";
 import { InOrder } from "../in-order.ts";
 import { spanOf } from "../spans.ts";
@@ -115,9 +116,9 @@ export class WatchCall implements Sink {
     this.#header = verdict;
     const { from, to } = spanOf(request);
     if (request.startRevision < 0) return this.#refuse(fail("compacted").message);
-    if (from >= to) return this.#refuse("mvcc: watcher range is empty");
+    if (from >= to) return this.#refuse(WATCH_REFUSALS["empty range"]);
     if (request.watchId !== 0n && this.#watchers.has(request.watchId)) {
-      return this.#refuse("mvcc: duplicate watch ID provided on the WatchStream");
+      return this.#refuse(WATCH_REFUSALS["duplicate id"]);
     }
     const subject = { token: tokenOf(this.#call), request };
     if (!this.#groups.hasRoomFor(subject)) return this.#refuse(fail("tooManyRequests").message);

@@ -26,7 +26,8 @@ const FIRST_KEY = Uint8Array.of(0);
 /** The watch id in responses that are about no watch. */
 const NO_WATCH_ID = -1n;
 
-const REFUSALS: Record<WatchRefusal, string> = {
+/** etcd's reasons for refusing a watch. */
+export const WATCH_REFUSALS: Record<WatchRefusal, string> = {
   "empty range": "mvcc: watcher range is empty",
   "duplicate id": "mvcc: duplicate watch ID provided on the WatchStream",
 };
@@ -120,7 +121,7 @@ export class WatchCall implements WatchSink {
     const failure = this.#refuse(request);
     if (failure !== undefined) return this.#replyRefused(failure);
     const made = this.#stream.create(request);
-    if (typeof made === "string") return this.#replyRefused(REFUSALS[made]);
+    if (typeof made === "string") return this.#replyRefused(WATCH_REFUSALS[made]);
     const { span } = this.#call;
     if (span !== undefined) (this.#spans ??= new Map()).set(made.id, watchSpan(span, request));
     this.#reply({ watchId: made.id, created: true });
