@@ -45,6 +45,12 @@ export function checkSettings(settings: Settings, gates: Features, say: Say): vo
   });
   checkAutoTls(settings, "peer");
   checkAutoTls(settings, "client");
+  checkClusterVersion(settings.text("max-cluster-version"));
+}
+
+function checkClusterVersion(version: string): void {
+  if (["", "3.5", "3.6", "3.7"].includes(version)) return;
+  throw new FlagError(`--max-cluster-version must be 3.5, 3.6 or 3.7 (set to ${version})`);
 }
 
 function checkUrls(settings: Settings, say: Say): void {

@@ -48,6 +48,8 @@ export interface Config {
   readonly forceNewCluster: boolean;
   readonly checksReconfiguration: boolean;
   readonly learnersMax: number;
+  /** "3.5", "3.6" or "3.7": the cluster's version does not rise above it. Empty for no limit. */
+  readonly maxClusterVersion: string;
   readonly downgradeCheckMs: number;
   readonly snapshotEntries: number;
   readonly snapshotCatchUpEntries: number;
@@ -187,6 +189,7 @@ export function makeConfig(
     forceNewCluster: settings.isOn("force-new-cluster"),
     checksReconfiguration: settings.isOn("strict-reconfig-check"),
     learnersMax: settings.number("max-learners"),
+    maxClusterVersion: settings.text("max-cluster-version"),
     ...limits(settings),
     ...intervals(settings, say),
     ...autoCompaction(settings),

@@ -112,6 +112,11 @@ const CLUSTER = {
     "refuse to add or remove members if the cluster could stop by it",
   ),
   "max-learners": flag("int", 1, "members without a vote that a cluster may have"),
+  "max-cluster-version": flag(
+    "string",
+    "",
+    "3.5, 3.6 or 3.7: hold the cluster at this version, so that etcd can take over (quord's own)",
+  ),
   "discovery-srv": flag("string", "", "domain whose SRV records name the members of a new cluster"),
   "discovery-srv-name": flag("string", "", "NAME, for records called _etcd-server-NAME"),
   "discovery-endpoints": flag(

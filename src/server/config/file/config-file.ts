@@ -80,7 +80,12 @@ function readGroup(content: unknown, group: Group, result: Result): void {
 
 function readField(value: unknown, field: Field, result: Result): void {
   if (field.kind === "group") return readGroup(value, field.group, result);
-  result.values.set(field.flag, textOfValue(value, field.type, field.path));
+  // YAML reads a version without quotes as a number.
+  const isVersion = field.flag === "max-cluster-version" && typeof value === "number";
+  result.values.set(
+    field.flag,
+    isVersion ? String(value) : textOfValue(value, field.type, field.path),
+  );
 }
 
 /** Flags that keep their default when the file sets them to an empty text. */
