@@ -57,6 +57,8 @@ export function tlsForMembers(flags: ProxyFlags, logger: Logger): Reloaded<Clien
   if (certFile + keyFile + caFile === "" && !unverified) return undefined;
   const load = (): ClientTls => {
     const files = readTlsFiles({ certFile, keyFile, caFile });
+    // `toLegacyObject` leaves node:tls without some functions, unless that is loaded before.
+    process.getBuiltinModule("node:tls");
     const shown = files.certificate && new (crypto().X509Certificate)(files.certificate);
     const name = shown && commonNameOf(shown.toLegacyObject());
     // Members would take every caller without a token for the user with this name.
