@@ -7,12 +7,9 @@ import type { GrpcStatus } from "./status.ts";
 /** An encoded message, whole or in consecutive parts. */
 export type Message = Uint8Array | readonly Uint8Array[];
 
-/** Why a call ended before the application ended it. */
-export type CancelReason = "reset by client" | "deadline exceeded" | "connection lost" | "refused";
-
 /**
  * One call, as the application serves it. The application sets the callbacks in its `CallHandler`.
- * Each callback gets the call as an argument, so that one function can serve all calls.
+ * Callbacks for requests get the call as an argument, so that one function can serve all calls.
  */
 export interface ServerCall {
   readonly path: string;
@@ -37,11 +34,8 @@ export interface ServerCall {
   onMessage: (message: Uint8Array, call: ServerCall) => void;
   /** The client has sent all its messages. */
   onHalfClose: (call: ServerCall) => void;
-  /**
-   * Called when the call ends early: nothing can be sent any more. Not called after `reply` or
-   * `end`.
-   */
-  onCancel: (reason: CancelReason, call: ServerCall) => void;
+  /** Called once when the call has ended in any way, also from within `reply` and `end`. */
+  onClose: (status: GrpcStatus) => void;
   /** Called when there is room again after `send` has returned false. */
   onDrain: (call: ServerCall) => void;
 

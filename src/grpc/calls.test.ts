@@ -180,13 +180,13 @@ test("a call knows its caller, by `token` or else by `authorization`", () => {
 test("a call whose time is up ends on both sides", () => {
   const cancelled: string[] = [];
   const pair = new Pair((call) => {
-    call.onCancel = (reason) => cancelled.push(reason);
+    call.onClose = ({ message }) => cancelled.push(message);
   });
   const { log } = pair.call("/kv.KV/Put", { timeoutMs: 1000 });
   pair.run();
   pair.nowMs = 1100;
   pair.service.expire(pair.nowMs);
-  assert.deepEqual(cancelled, ["deadline exceeded"]);
+  assert.deepEqual(cancelled, ["context deadline exceeded"]);
   pair.run();
   assert.deepEqual(log.status, { code: 4, message: "context deadline exceeded" });
 });
@@ -206,13 +206,13 @@ test("a cancelled call is told to the server, and later replies go nowhere", () 
   let kept: ServerCall | undefined;
   const pair = new Pair((call) => {
     kept = call;
-    call.onCancel = (reason) => cancelled.push(reason);
+    call.onClose = ({ message }) => cancelled.push(message);
   });
   const { call, log } = pair.call("/kv.KV/Put");
   pair.run();
   call.cancel();
   pair.run();
-  assert.deepEqual(cancelled, ["reset by client"]);
+  assert.deepEqual(cancelled, ["context canceled"]);
   assert.deepEqual(log.status, { code: 1, message: "context canceled" });
   assert.equal(kept!.isOpen, false);
   kept!.reply(text("late"));
@@ -223,13 +223,13 @@ test("a cancelled call is told to the server, and later replies go nowhere", () 
 test("when the connection is lost every call ends on both sides", () => {
   const cancelled: string[] = [];
   const pair = new Pair((call) => {
-    call.onCancel = (reason) => cancelled.push(reason);
+    call.onClose = ({ message }) => cancelled.push(message);
   });
   const { log } = pair.call("/kv.KV/Put");
   pair.run();
   pair.server.abort("gone");
   pair.client.abort("gone");
-  assert.deepEqual(cancelled, ["connection lost"]);
+  assert.deepEqual(cancelled, ["context canceled"]);
   assert.deepEqual(log.status, { code: 14, message: "gone" });
   assert.equal(pair.client.isUsable, false);
 });

@@ -1,13 +1,7 @@
 import { concatBytes, EMPTY_BYTES } from "../base/index.ts";
 import { fail } from "../proto/index.ts";
-import {
-  type Connection,
-  EncodedField,
-  type Ownership,
-  type ResetOrigin,
-  type Stream,
-} from "../h2/index.ts";
-import type { CancelReason, Message, ServerCall } from "./call.ts";
+import { type Connection, EncodedField, type Ownership, type Stream } from "../h2/index.ts";
+import type { Message, ServerCall } from "./call.ts";
 import { type Caller, callerOf } from "./caller.ts";
 import { Expiring } from "./deadlines.ts";
 import { type StreamHandler, ignore } from "./stream-handler.ts";
@@ -74,7 +68,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   span: Span | undefined = undefined;
   onMessage: (message: Uint8Array, call: ServerCall) => void = ignore;
   onHalfClose: (call: ServerCall) => void = ignore;
-  onCancel: (reason: CancelReason, call: ServerCall) => void = ignore;
+  onClose: (status: GrpcStatus) => void = ignore;
   onDrain: (call: ServerCall) => void = ignore;
 
   constructor(connection: GrpcServerConnection, stream: Stream<StreamHandler>, head: RequestHead) {
@@ -158,13 +152,8 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     if (last && this.#open) this.#halfClose();
   }
 
-  reset(origin: ResetOrigin): void {
-    if (!this.#open) return;
-    this.#finish(CANCELED);
-    this.onCancel(
-      origin === "peer" ? "reset by client" : origin === "us" ? "refused" : "connection lost",
-      this,
-    );
+  reset(): void {
+    if (this.#open) this.#finish(CANCELED);
   }
 
   writable(): void {
@@ -174,9 +163,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   }
 
   override expired(): void {
-    if (!this.#open) return;
     this.end(DEADLINE_EXCEEDED);
-    this.onCancel("deadline exceeded", this);
   }
 
   // --- Messages --------------------------------------------------------------------------------
@@ -211,7 +198,6 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     this.#account(this.#reader.bufferedBytes);
     if (this.#open && this.#connection.partialBytes > PARTIAL_BYTES_MAX) {
       this.end({ code: Code.resourceExhausted, message: "grpc: too many unfinished messages" });
-      this.onCancel("refused", this);
     }
   }
 
@@ -224,7 +210,6 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     // As in grpc-go, a body may end within the five bytes before a message.
     if (this.#partialBytes >= PREFIX_BYTES) {
       this.end({ code: Code.unknown, message: "unexpected EOF" });
-      this.onCancel("refused", this);
     } else this.onHalfClose(this);
   }
 
@@ -232,7 +217,6 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     const expanded = this.#expand(flag, bytes);
     if (expanded instanceof Uint8Array) return this.#deliver(expanded);
     this.end(expanded);
-    this.onCancel("refused", this);
   }
 
   #expand(flag: number, bytes: Uint8Array): Uint8Array | GrpcStatus {
@@ -288,6 +272,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     this.#connection.answers.forget(this);
     this.#reader?.stop();
     this.#account(0);
+    this.onClose(status);
   }
 }
 

@@ -5,7 +5,6 @@
  */
 export type {
   CallHandler,
-  CancelReason,
   Message,
   PlainCall,
   PlainHandler,

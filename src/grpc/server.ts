@@ -7,7 +7,6 @@ import {
   EncodedField,
   ErrorCode,
   type HeaderList,
-  type ResetOrigin,
   type Stream,
 } from "../h2/index.ts";
 import { AnswerQueue } from "./answer-queue.ts";
@@ -186,8 +185,8 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
     stream.owner?.data(bytes, start, end, last);
   }
 
-  reset(stream: Stream<StreamHandler>, _code: number, origin: ResetOrigin): void {
-    stream.owner?.reset(origin);
+  reset(stream: Stream<StreamHandler>): void {
+    stream.owner?.reset();
   }
 
   writable(stream: Stream<StreamHandler>): void {

@@ -1,9 +1,7 @@
-import type { ResetOrigin } from "../h2/index.ts";
-
 /** Handles the frames of one HTTP/2 stream of a server: those of a gRPC call or a plain request. */
 export interface StreamHandler {
   data(bytes: Uint8Array, start: number, end: number, last: boolean): void;
-  reset(origin: ResetOrigin): void;
+  reset(): void;
   writable(): void;
 }
 

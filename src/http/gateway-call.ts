@@ -52,7 +52,7 @@ export class GatewayCall implements ServerCall {
   span: Span | undefined;
   onMessage: ServerCall["onMessage"] = () => {};
   onHalfClose: ServerCall["onHalfClose"] = () => {};
-  onCancel: ServerCall["onCancel"] = () => {};
+  onClose: ServerCall["onClose"] = () => {};
   onDrain: ServerCall["onDrain"] = () => {};
   readonly #route: Route;
   readonly #reply: JsonReply;
@@ -77,7 +77,7 @@ export class GatewayCall implements ServerCall {
     reply.exchange.onHalfClosed = () => this.#halfClosed();
     if (timeoutMs !== undefined) {
       this.deadlineMs = performance.now() + timeoutMs;
-      this.#timer = after(timeoutMs, () => this.#expire());
+      this.#timer = after(timeoutMs, () => this.end(DEADLINE_EXCEEDED));
     }
   }
 
@@ -150,29 +150,17 @@ export class GatewayCall implements ServerCall {
     this.#writer.finish(() => this.#reply.exchange.end());
   }
 
-  #expire(): void {
-    if (!this.#isOpen) return;
-    this.end(DEADLINE_EXCEEDED);
-    this.onCancel("deadline exceeded", this);
-  }
-
   /** A stream has no end by itself, so it is cancelled at once. */
   #halfClosed(): void {
     const { type, method } = this.#route;
     const isInQueue = METHODS.get(method)?.kind === "waiting";
     const unaryMs = isInQueue ? HALF_CLOSED_IN_QUEUE_MS : HALF_CLOSED_MS;
-    after(type === "unary" ? unaryMs : 0, () => {
-      if (!this.#isOpen) return;
-      this.end(CANCELED);
-      this.onCancel("connection lost", this);
-    }).unref();
+    after(type === "unary" ? unaryMs : 0, () => this.end(CANCELED)).unref();
   }
 
   #gone(): void {
     this.#writer.stop();
-    if (!this.#isOpen) return;
-    this.#close(CANCELED);
-    this.onCancel("connection lost", this);
+    if (this.#isOpen) this.#close(CANCELED);
   }
 
   #close(status: GrpcStatus): void {
@@ -180,6 +168,7 @@ export class GatewayCall implements ServerCall {
     this.#timer?.stop();
     this.#stats?.ended(status.code, this.#begunAt);
     this.span?.end(status);
+    this.onClose(status);
   }
 }
 

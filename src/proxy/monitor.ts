@@ -34,10 +34,7 @@ export class Monitor {
       await this.#look(signal);
       leaderless = this.state === "leaderless" ? leaderless + 1 : 0;
       for (const call of this.#needLeader) {
-        if (call.isOpen && leaderless >= LEADERLESS_LOOKS_MAX) {
-          call.end(fail("noLeader"));
-          call.onCancel("refused", call);
-        }
+        if (leaderless >= LEADERLESS_LOOKS_MAX) call.end(fail("noLeader"));
         if (!call.isOpen) this.#needLeader.delete(call);
       }
     }

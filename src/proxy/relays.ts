@@ -1,6 +1,7 @@
 import type { Client } from "../client/index.ts";
 import { OK, type ServerCall } from "../grpc/index.ts";
 import { fail } from "../proto/index.ts";
+import { sendPaced } from "../rpc/index.ts";
 import { after, type Timer } from "../timers/index.ts";
 import { contextOf } from "./calls.ts";
 import type { Method } from "./methods.ts";
@@ -63,17 +64,13 @@ async function pump(
   call: ServerCall,
 ): Promise<void> {
   const gone = new AbortController();
-  call.onCancel = () => {
-    gone.abort();
-    call.onDrain(call);
-  };
+  call.onClose = () => gone.abort();
   const stream = await client.forwardStream(method, { ...contextOf(call), signal: gone.signal });
   try {
     stream.send(request);
     stream.end();
     for (let response; call.isOpen && (response = await stream.next()) !== undefined; ) {
-      if (call.send(response, "owned") || !call.isOpen) continue;
-      await new Promise((resolve) => (call.onDrain = resolve));
+      await sendPaced(call, response);
     }
     call.end(OK);
   } finally {

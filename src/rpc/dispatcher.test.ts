@@ -64,7 +64,7 @@ test("a stream that asks for a leader ends after three periods in a row without 
   const other = new FakeCall(WATCH);
   for (const call of [asking, other]) dispatcher.serve(call);
   let canceled = 0;
-  asking.onCancel = () => canceled++;
+  asking.onClose = () => canceled++;
   const look = (hasLeader: boolean) => {
     member.hasLeader = hasLeader;
     dispatcher.lookForLeader();

@@ -25,7 +25,7 @@ export class Dispatcher {
   readonly requests = new ClientRequests();
   /** One function for all unary calls; `call.context` holds the method. */
   readonly #onUnaryMessage = (request: Uint8Array, call: ServerCall) => {
-    call.onHalfClose = nothing;
+    call.onMessage = call.onHalfClose = nothing;
     const method = call.context as UnaryMethod;
     if (this.#refuses(method, call)) return;
     const { member } = this.#context;
@@ -90,16 +90,14 @@ export class Dispatcher {
     for (const call of this.#needLeader) {
       if (call.isOpen && this.#leaderlessLooks < LEADERLESS_MAX) continue;
       this.#needLeader.delete(call);
-      if (!call.isOpen) continue;
       call.end(fail("noLeader"));
-      call.onCancel("refused", call);
     }
   }
 
   #serveWaiting(method: WaitingMethod, call: ServerCall): void {
     call.onHalfClose = noRequest;
     call.onMessage = (request) => {
-      call.onHalfClose = nothing;
+      call.onMessage = call.onHalfClose = nothing;
       if (this.#refuses(method, call)) return;
       try {
         method.handler(this.#context, request, call);
@@ -114,7 +112,7 @@ export class Dispatcher {
     method.handler(this.#context, call);
     const { onMessage } = call;
     call.onMessage = (request) => {
-      if (this.#refuses(method, call)) return call.onCancel("refused", call);
+      if (this.#refuses(method, call)) return;
       try {
         onMessage(request, call);
       } catch (error) {

@@ -16,3 +16,4 @@ export { ClientRequests, type RequestTally } from "./stats/client-requests.ts";
 export { METHODS, type Method } from "./methods.ts";
 export { malformed } from "./dispatcher.ts";
 export { WATCH_REFUSALS } from "./handlers/watch-call.ts";
+export { sendPaced } from "./streams.ts";

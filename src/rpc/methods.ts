@@ -1,4 +1,5 @@
 import type { ServerCall } from "../grpc/index.ts";
+import { CODE } from "../proto/index.ts";
 import type { Need } from "./access/authorizer.ts";
 import type { HandlerContext } from "./context.ts";
 import * as auth from "./handlers/auth.ts";
@@ -63,11 +64,29 @@ function stream(needs: Need, handler: StreamHandler): StreamMethod {
   return { kind: "stream", needs, handler };
 }
 
+/** A stream of answers to one request. The texts are those of grpc-go's `stream.go`. */
+function serverStream(needs: Need, handler: WaitingHandler): StreamMethod {
+  return stream(needs, (context, call) => {
+    let requests = 0;
+    const refuse = (received: string): void => {
+      const message = `cardinality violation: received ${received} non-client-streaming RPC`;
+      call.end({ code: CODE.internal, message });
+    };
+    call.onMessage = (request) => {
+      if (++requests === 1) handler(context, request, call);
+      else refuse("multiple request messages for");
+    };
+    call.onHalfClose = () => {
+      if (requests === 0) refuse("no request message from");
+    };
+  });
+}
+
 /** The API on one page. */
 export const METHODS: ReadonlyMap<string, Method> = new Map(
   Object.entries<Method>({
     "/etcdserverpb.KV/Range": { ...measured("keys", range), learner: isSerializableRange },
-    "/etcdserverpb.KV/RangeStream": stream("keys", rangeStream),
+    "/etcdserverpb.KV/RangeStream": serverStream("keys", rangeStream),
     "/etcdserverpb.KV/Put": measured("keys", kv.put),
     "/etcdserverpb.KV/DeleteRange": measured("keys", kv.deleteRange),
     "/etcdserverpb.KV/Txn": measured("keys", txn),
@@ -95,7 +114,7 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/etcdserverpb.Maintenance/Hash": unary("root", maintenance.hash),
     "/etcdserverpb.Maintenance/HashKV": unary("root", maintenance.hashKv),
     "/etcdserverpb.Maintenance/Snapshot": {
-      ...stream("root", maintenance.snapshot),
+      ...serverStream("root", maintenance.snapshot),
       learner: true,
     },
     "/etcdserverpb.Maintenance/Defragment": unary("root", maintenance.defragment),
@@ -125,7 +144,7 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/v3electionpb.Election/Campaign": waiting("keys", election.campaign),
     "/v3electionpb.Election/Proclaim": waiting("keys", election.proclaim),
     "/v3electionpb.Election/Leader": waiting("keys", election.leader),
-    "/v3electionpb.Election/Observe": stream("keys", election.observe),
+    "/v3electionpb.Election/Observe": serverStream("keys", election.observe),
     "/v3electionpb.Election/Resign": waiting("keys", election.resign),
 
     "/quordpb.Insight/Activity": { ...waiting("root", insight.activity), learner: true },
@@ -133,7 +152,7 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
 
     "/grpc.health.v1.Health/Check": unary("nothing", health.check),
     "/grpc.health.v1.Health/List": unary("nothing", health.list),
-    "/grpc.health.v1.Health/Watch": stream("nothing", health.watch),
+    "/grpc.health.v1.Health/Watch": serverStream("nothing", health.watch),
     "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo": stream("nothing", reflection),
     "/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo": stream("nothing", reflection),
   }),

@@ -13,7 +13,7 @@ export class FakeCall implements ServerCall {
   context: unknown = undefined;
   onMessage: ServerCall["onMessage"] = ignore;
   onHalfClose: ServerCall["onHalfClose"] = ignore;
-  onCancel: ServerCall["onCancel"] = ignore;
+  onClose: ServerCall["onClose"] = ignore;
   onDrain: ServerCall["onDrain"] = ignore;
   readonly sent: Uint8Array[] = [];
   bufferedBytes = 0;
@@ -46,6 +46,7 @@ export class FakeCall implements ServerCall {
   }
 
   send(message: Message): boolean {
+    if (!this.isOpen) return false;
     const bytes = message instanceof Uint8Array ? copyBytes(message) : concatBytes(message);
     this.sent.push(bytes);
     this.bufferedBytes += bytes.length;
@@ -53,7 +54,9 @@ export class FakeCall implements ServerCall {
   }
 
   end(status: Failure): void {
-    this.ended ??= status;
-    this.#over.resolve(this.ended);
+    if (!this.isOpen) return;
+    this.ended = status;
+    this.#over.resolve(status);
+    this.onClose(status);
   }
 }

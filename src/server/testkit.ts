@@ -30,12 +30,14 @@ class Memory {
 /** A server in the process of the test, called without a network. */
 export class TestServer {
   readonly member: KvServer["member"];
+  readonly api: KvServer["api"];
   readonly memory: Memory;
   readonly #server: KvServer;
 
   private constructor(server: KvServer, memory: Memory) {
     this.#server = server;
     this.member = server.member;
+    this.api = server.api;
     this.memory = memory;
   }
 

@@ -1,6 +1,6 @@
 import { copyBytes } from "../../base/index.ts";
 import { StatusError } from "../../client/index.ts";
-import type { GrpcStatus, ServerCall } from "../../grpc/index.ts";
+import type { ServerCall } from "../../grpc/index.ts";
 import {
   api,
   CODE,
@@ -31,7 +31,7 @@ const NO_WATCH = encodeWatchIdField(-1n);
 export class WatchCall implements Sink {
   readonly #groups: WatchGroups;
   readonly #call: ServerCall;
-  readonly #requests = new InOrder((status) => this.#end(status));
+  readonly #requests = new InOrder((status) => this.#call.end(status));
   readonly #watchers = new Map<bigint, Watcher>();
   readonly #parked = new Set<Watcher>();
   #nextId = 0n;
@@ -50,13 +50,13 @@ export class WatchCall implements Sink {
   start(): void {
     this.#call.onMessage = (message) => this.#receive(copyBytes(message));
     this.#call.onDrain = () => this.#drained();
-    this.#call.onCancel = () => this.#close();
+    this.#call.onClose = () => this.#close();
   }
 
   // --- Sink ------------------------------------------------------------------------------------
 
   deliver(watcher: Watcher, update: Update): void {
-    if (!this.#call.isOpen) return this.#close();
+    if (!this.#call.isOpen) return;
     const { request, idField, nextRevision } = watcher;
     const { header, events, watchId } = update.response;
     if (update.revision < nextRevision - 1) return;
@@ -79,7 +79,7 @@ export class WatchCall implements Sink {
   }
 
   failed(error: StatusError): void {
-    this.#end(error);
+    this.#call.end(error);
   }
 
   // --- Requests --------------------------------------------------------------------------------
@@ -94,7 +94,7 @@ export class WatchCall implements Sink {
         this.#requests.add(this.#check(create), (verdict) => this.#create(create, verdict));
       }
     } catch (error) {
-      this.#end(statusOf(error));
+      this.#call.end(statusOf(error));
     }
   }
 
@@ -213,11 +213,6 @@ export class WatchCall implements Sink {
     this.#hasRoom = true;
     for (const watcher of this.#parked) this.#groups.join(watcher, watcher.nextRevision - 1);
     this.#parked.clear();
-  }
-
-  #end(status: GrpcStatus): void {
-    this.#call.end(status);
-    this.#close();
   }
 
   #close(): void {

@@ -55,11 +55,7 @@ export class HeldCalls {
 
   #keep(call: ServerCall, message: Uint8Array, messages: Uint8Array[]): void {
     const bytes = MESSAGE_BYTES + message.length;
-    if (this.#bytes + bytes > HELD_BYTES_MAX) {
-      call.end(fail("tooManyRequests"));
-      call.onCancel("refused", call);
-      return;
-    }
+    if (this.#bytes + bytes > HELD_BYTES_MAX) return call.end(fail("tooManyRequests"));
     this.#bytes += bytes;
     messages.push(copyBytes(message));
   }

@@ -17,6 +17,7 @@ import * as lease from "../handlers/lease.ts";
 import { range } from "../handlers/range.ts";
 import { txn } from "../handlers/txn.ts";
 import { watchSpan } from "../stats/spans.ts";
+import { whileOpen } from "../streams.ts";
 import { settle, type UnaryCall, whole } from "../unary-call.ts";
 
 /** Time to live of a lease that the server grants to a client without one. Nobody renews it. */
@@ -53,14 +54,12 @@ export function refused(message: string): Refused {
 export class LocalClient {
   readonly #call: ServerCall;
   readonly #context: HandlerContext;
-  #giveUp = () => {};
   #resume = () => {};
   #hasRoom = true;
 
   constructor(context: HandlerContext, call: ServerCall) {
     this.#context = context;
     this.#call = call;
-    call.onCancel = () => this.#giveUp();
     call.onDrain = () => {
       this.#hasRoom = true;
       this.#resume();
@@ -79,7 +78,6 @@ export class LocalClient {
 
   end(failure: Failure): void {
     this.#call.end(failure);
-    this.#giveUp();
   }
 
   /** Sends one of many messages. The watch pauses while the caller does not read. */
@@ -143,15 +141,16 @@ export class LocalClient {
       progress: () => true,
     };
     const stream = hub.open(sink);
-    this.#giveUp = () => reject(new Refused(fail("contextCanceled")));
     this.#resume = () => stream.drained();
     const request = { ...PLAIN_WATCH, key, rangeEnd, startRevision };
     const span = this.#call.span && watchSpan(this.#call.span, request);
     stream.create(request);
     try {
-      return await promise;
+      const taken = await whileOpen(this.#call, promise);
+      if (taken === undefined) throw new Refused(fail("contextCanceled"));
+      return taken;
     } finally {
-      this.#giveUp = this.#resume = () => {};
+      this.#resume = () => {};
       stream.close();
       span?.end();
     }

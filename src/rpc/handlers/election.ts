@@ -118,20 +118,18 @@ export function leader(context: HandlerContext, bytes: Uint8Array, call: ServerC
 }
 
 /** Sends the leader's key and value now, at each proclamation and for each new leader. */
-export function observe(context: HandlerContext, call: ServerCall): void {
-  call.onMessage = (bytes) => {
-    const { name } = decodeMessage(api.LeaderRequest, copyBytes(bytes));
-    const prefix = prefixOf(name);
-    context.recipeCalls.serve(context, call, async (client) => {
-      try {
-        for (;;) await follow(client, await nextLeader(client, prefix));
-      } catch (error) {
-        // As with etcd, the stream ends without an error when the server cannot watch any more.
-        if (!(error instanceof Refused)) throw error;
-        call.end({ code: CODE.ok, message: "" });
-      }
-    });
-  };
+export function observe(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  const { name } = decodeMessage(api.LeaderRequest, copyBytes(bytes));
+  const prefix = prefixOf(name);
+  context.recipeCalls.serve(context, call, async (client) => {
+    try {
+      for (;;) await follow(client, await nextLeader(client, prefix));
+    } catch (error) {
+      // As with etcd, the stream ends without an error when the server cannot watch any more.
+      if (!(error instanceof Refused)) throw error;
+      call.end({ code: CODE.ok, message: "" });
+    }
+  });
 }
 
 /** The current leader; if there is none, waits for the first one. */

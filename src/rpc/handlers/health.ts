@@ -62,17 +62,12 @@ export function list(context: HandlerContext, bytes: Uint8Array, call: UnaryCall
 }
 
 /** Sends the state now and at each change. The stream stays open until the client ends it. */
-export function watch(context: HandlerContext, call: ServerCall): void {
-  let unwatch = () => {};
-  call.onCancel = () => unwatch();
-  call.onMessage = (bytes) => {
-    const { service: name } = decodeMessage(api.HealthCheckRequest, bytes);
-    const tell = () => {
-      const status = name === "" ? context.health.status : SERVICE_UNKNOWN;
-      call.send(encodeMessage(api.HealthCheckResponse, { status }));
-    };
-    tell();
-    unwatch();
-    unwatch = context.health.watch(tell);
+export function watch(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  const { service: name } = decodeMessage(api.HealthCheckRequest, bytes);
+  const tell = () => {
+    const status = name === "" ? context.health.status : SERVICE_UNKNOWN;
+    call.send(encodeMessage(api.HealthCheckResponse, { status }));
   };
+  call.onClose = context.health.watch(tell);
+  tell();
 }

@@ -143,6 +143,9 @@ function* encodeIds(lessor: Lessor, check: PermissionCheck): Slices<Uint8Array[]
   });
 }
 
+/** Renewals of one stream that wait for the leader. The next ends it: "too many requests". */
+const WAITING_RENEWALS_MAX = 200_000;
+
 /**
  * Renews leases, and answers in the order of the requests. The answer for a lease that is gone has
  * TTL 0. A renewal that has to ask the leader holds up the next ones, which wait as ids.
@@ -177,7 +180,7 @@ export function keepAlive(context: HandlerContext, call: ServerCall): void {
       send(id, ttlSeconds);
       return;
     }
-    waiting.push(id);
+    if (waiting.push(id) > WAITING_RENEWALS_MAX) return call.end(fail("tooManyRequests"));
     if (renewing !== undefined) return;
     renewing = renewAll();
     member.spawn(renewing);

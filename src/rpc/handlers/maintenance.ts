@@ -13,6 +13,7 @@ import {
 } from "../../proto/index.ts";
 import type { UnaryCall } from "../unary-call.ts";
 import type { HandlerContext } from "../context.ts";
+import { sendPaced } from "../streams.ts";
 
 export function status(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   decodeMessage(api.StatusRequest, bytes);
@@ -159,40 +160,27 @@ export function moveLeader(context: HandlerContext, bytes: Uint8Array, call: Una
 }
 
 /** Streams the page file as of now, then its SHA-256. */
-export function snapshot(context: HandlerContext, call: ServerCall): void {
-  call.onMessage = (bytes) => {
-    decodeMessage(api.SnapshotRequest, bytes);
-    context.member.spawn(context.slots.serve(call, () => sendSnapshot(context, call)));
-  };
+export function snapshot(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  decodeMessage(api.SnapshotRequest, bytes);
+  context.member.spawn(context.slots.serve(call, () => sendSnapshot(context, call)));
 }
 
 const BLOB_BYTES = 32 * 1024;
 
 async function sendSnapshot(context: HandlerContext, call: ServerCall): Promise<void> {
-  let isOver = false;
-  call.onCancel = () => {
-    isOver = true;
-    resume();
-  };
-  let resume = () => {};
-  call.onDrain = () => resume();
   const version = context.state.members.storageVersion;
   const image = await context.member.openSnapshot();
   const begun = context.member.now();
   const sending = context.member.storageLines.sending(image.sizeBytes, version);
   try {
-    for (let sent = 0; sent < image.sizeBytes && !isOver; ) {
+    for (let sent = 0; sent < image.sizeBytes && call.isOpen; ) {
       const blob = await image.read(Math.min(BLOB_BYTES, image.sizeBytes - sent));
       sent += blob.length;
       const remainingBytes = image.sizeBytes - sent;
-      if (!sendBlob(call, { remainingBytes, blob, version })) {
-        await new Promise<void>((drained) => {
-          resume = drained;
-        });
-      }
+      await sendPaced(call, encodeMessage(api.SnapshotResponse, { remainingBytes, blob, version }));
     }
-    if (isOver) return;
-    sendBlob(call, { remainingBytes: 0, blob: image.digest(), version });
+    if (!call.isOpen) return;
+    call.send(encodeMessage(api.SnapshotResponse, { blob: image.digest(), version }));
     context.member.metrics.storage.snapshotSend.observe((context.member.now() - begun) / 1000);
     call.end({ code: CODE.ok, message: "" });
     sending.sent();
@@ -200,11 +188,4 @@ async function sendSnapshot(context: HandlerContext, call: ServerCall): Promise<
     sending.over();
     image.close();
   }
-}
-
-function sendBlob(
-  call: ServerCall,
-  message: { remainingBytes: number; blob: Uint8Array; version: string },
-): boolean {
-  return call.send(encodeMessage(api.SnapshotResponse, message));
 }

@@ -16,6 +16,7 @@ import {
 } from "../../proto/index.ts";
 import type { HandlerContext } from "../context.ts";
 import { rangeStreamSpan } from "../stats/spans.ts";
+import { sendPaced } from "../streams.ts";
 
 /**
  * Keys in the first chunk. Later chunks have more or fewer keys, depending on their size in bytes.
@@ -36,23 +37,21 @@ const CHUNK_BYTES = 64 * 1024 * 1024;
  * begins after the last key of the sorted one. Source: etcd `server/etcdserver/v3_server.go`
  * RangeStream.
  */
-export function rangeStream(context: HandlerContext, call: ServerCall): void {
-  call.onMessage = (bytes) => {
-    const request = decodeRangeRequest(new Reader(copyBytes(bytes)));
-    const refusal = check(request);
-    if (refusal !== undefined) {
-      call.end(refusal);
-      return;
-    }
-    if (call.span !== undefined) rangeStreamSpan(call.span, request);
-    const run = () => new RangeSender(context, call, request).run();
-    const send = () => context.member.spawn(context.slots.serve(call, run));
-    if (request.serializable) send();
-    else {
-      const fail = (failure: Failure) => call.end(failure);
-      context.linearizable({ fail, whenRoom: (work) => work() }, send);
-    }
-  };
+export function rangeStream(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  const request = decodeRangeRequest(new Reader(copyBytes(bytes)));
+  const refusal = check(request);
+  if (refusal !== undefined) {
+    call.end(refusal);
+    return;
+  }
+  if (call.span !== undefined) rangeStreamSpan(call.span, request);
+  const run = () => new RangeSender(context, call, request).run();
+  const send = () => context.member.spawn(context.slots.serve(call, run));
+  if (request.serializable) send();
+  else {
+    const fail = (failure: Failure) => call.end(failure);
+    context.linearizable({ fail, whenRoom: (work) => work() }, send);
+  }
 }
 
 function check(request: RangeRequest): Failure | undefined {
@@ -81,7 +80,6 @@ class RangeSender {
   readonly #chunkBytes: number;
   #keys = CHUNK_KEYS_FIRST;
   #sent = 0;
-  #resume = () => {};
 
   constructor(context: HandlerContext, call: ServerCall, request: RangeRequest) {
     this.#context = context;
@@ -90,7 +88,6 @@ class RangeSender {
     // Clients can see the size of chunks that are sorted by themselves, so it is etcd's size.
     const isSeen = request.sortTarget !== SORT_TARGET.key;
     this.#chunkBytes = isSeen ? context.limits.requestBytesMax : CHUNK_BYTES;
-    call.onDrain = call.onCancel = () => this.#resume();
   }
 
   async run(): Promise<void> {
@@ -122,7 +119,7 @@ class RangeSender {
       }
       key = next;
       const madeAt = member.now();
-      for (const message of this.#cut(result)) await this.#send(message);
+      for (const message of this.#cut(result)) await sendPaced(this.#call, frame(message));
       this.#fit(result.kvs.byteLength, member.now() - madeAt);
     }
   }
@@ -148,22 +145,13 @@ class RangeSender {
     return kvs.pieces(this.#context.limits.requestBytesMax);
   }
 
-  /** Resolves when there is room for the next message, or the call has ended. */
-  async #send(message: readonly Uint8Array[]): Promise<void> {
-    if (!this.#call.isOpen || this.#call.send(frame(message), "owned")) return;
-    if (!this.#call.isOpen) return;
-    await new Promise<void>((resume) => {
-      this.#resume = resume;
-    });
-  }
-
   async #finish(
     result: RangeResult,
     header: { revision: number; raftTerm: number },
   ): Promise<void> {
     let last: Uint8Array[] = [];
     for (const message of this.#cut(result)) {
-      if (last.length > 0) await this.#send(last);
+      if (last.length > 0) await sendPaced(this.#call, frame(last));
       last = message;
     }
     const w = this.#context.replies.start(header.revision, header.raftTerm);

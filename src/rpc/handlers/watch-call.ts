@@ -10,7 +10,6 @@ import type {
 } from "../../mvcc/index.ts";
 import {
   decodeWatchRequest,
-  type Failure,
   fail,
   FRAGMENT_FIELD,
   type WatchControl,
@@ -38,8 +37,6 @@ export class WatchCall implements WatchSink {
   readonly #service: WatchService;
   readonly #hub: WatchHub;
   readonly #stream: WatchStream;
-  readonly #onClose: () => void;
-  #isClosed = false;
   readonly #periodMs: number;
   #noticeAtMs: number | undefined;
   /** The spans of the watches by their ids, if the call is traced. */
@@ -50,12 +47,14 @@ export class WatchCall implements WatchSink {
     this.#service = service;
     this.#hub = service.ports.hub;
     this.#stream = this.#hub.open(this);
-    this.#onClose = onClose;
     this.#periodMs = service.progressPeriodMs();
     // `onHalfClose` stays unset: watches go on after the client has sent its last request.
     call.onMessage = (message) => this.#receive(message);
     call.onDrain = () => this.#stream.drained();
-    call.onCancel = () => this.#close();
+    call.onClose = () => {
+      this.#stream.close();
+      onClose();
+    };
   }
 
   tick(nowMs: number): void {
@@ -88,7 +87,7 @@ export class WatchCall implements WatchSink {
   // --- Requests --------------------------------------------------------------------------------
 
   #receive(message: Uint8Array): void {
-    const request = this.#decode(message);
+    const request = decodeWatchRequest(message);
     switch (request.kind) {
       case "create":
         return this.#create(request.create);
@@ -101,18 +100,6 @@ export class WatchCall implements WatchSink {
       case "progress":
         return this.#stream.requestProgress();
       case "none":
-    }
-  }
-
-  /**
-   * Closes the watches before a malformed message ends the call; the dispatcher sends the status.
-   */
-  #decode(message: Uint8Array) {
-    try {
-      return decodeWatchRequest(message);
-    } catch (error) {
-      this.#close();
-      throw error;
     }
   }
 
@@ -148,17 +135,17 @@ export class WatchCall implements WatchSink {
   /** Replies even if the client has no room: only its own requests add replies. */
   #reply(control: WatchControl): void {
     this.#sendControl(this.#hub.revision, control);
-    if (this.#call.bufferedBytes > UNREAD_BYTES_MAX) this.#end(fail("tooManyRequests"));
+    if (this.#call.bufferedBytes > UNREAD_BYTES_MAX) this.#call.end(fail("tooManyRequests"));
   }
 
   // --- Responses -------------------------------------------------------------------------------
 
   #sendControl(revision: number, control: WatchControl): boolean {
-    return this.#sent(this.#call.send(this.#service.control(revision, control)));
+    return this.#call.send(this.#service.control(revision, control));
   }
 
   #sendParts(parts: readonly Uint8Array[], byteLength: number): boolean {
-    return this.#sent(this.#service.send(this.#call, parts, byteLength));
+    return this.#service.send(this.#call, parts, byteLength);
   }
 
   /** Fills each fragment up to the limit, but puts at least one event into it. */
@@ -180,23 +167,5 @@ export class WatchCall implements WatchSink {
     // The last fragment has no mark: the client knows by that that the event is complete.
     parts.splice(head.indexOf(FRAGMENT_FIELD), 1);
     return this.#sendParts(parts, bytes - FRAGMENT_FIELD.length);
-  }
-
-  /** Returns `hasRoom`. A call that has ended since the last message is closed here. */
-  #sent(hasRoom: boolean): boolean {
-    if (!this.#call.isOpen) this.#close();
-    return hasRoom;
-  }
-
-  #end(failure: Failure): void {
-    this.#close();
-    this.#call.end(failure);
-  }
-
-  #close(): void {
-    if (this.#isClosed) return;
-    this.#isClosed = true;
-    this.#stream.close();
-    this.#onClose();
   }
 }

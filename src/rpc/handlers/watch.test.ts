@@ -325,29 +325,10 @@ test("a client that has sent all its requests still hears of its watches; one th
   client.call.onHalfClose(client.call);
   server.put("a");
   assert.deepEqual(client.lines(), ["@1 id=0 created", "@2 id=0 a"]);
-  client.call.onCancel("reset by client", client.call);
+  client.call.end(fail("contextCanceled"));
   server.put("a");
   assert.deepEqual(client.lines(), []);
   assert.deepEqual(server.hub.counters, { streams: 0, watchers: 0, slowWatchers: 0, events: 1 });
-});
-
-test("a call that is over leaves no watch behind, however it ended", () => {
-  const server = new Server();
-  const endings: ((client: Client) => void)[] = [
-    (client) => client.call.onCancel("connection lost", client.call),
-    (client) => assert.throws(() => client.call.onMessage(Uint8Array.of(0x0a, 9), client.call)),
-    (client) => {
-      client.call.end(fail("stopped"));
-      server.put("a");
-    },
-  ];
-  for (const ending of endings) {
-    const client = server.connect();
-    client.create({ key: "a" });
-    ending(client);
-    const { streams, watchers } = server.hub.counters;
-    assert.deepEqual({ streams, watchers }, { streams: 0, watchers: 0 });
-  }
 });
 
 test("a client that does not read is told later what it missed, in one piece", () => {

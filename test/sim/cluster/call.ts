@@ -56,7 +56,7 @@ export class ClientCall implements ServerCall {
   bufferedBytes = 0;
   onMessage: ServerCall["onMessage"] = () => {};
   onHalfClose: ServerCall["onHalfClose"] = () => {};
-  onCancel: ServerCall["onCancel"] = () => {};
+  onClose: ServerCall["onClose"] = () => {};
   onDrain: ServerCall["onDrain"] = () => {};
   readonly #options: CallOptions;
   #isServerOpen = true;
@@ -97,7 +97,7 @@ export class ClientCall implements ServerCall {
   cancel(): void {
     if (!this.#isClientOpen) return;
     this.#isClientOpen = false;
-    this.#up(() => this.#cancelServer("reset by client"));
+    this.#up(() => this.#closeServer(CANCELLED));
     this.#options.events.end(CANCELLED);
   }
 
@@ -132,8 +132,7 @@ export class ClientCall implements ServerCall {
 
   end({ code, message }: Status): void {
     if (!this.#isServerOpen) return;
-    this.#isServerOpen = false;
-    this.#options.host.calls.delete(this);
+    this.#closeServer({ code, message });
     this.#down(() => this.#endClient({ code, message }));
   }
 
@@ -185,7 +184,7 @@ export class ClientCall implements ServerCall {
     this.#isBroken = true;
     clock.after(KEEPALIVE_MS, () => this.#endClient(UNAVAILABLE));
     clock.after(KEEPALIVE_MS, () => {
-      if (host.isAlive) host.arrive(() => this.#cancelServer("connection lost"));
+      if (host.isAlive) host.arrive(() => this.#closeServer(CANCELLED));
     });
   }
 
@@ -195,11 +194,11 @@ export class ClientCall implements ServerCall {
     this.#options.events.end(status);
   }
 
-  #cancelServer(reason: "reset by client" | "connection lost"): void {
+  #closeServer(status: Status): void {
     if (!this.#isServerOpen) return;
     this.#isServerOpen = false;
     this.#options.host.calls.delete(this);
-    this.onCancel(reason, this);
+    this.onClose(status);
   }
 }
 
