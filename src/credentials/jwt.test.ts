@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { constants, sign } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -52,6 +53,34 @@ test("a token cannot choose its signing method, and junk is only refused (CVE-20
     "",
   ];
   for (const token of forged) assert.equal(await tokensOf(RSA).verify(token), undefined);
+});
+
+/** A token of another service. */
+function signedWithPss(claims: object, saltLength = constants.RSA_PSS_SALTLEN_MAX_SIGN): string {
+  const text = `${part({ alg: "PS256" })}.${part({ username: "alice", revision: 7, ...claims })}`;
+  const options = { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength };
+  const signature = sign("sha256", Buffer.from(text), {
+    key: readJwtKeys(RSA).signing!,
+    ...options,
+  });
+  return `${text}.${signature.toString("base64url")}`;
+}
+
+test("PS256 takes a salt of any length, as Go does", async () => {
+  const tokens = tokensOf({ ...RSA, method: "PS256" });
+  for (const saltLength of [0, 20, 32, constants.RSA_PSS_SALTLEN_MAX_SIGN]) {
+    assert.deepEqual((await tokens.verify(signedWithPss({}, saltLength)))?.identity, ALICE);
+  }
+});
+
+test("the times of a token are judged as Go judges them", async () => {
+  const tokens = tokensOf({ ...RSA, method: "PS256" });
+  for (const claims of [{ exp: 0 }, { exp: 1e9 + 1 }, { nbf: 1e9 + 0.5 }, { iat: "today" }]) {
+    assert.ok(await tokens.verify(signedWithPss(claims)), JSON.stringify(claims));
+  }
+  for (const claims of [{ exp: 1e9 + 0.5 }, { exp: "2e9" }, { exp: null }, { nbf: 1e9 + 1 }]) {
+    assert.equal(await tokens.verify(signedWithPss(claims)), undefined, JSON.stringify(claims));
+  }
 });
 
 test("a public key alone verifies tokens and signs none", async () => {

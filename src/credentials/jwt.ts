@@ -1,6 +1,7 @@
 import { type Failure, fail, type Identity } from "../proto/index.ts";
 import type { SignedTokenPort, VerifiedToken } from "../rpc/index.ts";
 import type { JwtKeys } from "./jwt-keys.ts";
+import { verifySignature } from "./jwt-signature.ts";
 
 export interface JwtOptions {
   readonly method: string;
@@ -37,12 +38,14 @@ export class JwtTokens implements SignedTokenPort {
 
   async verify(token: string): Promise<VerifiedToken | undefined> {
     const { method, keys, wallMs, onRefused } = this.#options;
-    const { jwtVerify } = await import("jose/jwt/verify");
+    const { decodeJwt } = await import("jose/jwt/decode");
     const { verifying } = keys();
     try {
-      const rules = { algorithms: [method], currentDate: new Date(wallMs()) };
-      const { payload } = await jwtVerify(token, verifying, rules);
-      const expiresAt = (payload.exp ?? Number.POSITIVE_INFINITY) * 1000;
+      await verifySignature(token, method, verifying);
+      const payload = decodeJwt(token);
+      const expiresAt = timeIn(payload, "exp") ?? Number.POSITIVE_INFINITY;
+      if (wallMs() >= expiresAt) throw new Error("token is expired");
+      if (wallMs() < (timeIn(payload, "nbf") ?? 0)) throw new Error("token is not valid yet");
       return {
         identity: identityIn(payload),
         isValid: () => wallMs() < expiresAt && keys().verifying === verifying,
@@ -52,6 +55,14 @@ export class JwtTokens implements SignedTokenPort {
       return undefined;
     }
   }
+}
+
+/** Milliseconds since 1970. As in golang-jwt, 0 stands for no time, and fractions are dropped. */
+function timeIn(claims: Record<string, unknown>, name: "exp" | "nbf"): number | undefined {
+  const seconds = claims[name];
+  if (seconds === undefined || seconds === 0) return undefined;
+  if (typeof seconds !== "number") throw new Error(`the claim "${name}" is not a number`);
+  return Math.floor(seconds) * 1000;
 }
 
 function identityIn({ username, revision }: Record<string, unknown>): Identity {

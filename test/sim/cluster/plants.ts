@@ -415,9 +415,9 @@ const AUTH_PLANTS: readonly Plant[] = [
   plant(
     "any-signing-method",
     "a JWT chooses its signing method",
-    "credentials/jwt.ts",
-    "algorithms: [method], ",
-    "",
+    "credentials/jwt-signature.ts",
+    "alg !== method",
+    "false",
   ),
 ];
 
