@@ -31,9 +31,24 @@ test("a right password is hashed once, and a wrong one each time", async (t) => 
   assert.equal(await passwords.matches("right", changed), false);
 });
 
+test("a hash matches in every spelling that Go reads", async () => {
+  // From crypt(3) of libxcrypt.
+  const hash = "$2b$04$abcdefghijklmnopqrstuu0m4FNu/b0Ul0dVXpD5yXn5kdSneXCgS";
+  const versions = ["$2a$", "$2x$", "$2y$", "$2$"].map((version) => version + hash.slice(4));
+  for (const text of [...versions, `${hash}\n`, `${hash}\r\n\0`, hash.replace("tuu", "tuv")]) {
+    assert.equal(await passwords.matches("second", text), true, text);
+    assert.equal(await passwords.matches("other", text), false, text);
+  }
+  for (const text of [` ${hash}`, hash.slice(0, -1), hash.replace("2b", "3b")]) {
+    assert.equal(await passwords.matches("second", text), false, text);
+  }
+});
+
 const skip = process.platform !== "linux" || getPriority() === 19;
-test("one thread has a lower priority than the event loop", { skip }, async () => {
+test("no thread has a low priority, with which a busy machine would starve it", {
+  skip,
+}, async () => {
   await passwords.hash("");
   const priorities = readdirSync("/proc/self/task").map((thread) => getPriority(Number(thread)));
-  assert.equal(priorities.filter((nice) => nice > getPriority()).length, 1);
+  assert.equal(priorities.filter((nice) => nice > getPriority()).length, 0);
 });

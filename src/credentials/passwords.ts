@@ -20,7 +20,10 @@ interface Remembered {
   readonly digests: Set<string>;
 }
 
-/** Hashes and checks passwords in one thread of low priority, which starts with the first job. */
+/**
+ * Hashes and checks passwords in one thread, which starts with the first job. The thread has the
+ * priority of the process: with a lower one, other programs on a busy machine would starve it.
+ */
 export class Passwords implements PasswordPort {
   readonly #cost: number;
   #thread: Worker | undefined;
@@ -87,4 +90,12 @@ function startThread(): Worker {
     ? getAsset("bcrypt-thread.cjs", "utf8")
     : join(import.meta.dirname, `bcrypt-thread${extname(import.meta.filename)}`);
   return new Worker(code, { eval: isSea(), execArgv: [], name: "bcrypt" });
+}
+
+/** bcrypt without a thread. At the lowest cost a hash takes far less time than a thread's start. */
+export function inlinePasswords(cost: number): PasswordPort {
+  return {
+    hash: async (password) => (await import("./bcrypt.ts")).bcryptHash(password, cost),
+    matches: async (password, hash) => (await import("./bcrypt.ts")).bcryptMatches(password, hash),
+  };
 }

@@ -1,3 +1,4 @@
+import { inlinePasswords } from "../credentials/index.ts";
 import type { FileIo } from "../disk/index.ts";
 import type { ServerCall } from "../grpc/index.ts";
 import type { Member } from "../member/index.ts";
@@ -19,7 +20,6 @@ import {
 import { MemberClock } from "./clock.ts";
 import { DIR } from "./disk.ts";
 import { MemoryLinks, type Network } from "./links.ts";
-import { inlinePasswords } from "./passwords.ts";
 
 /** Far less than on a disk, so that a new member has little memory to fill. */
 const SEGMENT_BYTES = 256 * 1024;
