@@ -48,7 +48,7 @@ export {
   parseInt64,
   parseUint64,
 } from "./go-text.ts";
-export { type Io, LineReader, readAll, runIfMain } from "./io.ts";
+export { type Io, readAll, runIfMain } from "./io.ts";
 export { Descriptor, type Output } from "./output.ts";
 export { ignoredSignals, isExecutable, userEnvironment } from "./launched.ts";
 export { Page } from "./page.ts";

@@ -15,40 +15,6 @@ export async function readAll(io: Io): Promise<Uint8Array> {
   return Buffer.concat(chunks);
 }
 
-/** Standard input line by line, without the newlines. */
-export class LineReader {
-  readonly #chunks: AsyncIterator<string | Buffer>;
-  #rest: Buffer = Buffer.alloc(0);
-
-  constructor(io: Io) {
-    this.#chunks = io.stdin[Symbol.asyncIterator]();
-  }
-
-  /** Undefined at the end of the input, also if a last line has no newline. */
-  async next(): Promise<string | undefined> {
-    for (;;) {
-      const end = this.#rest.indexOf(0x0a);
-      if (end >= 0) {
-        const line = this.#rest.toString("utf8", 0, end);
-        this.#rest = this.#rest.subarray(end + 1);
-        return line;
-      }
-      const chunk = await this.#chunks.next();
-      if (chunk.done === true) return undefined;
-      this.#rest = Buffer.concat([this.#rest, Buffer.from(chunk.value)]);
-    }
-  }
-
-  /** The next line, which at the end of the input may lack its newline. */
-  async lastOrNext(): Promise<string> {
-    const line = await this.next();
-    if (line !== undefined) return line;
-    const rest = this.#rest.toString();
-    this.#rest = Buffer.alloc(0);
-    return rest;
-  }
-}
-
 /** The `main` of a program. Returns the exit status; the output may not be written yet. */
 export type Main = (argv: readonly string[], env: NodeJS.ProcessEnv, io: Io) => Promise<number>;
 

@@ -107,6 +107,7 @@ export class Client {
   }
 
   async call<Q, R>(method: Unary<Q, R>, request: Init<Q>, context: CallContext = {}): Promise<R> {
+    refuseBrokenTexts(request as object);
     const answer = await this.forward(method, encodeMessage(method.request, request), context);
     return decodeMessage(method.response, answer);
   }
@@ -263,4 +264,15 @@ export function describeError(error: unknown, deadline: Deadline = Deadline.neve
   if (refusals.has(error.message)) return error.message;
   if (error.code === CODE.deadlineExceeded && deadline.expired) return "context deadline exceeded";
   return error.withCode;
+}
+
+/**
+ * Encoding would replace each lone surrogate by U+FFFD, and make different passwords or names equal.
+ * The error is that of etcd's client.
+ */
+function refuseBrokenTexts(request: object): void {
+  if (Object.values(request).every((field) => typeof field !== "string" || field.isWellFormed()))
+    return;
+  const message = "grpc: error while marshaling: string field contains invalid UTF-8";
+  throw new StatusError(CODE.internal, message);
 }

@@ -6,7 +6,6 @@ import {
   type FlagSet,
   type Format,
   type Io,
-  LineReader,
   type Output,
   Progress,
   render,
@@ -21,6 +20,7 @@ import type {
 import { applyEnvironment, variableOf } from "./environment.ts";
 import { type GlobalFlags, globalFlags } from "./global-flags.ts";
 import { logLine } from "./log-line.ts";
+import { LineReader } from "./line-reader.ts";
 import { askPassword } from "./password.ts";
 import { AnswerLines } from "./printers/fields.ts";
 import type { AnswerView } from "./printers/view.ts";

@@ -1,4 +1,4 @@
-import { bytesAsText } from "./raw-args.ts";
+import { argBytes, bytesAsText } from "./raw-args.ts";
 
 /** Reads Go's quoted strings, which users write in transactions and interactive commands. */
 
@@ -32,12 +32,12 @@ export function readQuoted(text: string, at: number): Quoted | undefined {
   if (text[at] !== '"') return undefined;
   const bytes: (string | number)[] = [];
   for (let i = at + 1; i < text.length; ) {
-    const character = text[i]!;
+    const character = String.fromCodePoint(text.codePointAt(i)!);
     if (character === '"') return { value: assemble(bytes), end: i + 1 };
     if (character === "\n") return undefined;
     if (character !== "\\") {
       bytes.push(character);
-      i++;
+      i += character.length;
       continue;
     }
     const escape = readEscape(text, i + 1);
@@ -71,7 +71,7 @@ function readEscape(
 
 function assemble(parts: readonly (string | number)[]): string {
   const bytes = Buffer.concat(
-    parts.map((part) => (typeof part === "number" ? Buffer.of(part) : Buffer.from(part))),
+    parts.map((part) => (typeof part === "number" ? Buffer.of(part) : argBytes(part))),
   );
   return bytesAsText(bytes);
 }

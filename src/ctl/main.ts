@@ -10,7 +10,7 @@ import {
 import { commands, groups, OTHERS } from "./commands.ts";
 import type { Ctl } from "./ctl.ts";
 import { globalFlags } from "./global-flags.ts";
-import { rawArgs } from "./raw-args.ts";
+import { rawArgs, rawEnv } from "./raw-args.ts";
 
 /**
  * `quordctl`: talks to a cluster the way etcdctl does, with its commands, flags, outputs and exit
@@ -41,7 +41,7 @@ quordctl get greeting`,
     helpFooter: `"${name} options" lists flags that every command takes, such as --endpoints.\n`,
     context: async (flags, path) => {
       const { Ctl } = await import("./ctl.ts");
-      ctl = new Ctl(flags, env, io, { watch: nameOf(path.at(-1)!) === "watch" });
+      ctl = new Ctl(flags, rawEnv(env), io, { watch: nameOf(path.at(-1)!) === "watch" });
       return ctl;
     },
     out: (text) => io.stdout.write(text),

@@ -1,5 +1,6 @@
 import type { Io } from "../cli/index.ts";
 import type { Ctl } from "./ctl.ts";
+import { argBytes, bytesAsText } from "./raw-args.ts";
 
 /** Asks for a password, without showing it at a terminal. Blanks around it are dropped. */
 export async function askPassword(ctl: Ctl, prompt: string): Promise<string> {
@@ -18,15 +19,17 @@ export async function askPassword(ctl: Ctl, prompt: string): Promise<string> {
 function readHidden({ stdin }: Io): Promise<string> {
   const terminal = stdin as NodeJS.ReadStream;
   const { promise, resolve } = Promise.withResolvers<string>();
-  let typed = "";
+  const typed: string[] = [];
   const read = (chunk: Buffer) => {
-    for (const character of chunk.toString()) {
-      if (character === "\r" || character === "\n" || character === "\u0004") return resolve(typed);
+    // The last chunk may have ended within a character, so all is decoded again.
+    const text = bytesAsText(Buffer.concat([argBytes(typed.splice(0).join("")), chunk]));
+    for (const character of text) {
+      if ("\r\n\u0004".includes(character)) return resolve(typed.join(""));
       if (character === "\u0003") {
         terminal.setRawMode(false);
         process.kill(process.pid, "SIGINT");
-      } else if (character === "\u007f") typed = typed.slice(0, -1);
-      else typed += character;
+      } else if (character === "\u007f") typed.pop();
+      else typed.push(character);
     }
   };
   terminal.setRawMode(true);

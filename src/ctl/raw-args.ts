@@ -1,3 +1,4 @@
+import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { runeBytes } from "../base/index.ts";
 
@@ -8,17 +9,34 @@ import { runeBytes } from "../base/index.ts";
  */
 export function rawArgs(argv: readonly string[]): readonly string[] {
   if (!argv.some((arg) => arg.includes("\ufffd"))) return argv;
+  return readList("/proc/self/cmdline")?.slice(-argv.length) ?? argv;
+}
+
+/** The same for the environment. */
+export function rawEnv(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const lossy = Object.keys(env).filter((name) => env[name]?.includes("\ufffd"));
+  if (lossy.length === 0) return env;
+  const pairs = readList("/proc/self/environ") ?? [];
+  const raw = { ...env };
+  for (const name of lossy) {
+    const pair = pairs.find((each) => each.startsWith(`${name}=`));
+    if (pair !== undefined) raw[name] = pair.slice(name.length + 1);
+  }
+  return raw;
+}
+
+/** The texts in a file that ends each with a zero byte; undefined on systems without the file. */
+function readList(file: string): string[] | undefined {
   try {
-    const whole = readFileSync("/proc/self/cmdline");
-    const parts = whole.toString("latin1").split("\0").slice(0, -1).slice(-argv.length);
-    return parts.map((part) => bytesAsText(Buffer.from(part, "latin1")));
+    return bytesAsText(readFileSync(file)).split("\0").slice(0, -1);
   } catch {
-    return argv;
+    return undefined;
   }
 }
 
 /** The bytes as an argument, with a lone surrogate for each byte that is not UTF-8. */
 export function bytesAsText(bytes: Buffer): string {
+  if (isUtf8(bytes)) return bytes.toString();
   let text = "";
   for (let at = 0; at < bytes.length; ) {
     const size = runeBytes(bytes, at);

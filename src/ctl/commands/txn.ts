@@ -8,7 +8,6 @@ import {
   flagsOf,
   findCommand,
   lazy,
-  type LineReader,
   nameOf,
   RawJson,
   UsageError,
@@ -16,6 +15,7 @@ import {
 } from "../../cli/index.ts";
 import { api, type Init } from "../../proto/index.ts";
 import { parseComparison, TxnSyntaxError } from "../comparison.ts";
+import type { LineReader } from "../line-reader.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, define } from "../define.ts";
 import { splitArguments } from "../go-scan.ts";
