@@ -1,3 +1,5 @@
+import { trimEnd } from "./trim.ts";
+
 /** A duration as Go prints it: `1.5s`, `2m0s`, `312.5µs`. */
 export function formatDuration(ms: number): string {
   const ns = Math.round(Math.abs(ms) * 1e6);
@@ -16,6 +18,6 @@ export function formatDuration(ms: number): string {
 /** `value / 10^digits` without trailing zeros. */
 function decimal(value: number, digits: number): string {
   const text = String(value).padStart(digits + 1, "0");
-  const fraction = text.slice(-digits).replace(/0+$/, "");
+  const fraction = trimEnd(text.slice(-digits), "0");
   return text.slice(0, -digits) + (fraction === "" ? "" : `.${fraction}`);
 }

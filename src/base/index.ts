@@ -23,6 +23,7 @@ export {
   textToBytes,
   viewBytes,
 } from "./bytes.ts";
+export { ByteCollector } from "./byte-collector.ts";
 export { crc32c } from "./crc32c.ts";
 export { type Deferred, deferred } from "./deferred.ts";
 export { formatDuration } from "./go-duration.ts";
@@ -54,3 +55,4 @@ export {
   type SystemError,
   systemErrorText,
 } from "./system-error.ts";
+export { trimEnd } from "./trim.ts";

@@ -59,7 +59,7 @@ export function joinHostPort(host: string, port: number | undefined): string {
  * `::ffff:192.0.2.1`.
  */
 export function plainAddress(address: string): string {
-  return address.replace(/^::ffff:(?=\d+\.\d+\.\d+\.\d+$)/i, "");
+  return address.replace(/^::ffff:(\d+\.\d+\.\d+\.\d+)$/i, "$1");
 }
 
 /**

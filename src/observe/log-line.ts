@@ -33,7 +33,7 @@ export function consoleLine({ level, name, message, fields, caller, stack }: Log
 function spaced(fields: object): string {
   return JSON.stringify(fields, plain, 1)
     .replaceAll(/([[{])\n\s*/g, "$1")
-    .replaceAll(/\n\s*([\]}])/g, "$1")
+    .replaceAll(/\n *([\]}])/g, "$1")
     .replaceAll(/\n\s*/g, " ");
 }
 

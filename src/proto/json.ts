@@ -1,4 +1,4 @@
-import { base64ToBytes, bytesToBase64, runeBytes } from "../base/index.ts";
+import { base64ToBytes, bytesToBase64, runeBytes, trimEnd } from "../base/index.ts";
 import { PARTIAL_TEXT, scanJson } from "./json-scan.ts";
 import { emptyMessage, type FieldInfo, type Init, type Schema } from "./schema.ts";
 
@@ -274,7 +274,7 @@ const LIMITS: Record<string, readonly [bigint, bigint]> = {
 function integer(raw: string, kind: string): number | bigint | undefined {
   const match = INTEGER.exec(raw);
   if (match === null) return undefined;
-  const fraction = (match[3] ?? "").replace(/0+$/, "");
+  const fraction = trimEnd(match[3] ?? "", "0");
   const shift = Number(match[4] ?? 0) - fraction.length;
   const digits = (match[2] ?? "") + fraction;
   if (/^0*$/.test(digits)) return kind === "id" || kind === "signedId" ? 0n : 0;

@@ -34,10 +34,8 @@ export function publicError(error: unknown, { isWrite } = { isWrite: false }): u
   const mayHaveApplied = isWrite && !error.isUnprocessed && !wasRefused;
   if (code === CODE.deadlineExceeded) {
     const last = error.cause instanceof StatusError ? ` after: ${error.cause.message}` : "";
-    const text = message.replace(
-      /^latest balancer error: .*?desc = "(.*)"$/s,
-      `timed out, ${UNREACHABLE}: $1`,
-    );
+    const reason = /^latest balancer error: .*?desc = "(.*)/s.exec(message)?.[1]?.replace(/"$/, "");
+    const text = reason === undefined ? message : `timed out, ${UNREACHABLE}: ${reason}`;
     return new TimeoutError(text + last, code, mayHaveApplied);
   }
   if (wasRefused || error.isOutage || code === CODE.unavailable || code === CODE.internal) {
