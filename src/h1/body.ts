@@ -1,6 +1,7 @@
-import type { BodyLength } from "./head.ts";
+import { trimEnd } from "../base/index.ts";
+import { type BodyLength, parseFields } from "./head.ts";
 
-/** Longest line before a chunk, with its extensions. */
+/** Longest line before a chunk, with its extensions and its end. */
 const LINE_BYTES_MAX = 4096;
 /**
  * Bytes of a chunked body that are not data, beyond what small chunks need. No ordinary client
@@ -27,6 +28,7 @@ export class BodyReader {
   #left: number;
   #line = "";
   #excess = 0;
+  readonly #trailer: string[] = [];
   isDone = false;
   /** Why the body is malformed, in the words of Go's library. */
   problem: string | undefined;
@@ -63,13 +65,13 @@ export class BodyReader {
   #readLine(bytes: Uint8Array, from: number): number {
     for (let at = from; at < bytes.length; at++) {
       this.#line += String.fromCharCode(bytes[at]!);
-      if (bytes[at] === LF) {
+      if (this.#place === "data end" ? this.#line.length === 2 : bytes[at] === LF) {
         const line = this.#line;
         this.#line = "";
         this.#endLine(line);
         return at + 1;
       }
-      if (this.#line.length > LINE_BYTES_MAX) {
+      if (this.#line.length >= LINE_BYTES_MAX) {
         this.problem = "header line too long";
         return at + 1;
       }
@@ -82,16 +84,30 @@ export class BodyReader {
     if (this.#excess > EXCESS_BYTES_MAX) {
       this.problem = "chunked encoding contains too much non-data";
     } else if (this.#place === "trailer") {
-      this.isDone = line === "\r\n" || line === "\n";
+      this.#readTrailer(line);
     } else if (this.#place === "data end") {
       if (line === "\r\n") this.#place = "size";
       else this.problem = "malformed chunked encoding";
     } else this.#beginChunk(line);
   }
 
+  /** The fields of a trailer are checked and dropped. A bare LF does not end the body. */
+  #readTrailer(line: string): void {
+    const field = line.replace(/\r?\n$/, "");
+    if (field !== "") this.#trailer.push(field);
+    else if (line === "\r\n" && parseFields(this.#trailer) !== undefined) this.isDone = true;
+    else this.problem = "malformed MIME header";
+  }
+
+  /**
+   * As strict as Go's `net/http/internal/chunked.go`: a proxy that reads a line in another way would
+   * see other requests. Blanks may only end the line.
+   */
   #beginChunk(line: string): void {
-    const size = line.slice(0, -2).split(";", 1)[0]!.trimEnd();
-    if (!line.endsWith("\r\n")) this.problem = "chunked line ends with bare LF";
+    const size = trimEnd(line.slice(0, -2), " \t").split(";", 1)[0]!;
+    const firstReturn = line.indexOf("\r");
+    if (firstReturn < 0) this.problem = "chunked line ends with bare LF";
+    else if (firstReturn !== line.length - 2) this.problem = "invalid CR in chunked line";
     else if (size === "") this.problem = "empty hex number for chunk length";
     else if (!/^[0-9a-fA-F]+$/.test(size)) this.problem = "invalid byte in chunk length";
     else if (size.length > SIZE_DIGITS_MAX) this.problem = "http chunk length too large";

@@ -1,4 +1,4 @@
-import { parseProblem } from "../base/index.ts";
+import { parseProblem, trimEnd } from "../base/index.ts";
 
 /**
  * Parses request heads by the rules of Go's server, as etcd does. Texts are byte strings: one
@@ -84,12 +84,8 @@ type Fields = [string, string][];
 
 /** Parses the lines after the first one. `lines` are without their line ends. */
 export function parseHead(first: RequestLine, lines: readonly string[]): RequestHead | Refusal {
-  const fields: Fields = [];
-  for (const line of unfolded(lines)) {
-    const field = parseField(line);
-    if (field === undefined) return BAD_REQUEST;
-    fields.push(field);
-  }
+  const fields = parseFields(lines);
+  if (fields === undefined) return BAD_REQUEST;
   const values = (wanted: string) =>
     fields.filter(([name]) => name === wanted).map(([, value]) => value);
   const hosts = values("host");
@@ -120,6 +116,12 @@ function expectation(values: readonly string[], canWait: boolean): RequestHead["
   return (values[0] ?? "") === "" ? "nothing" : "something else";
 }
 
+/** The fields of a head or a trailer; undefined if one is malformed. */
+export function parseFields(lines: readonly string[]): Fields | undefined {
+  const fields = unfolded(lines).map(parseField);
+  return fields.every((field) => field !== undefined) ? fields : undefined;
+}
+
 /** Joins folded lines: a line that begins with white space continues the value before it. */
 function unfolded(lines: readonly string[]): string[] {
   const whole: string[] = [];
@@ -131,7 +133,7 @@ function unfolded(lines: readonly string[]): string[] {
   return whole;
 }
 
-const trimmed = (text: string) => text.replace(/^[ \t]+|[ \t]+$/g, "");
+const trimmed = (text: string) => trimEnd(text.replace(/^[ \t]+/, ""), " \t");
 
 /** A name may contain spaces here, because Go refuses those later, with another text. */
 function parseField(line: string): [string, string] | undefined {
