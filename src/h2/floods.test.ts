@@ -2,12 +2,19 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EncodedField } from "./hpack.ts";
 import { ErrorCode, Flag, FrameType } from "./frames.ts";
-import { CONTINUATIONS_MAX, HEADER_LIST_BYTES, OUTPUT_BYTES_MAX, RateLimit } from "./limits.ts";
+import {
+  EMPTY_RATE,
+  HEADER_BLOCK_BYTES,
+  HEADER_LIST_BYTES,
+  OUTPUT_BYTES_MAX,
+  RateLimit,
+} from "./limits.ts";
 import {
   data,
   frame,
   headers,
   join,
+  literalBlock,
   ping,
   REQUEST,
   rst,
@@ -92,14 +99,14 @@ const ATTACKS: readonly {
   {
     name: "CONTINUATION",
     first: headers(1, REQUEST, 0),
-    make: () => frame(FrameType.continuation, 0, 1, Uint8Array.of(0x82)),
-    most: CONTINUATIONS_MAX + 1,
+    make: () => frame(FrameType.continuation, 0, 1, new Uint8Array(64).fill(0x82)),
+    most: HEADER_BLOCK_BYTES / 64,
   },
   {
     name: "empty CONTINUATION",
     first: headers(1, REQUEST, 0),
     make: () => frame(FrameType.continuation, 0, 1, EMPTY),
-    most: CONTINUATIONS_MAX + 1,
+    most: EMPTY_RATE.burst + 1,
   },
 ];
 
@@ -112,6 +119,19 @@ for (const { name, first, make, most } of ATTACKS) {
     assert.ok(count <= most, `took ${count}`);
   });
 }
+
+test("a header block with a CONTINUATION for each byte is no flood", () => {
+  const fields = [...REQUEST, ["x-note", "n".repeat(120)]] as const;
+  const [whole, split] = [Subject.server(), Subject.server()];
+  const block = literalBlock(fields);
+  whole.feed(frame(FrameType.headers, Flag.endHeaders, 1, block));
+  for (const [at, byte] of block.entries()) {
+    const type = at === 0 ? FrameType.headers : FrameType.continuation;
+    split.feed(frame(type, at === block.length - 1 ? Flag.endHeaders : 0, 1, Uint8Array.of(byte)));
+  }
+  assert.match(JSON.stringify(split.events), /"head"/);
+  assert.deepEqual(split.events, whole.events);
+});
 
 test("what happens at a moderate rate is no flood", () => {
   const server = Subject.server();

@@ -1,8 +1,8 @@
-import { concatBytes, copyBytes } from "../base/index.ts";
+import { ByteCollector } from "../base/index.ts";
 import { ConnectionError, ErrorCode, Flag, readUint32, skipPadding, violation } from "./frames.ts";
 import type { HeaderList } from "./headers.ts";
 import { HpackDecoder } from "./hpack.ts";
-import { CONTINUATIONS_MAX } from "./limits.ts";
+import { HEADER_BLOCK_BYTES } from "./limits.ts";
 
 /**
  * Joins the frames of header blocks: HEADERS, then CONTINUATIONs until END_HEADERS, with no other
@@ -17,16 +17,13 @@ export class HeaderBlocks {
    * stream.
    */
   selfDependent = false;
+  /** Whether END_HEADERS is still to come. */
+  isPartial = false;
   readonly #decoder: HpackDecoder;
-  #fragments: Uint8Array[] = [];
+  readonly #fragments = new ByteCollector();
 
   constructor(options: { listBytesMax: number }) {
     this.#decoder = new HpackDecoder(options);
-  }
-
-  /** Whether END_HEADERS is still to come. */
-  get isPartial(): boolean {
-    return this.#fragments.length > 0;
   }
 
   /** Takes a HEADERS frame. Returns the list if the block is complete. */
@@ -49,7 +46,8 @@ export class HeaderBlocks {
       from += 5;
     }
     if ((flags & Flag.endHeaders) !== 0) return this.#decoder.decode(bytes, from, to);
-    this.#fragments = [copyBytes(bytes.subarray(from, to))];
+    this.#fragments.add(bytes.subarray(from, to));
+    this.isPartial = true;
     return undefined;
   }
 
@@ -62,13 +60,13 @@ export class HeaderBlocks {
     end: number,
   ): HeaderList | undefined {
     if (!this.isPartial || id !== this.streamId) violation("header block interrupted");
-    if (this.#fragments.length > CONTINUATIONS_MAX) {
+    if (this.#fragments.length + end - start > HEADER_BLOCK_BYTES) {
       throw new ConnectionError(ErrorCode.enhanceYourCalm, "too_many_continuations");
     }
-    this.#fragments.push(copyBytes(bytes.subarray(start, end)));
+    this.#fragments.add(bytes.subarray(start, end));
     if ((flags & Flag.endHeaders) === 0) return undefined;
-    const whole = concatBytes(this.#fragments);
-    this.#fragments = [];
+    const whole = this.#fragments.take();
+    this.isPartial = false;
     return this.#decoder.decode(whole, 0, whole.length);
   }
 }

@@ -36,13 +36,19 @@ export const FIELD_OVERHEAD_BYTES = 32;
 export class HeaderField {
   readonly name: string;
   readonly value: string;
-  /** One of FieldKind. */
-  readonly kind: number;
+  #kind: number | undefined;
 
   constructor(name: string, value: string) {
     this.name = name;
     this.value = value;
-    this.kind = kindOf(name, value);
+  }
+
+  /**
+   * One of FieldKind. Only fields that fit into a list are checked: two bytes of a block can repeat
+   * a name of 4 KiB.
+   */
+  get kind(): number {
+    return (this.#kind ??= kindOf(this.name, this.value));
   }
 
   /** The field's size in a table or list. */

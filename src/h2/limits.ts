@@ -14,8 +14,11 @@ export const CONNECTION_WINDOW_BYTES = 4 * 1024 * 1024;
 export const HEADER_TABLE_BYTES = 4096;
 /** Longest decoded header list (sizes as in RFC 7541 §4.1): enough for tokens. */
 export const HEADER_LIST_BYTES = 64 * 1024;
-/** CONTINUATION frames of one header block. 8 x 16 KiB are enough for any permitted list. */
-export const CONTINUATIONS_MAX = 8;
+/**
+ * Longest encoded header block, in any number of CONTINUATION frames: enough for any permitted list.
+ * Frames without content count against `EMPTY_RATE`.
+ */
+export const HEADER_BLOCK_BYTES = 144 * 1024;
 
 /** Data is moved from the queues into the output only while the output is shorter than this. */
 export const OUTPUT_BYTES_SOFT = 256 * 1024;
