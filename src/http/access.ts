@@ -24,6 +24,18 @@ export class Access {
     return this.#hosts.has(host) ? undefined : unknownHost(host);
   }
 
+  /**
+   * Whether the request may open a WebSocket. Browsers apply no CORS to those, so the server has to
+   * check the origin (RFC 6455 §10.2). A client that names no origin is not a browser.
+   */
+  allowsSocket(head: RequestHead): boolean {
+    const origin = head.field("origin");
+    if (origin === undefined || allowsAll(this.#origins)) return true;
+    // `--cors` demands a port, and browsers leave the default one out.
+    const port = origin.startsWith("https:") ? 443 : 80;
+    return this.#origins.has(origin) || this.#origins.has(`${origin}:${port}`);
+  }
+
   /** The response's CORS fields, by which browsers let a script read it. */
   corsFields(head: RequestHead): Fields {
     if (allowsAll(this.#origins)) return fieldsFor("*");

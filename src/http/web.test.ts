@@ -101,6 +101,52 @@ test("browsers are told which origins may come", () => {
   assert.equal(origins(["http://a"], "http://b"), undefined);
 });
 
+/** What a member with these origins does with a request. */
+function outcomeOf(path: string, fields: Record<string, string> = {}, cors: string[] = []): string {
+  let outcome = "";
+  const web = new Web({
+    pages: { folders: [], find: () => undefined },
+    gateway: { serve: (_: Exchange, to: string) => (outcome = to) } as unknown as Gateway,
+    access: new Access({ hostWhitelist: [], cors }),
+    onError: assert.ifError,
+  });
+  const exchange: Partial<Exchange> = {
+    ...head(fields),
+    path,
+    readBody: (_, done) => done(""),
+    whenRoom: (work) => work(),
+    respond: (status, _, body) => (outcome = `${status} ${body}`),
+  };
+  if (web.upgrade(exchange as Exchange) !== undefined) return "upgraded";
+  web.serve(exchange as Exchange);
+  return outcome;
+}
+
+test("a page opens a WebSocket only if --cors allows its origin", () => {
+  const socket = {
+    connection: "Upgrade",
+    upgrade: "websocket",
+    "sec-websocket-version": "13",
+    "sec-websocket-key": "dGhlIHNhbXBsZSBub25jZQ==",
+  };
+  for (const path of ["/v3/watch", "/v3alpha/kv/range"]) {
+    for (const origin of ["http://b", "http://a.b", "https://a", "null", ""]) {
+      assert.match(outcomeOf(path, { ...socket, origin }, ["http://a"]), /^403 .*--cors/);
+      assert.equal(outcomeOf(path, { ...socket, origin }, ["*"]), "upgraded");
+    }
+    assert.equal(outcomeOf(path, { ...socket, origin: "http://a" }, ["http://a"]), "upgraded");
+    assert.equal(outcomeOf(path, { ...socket, origin: "http://a" }, ["http://a:80"]), "upgraded");
+    assert.equal(outcomeOf(path, socket, ["http://a"]), "upgraded");
+  }
+});
+
+test("older names of /v3 are served, and /v2 says why it is not", () => {
+  assert.equal(outcomeOf("/v3alpha/kv/range"), "/v3/kv/range");
+  assert.equal(outcomeOf("/v3beta/kv/range"), "/v3/kv/range");
+  for (const path of ["/v2", "/v2/", "/v2/keys/a"]) assert.match(outcomeOf(path), /^404 .*v2 API/s);
+  assert.equal(outcomeOf("/v20"), "404 404 page not found\n");
+});
+
 test("fields of a request become the metadata of its call", () => {
   const metadata = gatewayMetadata(
     head({

@@ -76,6 +76,7 @@ export class Web {
         exchange.whenRoom(() => this.#servePage(exchange, path, fields)),
       );
     } else if (isWebSocket(exchange)) {
+      if (access?.allowsSocket(exchange) === false) return this.#answer(exchange, OTHER_ORIGIN, {});
       // A valid handshake was already handled by `upgrade`, so this one has failed.
       const failed = handshake(exchange) as { status: number };
       const page = errorPage(failed.status, failed.status === 405 ? NOT_ALLOWED : "Bad Request");
@@ -89,6 +90,7 @@ export class Web {
     const path = apiPath(head.path) ?? "";
     if (!path.startsWith("/v3/") || this.#hasIgnoredName(head, path)) return undefined;
     if (this.#options.access?.refuse(head) !== undefined) return undefined;
+    if (this.#options.access?.allowsSocket(head) === false) return undefined;
     const result = handshake(head);
     return "status" in result ? undefined : result;
   }
@@ -110,7 +112,7 @@ export class Web {
 
   #servePage(exchange: Exchange, path: string, fields: Fields): void {
     const page = this.#options.pages.find(path);
-    if (page === undefined) send(exchange, NOT_FOUND, fields);
+    if (page === undefined) send(exchange, /^\/v2(\/|$)/.test(path) ? NO_V2 : NOT_FOUND, fields);
     else if (page.isGetOnly && exchange.method !== "GET") {
       send(exchange, errorPage(405, NOT_ALLOWED), { ...fields, Allow: "GET" });
     } else {
@@ -125,9 +127,9 @@ export class Web {
   }
 }
 
-/** `/v3beta/` is an older name of `/v3/`. */
+/** `/v3alpha/` and `/v3beta/` are older names of `/v3/`. */
 function apiPath(path: string | undefined): string | undefined {
-  return path?.startsWith("/v3beta/") ? path.replace("/v3beta/", "/v3/") : path;
+  return path?.replace(/^\/v3(alpha|beta)\//, "/v3/");
 }
 
 function send(exchange: Exchange, { status, fields, body }: Page, more: Fields): void {
@@ -154,6 +156,12 @@ export function errorPage(status: number, text: string): Page {
 
 const NOT_ALLOWED = "Method Not Allowed";
 const NOT_FOUND = errorPage(404, "404 page not found");
+const NO_V2 = errorPage(
+  404,
+  "404 page not found\nquord does not serve the v2 API, which etcd removed in 3.6. Set the client " +
+    "to the v3 API (gRPC, or JSON under /v3/; for etcdctl, ETCDCTL_API=3). See docs/moving.md.",
+);
+const OTHER_ORIGIN = errorPage(403, "websocket: request origin not allowed by --cors");
 const IGNORED_NAME = errorPage(
   400,
   "CommonName of client sending a request against gateway will be ignored and not used as expected",

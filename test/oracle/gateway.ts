@@ -49,7 +49,7 @@ const PAGES = ["/health", "/livez", "/readyz", "/livez/serializable_read", "/ver
   .concat("/readyz/data_corruption", "/readyz/serializable_read", "/readyz/linearizable_read")
   .concat("/readyz/non_learner", "/readyz/nothing", "/livez/", "/readyz/", "/health/", "/livez/x")
   .concat("/v3/kv/range", "/v3/kv/nothing", "/v3/", "/v3", "/nothing", "/", "/v3beta/kv/range")
-  .concat("/v3/kv/range/", "/v3//kv/range", "/v3/kv/../kv/range", "/v2/keys", "/members")
+  .concat("/v3/kv/range/", "/v3//kv/range", "/v3/kv/../kv/range", "/members")
   .concat("/v3/kv/rangestream", "/V3/kv/range", "/v3/kv/range?key=YQ==", "/version/", "//version");
 
 const SERVICES = [KV, Lease, Cluster, Maintenance, Auth] as const;
