@@ -50,7 +50,7 @@ function isJson(text: string): boolean {
 function indentJson(json: string): string {
   let depth = 0;
   const newline = (): string => `\n${"  ".repeat(Math.min(depth, JSON_DEPTH_MAX))}`;
-  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|[[{]\s*[\]}]|[[\]{},:]|\s+/g, (token) => {
+  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"?|[[{]\s*[\]}]|[[\]{},:]|\s+/g, (token) => {
     switch (token) {
       case "{":
       case "[":

@@ -163,5 +163,6 @@ function reasonOf(error: unknown): string {
     throw new Exit(EXIT.error, `top needs a user with the role root: ${reason}`);
   }
   // gRPC puts the cause of a failed connection behind more words than a line of a terminal holds.
-  return /desc = "transport: (?:Error while dialing: )?(.*)"$/.exec(reason)?.[1] ?? error.message;
+  const cause = /desc = "transport: (?:Error while dialing: )?(.*)/.exec(reason)?.[1];
+  return cause?.replace(/"$/, "") ?? error.message;
 }
