@@ -14,6 +14,8 @@ export interface SnapshotStatus {
   readonly revision: number;
   /** The number of keys that are not deleted. */
   readonly totalKey: number;
+  /** The number of records in all buckets, which etcd 3.5 reports as the number of keys. */
+  readonly records: number;
   /** The size in bytes, with free pages. */
   readonly totalSize: number;
   /** The storage version; "" before 3.6. */
@@ -56,12 +58,14 @@ function* withEachSlice<T>(slices: Slices<T>, call: () => void): Slices<T> {
 function describe({ db, bytesRead }: OpenDatabase, progress: Progress): SnapshotStatus {
   const keys = new KeyRecords();
   let hash = 0;
+  let records = 0;
   for (const name of db.bucketNames()) {
     hash = crc32c(hash, textToBytes(name));
     const cursor = db.bucket(name).cursor();
     for (let found = cursor.first(); found; found = cursor.next()) {
       const { key, value } = cursor;
       hash = crc32c(crc32c(hash, key), value);
+      records++;
       if (name === "key") keys.add(key, value);
       progress.update(bytesRead());
     }
@@ -71,6 +75,7 @@ function describe({ db, bytesRead }: OpenDatabase, progress: Progress): Snapshot
     hash,
     revision: keys.revision,
     totalKey: keys.count,
+    records,
     totalSize: db.sizeInPages * db.pageSize,
     version: version === undefined ? "" : bytesToText(version),
   };

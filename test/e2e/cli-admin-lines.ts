@@ -116,7 +116,7 @@ const REFUSED: Scene = {
     "snapshot save {dir}/s.db --endpoints 127.0.0.1:1,127.0.0.1:2",
     "snapshot save {dir} ",
     "snapshot save a b",
-    "snapshot status x",
+    "snapshot other x",
     "snapshot",
     { line: "snapshot save {dir}/timed.db", env: { ETCDCTL_COMMAND_TIMEOUT: "5s" } },
   ],

@@ -67,7 +67,7 @@ export const ROOMS: Readonly<Record<string, Room>> = {
   cli: { kind: "edge", imports: ["base", "timers"] },
   ctl: {
     kind: "edge",
-    imports: ["base", "timers", "proto", "net", "client", "cli"],
+    imports: ["base", "timers", "proto", "net", "client", "cli", "utl"],
     folders: ["printers", "top", "commands"],
   },
   utl: {

@@ -1,6 +1,6 @@
 import { open, rename, rm, stat } from "node:fs/promises";
 import { errnoText, formatDuration, formatBytes } from "../../base/index.ts";
-import { EXIT, Exit, type Progress } from "../../cli/index.ts";
+import { type Command, EXIT, Exit, lazy, type Progress } from "../../cli/index.ts";
 import type { Client, Deadline, MessageStream } from "../../client/index.ts";
 import type { api } from "../../proto/index.ts";
 import type { Ctl } from "../ctl.ts";
@@ -197,7 +197,31 @@ const OPENED = "opened snapshot stream; downloading";
 const SAVE = (line: number) => `snapshot/v3_snapshot.go:${line}`;
 const CLIENT = (line: number) => `v3@v3.7.3/maintenance.go:${line}`;
 
+/** A command that etcdctl had up to 3.5, and that is quordutl's now. */
+function borrowed(name: string, exported: "restore" | "statusOf35", short: string): Command<Ctl> {
+  const command = lazy<Ctl>(name, short, async () => {
+    const { [exported]: lent, globalFlags, Utl } = await import("../../utl/index.ts");
+    const { commands: _commands, load: _load, run, ...help } = lent;
+    return {
+      ...help,
+      run: ({ context: ctl, ...call }, flags) => {
+        ctl.err(`Deprecated: Use \`quordutl snapshot ${name}\` instead.\n\n`);
+        const utl = new Utl(
+          { timeout: globalFlags.timeout.fallback, "write-out": ctl.format },
+          ctl.io,
+        );
+        return run!({ ...call, context: utl }, flags);
+      },
+    };
+  });
+  return { ...command, isExtra: true };
+}
+
 export const snapshot = define({
   use: "snapshot <subcommand>",
-  commands: [save],
+  commands: [
+    borrowed("restore", "restore", "Make a data directory out of a backup"),
+    save,
+    borrowed("status", "statusOf35", "Check a backup, and show what it holds"),
+  ],
 });

@@ -1,16 +1,25 @@
 import { formatBytes } from "../../base/index.ts";
 import { join } from "node:path";
-import { boolFlag, EXIT, Exit, offering, stringFlag, uintFlag } from "../../cli/index.ts";
+import {
+  boolFlag,
+  EXIT,
+  Exit,
+  offering,
+  stringFlag,
+  uintFlag,
+  type View,
+} from "../../cli/index.ts";
 import { checkExists } from "../database.ts";
 import { foundCluster } from "../bootstrap.ts";
 import { define, defineSub } from "../define.ts";
 import { checkTargets, restore as restoreSnapshot } from "../restore.ts";
-import { snapshotStatus } from "../status.ts";
+import { type SnapshotStatus, snapshotStatus } from "../status.ts";
+import type { Utl } from "../utl.ts";
 
 /** The default of a flag that scripts use. quord maps no files into memory. */
 const MEMORY_MAP_BYTES = 10 * 1024 ** 3;
 
-const restore = defineSub({
+export const restore = defineSub({
   use: "restore <filename> --data-dir {output dir} [options]",
   short: "Make a data directory out of a backup",
   long: `
@@ -92,35 +101,56 @@ table names the columns.`,
 quordctl snapshot save backup.db
 quordutl snapshot status backup.db --write-out=table`,
   run: async ({ args, context: utl }) => {
-    if (args.length !== 1) badArgs("snapshot status requires exactly one argument");
-    await checkExists(args[0]!);
-    utl.checkFormat();
-    const found = await snapshotStatus(utl, args[0]!);
-    const { hash, revision, totalKey, totalSize, version } = found;
-    const row = [
-      hash.toString(16),
-      String(revision),
-      String(totalKey),
-      formatBytes(totalSize),
-      version,
-    ];
-    utl.show({
-      simple: (page) => page.line(row.join(", ")),
-      fields: (lines) => {
-        lines.add("Hash", hash);
-        lines.add("Revision", revision);
-        lines.add("Keys", totalKey);
-        lines.add("Size", totalSize);
-        lines.add("Version", version);
-      },
-      json: () => found,
-      table: () => ({
-        header: ["hash", "revision", "total keys", "total size", "version"],
-        rows: [row],
-      }),
-    });
+    const { hash, revision, totalKey, totalSize, version } = await readStatus(utl, args);
+    utl.show(statusView({ hash, revision, totalKey, totalSize, version }));
   },
 });
+
+/** `status` with the output of etcdctl 3.5, which scripts read by its columns. */
+export const statusOf35 = defineSub({
+  use: status.use,
+  short: status.short,
+  long: `
+Prints a checksum, the revision, the number of records of all kinds and the
+size, as etcdctl 3.5 does. "quordutl snapshot status" counts the keys.`,
+  example: `
+quordctl snapshot save backup.db
+quordctl snapshot status backup.db --write-out=table`,
+  run: async ({ args, context: utl }) => {
+    const { hash, revision, records, totalSize } = await readStatus(utl, args);
+    utl.show(statusView({ hash, revision, totalKey: records, totalSize }));
+  },
+});
+
+async function readStatus(utl: Utl, args: readonly string[]): Promise<SnapshotStatus> {
+  if (args.length !== 1) badArgs("snapshot status requires exactly one argument");
+  await checkExists(args[0]!);
+  utl.checkFormat();
+  return snapshotStatus(utl, args[0]!);
+}
+
+function statusView(
+  shown: Omit<SnapshotStatus, "records" | "version"> & { readonly version?: string },
+): View {
+  const { hash, revision, totalKey, totalSize, version } = shown;
+  const row = [hash.toString(16), String(revision), String(totalKey), formatBytes(totalSize)];
+  if (version !== undefined) row.push(version);
+  return {
+    simple: (page) => page.line(row.join(", ")),
+    fields: (lines) => {
+      lines.add("Hash", hash);
+      lines.add("Revision", revision);
+      lines.add("Keys", totalKey);
+      lines.add("Size", totalSize);
+      if (version !== undefined) lines.add("Version", version);
+    },
+    json: () => shown,
+    table: () => ({
+      header: ["hash", "revision", "total keys", "total size", "version"].slice(0, row.length),
+      rows: [row],
+    }),
+  };
+}
 
 export const snapshot = define({
   use: "snapshot <subcommand>",
