@@ -14,11 +14,6 @@ export const UNADVERTISED =
 
 /** Throws FlagError; `say` hears of settings that are allowed but not advised. */
 export function checkSettings(settings: Settings, gates: Features, say: Say): void {
-  if (!settings.isFromFile && settings.text("discovery-fallback") === "proxy") {
-    throw new FlagError(
-      `v2 proxy is deprecated, and --discovery-fallback can't be configured as "proxy"`,
-    );
-  }
   checkUrls(settings, say);
   checkBootstrapChoice(settings);
   checkTimes(settings);
@@ -138,9 +133,7 @@ function checkTimes(settings: Settings): void {
 
 function checkCompactionMode(mode: string): void {
   if (mode === "periodic" || mode === "revision") return;
-  const problem = mode === "" ? "undefined" : "unknown";
-  const what = mode === "" ? "" : ` ${quoteText(mode)}`;
-  throw new FlagError(`${problem} auto-compaction-mode${what}`);
+  throw new FlagError(`unknown auto-compaction-mode ${quoteText(mode)}`);
 }
 
 function checkTracing(settings: Settings): void {
@@ -206,7 +199,7 @@ function checkGates(gates: Features, say: Say): void {
 /** Warnings for deprecated flags, and for flags that have no effect. */
 export function flagWarnings(flags: ParsedFlags): Note[] {
   const settings = new Settings(flags);
-  const notes: Note[] = [];
+  const notes = flags.outdated.map((message): Note => ({ level: "warn", message }));
   for (const [name, flag] of Object.entries<Flag>(FLAGS)) {
     if (!settings.isSet(name as FlagName)) continue;
     if (flag.deprecated !== undefined) notes.push({ level: "warn", message: flag.deprecated });

@@ -63,7 +63,8 @@ export function givenGates(text: string): ReadonlyMap<string, boolean> {
   return given;
 }
 
-function parsePairs(text: string): ReadonlyMap<string, boolean> {
+/** The gates and stages that `--feature-gates` names. Throws GoTextError. */
+export function parsePairs(text: string): ReadonlyMap<string, boolean> {
   const pairs = new Map<string, boolean>();
   for (const part of text.split(",")) {
     if (part === "") continue;

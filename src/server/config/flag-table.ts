@@ -410,7 +410,7 @@ const WITHOUT_EFFECT = {
   ),
   "v2-deprecation": {
     ...flag("choices", "write-only", "the default always counts"),
-    valid: ["write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
+    valid: ["not-yet", "write-only", "write-only-skip-check", "write-only-drop-data", "gone"],
     deprecated:
       "--v2-deprecation is deprecated and scheduled for removal in v3.8. " +
       "The default value is enforced, ignoring user input.",
@@ -472,6 +472,10 @@ export const FLAGS = {
 } as const;
 
 export type FlagName = keyof typeof FLAGS;
+
+/** The environment variable that sets a flag. */
+export const variableOf = (name: string): string =>
+  `ETCD_${name.toUpperCase().replaceAll("-", "_")}`;
 
 /** The flag of this name, if there is one. */
 export function flagNamed(name: string): Flag | undefined {

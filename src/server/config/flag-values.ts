@@ -9,8 +9,11 @@ import { quoteText, urlProblem } from "../../base/index.ts";
 import { gatesProblem } from "./features.ts";
 import type { Flag, Kind } from "./flag-table.ts";
 
+/** The part of a flag that decides which values it takes. */
+export type Syntax = Pick<Flag, "kind" | "valid">;
+
 /** What is wrong with a value, in the words of Go's flag package and etcd; undefined when valid. */
-export function valueProblem(flag: Flag, text: string): string | undefined {
+export function valueProblem(flag: Syntax, text: string): string | undefined {
   switch (flag.kind) {
     case "bool":
       return problemOf(() => parseBool(text), "parse error");

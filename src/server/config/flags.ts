@@ -4,8 +4,9 @@
  */
 import { quoteText, systemErrorText } from "../../base/index.ts";
 import { parseBool } from "../../cli/index.ts";
-import { FLAGS, type Flag, type FlagName, flagNamed } from "./flag-table.ts";
-import { valueProblem } from "./flag-values.ts";
+import { FLAGS, type FlagName, flagNamed, variableOf } from "./flag-table.ts";
+import { type Syntax, valueProblem } from "./flag-values.ts";
+import { OLD_FLAGS, type Translation, translate } from "./old-flags.ts";
 
 /**
  * How the process reports the error before it ends, as etcd does in the same case:
@@ -60,7 +61,14 @@ export interface ParsedFlags {
   readonly values: ReadonlyMap<FlagName, string>;
   /** All values come from the configuration file, or none does. */
   readonly source: "flags" | "file";
+  /** A warning for each setting of an older etcd. `values` has the successors. */
+  readonly outdated: readonly string[];
 }
+
+/** Values by the names of current and old flags. */
+type Given = Map<string, string>;
+
+const syntaxOf = (name: string): Syntax | undefined => flagNamed(name) ?? OLD_FLAGS.get(name);
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -80,20 +88,35 @@ export function parseFlags(
 ): ParsedFlags {
   const values = parseArguments(argv);
   const isRun = !parseBool(values.get("version") ?? "false");
-  if (isRun && configFileOf(values, env) === undefined) addEnvironment(values, env, say);
-  return { values, source: "flags" };
+  if (!isRun || configFileOf(values, env) !== undefined) {
+    // The other flags do not count, so none of them is refused.
+    return { values: translate(values).values, source: "flags", outdated: [] };
+  }
+  const inLine = new Set(values.keys());
+  addEnvironment(values, env, say);
+  const fromVariables = new Set([...values.keys()].filter((name) => !inLine.has(name)));
+  return accept(translate(values, fromVariables), "flags");
+}
+
+/** Throws a FlagError with one line for each old setting that is refused. */
+export function accept(
+  { values, warnings, problems }: Translation,
+  source: ParsedFlags["source"],
+): ParsedFlags {
+  if (problems.length > 0) throw new FlagError(problems.join("\n"));
+  return { values, source, outdated: warnings };
 }
 
 /** Path of the configuration file, if one was given. */
 export function configFileOf(
-  values: ReadonlyMap<FlagName, string>,
+  values: ReadonlyMap<string, string>,
   env: Environment,
 ): string | undefined {
   return values.get("config-file") || env["ETCD_CONFIG_FILE"] || undefined;
 }
 
-function parseArguments(argv: readonly string[]): Map<FlagName, string> {
-  const values = new Map<FlagName, string>();
+function parseArguments(argv: readonly string[]): Given {
+  const values: Given = new Map();
   for (let i = 0; i < argv.length; i++) {
     const argument = argv[i]!;
     if (argument === "--") {
@@ -103,41 +126,41 @@ function parseArguments(argv: readonly string[]): Map<FlagName, string> {
     if (argument.length < 2 || !argument.startsWith("-")) throw notAFlag(argument);
     const [, name, given] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(argument) ?? [];
     if (name === undefined) throw new FlagError(`bad flag syntax: ${argument}`, "usage");
-    const flag = flagNamed(name);
+    const flag = syntaxOf(name);
     if (flag === undefined) {
       if (name === "help" || name === "h") throw new HelpRequest();
       throw new FlagError(`flag provided but not defined: -${name}`, "usage");
     }
     const value = given ?? (isSwitch(flag) ? "true" : argv[++i]);
     if (value === undefined) throw new FlagError(`flag needs an argument: -${name}`, "usage");
-    setFlag(values, name as FlagName, value);
+    setFlag(values, name, value);
   }
   return values;
 }
 
-const isSwitch = ({ kind }: Flag): boolean => kind === "bool" || kind === "ignored";
+const isSwitch = ({ kind }: Syntax): boolean => kind === "bool" || kind === "ignored";
 
 function notAFlag(argument: string): FlagError {
   return new FlagError(`${quoteText(argument)} is not a valid flag`);
 }
 
-function setFlag(values: Map<FlagName, string>, name: FlagName, value: string): void {
-  const problem = valueProblem(FLAGS[name], value);
+function setFlag(values: Given, name: string, value: string): void {
+  const problem = valueProblem(syntaxOf(name)!, value);
   if (problem === undefined) return store(values, name, value);
-  const [kind, what] = FLAGS[name].kind === "bool" ? ["boolean ", ""] : ["", "flag "];
+  const [kind, what] = syntaxOf(name)!.kind === "bool" ? ["boolean ", ""] : ["", "flag "];
   const message = `invalid ${kind}value ${quoteText(value)} for ${what}-${name}: ${problem}`;
   throw new FlagError(message, "usage");
 }
 
 /** The last value of a flag counts; those of `--feature-gates` are joined. */
-function store(values: Map<FlagName, string>, name: FlagName, value: string): void {
+function store(values: Given, name: string, value: string): void {
   const before = values.get(name);
-  const adds = FLAGS[name].kind === "gates" && before !== undefined;
+  const adds = syntaxOf(name)!.kind === "gates" && before !== undefined;
   values.set(name, adds ? `${before},${value}` : value);
 }
 
 /** Adds variables such as `ETCD_DATA_DIR` for flags that the command line does not set. */
-function addEnvironment(values: Map<FlagName, string>, env: Environment, say: Say): void {
+function addEnvironment(values: Given, env: Environment, say: Say): void {
   const given = new Set([...values.keys()].map(variableOf));
   const used = new Set<string>();
   if (env["ETCD_VERSION"]) {
@@ -146,7 +169,7 @@ function addEnvironment(values: Map<FlagName, string>, env: Environment, say: Sa
     used.add("ETCD_VERSION");
   }
   let problem: FlagError | undefined;
-  for (const name of (Object.keys(FLAGS) as FlagName[]).toSorted()) {
+  for (const name of [...Object.keys(FLAGS), ...OLD_FLAGS.keys()].toSorted()) {
     const variable = variableOf(name);
     const value = env[variable];
     if (given.has(variable) || used.has(variable) || !value) continue;
@@ -157,16 +180,9 @@ function addEnvironment(values: Map<FlagName, string>, env: Environment, say: Sa
   if (problem !== undefined) throw problem;
 }
 
-const variableOf = (name: string): string => `ETCD_${name.toUpperCase().replaceAll("-", "_")}`;
-
-function readVariable(
-  values: Map<FlagName, string>,
-  name: FlagName,
-  value: string,
-  say: Say,
-): FlagError | undefined {
+function readVariable(values: Given, name: string, value: string, say: Say): FlagError | undefined {
   const variable = variableOf(name);
-  const problem = valueProblem(FLAGS[name], value);
+  const problem = valueProblem(syntaxOf(name)!, value);
   if (problem !== undefined) {
     return new FlagError(`invalid value ${quoteText(value)} for ${variable}: ${problem}`);
   }

@@ -22,7 +22,6 @@ export function logOptions(flags: ParsedFlags): LogOptions {
 
 function checkLogger(name: string): void {
   if (name === "zap") return;
-  if (name === "capnslog") throw new FlagError("--logger=capnslog is removed in v3.5");
   throw new FlagError(`unknown logger option ${quoteText(name)}`);
 }
 

@@ -1,5 +1,6 @@
 /** The keys of the configuration file, and the flag that each key sets. */
 import { FLAGS, type Flag, type FlagName } from "../flag-table.ts";
+import { OLD_FLAGS } from "../old-flags.ts";
 import type { GoType } from "./json-types.ts";
 
 export type Field =
@@ -9,7 +10,8 @@ export type Field =
       readonly type: GoType;
       /** The field's name in error texts. */
       readonly path: string;
-      readonly flag: FlagName;
+      /** The name of a current or an old flag. */
+      readonly flag: string;
     };
 
 /** An object in the file. Error texts name it by its Go type and its path. */
@@ -33,13 +35,13 @@ export function findField(group: Group, key: string): Field | undefined {
 
 /** Flags without a key of the same name at the top of the file. */
 const NOT_IN_FILE =
-  /^(config-file|version|discovery-(?!srv).*|raft-.*-timeout|socket-.*|(peer-|client-)?(cert|key|crl)-file|(peer-)?client-.*|(peer-)?trusted-ca-file|(peer-)?auto-tls|peer-.*)$/;
+  /^(config-file|version|discovery-(?!srv|proxy).*|raft-.*-timeout|socket-.*|(peer-|client-)?(cert|key|crl)-file|(peer-)?client-.*|(trusted-)?ca-file|(peer-)?auto-tls|peer-.*)$/;
 
 /** Keys that etcd decodes as text first and parses later; error texts name that structure. */
 const AS_TEXT =
   /^(listen-(peer|client|client-http)-urls|initial-advertise-peer-urls|advertise-client-urls|cors|host-whitelist|feature-gates)$/;
 
-const LISTS: ReadonlySet<string> = new Set(["log-outputs", "cipher-suites"]);
+const LISTS: ReadonlySet<string> = new Set(["log-output", "log-outputs", "cipher-suites"]);
 
 const security = (prefix: "client" | "peer"): Group => {
   const flag = (name: string): FlagName => (prefix === "peer" ? `peer-${name}` : name) as FlagName;
@@ -55,6 +57,7 @@ const security = (prefix: "client" | "peer"): Group => {
       ["client-key-file", "string", flag("client-key-file")],
       ["client-cert-auth", "bool", flag("client-cert-auth")],
       ["trusted-ca-file", "string", flag("trusted-ca-file")],
+      ["ca-file", "string", flag("ca-file")],
       ["auto-tls", "bool", flag("auto-tls")],
       ["allowed-cn", "[]string", `${prefix}-cert-allowed-cn`],
       ["allowed-hostname", "[]string", `${prefix}-cert-allowed-hostname`],
@@ -66,6 +69,16 @@ const security = (prefix: "client" | "peer"): Group => {
     ],
   );
 };
+
+/** Go's decoder also fills etcd's own structure: the only way to name a revocation list in a file. */
+const tlsInfo = (key: string, side: "client" | "peer"): readonly [string, Group] => [
+  key,
+  group("TLSInfo", "transport.TLSInfo", `Config.${key}`, [
+    ["CRLFile", "string", `${side}-crl-file`],
+    ["AllowedCN", "string", `${side}-cert-allowed-cn`],
+    ["AllowedHostname", "string", `${side}-cert-allowed-hostname`],
+  ]),
+];
 
 type Row = readonly [key: string, type: GoType, flag: FlagName];
 
@@ -147,15 +160,17 @@ export const TOP: Group = {
 
 function topFields(): ReadonlyMap<string, Field> {
   const fields = new Map<string, Field>();
-  for (const [name, { kind }] of Object.entries<Flag>(FLAGS)) {
+  for (const [name, { kind }] of [...Object.entries<Flag>(FLAGS), ...OLD_FLAGS]) {
     if (kind === "ignored" || NOT_IN_FILE.test(name)) continue;
     const holder = AS_TEXT.test(name) ? "configJSON" : "Config";
     const path = `configYAML.${holder}.${name}`;
-    fields.set(name, { kind: "value", type: typeOf(name, kind), path, flag: name as FlagName });
+    fields.set(name, { kind: "value", type: typeOf(name, kind), path, flag: name });
   }
   const groups: readonly (readonly [string, Group])[] = [
     ["client-transport-security", security("client")],
     ["peer-transport-security", security("peer")],
+    tlsInfo("ClientTLSInfo", "client"),
+    tlsInfo("PeerTLSInfo", "peer"),
     ["socket-options", sockets],
     ["discovery-config", discovery],
   ];

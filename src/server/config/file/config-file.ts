@@ -8,7 +8,8 @@ import { GoTextError } from "../../../cli/index.ts";
 import { type Field, findField, type Group, TOP } from "./config-file-fields.ts";
 import { gatesProblem } from "../features.ts";
 import type { FlagName } from "../flag-table.ts";
-import { FlagError, type ParsedFlags } from "../flags.ts";
+import { accept, FlagError, type ParsedFlags } from "../flags.ts";
+import { translate } from "../old-flags.ts";
 import { isRecord, kindOf, textOfValue } from "./json-types.ts";
 import { readYaml, type YamlFile } from "./yaml.ts";
 import { YamlError } from "./yaml-text.ts";
@@ -23,7 +24,7 @@ export interface FileFlags extends ParsedFlags {
 /** Reads and checks a file. Throws FlagError with etcd's texts. */
 export async function readConfigFile(path: string): Promise<FileFlags> {
   const { content, warnings } = await parse(readBytes(path));
-  const values = new Map<FlagName, string>();
+  const values = new Map<string, string>();
   const unknownKeys: string[] = [];
   try {
     if (content !== null) readGroup(content, TOP, { values, unknownKeys });
@@ -33,7 +34,7 @@ export async function readConfigFile(path: string): Promise<FileFlags> {
   }
   dropEmpty(values);
   checkValues(values);
-  return { values, source: "file", unknownKeys, warnings };
+  return { ...accept(translate(values), "file"), unknownKeys, warnings };
 }
 
 function readBytes(path: string): Uint8Array {
@@ -54,7 +55,7 @@ async function parse(bytes: Uint8Array): Promise<YamlFile> {
 }
 
 interface Result {
-  readonly values: Map<FlagName, string>;
+  readonly values: Map<string, string>;
   readonly unknownKeys: string[];
 }
 
@@ -80,12 +81,18 @@ function readGroup(content: unknown, group: Group, result: Result): void {
 
 function readField(value: unknown, field: Field, result: Result): void {
   if (field.kind === "group") return readGroup(value, field.group, result);
+  result.values.set(field.flag, textOfValue(loosened(field.flag, value), field.type, field.path));
+}
+
+/** Converts the values of keys that take a second type. */
+function loosened(flag: string, value: unknown): unknown {
   // YAML reads a version without quotes as a number.
-  const isVersion = field.flag === "max-cluster-version" && typeof value === "number";
-  result.values.set(
-    field.flag,
-    isVersion ? String(value) : textOfValue(value, field.type, field.path),
-  );
+  if (flag === "max-cluster-version" && typeof value === "number") return String(value);
+  // A number of hours in etcd 3.2.
+  if (flag === "auto-compaction-retention" && typeof value === "bigint") return String(value);
+  // One text in etcd 3.3, a list in 3.4.
+  if (flag === "log-output" && typeof value === "string") return [value];
+  return value;
 }
 
 /** Flags that keep their default when the file sets them to an empty text. */
@@ -105,7 +112,7 @@ const EMPTY_IS_DEFAULT: readonly FlagName[] = [
   "cipher-suites",
 ];
 
-function dropEmpty(values: Map<FlagName, string>): void {
+function dropEmpty(values: Map<string, string>): void {
   for (const name of EMPTY_IS_DEFAULT) if (values.get(name) === "") values.delete(name);
 }
 
@@ -119,7 +126,7 @@ const URL_KEYS: readonly (readonly [flag: FlagName, called: string])[] = [
   ["listen-metrics-urls", "listen-metrics-urls"],
 ];
 
-function checkValues(values: ReadonlyMap<FlagName, string>): void {
+function checkValues(values: ReadonlyMap<string, string>): void {
   const gates = gatesProblem(values.get("feature-gates") ?? "");
   if (gates !== undefined) throw new FlagError(gates);
   for (const [flag, called] of URL_KEYS) {

@@ -1,0 +1,139 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { ROOT } from "../../../test/lib/binaries.ts";
+import { freshDir } from "../../../test/lib/processes.ts";
+import { flagWarnings } from "./config-checks.ts";
+import { type Config, makeConfig } from "./config.ts";
+import { type FileFlags, readConfigFile } from "./file/config-file.ts";
+import { flagNamed, variableOf } from "./flag-table.ts";
+import { type ParsedFlags, parseFlags } from "./flags.ts";
+import { logOptions } from "./log-options.ts";
+import { OLD_FLAGS } from "./old-flags.ts";
+
+const line = (text: string): ParsedFlags => parseFlags(text.split(" "), {});
+const effect = (flags: ParsedFlags): [Config, object] => [makeConfig(flags), logOptions(flags)];
+
+function file(text: string): Promise<FileFlags> {
+  const path = join(freshDir(), "etcd.yaml");
+  writeFileSync(path, text);
+  return readConfigFile(path);
+}
+
+/** One setting as a flag, as a variable and as a key of the file. */
+function forms(setting: string): (() => Promise<ParsedFlags>)[] {
+  const [name, value] = setting.split(/=(.*)/) as [string, string];
+  const side = { "ca-file": "client", "peer-ca-file": "peer" }[name];
+  const key = side === undefined ? name : `${side}-transport-security:\n  ca-file`;
+  return [
+    async () => line(`--${setting}`),
+    async () => parseFlags([], { [variableOf(name)]: value }),
+    () => file(`${key}: ${value === "on" || value === "off" ? `"${value}"` : value}`),
+  ];
+}
+
+test("every flag of etcd 3.2 to 3.6 is known", () => {
+  const lines = readFileSync(join(ROOT, "test/data/old-flags.txt"), "utf8").trim().split("\n");
+  const names = lines.filter((text) => !text.startsWith("#"));
+  assert.ok(names.length > 150);
+  assert.deepEqual(
+    names.filter((name) => !flagNamed(name) && !OLD_FLAGS.has(name)),
+    [],
+  );
+});
+
+test("a renamed setting does what its successor does, and a warning names the successor", async () => {
+  for (const [old, current] of Object.entries({
+    "experimental-watch-progress-notify-interval=5s": "--watch-progress-notify-interval=5s",
+    "experimental-snapshot-catch-up-entries=7": "--snapshot-catchup-entries=7",
+    "experimental-peer-skip-client-san-verification=true":
+      "--peer-skip-client-san-verification=true",
+    "experimental-initial-corrupt-check=true": "--feature-gates=InitialCorruptCheck=true",
+    "ca-file=ca.pem": "--trusted-ca-file=ca.pem",
+    "peer-ca-file=ca.pem": "--peer-trusted-ca-file=ca.pem",
+    "debug=true": "--log-level=debug",
+    "log-output=stdout": "--log-outputs=stdout",
+  })) {
+    for (const form of forms(old)) {
+      const flags = await form();
+      assert.deepEqual(effect(flags), effect(line(current)), old);
+      assert.ok(flagWarnings(flags)[0]!.message.includes(`use ${current}`), old);
+    }
+  }
+});
+
+test("a removed setting is accepted where quord behaves as it asks", async () => {
+  for (const old of [
+    "enable-v2=false",
+    "proxy=off",
+    "proxy-dial-timeout=1000",
+    "debug=false",
+    "logger=capnslog",
+    "v2-deprecation=not-yet",
+    "discovery-fallback=proxy",
+    "log-package-levels=etcdmain=INFO",
+  ]) {
+    for (const form of forms(old))
+      assert.deepEqual(effect(await form()), effect(parseFlags([], {})), old);
+  }
+});
+
+test("other removed settings are refused with advice, all at once", async () => {
+  for (const [old, advice] of Object.entries({
+    "enable-v2=true": /to v3/,
+    "experimental-enable-v2v3=/v2": /to v3/,
+    "proxy=on": /grpc-proxy/,
+    "discovery=http://127.0.0.1:1/token": /--discovery-endpoints/,
+    "log-package-levels=etcdserver=DEBUG": /--log-level/,
+  })) {
+    for (const form of forms(old)) await assert.rejects(form, advice);
+  }
+  assert.throws(() => line("--enable-v2 --proxy readonly"), /enable-v2.*\n--proxy=readonly/);
+  assert.equal(line("--enable-v2 --config-file=x").values.get("config-file"), "x");
+});
+
+test("an old flag and its successor must agree", () => {
+  assert.throws(
+    () => line("--experimental-corrupt-check-time=1s --corrupt-check-time=2s"),
+    /contradicts/,
+  );
+  const old = "--experimental-initial-corrupt-check";
+  assert.throws(() => line(`${old} --feature-gates=InitialCorruptCheck=false`), /contradicts/);
+  const { features } = makeConfig(
+    line(`${old} --feature-gates=AllAlpha=false,CompactHashCheck=true`),
+  );
+  assert.deepEqual([features.initialCorruptCheck, features.compactHashCheck], [true, true]);
+});
+
+test("no other flag makes quord drop the authorities of --ca-file", () => {
+  for (const text of [
+    "--ca-file=a --trusted-ca-file=",
+    "--ca-file= --trusted-ca-file=a",
+    "--ca-file=a --trusted-ca-file=a",
+    "--ca-file=a --client-cert-auth=false",
+  ]) {
+    assert.equal(makeConfig(line(text)).clientTls.trustedCaFile, "a", text);
+  }
+  assert.throws(() => line("--ca-file=a --trusted-ca-file=b"), /join both files/);
+  assert.throws(() => makeConfig(line("--ca-file=a --auto-tls")), /cannot be ignored safely/);
+});
+
+test("a file may have the types of older versions, and etcd's own structure for TLS", async () => {
+  const flags = await file(`
+auto-compaction-retention: 2
+auto-compaction-mode: ""
+log-output: [stdout]
+discovery:
+max-cluster-version: 3.5
+PeerTLSInfo: { CRLFile: crl.pem, AllowedCN: member }`);
+  const same =
+    "--auto-compaction-retention=2 --log-outputs=stdout --max-cluster-version=3.5 " +
+    "--peer-crl-file=crl.pem --peer-cert-allowed-cn=member";
+  assert.deepEqual(effect(flags), effect(line(same)));
+  assert.deepEqual(flags.unknownKeys, []);
+});
+
+test("the cluster can be held only at a version that quord speaks", () => {
+  assert.throws(() => makeConfig(line("--max-cluster-version=3.4")), /must be 3.5, 3.6 or 3.7/);
+});
