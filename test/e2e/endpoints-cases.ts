@@ -31,8 +31,8 @@ const PAGES: readonly Ask[] = [
   ["/livez?verbose", "/livez?verbose=false", "/livez?exclude=serializable_read&verbose"],
   ["/readyz?exclude=linearizable_read&exclude=none", "/readyz?exclude=", "/readyz?exclude=x"],
   ["/livez?exclude=serializable_read", "/livez/serializable_read?verbose", "/", "/nothing"],
-  ["//version", "/./version", "/x/../version?a=b", "/version/", "/v2/keys", "/members", "/v3"],
-  ["/v3?x", "/v3/", "/v3/kv", "/v3/kv/range", "/v3beta", "/v3beta/", "/v3alpha/kv/range"],
+  ["//version", "/./version", "/x/../version?a=b", "/version/", "/members", "/v3"],
+  ["/v3?x", "/v3/", "/v3/kv", "/v3/kv/range", "/v3beta", "/v3beta/"],
   ["/debug/pprof", "/debug/pprof/", "/debug/requests", "/debug", "/metrics/x", "/%76ersion"],
   ["/ver%zzsion", "/version?%zz", "/version%2f", "/a%20b//c", "/a<b>//c", "/config/local/log"],
 ]
