@@ -1,4 +1,4 @@
-import { bytesToText, textToBytes } from "../base/index.ts";
+import { ByteCollector, bytesToText, textToBytes } from "../base/index.ts";
 import type { PlainCall } from "../grpc/index.ts";
 import { plainAddress, type TlsClient } from "../net/index.ts";
 import type { Fields, Http1Request } from "../h1/index.ts";
@@ -42,7 +42,7 @@ export interface Exchange extends RequestHead {
   /**
    * Calls `feed` with each part of the body, and `end` after the last one. Over HTTP/2 the response
    * may begin before the request has ended; over HTTP/1.1 `feed` is called once, with all of the
-   * body. The parts do not change afterwards. `problem` says why the body is incomplete.
+   * body. A part is valid during the call. `problem` says why the body is incomplete.
    */
   readStream(
     bytesMax: number,
@@ -68,7 +68,7 @@ function bytesOf(part: string | Uint8Array): Uint8Array {
 
 /** Collects a body, up to a limit. */
 class Body {
-  readonly #chunks: Uint8Array[] = [];
+  readonly #chunks = new ByteCollector();
   readonly #bytesMax: number;
   #length = 0;
 
@@ -76,14 +76,13 @@ class Body {
     this.#bytesMax = bytesMax;
   }
 
-  /** Adds a chunk, whose bytes must not change any more. */
   add(chunk: Uint8Array): void {
     this.#length += chunk.length;
-    if (this.#length <= this.#bytesMax) this.#chunks.push(chunk);
+    if (this.#length <= this.#bytesMax) this.#chunks.add(chunk);
   }
 
   whole(): Uint8Array | string {
-    if (this.#length <= this.#bytesMax) return Buffer.concat(this.#chunks);
+    if (this.#length <= this.#bytesMax) return this.#chunks.take();
     return `http: request body too large (limit ${this.#bytesMax})`;
   }
 }
@@ -258,7 +257,7 @@ export class Http2Exchange implements Exchange {
 
   readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void {
     const body = new Body(bytesMax);
-    this.#call.onData = (bytes) => body.add(Buffer.from(bytes));
+    this.#call.onData = (bytes) => body.add(bytes);
     this.#call.onEnd = () => done(body.whole());
   }
 
@@ -267,7 +266,7 @@ export class Http2Exchange implements Exchange {
     feed: (bytes: Uint8Array) => void,
     end: (problem?: string) => void,
   ): void {
-    this.#call.onData = (bytes) => feed(Buffer.from(bytes));
+    this.#call.onData = feed;
     this.#call.onEnd = () => end();
   }
 

@@ -1,16 +1,18 @@
+import { EMPTY_BYTES, type Slices } from "../base/index.ts";
 import {
   type CallHandler,
   DEADLINE_EXCEEDED,
   INSTANT_MS,
   type MethodStats,
 } from "../grpc/index.ts";
-import { CODE, encodeMessage, exactly, jsonToMessage } from "../proto/index.ts";
+import { CODE, fail, jsonToProtobuf } from "../proto/index.ts";
 import type { Exchange, Fields } from "./exchange.ts";
 import { GatewayCall } from "./gateway-call.ts";
 import { gatewayMetadata, gatewayTimeoutMs } from "./gateway-metadata.ts";
 import { type Route, ROUTES } from "./gateway-routes.ts";
-import { JsonFeed } from "./json-feed.ts";
+import { Intake } from "./intake.ts";
 import { JsonReply } from "./json-reply.ts";
+import { RequestStream } from "./request-stream.ts";
 
 /** Reading a longer body takes milliseconds, so it waits until the event loop has time. */
 const AT_ONCE_BYTES = 64 * 1024;
@@ -28,6 +30,8 @@ export class Gateway {
   readonly #messageBytesMax: number;
   readonly #bodyBytesMax: number;
   readonly #stats: ReadonlyMap<string, MethodStats> | undefined;
+  /** Requests that take more than one slice to read share one slice of each turn. */
+  readonly #reading = new Intake({ turnIsSpent: () => true, soon: setImmediate });
 
   constructor(options: GatewayOptions) {
     this.#onCall = options.onCall;
@@ -54,63 +58,64 @@ export class Gateway {
   #serveOne(route: Route, exchange: Exchange, reply: JsonReply): void {
     exchange.readBody(this.#bodyBytesMax, (body) => {
       if (typeof body === "string") return refuseBody(reply, body);
-      const serve = () => this.#serveBody(route, exchange, reply, body);
+      const slices = this.#serveBody(route, exchange, reply, body);
+      let isGone = false;
+      exchange.onGone = () => (isGone = true);
+      const goOn = () => !isGone && slices.next().done !== true;
+      const serve = () => this.#reading.wake({ goOn, pause: () => {} });
       if (body.length > AT_ONCE_BYTES) exchange.whenRoom(serve);
       else serve();
     });
   }
 
-  #serveBody(route: Route, exchange: Exchange, reply: JsonReply, body: Uint8Array): void {
+  *#serveBody(route: Route, exchange: Exchange, reply: JsonReply, body: Uint8Array): Slices<void> {
     const timeoutMs = gatewayTimeoutMs(exchange);
     if (timeoutMs === null) return refuseTimeout(exchange, reply);
-    const request = exactly(route.request);
-    const read = jsonToMessage(request, body);
+    let isHalfClosed = false;
+    exchange.onHalfClosed = () => (isHalfClosed = true);
+    const read = yield* jsonToProtobuf(route.request, body);
     if (read.kind === "error") {
       return reply.fail({ code: CODE.invalidArgument, message: read.text });
     }
     const call = this.#begin(route, exchange, reply, timeoutMs);
-    const message = read.kind === "message" ? read.message : {};
-    if (call.isOpen) this.#receive(call, encodeMessage(request, message));
+    const message = read.kind === "message" ? read.message : EMPTY_BYTES;
+    if (call.isOpen) this.#receive(call, message);
     if (call.isOpen) call.onHalfClose(call);
+    // The call listens only now.
+    if (isHalfClosed) exchange.onHalfClosed();
   }
 
-  /**
-   * Serves a method that takes many requests. As in etcd, malformed JSON ends the client's half of
-   * the stream without an error.
-   */
+  /** Serves a method that takes many requests. The call begins with the first bytes of the body. */
   #serveStream(route: Route, exchange: Exchange, reply: JsonReply): void {
     const timeoutMs = gatewayTimeoutMs(exchange);
-    const request = exactly(route.request);
-    let call: GatewayCall | undefined;
-    let isHalfClosed = false;
-    const halfClose = () => {
-      if (call?.isOpen && !isHalfClosed) call.onHalfClose(call);
-      isHalfClosed = true;
-    };
-    const feed = new JsonFeed(this.#bodyBytesMax, {
-      value: (json) => {
-        const read = jsonToMessage(request, json);
-        if (read.kind !== "message") halfClose();
-        else if (call?.isOpen && !isHalfClosed) {
-          this.#receive(call, encodeMessage(request, read.message));
-        }
-      },
-      bad: halfClose,
-    });
-    const begin = () => (call ??= this.#begin(route, exchange, reply, timeoutMs ?? undefined));
+    let requests: RequestStream | undefined;
+    const begun = () =>
+      (requests ??= this.#requestsOf(
+        route,
+        this.#begin(route, exchange, reply, timeoutMs ?? undefined),
+      ));
     exchange.readStream(
       this.#bodyBytesMax,
       (bytes) => {
-        if (timeoutMs !== null) begin();
-        feed.push(bytes);
+        if (timeoutMs !== null) begun().push(bytes);
       },
       (problem) => {
         if (problem !== undefined) return refuseBody(reply, problem);
         if (timeoutMs === null) return refuseTimeout(exchange, reply);
-        begin();
-        halfClose();
+        begun().end();
       },
     );
+  }
+
+  #requestsOf(route: Route, call: GatewayCall): RequestStream {
+    const options = { schema: route.request, bytesMax: this.#bodyBytesMax, intake: this.#reading };
+    return new RequestStream(options, {
+      isOpen: () => call.isOpen,
+      unreadBytes: () => call.bufferedBytes,
+      message: (message) => this.#receive(call, message),
+      end: () => call.onHalfClose(call),
+      overflow: () => call.end(fail("tooManyRequests")),
+    });
   }
 
   #begin(

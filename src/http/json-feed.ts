@@ -1,3 +1,5 @@
+import { ByteCollector } from "../base/index.ts";
+
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const OPEN = 0x7b;
@@ -19,8 +21,7 @@ export class JsonFeed {
   readonly #bytesMax: number;
   readonly #sink: JsonSink;
   /** The bytes so far of an incomplete object. */
-  #begun = new Uint8Array(0);
-  #begunBytes = 0;
+  readonly #begun = new ByteCollector();
   #depth = 0;
   #inString = false;
   #isEscaped = false;
@@ -63,31 +64,20 @@ export class JsonFeed {
   }
 
   #found(tail: Uint8Array): void {
-    if (this.#begunBytes === 0) return this.#sink.value(tail);
+    if (this.#begun.length === 0) return this.#sink.value(tail);
     this.#keep(tail);
-    if (this.#isOver) return;
-    const whole = this.#begun.subarray(0, this.#begunBytes);
-    this.#begun = new Uint8Array(0);
-    this.#begunBytes = 0;
-    this.#sink.value(whole);
+    if (!this.#isOver) this.#sink.value(this.#begun.take());
   }
 
   #keep(piece: Uint8Array): void {
-    const length = this.#begunBytes + piece.length;
-    if (length > this.#bytesMax) return this.#fail();
-    if (length > this.#begun.length) {
-      const larger = new Uint8Array(Math.max(length, 2 * this.#begun.length));
-      larger.set(this.#begun.subarray(0, this.#begunBytes));
-      this.#begun = larger;
-    }
-    this.#begun.set(piece, this.#begunBytes);
-    this.#begunBytes = length;
+    if (this.#begun.length + piece.length > this.#bytesMax) this.#fail();
+    else this.#begun.add(piece);
   }
 
   #fail(): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#begun = new Uint8Array(0);
+    this.#begun.take();
     this.#sink.bad();
   }
 }

@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { ByteCollector } from "../base/index.ts";
 import { destroyAfter } from "../net/index.ts";
 import { type Exchange, type Fields, Http1Head, type RequestHead } from "./exchange.ts";
 import type { Intake, Worker } from "./intake.ts";
@@ -150,15 +151,15 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   /** The first message is the body of a method that takes one request. */
   readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void {
     if (bytesMax === 0) return done(new Uint8Array(0));
-    const pieces: Uint8Array[] = [];
+    const pieces = new ByteCollector();
     let length = 0;
     this.#onData = (piece) => {
       length += piece.length;
-      if (length <= bytesMax) pieces.push(piece);
+      if (length <= bytesMax) pieces.add(piece);
     };
     this.#onMessageEnd = () => {
       this.#onData = this.#onMessageEnd = () => {};
-      done(length <= bytesMax ? Buffer.concat(pieces) : "websocket: read limit exceeded");
+      done(length <= bytesMax ? pieces.take() : "websocket: read limit exceeded");
     };
   }
 

@@ -46,9 +46,9 @@ export {
   fail,
 } from "./errors.ts";
 export { FILE_DESCRIPTORS, type FileDescriptor } from "./gen/descriptors.ts";
-export { type JsonRead, jsonToMessage, messageToJson } from "./json.ts";
+export { messageToJson } from "./json.ts";
+export { jsonToProtobuf } from "./json-read.ts";
 export { entryText, messageText, putText, txnText } from "./text.ts";
-export { type Scan, scanJson } from "./json-scan.ts";
 export {
   decodeMessage,
   encodeMessage,

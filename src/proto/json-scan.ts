@@ -1,4 +1,4 @@
-import { quoteText } from "../base/index.ts";
+import { quoteText, SliceBudget, type Slices } from "../base/index.ts";
 
 /** The result of looking for the next JSON value. The texts are those of Go's `encoding/json`. */
 export type Scan =
@@ -12,8 +12,7 @@ export type Scan =
 export const PARTIAL_TEXT = "unexpected EOF";
 
 const DEPTH_MAX = 10_000;
-/** For longer JSON, four bytes are checked at a time. */
-const LONG_BYTES = 1024;
+const BYTE_NANOSECONDS = 15;
 const QUOTE = 0x22;
 const COMMA = 0x2c;
 const COLON = 0x3a;
@@ -34,40 +33,58 @@ class Stop extends Error {
 }
 
 /**
- * Finds the value at `from`. A number or a word at the end of the bytes counts as complete, so the
+ * Finds the first value. A number or a word at the end of the bytes counts as complete, so the
  * bytes must not end within one.
  */
-export function scanJson(bytes: Uint8Array, from: number): Scan {
-  const scanner = new Scanner(bytes, from);
+export function* scanJson(bytes: Uint8Array): Slices<Scan> {
+  const scanner = new Scanner(bytes);
   try {
-    return scanner.atEnd() ? { kind: "end" } : { kind: "value", end: scanner.value() };
+    return bytes.length === scanner.spaceEnd(0)
+      ? { kind: "end" }
+      : { kind: "value", end: yield* scanner.valueEnd(0) };
   } catch (error) {
     if (error instanceof Stop) return error.scan;
     throw error;
   }
 }
 
-class Scanner {
+/** Finds the ends of values. Outside `scanJson`, use it on well-formed JSON only. */
+export class Scanner {
   readonly #bytes: Uint8Array;
-  #at: number;
+  readonly #view: DataView;
+  readonly #budget = new SliceBudget();
+  #at = 0;
   /** The open objects and arrays, outermost first. */
   readonly #open: number[] = [];
 
-  constructor(bytes: Uint8Array, from: number) {
+  constructor(bytes: Uint8Array) {
     this.#bytes = bytes;
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  spaceEnd(from: number): number {
     this.#at = from;
-  }
-
-  atEnd(): boolean {
     this.#skipSpace();
-    return this.#at >= this.#bytes.length;
+    return this.#at;
   }
 
-  value(): number {
-    do {
-      this.#begin();
-    } while (!this.#finish());
+  /** The end of the string, number or word at `from`. */
+  scalarEnd(from: number): number {
+    this.#at = from;
+    this.#scalar(this.#next());
     return this.#at;
+  }
+
+  *valueEnd(from: number): Slices<number> {
+    this.#at = from;
+    for (;;) {
+      const before = this.#at;
+      this.#begin();
+      const isComplete = this.#finish();
+      this.#budget.spend((this.#at - before) * BYTE_NANOSECONDS);
+      if (this.#budget.isSpent()) yield;
+      if (isComplete) return this.#at;
+    }
   }
 
   /** Reads the first token of a value. For objects and arrays, continues with their first value. */
@@ -143,7 +160,7 @@ class Scanner {
 
   #skipPlain(): void {
     const bytes = this.#bytes;
-    let at = bytes.length > LONG_BYTES ? skipPlainFours(bytes, this.#at) : this.#at;
+    let at = skipPlainFours(this.#view, this.#at);
     while (at < bytes.length && isPlain(bytes[at]!)) at++;
     this.#at = at;
   }
@@ -158,7 +175,7 @@ class Scanner {
     }
     for (let i = 0; i < 4; i++) {
       const digit = this.#next();
-      if (!/[0-9a-fA-F]/.test(String.fromCharCode(digit))) {
+      if (!isHexDigit(digit)) {
         this.#fail(digit, "in \\u hexadecimal character escape");
       }
     }
@@ -230,16 +247,17 @@ class Scanner {
 }
 
 const isDigit = (byte: number) => byte >= 0x30 && byte <= 0x39;
+const isHexDigit = (byte: number) =>
+  isDigit(byte) || ((byte | 0x20) >= 0x61 && (byte | 0x20) <= 0x66);
 const isSpace = (byte: number) => byte === 0x20 || byte === 9 || byte === 10 || byte === 13;
 
 /** Whether a byte needs no further check within a string. */
 const isPlain = (byte: number) => byte >= 0x20 && byte !== QUOTE && byte !== BACKSLASH;
 
 /** Passes over groups of four plain bytes. Returns the beginning of the first other group. */
-function skipPlainFours(bytes: Uint8Array, from: number): number {
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+function skipPlainFours(view: DataView, from: number): number {
   let at = from;
-  for (const last = bytes.length - 4; at <= last; at += 4) {
+  for (const last = view.byteLength - 4; at <= last; at += 4) {
     if (!arePlain(view.getInt32(at, true))) break;
   }
   return at;

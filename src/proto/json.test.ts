@@ -2,15 +2,17 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { textToBytes } from "../base/index.ts";
+import { toEnd } from "../base/testing.ts";
 import {
   api,
   decodeMessage,
   encodeMessage,
   exactly,
-  jsonToMessage,
+  jsonToProtobuf,
   messageToJson,
-  scanJson,
 } from "./index.ts";
+import { scanJson } from "./json-scan.ts";
+import { jsonToMessage } from "./testing.ts";
 
 const read = (text: string) => jsonToMessage(api.RangeRequest, textToBytes(text));
 
@@ -105,6 +107,7 @@ test("names, numbers, enums and bytes are read in all their forms", () => {
       ['{"sort_order":"DESCEND"}', "sortOrder", 2],
       ['{"sort_order":2}', "sortOrder", 2],
       ['{"sort_order":"LATER_VERSION"}', "sortOrder", 0],
+      ['{"sort_order":"constructor"}', "sortOrder", 0],
       ['{"later":{"x":[1,{"y":"}"}]},"limit":3}', "limit", 3],
       ['{"limit":null}', "limit", 0],
       [' \n{"limit":4} trailing', "limit", 4],
@@ -151,7 +154,7 @@ test("the scanner ends exactly where JSON.parse would", () => {
   fc.assert(
     fc.property(fc.json(), fc.string(), (json, rest) => {
       // A number could continue in `rest`, so a space ends it.
-      const scan = scanJson(textToBytes(`${json} ${rest}`), 0);
+      const scan = toEnd(scanJson(textToBytes(`${json} ${rest}`)));
       assert.deepEqual(scan, { kind: "value", end: textToBytes(json).length });
     }),
   );
@@ -207,4 +210,12 @@ test("endless nesting and an unknown field without a value are refused (CVE-2024
     ['{"":}', "invalid character '}' looking for beginning of value"],
   ] as const;
   for (const [json, text] of cases) assert.deepEqual(read(json), { kind: "error", text });
+});
+
+test("JSON of many values is read in slices, and an ordinary request in one", () => {
+  const pauses = (json: string) => [...jsonToProtobuf(api.TxnRequest, textToBytes(json))].length;
+  assert.equal(pauses('{"compare":[{"key":"Zm9v"}]}'), 0);
+  assert.ok(pauses(`{"compare":[${"{},".repeat(50_000)}{}]}`) >= 20);
+  assert.ok(pauses(`{${'"":0,'.repeat(50_000)}"":0}`) >= 20);
+  assert.ok(pauses(`{"x":[${"0,".repeat(500_000)}0]}`) >= 20);
 });

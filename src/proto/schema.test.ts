@@ -32,11 +32,11 @@ import {
   api,
   decodeMessage,
   encodeMessage,
-  jsonToMessage,
   messageToJson,
   ProtoError,
   type Schema,
 } from "./index.ts";
+import { jsonToMessage } from "./testing.ts";
 import type { FieldInfo, Kind } from "./schema.ts";
 
 // The expected results come from another library, with descriptors generated from the same .proto

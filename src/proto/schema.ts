@@ -161,7 +161,7 @@ export function exactly(schema: Schema): Schema {
 type Loose = Record<string, unknown>;
 
 /** A message without any field set. */
-export function emptyMessage<T>(schema: Schema<T>): T {
+function emptyMessage<T>(schema: Schema<T>): T {
   const message: Loose = {};
   for (const field of schema.fields) message[field.name] = field.repeated ? [] : field.unset;
   return message as T;
@@ -187,8 +187,14 @@ export function writeMessage(writer: Writer, schema: Schema<unknown>, message: L
     const value = message[field.name];
     if (value === undefined) continue;
     if (field.repeated) writeRepeated(writer, field, value as unknown[]);
-    else if (field.oneof !== undefined || !isZero(value)) writeField(writer, field, value);
+    else writeValue(writer, field, value);
   }
+}
+
+/** Appends one value of a field, unless proto3 leaves the value out. */
+export function writeValue(writer: Writer, field: FieldInfo, value: unknown): void {
+  if (field.repeated || field.oneof !== undefined || !isZero(value))
+    writeField(writer, field, value);
 }
 
 function isZero(value: unknown): boolean {

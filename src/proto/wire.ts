@@ -131,7 +131,8 @@ export class Reader {
 
   /** An int32 or enum field. */
   int32(): number {
-    return Number(BigInt.asIntN(32, this.big()));
+    this.uint64();
+    return this.low | 0;
   }
 
   /** Returns a view of a bytes field: copy it to keep it. */
