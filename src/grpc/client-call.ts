@@ -18,6 +18,7 @@ import {
 } from "./message-reader.ts";
 import { Metadata } from "./metadata.ts";
 import { readResponse } from "./response-head.ts";
+import type { Gzip } from "./service.ts";
 import { CANCELED, Code, type GrpcStatus } from "./status.ts";
 import { formatTimeout } from "./timeout.ts";
 
@@ -34,6 +35,11 @@ export interface ClientCallOptions {
   readonly metadata?: Iterable<readonly [string, string]> | undefined;
   /** The call fails with DeadlineExceeded after this time. */
   readonly timeoutMs?: number | undefined;
+  /**
+   * Declares that the caller compresses each message with gzip, which it can do in another thread.
+   * The server may then compress its responses, and `expand` reads them.
+   */
+  readonly gzipped?: Pick<Gzip, "expand"> | undefined;
 }
 
 const NO_METADATA = new Metadata([]);
@@ -76,15 +82,10 @@ export class GrpcClientCall extends Expiring implements MessageSink {
   send(message: Uint8Array, ownership: Ownership = "copy"): boolean {
     if (!this.#open || this.#halfClosed) return false;
     if (this.#stream === undefined) {
-      this.#early.push(frame(message));
+      this.#early.push(frame(this.#prefix(message), message));
       return true;
     }
-    this.#connection.http.sendData(
-      this.#stream,
-      messagePrefix(0, message.length),
-      message,
-      ownership,
-    );
+    this.#connection.http.sendData(this.#stream, this.#prefix(message), message, ownership);
     return this.#connection.http.canSend(this.#stream);
   }
 
@@ -101,9 +102,9 @@ export class GrpcClientCall extends Expiring implements MessageSink {
   sendLast(message: Uint8Array, ownership: Ownership = "copy"): void {
     if (!this.#open || this.#halfClosed) return;
     this.#halfClosed = true;
-    if (this.#stream === undefined) this.#early.push(frame(message));
+    if (this.#stream === undefined) this.#early.push(frame(this.#prefix(message), message));
     else {
-      const prefix = messagePrefix(0, message.length);
+      const prefix = this.#prefix(message);
       this.#connection.http.sendLastData(this.#stream, prefix, message, ownership);
     }
   }
@@ -136,6 +137,7 @@ export class GrpcClientCall extends Expiring implements MessageSink {
       const timeout = formatTimeout(Math.round(this.deadlineMs - nowMs));
       fields.push(this.#connection.fieldOf(["grpc-timeout", timeout]));
     }
+    if (this.#options.gzipped) fields.push(this.#connection.fieldOf(["grpc-encoding", "gzip"]));
     for (const entry of this.#options.metadata ?? []) fields.push(this.#connection.fieldOf(entry));
     const stream = http.open(fields, false);
     stream.owner = this;
@@ -193,9 +195,16 @@ export class GrpcClientCall extends Expiring implements MessageSink {
   message(flag: number, bytes: Uint8Array): void {
     if (!this.#open) return;
     if (flag === 0) return this.#events.onMessage(bytes);
-    // This client never announces that it accepts compressed messages.
-    const text = "grpc: compressed flag set with identity or empty encoding";
+    const result = this.#options.gzipped?.expand(bytes, this.#connection.options.messageBytesMax);
+    if (result instanceof Uint8Array) return this.#events.onMessage(result);
+    const text = result
+      ? `grpc: failed to decompress the received message: ${result.error}`
+      : "grpc: compressed flag set with identity or empty encoding";
     this.#giveUp(ErrorCode.cancel, internal(text));
+  }
+
+  #prefix(message: Uint8Array): Uint8Array {
+    return messagePrefix(this.#options.gzipped ? 1 : 0, message.length);
   }
 
   get #incomplete(): boolean {
@@ -250,9 +259,9 @@ function internal(message: string): GrpcStatus {
   return { code: Code.internal, message };
 }
 
-function frame(message: Uint8Array): Uint8Array {
+function frame(prefix: Uint8Array, message: Uint8Array): Uint8Array {
   const framed = allocBytes(PREFIX_BYTES + message.length);
-  framed.set(messagePrefix(0, message.length));
+  framed.set(prefix);
   framed.set(message, PREFIX_BYTES);
   return framed;
 }
