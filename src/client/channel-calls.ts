@@ -1,5 +1,5 @@
 import { copyBytes } from "../base/index.ts";
-import type { ClientCallEvents, GrpcClientCall, GrpcStatus } from "../grpc/index.ts";
+import type { ClientCallEvents, GrpcClientCall, GrpcStatus, Metadata } from "../grpc/index.ts";
 import { CODE } from "../proto/index.ts";
 import { type ByteStream, StatusError } from "./connection.ts";
 
@@ -23,12 +23,18 @@ export class UnaryEvents implements ClientCallEvents {
     this.#response = copyBytes(bytes);
   }
 
-  onEnd(status: GrpcStatus): void {
+  onEnd(status: GrpcStatus, trailers: Metadata): void {
     const { code, message, isUnprocessed } = status;
-    if (code !== 0) this.#reject(new StatusError(code, message, isUnprocessed));
+    if (code !== 0)
+      this.#reject(new StatusError(code, message, isUnprocessed, detailsIn(trailers)));
     else if (this.#responses === 1) this.#resolve(this.#response!);
     else this.#reject(new StatusError(CODE.internal, cardinality(this.#responses)));
   }
+}
+
+function detailsIn(trailers: Metadata): Uint8Array | undefined {
+  const details = trailers.get("grpc-status-details-bin");
+  return details === undefined ? undefined : Buffer.from(details, "latin1");
 }
 
 function cardinality(responses: number): string {

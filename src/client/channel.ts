@@ -130,7 +130,8 @@ export class Channel implements ClientConnection {
   }
 
   #begin(path: string, options: CallOptions, events: ClientCallEvents): GrpcClientCall {
-    const head = { metadata: Object.entries(options.metadata), timeoutMs: options.timeoutMs };
+    const { metadata, timeoutMs, gzipped } = options;
+    const head = { metadata: Object.entries(metadata), timeoutMs, gzipped };
     const call = this.#grpc.call(path, head, events, performance.now());
     this.#deadlines.wake();
     return call;

@@ -1,3 +1,4 @@
+import type { ClientCallOptions } from "../grpc/index.ts";
 import { CODE, codeName, type ErrorName, fail } from "../proto/index.ts";
 
 export const USER_AGENT = "grpc-node-quord/1.0";
@@ -19,7 +20,7 @@ export interface ClientConnection {
   close(): void;
 }
 
-export interface CallOptions {
+export interface CallOptions extends Pick<ClientCallOptions, "gzipped"> {
   /** Names in lower case. */
   readonly metadata: Readonly<Record<string, string>>;
   /** Milliseconds from now until the call fails with DeadlineExceeded. */
@@ -84,11 +85,14 @@ export class StatusError extends Error {
   readonly code: number;
   /** The server has not begun the call, so that any call can be sent to another server. */
   readonly isUnprocessed: boolean;
+  /** An encoded google.rpc.Status, if the server has ended a unary call with one. */
+  readonly details: Uint8Array | undefined;
 
-  constructor(code: number, message: string, isUnprocessed = false) {
+  constructor(code: number, message: string, isUnprocessed = false, details?: Uint8Array) {
     super(message);
     this.code = code;
     this.isUnprocessed = isUnprocessed;
+    this.details = details;
   }
 
   /** With its code, as gRPC libraries print it. */

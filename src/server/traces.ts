@@ -1,7 +1,7 @@
 import type { Logger } from "../observe/index.ts";
 import type { Tracer, TracingSettings } from "../tracing/index.ts";
 
-/** Loads the code for traces. Rejects if a variable names a file for TLS that cannot be read. */
+/** Loads the code for traces. A bad address or variable is logged, and does not stop the member. */
 export async function openTracer(settings: TracingSettings, logger: Logger): Promise<Tracer> {
   const tracing = await import("../tracing/index.ts");
   const tracer = new tracing.Tracer(settings, process.env, logger);

@@ -1,25 +1,19 @@
-import { type ClientConnection, dial, StatusError } from "../client/index.ts";
-import { Code } from "../grpc/index.ts";
+import { StatusError } from "../client/index.ts";
 import type { Logger } from "../observe/index.ts";
 import { after, every, type Timer } from "../timers/index.ts";
+import { type PartialSuccess, retryDelayMs } from "./answers.ts";
+import { CollectorLink } from "./collector-link.ts";
 import type { ExportSettings } from "./environment.ts";
-import { encodeExport, EXPORT_PATH } from "./otlp.ts";
 import type { RecordedSpan } from "./span.ts";
 
 /** How long a server that stops waits for the collector. */
 const STOP_MS_MAX = 1000;
 
-const ANSWER_BYTES_MAX = 64 * 1024;
-
-/** OTLP lets a client send a batch again after these statuses, and after no others. */
-const RETRYABLE: ReadonlySet<number> = new Set([
-  Code.canceled,
-  Code.deadlineExceeded,
-  Code.aborted,
-  Code.outOfRange,
-  Code.unavailable,
-  Code.dataLoss,
-]);
+/** The longest delay that a collector can ask for. Go's exporter waits no longer, either. */
+const THROTTLE_MS_MAX = 60_000;
+/** The pause between attempts grows by this factor up to this time, as in Go's exporter. */
+const BACKOFF_FACTOR = 1.5;
+const BACKOFF_MS_MAX = 30_000;
 
 export type Lines = Pick<Logger, "info" | "warn">;
 
@@ -34,10 +28,17 @@ export class Exporter {
   readonly #timer: Timer;
   /** A batch stays at the front until the collector has answered. */
   readonly #queue: RecordedSpan[] = [];
-  #connection: ClientConnection | undefined;
+  readonly #link: CollectorLink;
   #sending: Promise<void> | undefined;
   /** After a failure only the timer sends, so that a dead collector is not dialed for each span. */
   #isFailing = false;
+  /** How often the batch at the front has failed. */
+  #failures = 0;
+  /** Times of `performance.now()`. A stop ignores the backoff, but obeys the collector's delay. */
+  #backoffUntilMs = 0;
+  #throttledUntilMs = 0;
+  /** The message of the last partial success. A collector may repeat it for each batch. */
+  #warning: string | undefined;
   #isClosed = false;
   #dropped = 0;
 
@@ -45,9 +46,10 @@ export class Exporter {
     this.#address = address;
     this.#settings = settings;
     this.#lines = lines;
+    this.#link = new CollectorLink(address, settings);
     this.#timer = every(settings.delayMs, () => {
       this.#reportDropped();
-      void this.#send();
+      if (performance.now() >= this.#backoffUntilMs) void this.#send();
     }).unref();
   }
 
@@ -65,7 +67,7 @@ export class Exporter {
     await Promise.race([this.#sendAll(), late.promise]);
     limit.stop();
     this.#isClosed = true;
-    this.#connection?.close();
+    this.#link.close();
     this.#dropped += this.#queue.splice(0).length;
     this.#reportDropped();
   }
@@ -85,47 +87,48 @@ export class Exporter {
   }
 
   async #sendBatches(): Promise<void> {
-    if (this.#queue.length === 0) return;
+    if (this.#queue.length === 0 || performance.now() < this.#throttledUntilMs) return;
     do await this.#sendBatch();
     while (this.#hasBatch && !this.#isFailing);
   }
 
   async #sendBatch(): Promise<void> {
-    const { batchSpansMax, resource, headers, timeoutMs } = this.#settings;
-    const batch = this.#queue.slice(0, batchSpansMax);
+    const batch = this.#queue.slice(0, this.#settings.batchSpansMax);
     try {
-      const connection = await this.#connect();
-      const request = await encodeExport(resource, batch);
-      await connection.unary(EXPORT_PATH, request, { metadata: headers, timeoutMs });
-      this.#queue.splice(0, batch.length);
-      if (this.#isFailing) this.#lines.info("exporting traces again", { address: this.#address });
-      this.#isFailing = false;
+      this.#succeed(await this.#link.export(batch));
     } catch (error) {
-      const isRefused = error instanceof StatusError && !RETRYABLE.has(error.code);
-      if (isRefused) this.#dropped += this.#queue.splice(0, batch.length).length;
-      this.#fail(error instanceof StatusError ? error.withCode : (error as Error).message);
+      const isStatus = error instanceof StatusError;
+      this.#fail(isStatus ? error.withCode : (error as Error).message);
+      const delayMs = isStatus ? retryDelayMs(error) : 0;
+      if (delayMs !== undefined) return this.#pause(delayMs);
+      this.#dropped += batch.length;
     }
+    this.#queue.splice(0, batch.length);
+    this.#failures = 0;
   }
 
-  async #connect(): Promise<ClientConnection> {
-    if (this.#connection?.usable === true) return this.#connection;
-    const { tls, timeoutMs } = this.#settings;
-    // The flag is a target of gRPC, which may name its resolver.
-    this.#connection = await dial(this.#address.replace(/^(dns|passthrough):\/{3}/, ""), {
-      tls,
-      timeoutMs,
-      keepAliveMs: 0,
-      keepAliveTimeoutMs: 0,
-      sendBytesMax: Number.POSITIVE_INFINITY,
-      receiveBytesMax: ANSWER_BYTES_MAX,
-    });
-    if (this.#isClosed) this.#connection.close();
-    return this.#connection;
+  /** Chance spreads the attempts of the members that have lost the same collector. */
+  #pause(askedMs: number): void {
+    const grownMs = this.#settings.delayMs * BACKOFF_FACTOR ** this.#failures++;
+    const backoffMs = Math.min(grownMs, BACKOFF_MS_MAX) * (1 - Math.random() / 2);
+    this.#backoffUntilMs = performance.now() + backoffMs;
+    this.#throttledUntilMs = performance.now() + Math.min(askedMs, THROTTLE_MS_MAX);
+  }
+
+  #succeed({ rejected, message }: PartialSuccess): void {
+    const address = this.#address;
+    if (this.#isFailing) this.#lines.info("exporting traces again", { address });
+    this.#isFailing = false;
+    this.#dropped += rejected;
+    const warning = rejected === 0 && message === "" ? undefined : message;
+    if (warning !== undefined && warning !== this.#warning) {
+      const error = `OTLP partial success: ${message || "empty message"} (${rejected} spans rejected)`;
+      this.#lines.warn("the collector objects to spans", { address, error });
+    }
+    this.#warning = warning;
   }
 
   #fail(error: string): void {
-    // A connection to a machine that has gone looks usable for many minutes.
-    this.#connection?.close();
     if (!this.#isFailing && !this.#isClosed) {
       this.#lines.warn("failed to export traces", { address: this.#address, error });
     }

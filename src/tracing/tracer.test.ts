@@ -1,18 +1,26 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { renameSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http2";
 import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
+import { gunzipSync, gzipSync } from "node:zlib";
+import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import { ServerCredentials } from "@grpc/grpc-js";
+import { serveDns } from "../../test/lib/dns.ts";
 import { freshDir } from "../../test/lib/processes.ts";
+import { until } from "../../test/lib/until.ts";
 import { Collector } from "../../test/traces/collector.ts";
 import { Code, OK, type ServerCall } from "../grpc/index.ts";
 import { CERTIFICATES } from "../net/testing.ts";
 import { FakeCall } from "../rpc/testkit.ts";
 import type { Environment } from "./environment.ts";
+import { parseTarget } from "./target.ts";
 import { Tracer } from "./tracer.ts";
 
 const PARENT = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7";
+const SOON = { OTEL_BSP_SCHEDULE_DELAY: "5" };
 
 interface Scene {
   readonly collector: Collector;
@@ -25,15 +33,14 @@ interface Scene {
 async function start(
   t: TestContext,
   env: Environment = {},
-  samplesPerMillion = 1e6,
-  collector?: Collector,
+  options: { samplesPerMillion?: number; collector?: Collector; address?: string } = {},
 ): Promise<Scene> {
-  collector ??= await Collector.start();
+  const { samplesPerMillion = 1e6, collector = await Collector.start(), address } = options;
   const log: string[] = [];
   const write = (message: string, fields: object = {}): void =>
     void log.push(`${message}: ${Object.values(fields).at(-1)}`);
   const settings = {
-    address: collector.address,
+    address: address ?? collector.address,
     serviceName: "s",
     instanceId: "",
     samplesPerMillion,
@@ -55,7 +62,7 @@ async function start(
 const namesIn = ({ spans }: Collector): string => spans.map(({ name }) => name).join("");
 
 test("a valid traceparent decides whether a call is traced, and else the rate does", async (t) => {
-  const { begin } = await start(t, {}, 250_000);
+  const { begin } = await start(t, {}, { samplesPerMillion: 250_000 });
   const random = t.mock.method(Math, "random", () => 0.24);
   assert.ok(begin("a"));
   assert.ok(begin("a", { traceparent: "nonsense" }));
@@ -89,19 +96,8 @@ test("spans wait for an unavailable collector, as many as the queue holds", asyn
   ]);
 });
 
-test("a batch that the collector refuses is not sent again", async (t) => {
-  const { begin, collector } = await start(t, { OTEL_BSP_SCHEDULE_DELAY: "5" });
-  collector.answer = Code.invalidArgument;
-  begin("a")!.end(OK);
-  await once(collector, "request");
-  collector.answer = Code.ok;
-  begin("b")!.end(OK);
-  await once(collector, "request");
-  assert.equal(namesIn(collector), "b");
-});
-
 test("a call that fails ends its operations once, and long keys are cut", async (t) => {
-  const { begin, collector } = await start(t, { OTEL_BSP_SCHEDULE_DELAY: "5" });
+  const { begin, collector } = await start(t, SOON);
   const span = begin("a")!;
   const child = span.child("b", { key: Buffer.alloc(1e6, "k") });
   span.end({ code: Code.deadlineExceeded, message: "late" });
@@ -114,7 +110,7 @@ test("a call that fails ends its operations once, and long keys are cut", async 
   assert.equal(operation!.attributes["key"], "k".repeat(1024));
 });
 
-test("variables for certificates turn on TLS to the collector", async (t) => {
+test("variables for certificates turn on TLS, and a file may come after the start", async (t) => {
   const file = (name: keyof typeof CERTIFICATES): string => {
     const path = join(freshDir(), name);
     writeFileSync(path, CERTIFICATES[name]);
@@ -122,22 +118,188 @@ test("variables for certificates turn on TLS to the collector", async (t) => {
   };
   const env = {
     OTEL_BSP_SCHEDULE_DELAY: "5",
-    OTEL_EXPORTER_OTLP_CERTIFICATE: file("ca.crt"),
+    OTEL_EXPORTER_OTLP_CERTIFICATE: join(freshDir(), "late"),
     OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE: file("other.crt"),
     OTEL_EXPORTER_OTLP_CLIENT_KEY: file("other.key"),
   };
   const own = { cert_chain: CERTIFICATES["peer.crt"], private_key: CERTIFICATES["peer.key"] };
   const mutual = ServerCredentials.createSsl(CERTIFICATES["ca.crt"], [own], true);
-  const { begin, collector } = await start(t, env, 1e6, await Collector.start(mutual));
+  const { begin, collector, log } = await start(t, env, {
+    collector: await Collector.start(mutual),
+  });
   begin("a")!.end(OK);
+  await until(() => log.length === 2);
+  assert.match(log.join("\n"), /^ignored .*no such file.*\nfailed to export/);
+  renameSync(file("ca.crt"), env.OTEL_EXPORTER_OTLP_CERTIFICATE);
   await once(collector, "request");
   assert.equal(namesIn(collector), "a");
 });
 
-test("malformed variables are ignored with a warning that does not show them", async (t) => {
-  const env = { OTEL_BSP_MAX_QUEUE_SIZE: "-1", OTEL_EXPORTER_OTLP_TRACES_HEADERS: "secret" };
-  assert.deepEqual((await start(t, env)).log, [
-    "ignored invalid environment variable: expected a whole number above 0",
-    "ignored invalid environment variable: expected name=value,...",
+test("a bad file for TLS costs a warning, and no span travels in plain text", async (t) => {
+  for (const setting of ["CERTIFICATE", "TRACES_CERTIFICATE", "CLIENT_CERTIFICATE"]) {
+    for (const path of [join(freshDir(), "absent"), freshDir(), import.meta.filename]) {
+      const env = { ...SOON, [`OTEL_EXPORTER_OTLP_${setting}`]: path };
+      const { begin, log } = await start(t, env);
+      begin("a")!.end(OK);
+      await until(() => log.length === 2);
+      assert.match(log.join("\n"), /^ignored .*\nfailed to export .* handshake failed/);
+    }
+  }
+});
+
+test("a bad value or pair is ignored alone, with a warning that does not show it", async (t) => {
+  const { begin, collector, log } = await start(t, {
+    ...SOON,
+    OTEL_BSP_MAX_QUEUE_SIZE: "-1",
+    OTEL_RESOURCE_ATTRIBUTES: "a b = %C3%A4 ,secret,load=5%",
+    OTEL_EXPORTER_OTLP_TRACES_HEADERS: "a=1,s s=1,b=%zz,c=x%0Ay,te=1,d-bin=%FF, e = %202",
+    OTEL_EXPORTER_OTLP_COMPRESSION: "zstd",
+  });
+  begin("a")!.end(OK);
+  const [metadata] = await once(collector, "request");
+  const { "user-agent": _agent, ...headers } = metadata.getMap();
+  assert.deepEqual(headers, { a: "1", "d-bin": Buffer.of(0xff), e: "2" });
+  assert.deepEqual(collector.spans[0]!.resource, { "a b": "ä", load: "5%", "service.name": "s" });
+  assert.deepEqual(
+    log.map((line) => line.replace("ignored invalid environment variable: ", "")),
+    [
+      "expected a whole number above 0",
+      "pair 2: expected name=value",
+      "pair 2: gRPC forbids this name",
+      "pair 3: expected two hexadecimal digits after %",
+      "pair 4: gRPC allows only printable ASCII",
+      "pair 5: gRPC forbids this name",
+      "expected gzip or none",
+    ],
+  );
+});
+
+/** A protobuf message with the fields 1, 2 and so on. */
+function encode(...fields: readonly (number | string | Buffer)[]): Buffer {
+  const writer = new BinaryWriter();
+  for (const [i, value] of fields.entries()) {
+    if (typeof value === "number") writer.tag(i + 1, 0).int64(value);
+    else writer.tag(i + 1, 2).bytes(Buffer.from(value));
+  }
+  return Buffer.from(writer.finish());
+}
+
+const retryInfo = (code: number, seconds: number): Buffer =>
+  encode(
+    code,
+    "",
+    encode("type.googleapis.com/google.rpc.RetryInfo", encode(encode(seconds, 5e8))),
+  );
+
+for (const [name, seconds, waitMs] of [
+  ["unavailable", 7, 7500],
+  ["resourceExhausted", 7, 7500],
+  ["unavailable", 1e9, 60_000],
+] as const) {
+  test(`after ${name} with a delay of ${seconds}.5 s a batch waits ${waitMs} ms`, async (t) => {
+    let nowMs = 0;
+    t.mock.method(performance, "now", () => nowMs);
+    t.mock.timers.enable({ apis: ["setInterval"] });
+    const { begin, collector, log } = await start(t, SOON);
+    collector.answer = Code[name];
+    collector.trailers.set("grpc-status-details-bin", retryInfo(Code[name], seconds));
+    begin("a")!.end(OK);
+    t.mock.timers.tick(5);
+    await until(() => log.length > 0);
+    collector.answer = Code.ok;
+    nowMs = waitMs - 1;
+    t.mock.timers.tick(5);
+    await new Promise(setImmediate);
+    // A request that had begun by now would lack this span.
+    begin("b")!.end(OK);
+    nowMs = waitMs;
+    t.mock.timers.tick(5);
+    await once(collector, "request");
+    assert.equal(namesIn(collector), "ab");
+  });
+}
+
+for (const [name, what, details] of [
+  ["invalidArgument", "a delay", retryInfo(Code.invalidArgument, 0)],
+  ["resourceExhausted", "no delay", encode(Code.resourceExhausted)],
+  ["resourceExhausted", "malformed details", Buffer.of(0xff)],
+] as const) {
+  test(`after ${name} with ${what} a batch is not sent again`, async (t) => {
+    const { begin, collector } = await start(t, SOON);
+    collector.answer = Code[name];
+    collector.trailers.set("grpc-status-details-bin", details);
+    begin("a")!.end(OK);
+    await once(collector, "request");
+    collector.answer = Code.ok;
+    begin("b")!.end(OK);
+    await once(collector, "request");
+    assert.equal(namesIn(collector), "b");
+  });
+}
+
+test("a partial success is logged once, counted, and not sent again", async (t) => {
+  const { begin, collector, log, tracer } = await start(t, { OTEL_BSP_MAX_EXPORT_BATCH_SIZE: "2" });
+  collector.response = encode(encode(1, "too old"));
+  for (const name of "abcd") begin(name)!.end(OK);
+  await until(() => collector.spans.length === 4);
+  // The stop waits for the last answer, however slow the machine is.
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  await tracer.close();
+  assert.equal(namesIn(collector), "abcd");
+  assert.deepEqual(log, [
+    "the collector objects to spans: OTLP partial success: too old (1 spans rejected)",
+    "dropped spans: 2",
   ]);
+});
+
+// grpc-js hides the compression of a request, and never compresses an answer as grpc-go does.
+test("with gzip, requests are compressed and compressed answers are read", async (t) => {
+  const path = join(freshDir(), "socket");
+  const server = createServer().listen(path);
+  t.after(() => server.close());
+  const env = { ...SOON, OTEL_EXPORTER_OTLP_COMPRESSION: "gzip" };
+  const { begin, log } = await start(t, env, { address: `unix://${path}` });
+  begin("squeezed")!.end(OK);
+  const [request, response] = await once(server, "request");
+  const body = await buffer(request);
+  assert.deepEqual([request.headers["grpc-encoding"], body[0]], ["gzip", 1]);
+  assert.ok(gunzipSync(body.subarray(5)).includes("squeezed"));
+  const answer = gzipSync(encode(encode(0, "heard")));
+  response.writeHead(200, { "content-type": "application/grpc", "grpc-encoding": "gzip" });
+  response.addTrailers({ "grpc-status": "0" });
+  response.end(Buffer.concat([Buffer.of(1, 0, 0, 0, answer.length), answer]));
+  await until(() => log.length > 0);
+  assert.match(log[0]!, /partial success: heard/);
+});
+
+test("targets have the forms and the default ports of gRPC", () => {
+  for (const [endpoint, texts] of Object.entries({
+    "a:1": ["a:1", "dns:a:1", "dns:/a:1", "DNS:///a:1", "passthrough:///a:1"],
+    "a:443": ["a", "dns:///a"],
+    "[::1]:443": ["::1", "dns:///[::1]"],
+    "localhost:1": [":1", "dns:///:1"],
+    "unix:\0a": ["unix-abstract:a"],
+  })) {
+    for (const text of texts) assert.deepEqual(parseTarget(text), { endpoint }, text);
+  }
+  assert.deepEqual(parseTarget("dns://b/a:1"), { endpoint: "a:1", nameServer: "b:53" });
+});
+
+test("a target can name the DNS server that knows the collector", async (t) => {
+  const dns = await serveDns({ "A otel.test": ["127.0.0.1"] }, "127.0.0.1", 0);
+  t.after(() => dns.close());
+  const collector = await Collector.start();
+  const address = collector.address.replace("127.0.0.1", `dns://127.0.0.1:${dns.port}/otel.test`);
+  (await start(t, SOON, { collector, address })).begin("a")!.end(OK);
+  await once(collector, "request");
+  assert.equal(namesIn(collector), "a");
+});
+
+test("a malformed target costs only the traces", async (t) => {
+  for (const address of ["", "dns:///", "[::1]:", "[::1]:99999", "dns://127.0.0.1:0/a.test:1"]) {
+    const { begin, log } = await start(t, SOON, { address });
+    begin("a")!.end(OK);
+    await until(() => log.length > 0);
+    assert.match(log[0]!, /^failed to export traces: .*(missing|invalid) port/);
+  }
 });

@@ -5,7 +5,7 @@ import { RecordedSpan } from "./span.ts";
 import { sample } from "./trace-context.ts";
 
 export interface TracingSettings {
-  /** The collector: `host:port`, or `unix:PATH`. */
+  /** The collector, as a target of gRPC: `host:port`, `dns:///host:port`, `unix:PATH`. */
   readonly address: string;
   readonly serviceName: string;
   /** Empty for none. */
@@ -19,7 +19,7 @@ export class Tracer {
   readonly #ratio: number;
   readonly #exporter: Exporter;
 
-  /** Throws Node's error if `env` names a file for TLS that cannot be read. */
+  /** Never throws: a bad setting costs a warning, and at worst the traces. */
   constructor(settings: TracingSettings, env: Environment, lines: Lines) {
     const { address, serviceName, instanceId, samplesPerMillion } = settings;
     const given = readEnvironment(env, (variable, error) =>

@@ -10,6 +10,7 @@ export type Zone = Readonly<Record<string, readonly string[]>>;
 export interface DnsServer {
   /** Types and names, in the order in which they were asked for. */
   readonly asked: string[];
+  readonly port: number;
   close(): void;
 }
 
@@ -17,7 +18,7 @@ const ANSWER = 0x8580;
 const NO_SUCH_NAME = 3;
 const HEAD_BYTES = 12;
 
-export async function serveDns(zone: Zone, address: string): Promise<DnsServer> {
+export async function serveDns(zone: Zone, address: string, port: number = 53): Promise<DnsServer> {
   const socket = createSocket("udp4");
   const asked: string[] = [];
   socket.on("message", (query, from) => {
@@ -31,9 +32,9 @@ export async function serveDns(zone: Zone, address: string): Promise<DnsServer> 
     const message = Buffer.concat([query.subarray(0, 2), head, question, ...answers]);
     socket.send(message, from.port, from.address);
   });
-  socket.bind(53, address);
+  socket.bind(port, address);
   await once(socket, "listening");
-  return { asked, close: () => socket.close() };
+  return { asked, port: socket.address().port, close: () => socket.close() };
 }
 
 /** Each in two bytes. */

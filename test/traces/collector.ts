@@ -33,6 +33,9 @@ export class Collector extends EventEmitter<{ request: [grpc.Metadata] }> {
   address = "";
   /** The status for the next requests. Only OK keeps their spans. */
   answer: grpc.status | "never" = grpc.status.OK;
+  /** The body of a successful answer, and the trailers of a refusal. */
+  response: Buffer = Buffer.alloc(0);
+  readonly trailers: grpc.Metadata = new grpc.Metadata();
   readonly #server = new grpc.Server();
 
   static async start(credentials = grpc.ServerCredentials.createInsecure()): Promise<Collector> {
@@ -57,8 +60,10 @@ export class Collector extends EventEmitter<{ request: [grpc.Metadata] }> {
   readonly #receive: grpc.handleUnaryCall<Buffer, Buffer> = ({ request, metadata }, done) => {
     if (this.answer === grpc.status.OK) {
       this.spans.push(...spansOf(new Fields(request)));
-      done(null, Buffer.alloc(0));
-    } else if (this.answer !== "never") done({ code: this.answer, details: "not now" });
+      done(null, this.response);
+    } else if (this.answer !== "never") {
+      done({ code: this.answer, details: "not now", metadata: this.trailers });
+    }
     this.emit("request", metadata);
   };
 }
