@@ -5,7 +5,11 @@ import { api, decodeMessage, type Failure, fail, type Schema } from "../../proto
 import type { UnaryCall } from "../unary-call.ts";
 import type { HandlerContext } from "../context.ts";
 
+/** Longest request with the URLs of a member. Every member parses, stores and probes each URL. */
+const URLS_BYTES_MAX = 16 * 1024;
+
 export function memberAdd(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  if (bytes.length > URLS_BYTES_MAX) return call.fail(fail("memberBadUrls"));
   const { peerURLs, isLearner } = decodeMessage(api.MemberAddRequest, bytes);
   const urls = peerURLs.map((url) => url.trim()).sort();
   if (urls.length === 0 || peerURLs.some((url) => urlProblem(url) !== undefined)) {
@@ -35,6 +39,7 @@ export function memberRemove(context: HandlerContext, bytes: Uint8Array, call: U
 }
 
 export function memberUpdate(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  if (bytes.length > URLS_BYTES_MAX) return call.fail(fail("memberBadUrls"));
   const { ID, peerURLs } = decodeMessage(api.MemberUpdateRequest, bytes);
   const outcome = context.member.membership.update(ID, peerURLs);
   replyMembers(context, call, api.MemberUpdateResponse, outcome);
