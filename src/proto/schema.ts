@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, textToBytes } from "../base/index.ts";
+import { EMPTY_BYTES, textToBytes, viewBytes } from "../base/index.ts";
 import { BYTES, ProtoError, Reader, Utf8Error, VARINT, Writer } from "./wire.ts";
 
 /**
@@ -256,6 +256,24 @@ export function decodeMessage<T>(schema: Schema<T>, bytes: Uint8Array): T {
   return message;
 }
 
+/** Whether a well-formed message has more than `fieldsMax` fields at all depths. Reads no more than those. */
+export function hasMoreFields(
+  schema: Schema<unknown>,
+  bytes: Uint8Array,
+  fieldsMax: number,
+): boolean {
+  let left = fieldsMax;
+  const count = (reader: Reader, { byNumber }: Schema<unknown>): void => {
+    while (reader.next() && --left >= 0) {
+      const of = byNumber.get(reader.tag >>> 3)?.of;
+      if (of !== undefined && reader.tag % 8 === BYTES) count(reader.nested(), of());
+      else reader.skip();
+    }
+  };
+  count(new Reader(bytes), schema);
+  return left < 0;
+}
+
 function readInto(reader: Reader, schema: Schema<unknown>, message: Loose, depth: number): void {
   if (depth > DEPTH_MAX) throw new ProtoError("messages are nested too deep");
   while (reader.next()) {
@@ -323,15 +341,23 @@ function readScalar(reader: Reader, kind: Kind): unknown {
     case "signedId":
       return reader.signedBig();
     case "string":
-      return readText(reader.view());
+      return readText(reader.nested());
     default:
       return reader.view();
   }
 }
 
-function readText(bytes: Uint8Array): string {
+/** For ASCII up to this length, a call of the decoder costs more than a loop. */
+const SHORT_TEXT_BYTES = 12;
+
+function readText({ bytes, at, end }: Reader): string {
+  if (end - at <= SHORT_TEXT_BYTES) {
+    let text = "";
+    for (let i = at; i < end && bytes[i]! < 0x80; i++) text += String.fromCharCode(bytes[i]!);
+    if (text.length === end - at) return text;
+  }
   try {
-    return utf8.decode(bytes);
+    return utf8.decode(viewBytes(bytes, at, end - at));
   } catch {
     throw new Utf8Error();
   }

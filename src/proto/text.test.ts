@@ -67,3 +67,12 @@ test("a message is told with its enums by name and without zeros", () => {
     String.raw`key:"a\xff" limit:5 sort_order:DESCEND`,
   );
 });
+
+test("long keys are cut, and of a request with very many fields the size is told", () => {
+  const key = new Uint8Array(100_000).fill(0x6b);
+  const long = encodeMessage(api.InternalRaftRequest, { header: { ID: 1n }, put: { key } });
+  assert.match(entryText(long), /put:<key:"k{512}"\.\.\. >$/);
+  const success = Array.from({ length: 2000 }, () => ({ requestTxn: {} }));
+  const many = encodeMessage(api.InternalRaftRequest, { header: { ID: 1n }, txn: { success } });
+  assert.equal(entryText(many), `size:${many.length}`);
+});

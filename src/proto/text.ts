@@ -2,7 +2,17 @@ import { InternalRequest, REQUEST } from "./internal-codec.ts";
 import { quoteBytes, quoteText } from "../base/index.ts";
 import * as api from "./api/index.ts";
 import { isUnset } from "./json.ts";
-import { decodeMessage, type FieldInfo, type Schema } from "./schema.ts";
+import { decodeMessage, type FieldInfo, hasMoreFields, type Schema } from "./schema.ts";
+
+/** Spelling out a request must not hold the event loop. A txn of 128 operations fits. */
+const FIELDS_MAX = 2000;
+/** Longer keys and names are cut. */
+const QUOTED_LENGTH_MAX = 512;
+
+/** Decodes a request for the log. Undefined if it has so many fields that its size has to do. */
+export function decodeForLog<T>(schema: Schema<T>, bytes: Uint8Array): T | undefined {
+  return hasMoreFields(schema, bytes, FIELDS_MAX) ? undefined : decodeMessage(schema, bytes);
+}
 
 /**
  * Prints messages on one line, as in etcd's log: in protobuf's text format, without zeros. Of
@@ -27,12 +37,17 @@ function valueText({ kind, of, names }: FieldInfo, value: unknown): string {
     case "enum":
       return nameIn(names!, value as number);
     case "string":
-      return quoteText(value as string);
     case "bytes":
-      return quoteBytes(value as Uint8Array);
+      return quoted(value as string | Uint8Array);
     default:
       return String(value);
   }
+}
+
+function quoted(value: string | Uint8Array): string {
+  const shown = value.slice(0, QUOTED_LENGTH_MAX);
+  const text = typeof shown === "string" ? quoteText(shown) : quoteBytes(shown);
+  return shown.length < value.length ? `${text}...` : text;
 }
 
 function nameIn(names: Readonly<Record<string, number>>, value: number): string {
@@ -44,7 +59,9 @@ function nameIn(names: Readonly<Record<string, number>>, value: number): string 
 /** The request in a log entry. */
 export function entryText(data: Uint8Array): string {
   if (new InternalRequest().decode(data).field === REQUEST.v2) return "v2";
-  const { header, ...request } = decodeMessage(api.InternalRaftRequest, data);
+  const decoded = decodeForLog(api.InternalRaftRequest, data);
+  if (decoded === undefined) return `size:${data.length}`;
+  const { header, ...request } = decoded;
   const id = header === undefined ? "" : messageText(api.RequestHeader, header);
   const told = partlyTold(request);
   if (told !== undefined) return `header:<${id}> ${told}`;
@@ -115,6 +132,6 @@ type OlderValue = Uint8Array | string | number | bigint | boolean;
 function olderText(fields: readonly (readonly [name: string, value: OlderValue])[]): string {
   return fields
     .filter(([, value]) => (value instanceof Uint8Array ? value.length > 0 : Boolean(value)))
-    .map(([name, value]) => `${name}:${value instanceof Uint8Array ? quoteBytes(value) : value} `)
+    .map(([name, value]) => `${name}:${value instanceof Uint8Array ? quoted(value) : value} `)
     .join("");
 }

@@ -3,7 +3,7 @@ import { copyBytes, type Slices } from "../../base/index.ts";
 import { errorText, OPERATION } from "../../member/index.ts";
 import {
   api,
-  decodeMessage,
+  decodeForLog,
   decodeTxnRequest,
   type ErrorName,
   fail,
@@ -15,7 +15,7 @@ import {
 } from "../../proto/index.ts";
 import type { HandlerContext } from "../context.ts";
 import { shedding } from "../load/shedding.ts";
-import { countsOfTxn, foundByTxn } from "../stats/slow-requests.ts";
+import { countsOfTxn, foundByTxn, UNCOUNTED } from "../stats/slow-requests.ts";
 import { txnSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
@@ -115,10 +115,11 @@ interface SlowTxn {
 function logSlow(context: HandlerContext, call: UnaryCall, slow: SlowTxn): void {
   const { ms, waitedMs, message } = slow;
   const { requestLog } = context.member;
-  const request = decodeMessage(api.TxnRequest, slow.bytes);
+  const request = decodeForLog(api.TxnRequest, slow.bytes);
   const found = message && foundByTxn(message);
   const error = slow.error && errorText(slow.error);
-  requestLog.read({ kind: "txn", ms, request: txnText(request), found, error });
+  const text = request === undefined ? `size:${slow.bytes.length}` : txnText(request);
+  requestLog.read({ kind: "txn", ms, request: text, found, error });
   requestLog.trace({
     operation: "transaction",
     ms: ms + waitedMs,
@@ -128,5 +129,5 @@ function logSlow(context: HandlerContext, call: UnaryCall, slow: SlowTxn): void 
       ["range keys from bolt db", ms],
     ],
   });
-  call.logSlow?.(ms + waitedMs, countsOfTxn(request, message));
+  call.logSlow?.(ms + waitedMs, request === undefined ? UNCOUNTED : countsOfTxn(request, message));
 }

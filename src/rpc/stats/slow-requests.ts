@@ -4,6 +4,7 @@ import { type CallStats, type Outcome, ownBytes, type Trace } from "../../member
 import type { RangeResult } from "../../mvcc/index.ts";
 import {
   api,
+  decodeForLog,
   decodeMessage,
   encodeMessage,
   messageText,
@@ -27,7 +28,7 @@ export const UNCOUNTED: Counts = {
 
 /** Counts a request that went through the log, from its entry. */
 export function countsOf({ data, applied }: Outcome): Counts {
-  const { put, deleteRange, txn } = decodeMessage(api.InternalRaftRequest, data);
+  const { put, deleteRange, txn } = decodeForLog(api.InternalRaftRequest, data) ?? {};
   const { message } = applied;
   const response = { count: 0, bytes: message?.length ?? 0 };
   if (put !== undefined) {
@@ -99,7 +100,7 @@ export function rangeDetails(
 
 /** The trace of a put or a transaction. As with etcd, other requests have none. */
 export function traceOf({ data, applied }: Outcome, ms: number): Trace | undefined {
-  const { put, txn } = decodeMessage(api.InternalRaftRequest, data);
+  const { put, txn } = decodeForLog(api.InternalRaftRequest, data) ?? {};
   const { message } = applied;
   if (message === undefined) return undefined;
   const steps = [["process raft request", ms]] as const;
