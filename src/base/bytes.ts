@@ -138,12 +138,22 @@ export function bytesToBase64(bytes: Uint8Array): string {
 export function base64ToBytes(text: string): Uint8Array | undefined {
   const bytes = Buffer.from(text, "base64");
   if (isPlainBase64(text, bytes.length)) return bytes;
+  const mixesAlphabets = /[+/]/.test(text) && /[-_]/.test(text);
+  if (mixesAlphabets || /[^\w+/=\r\n-]/.test(text)) return undefined;
+  let digits = 0;
+  let padding = 0;
+  for (let at = 0; at < text.length; at++) {
+    const character = text[at];
+    if (character === "\r" || character === "\n") continue;
+    if (character === "=") padding++;
+    else if (padding > 0) return undefined;
+    else digits++;
+  }
   const isPadded = text.length % 4 === 0;
-  const digits = text.replaceAll(/[\r\n]/g, "");
-  const body = isPadded ? digits.replace(/={1,2}$/, "") : digits;
-  const isWhole = isPadded ? digits.length % 4 === 0 : digits.length % 4 !== 1;
-  if (!isWhole || !/^(?:[A-Za-z0-9+/]*|[A-Za-z0-9\-_]*)$/.test(body)) return undefined;
-  return bytes;
+  const isWhole = isPadded
+    ? padding <= 2 && (digits + padding) % 4 === 0
+    : padding === 0 && digits % 4 !== 1;
+  return isWhole ? bytes : undefined;
 }
 
 /**

@@ -85,6 +85,7 @@ export function parseDurationMs(text: string): number {
     if (whole! + fraction === "") throw invalid();
     const size = unitNs(unit!, text);
     ns += BigInt(whole!) * BigInt(size) + fractionNs(fraction, size);
+    if (ns > -INT64_MIN) throw invalid();
     rest = rest.slice(part.length);
   }
   const isNegative = text.startsWith("-");
@@ -100,7 +101,6 @@ function fractionNs(digits: string, size: number): bigint {
 
 function unitNs(unit: string, text: string): number {
   if (unit === "") throw new GoTextError(`time: missing unit in duration ${quote(text)}`);
-  const ns = UNIT_NS[unit];
-  if (ns !== undefined) return ns;
+  if (Object.hasOwn(UNIT_NS, unit)) return UNIT_NS[unit]!;
   throw new GoTextError(`time: unknown unit ${quote(unit)} in duration ${quote(text)}`);
 }

@@ -9,8 +9,10 @@ export function parseUrlsMap(text: string): UrlsMap {
     const equals = part.indexOf("=");
     const name = equals < 0 ? part : part.slice(0, equals);
     const url = equals < 0 ? "" : part.slice(equals + 1).trim();
-    map.set(name, [...(map.get(name) ?? []), url].toSorted());
+    if (!map.has(name)) map.set(name, []);
+    map.get(name)!.push(url);
   }
+  for (const urls of map.values()) urls.sort();
   return map;
 }
 
