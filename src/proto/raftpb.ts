@@ -120,7 +120,7 @@ export function writeWalSnapshot(w: Writer, meta: SnapshotMeta): void {
 
 /**
  * Reads `walpb.Snapshot` to the reader's end. Throws ProtoError, also when index or term is
- * missing, or the configuration of an index above 0.
+ * missing. Before 3.5, etcd wrote no configuration here: the result has an empty one then.
  */
 export function readWalSnapshot(r: Reader): SnapshotMeta {
   let index = -1;
@@ -133,7 +133,6 @@ export function readWalSnapshot(r: Reader): SnapshotMeta {
     else r.skip();
   }
   if (index < 0 || term < 0) r.fail("incomplete snapshot position");
-  if (index > 0 && confState === undefined) r.fail("snapshot position without configuration");
   return { index, term, confState: confState ?? EMPTY_CONF_STATE };
 }
 

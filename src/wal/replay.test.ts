@@ -168,7 +168,7 @@ const refusals: [string, Write[], RegExp][] = [
     [raw(3, [8, 1, 0x10, 1, 0x18, 1, 0x22, 0])],
     /unknown field/,
   ],
-  ["a snapshot without configuration", [raw(5, [8, 1, 0x10, 1])], /without configuration/],
+  ["a snapshot without a term", [raw(5, [8, 1])], /incomplete snapshot position/],
   ["two terms of one snapshot", [entry(1), state(1), snapshot(1), snapshot(1, 2)], /terms 1 and 2/],
   ["bytes that are no message", [raw(2, [0x10])], /unexpected end of message/],
   [
