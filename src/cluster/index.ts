@@ -46,6 +46,13 @@ export {
   refusalToRemove,
   type ClusterView,
 } from "./reconfiguration.ts";
+export {
+  type PeerVersions,
+  refusalOfHold,
+  refusalOfPeers,
+  SEE_GUIDE,
+  versionForPeers,
+} from "./older-peers.ts";
 export { parseSize, Registry, registryKeys } from "./registry.ts";
 export { hasDuplicateUrl, parseUrlsMap, type UrlsMap, urlsMapText } from "./urls.ts";
 export {
@@ -53,8 +60,10 @@ export {
   decideClusterVersion,
   downgradeTarget,
   findVersionMismatch,
+  isBelow,
   isDowngraded,
   MIN_CLUSTER_VERSION,
+  MIN_PEER_VERSION,
   type VersionMismatch,
   refusalOfClusterVersion,
   refusalOfDowngrade,

@@ -9,7 +9,11 @@ export const SERVER_VERSION = "3.7.3";
 /** Cluster and storage version when all members run `SERVER_VERSION`. */
 export const CLUSTER_VERSION = "3.7.0";
 
+/** The version of a new cluster until its leader has heard the versions of all members. */
 export const MIN_CLUSTER_VERSION = "3.0.0";
+
+/** Older members panic when they apply an entry of quord, and again at each restart. */
+export const MIN_PEER_VERSION = "3.5.0";
 
 /** The first version that the page file names, and the version of a page file that names none. */
 const FIRST_STORED = "3.6.0";
@@ -20,6 +24,11 @@ export function versionOf(text: string): number | undefined {
   const match = /^(\d+)\.(\d+)\.\d+/.exec(text);
   if (match === null) return undefined;
   return Number(match[1]) * 1000 + Number(match[2]);
+}
+
+/** Compares major and minor versions. A text that is not a version is below all versions. */
+export function isBelow(version: string, bound: string): boolean {
+  return (versionOf(version) ?? 0) < (versionOf(bound) ?? 0);
 }
 
 /** `3.7` for `3.7.0`: for texts that people read. */
@@ -41,7 +50,6 @@ export function stepsUp(from: string, to: string): string[] {
 
 /** What the leader does about the cluster version (etcd: `version.Monitor`). */
 export type VersionDecision =
-  /** The requested downgrade is not to the next lower minor version. */
   | { readonly kind: "keep" }
   | { readonly kind: "set"; readonly version: string }
   /** A downgrade was asked for that is not to the minor version right below `from`. */
@@ -64,6 +72,7 @@ export function decideClusterVersion(seen: {
   readonly downgrade: string | undefined;
 }): VersionDecision {
   const least = leastOf(seen.servers);
+  if (least !== undefined && least < versionOf(MIN_PEER_VERSION)!) return KEEP;
   const now = versionOf(seen.cluster);
   if (now === undefined) {
     return { kind: "set", version: least === undefined ? MIN_CLUSTER_VERSION : textOf(least) };

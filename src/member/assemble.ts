@@ -21,6 +21,7 @@ import { MemberMetrics } from "./checks/metrics.ts";
 import type { MemberConfig, MemberOptions } from "./options.ts";
 import { Outbox } from "./writes/outbox.ts";
 import { PageCommitter } from "./storage/page-committer.ts";
+import { PeerCheck } from "./membership/peer-check.ts";
 import { Peers } from "./membership/peers.ts";
 import type { NetworkPort, Ports } from "./ports.ts";
 import { Proposals, type ProposalWaiter } from "./writes/proposals.ts";
@@ -90,6 +91,7 @@ interface StorageParts {
 /** Parts for the members and the version of the cluster. */
 interface ClusterParts {
   readonly peers: Peers;
+  readonly peerCheck: PeerCheck;
   readonly membership: Membership;
   readonly versions: VersionMonitor;
   readonly clusterLines: ClusterLines;
@@ -258,6 +260,7 @@ function newClusterParts(
   const { ids, state, lines, ownSlicer } = base;
   return {
     peers: new Peers(base),
+    peerCheck: new PeerCheck(base),
     clusterLines: new ClusterLines({ ids, members: state.members, lines }),
     membership: new Membership({
       ...base,

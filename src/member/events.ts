@@ -34,6 +34,7 @@ export class Events implements LoopEvents, ApplierEvents {
     }
     if (isOther) reads.failAsking();
     if (!isNew) return;
+    this.#parts().peerCheck.leaderFound();
     forwarded.retry();
     reads.askAgain();
     loop.wake();

@@ -196,14 +196,15 @@ export class Member {
 
   /** Tells the cluster the name and client URLs of this member. Resolves when that was applied. */
   async publish(attributes: { name: string; clientUrls: readonly string[] }): Promise<void> {
-    const { context, clusterLines, loop } = this.#parts;
+    const { context, clusterLines, loop, peerCheck } = this.#parts;
     const request = encodeMessage(api.ClusterMemberAttrSetRequest, {
       memberID: context.memberId,
       memberAttributes: attributes,
     });
     const published = { attributes, timeout: context.text.duration(context.requestTimeoutMs) };
     for (;;) {
-      const failure = await loop.proposeOnce(REQUEST.clusterMemberAttrSet, request);
+      let failure = peerCheck.isNeeded ? await peerCheck.run() : undefined;
+      failure ??= await loop.proposeOnce(REQUEST.clusterMemberAttrSet, request);
       if (this.isStopped) return;
       // While a long log is applied after the start, requests are refused as too many.
       if (failure !== fail("tooManyRequests")) clusterLines.published(published, failure);

@@ -39,6 +39,8 @@ export interface MemberConfig {
   readonly checksReconfiguration: boolean;
   /** How often the leader checks whether a downgrade is complete; 0: never. */
   readonly downgradeCheckMs: number;
+  /** The cluster version rises no higher than `3.5` or `3.6`; empty or absent: no limit. */
+  readonly maxClusterVersion?: string;
   /** Whether revokes of leases are still accepted when other requests are refused as too many. */
   readonly prioritizesRevokes: boolean;
   /** See `LeaseRenewals`; true by default. */

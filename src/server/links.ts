@@ -1,4 +1,4 @@
-import { MIN_CLUSTER_VERSION, SERVER_VERSION } from "../cluster/index.ts";
+import { MIN_PEER_VERSION, SERVER_VERSION } from "../cluster/index.ts";
 import { dialTimeoutMs, type PeerInbox, requestTimeoutMs } from "../member/index.ts";
 import { parseAddress, placeOf, TlsIdentity } from "../net/index.ts";
 import type { Logger } from "../observe/index.ts";
@@ -72,7 +72,8 @@ export class Links {
     const options = {
       peerUrls: advertisePeerUrls,
       version: SERVER_VERSION,
-      minClusterVersion: MIN_CLUSTER_VERSION,
+      // Both ends of a link check this, so no message reaches an older member that starts later.
+      minClusterVersion: MIN_PEER_VERSION,
       dialTimeoutMs: dialTimeoutMs(electionMs),
       requestTimeoutMs: requestTimeoutMs(electionMs),
       ...peerTimes,

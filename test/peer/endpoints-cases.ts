@@ -97,7 +97,7 @@ const IDENTITIES: readonly Record<string, string | undefined>[] = [
   { "X-Server-Version": undefined },
   { "X-Server-Version": "" },
   { "X-Server-Version": "2.3.0" },
-  { "X-Server-Version": "3.0.0" },
+  { "X-Server-Version": "3.5.0" },
   { "X-Server-Version": "3.8.0" },
   { "X-Server-Version": "4.0.0-rc.1" },
   { "X-Server-Version": "3.7" },

@@ -1,4 +1,4 @@
-import { membersToJson, SERVER_VERSION } from "../../cluster/index.ts";
+import { membersToJson, versionForPeers } from "../../cluster/index.ts";
 import { type Failure, fail, MESSAGE_TYPE, type Message } from "../../proto/index.ts";
 import type { Parts } from "../assemble.ts";
 import type {
@@ -58,9 +58,10 @@ export class Inbox implements PeerInbox {
   }
 
   version(): PeerVersion {
-    const { version, storageVersion } = this.#parts().context.state.members;
+    const { state, maxClusterVersion } = this.#parts().context;
+    const { version, storageVersion } = state.members;
     return {
-      server: SERVER_VERSION,
+      server: versionForPeers(maxClusterVersion),
       cluster: version === "" ? "not_decided" : version,
       storage: storageVersion,
     };

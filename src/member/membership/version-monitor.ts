@@ -4,11 +4,13 @@ import {
   decideClusterVersion,
   downgradeTarget,
   idToHex,
+  isBelow,
   isDowngraded,
   refusalOfDowngrade,
   SERVER_VERSION,
   shortVersion,
   versionForEntry,
+  versionForPeers,
   textOfVersion,
   versionOf,
 } from "../../cluster/index.ts";
@@ -33,6 +35,7 @@ export interface VersionMonitorOptions {
   readonly lines: ErrorLines;
   /** How often the leader checks whether a downgrade is complete; 0: never. */
   readonly downgradeCheckMs: number;
+  readonly maxClusterVersion?: string;
   /** The index of the newest snapshot record of the log. */
   readonly snapshotIndex: () => number;
   /** Resolves to undefined when the request was applied. */
@@ -131,12 +134,12 @@ export class VersionMonitor {
 
   /** The server version of each member; undefined if a member does not answer. */
   #servers(): Promise<(string | undefined)[]> {
-    const { state, memberId, network, lines } = this.#options;
+    const { state, memberId, network, lines, maxClusterVersion } = this.#options;
     const asked = state.members.list().map(async ({ id }) => {
-      if (id === memberId) return SERVER_VERSION;
+      if (id === memberId) return versionForPeers(maxClusterVersion);
       const reply = await network.version(id);
       if (reply.kind === "value") {
-        if (isAbove(reply.value.server)) {
+        if (isBelow(SERVER_VERSION, reply.value.server)) {
           lines.warn("leader found higher-versioned member", {
             "local-member-version": SERVER_VERSION,
             "remote-member-id": idToHex(id),
@@ -266,7 +269,3 @@ export class VersionMonitor {
 }
 
 const NO_DOWNGRADE = encodeMessage(api.DowngradeInfoSetRequest, { enabled: false });
-
-function isAbove(server: string): boolean {
-  return (versionOf(server) ?? 0) > versionOf(SERVER_VERSION)!;
-}

@@ -77,6 +77,8 @@ export class LogSnapshotter {
     const { state, snapshotEntries, snapshotBytes, spawn } = this.#options;
     const { appliedIndex, appliedTerm } = state;
     if (this.#saving !== undefined || appliedIndex === this.#snapshotIndex) return;
+    // During a replay the members are those of a later entry. etcd 3.5 would start from them.
+    if (appliedIndex < state.storedIndex) return;
     const isDue =
       state.wantsSnapshot ||
       appliedIndex - this.#snapshotIndex > snapshotEntries ||

@@ -42,9 +42,14 @@ export async function bootstrap(
     return join(names, { config, lines });
   }
   await checkFounding(config, names, lines);
-  const founding = found(config, names);
-  if (founding.members.length > 1) await refuseSecondBootstrap(founding, config, lines);
-  return config.discovery.token === "" ? founding : discoverMembers(founding, config, lines);
+  const named = found(config, names);
+  const founding =
+    config.discovery.token === "" ? named : await discoverMembers(named, config, lines);
+  if (founding.members.length > 1) {
+    const { checkFounders } = await import("./join.ts");
+    await checkFounders(founding, config);
+  }
+  return founding;
 }
 
 /** The settings with `initialCluster` from DNS, if they name a domain. */
@@ -94,17 +99,6 @@ function found(config: Config, names: UrlsMap): Bootstrap {
   const { members, clusterId: cluster } = founding;
   const self = members.find(({ name }) => name === config.name)!;
   return { ids: { memberId: self.id, clusterId: cluster }, members, isFounder: true };
-}
-
-async function refuseSecondBootstrap(
-  founding: Bootstrap,
-  config: Config,
-  lines: LogLines,
-): Promise<void> {
-  const { wasBootstrapped } = await import("./join.ts");
-  if (!(await wasBootstrapped(founding, { config, lines }))) return;
-  const id = idToHex(founding.ids.memberId);
-  throw startError(`member ${id} has already been bootstrapped`);
 }
 
 /**

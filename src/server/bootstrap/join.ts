@@ -11,18 +11,19 @@ import {
   type UrlsMap,
 } from "../../cluster/index.ts";
 import { clusterId, memberId } from "../../keys/index.ts";
-import { dialTimeoutMs, type LogLines, requestTimeoutMs } from "../../member/index.ts";
-import { type LookUp, TlsIdentity, whyUrlsDiffer } from "../../net/index.ts";
+import type { LogLines } from "../../member/index.ts";
+import { type LookUp, whyUrlsDiffer } from "../../net/index.ts";
 import {
   fetchDowngradeEnabled,
   fetchMembers,
   fetchVersion,
   notReachedLines,
-  type Way,
 } from "../../peer/index.ts";
 import type { Bootstrap } from "./bootstrap.ts";
 import type { Config } from "../config/config.ts";
 import { startError } from "../config/flags.ts";
+import { askVersions, checkVersions } from "./peer-versions.ts";
+import { wayTo } from "./way.ts";
 
 /** Timeout for asking one URL for the member list (etcd: `GetClusterFromRemotePeers`). */
 const MEMBERS_MS = 10_000;
@@ -68,22 +69,21 @@ export async function join(names: UrlsMap, options: JoinOptions): Promise<Bootst
 }
 
 /**
- * Whether the cluster runs already and this member has served in it. Then its data directory got
- * lost, and it must not found the cluster again: it would not know how it has voted.
+ * Asks the founders that run already. Throws FlagError if their versions do not fit, or if this
+ * member has served in the cluster. Then its data directory got lost, and it must not found the
+ * cluster again: it would not know how it has voted.
  */
-export async function wasBootstrapped(
-  { members, ids }: Bootstrap,
-  { config }: JoinOptions,
-): Promise<boolean> {
-  const asked = otherUrls(members, config.name).map((url) =>
-    fetchMembers({ ...wayTo([url], config), timeoutMs: FOUNDED_MS }),
-  );
-  for (const reply of await Promise.all(asked)) {
-    if (reply.kind !== "value") continue;
-    const found = membersFromJson(reply.value.json).find(({ id }) => id === ids.memberId);
-    return found !== undefined && found.clientUrls.length > 0;
-  }
-  return false;
+export async function checkFounders({ members, ids }: Bootstrap, config: Config): Promise<void> {
+  const asked = otherUrls(members, config.name).map(async (url) => {
+    const reply = await fetchMembers({ ...wayTo([url], config), timeoutMs: FOUNDED_MS });
+    return reply.kind === "value" ? [{ peerUrls: [url], json: reply.value.json }] : [];
+  });
+  const running = (await Promise.all(asked)).flat();
+  if (running.length === 0) return;
+  checkVersions(await askVersions(running, config), config);
+  const self = membersFromJson(running[0]!.json).find(({ id }) => id === ids.memberId);
+  if (self === undefined || self.clientUrls.length === 0) return;
+  throw startError(`member ${idToHex(self.id)} has already been bootstrapped`);
 }
 
 /** URLs of all but one member, sorted. */
@@ -154,12 +154,14 @@ async function isCompatible(
   const asked = others.map(async ({ id, peerUrls }) => {
     const failed = notReachedLines(lines, id);
     const reply = await fetchVersion({ ...wayTo(peerUrls, config), failed });
-    if (reply.kind === "value") return [id, reply.value.cluster] as const;
+    if (reply.kind === "value") return [{ id, url: peerUrls.join(), ...reply.value }];
     const error = reply.kind === "unreached" ? reply.reason : reply.failure.message;
     lines.warn("failed to get version", { "remote-member-id": idToHex(id), error });
-    return [id, ""] as const;
+    return [];
   });
-  const versions = new Map(await Promise.all(asked));
+  const peers = (await Promise.all(asked)).flat();
+  checkVersions(peers, config);
+  const versions = new Map(peers.map(({ id, cluster }) => [id, cluster]));
   // The answer needs a quorum without this member, which does not serve yet. etcd asks in any case,
   // and takes 7 s of silence for a no.
   const isDowngrading =
@@ -190,11 +192,4 @@ async function isDowngradeEnabled(
     lines.warn("failed to get downgrade enabled status", fields);
   }
   return false;
-}
-
-function wayTo(urls: readonly string[], { electionMs, peerTls, localAddress }: Config): Way {
-  const tls = new TlsIdentity(peerTls);
-  const identity = { client: () => tls.client(), localAddress };
-  const timeoutMs = requestTimeoutMs(electionMs);
-  return { urls, identity, timeoutMs, dialTimeoutMs: dialTimeoutMs(electionMs) };
 }

@@ -1,0 +1,32 @@
+import {
+  type ClusterMember,
+  type PeerVersions,
+  refusalOfHold,
+  refusalOfPeers,
+} from "../../cluster/index.ts";
+import { fetchVersion } from "../../peer/index.ts";
+import type { Config } from "../config/config.ts";
+import { startError } from "../config/flags.ts";
+import { wayTo } from "./way.ts";
+
+/** Members that start together do not answer each other yet, and all wait for this time. */
+const VERSION_MS = 2000;
+
+/** Asks members for their versions at their peer URLs. Leaves out those that do not answer. */
+export async function askVersions(
+  members: readonly Pick<ClusterMember, "peerUrls">[],
+  config: Config,
+): Promise<PeerVersions[]> {
+  const asked = members.map(async ({ peerUrls }) => {
+    const reply = await fetchVersion({ ...wayTo(peerUrls, config), timeoutMs: VERSION_MS });
+    return reply.kind === "value" ? [{ url: peerUrls.join(), ...reply.value }] : [];
+  });
+  return (await Promise.all(asked)).flat();
+}
+
+/** Throws FlagError if the cluster of these members is too old, or too new for the version hold. */
+export function checkVersions(peers: readonly PeerVersions[], config: Config): void {
+  const ofHold = peers.map(({ cluster }) => refusalOfHold(cluster, config.maxClusterVersion));
+  const refusal = refusalOfPeers(peers) ?? ofHold.find((text) => text !== undefined);
+  if (refusal !== undefined) throw startError(refusal);
+}

@@ -1,0 +1,12 @@
+import { dialTimeoutMs, requestTimeoutMs } from "../../member/index.ts";
+import { TlsIdentity } from "../../net/index.ts";
+import type { Way } from "../../peer/index.ts";
+import type { Config } from "../config/config.ts";
+
+/** How a member that has no links yet asks another member. */
+export function wayTo(urls: readonly string[], { electionMs, peerTls, localAddress }: Config): Way {
+  const tls = new TlsIdentity(peerTls);
+  const identity = { client: () => tls.client(), localAddress };
+  const timeoutMs = requestTimeoutMs(electionMs);
+  return { urls, identity, timeoutMs, dialTimeoutMs: dialTimeoutMs(electionMs) };
+}
