@@ -1,8 +1,6 @@
 import { type Members, refusalOfClusterVersion, versionOf } from "../cluster/index.ts";
 import { api, decodeMessage, V2Request, REQUEST } from "../proto/index.ts";
-
-/** A log entry that this version cannot apply. Skipping it would make the members differ. */
-export class UnsupportedEntry extends Error {}
+import { Unsupported, v2Keys } from "./unsupported.ts";
 
 interface ClusterRequest {
   readonly field: number;
@@ -41,12 +39,11 @@ export function applyClusterRequest(members: Members, request: ClusterRequest): 
 /** etcd 3.5 logs the cluster's version, and a member's name and URLs, as puts of the v2 API. */
 function applyV2Request(members: Members, { body, store }: ClusterRequest): boolean {
   const { method, path, value } = decodeMessage(V2Request, body);
-  if (method === "SYNC" || method === "QGET") return false;
+  // Without keys, there is nothing to expire, read or delete.
+  if (method === "SYNC" || method === "QGET" || method === "DELETE") return false;
   if (path === "/0/version") return setVersion(members, value, { store });
   const id = /^\/0\/members\/([0-9a-f]+)\/attributes$/.exec(path)?.[1];
-  if (id === undefined) {
-    throw new UnsupportedEntry(`the log changes ${path} by the v2 API, which only etcd 3.5 serves`);
-  }
+  if (id === undefined) throw v2Keys(`the log writes the key ${path.replace(/^\/1/, "")}`);
   const { name = "", clientURLs = [] } = JSON.parse(value) as {
     name?: string;
     clientURLs?: string[];
@@ -57,7 +54,7 @@ function applyV2Request(members: Members, { body, store }: ClusterRequest): bool
 
 function setVersion(members: Members, version: string, options: { store: boolean }): boolean {
   const refusal = refusalOfClusterVersion(version);
-  if (refusal !== undefined) throw new UnsupportedEntry(`${refusal}: ${version}`);
+  if (refusal !== undefined) throw new Unsupported(`${refusal}: ${version}`);
   const isLower = (versionOf(version) ?? 0) < (versionOf(members.version) ?? 0);
   members.setVersion(version, options);
   return isLower;

@@ -6,6 +6,7 @@
  */
 export { Alarms } from "./alarms.ts";
 export type { Applied } from "./applied.ts";
+export { Audit, isOfOlderRelease } from "./audit.ts";
 export { checkDeleteRange, checkPut, checkRange, checkTxn } from "./checks.ts";
 export {
   costOfPut,
@@ -25,3 +26,4 @@ export {
 } from "./state.ts";
 export { storedIndexOf } from "./stored-position.ts";
 export { isReadOnly, isSerializable, Transaction } from "./txn.ts";
+export { Unsupported } from "./unsupported.ts";

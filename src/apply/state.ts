@@ -27,13 +27,15 @@ import {
 import { Alarms } from "./alarms.ts";
 import { type Applied, NO_SPACE, NOTHING, outOfRoom, outOfRoomLater, refuse } from "./applied.ts";
 import { AuthRequests } from "./auth-requests.ts";
-import { applyClusterRequest, UnsupportedEntry } from "./cluster-requests.ts";
+import { applyClusterRequest } from "./cluster-requests.ts";
 import { changeMembers, type MemberChange } from "./member-change.ts";
+import type { Correction } from "./audit.ts";
 import { PermissionCheck } from "./permissions.ts";
 import { costOfPut, costOfTxn, LEASE_COST, Quota } from "./quota.ts";
 import { Replies, writeFrames } from "./replies.ts";
 import { StoredPosition } from "./stored-position.ts";
 import { Transaction } from "./txn.ts";
+import { Unsupported } from "./unsupported.ts";
 
 /** The requests of this member whose clients wait for an answer. */
 export interface WaitingClients {
@@ -135,6 +137,12 @@ export class State {
     this.alarms.restore();
     this.#stored.restore();
     this.appliedTerm = this.#stored.term;
+  }
+
+  /** Replaces the members of an older release, after `restore`. Repeat the call after PageMiss. */
+  correct(correction: Correction): void {
+    this.members.setRoster(correction.roster);
+    this.#stored.correct(correction);
   }
 
   /**
@@ -244,7 +252,7 @@ export class State {
       this.#reply(term, fill),
     );
     if (applied !== undefined) return applied;
-    throw new UnsupportedEntry(
+    throw new Unsupported(
       `log entry ${index} holds a request (field ${field}) that this version of quord ` +
         "cannot apply; start etcd on this directory, stop it cleanly, and try again",
     );
@@ -415,7 +423,7 @@ export class State {
   ): MemberChange | Slices<MemberChange> {
     assert(entry.type === ENTRY_TYPE.confChange, "a configuration change");
     assert(entry.index > this.appliedIndex, "entries are applied once, in order");
-    const isReplayed = entry.index <= this.#stored.index;
+    const isReplayed = entry.index <= this.#stored.membersIndex;
     const { members } = this;
     const rules = { members, isReplayed, learnersMax: this.#learnersMax, toRaft };
     return retryIfMissed(() => {

@@ -1,6 +1,8 @@
 import { textToBytes } from "../base/index.ts";
 import type { Bucket, Db } from "../bolt/index.ts";
+import { confStateOf } from "../cluster/index.ts";
 import type { ConfState } from "../proto/index.ts";
+import type { Correction } from "./audit.ts";
 
 const INDEX = textToBytes("consistent_index");
 const TERM = textToBytes("term");
@@ -18,6 +20,7 @@ export class StoredPosition {
   #meta: Bucket;
   #index = 0;
   #term = 0;
+  #membersIndex = 0;
   /** A new configuration that is not in the page file yet. */
   #confState: ConfState | undefined;
 
@@ -33,6 +36,11 @@ export class StoredPosition {
     return this.#term;
   }
 
+  /** The members were restored with the changes up to this entry, which a replay must skip. */
+  get membersIndex(): number {
+    return this.#membersIndex;
+  }
+
   set confState(confState: ConfState) {
     this.#confState = confState;
   }
@@ -42,6 +50,16 @@ export class StoredPosition {
     const term = this.#meta.get(TERM);
     if (index !== undefined) this.#index = readU64(index);
     if (term !== undefined) this.#term = readU64(term);
+    this.#membersIndex = this.#index;
+  }
+
+  /** Also fills in configuration and term, which etcd before 3.5 left out. Throws PageMiss. */
+  correct({ roster, index, term }: Correction): void {
+    this.#membersIndex = index;
+    this.#confState = confStateOf(roster.members);
+    if (index !== this.#index || term === this.#term) return;
+    this.#meta.put(TERM, writeU64(term));
+    this.#term = term;
   }
 
   /** Puts the position of the last applied entry into the next commit. Throws PageMiss. */
@@ -63,6 +81,7 @@ export class StoredPosition {
     this.#meta = other.#meta;
     this.#index = other.#index;
     this.#term = other.#term;
+    this.#membersIndex = other.#membersIndex;
     this.#confState = undefined;
   }
 }

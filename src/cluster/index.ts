@@ -54,6 +54,8 @@ export {
   versionForPeers,
 } from "./older-peers.ts";
 export { parseSize, Registry, registryKeys } from "./registry.ts";
+export { faultsOf, type Roster, rosterAt } from "./roster.ts";
+export { readV2Dump } from "./v2-dump.ts";
 export { hasDuplicateUrl, parseUrlsMap, type UrlsMap, urlsMapText } from "./urls.ts";
 export {
   CLUSTER_VERSION,
@@ -62,7 +64,6 @@ export {
   findVersionMismatch,
   isBelow,
   isDowngraded,
-  MIN_CLUSTER_VERSION,
   MIN_PEER_VERSION,
   type VersionMismatch,
   refusalOfClusterVersion,

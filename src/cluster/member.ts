@@ -21,6 +21,10 @@ export function idToHex(id: bigint): string {
   return id.toString(16);
 }
 
+export function idFromHex(text: string): bigint {
+  return BigInt(`0x${text}`);
+}
+
 /**
  * The stored JSON of a member. Field order, omissions and escapes are those of Go's encoder,
  * because other members read it, and snapshots are compared byte by byte. The context of a

@@ -1,6 +1,7 @@
 import { assert, bytesToText, EMPTY_BYTES, textToBytes } from "../base/index.ts";
 import type { Bucket, Db } from "../bolt/index.ts";
-import { idToHex, type ClusterMember, memberFromJson, memberToJson } from "./member.ts";
+import { idFromHex, idToHex, type ClusterMember, memberFromJson, memberToJson } from "./member.ts";
+import type { Roster } from "./roster.ts";
 import { isStored, MIN_CLUSTER_VERSION, UNNAMED_STORAGE_VERSION, versionOf } from "./versions.ts";
 
 export interface MembersOptions {
@@ -108,6 +109,26 @@ export class Members {
   /** Ids of removed members, ascending. They can never join again. */
   removedIds(): bigint[] {
     return [...this.#removed].sort((a, b) => (a < b ? -1 : 1));
+  }
+
+  roster(): Roster {
+    return { members: this.allKnown(), removedIds: this.removedIds() };
+  }
+
+  /** Replaces the members and the removed ids. After PageMiss, a second call does the rest. */
+  setRoster({ members, removedIds }: Roster): void {
+    for (const id of this.#members.keys()) {
+      if (members.some((member) => member.id === id)) continue;
+      this.#buckets.members.delete(textToBytes(idToHex(id)));
+      this.#members.delete(id);
+    }
+    for (const id of this.#removed) {
+      if (removedIds.includes(id)) continue;
+      this.#buckets.removed.delete(textToBytes(idToHex(id)));
+      this.#removed.delete(id);
+    }
+    for (const id of removedIds) if (!this.#removed.has(id)) this.remove(id);
+    for (const member of members) this.#put(member);
   }
 
   /**
@@ -226,10 +247,6 @@ export class Members {
 
 function ascending(members: ClusterMember[]): ClusterMember[] {
   return members.sort((a, b) => (a.id < b.id ? -1 : 1));
-}
-
-function idFromHex(text: string): bigint {
-  return BigInt(`0x${text}`);
 }
 
 function textAt(bucket: Bucket, key: Uint8Array): string {

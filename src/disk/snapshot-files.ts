@@ -1,9 +1,23 @@
+import { constants } from "node:fs";
 import { join } from "node:path";
 import { systemErrorText } from "../base/index.ts";
 import type { Snapshot, SnapshotMeta } from "../proto/index.ts";
-import { encodeSnapFile, snapDatabaseIndex, snapDatabaseName, snapFileName } from "../wal/index.ts";
+import {
+  decodeSnapFile,
+  encodeSnapFile,
+  snapDatabaseIndex,
+  snapDatabaseName,
+  snapFileName,
+} from "../wal/index.ts";
 import { ReceivedFile } from "./received-file.ts";
-import { type FileIo, orDiskError, renameFile, syncDirectory, writeNewFile } from "./file-io.ts";
+import {
+  type FileIo,
+  orDiskError,
+  readFully,
+  renameFile,
+  syncDirectory,
+  writeNewFile,
+} from "./file-io.ts";
 
 export interface SnapshotFilesOptions {
   /** `member/snap`. */
@@ -34,6 +48,20 @@ export class SnapshotFiles {
     const temporary = this.#temporaryName();
     await writeNewFile(io, join(directory, temporary), [encodeSnapFile(snapshot)]);
     await this.#name(temporary, snapFileName(snapshot.meta.term, snapshot.meta.index));
+  }
+
+  /** Reads the `.snap` file of a position. Throws DiskError, or ProtoError if it is damaged. */
+  async load({ term, index }: SnapshotMeta): Promise<Snapshot> {
+    const { io, directory } = this.#options;
+    const path = join(directory, snapFileName(term, index));
+    const fd = await orDiskError(io.open(path, constants.O_RDONLY, 0), { path, doing: "open" });
+    try {
+      const bytes = new Uint8Array(await orDiskError(io.size(fd), { path, doing: "stat" }));
+      await readFully(io, { fd, path }, bytes, 0);
+      return decodeSnapFile(bytes);
+    } finally {
+      await io.close(fd);
+    }
   }
 
   /** Creates a file for a database that a leader is sending. Throws DiskError. */

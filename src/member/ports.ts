@@ -56,9 +56,9 @@ export interface ReceivedPort {
   /** Creates a file. Rejects with the error of the disk. */
   create(): Promise<ReceivedFile>;
   /**
-   * Opens the finished file for an index, and restores the state in it. Rejects if it is damaged.
+   * Opens the finished file of a snapshot, and restores the state in it. Rejects if it is damaged.
    */
-  open(index: number): Promise<ReceivedState>;
+  open(snapshot: Snapshot): Promise<ReceivedState>;
   /** Removes the finished file for an index. */
   discard(index: number): Promise<void>;
 }

@@ -129,9 +129,10 @@ test("snapshots and snapshot positions read back", () => {
   );
 });
 
-test("a snapshot position above 0 needs a configuration", () => {
+test("a snapshot position needs index and term; before 3.5 it had no configuration", () => {
   assert.equal(readWalSnapshot(new Reader(hexToBytes("08001000"))).index, 0);
-  for (const hex of ["", "0800", "08051002"]) {
+  assert.equal(readWalSnapshot(new Reader(hexToBytes("08051002"))).index, 5);
+  for (const hex of ["", "0800"]) {
     assert.throws(() => readWalSnapshot(new Reader(hexToBytes(hex))), ProtoError, hex);
   }
 });

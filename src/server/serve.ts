@@ -3,6 +3,7 @@ import { idToHex } from "../cluster/index.ts";
 import { prepareDataDir } from "../disk/index.ts";
 import type { Logger, LoopMeter } from "../observe/index.ts";
 import { bootstrap } from "./bootstrap/bootstrap.ts";
+import { askVersions, checkVersions } from "./bootstrap/peer-versions.ts";
 import type { Config } from "./config/config.ts";
 import { openCredentials } from "./credentials.ts";
 import { collectGarbage } from "./machine/engine.ts";
@@ -60,6 +61,7 @@ export async function serve(
     memory,
     credentials: openCredentials(config, logger),
     bootstrap: () => bootstrap(config, logger, () => links.beginBootstrap()),
+    checkPeers: async (others) => checkVersions(await askVersions(others, config), config),
     flush: () => front?.grpc.flushAll(),
     connect: links.connect,
     onRemoved: links.remove,

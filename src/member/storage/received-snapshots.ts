@@ -115,7 +115,7 @@ export class ReceivedSnapshots {
     const { index } = message.snapshot!.meta;
     let restored: ReceivedState | undefined;
     try {
-      restored = await received.open(index);
+      restored = await received.open(message.snapshot!);
       this.#check(restored.state, index);
       // This must be set before `step`: the next Ready may contain the snapshot.
       this.#accepted = { index, restored };

@@ -27,12 +27,14 @@ import type { Config } from "../config/config.ts";
 import type { Host } from "../machine/host.ts";
 import { NO_NETWORK } from "../machine/no-network.ts";
 import { logQuota, logRequestLimit, logStart, logStore, logSync } from "./log-lines.ts";
-import { type Examined, examine } from "./examine.ts";
+import { type Examined, type ExamineOptions, examine } from "./examine.ts";
 import { newNode, restoreLog } from "./raft-node.ts";
 import { LeaderSnapshots } from "./leader-snapshots.ts";
 import { maybeDefragment } from "./state.ts";
 
-export interface BootOptions extends Pick<MemberOptions, "refusalOfRoot"> {
+export interface BootOptions
+  extends Pick<MemberOptions, "refusalOfRoot">,
+    Pick<ExamineOptions, "checkPeers"> {
   readonly config: Config;
   readonly logger: Logger;
   /** Finds the cluster of a new member; by default `--initial-cluster` names it. */
@@ -75,6 +77,7 @@ export async function bootIn(dir: DataDir, options: BootOptions, host: Host): Pr
     host,
     snapshots,
     bootstrap: options.bootstrap ?? (async () => foundByConfig(config)),
+    checkPeers: options.checkPeers,
   });
   // From here on files are changed: what has to be refused, `examine` has refused.
   const { parts, bootstrap, pageFile, db, state } = found;
@@ -96,7 +99,7 @@ export async function bootIn(dir: DataDir, options: BootOptions, host: Host): Pr
   const ports = portsOf(options, host, {
     log: new DurableLog(wal, snapshots),
     pageFile: files,
-    received: new LeaderSnapshots({ parts, host, snapshots, files }),
+    received: new LeaderSnapshots({ parts, host, snapshots, files, onFatal: options.onFatal }),
   });
   const member = new Member({
     ids,

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { type State, storedIndexOf } from "../../apply/index.ts";
 import type { Db } from "../../bolt/index.ts";
-import { idToHex } from "../../cluster/index.ts";
+import { type ClusterMember, idToHex, isBelow, MIN_PEER_VERSION } from "../../cluster/index.ts";
 import {
   type DataDir,
   type PageFile,
@@ -13,8 +13,9 @@ import {
 } from "../../disk/index.ts";
 import type { Bootstrap } from "../bootstrap/bootstrap.ts";
 import type { Host } from "../machine/host.ts";
+import { auditDirectory, correctMembers } from "./older-release.ts";
 import { openPageFile } from "./page-file.ts";
-import { BootError, missingData, refuseUnservable } from "./refusals.ts";
+import { BootError, missingData, refuseMember, refuseUnservable } from "./refusals.ts";
 import { newState, restoreState, type StateParts } from "./state.ts";
 
 type Ids = Bootstrap["ids"];
@@ -25,6 +26,8 @@ export interface ExamineOptions {
   readonly snapshots: SnapshotFiles;
   /** Finds the cluster of a member whose log does not name it. */
   readonly bootstrap: () => Promise<Bootstrap>;
+  /** Asks the other members of a cluster below 3.5, and rejects if an old etcd still runs. */
+  readonly checkPeers?: ((others: readonly ClusterMember[]) => Promise<void>) | undefined;
 }
 
 /** The contents of a data directory, read and checked. */
@@ -66,7 +69,7 @@ export async function examine(dir: DataDir, options: ExamineOptions): Promise<Ex
     const ids = cluster?.ids ?? idsOf(log!);
     const received = await openNewerSnapshot(own, log?.snapshot.index ?? 0, options);
     const common = { log, bootstrap: cluster };
-    const read = (file: PageFile) => readState(file, log, { ...options.parts, ids });
+    const read = (file: PageFile) => readState(file, { dir, log, ids }, options);
     if (received === undefined) return { ...common, ...(await read(own)), outdated: undefined };
     const opened = await closingOnRefusal(received, () => read(received));
     return { ...common, ...opened, outdated: own };
@@ -85,13 +88,28 @@ async function closingOnRefusal<T>(file: PageFile, work: () => Promise<T>): Prom
 
 async function readState(
   pageFile: PageFile,
-  log: WalContent | undefined,
-  parts: StateParts,
+  {
+    dir,
+    log,
+    ids,
+  }: { readonly dir: DataDir; readonly log: WalContent | undefined; readonly ids: Ids },
+  options: ExamineOptions,
 ): Promise<Opened> {
+  const { host, snapshots, checkPeers } = options;
+  const parts = { ...options.parts, ids };
+  const { config, logger } = parts;
   const db = await pageFile.openDb();
   const state = newState(db, parts);
   await restoreState(state, pageFile, db, parts);
-  refuseUnservable({ memberId: parts.ids.memberId, state, log }, parts.config);
+  refuseUnservable({ state, log }, config);
+  const files = log && { io: host.io, walDir: dir.wal, log, snapshots };
+  const audit = files && (await auditDirectory(state, files, config));
+  if (audit !== undefined) await correctMembers(audit, { state, pageFile, logger });
+  refuseMember(ids.memberId, state.members.roster(), config);
+  if (audit !== undefined && isBelow(state.members.version, MIN_PEER_VERSION)) {
+    const others = audit.latest.members.filter(({ id }) => id !== ids.memberId);
+    if (!config.forceNewCluster) await checkPeers?.(others);
+  }
   return { parts, pageFile, db, state };
 }
 

@@ -1,6 +1,9 @@
+import { Audit, isOfOlderRelease, Unsupported } from "../../apply/index.ts";
 import type { PageFiles, SnapshotFiles } from "../../disk/index.ts";
 import type { ReceivedFile, ReceivedPort, ReceivedState } from "../../member/index.ts";
+import type { Snapshot } from "../../proto/index.ts";
 import type { Host } from "../machine/host.ts";
+import { correctMembers } from "./older-release.ts";
 import { openPageFile } from "./page-file.ts";
 import { newState, restoreState, type StateParts } from "./state.ts";
 
@@ -10,6 +13,7 @@ export interface LeaderSnapshotsOptions {
   readonly snapshots: SnapshotFiles;
   /** The page file in use. */
   readonly files: PageFiles;
+  readonly onFatal: (error: unknown) => void;
 }
 
 /** Snapshots that a leader sends: whole page files, which replace the member's own. */
@@ -24,14 +28,19 @@ export class LeaderSnapshots implements ReceivedPort {
     return this.#options.snapshots.createDatabase();
   }
 
-  async open(index: number): Promise<ReceivedState> {
-    const { parts, snapshots, files, host } = this.#options;
-    const { config } = parts;
+  async open(snapshot: Snapshot): Promise<ReceivedState> {
+    const { parts, snapshots, files, host, onFatal } = this.#options;
+    const { config, logger } = parts;
+    const { index } = snapshot.meta;
     const file = await openPageFile(snapshots.databasePath(index), { config, host });
     try {
       const db = await file.openDb();
       const state = newState(db, parts);
       await restoreState(state, file, db, parts);
+      // The caller refuses a page file that ends before its snapshot.
+      if (state.storedIndex >= index && isOfOlderRelease(state.members)) {
+        await correctMembers(new Audit(state, snapshot, config), { state, pageFile: file, logger });
+      }
       return {
         state,
         db,
@@ -43,6 +52,11 @@ export class LeaderSnapshots implements ReceivedPort {
       };
     } catch (error) {
       await file.close();
+      if (error instanceof Unsupported) {
+        // The leader would send the same content again and again.
+        await this.discard(index);
+        onFatal(error);
+      }
       throw error;
     }
   }

@@ -1,5 +1,10 @@
 import type { State } from "../../apply/index.ts";
-import { refusalOfClusterVersion, refusalOfStorageVersion } from "../../cluster/index.ts";
+import {
+  refusalOfClusterVersion,
+  refusalOfHold,
+  type Roster,
+  refusalOfStorageVersion,
+} from "../../cluster/index.ts";
 import type { WalContent } from "../../disk/index.ts";
 import type { Config } from "../config/config.ts";
 import { startError } from "../config/flags.ts";
@@ -8,7 +13,6 @@ import { startError } from "../config/flags.ts";
 export class BootError extends Error {}
 
 export interface Contents {
-  readonly memberId: bigint;
   readonly state: State;
   /** Undefined in a new directory. */
   readonly log: WalContent | undefined;
@@ -18,20 +22,26 @@ export interface Contents {
  * Refuses a data directory that this release cannot serve safely. Throws the FlagError that
  * `startError` makes for a storage version that does not fit, and BootError for all other reasons.
  */
-export function refuseUnservable({ memberId, state, log }: Contents, config: Config): void {
+export function refuseUnservable({ state, log }: Contents, config: Config): void {
   const { members, storedIndex } = state;
   const storageVersion = refusalOfStorageVersion(members.storageVersion);
   if (storageVersion !== undefined) throw startError(storageVersion);
   const clusterVersion = refusalOfClusterVersion(members.version);
   if (clusterVersion !== undefined) throw new BootError(`${clusterVersion}: ${members.version}`);
-  if (members.isRemoved(memberId)) throw new BootError("this member was removed from its cluster");
-  if (config.forceNewCluster && members.known(memberId)?.isLearner) {
-    throw new BootError("a learner cannot become the only member of its cluster: it has no vote");
-  }
+  const hold = refusalOfHold(members.version, config.maxClusterVersion);
+  if (hold !== undefined) throw new BootError(hold);
   const snapshotIndex = log?.snapshot.index ?? 0;
   if (storedIndex < snapshotIndex) throw missingData(storedIndex, snapshotIndex);
   const lastIndex = Math.max(log?.lastIndex ?? 0, snapshotIndex);
   if (storedIndex > lastIndex) throw missingEntries(storedIndex, lastIndex);
+}
+
+/** Refuses a member that cannot start among these members. Throws BootError. */
+export function refuseMember(id: bigint, { members, removedIds }: Roster, config: Config): void {
+  if (removedIds.includes(id)) throw new BootError("this member was removed from its cluster");
+  if (config.forceNewCluster && members.some((member) => member.id === id && member.isLearner)) {
+    throw new BootError("a learner cannot become the only member of its cluster: it has no vote");
+  }
 }
 
 /** The log continues a snapshot, and the page file ends before that. */
