@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { textToBytes } from "../base/index.ts";
+import { toEnd } from "../base/testing.ts";
 import type { Compare, PutRequest, RangeRequest, RequestOp, TxnRequest } from "../proto/index.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./index.ts";
 
@@ -163,7 +164,7 @@ const cases: { what: string; request: TxnRequest; answer: string | undefined }[]
 
 for (const { what, request, answer } of cases) {
   test(`${what}: ${answer ?? "accepted"} (etcd checkTxnRequest, checkIntervals)`, () => {
-    assert.equal(checkTxn(request, 128), answer);
+    assert.equal(toEnd(checkTxn(request, 128)), answer);
   });
 }
 

@@ -233,10 +233,8 @@ export class State {
       }
       case REQUEST.deleteRange:
         return this.#deleteRange(decodeDeleteRangeRequest(body), term);
-      case REQUEST.txn: {
-        const txn = decodeTxnRequest(body);
-        return this.#charged(costOfTxn(txn), () => this.#txn(txn, term, wanted));
-      }
+      case REQUEST.txn:
+        return this.#chargedTxn(body, term, wanted);
       case REQUEST.compaction:
         return this.#compact(body, term);
       case REQUEST.leaseGrant:
@@ -321,17 +319,22 @@ export class State {
     });
   }
 
+  *#chargedTxn(body: Reader, term: number, wanted: boolean): Slices<Applied> {
+    const txn = yield* decodeTxnRequest(body);
+    const applied = this.#charged(costOfTxn(txn), () => this.#txn(txn, term, wanted));
+    return "next" in applied ? yield* applied : applied;
+  }
+
   *#txn(request: TxnRequest, term: number, wanted: boolean): Slices<Applied> {
     const denial = yield* this.#check().txn(request);
     if (denial !== undefined) return refuse(denial);
-    const transaction = this.#transaction;
-    const plan = yield* transaction.plan(request);
-    const refusal = yield* transaction.check(plan);
+    const plan = yield* this.#transaction.plan(request);
+    const refusal = yield* this.#transaction.check(plan);
     if (refusal !== undefined) return refuse(refusal);
     const txn = this.store.begin();
     // Reads are answered between the slices: the reply grows in a buffer of its own.
     const fields = wanted ? new Writer(512) : undefined;
-    yield* transaction.execute(plan, txn, fields);
+    yield* this.#transaction.execute(plan, txn, fields);
     this.#end(txn);
     return this.#reply(term, (w) => fields && w.raw(fields.view()));
   }

@@ -1,4 +1,12 @@
-import { assert, copyBytes, EMPTY_BYTES, keyToBytes, retry, type Slices } from "../base/index.ts";
+import {
+  assert,
+  copyBytes,
+  EMPTY_BYTES,
+  keyToBytes,
+  retry,
+  SliceBudget,
+  type Slices,
+} from "../base/index.ts";
 import type { Lease, Lessor } from "../lease/index.ts";
 import {
   decodeKeyValue,
@@ -22,6 +30,8 @@ import { writeFrames, writeRangeFields } from "./replies.ts";
 const DETACHED_IN_A_SLICE = 2000;
 /** Keys of a lease that are deleted in one slice. */
 const DELETED_IN_A_SLICE = 200;
+/** To plan, check or run one operation or compare of a nested txn. */
+const NESTED_NANOSECONDS = 5000;
 
 /** Tag of DeleteRangeResponse.prev_kvs. */
 const PREV_KVS_TAG = 0x1a;
@@ -57,6 +67,7 @@ type Reads = Pick<WriteTxn, "range">;
 export class Transaction {
   readonly #store: Store;
   readonly #lessor: Lessor;
+  readonly #budget = new SliceBudget();
 
   constructor(store: Store, lessor: Lessor) {
     this.#store = store;
@@ -71,14 +82,24 @@ export class Transaction {
     }
     const steps: { op: RequestOp; nested: Plan | undefined }[] = [];
     for (const op of succeeded ? request.success : request.failure) {
+      if (this.#endsSlice(op)) yield;
       steps.push({ op, nested: op.kind === "txn" ? yield* this.plan(op.txn) : undefined });
     }
     return { succeeded, steps };
   }
 
+  /** Counts the work of a nested txn: `--max-txn-ops` bounds each level, but not their product. */
+  #endsSlice(op: RequestOp): boolean {
+    if (op.kind !== "txn") return false;
+    const { compare, success, failure } = op.txn;
+    this.#budget.spend((1 + compare.length + success.length + failure.length) * NESTED_NANOSECONDS);
+    return this.#budget.isSpent();
+  }
+
   /** Why one of the chosen operations is not possible; undefined when all are. */
   *check(plan: Plan): Slices<ErrorName | undefined> {
     for (const { op, nested } of plan.steps) {
+      if (this.#endsSlice(op)) yield;
       let refusal: ErrorName | undefined;
       if (op.kind === "range") refusal = this.#checkRevision(op.range.revision);
       else if (op.kind === "put") refusal = yield* this.checkPut(op.put);
@@ -108,6 +129,7 @@ export class Transaction {
   *execute(plan: Plan, txn: WriteTxn, w: Writer | undefined): Slices<void> {
     w?.boolField(2, plan.succeeded);
     for (const { op, nested } of plan.steps) {
+      if (this.#endsSlice(op)) yield;
       const response = w?.open(3);
       yield* this.#step(op, nested, txn, w);
       if (response !== undefined) w?.close(response);

@@ -17,8 +17,9 @@ export type JsonRead =
   | { readonly kind: "error"; readonly text: string };
 
 /**
- * Turns the first JSON value into protobuf, by the rules of Go's `protojson`. As in etcd, bytes after
- * the value are ignored. No objects are made on the way, because a request can name a million.
+ * Turns the first JSON value into protobuf, by the rules of Go's `protojson`. As in etcd, bytes
+ * after the value are ignored. No objects are made on the way, because a request can name a
+ * million.
  */
 export function* jsonToProtobuf(schema: Schema<unknown>, bytes: Uint8Array): Slices<JsonRead> {
   const scan = yield* scanJson(bytes);
@@ -88,7 +89,9 @@ class Transcoder {
     }
   }
 
-  /** Reads a name. Undefined if the value is to be skipped: the name is unknown, or the value null. */
+  /**
+   * Reads a name. Undefined if the value is to be skipped: the name is unknown, or the value null.
+   */
   #field(schema: Schema<unknown>, seen: Set<string | number>): FieldInfo | undefined {
     const token = this.#token();
     const name = this.#text(token);

@@ -1,4 +1,4 @@
-import { EMPTY_BYTES } from "../base/index.ts";
+import { EMPTY_BYTES, SliceBudget, type Slices } from "../base/index.ts";
 import { BYTES, Reader, VARINT, type Writer } from "./wire.ts";
 
 /**
@@ -253,22 +253,37 @@ export function decodeCompare(r: Reader): Compare {
  */
 const TXN_DEPTH_MAX = 1000;
 
-export function decodeTxnRequest(r: Reader, depth = 0): TxnRequest {
-  return mergeTxnRequest(r, { compare: [], success: [], failure: [] }, depth);
+const TXN_FIELD_NANOSECONDS = 300;
+
+const emptyTxn = (): TxnRequest => ({ compare: [], success: [], failure: [] });
+
+/**
+ * Decodes in slices, because a request can hold a million operations. Any slice may throw
+ * ProtoError.
+ */
+export function decodeTxnRequest(r: Reader): Slices<TxnRequest> {
+  return mergeTxnRequest(r, emptyTxn(), 0, new SliceBudget());
 }
 
-function mergeTxnRequest(r: Reader, m: TxnRequest, depth: number): TxnRequest {
+function* mergeTxnRequest(
+  r: Reader,
+  m: TxnRequest,
+  depth: number,
+  budget: SliceBudget,
+): Slices<TxnRequest> {
   if (depth > TXN_DEPTH_MAX) r.fail("exceeded maximum recursion depth");
   while (r.next()) {
+    budget.spend(TXN_FIELD_NANOSECONDS);
+    if (budget.isSpent()) yield;
     switch (r.tag) {
       case 8 + B:
         m.compare.push(decodeCompare(r.nested()));
         break;
       case 16 + B:
-        m.success.push(decodeRequestOp(r.nested(), depth));
+        m.success.push(yield* decodeRequestOp(r.nested(), depth, budget));
         break;
       case 24 + B:
-        m.failure.push(decodeRequestOp(r.nested(), depth));
+        m.failure.push(yield* decodeRequestOp(r.nested(), depth, budget));
         break;
       default:
         r.skip();
@@ -278,9 +293,11 @@ function mergeTxnRequest(r: Reader, m: TxnRequest, depth: number): TxnRequest {
 }
 
 /** If a member of the union is sent twice, the two are merged. Another member replaces it. */
-function decodeRequestOp(r: Reader, depth: number): RequestOp {
+function* decodeRequestOp(r: Reader, depth: number, budget: SliceBudget): Slices<RequestOp> {
   let op: RequestOp = { kind: "none" };
   while (r.next()) {
+    budget.spend(TXN_FIELD_NANOSECONDS);
+    if (budget.isSpent()) yield;
     switch (r.tag) {
       case 8 + B: {
         const inner = r.nested();
@@ -307,11 +324,8 @@ function decodeRequestOp(r: Reader, depth: number): RequestOp {
         break;
       }
       case 32 + B: {
-        const inner = r.nested();
-        op =
-          op.kind === "txn"
-            ? { kind: "txn", txn: mergeTxnRequest(inner, op.txn, depth + 1) }
-            : { kind: "txn", txn: decodeTxnRequest(inner, depth + 1) };
+        const before: TxnRequest = op.kind === "txn" ? op.txn : emptyTxn();
+        op = { kind: "txn", txn: yield* mergeTxnRequest(r.nested(), before, depth + 1, budget) };
         break;
       }
       default:

@@ -256,7 +256,10 @@ export function decodeMessage<T>(schema: Schema<T>, bytes: Uint8Array): T {
   return message;
 }
 
-/** Whether a well-formed message has more than `fieldsMax` fields at all depths. Reads no more than those. */
+/**
+ * Whether a well-formed message has more than `fieldsMax` fields at all depths. Reads no more than
+ * those.
+ */
 export function hasMoreFields(
   schema: Schema<unknown>,
   bytes: Uint8Array,

@@ -67,6 +67,8 @@ export class HandlerContext {
   readonly recipeCalls = new RecipeCalls();
   /** Keeps parts of requests that have to wait: the buffer that a request came in is used again. */
   readonly arena = new Arena();
+  /** Bytes of the txns that are being decoded and checked. */
+  checkedTxnBytes = 0;
 
   constructor(options: ContextOptions) {
     const { member } = options;

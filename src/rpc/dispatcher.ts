@@ -1,7 +1,8 @@
 import type { ServerCall } from "../grpc/index.ts";
-import { CODE, type Failure, fail, ProtoError, Utf8Error } from "../proto/index.ts";
+import { CODE, fail } from "../proto/index.ts";
 import { HeldCalls } from "./access/held-calls.ts";
 import type { HandlerContext } from "./context.ts";
+import { malformed } from "./malformed.ts";
 import {
   METHODS,
   type Method,
@@ -140,13 +141,3 @@ const nothing = (): void => {};
 function noRequest(call: ServerCall): void {
   call.end({ code: CODE.unknown, message: "EOF" });
 }
-
-/** The status for a request that cannot be decoded. Rethrows other errors: they are bugs. */
-export function malformed(error: unknown, complaint: string = UNARY_MALFORMED): Failure {
-  if (!(error instanceof ProtoError)) throw error;
-  const isText = error instanceof Utf8Error;
-  const reason = isText ? error.message : "proto: cannot parse invalid wire-format data";
-  return { code: CODE.internal, message: `grpc: ${complaint}: ${reason}` };
-}
-
-const UNARY_MALFORMED = "error unmarshalling request";

@@ -14,6 +14,6 @@ export { ApiServer } from "./api-server.ts";
 export type { MemoryPort } from "./context.ts";
 export { ClientRequests, type RequestTally } from "./stats/client-requests.ts";
 export { METHODS, type Method } from "./methods.ts";
-export { malformed } from "./dispatcher.ts";
+export { malformed } from "./malformed.ts";
 export { WATCH_REFUSALS } from "./handlers/watch-call.ts";
 export { sendPaced } from "./streams.ts";

@@ -57,3 +57,31 @@ test("a negative retention starts no loop of compactions (GHSA-pm3m-32r3-7mfh)",
   await server.stop();
   assert.ok(sleep.mock.calls.every(({ arguments: [ms] }) => ms >= 0));
 });
+
+test("a txn of many slices is checked and applied as a short one is", async (t) => {
+  const server = await TestServer.start(freshDir());
+  t.after(() => server.stop());
+  const nested = Array.from({ length: 60 }, (_, i) => ({
+    requestTxn: {
+      success: Array.from({ length: 60 }, (_, j) => ({ requestPut: { key: Uint8Array.of(i, j) } })),
+    },
+  }));
+  const answerWith = async (last: Init<api.RequestOp>) =>
+    (
+      await server.begin("/etcdserverpb.KV/Txn", [api.TxnRequest, { success: [...nested, last] }])
+        .over
+    ).message;
+  let tooDeep: Init<api.RequestOp> = {};
+  for (let i = 0; i <= 1000; i++) tooDeep = { requestTxn: { success: [tooDeep] } };
+  assert.match(await answerWith(tooDeep), /error unmarshalling request/);
+  assert.match(await answerWith({ requestPut: { key: Uint8Array.of(7, 7) } }), /duplicate key/);
+  assert.equal(await answerWith({ requestPut: { key } }), "");
+});
+
+test("a member cannot have thousands of URLs", async (t) => {
+  const server = await TestServer.start(freshDir());
+  t.after(() => server.stop());
+  const peerURLs = Array.from({ length: 2000 }, (_, i) => `unix:none${i}:1`);
+  const add = server.begin("/etcdserverpb.Cluster/MemberAdd", [api.MemberAddRequest, { peerURLs }]);
+  assert.match((await add.over).message, /member URLs are invalid/);
+});

@@ -1,4 +1,5 @@
 import { bytesToKey, bytesToText } from "../../src/base/index.ts";
+import { toEnd } from "../../src/base/testing.ts";
 import {
   api,
   type Compare,
@@ -79,7 +80,7 @@ export class Model {
   }
 
   #compareAndRun(body: Reader): string {
-    const { compare, success, failure } = decodeTxnRequest(body);
+    const { compare, success, failure } = toEnd(decodeTxnRequest(body));
     const succeeded = compare.every((one) => this.#holds(one));
     const answer = this.#txn(succeeded ? success : failure);
     return answer.startsWith("revision") ? `${answer}, ${succeeded}` : answer;

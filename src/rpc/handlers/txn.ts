@@ -1,5 +1,5 @@
 import { checkTxn, costOfTxn, isReadOnly, isSerializable, Transaction } from "../../apply/index.ts";
-import { copyBytes, type Slices } from "../../base/index.ts";
+import type { Slices } from "../../base/index.ts";
 import { errorText, OPERATION } from "../../member/index.ts";
 import {
   api,
@@ -15,28 +15,59 @@ import {
 } from "../../proto/index.ts";
 import type { HandlerContext } from "../context.ts";
 import { shedding } from "../load/shedding.ts";
+import { malformed } from "../malformed.ts";
 import { countsOfTxn, foundByTxn, UNCOUNTED } from "../stats/slow-requests.ts";
 import { txnSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
+/** While txns of so many bytes wait for their checks, more get "too many requests". */
+const CHECKED_BYTES_MAX = 128 * 1024 * 1024;
+
 /** Transactions that write go through the log; the others read the store as a Range does. */
 export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCall): void {
-  const decoded = decodeTxnRequest(new Reader(request));
-  if (context.refuseForQuota(costOfTxn(decoded), call)) return;
-  const refusal = checkTxn(decoded, context.limits.txnOpsMax);
-  if (refusal !== undefined) {
+  if (context.checkedTxnBytes > CHECKED_BYTES_MAX) return call.fail(fail("tooManyRequests"));
+  const kept = context.arena.copy(request);
+  context.run(call, checked(context, kept, call), (decoded) => {
+    if (decoded !== undefined) route(context, kept, decoded, call);
+  });
+}
+
+/** Decodes and checks a request. Undefined if it has refused the call. */
+function* checked(
+  context: HandlerContext,
+  request: Uint8Array,
+  call: UnaryCall,
+): Slices<TxnRequest | undefined> {
+  context.checkedTxnBytes += request.length;
+  try {
+    const decoded = yield* decodeTxnRequest(new Reader(request));
+    if (context.refuseForQuota(costOfTxn(decoded), call)) return undefined;
+    const refusal = yield* checkTxn(decoded, context.limits.txnOpsMax);
+    if (refusal === undefined) return decoded;
     call.fail(fail(refusal));
-    return;
+  } catch (error) {
+    call.fail(malformed(error));
+  } finally {
+    context.checkedTxnBytes -= request.length;
   }
+  return undefined;
+}
+
+function route(
+  context: HandlerContext,
+  request: Uint8Array,
+  decoded: TxnRequest,
+  call: UnaryCall,
+): void {
   call.span &&= txnSpan(call.span, decoded);
   if (!isReadOnly(decoded)) {
     context.activity.readByTxn(decoded, 0);
     context.propose(REQUEST.txn, request, call);
     return;
   }
-  const kept = copyBytes(request);
   const arrived = context.member.now();
-  const read = () => context.member.spawn(readTxn(context, { bytes: kept, arrived }, call));
+  const read = () =>
+    context.member.spawn(readTxn(context, decoded, { bytes: request, arrived }, call));
   if (isSerializable(decoded)) call.whenRoom(read);
   else context.linearizable(call, read);
 }
@@ -47,11 +78,11 @@ export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCal
  */
 async function readTxn(
   context: HandlerContext,
+  request: TxnRequest,
   { bytes, arrived }: { readonly bytes: Uint8Array; readonly arrived: number },
   call: UnaryCall,
 ): Promise<void> {
   const { store, lessor } = context.state;
-  const request = decodeTxnRequest(new Reader(bytes));
   const transaction = new Transaction(store, lessor);
   const begun = context.member.now();
   for (;;) {
