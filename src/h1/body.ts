@@ -100,8 +100,8 @@ export class BodyReader {
   }
 
   /**
-   * As strict as Go's `net/http/internal/chunked.go`: a proxy that reads a line in another way would
-   * see other requests. Blanks may only end the line.
+   * As strict as Go's `net/http/internal/chunked.go`: a proxy that reads a line in another way
+   * would see other requests. Blanks may only end the line.
    */
   #beginChunk(line: string): void {
     const size = trimEnd(line.slice(0, -2), " \t").split(";", 1)[0]!;

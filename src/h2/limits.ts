@@ -15,8 +15,8 @@ export const HEADER_TABLE_BYTES = 4096;
 /** Longest decoded header list (sizes as in RFC 7541 §4.1): enough for tokens. */
 export const HEADER_LIST_BYTES = 64 * 1024;
 /**
- * Longest encoded header block, in any number of CONTINUATION frames: enough for any permitted list.
- * Frames without content count against `EMPTY_RATE`.
+ * Longest encoded header block, in any number of CONTINUATION frames: enough for any permitted
+ * list. Frames without content count against `EMPTY_RATE`.
  */
 export const HEADER_BLOCK_BYTES = 144 * 1024;
 
