@@ -22,7 +22,7 @@ import { WatchGroups } from "./watch/watch-groups.ts";
 const WAITING = /\/(Lock|Campaign)$/;
 /** Methods that change keys, history or rights in ways that the request does not show. */
 const SWEEPING =
-  /\/(\w*Revoke\w*|\w+Delete|UserChangePassword|RoleGrantPermission|Auth(En|Dis)able|Compact|Unlock|Proclaim|Resign)$/;
+  /Revoke|Delete$|\/(UserChangePassword|RoleGrantPermission|Auth(En|Dis)able|Compact|Unlock|Proclaim|Resign)$/;
 
 /** A client with more unread responses gets this status in place of further ones. */
 const UNREAD_BYTES_MAX = 128 * 1024 * 1024;

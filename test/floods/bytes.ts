@@ -57,7 +57,7 @@ export function http2(requests: Iterable<Http2Request>, windows: Windows): Buffe
   return Buffer.concat(parts);
 }
 
-function headerFrames(id: number, block: Uint8Array, last: number): Uint8Array[] {
+export function headerFrames(id: number, block: Uint8Array, last: number): Uint8Array[] {
   const frames: Uint8Array[] = [];
   for (let at = 0; at < block.length; at += FRAME_BYTES_MAX) {
     const type = at === 0 ? FrameType.headers : FrameType.continuation;
@@ -118,3 +118,8 @@ export function http1(path: string, body?: string, fields = ""): string {
   if (body === undefined) return `${head}${fields}\r\n`;
   return `${head}${fields}Content-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
 }
+
+/** The fields that ask for a WebSocket. */
+export const UPGRADE =
+  "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n" +
+  "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";

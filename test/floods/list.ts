@@ -1,6 +1,6 @@
 /** What a client may do that is out for the server's time or memory, or is just badly written. */
 import { api } from "../../src/proto/index.ts";
-import { grpc, http1, http2, type Http2Request, plain, type Windows } from "./bytes.ts";
+import { grpc, http1, http2, type Http2Request, plain, UPGRADE, type Windows } from "./bytes.ts";
 
 export interface Flood {
   readonly name: string;
@@ -79,16 +79,13 @@ function message(text: string): Buffer {
 }
 
 function webSocket(count: number): Buffer {
-  const fields =
-    "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n" +
-    "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
   const create = message(
     JSON.stringify({ create_request: { key: base64("flood/none"), filters: ["NOPUT"] } }).padEnd(
       126,
     ),
   );
   return Buffer.concat([
-    Buffer.from(http1("/v3/watch", undefined, fields)),
+    Buffer.from(http1("/v3/watch", undefined, UPGRADE)),
     ...times(count, create),
   ]);
 }
