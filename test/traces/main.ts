@@ -18,6 +18,7 @@ import { freePort, type Ports, startMember } from "../lib/processes.ts";
 import { type Collected, Collector } from "./collector.ts";
 
 const PARENT = "00f067aa0ba902b7";
+const STATUS = "rpc.response.status_code";
 
 interface Call {
   readonly method: DescMethod;
@@ -112,6 +113,12 @@ async function collect(kind: Kind, ports: Ports): Promise<Collected[]> {
   client.close();
   await member.stop();
   collector.close();
+  // Node half-closes a stream before it resets it, and either of the two may end the renewals.
+  for (const { name, attributes } of collector.spans) {
+    if (name.endsWith("/LeaseKeepAlive") && attributes[STATUS] === "CANCELLED") {
+      attributes[STATUS] = "OK";
+    }
+  }
   return collector.spans;
 }
 
