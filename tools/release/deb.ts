@@ -1,11 +1,27 @@
 /** The Debian package. See deb(5). dpkg-deb cannot give xz the dictionary that halves its size. */
 import { join } from "node:path";
+import { gzipSync } from "node:zlib";
 import { QUORD_VERSION } from "../../src/server/status/version.ts";
 import { commands, licenses, manual } from "./contents.ts";
 import type { Executables } from "./executables.ts";
 import type { Linux } from "./platforms.ts";
 import { ownFile, run, under, writeTree } from "./system.ts";
-import { type Compression, tarXz } from "./tar.ts";
+import { BUILD_TIME, type Compression, tarXz } from "./tar.ts";
+
+/** For dpkg a tilde marks a pre-release. */
+const VERSION = QUORD_VERSION.replace("-", "~");
+
+/** The project has no mailbox. The maker of a release names one in Debian's usual variables. */
+const { DEBFULLNAME, DEBEMAIL } = process.env;
+const MAINTAINER = `${DEBFULLNAME || "The quord maintainers"} <${DEBEMAIL || "nobody@quord.invalid"}>`;
+
+/** See deb-changelog(5). */
+const CHANGELOG = `quord (${VERSION}) unstable; urgency=medium
+
+  * The changes are listed in /usr/share/doc/quord/CHANGELOG.md.
+
+ -- ${MAINTAINER}  ${new Date(BUILD_TIME * 1000).toUTCString().replace("GMT", "+0000")}
+`;
 
 /** Writes the package to `out`. It leaves etcd's names to Debian's packages of etcd. */
 export function writeDeb(
@@ -18,12 +34,14 @@ export function writeDeb(
     ...under("usr/bin", commands(built)),
     ...under("usr/share/doc/quord", { ...licenses(built.nodeLicense), ...manual() }),
     "usr/share/doc/quord/copyright": ownFile("debian/copyright"),
+    "usr/share/doc/quord/changelog.gz": gzipSync(CHANGELOG, { level: 9 }),
+    "usr/share/lintian/overrides/quord": ownFile("debian/lintian-overrides"),
     "etc/default/quord": ownFile("debian/quord.default"),
     "lib/systemd/system/quord.service": ownFile("debian/quord.service"),
   });
   const fields = [
-    // For dpkg a tilde marks a pre-release.
-    `Version: ${QUORD_VERSION.replace("-", "~")}`,
+    `Version: ${VERSION}`,
+    `Maintainer: ${MAINTAINER}`,
     `Architecture: ${arch}`,
     `Installed-Size: ${Number.parseInt(run(["du", "-sk", "--apparent-size", data]), 10)}`,
   ];
