@@ -6,6 +6,7 @@
 import { spawnSync } from "node:child_process";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { HOST, releaseName } from "../../tools/release/platforms.ts";
 import { needPackages } from "../../tools/release/system.ts";
 import { EXIT_SKIPPED, ROOT } from "../lib/binaries.ts";
 import { freshDir } from "../lib/processes.ts";
@@ -35,8 +36,13 @@ if (positionals.length === 0) {
     "tools/release/main.ts",
     "--platform=linux-amd64",
     "--light",
+    "--loose-pins",
     `--out=${dir}`,
   ]);
+} else {
+  // lintian brings a hundred packages and is slow, so it sees only releases that are to be published.
+  needPackages(["lintian"]);
+  step("lintian", ["--allow-root", "--fail-on=error", join(dir, `${releaseName(HOST)}.deb`)]);
 }
 process.env["QUORD_RELEASE"] = dir;
 if (values.previous !== undefined) process.env["QUORD_PREVIOUS_DEB"] = resolve(values.previous);

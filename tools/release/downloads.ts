@@ -1,6 +1,6 @@
-/** The parts of a release that others make. npm and apt fetch them, from the machine's sources. */
+/** The parts of a release that come from npm. */
 import { createHash } from "node:crypto";
-import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { freshDir } from "../../test/lib/processes.ts";
 import { ownFile, run } from "./system.ts";
@@ -40,25 +40,4 @@ function pinOf(name: NpmPackage): { readonly spec: string; readonly integrity: s
   const { packages } = JSON.parse(ownFile("../../package-lock.json").toString());
   const { version, integrity } = packages[`node_modules/${name}`];
   return { spec: `${name}@${version}`, integrity };
-}
-
-/**
- * Downloads the current versions of Debian packages for an architecture, and returns their paths.
- * apt checks them against Debian's signature. Versions are not pinned, because Debian withdraws
- * each one with the next security update. The machine's own package lists stay untouched.
- */
-export function debianPackages(names: readonly string[], arch: string): string[] {
-  const [state, dir] = [freshDir(), freshDir()];
-  mkdirSync(join(state, "lists/partial"), { recursive: true });
-  const options = [
-    `APT::Architecture=${arch}`,
-    `APT::Architectures=${arch}`,
-    `Dir::State::Lists=${state}/lists`,
-    "Dir::State::Status=/dev/null",
-    `Dir::Cache=${state}`,
-    "Acquire::Languages=none",
-  ].flatMap((option) => ["-o", option]);
-  run(["apt-get", ...options, "update"]);
-  run(["apt-get", ...options, "download", ...names], { cwd: dir });
-  return readdirSync(dir).map((file) => join(dir, file));
 }

@@ -2,14 +2,13 @@
 import { globSync, readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { freshDir } from "../../test/lib/processes.ts";
-import { debianPackages } from "./downloads.ts";
+import { Apt, downloadPinned, type IfWithdrawn, readPins } from "./debian-packages.ts";
 import type { Linux } from "./platforms.ts";
 import { type Entry, run, type Tree } from "./system.ts";
 
 /** The id of the image's user and group. Distroless images call it `nonroot`. */
 export const USER_ID = 65532;
 
-const PACKAGES = ["libc6", "libgcc-s1", "libstdc++6", "util-linux"];
 const LIBRARIES = [
   "libc.so.6",
   "libdl.so.2",
@@ -20,7 +19,7 @@ const LIBRARIES = [
 ];
 
 /** Returns the files of the image's first layer. */
-export function baseFiles({ arch, triplet, interpreter }: Linux): Tree {
+export function baseFiles({ arch, triplet, interpreter }: Linux, ifWithdrawn: IfWithdrawn): Tree {
   const dir = freshDir();
   const files: Record<string, Entry> = {
     "etc/passwd": `root:x:0:0::/:/sbin/nologin\nquord:x:${USER_ID}:${USER_ID}::/:/sbin/nologin\n`,
@@ -29,7 +28,7 @@ export function baseFiles({ arch, triplet, interpreter }: Linux): Tree {
     "etc/nsswitch.conf": "hosts: files dns\n",
     "etc/os-release": readFileSync("/etc/os-release"),
   };
-  for (const deb of debianPackages(PACKAGES, arch)) {
+  for (const deb of downloadPinned(new Apt(arch), readPins()[arch], ifWithdrawn)) {
     run(["dpkg-deb", "--extract", deb, dir]);
     const name = basename(deb).split("_")[0]!;
     // Scanners for vulnerabilities read the versions from here.
@@ -43,7 +42,7 @@ export function baseFiles({ arch, triplet, interpreter }: Linux): Tree {
   }
   const program = (path: string): Entry => {
     const [found] = globSync([path, `usr/${path}`], { cwd: dir });
-    if (found === undefined) throw new Error(`none of ${PACKAGES.join(", ")} has ${path}`);
+    if (found === undefined) throw new Error(`no pinned package has ${path}`);
     return { program: readFileSync(join(dir, found)) };
   };
   for (const name of LIBRARIES) files[`lib/${triplet}/${name}`] = program(`lib/${triplet}/${name}`);

@@ -5,6 +5,7 @@ import { gzipSync } from "node:zlib";
 import { QUORD_VERSION } from "../../src/server/status/version.ts";
 import { freshDir } from "../../test/lib/processes.ts";
 import { commands, ETCD_NAMES, licenses } from "./contents.ts";
+import type { IfWithdrawn } from "./debian-packages.ts";
 import type { Executables } from "./executables.ts";
 import { baseFiles, USER_ID } from "./image-base.ts";
 import type { Linux } from "./platforms.ts";
@@ -55,12 +56,13 @@ export function writeImage(
   platform: Linux,
   built: Executables,
   compression: Compression,
+  ifWithdrawn: IfWithdrawn,
 ): void {
   const own = writeTree({
     ...under("usr/local/bin", { ...commands(built), ...ETCD_NAMES }),
     ...under("usr/share/doc/quord", licenses(built.nodeLicense)),
   });
-  const base = writeTree(baseFiles(platform));
+  const base = writeTree(baseFiles(platform, ifWithdrawn));
   mkdirSync(join(base, "tmp"));
   chmodSync(join(base, "tmp"), 0o1777);
   const files = layout(platform, [layer(base, DATA_FOLDERS), layer(own, [])], compression);

@@ -13,6 +13,7 @@ import { parseArgs } from "node:util";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { writeArchive } from "./archive.ts";
 import { writeDeb } from "./deb.ts";
+import { type IfWithdrawn, renewPins } from "./debian-packages.ts";
 import { buildExecutables } from "./executables.ts";
 import { writeImage } from "./image.ts";
 import { type Platform, PLATFORMS, platformName, releaseName } from "./platforms.ts";
@@ -21,10 +22,13 @@ import type { Compression } from "./tar.ts";
 
 const NAMES = PLATFORMS.map(platformName);
 
-const USAGE = `usage: npm run release -- [--platform NAME]... [--light] [--out DIR]
+const USAGE = `usage: npm run release -- [--platform NAME]... [--light] [--loose-pins] [--out DIR]
+       npm run release -- --renew-pins
 
   --platform NAME  ${NAMES.join(", ")}; all by default
   --light          compress little, and finish much sooner
+  --loose-pins     for tests: replace pinned libraries that Debian has withdrawn
+  --renew-pins     pin Debian's current libraries for the image, and build nothing
   --out DIR        the folder for the files; release by default`;
 
 async function main(): Promise<void> {
@@ -32,6 +36,8 @@ async function main(): Promise<void> {
     options: {
       platform: { type: "string", multiple: true, default: NAMES },
       light: { type: "boolean" },
+      "loose-pins": { type: "boolean" },
+      "renew-pins": { type: "boolean" },
       out: { type: "string", default: join(ROOT, "release") },
       help: { type: "boolean" },
     },
@@ -41,13 +47,16 @@ async function main(): Promise<void> {
   if (process.arch !== "x64" || !existsSync("/etc/debian_version")) {
     throw new Error("releases are built on Debian for x64");
   }
+  if (values["renew-pins"]) return renewPins();
   needPackages(["binutils", "xz-utils", ...platforms.flatMap(({ needs }) => needs)]);
   // The modes of the packed files follow the mask.
   process.umask(0o022);
   run([process.execPath, join(ROOT, "tools/build.ts")]);
   const out = resolve(values.out);
   mkdirSync(out, { recursive: true });
-  for (const platform of platforms) await release(platform, out, values.light ? "light" : "best");
+  const compression = values.light ? "light" : "best";
+  const ifWithdrawn = values["loose-pins"] ? "replace" : "fail";
+  for (const platform of platforms) await release(platform, out, compression, ifWithdrawn);
   const sums = readdirSync(out)
     .filter((name) => /^quord-v.*\.(xz|deb|tar)$/.test(name))
     .map((name) => `${sha256(readFileSync(join(out, name)))}  ${name}\n`);
@@ -60,7 +69,12 @@ function findPlatform(name: string): Platform {
   return platform;
 }
 
-async function release(platform: Platform, out: string, compression: Compression): Promise<void> {
+async function release(
+  platform: Platform,
+  out: string,
+  compression: Compression,
+  ifWithdrawn: IfWithdrawn,
+): Promise<void> {
   const built = await buildExecutables(platform);
   const sizes = `server ${megabytes(built.server.length)}, tools ${megabytes(built.tools.length)}`;
   console.log(`${platformName(platform)}: ${sizes}`);
@@ -73,7 +87,7 @@ async function release(platform: Platform, out: string, compression: Compression
   make(".tar.xz", (path) => writeArchive(path, platform, built, compression));
   if (platform.os !== "linux") return;
   make(".deb", (path) => writeDeb(path, platform, built, compression));
-  make(".oci.tar", (path) => writeImage(path, platform, built, compression));
+  make(".oci.tar", (path) => writeImage(path, platform, built, compression, ifWithdrawn));
 }
 
 function megabytes(bytes: number): string {
