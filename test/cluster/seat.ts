@@ -3,13 +3,21 @@ import { spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { peer, serverProgram } from "../lib/binaries.ts";
+import { debianEtcd } from "../lib/debian-etcd.ts";
 import { Client } from "../lib/grpc.ts";
 import { dropDir, endWithUs, freePort, freshDir } from "../lib/processes.ts";
 import { Cluster as ClusterApi, KV, Maintenance } from "../lib/api.ts";
 import type { StatusResponse } from "../lib/api.ts";
 
 /** A program that can have a seat. */
-export type Program = "quord" | "etcd" | "etcd-3.6" | "etcd-3.5";
+export type Program = "quord" | "etcd" | "etcd-3.6" | "etcd-3.5" | keyof typeof DEBIAN;
+
+/** Releases of etcd that Debian ships. */
+const DEBIAN = {
+  "etcd-3.3.25": "bullseye",
+  "etcd-3.4.23": "bookworm",
+  "etcd-3.5.16": "trixie",
+} as const;
 
 const STOP_MS_MAX = 20_000;
 const SERVE_MS_MAX = 60_000;
@@ -38,7 +46,9 @@ export interface Birth {
 }
 
 export function pathOf(program: Program): string | undefined {
-  return program === "quord" || program === "etcd" ? serverProgram(program) : peer(program);
+  if (program === "quord" || program === "etcd") return serverProgram(program);
+  if (program === "etcd-3.5" || program === "etcd-3.6") return peer(program);
+  return join(debianEtcd(DEBIAN[program]), "etcd");
 }
 
 export class Seat {

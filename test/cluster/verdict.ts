@@ -40,7 +40,8 @@ async function hashAt(seat: Seat, revision: bigint): Promise<string> {
     await sleep(20);
   }
   const answer = await seat.client.call(Maintenance.method.hashKV, { revision }, { deadline });
-  return `${answer.hash}@${answer.hashRevision}/${answer.compactRevision}`;
+  // Before 3.6, the answer does not repeat the revision.
+  return `${answer.hash}@${answer.hashRevision || revision}/${answer.compactRevision}`;
 }
 
 /** Ends a load and says everything that is wrong. */

@@ -10,7 +10,10 @@ import { parseFlags } from "../config/flags.ts";
 const LINES = { info: () => {}, warn: () => {} };
 
 /** The requests of a joining member to a running one, in a cluster that then has `voters` voters. */
-async function questionsToJoin(voters: number): Promise<string[]> {
+async function questionsToJoin(
+  voters: number,
+  { version = "3.7", more = [] as string[] } = {},
+): Promise<string[]> {
   const asked: string[] = [];
   const server = createServer(({ url }, response) => {
     asked.push(url!);
@@ -22,7 +25,7 @@ async function questionsToJoin(voters: number): Promise<string[]> {
   urls[0] = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const answers: Record<string, string> = {
     "/members": JSON.stringify(urls.map((url, i) => ({ id: i + 1, peerURLs: [url] }))),
-    "/version": '{"etcdserver":"3.7.3","etcdcluster":"3.7.0","storage":"3.7.0"}',
+    "/version": `{"etcdserver":"${version}.3","etcdcluster":"${version}.0"}`,
     "/downgrade/enabled": "false",
   };
   const own = `m${voters}`;
@@ -30,10 +33,10 @@ async function questionsToJoin(voters: number): Promise<string[]> {
   const flags = [
     ["--name", own, "--initial-advertise-peer-urls", urls.at(-1)!],
     ["--initial-cluster", cluster, "--initial-cluster-state", "existing"],
+    more,
   ];
   const config = makeConfig(parseFlags(flags.flat(), {}));
-  const { ids } = await bootstrap(config, LINES);
-  server.close();
+  const { ids } = await bootstrap(config, LINES).finally(() => server.close());
   assert.equal(ids.memberId, BigInt(voters));
   return asked;
 }
@@ -45,3 +48,11 @@ test("the second member does not wait for an answer that needs a quorum with its
 test("the third member asks whether the cluster is being downgraded", async () => {
   assert.deepEqual(await questionsToJoin(3), ["/members", "/version", "/downgrade/enabled"]);
 });
+
+for (const state of ["existing", "new"]) {
+  test(`a cluster that is too old, or above the hold, is refused: state ${state}`, async () => {
+    const more = [`--initial-cluster-state=${state}`, "--max-cluster-version=3.5"];
+    await assert.rejects(questionsToJoin(2, { version: "3.4", more }), /runs etcd 3.4.3/);
+    await assert.rejects(questionsToJoin(2, { version: "3.6", more }), /cannot lower/);
+  });
+}
