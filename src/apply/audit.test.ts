@@ -135,7 +135,7 @@ test("a password in clear is refused only where it would have to be hashed", () 
   );
   const bench = new Bench();
   const says = /sets a password in the form of etcd 3.4/;
-  assert.doesNotThrow(() => audited(bench, [added, changed]));
+  assert.equal(audited(bench, [added, changed, deleted]).unsendableIndex, 2);
   assert.throws(() => audited(bench, [added], 0), says);
   assert.throws(() => bench.apply(REQUEST.authUserAdd, api.AuthUserAddRequest, ann), says);
   bench.apply(REQUEST.authUserAdd, api.AuthUserAddRequest, {

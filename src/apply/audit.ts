@@ -25,7 +25,7 @@ import {
 } from "../proto/index.ts";
 import type { AuthStore } from "../auth/index.ts";
 import { applyClusterRequest } from "./cluster-requests.ts";
-import { refuseClearPassword, Unsupported, v2Keys } from "./unsupported.ts";
+import { clearPasswordIn, refuseClearPassword, Unsupported, v2Keys } from "./unsupported.ts";
 
 /** The right members after the entry with this index and term. */
 export interface Correction {
@@ -52,6 +52,8 @@ export function isOfOlderRelease({ version, storageVersion }: Members): boolean 
  * Unsupported for content that quord would lose or could not apply.
  */
 export class Audit {
+  /** The last entry that a new member of quord could not apply; 0 if there is none. */
+  unsendableIndex = 0;
   readonly #stored: Stored;
   readonly #learnersMax: number;
   /** The members after the entries that were read, over a page file that is never written. */
@@ -116,11 +118,13 @@ export class Audit {
     if (field === REQUEST.v2 || field === REQUEST.clusterMemberAttrSet) {
       applyClusterRequest(this.#members, { field, body, store: false });
     }
+    const clear = clearPasswordIn(field, body);
+    if (clear !== undefined) this.unsendableIndex = index;
     if (index <= this.#stored.storedIndex) return;
     if (field === REQUEST.authUserDelete) {
       this.#deletedUsers.add(decodeMessage(api.AuthUserDeleteRequest, body).name);
     }
-    refuseClearPassword({ field, body, index }, (name) => this.#isUser(name));
+    if (clear !== undefined) refuseClearPassword(clear, index, (name) => this.#isUser(name));
   }
 
   #isUser(name: string): boolean {

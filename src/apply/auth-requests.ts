@@ -9,7 +9,7 @@ import {
   type Writer,
 } from "../proto/index.ts";
 import { type Applied, NOTHING, refuse } from "./applied.ts";
-import { refuseClearPassword } from "./unsupported.ts";
+import { clearPasswordIn, refuseClearPassword } from "./unsupported.ts";
 
 /** Makes a reply with a header; `fill` writes the other fields. */
 type Reply = (fill?: (w: Writer) => void) => Applied;
@@ -43,7 +43,8 @@ export class AuthRequests {
     const body = request.body.rest();
     if (request.field === REQUEST.authenticate) return this.#authenticate(body, index, reply);
     const isUser = (name: string) => this.#store.users.get(name) !== undefined;
-    refuseClearPassword({ field: request.field, body, index }, isUser);
+    const clear = clearPasswordIn(request.field, body);
+    if (clear !== undefined) refuseClearPassword(clear, index, isUser);
     const change = this.#changeOf(request.field, body);
     return change && this.#asRoot(request, change, reply);
   }

@@ -16,24 +16,33 @@ export function v2Keys(found: string): Unsupported {
   );
 }
 
+/** A request that sets a password without its hash. */
+export interface ClearPassword {
+  readonly name: string;
+  /** Whether the request adds the user. */
+  readonly isAdd: boolean;
+}
+
 /**
  * Before 3.5, etcd logged passwords in clear, and each member hashed them while it applied the
- * entry. That would block the event loop. Throws Unsupported if the request needs that hash.
+ * entry. That would block the event loop. Undefined for all other requests.
  */
-export function refuseClearPassword(
-  {
-    field,
-    body,
-    index,
-  }: { readonly field: number; readonly body: Uint8Array; readonly index: number },
-  isUser: (name: string) => boolean,
-): void {
+export function clearPasswordIn(field: number, body: Uint8Array): ClearPassword | undefined {
   const isAdd = field === REQUEST.authUserAdd;
-  if (!isAdd && field !== REQUEST.authUserChangePassword) return;
+  if (!isAdd && field !== REQUEST.authUserChangePassword) return undefined;
   const { name, password, hashedPassword } = isAdd
     ? decodeMessage(api.AuthUserAddRequest, body)
     : decodeMessage(api.AuthUserChangePasswordRequest, body);
-  if (password.length === 0 || hashedPassword.length > 0 || (isAdd && isUser(name))) return;
+  return password.length > 0 && hashedPassword.length === 0 ? { name, isAdd } : undefined;
+}
+
+/** Throws Unsupported, unless the entry fails before it needs the hash: it adds an existing user. */
+export function refuseClearPassword(
+  { name, isAdd }: ClearPassword,
+  index: number,
+  isUser: (name: string) => boolean,
+): void {
+  if (isAdd && isUser(name)) return;
   throw new Unsupported(
     `log entry ${index} sets a password in the form of etcd 3.4 and earlier, which quord cannot ` +
       "apply. Run this member with etcd, write any key, stop etcd, and start quord on its " +

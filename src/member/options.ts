@@ -59,6 +59,8 @@ export interface MemberOptions {
   readonly firstSequence: number;
   /** The index of the newest snapshot record of the log. */
   readonly snapshotIndex: number;
+  /** See `LogSnapshotterOptions`. */
+  readonly unsendableIndex?: number;
   readonly snapshotData: SnapshotData;
   /** This member was removed from the cluster: the process must stop. */
   readonly onRemoved?: () => void;

@@ -17,10 +17,12 @@ import { Auth, Cluster as ClusterApi, KV, Lease } from "../lib/api.ts";
 const WAIT_MS_MAX = 60_000;
 /** Longer than a leader takes to compare versions again. */
 const VERSION_LOOK_MS = 5_000;
+/** After its first snapshot, a leader no longer has the entries that a new member needs. */
+const SNAPSHOT_ENTRIES = 100;
 const LEASE = { ID: 7n, TTL: 3600n };
 const ROOT = { name: "root", password: "secret" };
 /** Without the strict check, a change of members need not wait until all were connected for 5 s. */
-const FLAGS = ["--snapshot-count=10", "--strict-reconfig-check=false"];
+const FLAGS = ["--strict-reconfig-check=false"];
 
 const SCENES: Readonly<Record<string, () => Promise<void>>> = {
   "a running cluster of 3.4 is refused": refuseRunning,
@@ -63,40 +65,41 @@ async function refuseLateFounders(): Promise<void> {
 
 async function moveStopped(old: Program): Promise<void> {
   const cluster = await grown(old);
+  await equalHashes(cluster);
   await restart(cluster.seats, "quord");
+  // The old log has the user's password in clear, which a new member could not apply.
+  assert.equal(await replaceOldest(cluster, "quord"), "snapshot");
   await expectWhole(cluster, "3.7");
   await expectLogIn(cluster);
   await cluster.stop();
 }
 
 async function thereAndBack(old: Program, version: string): Promise<void> {
-  const cluster = await grown(old);
+  const cluster = await grown(old, `--snapshot-count=${SNAPSHOT_ENTRIES}`);
   const { seats } = cluster;
   const step = async (text: string) => {
-    await write(cluster, 12);
+    await write(cluster, 1);
     await expectWhole(cluster, version);
     say(`  ${text}`);
   };
   // etcd only warns of this variable.
   process.env["ETCD_MAX_CLUSTER_VERSION"] = version;
-  for (const seat of seats.slice(0, 2)) await restart([seat], "quord");
-  await step("quord has two directories");
-  // After a restart a member has no entries before its snapshot, so a new member has to lead.
-  await cluster.lead(seats[2]!);
-  assert.equal(await replaceOldest(cluster, "quord"), "log");
-  await cluster.lead(seats[2]!);
+  for (const seat of seats) await restart([seat], "quord");
+  await step("quord has all directories");
   assert.equal(await replaceOldest(cluster, old), "log");
   await step("etcd joined by the log");
   await cluster.lead(seats[2]!);
-  await write(cluster, 5_100);
+  await write(cluster, SNAPSHOT_ENTRIES);
   assert.equal(await replaceOldest(cluster, "quord"), "snapshot");
   await step("quord joined by a snapshot of etcd");
   await cluster.lead(seats[2]!);
   assert.equal(await replaceOldest(cluster, old), "snapshot");
   await step("etcd joined by a snapshot of quord");
   await restart(seats, "quord");
+  await seats[0]!.client.call(Auth.method.userChangePassword, ROOT);
+  await write(cluster, SNAPSHOT_ENTRIES + 1);
   await replaceOldest(cluster, "quord");
-  await step("quord alone changed the members");
+  await step("quord alone made snapshots and changed the members");
   delete process.env["ETCD_MAX_CLUSTER_VERSION"];
   await restart([seats[0]!], "quord");
   await cluster.lead(seats[0]!);
@@ -111,9 +114,9 @@ async function thereAndBack(old: Program, version: string): Promise<void> {
 }
 
 /** Three voters with a user and a lease. Two joined as learners, if the release has learners. */
-async function grown(program: Program): Promise<Cluster> {
+async function grown(program: Program, ...flags: string[]): Promise<Cluster> {
   const programs = program === "etcd-3.3.25" ? [program, program, program] : [program];
-  const cluster = await Cluster.start({ programs, flags: FLAGS });
+  const cluster = await Cluster.start({ programs, flags: [...FLAGS, ...flags] });
   const { client } = cluster.seats[0]!;
   await client.call(Lease.method.leaseGrant, LEASE);
   await client.call(KV.method.put, { key: Buffer.from("leased"), lease: LEASE.ID });
@@ -149,9 +152,7 @@ async function restart(seats: readonly Seat[], program: Program): Promise<void> 
 async function write(cluster: Cluster, count: number): Promise<void> {
   const { client } = await cluster.leader();
   const put = () => eventually(() => client.call(KV.method.put, { key: Buffer.from("key") }));
-  for (let left = count; left > 0; left -= 300) {
-    await Promise.all(Array.from({ length: Math.min(left, 300) }, put));
-  }
+  await Promise.all(Array.from({ length: count }, put));
 }
 
 /** Each member has the version, all seats as voters, the user, the lease, and equal keys. */

@@ -32,6 +32,11 @@ export interface LogSnapshotterOptions {
   readonly logSize: LogSize;
   /** The index of the newest snapshot record of the log. */
   readonly snapshotIndex: number;
+  /**
+   * An entry of an old etcd that other members could not apply. The log is cut behind it as soon
+   * as possible, so that they get a snapshot instead.
+   */
+  readonly unsendableIndex?: number;
   readonly snapshotData: SnapshotData;
   readonly snapshotEntries: number;
   readonly snapshotBytes: number;
@@ -74,13 +79,14 @@ export class LogSnapshotter {
   }
 
   maybeSave(): void {
-    const { state, snapshotEntries, snapshotBytes, spawn } = this.#options;
+    const { state, snapshotEntries, snapshotBytes, spawn, unsendableIndex = 0 } = this.#options;
     const { appliedIndex, appliedTerm } = state;
     if (this.#saving !== undefined || appliedIndex === this.#snapshotIndex) return;
     // During a replay the members are those of a later entry. etcd 3.5 would start from them.
     if (appliedIndex < state.storedIndex) return;
     const isDue =
       state.wantsSnapshot ||
+      (this.#snapshotIndex < unsendableIndex && unsendableIndex <= appliedIndex) ||
       appliedIndex - this.#snapshotIndex > snapshotEntries ||
       this.#logged.bytesAfter(this.#snapshotIndex) > snapshotBytes;
     if (!isDue) return;
@@ -144,7 +150,9 @@ export class LogSnapshotter {
   #catchUpFrom(snapshotIndex: number): number {
     const { snapshotCatchUpEntries, snapshotCatchUpBytes, sentSnapshots } = this.#options;
     const within = this.#logged.indexWithin(snapshotCatchUpBytes);
-    const from = Math.min(snapshotIndex, Math.max(snapshotIndex - snapshotCatchUpEntries, within));
+    const { unsendableIndex = 0 } = this.#options;
+    const wanted = Math.max(snapshotIndex - snapshotCatchUpEntries, within, unsendableIndex);
+    const from = Math.min(snapshotIndex, wanted);
     const held = sentSnapshots.heldIndex;
     return this.#logged.bytesAfter(held) > HELD_BYTES_MAX ? from : Math.min(from, held);
   }

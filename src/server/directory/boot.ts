@@ -111,6 +111,7 @@ export async function bootIn(dir: DataDir, options: BootOptions, host: Host): Pr
     ports,
     firstSequence: (Math.floor(host.wallMs()) % 2 ** 40) * 256,
     snapshotIndex,
+    unsendableIndex: found.unsendableIndex,
     snapshotData: v2StoreJson,
     flush: options.flush,
     refusalOfRoot: options.refusalOfRoot,

@@ -46,6 +46,8 @@ interface Opened {
   readonly pageFile: PageFile;
   readonly db: Db;
   readonly state: State;
+  /** See `Audit`. */
+  readonly unsendableIndex: number;
 }
 
 /**
@@ -110,7 +112,7 @@ async function readState(
     const others = audit.latest.members.filter(({ id }) => id !== ids.memberId);
     if (!config.forceNewCluster) await checkPeers?.(others);
   }
-  return { parts, pageFile, db, state };
+  return { parts, pageFile, db, state, unsendableIndex: audit?.unsendableIndex ?? 0 };
 }
 
 /**
