@@ -6,4 +6,3 @@
 export { GrpcProxy } from "./grpc-proxy.ts";
 export { PROXIED_METHODS } from "./methods.ts";
 export { leadsBack, type Target, TcpGateway } from "./tcp-gateway.ts";
-export { verifier } from "./verifier.ts";

@@ -22,8 +22,6 @@ export interface Target {
   readonly port: number;
   readonly priority: number;
   readonly weight: number;
-  /** Rejects if the server at this address of the host is not to be trusted. */
-  readonly verify?: ((address: string) => Promise<void>) | undefined;
 }
 
 /** The addresses and the port on which a proxy listens. */
@@ -83,20 +81,16 @@ export class TcpGateway {
     this.#retrying.delete(target);
   }
 
-  /** The checks run for each connection, because a name may lead elsewhere than at the start. */
+  /** The check runs for each connection, because a name may lead elsewhere than at the start. */
   async #connect(target: Target): Promise<Socket> {
     const { listening, logger } = this.#options;
-    const { host, port, verify } = target;
+    const { host, port } = target;
     const found = await systemLookUp(host);
     if (found.some(({ address }) => leadsBack(address, port, listening))) {
       throw new Error("the endpoint is the gateway itself");
     }
     const socket = await dial({ host, port }, { timeoutMs: DIAL_MS, lookUp: async () => found });
     socket.on("error", () => socket.destroy());
-    await verify?.(socket.remoteAddress ?? host).catch((error: Error) => {
-      socket.destroy();
-      throw error;
-    });
     if (this.#inactive.delete(target))
       logger.info("activated", { address: joinHostPort(host, port) });
     return socket;

@@ -11,7 +11,7 @@ import {
 } from "../../cli/index.ts";
 import { parseEndpoint } from "../../client/index.ts";
 import { joinHostPort } from "../../net/index.ts";
-import { leadsBack, type Target, TcpGateway, verifier } from "../../proxy/index.ts";
+import { leadsBack, type Target, TcpGateway } from "../../proxy/index.ts";
 import { logRunning } from "../start-failure.ts";
 import { endpointFlags, findEndpoints } from "./endpoints.ts";
 import { addressesOf, openLog, openPort, runUntilSignal, splitHostPort } from "./process.ts";
@@ -22,7 +22,7 @@ const RETRY_MS_UNSET = 300_000;
 const gatewayFlags = {
   ...endpointFlags,
   "retry-delay": durationFlag("time between attempts to reach a member that has failed", 60_000),
-  "trusted-ca-file": stringFlag("use an https member only if these authorities vouch for it"),
+  "trusted-ca-file": stringFlag("no effect: clients check the certificates of members"),
 };
 
 export const startGateway: CommandBody<void> = command({
@@ -41,13 +41,16 @@ async function start(
 ): Promise<void> {
   const logger = openLog("info");
   logRunning(logger, argv);
-  const { "listen-addr": address, "trusted-ca-file": caFile, "discovery-srv": domain } = flags;
+  const { "listen-addr": address } = flags;
+  if (flags["trusted-ca-file"] !== "") {
+    logger.warn(
+      "--trusted-ca-file has no effect: TLS passes unread, and clients check the members",
+    );
+  }
   const targets = (await findEndpoints(flags, logger)).map(({ url, priority, weight }): Target => {
-    const { target, tls } = parseEndpoint(url);
+    const { target } = parseEndpoint(url);
     const place = splitHostPort(target) ?? refuse(`error parsing endpoint ${quoteText(target)}`);
-    const isChecked = caFile !== "" && tls === "required" && !flags["insecure-discovery"];
-    const verify = isChecked ? verifier({ ...place, caFile, domain }, logger) : undefined;
-    return { host: place.host || "localhost", port: place.port, priority, weight, verify };
+    return { host: place.host || "localhost", port: place.port, priority, weight };
   });
   const own = splitHostPort(address) ?? refuse(`failed to validate listen address: ${address}`);
   const listening = { addresses: await addressesOf(own.host), port: own.port };
