@@ -1,4 +1,5 @@
 import type { ClientCallOptions } from "../grpc/index.ts";
+import type { TlsTexts } from "../net/index.ts";
 import { CODE, codeName, type ErrorName, fail } from "../proto/index.ts";
 
 export const USER_AGENT = "grpc-node-quord/1.0";
@@ -63,15 +64,7 @@ export interface DialOptions {
   readonly tls: ClientTls | undefined;
 }
 
-/** Contents of PEM files. */
-export interface ClientTls {
-  readonly certificate?: string | undefined;
-  readonly key?: string | undefined;
-  /**
-   * Authorities that may sign the server's certificate. Undefined is Node's list; an empty list
-   * trusts no server.
-   */
-  readonly authorities?: string | readonly string[] | undefined;
+export interface ClientTls extends TlsTexts {
   /** The name the server's certificate must carry, when it is not the endpoint's host. */
   readonly serverName?: string | undefined;
   readonly unverified?: boolean | undefined;

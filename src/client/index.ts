@@ -19,7 +19,7 @@ export { lease } from "./lease.ts";
 export { isStaleToken } from "./login.ts";
 export { health, maintenance } from "./maintenance.ts";
 export { Mutex, SessionExpired } from "./mutex.ts";
-export { readTlsFiles } from "../net/index.ts";
+export { followTlsFiles, readTlsFiles } from "../net/index.ts";
 export { fetchPage } from "./page.ts";
 export {
   decodeEndpoint,

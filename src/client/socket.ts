@@ -1,14 +1,14 @@
 import type { Socket } from "node:net";
-import type { ConnectionOptions } from "node:tls";
+import type { TLSSocket } from "node:tls";
 import { errnoWord, networkErrorText } from "../base/index.ts";
 import {
+  type ClientSide,
+  clientSide,
   dial,
   dialInProcess,
   endText,
   handshake,
   proxyFor,
-  serverProblem,
-  systemAuthorities,
   tlsText,
 } from "../net/index.ts";
 import type { Address } from "./endpoint.ts";
@@ -57,10 +57,14 @@ async function secured(
   limits: SocketOptions,
 ): Promise<Socket> {
   const { protocol = "h2" } = limits;
-  const options = { ...tlsOptions(address, tls), ALPNProtocols: [protocol] };
-  const socket = await handshake(raw, options, limits).catch((error: Error) => {
-    throw handshakeError(error, tls.authorities?.length === 0 ? NO_AUTHORITY : "");
-  });
+  const host = tls.serverName ?? hostOf(address);
+  let socket: TLSSocket;
+  try {
+    socket = await handshake(raw, sideOf(tls), { ...limits, host, protocol });
+  } catch (error) {
+    raw.destroy();
+    throw handshakeError(error as Error, tls.authorities?.length === 0 ? NO_AUTHORITY : "");
+  }
   if (protocol !== "h2" || socket.alpnProtocol === "h2") return socket;
   socket.destroy();
   throw handshakeError(new Error("credentials: cannot check peer: missing selected ALPN property"));
@@ -74,24 +78,18 @@ function handshakeError(error: NodeJS.ErrnoException, hint = ""): Error {
   return new Error(`transport: authentication handshake failed: ${why}`);
 }
 
-function tlsOptions(address: Address, tls: ClientTls): ConnectionOptions {
-  // The name of a socket may end in a port, as in `unixs://localhost:2379`.
-  const host = address.socket
-    ? address.serverName.replace(/:[^:]*$/, "")
-    : hostAndPort(address.target).host;
-  const options: ConnectionOptions = {
-    rejectUnauthorized: tls.unverified !== true,
-    host: tls.serverName ?? host,
-    checkServerIdentity: serverProblem,
-  };
-  if (tls.certificate !== undefined) options.cert = tls.certificate;
-  if (tls.key !== undefined) options.key = tls.key;
-  if (tls.authorities !== undefined) {
-    options.ca = [tls.authorities].flat();
-    // As in Go, a certificate in the file is trusted even if another authority signed it.
-    options.allowPartialTrustChain = true;
-  } else if (tls.unverified !== true) options.ca = systemAuthorities();
-  return options;
+/** The name of a socket may end in a port, as in `unixs://localhost:2379`. */
+function hostOf({ socket, serverName, target }: Address): string {
+  return socket ? serverName.replace(/:[^:]*$/, "") : hostAndPort(target).host;
+}
+
+const sides = new WeakMap<ClientTls, ClientSide>();
+
+/** Parses the texts once for all connections. */
+function sideOf(tls: ClientTls): ClientSide {
+  const side = sides.get(tls) ?? clientSide(tls);
+  sides.set(tls, side);
+  return side;
 }
 
 /** Throws with Go's text. */

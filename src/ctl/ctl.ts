@@ -17,6 +17,7 @@ import type {
   ConnectionInfo,
   FailedAttempt,
 } from "../client/index.ts";
+import type { Reloaded } from "../net/index.ts";
 import { applyEnvironment, variableOf } from "./environment.ts";
 import { type GlobalFlags, globalFlags } from "./global-flags.ts";
 import { logLine } from "./log-line.ts";
@@ -188,10 +189,10 @@ export class Ctl {
     const report = failureReport(targets[0]!, options.logger ?? "etcd-client");
     const client = new Client({
       endpoints: targets,
-      dial,
+      dial: (endpoint, limits) => dial(endpoint, { ...limits, tls: tls?.current() }),
       ...credentials,
       ...this.#limits(status),
-      tls,
+      tls: undefined,
       onFailedAttempt: options.isQuiet ? undefined : (attempt) => this.err(report(attempt)),
     });
     const deadline = Deadline.within(client.dialTimeoutMs);
@@ -263,13 +264,15 @@ interface Credentials {
   readonly token?: string;
 }
 
-async function tlsOf(access: Access): Promise<ClientTls | undefined> {
+/** Each connection uses the newest files, since a watch or a lock may outlive a certificate. */
+async function tlsOf(access: Access): Promise<Reloaded<ClientTls> | undefined> {
   const { cert, key, cacert, isPlain, domain = "", unverified = false } = access;
   if (cert + key + cacert + domain === "" && isPlain && !unverified) return undefined;
-  const { readTlsFiles } = await import("../client/index.ts");
+  const { followTlsFiles } = await import("../client/index.ts");
   try {
-    const files = readTlsFiles({ certFile: cert, keyFile: key, caFile: cacert });
-    return { ...files, serverName: domain === "" ? undefined : domain, unverified };
+    const files = { certFile: cert, keyFile: key, caFile: cacert };
+    const serverName = domain === "" ? undefined : domain;
+    return followTlsFiles(files, (texts) => ({ ...texts, serverName, unverified }));
   } catch (error) {
     throw new Exit(EXIT.badArgs, systemErrorText(error as Error));
   }

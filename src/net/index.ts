@@ -9,10 +9,9 @@ export {
   plainAddress,
   shortAddress,
 } from "./addresses.ts";
-export { crypto } from "./late-modules.ts";
-export { readFile, readPem } from "./pem.ts";
+export { crypto } from "../x509/index.ts";
 export { dial, type DialOptions, type Place } from "./dial.ts";
-export { handshake } from "./handshake.ts";
+export { type ClientSide, clientSide, handshake } from "./handshake.ts";
 export { type Proxy, proxyFor } from "./proxy.ts";
 export { keepAlive } from "./keep-alive.ts";
 export { ipv4First, type LookUp, systemLookUp } from "./look-up.ts";
@@ -31,11 +30,16 @@ export { destroyAfter } from "./linger.ts";
 export { dialInProcess, listenInProcess } from "./in-process.ts";
 export { type Acceptor, Port } from "./port.ts";
 export { whyUrlsDiffer } from "./same-urls.ts";
-export { selfSign, type SelfSigned } from "./self-signed.ts";
 export { tlsText } from "./tls-text.ts";
 export { cleanPath, escapeHtml, redirection } from "./go-mux.ts";
-export { commonNameOf, serverProblem } from "./host-names.ts";
 export { Reloaded } from "./reloaded.ts";
-export { authoritiesIn, readTlsFiles, systemAuthorities } from "./tls-files.ts";
+export {
+  followTlsFiles,
+  readFile,
+  readPem,
+  readTlsFiles,
+  tlsFilesProblem,
+  type TlsTexts,
+} from "./tls-files.ts";
 export { TlsIdentity, type TlsSettings } from "./tls-identity.ts";
 export { type TlsClient, tlsClientOf, tlsServer } from "./tls-server.ts";

@@ -1,7 +1,7 @@
 /**
  * The things that a TLS server needs and that Node's typed interface lacks. `tls.Server`
- * would hide two of them, but it cannot take a finished context or trust an intermediate authority.
- * If a release of Node drops one, the function throws: no client gets in unverified.
+ * would hide one of them, but it cannot take a finished context. If a release of Node drops one,
+ * the function throws.
  */
 import { writeSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -10,16 +10,10 @@ import type { TLSSocket } from "node:tls";
 interface Internals {
   /** Null when the socket is closed. */
   readonly _handle: { readonly fd: number; readStart(): void; readStop(): void } | null;
-  readonly ssl: { verifyError(): NodeJS.ErrnoException | null };
   _releaseControl(): void;
 }
 
 const internals = (socket: Socket): Internals => socket as unknown as Internals;
-
-/** Why OpenSSL does not trust the other side's certificate; undefined if it does. */
-export function verifyError(socket: TLSSocket): NodeJS.ErrnoException | undefined {
-  return internals(socket).ssl.verifyError() ?? undefined;
-}
 
 /** Makes the socket emit all errors. Without this call, Node drops those after the handshake. */
 export function emitAllErrors(socket: TLSSocket): void {

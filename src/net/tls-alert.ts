@@ -15,7 +15,12 @@ import type { TLSSocket } from "node:tls";
 import { writeBelowTls } from "./node-internals.ts";
 
 /** RFC 8446 §6. */
-export const ALERT = { badCertificate: 42, certificateExpired: 45, unknownCa: 48 } as const;
+export const ALERT = {
+  badCertificate: 42,
+  certificateExpired: 45,
+  unknownCa: 48,
+  decodeError: 50,
+} as const;
 const FATAL = 2;
 const CONTENT = { alert: 21, applicationData: 23 } as const;
 const IV_BYTES = 12;

@@ -1,96 +1,163 @@
-/** Reads the files of TLS: once for a command, and again after each change for a member. */
-import { checkKeyPair, readAuthorities } from "./certificates.ts";
-import { tls } from "./late-modules.ts";
+/** Reads the files of TLS, and reads them again after each change. */
+import { readFileSync } from "node:fs";
+import { systemErrorText } from "../base/index.ts";
+import {
+  chainProblem,
+  checkComplete,
+  decodePem,
+  type KeyPair,
+  parseAuthorities,
+  parseCertificate,
+  parseKeyPair,
+  pemBlocks,
+  pemText,
+  type Pool,
+  type Purpose,
+  revokedSerials,
+} from "../x509/index.ts";
 import type { Lines } from "./lines.ts";
-import { checkComplete, readFile, readPem } from "./pem.ts";
 import { Reloaded } from "./reloaded.ts";
-import { revokedSerials } from "./revocation.ts";
+import { systemAuthorities } from "./system-authorities.ts";
+import { newContext } from "./tls-context.ts";
 
-export interface KeyPair {
-  readonly cert: Buffer;
-  readonly key: Buffer;
-}
-
-/** Reads a certificate and its key. Throws if one is missing or if they do not belong together. */
-function readKeyPair(certFile: string, keyFile: string): KeyPair {
-  if (certFile === "" || keyFile === "") {
-    throw new Error(
-      `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`,
-    );
-  }
-  const [cert, key] = [readPem(certFile), readPem(keyFile)];
-  checkKeyPair(cert, key);
-  return { cert, key };
-}
-
-/**
- * Reads the files of a client that is not a member, as PEM. An empty text means no file. Throws
- * with etcd's texts if a file is invalid.
- */
-export function readTlsFiles(files: {
+/** Paths. An empty text means no file. */
+interface PairFiles {
   readonly certFile: string;
   readonly keyFile: string;
+}
+
+interface TlsFiles extends PairFiles {
   readonly caFile: string;
-}): { certificate?: string; key?: string; authorities?: readonly string[] } {
+}
+
+/** Contents of PEM files. */
+export interface TlsTexts {
+  readonly certificate?: string | undefined;
+  readonly key?: string | undefined;
+  /** Undefined means the system's authorities; an empty list trusts no server. */
+  readonly authorities?: string | readonly string[] | undefined;
+}
+
+/** A reload also refuses files that look half written, since it has older contents to keep. */
+interface Occasion {
+  readonly isReload: boolean;
+}
+
+const FIRST: Occasion = { isReload: false };
+
+/** Reads the files of a client that is not a member. Throws with etcd's texts if one is invalid. */
+export function readTlsFiles(files: TlsFiles, occasion = FIRST): TlsTexts {
   const { certFile, keyFile, caFile } = files;
-  const pair = certFile + keyFile === "" ? undefined : readKeyPair(certFile, keyFile);
+  const pair = certFile + keyFile === "" ? undefined : readKeyPair(files, occasion);
+  const roots = caFile === "" ? undefined : readAuthorities(caFile, occasion);
   return {
-    ...(pair && { certificate: pair.cert.toString(), key: pair.key.toString() }),
-    ...(caFile !== "" && { authorities: readAuthorities(readPem(caFile)) }),
+    ...(pair && { certificate: pair.cert, key: pair.key }),
+    ...(roots && { authorities: roots.certificates.map(({ der }) => pemText(der)) }),
   };
 }
 
 /**
- * The authorities that the operating system trusts, as Go uses them, and those in
- * `NODE_EXTRA_CA_CERTS`. Undefined if the system has none: then Node's own list counts.
+ * The same for a client that may outlive its certificate. `complete` turns each version of the
+ * files into the client's settings, and may refuse a version by throwing.
  */
-export function systemAuthorities(): string[] | undefined {
-  const system = tls().getCACertificates("system");
-  return system.length === 0 ? undefined : [...system, ...tls().getCACertificates("extra")];
+export function followTlsFiles<T extends object>(
+  files: TlsFiles,
+  complete: (texts: TlsTexts) => T,
+  lines?: Lines,
+): Reloaded<T> {
+  const followed = new Reloaded({
+    files: [files.certFile, files.keyFile, files.caFile].filter(Boolean),
+    load: (occasion) => complete(readTlsFiles(files, occasion)),
+    lines,
+  });
+  followed.current();
+  return followed;
+}
+
+/**
+ * Why the files cannot be used, or why the authorities in `caFile` (or else the system's) would not
+ * accept the certificate now; undefined if they would.
+ */
+export function tlsFilesProblem(files: TlsFiles, purpose: Purpose): string | undefined {
+  try {
+    const pair = readKeyPair(files, FIRST);
+    const roots = files.caFile === "" ? systemAuthorities() : readAuthorities(files.caFile, FIRST);
+    const sent = pemBlocks(pair.cert).map(({ der }) => parseCertificate(der));
+    const problem = chainProblem(sent, { ...purpose, roots, nowMs: Date.now() });
+    if (problem === undefined) checkWithOpenSsl(pair);
+    return problem;
+  } catch (error) {
+    return systemErrorText(error as Error);
+  }
 }
 
 /** A certificate with its key; undefined if both paths are empty. */
 export function keyPairIn(
-  { certFile, keyFile }: { readonly certFile: string; readonly keyFile: string },
+  pair: PairFiles,
   lines: Lines | undefined,
 ): Reloaded<KeyPair> | undefined {
-  if (certFile + keyFile === "") return undefined;
-  return new Reloaded({
-    files: [certFile, keyFile],
-    lines,
-    load: ({ isReload }) => {
-      const pair = readKeyPair(certFile, keyFile);
-      if (!isReload) return pair;
-      checkComplete(pair.cert);
-      // OpenSSL has rules of its own, for example on the size of keys.
-      tls().createSecureContext({ ...pair, ca: [] });
-      return pair;
-    },
-  });
+  if (pair.certFile + pair.keyFile === "") return undefined;
+  const files = [pair.certFile, pair.keyFile];
+  return new Reloaded({ files, lines, load: (occasion) => readKeyPair(pair, occasion) });
 }
 
-/** The certificates of trusted authorities, as PEM; undefined if the path is empty. */
-export function authoritiesIn(
-  file: string,
-  lines: Lines | undefined,
-): Reloaded<string[]> | undefined {
+/** The certificates of trusted authorities; undefined if the path is empty. */
+export function authoritiesIn(file: string, lines: Lines | undefined): Reloaded<Pool> | undefined {
   if (file === "") return undefined;
   return new Reloaded({
     files: [file],
     lines,
-    load: ({ isReload }) => {
-      const pem = readPem(file);
-      if (isReload) checkComplete(pem);
-      return readAuthorities(pem);
-    },
+    load: (occasion) => readAuthorities(file, occasion),
   });
 }
 
-/** The serial numbers on a revocation list; undefined if the path is empty. */
+/** The serial numbers on the revocation lists of a file; undefined if the path is empty. */
 export function revocationsIn(
   file: string,
   lines: Lines | undefined,
 ): Reloaded<Set<string>> | undefined {
   if (file === "") return undefined;
   return new Reloaded({ files: [file], lines, load: () => revokedSerials(readFile(file)) });
+}
+
+function readKeyPair({ certFile, keyFile }: PairFiles, { isReload }: Occasion): KeyPair {
+  if (certFile === "" || keyFile === "") {
+    throw new Error(
+      `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`,
+    );
+  }
+  const [cert, key] = [readText(certFile), readText(keyFile)];
+  const pair = parseKeyPair({ cert, key });
+  if (isReload) {
+    checkComplete(cert);
+    checkWithOpenSsl(pair);
+  }
+  return pair;
+}
+
+/** OpenSSL has rules of its own on the certificates that it shows, such as the size of keys. */
+function checkWithOpenSsl(pair: KeyPair): void {
+  newContext({ side: "client", pair });
+}
+
+function readAuthorities(file: string, { isReload }: Occasion): Pool {
+  const pem = readText(file);
+  if (isReload) checkComplete(pem);
+  return parseAuthorities(pem);
+}
+
+const readText = (file: string): string => decodePem(readFile(file));
+
+/** Reads a PEM file, however an editor has saved it. Throws the system's error with the path. */
+export function readPem(file: string): Buffer {
+  return Buffer.from(readText(file));
+}
+
+/** Reads a file. Throws the system's error with the path. */
+export function readFile(file: string): Buffer {
+  try {
+    return readFileSync(file);
+  } catch (error) {
+    throw Object.assign(error as Error, { path: file });
+  }
 }

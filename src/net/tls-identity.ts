@@ -1,18 +1,20 @@
-import type {
-  ConnectionOptions,
-  PeerCertificate,
-  SecureContext,
-  SecureVersion,
-  TLSSocketOptions,
-} from "node:tls";
+import type { SecureContext, SecureVersion, TLSSocketOptions } from "node:tls";
 import { systemErrorText } from "../base/index.ts";
+import {
+  type Certificate,
+  hostProblem,
+  type KeyPair,
+  type Pool,
+  type Roots,
+} from "../x509/index.ts";
 import { ciphersOf } from "./cipher-suites.ts";
-import { commonNameOf, hostProblem, serverProblem } from "./host-names.ts";
-import { crypto, tls } from "./late-modules.ts";
+import type { ClientSide } from "./handshake.ts";
 import type { Lines } from "./lines.ts";
 import type { Reloaded } from "./reloaded.ts";
-import { normalSerial } from "./revocation.ts";
-import { authoritiesIn, type KeyPair, keyPairIn, revocationsIn } from "./tls-files.ts";
+import { systemAuthorities } from "./system-authorities.ts";
+import { type ContextOptions, newContext } from "./tls-context.ts";
+import { authoritiesIn, keyPairIn, revocationsIn } from "./tls-files.ts";
+import type { Trust } from "./tls-verdict.ts";
 
 /**
  * Files and rules for TLS with clients, or with other members (etcd: `transport.TLSInfo`). An empty
@@ -27,7 +29,7 @@ export interface TlsSettings {
   readonly trustedCaFile: string;
   /** Clients must send a certificate. This is also so with `trustedCaFile`. */
   readonly clientCertAuth: boolean;
-  /** The revocation list, in DER or PEM. */
+  /** Revocation lists, in DER or PEM. */
   readonly crlFile: string;
   /** Common names and hosts. The other side's certificate must have one of them. */
   readonly allowedNames: readonly string[];
@@ -52,6 +54,7 @@ export class TlsIdentity {
   readonly settings: TlsSettings;
   readonly #served: Context;
   readonly #shown: Context;
+  readonly #authorities: Reloaded<Pool> | undefined;
   readonly #revoked: Reloaded<Set<string>> | undefined;
 
   /** Reads no file yet. `lines` hears of files that have changed. */
@@ -59,11 +62,11 @@ export class TlsIdentity {
     this.settings = settings;
     const { clientCertFile: certFile, clientKeyFile: keyFile } = settings;
     const authorities = authoritiesIn(settings.trustedCaFile, lines);
-    this.#served = new Context(settings, keyPairIn(settings, lines), authorities);
-    this.#shown =
-      certFile === ""
-        ? this.#served
-        : new Context(settings, keyPairIn({ certFile, keyFile }, lines), authorities);
+    const served = keyPairIn(settings, lines);
+    const shown = certFile === "" ? served : keyPairIn({ certFile, keyFile }, lines);
+    this.#served = new Context({ side: "server", settings, pair: served, authorities });
+    this.#shown = new Context({ side: "client", settings, pair: shown, authorities });
+    this.#authorities = authorities;
     this.#revoked = revocationsIn(settings.crlFile, lines);
   }
 
@@ -91,6 +94,8 @@ export class TlsIdentity {
     this.#shown.check();
     // Loads the list now, so that there is a good one to keep if the file is damaged later.
     this.#revocation([]);
+    // Reading the system's authorities takes too long for a member that serves.
+    if (this.hasCertificate && this.demandsCertificates) this.#roots();
   }
 
   #checkSettings(): void {
@@ -117,101 +122,93 @@ export class TlsIdentity {
       isServer: true,
       secureContext: this.#served.current(),
       requestCert: this.demandsCertificates,
+      // Outside of `tls.Server`, this refuses only a client that sends no certificate.
       rejectUnauthorized: this.demandsCertificates,
     };
   }
 
-  /** The options for `tls.connect`, without the address. Throws if `check` would. */
-  client(): ConnectionOptions {
+  /** The rules for the certificates of clients. Throws if `check` would. */
+  trustInClients(): Trust {
     return {
-      secureContext: this.#shown.current(),
-      rejectUnauthorized: !this.settings.trustsAnybody,
-      checkServerIdentity: (host, certificate) =>
-        serverProblem(host, certificate) ?? this.objection(certificate, [certificate.serialNumber]),
+      roots: this.#roots(),
+      leafProblem: (leaf) => this.#leafProblem(leaf),
+      sentProblem: this.#revoked && ((sent) => this.#revocation(sent)),
     };
   }
 
-  /**
-   * Why a certificate is refused although a trusted authority has signed it; undefined if it is
-   * accepted. `serials` are the hexadecimal serial numbers that must not be revoked.
-   */
-  objection(certificate: PeerCertificate, serials: Iterable<string>): Error | undefined {
-    if (this.#isAllowed(certificate)) return this.#revocation(serials);
-    return new Error("client certificate authentication failed");
+  /** This side of a connection to a server. Throws if `check` would. */
+  client(): ClientSide {
+    const secureContext = this.#shown.current();
+    if (this.settings.trustsAnybody) return { secureContext, trust: "anybody" };
+    return {
+      secureContext,
+      trust: { roots: this.#roots(), leafProblem: (leaf) => this.#leafProblem(leaf) },
+    };
   }
 
-  #revocation(serials: Iterable<string>): Error | undefined {
-    if (this.#revoked === undefined) return undefined;
+  #roots(): Roots {
+    return this.#authorities?.current() ?? systemAuthorities();
+  }
+
+  #leafProblem(leaf: Certificate): string | undefined {
+    return this.#isAllowed(leaf)
+      ? this.#revocation([leaf])
+      : "client certificate authentication failed";
+  }
+
+  #revocation(certificates: readonly Certificate[]): string | undefined {
     try {
-      const revoked = this.#revoked.current();
-      const serial = Array.from(serials, normalSerial).find((one) => revoked.has(one));
-      if (serial === undefined) return undefined;
-      return new Error(`transport: certificate serial ${serial} revoked`);
+      const revoked = this.#revoked?.current();
+      const found = certificates.find(({ serial }) => revoked?.has(serial));
+      return found && `transport: certificate serial ${found.serial} revoked`;
     } catch (error) {
-      return new Error(systemErrorText(error as Error));
+      return systemErrorText(error as Error);
     }
   }
 
-  #isAllowed(certificate: PeerCertificate): boolean {
+  #isAllowed(leaf: Certificate): boolean {
     const { allowedNames, allowedHosts } = this.settings;
     if (allowedHosts.length > 0) {
-      return allowedHosts.some((host) => hostProblem(host, certificate) === undefined);
+      return allowedHosts.some((host) => hostProblem(leaf, host) === undefined);
     }
-    return allowedNames.length === 0 || allowedNames.includes(commonNameOf(certificate));
+    return allowedNames.length === 0 || allowedNames.includes(leaf.subject.commonName);
   }
 }
 
-/** One context of OpenSSL for all connections until a file changes: making one takes 0.7 ms. */
-class Context {
-  readonly #settings: TlsSettings;
-  readonly #pair: Reloaded<KeyPair> | undefined;
-  readonly #authorities: Reloaded<string[]> | undefined;
-  #made: (Contents & { readonly context: SecureContext }) | undefined;
+interface Sources extends Pick<ContextOptions, "side"> {
+  readonly settings: TlsSettings;
+  readonly pair: Reloaded<KeyPair> | undefined;
+  readonly authorities: Reloaded<Pool> | undefined;
+}
 
-  constructor(
-    settings: TlsSettings,
-    pair: Reloaded<KeyPair> | undefined,
-    authorities: Reloaded<string[]> | undefined,
-  ) {
-    this.#settings = settings;
-    this.#pair = pair;
-    this.#authorities = authorities;
+/** One context of OpenSSL for all connections until a file changes. */
+class Context {
+  readonly #sources: Sources;
+  #made: (ContextOptions & { readonly context: SecureContext }) | undefined;
+
+  constructor(sources: Sources) {
+    this.#sources = sources;
   }
 
   /** Throws if a file is invalid. Without files it does not load Node's TLS. */
   check(): void {
-    if ((this.#pair ?? this.#authorities) !== undefined) this.current();
+    if ((this.#sources.pair ?? this.#sources.authorities) !== undefined) this.current();
   }
 
   current(): SecureContext {
-    const [pair, ca] = [this.#pair?.current(), this.#authorities?.current()];
-    if (this.#made === undefined || this.#made.pair !== pair || this.#made.ca !== ca) {
-      this.#made = { pair, ca, context: newContext(this.#settings, { pair, ca }) };
+    const { side, settings } = this.#sources;
+    const pair = this.#sources.pair?.current();
+    const authorities = this.#sources.authorities?.current();
+    if (
+      this.#made === undefined ||
+      this.#made.pair !== pair ||
+      this.#made.authorities !== authorities
+    ) {
+      const { minVersion, maxVersion } = settings;
+      const ciphers = ciphersOf(settings.cipherSuites);
+      const options = { side, pair, authorities, ciphers, minVersion, maxVersion };
+      this.#made = { ...options, context: newContext(options) };
     }
     return this.#made.context;
   }
-}
-
-interface Contents {
-  readonly pair: KeyPair | undefined;
-  /** An empty list trusts no certificate. Without a list, Node uses its own authorities. */
-  readonly ca: string[] | undefined;
-}
-
-function newContext(settings: TlsSettings, { pair, ca }: Contents): SecureContext {
-  const { SSL_OP_NO_RENEGOTIATION, SSL_OP_NO_TICKET } = crypto().constants;
-  return tls().createSecureContext({
-    ...pair,
-    ca,
-    // As in Go, a certificate in the file is trusted even if another authority signed it.
-    allowPartialTrustChain: ca !== undefined,
-    minVersion: settings.minVersion,
-    maxVersion: settings.maxVersion,
-    ciphers: ciphersOf(settings.cipherSuites),
-    honorCipherOrder: true,
-    // A client that resumes a session shows no chain, which may have expired or been revoked since.
-    // A client that renegotiates gets a handshake without waiting in line.
-    secureOptions: SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION,
-    sessionIdContext: "quord",
-  });
 }

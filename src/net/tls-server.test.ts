@@ -8,6 +8,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from "node:tls";
 import { freshDir } from "../../test/lib/processes.ts";
 import {
+  clientSide,
+  dial as dialPlace,
   handshake,
   Listener,
   TlsIdentity,
@@ -57,7 +59,11 @@ async function listen(more: Partial<TlsSettings> = {}, timeoutMs = 10_000) {
   const place = { host: "127.0.0.1", port: listener.port };
   const dial = (options: ConnectionOptions): TLSSocket =>
     connectTls({ ...place, ALPNProtocols: ["h2"], ...options }).on("error", () => {});
-  return { place, identity, write, errors, dial };
+  const dialAs = (member: TlsIdentity): Promise<TLSSocket> =>
+    dialPlace(place, { timeoutMs }).then((raw) =>
+      handshake(raw, member.client(), { host: place.host, protocol: "h2", timeoutMs }),
+    );
+  return { place, identity, write, errors, dial, dialAs };
 }
 
 function as(who: "peer" | "other" | "stranger"): ConnectionOptions {
@@ -99,38 +105,39 @@ test("a client whose certificate is refused gets an alert, with every kind of re
 
 test("a server whose certificate is refused gets an alert", async () => {
   const { place, errors } = await listen();
-  for (const [options, code] of [
-    [{ ca: CERTIFICATES["stranger.crt"] }, /^(UNABLE_TO_|SELF_SIGNED_)/],
-    [{ ca: CERTIFICATES["ca.crt"], servername: "elsewhere" }, /ALTNAME/],
+  for (const [ca, host, problem] of [
+    ["stranger.crt", "localhost", /signed by unknown authority/],
+    ["ca.crt", "elsewhere", /valid for localhost, not elsewhere/],
   ] as const) {
     const raw = connect(place);
     await once(raw, "connect");
-    await assert.rejects(handshake(raw, options, { timeoutMs: 60_000 }), { code });
+    const side = clientSide({ authorities: String(CERTIFICATES[ca]) });
+    await assert.rejects(handshake(raw, side, { host, timeoutMs: 60_000 }), problem);
     while (errors.length === 0) await sleep(5);
     assert.deepEqual(errors.splice(0), ["remote error: tls: bad certificate"]);
   }
 });
 
 test("one context serves all connections until certificate and key have both changed", async () => {
-  const { identity, write, errors, dial } = await listen();
+  const { identity, write, errors, dialAs } = await listen();
   const { secureContext } = identity.server();
   write("cert", CERTIFICATES["other.crt"]);
   assert.equal(identity.server().secureContext, secureContext);
   assert.deepEqual(errors, ["tls: private key does not match public key"]);
   write("key", CERTIFICATES["other.key"]);
-  const socket = dial(identity.client());
+  const socket = await dialAs(identity);
   assert.equal(await ask(socket), "other.quord");
   assert.equal(socket.getPeerCertificate().subject.CN, "other.quord");
 });
 
 test("new authorities count for incoming and outgoing connections; open ones go on", async () => {
-  const [{ identity, write, dial }, other] = [await listen(), await listen()];
-  const open = dial(identity.client());
+  const [{ identity, write, dial, dialAs }, other] = [await listen(), await listen()];
+  const open = await dialAs(identity);
   assert.equal(await ask(open), "peer.quord");
   write("ca", CERTIFICATES["stranger.crt"]);
   assert.equal(await ask(dial(as("stranger"))), "stranger.quord");
   assert.equal(await ask(dial(as("peer"))), "refused");
-  assert.equal(await ask(other.dial(identity.client())), "refused");
+  await assert.rejects(other.dialAs(identity), /unknown authority/);
   assert.equal(await ask(open), "peer.quord");
 });
 
@@ -162,9 +169,9 @@ test("a member does not connect to a server whose certificate is revoked", async
   const [member, server] = [await listen(), await listen()];
   server.write("cert", CERTIFICATES["other.crt"]);
   server.write("key", CERTIFICATES["other.key"]);
-  assert.equal(await ask(server.dial(member.identity.client())), "peer.quord");
+  assert.equal(await ask(await server.dialAs(member.identity)), "peer.quord");
   member.write("crl", CERTIFICATES["crl.der"]);
-  assert.equal(await ask(server.dial(member.identity.client())), "refused");
+  await assert.rejects(server.dialAs(member.identity), /revoked/);
 });
 
 test("a handshake that never begins or never ends is closed (CVE-2026-73500)", async () => {

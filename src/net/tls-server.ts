@@ -1,18 +1,17 @@
 /** TLS of a listener: runs the handshakes, judges the clients' certificates, and logs refusals. */
-import type { X509Certificate } from "node:crypto";
 import type { Socket } from "node:net";
 import type { TLSSocket, TLSSocketOptions } from "node:tls";
+import { type Certificate, ipText } from "../x509/index.ts";
 import { endText, plainAddress } from "./addresses.ts";
+import { addressProblem } from "./client-address.ts";
 import { HandshakeLine } from "./handshake-line.ts";
-import { type CertificateNames, clientProblem, commonNameOf, namesOf } from "./host-names.ts";
 import type { Lines } from "./lines.ts";
 import type { Protocol, Secure } from "./listener.ts";
-import { verifyError } from "./node-internals.ts";
 import { carriedBy } from "./reset.ts";
 import { ServerHandshake } from "./server-handshake.ts";
-import { ALERT, type SendAlert } from "./tls-alert.ts";
+import type { SendAlert } from "./tls-alert.ts";
 import type { TlsIdentity } from "./tls-identity.ts";
-import { NO_CERTIFICATE, verifyAlert, verifyText } from "./tls-text.ts";
+import { verdictOn } from "./tls-verdict.ts";
 
 /** Limit of a handshake (etcd: `tlsHandshakeTimeout`). */
 const HANDSHAKE_MS = 10_000;
@@ -40,8 +39,8 @@ export interface TlsClient {
 interface Refusal {
   /** In Go's words. "EOF" means that the client has left without a word, as port scanners do. */
   readonly reason: string;
-  /** The names in the certificate, if an authority vouches for them. */
-  readonly names?: CertificateNames;
+  /** The client's certificate, if an authority vouches for it. */
+  readonly leaf?: Certificate;
 }
 
 const clients = new WeakMap<Socket, TlsClient>();
@@ -60,12 +59,15 @@ export function tlsServer(options: TlsServerOptions): Secure {
   const socketOptions = (): TLSSocketOptions => ({ ...identity.server(), ...alpn });
   return (raw, head, admit) => {
     const { remoteAddress, remotePort } = raw;
-    const refuse = ({ reason, names }: Refusal, socket: TLSSocket | undefined): void => {
+    const refuse = ({ reason, leaf }: Refusal, socket: TLSSocket | undefined): void => {
       socket?.destroy();
       lines[reason === "EOF" ? "debug" : "warn"](`rejected connection on ${endpoint} endpoint`, {
         "remote-addr": endText(remoteAddress, remotePort),
         "server-name": socket?.servername || "",
-        ...(names && { "ip-addresses": names.addresses, "dns-names": names.dns }),
+        ...(leaf && {
+          "ip-addresses": leaf.names?.addresses.map(ipText) ?? [],
+          "dns-names": leaf.names?.dns ?? [],
+        }),
         error: reason,
       });
     };
@@ -102,27 +104,13 @@ async function judge(
   { identity, checksAddresses }: TlsServerOptions,
 ): Promise<TlsClient | Refusal> {
   if (!identity.demandsCertificates) return { commonName: undefined };
-  const distrust = verifyError(socket);
-  if (distrust !== undefined) {
-    const { code = "" } = distrust;
-    endWithAlert(verifyAlert(code));
-    return { reason: verifyText(code) };
+  const verdict = verdictOn(socket, identity.trustInClients(), { usage: "client" });
+  if (verdict.kind === "refused") {
+    endWithAlert(verdict.alert);
+    return verdict;
   }
-  const chain = socket.getPeerX509Certificate();
-  if (chain === undefined) return { reason: NO_CERTIFICATE };
-  const certificate = chain.toLegacyObject();
-  let problem = identity.objection(certificate, serialsOf(chain));
-  if (problem !== undefined) endWithAlert(ALERT.badCertificate);
-  else if (checksAddresses) problem = await clientProblem(address, certificate);
-  if (problem !== undefined) return { reason: problem.message, names: namesOf(certificate) };
-  return { commonName: identity.settings.clientCertAuth ? commonNameOf(certificate) : undefined };
-}
-
-/** The serial numbers of all certificates that the client has sent. */
-function* serialsOf(first: X509Certificate): Iterable<string> {
-  let certificate: X509Certificate | undefined = first;
-  while (certificate !== undefined) {
-    yield certificate.serialNumber;
-    certificate = certificate.issuerCertificate;
-  }
+  const { leaf } = verdict;
+  const reason = checksAddresses ? await addressProblem(leaf, address) : undefined;
+  if (reason !== undefined) return { reason, leaf };
+  return { commonName: identity.settings.clientCertAuth ? leaf.subject.commonName : undefined };
 }

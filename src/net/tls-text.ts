@@ -1,20 +1,7 @@
 // Go's texts for errors of TLS that Node and OpenSSL report. Operators search for Go's texts, and
 // Node's contain advice for other programs.
 
-import { ALERT } from "./tls-alert.ts";
-
-/** Texts for certificates that are not accepted. */
-const VERIFY_TEXTS: Readonly<Record<string, string>> = {
-  CERT_HAS_EXPIRED: "certificate has expired or is not yet valid",
-  CERT_NOT_YET_VALID: "certificate has expired or is not yet valid",
-  INVALID_PURPOSE: "certificate specifies an incompatible key usage",
-};
-const UNKNOWN_AUTHORITY = "certificate signed by unknown authority";
-
-const VERIFY_CODE =
-  /^(CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|INVALID_|PATH_LENGTH_|HOSTNAME_MISMATCH|CRL_|UNSPECIFIED)/;
-
-export const NO_CERTIFICATE = "tls: client didn't provide a certificate";
+const NO_CERTIFICATE = "tls: client didn't provide a certificate";
 const NO_TLS = "tls: first record does not look like a TLS handshake";
 
 /** Texts by OpenSSL's reasons. */
@@ -58,8 +45,7 @@ const ALERTS: Readonly<Record<string, string>> = {
 };
 
 /** The text for an error of TLS; undefined for other errors. */
-export function tlsText({ code = "", message }: NodeJS.ErrnoException): string | undefined {
-  if (VERIFY_CODE.test(code)) return verifyText(code);
+export function tlsText({ message }: Error): string | undefined {
   if (message.startsWith("Client network socket disconnected")) return "EOF";
   const reason = /\berror:[0-9A-F]+:\w+ routines:[^:]*:([^:]*)/.exec(message)?.[1];
   if (reason === undefined) return undefined;
@@ -67,16 +53,3 @@ export function tlsText({ code = "", message }: NodeJS.ErrnoException): string |
   if (alert !== undefined) return `remote error: tls: ${ALERTS[alert] ?? `alert(${alert})`}`;
   return TEXTS[reason] ?? `tls: ${reason}`;
 }
-
-/** Why a certificate is not accepted, by OpenSSL's code. */
-export function verifyText(code: string): string {
-  return notVerified(`x509: ${VERIFY_TEXTS[code] ?? UNKNOWN_AUTHORITY}`);
-}
-
-/** The alert that Go sends for a certificate, by OpenSSL's code. */
-export function verifyAlert(code: string): number {
-  if (code === "CERT_HAS_EXPIRED" || code === "CERT_NOT_YET_VALID") return ALERT.certificateExpired;
-  return code in VERIFY_TEXTS ? ALERT.badCertificate : ALERT.unknownCa;
-}
-
-export const notVerified = (why: string): string => `tls: failed to verify certificate: ${why}`;

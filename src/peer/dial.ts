@@ -1,5 +1,6 @@
 import type { OnReadOpts, Socket } from "node:net";
 import {
+  clientSide,
   dial as dialPlace,
   handshake,
   parseAddress,
@@ -25,7 +26,7 @@ export interface Target {
 export function targetOf(url: string): Target {
   const place = parseAddress(url);
   // The zone of an address has a meaning only on this machine.
-  return { isSecure: place.secure, place, host: placeOf(place).replace(/%[^\]]*(?=\])/, "") };
+  return { isSecure: place.secure, place, host: placeOf(place).replace(/%[^%\]]*\]/, "]") };
 }
 
 export interface OpenOptions {
@@ -41,11 +42,12 @@ export interface OpenOptions {
  */
 export async function open({ isSecure, place }: Target, options: OpenOptions): Promise<Socket> {
   const { identity, timeoutMs, signal } = options;
+  const side = isSecure ? (identity?.client() ?? clientSide({})) : undefined;
   const until = performance.now() + timeoutMs;
   const raw = await dialPlace(place, { ...options, localAddress: identity?.localAddress });
-  if (!isSecure) return raw;
-  const secured = { ...("host" in place && { host: place.host }), ...identity?.client() };
-  return handshake(raw, secured, { timeoutMs: until - performance.now(), signal });
+  if (side === undefined) return raw;
+  const host = "host" in place ? place.host : "";
+  return handshake(raw, side, { host, timeoutMs: until - performance.now(), signal });
 }
 
 export interface Connection {

@@ -1,5 +1,5 @@
 import { type ClientTls, dial, kv, parseEndpoint, Client as RpcClient } from "../client/index.ts";
-import { readTlsFiles, Reloaded } from "../net/index.ts";
+import { followTlsFiles, type Reloaded } from "../net/index.ts";
 import type { Client, ConnectOptions, TlsOptions } from "./api/client.ts";
 import type { CallOptions } from "./api/keys.ts";
 import { checkNames, duration, wholeNumber } from "./arguments.ts";
@@ -65,10 +65,5 @@ function endpointsOf(options: ConnectOptions | undefined): string[] {
 function tlsOf(options: TlsOptions): Reloaded<ClientTls> {
   checkNames(options, TLS_OPTIONS);
   const { caFile = "", certFile = "", keyFile = "", serverName } = options;
-  const tls = new Reloaded({
-    files: [caFile, certFile, keyFile].filter(Boolean),
-    load: () => ({ ...readTlsFiles({ caFile, certFile, keyFile }), serverName }),
-  });
-  tls.current();
-  return tls;
+  return followTlsFiles({ caFile, certFile, keyFile }, (texts) => ({ ...texts, serverName }));
 }

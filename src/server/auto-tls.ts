@@ -2,8 +2,9 @@ import { renameSync, statSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { systemErrorText } from "../base/index.ts";
 import { makeDirectories } from "../disk/index.ts";
-import { parseAddress, selfSign, type TlsSettings } from "../net/index.ts";
+import { parseAddress, type TlsSettings } from "../net/index.ts";
 import type { Logger } from "../observe/index.ts";
+import { selfSign } from "../x509/index.ts";
 import type { Config } from "./config/config.ts";
 import { FlagError } from "./config/flags.ts";
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import dns from "node:dns/promises";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import fs from "node:fs/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -160,14 +160,13 @@ function raw(url: string, who: Parameters<typeof settings>[0], more: object): Pr
   });
 }
 
-test("a peer whose connection ends during the name look-up is logged, too", async () => {
+test("a peer whose connection ends during the name look-up is logged, too", async (t) => {
   const url = await listen(settings("peer", { trustedCaFile: file("stranger.crt") }));
-  const [asked, answered] = [Promise.withResolvers<void>(), Promise.withResolvers<string[]>()];
-  const { reverse } = dns;
-  dns.reverse = () => {
+  const [asked, answered] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
+  const hostsFile = t.mock.method(fs, "readFile", () => {
     asked.resolve();
     return answered.promise;
-  };
+  });
   syncBuiltinESMExports();
   const before = lines.length;
   const answer = raw(url, "named", {});
@@ -175,8 +174,8 @@ test("a peer whose connection ends during the name look-up is logged, too", asyn
   ports.at(-1)!.close();
   assert.equal(await answer, "");
   await new Promise((done) => setImmediate(done));
-  answered.resolve(["elsewhere.invalid"]);
-  dns.reverse = reverse;
+  answered.resolve("127.0.0.1 elsewhere.invalid");
+  hostsFile.mock.restore();
   syncBuiltinESMExports();
   while (lines.length === before) await new Promise((done) => setTimeout(done, 5));
   const why = 'tls: "127.0.0.1" does not match any of DNSNames ["*.quord.invalid"]';

@@ -310,6 +310,9 @@ test("TLS works on both sides, and the proxy's certificate may name no user", as
     startProxy("grpc-proxy", [url], { flags: shown("server") }),
     /cert has non empty Common Name \(server\)/,
   );
+  // Without a listener for TLS, Node's modules load in another order.
+  const [sidecar] = await using(t, startProxy("grpc-proxy", [url], { flags: shown("nobody") }));
+  assert.equal(await sidecar.put("k", "v"), 2);
   const served = pki.serverFlags("server").filter((flag) => flag.includes("-file="));
   const flags = [...shown("nobody"), ...served, `--metrics-addr=http://${metrics}`];
   const [plain, front] = await using(t, startProxy("grpc-proxy", [url], { flags }));

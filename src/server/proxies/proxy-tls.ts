@@ -1,15 +1,15 @@
 import { resolve } from "node:path";
 import type { ClientTls } from "../../client/index.ts";
 import {
-  commonNameOf,
-  crypto,
-  readTlsFiles,
-  Reloaded,
+  followTlsFiles,
+  type Reloaded,
   type Secure,
   TlsIdentity,
   tlsServer,
+  type TlsTexts,
 } from "../../net/index.ts";
 import type { Logger } from "../../observe/index.ts";
+import { parseCertificate, pemBlocks } from "../../x509/index.ts";
 import { selfSigned } from "../auto-tls.ts";
 import { tlsVersions } from "../config/config.ts";
 import { tlsFields } from "../status/log-fields.ts";
@@ -55,22 +55,14 @@ export function tlsForMembers(flags: ProxyFlags, logger: Logger): Reloaded<Clien
   const { cert: certFile, key: keyFile, cacert: caFile } = flags;
   const unverified = flags["insecure-skip-tls-verify"];
   if (certFile + keyFile + caFile === "" && !unverified) return undefined;
-  const load = (): ClientTls => {
-    const files = readTlsFiles({ certFile, keyFile, caFile });
-    // `toLegacyObject` leaves node:tls without some functions, unless that is loaded before.
-    process.getBuiltinModule("node:tls");
-    const shown = files.certificate && new (crypto().X509Certificate)(files.certificate);
-    const name = shown && commonNameOf(shown.toLegacyObject());
+  const complete = (texts: TlsTexts): ClientTls => {
+    const [leaf] = pemBlocks(texts.certificate ?? "");
+    const name = leaf && parseCertificate(leaf.der).subject.commonName;
     // Members would take every caller without a token for the user with this name.
     if (name) throw new Error(`cert has non empty Common Name (${name}): ${certFile}`);
-    return { ...files, unverified };
+    return { ...texts, unverified };
   };
-  const tls = new Reloaded({
-    files: [certFile, keyFile, caFile].filter(Boolean),
-    load,
-    lines: logger,
-  });
-  tls.current();
+  const tls = followTlsFiles({ certFile, keyFile, caFile }, complete, logger);
   if (unverified)
     logger.warn("--insecure-skip-tls-verify was given: any server can pose as a member");
   const info = `cert = ${certFile}, key = ${keyFile}, trusted-ca = ${caFile}`;

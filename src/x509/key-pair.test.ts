@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
-import { generateKeyPairSync } from "node:crypto";
+import { createPrivateKey, generateKeyPairSync } from "node:crypto";
 import { test } from "node:test";
-import { checkKeyPair, readAuthorities } from "./certificates.ts";
-import { CERTIFICATES } from "./testing.ts";
+import { CERTIFICATES } from "../net/testing.ts";
+import { parseAuthorities, parseKeyPair } from "./index.ts";
+
+const readAuthorities = (file: Buffer) => parseAuthorities(String(file)).certificates;
+const checkKeyPair = (shown: Buffer, secret: Buffer) =>
+  parseKeyPair({ cert: String(shown), key: String(secret) });
 
 const ca = CERTIFICATES["ca.crt"];
 const { "peer.crt": cert, "peer.key": key, "other.key": otherKey } = CERTIFICATES;
@@ -81,5 +85,24 @@ test("a certificate and a key that do not belong together are told as etcd tells
   ];
   for (const [shown, secret, message] of cases) {
     assert.throws(() => checkKeyPair(shown, secret), { message });
+  }
+});
+
+test("labels of keys, blanks, empty lines and headers do not change a pair", () => {
+  const strict = checkKeyPair(cert, key);
+  for (const type of ["sec1", "pkcs8"] as const) {
+    const der = createPrivateKey(key).export({ type, format: "der" });
+    for (const label of ["", "EC ", "ECDSA ", "RSA "]) {
+      assert.deepEqual(checkKeyPair(cert, pemOf(der, `${label}PRIVATE KEY`)), strict);
+    }
+  }
+  for (const [old, fresh] of [
+    [/\n/g, "\n\n"],
+    [/\n/g, " \t\r\n"],
+    [/\n(?!-)/g, "\n  "],
+    [/\n/, "\nMade-By: a-b\n\n"],
+  ] as const) {
+    const change = (pem: Buffer): Buffer => join(String(pem).replace(old, fresh));
+    assert.deepEqual(checkKeyPair(change(cert), change(key)), strict);
   }
 });

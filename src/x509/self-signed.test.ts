@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { test } from "node:test";
-import { checkKeyPair } from "./certificates.ts";
+import { parseKeyPair } from "./key-pair.ts";
 import { selfSign } from "./self-signed.ts";
 
 // The fields are those of a certificate that etcd 3.7.3 made for itself.
@@ -10,7 +10,7 @@ test("a certificate that signs itself has the fields of etcd's", () => {
   const until = new Date("2066-11-17T06:38:30Z");
   const hosts = ["127.0.0.1", "localhost", "::1", "fe80::7f00:1", "::ffff:10.0.0.1"];
   const { cert, key } = selfSign({ hosts, from, until });
-  checkKeyPair(Buffer.from(cert), Buffer.from(key));
+  parseKeyPair({ cert, key });
   assert.match(key, /^-----BEGIN EC PRIVATE KEY-----\n/);
   const found = new X509Certificate(cert);
   assert.ok(found.verify(found.publicKey));

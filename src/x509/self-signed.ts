@@ -1,7 +1,23 @@
 import type { KeyObject } from "node:crypto";
 import { isIP } from "node:net";
-import { GENERALIZED_TIME, INTEGER, SEQUENCE, UTC_TIME } from "./der.ts";
-import { crypto } from "./late-modules.ts";
+import { crypto } from "./crypto.ts";
+import {
+  BIT_STRING,
+  BOOLEAN,
+  field,
+  GENERALIZED_TIME,
+  INTEGER,
+  NESTED,
+  OCTET_STRING,
+  OID,
+  SEQUENCE,
+  SET,
+  UTC_TIME,
+} from "./der.ts";
+import { ipBytes } from "./ip.ts";
+import type { KeyPair } from "./key-pair.ts";
+import { NAME_TAG } from "./names.ts";
+import { pemText } from "./pem.ts";
 
 // A certificate that signs itself, with the fields that etcd's has (RFC 5280 §4.1):
 //
@@ -18,31 +34,16 @@ import { crypto } from "./late-modules.ts";
 //     SEQUENCE        ecdsa-with-SHA512
 //     BIT STRING      signature
 
-const BOOLEAN = 0x01;
-const BIT_STRING = 0x03;
-const OCTET_STRING = 0x04;
-const OID = 0x06;
 const PRINTABLE_STRING = 0x13;
-const SET = 0x31;
-const VERSION = 0xa0;
-const EXTENSIONS = 0xa3;
-const DNS_NAME = 0x82;
-const ADDRESS = 0x87;
-
-const TYPE = "CERTIFICATE";
-
-/** A certificate as PEM, with its key. */
-export interface SelfSigned {
-  readonly cert: string;
-  readonly key: string;
-}
+const VERSION = NESTED;
+const EXTENSIONS = NESTED + 3;
 
 /** Makes a certificate for a server with these names and addresses. */
 export function selfSign(options: {
   readonly hosts: readonly string[];
   readonly from: Date;
   readonly until: Date;
-}): SelfSigned {
+}): KeyPair {
   const { privateKey, publicKey } = crypto().generateKeyPairSync("ec", { namedCurve: "P-521" });
   const body = field(
     SEQUENCE,
@@ -56,20 +57,10 @@ export function selfSign(options: {
     field(EXTENSIONS, field(SEQUENCE, ...extensions(options.hosts, publicPoint(publicKey)))),
   );
   const signature = bits(crypto().sign("sha512", body, privateKey), 0);
-  const base64 = field(SEQUENCE, body, ALGORITHM, signature).toString("base64");
   return {
-    cert: `-----BEGIN ${TYPE}-----\n${base64.replace(/.{1,64}/g, "$&\n")}-----END ${TYPE}-----\n`,
+    cert: pemText(field(SEQUENCE, body, ALGORITHM, signature)),
     key: privateKey.export({ type: "sec1", format: "pem" }).toString(),
   };
-}
-
-function field(tag: number, ...contents: readonly Uint8Array[]): Buffer {
-  const content = Buffer.concat(contents);
-  const { length } = content;
-  const head = [tag, length];
-  if (length >= 0x100) head.splice(1, 1, 0x82, length >> 8, length & 0xff);
-  else if (length >= 0x80) head.splice(1, 1, 0x81, length);
-  return Buffer.concat([Uint8Array.from(head), content]);
 }
 
 const bits = (bytes: Uint8Array, unused: number): Buffer =>
@@ -127,30 +118,8 @@ function extensions(hosts: readonly string[], point: Uint8Array): Buffer[] {
 }
 
 function generalName(host: string): Buffer {
-  if (isIP(host) === 0) return field(DNS_NAME, Buffer.from(host));
-  return field(
-    ADDRESS,
-    Uint8Array.from(isIP(host) === 4 ? host.split(".").map(Number) : long(host)),
-  );
-}
-
-/** The bytes of an IPv6 address. */
-function long(host: string): number[] {
-  const dotted = /^(.*:)(\d+)\.(\d+)\.(\d+)\.(\d+)$/.exec(host);
-  const hex = (high: string, low: string): string =>
-    (Number(high) * 256 + Number(low)).toString(16);
-  const text =
-    dotted === null
-      ? host
-      : `${dotted[1]}${hex(dotted[2]!, dotted[3]!)}:${hex(dotted[4]!, dotted[5]!)}`;
-  const [front = "", back = ""] = text.split("::");
-  const groups = (part: string): string[] => (part === "" ? [] : part.split(":"));
-  const zeros = 8 - groups(front).length - groups(back).length;
-  const all = [...groups(front), ...Array<string>(zeros).fill("0"), ...groups(back)];
-  return all.flatMap((group) => [
-    Number.parseInt(group, 16) >> 8,
-    Number.parseInt(group, 16) & 0xff,
-  ]);
+  const address = ipBytes(host);
+  return address ? field(NAME_TAG.address, address) : field(NAME_TAG.dns, Buffer.from(host));
 }
 
 /** The public key without its algorithm. */

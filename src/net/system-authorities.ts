@@ -1,0 +1,63 @@
+import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { lazyRoots, type Roots } from "../x509/index.ts";
+import { tls } from "./late-modules.ts";
+
+/** The places of the distributions of Linux. Go reads the first of the bundles, and all folders. */
+const BUNDLES = [
+  "/etc/ssl/certs/ca-certificates.crt",
+  "/etc/pki/tls/certs/ca-bundle.crt",
+  "/etc/ssl/ca-bundle.pem",
+  "/etc/pki/tls/cacert.pem",
+  "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+  "/etc/ssl/cert.pem",
+];
+const FOLDERS = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
+
+let roots: Roots | undefined;
+
+/** The authorities that count where no file names any. As in Go, a process reads them once. */
+export function systemAuthorities(): Roots {
+  roots ??= readSystemAuthorities(process.env);
+  return roots;
+}
+
+/**
+ * The authorities of the operating system, and those in `NODE_EXTRA_CA_CERTS`. `SSL_CERT_FILE` and
+ * `SSL_CERT_DIR` replace the usual places. Node's own list counts only on a system without
+ * authorities and without these two variables. Unreadable files are passed over.
+ */
+export function readSystemAuthorities(env: NodeJS.ProcessEnv): Roots {
+  const { SSL_CERT_FILE: file, SSL_CERT_DIR: folders, NODE_EXTRA_CA_CERTS: extra = "" } = env;
+  const isChosen = Boolean(file || folders);
+  const found =
+    isChosen || process.platform === "linux"
+      ? readPlaces(file ? [file] : BUNDLES, folders ? folders.split(delimiter) : FOLDERS)
+      : tls().getCACertificates("system");
+  const texts = isChosen || found.length > 0 ? found : tls().rootCertificates;
+  return lazyRoots([...texts, ...read(extra)]);
+}
+
+const read = (file: string): string[] => attempt(() => readFileSync(file, "latin1"));
+
+function readPlaces(bundles: readonly string[], folders: readonly string[]): string[] {
+  const files = [...bundles.filter(existsSync).slice(0, 1), ...folders.flatMap(filesIn)];
+  return [...new Set(files)].flatMap(read);
+}
+
+/** Leaves out links within the folder: OpenSSL makes one for each certificate. */
+function filesIn(folder: string): string[] {
+  const files = attempt(() => readdirSync(folder))
+    .flat()
+    .map((name) => join(folder, name));
+  return files.filter((file) => attempt(() => readlinkSync(file)).every((to) => to.includes("/")));
+}
+
+/** The result of `work`, or nothing if it throws. */
+function attempt<T>(work: () => T): T[] {
+  try {
+    return [work()];
+  } catch {
+    return [];
+  }
+}

@@ -1,0 +1,61 @@
+import type { X509Certificate } from "node:crypto";
+import type { SecureContext, SecureContextOptions } from "node:tls";
+import {
+  type Certificate,
+  crypto,
+  type KeyPair,
+  pemText,
+  type Pool,
+  type Purpose,
+} from "../x509/index.ts";
+import { tls } from "./late-modules.ts";
+
+export interface ContextOptions
+  extends Pick<SecureContextOptions, "ciphers" | "minVersion" | "maxVersion"> {
+  readonly side: Purpose["usage"];
+  readonly pair: KeyPair | undefined;
+  /**
+   * They decide nothing in OpenSSL. A server names them to its clients, and both sides complete
+   * their own chain from them if `pair` has only a leaf.
+   */
+  readonly authorities?: Pool | undefined;
+}
+
+/** Makes a context of OpenSSL, in about 0.7 ms. Throws if OpenSSL cannot use the key pair. */
+export function newContext(options: ContextOptions): SecureContext {
+  const { side, pair, authorities, ciphers = tls().DEFAULT_CIPHERS, ...versions } = options;
+  const { SSL_OP_NO_RENEGOTIATION, SSL_OP_NO_TICKET } = crypto().constants;
+  const all = authorities?.certificates ?? [];
+  // A root that a client sends is of no use, and its serial number may be on a revocation list.
+  const known =
+    side === "server" ? all : all.filter(({ issuer, subject }) => issuer.id !== subject.id);
+  const hasOldSuites = ciphers.split(":").some((name) => !name.startsWith("TLS_"));
+  return tls().createSecureContext({
+    ...versions,
+    cert: pair?.cert,
+    key: pair?.key,
+    ca: mayFormCycle(known) ? [] : known.map(({ der }) => pemText(der)),
+    // Level 1 allows RSA keys from 1024 bits on, as Go does. It needs a suite of TLS 1.2.
+    ciphers: hasOldSuites ? `${ciphers}:@SECLEVEL=1` : ciphers,
+    honorCipherOrder: true,
+    // A client that resumes a session shows no chain, which may have expired or been revoked since.
+    // A renegotiation could bring other certificates after the verdict, and would not wait in line.
+    secureOptions: SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION,
+    sessionIdContext: "quord",
+  });
+}
+
+/**
+ * Whether authorities may have signed each other, as they do in some ways of replacing a root.
+ * Node's `getPeerCertificate` would follow their issuers for ever.
+ */
+function mayFormCycle(authorities: readonly Certificate[]): boolean {
+  const mayHaveIssued = (issuer: X509Certificate, child: X509Certificate): boolean =>
+    issuer !== child && (issuer.subject === child.issuer || child.checkIssued(issuer));
+  const peel = (rest: readonly X509Certificate[]): boolean => {
+    const issued = rest.filter((child) => rest.some((issuer) => mayHaveIssued(issuer, child)));
+    return issued.length < rest.length ? peel(issued) : rest.length > 0;
+  };
+  const all = authorities.map(({ der }) => new (crypto().X509Certificate)(der));
+  return peel(all.filter((each) => !each.checkIssued(each)));
+}

@@ -1,0 +1,16 @@
+/**
+ * Certificates, judged as Go's `crypto/x509` judges them, with Go's texts. OpenSSL has other rules:
+ * it refuses certificates that etcd accepts, and accepts some that etcd refuses. This room decides
+ * on chains and names for every connection; `node:crypto` checks the signatures. It reads no file
+ * and no clock. `npm run chains` compares it with Go.
+ */
+export { type Certificate, parseCertificate } from "./certificate.ts";
+export { crypto } from "./crypto.ts";
+export { hostProblem } from "./hosts.ts";
+export { ipText } from "./ip.ts";
+export { type KeyPair, parseKeyPair } from "./key-pair.ts";
+export { checkComplete, decodePem, pemBlocks, pemText } from "./pem.ts";
+export { lazyRoots, parseAuthorities, Pool, type Roots } from "./pool.ts";
+export { revokedSerials } from "./revocation.ts";
+export { selfSign } from "./self-signed.ts";
+export { chainProblem, type Purpose } from "./verify.ts";

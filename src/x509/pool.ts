@@ -1,0 +1,63 @@
+import { type Certificate, parseCertificate, subjectIdOf } from "./certificate.ts";
+import { pemBlocks } from "./pem.ts";
+
+/** A set of certificates, in which issuers are looked up. */
+export class Pool {
+  readonly certificates: readonly Certificate[];
+  readonly #bySubject: ReadonlyMap<string, readonly Certificate[]>;
+
+  constructor(certificates: readonly Certificate[]) {
+    const byBytes = new Map(certificates.map((each) => [each.der.toString("latin1"), each]));
+    this.certificates = [...byBytes.values()];
+    this.#bySubject = Map.groupBy(this.certificates, ({ subject }) => subject.id);
+  }
+
+  has({ subject, der }: Certificate): boolean {
+    return this.#bySubject.get(subject.id)?.some((each) => each.der.equals(der)) ?? false;
+  }
+
+  /** All certificates with the issuer's name. Key ids rule none out: they only decide the order. */
+  issuersOf({ issuer, issuerKeyId = "" }: Certificate): Certificate[] {
+    const rank = ({ keyId = "" }: Certificate): number => {
+      if (keyId === issuerKeyId) return 0;
+      return keyId === "" || issuerKeyId === "" ? 1 : 2;
+    };
+    return this.#bySubject.get(issuer.id)?.toSorted((a, b) => rank(a) - rank(b)) ?? [];
+  }
+}
+
+/**
+ * Reads a file of trusted certificates. Each block must be a certificate, whatever its label.
+ * Throws with Go's texts (etcd: `tlsutil.NewCertPool`).
+ */
+export function parseAuthorities(pem: string): Pool {
+  return new Pool(pemBlocks(pem).map(({ der }) => parseCertificate(der)));
+}
+
+/** Trusted certificates. Each ends a chain, also if another authority has signed it. */
+export type Roots = Pick<Pool, "has" | "issuersOf">;
+
+/**
+ * The certificates in the files of a system. Of these hundreds, one is parsed when a chain names
+ * it. As in Go, other blocks and malformed certificates are passed over.
+ */
+export function lazyRoots(pems: readonly string[]): Roots {
+  const blocks = pems.flatMap(pemBlocks).filter(({ type }) => type === "CERTIFICATE");
+  const bySubject = Map.groupBy(blocks, ({ der }) => unlessMalformed(subjectIdOf, der));
+  const named = (id: string): Pool =>
+    new Pool(
+      bySubject.get(id)?.flatMap(({ der }) => unlessMalformed(parseCertificate, der) ?? []) ?? [],
+    );
+  return {
+    has: (certificate) => named(certificate.subject.id).has(certificate),
+    issuersOf: (certificate) => named(certificate.issuer.id).issuersOf(certificate),
+  };
+}
+
+function unlessMalformed<T>(read: (der: Buffer) => T, der: Buffer): T | undefined {
+  try {
+    return read(der);
+  } catch {
+    return undefined;
+  }
+}

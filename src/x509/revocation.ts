@@ -1,0 +1,65 @@
+import {
+  fail,
+  Fields,
+  GENERALIZED_TIME,
+  hexNumber,
+  INTEGER,
+  OID,
+  SEQUENCE,
+  UTC_TIME,
+} from "./der.ts";
+import { decodePem, pemBlocks } from "./pem.ts";
+
+// Revocation lists (RFC 5280 §5.1), as far as is needed to know what they revoke:
+//
+//   CertificateList  SEQUENCE
+//     TBSCertList    SEQUENCE
+//       INTEGER?     version
+//       SEQUENCE     signature algorithm
+//       SEQUENCE     issuer
+//       TIME         this update
+//       TIME?        next update
+//       SEQUENCE?    of SEQUENCE { INTEGER serial, … }
+//       [0]?         extensions
+
+const MALFORMED = "malformed crl";
+
+/**
+ * The serial numbers on all revocation lists of a file, in the form of `Certificate.serial`. The
+ * file is DER or PEM; etcd reads only DER, and only the first list. Throws if the file has no list,
+ * or a damaged one: passing over a list would let its certificates in.
+ */
+export function revokedSerials(file: Buffer): Set<string> {
+  const lists = file[0] === SEQUENCE ? listsInDer(file) : listsInPem(decodePem(file));
+  if (lists.length === 0) fail(MALFORMED);
+  return new Set(lists.flatMap(serialsOn));
+}
+
+function listsInDer(file: Buffer): Buffer[] {
+  const fields = new Fields(file, MALFORMED);
+  const lists: Buffer[] = [];
+  while (fields.tag === SEQUENCE) lists.push(fields.whole(SEQUENCE));
+  const rest = file.subarray(lists.reduce((sum, { length }) => sum + length, 0));
+  // A final line end is harmless. Other bytes may hide a list.
+  return rest.every((byte) => byte <= 0x20) ? lists : fail(MALFORMED);
+}
+
+/** Certificates may stand between the lists. */
+function listsInPem(pem: string): Buffer[] {
+  const blocks = pemBlocks(pem);
+  const count = (mark: string): number => pem.split(mark).length - 1;
+  if (Math.max(count("-BEGIN"), count("-END")) > blocks.length) fail(MALFORMED);
+  // Each list in DER has this byte, and no text has it.
+  if (pem.includes(String.fromCharCode(OID))) fail(MALFORMED);
+  return blocks.filter(({ type }) => type !== "CERTIFICATE").map(({ der }) => der);
+}
+
+function serialsOn(list: Buffer): string[] {
+  const fields = new Fields(list, MALFORMED).enter().enter();
+  fields.optional(INTEGER);
+  fields.take(SEQUENCE);
+  fields.take(SEQUENCE);
+  while (fields.tag === UTC_TIME || fields.tag === GENERALIZED_TIME) fields.take(fields.tag);
+  if (fields.tag !== SEQUENCE) return [];
+  return Array.from(fields.enter().each(), (entry) => hexNumber(entry.take(INTEGER)));
+}
