@@ -1,0 +1,3 @@
+module quord.interop/chains
+
+go 1.26.0
