@@ -40,7 +40,7 @@ if (positionals.length === 0) {
     `--out=${dir}`,
   ]);
 } else {
-  // lintian brings a hundred packages and is slow, so it sees only releases that are to be published.
+  // lintian brings a hundred packages and is slow, so it sees only real releases.
   needPackages(["lintian"]);
   step("lintian", ["--allow-root", "--fail-on=error", join(dir, `${releaseName(HOST)}.deb`)]);
 }
