@@ -1,5 +1,6 @@
 /** Starts and ends real servers: free ports, fresh directories, and nothing left behind. */
 import { spawn, type ChildProcess } from "node:child_process";
+import { createSocket, type Socket } from "node:dgram";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
@@ -111,14 +112,33 @@ export function dropDir(dir: string): void {
 
 let portOffset = (process.pid * 37) % PORT_COUNT;
 
-/** A port nobody listens on, and that this process has not handed out lately. */
+/** A port that nobody listens on, and that no test on this machine was handed lately. */
 export async function freePort(): Promise<number> {
   for (let tries = 0; tries < PORT_COUNT; tries++) {
     portOffset = (portOffset + 1) % PORT_COUNT;
     const port = PORT_FIRST + portOffset;
-    if (await isFree(port)) return port;
+    if ((await reserve(port)) && (await isFree(port))) return port;
   }
   throw new Error("no free port");
+}
+
+const RESERVED_MAX = 100;
+const reserved: Socket[] = [];
+
+/**
+ * A server binds its port some time after the choice, and again after a restart. Meanwhile the UDP
+ * port of the same number keeps other tests away.
+ */
+async function reserve(port: number): Promise<boolean> {
+  const socket = createSocket("udp4").unref();
+  try {
+    await once(socket.bind(port, "127.0.0.1"), "listening");
+  } catch {
+    socket.close();
+    return false;
+  }
+  if (reserved.push(socket) > RESERVED_MAX) reserved.shift()!.close();
+  return true;
 }
 
 function isFree(port: number): Promise<boolean> {
