@@ -228,10 +228,11 @@ test("a remote server is reached through the proxy of the environment", async (t
 });
 
 test("calls fail as Unavailable when the server is gone", async () => {
-  const endpoint = await serve(() => {});
+  const { promise: arrived, resolve } = Promise.withResolvers<unknown>();
+  const endpoint = await serve((call) => (call.onHalfClose = resolve));
   const channel = await dial(endpoint);
   const answer = failure(channel.unary(ECHO, new Uint8Array(1), NO_METADATA));
-  await new Promise((resolve) => setTimeout(resolve, 20));
+  await arrived;
   sockets.at(-1)!.end();
   assert.equal(
     await answer,

@@ -267,8 +267,8 @@ export function describeError(error: unknown, deadline: Deadline = Deadline.neve
 }
 
 /**
- * Encoding would replace each lone surrogate by U+FFFD, and make different passwords or names equal.
- * The error is that of etcd's client.
+ * Encoding would replace each lone surrogate by U+FFFD, and make different passwords or names
+ * equal. The error is that of etcd's client.
  */
 function refuseBrokenTexts(request: object): void {
   if (Object.values(request).every((field) => typeof field !== "string" || field.isWellFormed()))

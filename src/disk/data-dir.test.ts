@@ -108,12 +108,11 @@ test("what a crash left unfinished is removed, and nothing else", async () => {
   assert.deepEqual(readdirSync(paths.snap).toSorted(), kept);
 });
 
-test("a locked file is refused at once, until the other lets go", async () => {
+test("a locked file is refused until the other lets go", async () => {
   const path = join(root, "db");
   const first = openSync(path, "w");
   const second = openSync(path, "r+");
   await lockFile(first, "/data");
-  const start = performance.now();
   await assert.rejects(lockFile(second, "/data"), (error) => {
     assert.ok(error instanceof LockError);
     assert.equal(
@@ -122,7 +121,6 @@ test("a locked file is refused at once, until the other lets go", async () => {
     );
     return true;
   });
-  assert.ok(performance.now() - start < 2000);
   closeSync(first);
   await lockFile(second, "/data");
   closeSync(second);

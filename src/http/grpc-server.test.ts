@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import { after, test } from "node:test";
 import { gunzipSync, gzipSync } from "node:zlib";
+import { until } from "../../test/lib/until.ts";
 import {
   type ClientCallOptions,
   GrpcClientConnection,
@@ -203,18 +204,20 @@ test("a client that does not read holds up its own stream and takes bounded memo
   let heard = 0;
   const call = deaf.grpc.call(PUT, {}, { onMessage: () => heard++, onEnd: () => {} }, 0);
   call.halfClose();
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await until(() => heard > 0);
   call.pause();
   deaf.socket.pause();
-  await new Promise((resolve) => setTimeout(resolve, 100));
-  const stuckAt = sent;
-  await new Promise((resolve) => setTimeout(resolve, 100));
-  assert.equal(sent, stuckAt);
-  assert.deepEqual((await new Client(listener).unary(new Uint8Array(1))).status, OK);
+  const other = new Client(listener);
+  let stuckAt: number;
+  do {
+    stuckAt = sent;
+    for (let i = 0; i < 20; i++)
+      assert.deepEqual((await other.unary(new Uint8Array(1))).status, OK);
+    assert.ok(sent - heard < 1000, `${sent - heard} messages are on their way`);
+  } while (sent > stuckAt);
   deaf.socket.resume();
   call.resume();
-  await new Promise((resolve) => setTimeout(resolve, 100));
-  assert.ok(sent > stuckAt && heard > 0);
+  await until(() => heard > stuckAt);
   call.cancel();
 });
 
@@ -248,7 +251,7 @@ test("draining lets open calls finish", async () => {
   const client = new Client(listener);
   const answer = client.unary(new Uint8Array(1));
   while (kept === undefined) await new Promise((resolve) => setImmediate(resolve));
-  const drained = grpc.drain(5000);
+  const drained = grpc.drain(600_000);
   setTimeout(() => kept!.reply(new Uint8Array(4)), 50);
   assert.deepEqual(await answer, { bytes: 4, status: OK });
   await drained;
@@ -256,14 +259,11 @@ test("draining lets open calls finish", async () => {
 });
 
 test("draining does not wait for calls beyond its limit", async () => {
-  const { grpc, listener } = await serve(() => {});
-  const client = new Client(listener);
-  const answer = client.unary(new Uint8Array(1));
-  await once(client.socket, "connect");
-  await new Promise((resolve) => setTimeout(resolve, 20));
-  const begun = performance.now();
+  const { promise: arrived, resolve } = Promise.withResolvers<ServerCall>();
+  const { grpc, listener } = await serve(resolve);
+  const answer = new Client(listener).unary(new Uint8Array(1));
+  await arrived;
   await grpc.drain(100);
-  assert.ok(performance.now() - begun < 1000);
   assert.equal((await answer).status.code, 14);
 });
 

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
+import { until } from "../../test/lib/until.ts";
 import {
   type Address,
   Listener,
@@ -142,23 +143,26 @@ test("a client that has sent its last byte gets its answer", async () => {
 
 test("connections that do not say what they want are closed", async () => {
   const listener = await listen({ headTimeoutMs: 50 });
-  const begun = performance.now();
   const silent = [await dial(listener), await dial(listener), await dial(listener)];
   silent[1]!.write(PREFACE.slice(0, 10));
   silent[2]!.write("GET / HTTP/1.1\r\nhost:");
   for (const socket of silent) socket.resume();
   await Promise.all(silent.map((socket) => once(socket, "close")));
-  assert.ok(performance.now() - begun < 3000);
-  await new Promise((resolve) => setTimeout(resolve, 20));
-  assert.equal(listener.connections, 0);
+  await until(() => listener.connections === 0);
 });
 
-test("a connection that has said what it wants stays", async () => {
+test("a connection that has said what it wants stays", async (t) => {
+  let now = 0;
+  t.mock.method(performance, "now", () => now);
   const listener = await listen({ headTimeoutMs: 50 });
   const socket = await dial(listener);
   socket.write(PREFACE);
   await once(socket, "data");
-  await new Promise((resolve) => setTimeout(resolve, 200));
+  const silent = await dial(listener);
+  await until(() => listener.connections === 2);
+  now += 1000;
+  await once(silent.resume(), "close");
+  await until(() => listener.connections < 2);
   assert.equal(listener.connections, 1);
   socket.destroy();
 });

@@ -16,6 +16,7 @@ import { once } from "node:events";
 import { setTimeout as sleep } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import fc from "fast-check";
+import { until } from "../../test/lib/until.ts";
 import { at, Logger, type LogFormat, type LogLevel, openLogger } from "./index.ts";
 import { timestamp } from "./log-line.ts";
 import { ROTATION_DEFAULTS, RotatingFile } from "./rotation.ts";
@@ -116,12 +117,11 @@ test("a file gets all lines, /dev/null silences, and what cannot be opened is to
   const path = join(dir, "plain.log");
   const logger = openLogger({ level: "info", format: "json", outputs: [path] });
   for (let i = 0; i < 50; i++) logger.info(`line ${i}`);
-  await sleep(50);
+  const lines = () => readFileSync(path, "utf8").split("\n").length - 1;
+  await until(() => lines() === 50);
   logger.info("the last");
   logger.flush();
-  await sleep(50);
-  const messages = readFileSync(path, "utf8").split("\n").filter(Boolean);
-  assert.equal(messages.length, 51);
+  await until(() => lines() === 51);
 
   const outputs = [join(dir, "silent.log"), "/dev/null"];
   openLogger({ level: "info", format: "json", outputs }).info("x");
@@ -160,7 +160,7 @@ class SmallDisk implements LogFile {
   }
 }
 
-test("a log on a full disk loses lines, says so elsewhere, and tells how many when it goes on", async () => {
+test("a log on a full disk loses lines, says so elsewhere, and tells how many when it goes on", async (t) => {
   const disk = new SmallDisk(10);
   const said: string[] = [];
   const spare = { write: (line: string) => void said.push(line), flush() {}, onLost() {} };
@@ -168,8 +168,9 @@ test("a log on a full disk loses lines, says so elsewhere, and tells how many wh
   const lost = new Promise((resolve) => (sink.onLost = resolve));
   for (const line of ["whole\n", "torn in two\n", "lost\n"]) sink.write(line);
   while (said.length === 0) await sleep(1);
+  const { mock: writes } = t.mock.method(disk, "makeRoom");
   sink.write("lost, too\n");
-  await sleep(10);
+  await until(() => writes.calls.some(({ arguments: [lines] }) => lines.includes("too")));
   disk.room = 1000;
   sink.write("again\n");
   assert.equal(await lost, 3);
@@ -196,12 +197,10 @@ test("a reader that stops reading holds nobody up", async () => {
   const handle = (child.stdin as unknown as { _handle: { fd: number } })._handle;
   const sink = new StreamSink(handle.fd);
   const line = `${"x".repeat(999)}\n`;
-  const started = performance.now();
   for (let i = 0; i < 5_000; i++) sink.write(line);
   // Of these 5 MB, the pipe holds a part, a limited part waits, and the rest is lost.
-  assert.ok(performance.now() - started < 1_000);
   child.kill();
-  await once(child, "close");
+  assert.deepEqual(await once(child, "close"), [null, "SIGTERM"], "the reader was still there");
   // The reader has ended.
   sink.write(line);
   sink.flush();

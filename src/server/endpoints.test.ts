@@ -316,7 +316,7 @@ test("a client that has closed its half gets its responses, and streams end", as
   assert.match(watch, /^HTTP\/1.1 200 OK/);
 });
 
-test("a client that goes while it waits for a lock leaves the queue at once", async () => {
+test("a client that goes while it waits for a lock leaves the queue at once", async (t) => {
   const queue = async () => {
     const body = JSON.stringify({ key: btoa("queue/"), range_end: btoa("queue0") });
     const answer = await ask("/v3/kv/range", { method: "POST", body });
@@ -328,9 +328,9 @@ test("a client that goes while it waits for a lock leaves the queue at once", as
   socket.write(`POST /v3/lock/lock HTTP/1.1\r\nHost: a\r\nContent-Length: ${body.length}\r\n\r\n`);
   socket.write(body);
   while ((await queue()) < 2);
+  const timers = t.mock.method(globalThis, "setTimeout");
   socket.destroy();
-  const begun = performance.now();
   while ((await queue()) > 1);
-  const ms = performance.now() - begun;
-  assert.ok(ms < 4000, "clients that still wait for a quick answer have 5 s");
+  const delays = timers.mock.calls.map((call) => call.arguments[1]);
+  assert.ok(!delays.includes(5000), "only clients that wait for a quick answer have 5 s");
 });

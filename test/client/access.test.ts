@@ -42,7 +42,7 @@ test("calls, watches and leases go on when users are turned on, and when tokens 
   const user = { name: "app", password: "secret" };
   const line = await Line.to(t, member);
   const [writer, watching] = [clientOf(t, member, { user }), clientOf(t, line, { user })];
-  const lease = await clientOf(t, member, { user }).lease({ ttl: 3 });
+  const lease = await clientOf(t, member, { user }).lease({ ttl: 9 });
   await writer.put("k", "0");
   for (const name of ["root", "app"]) {
     await member.client.call(Auth.method.userAdd, { name, password: "secret" });

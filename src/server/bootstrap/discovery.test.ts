@@ -100,7 +100,7 @@ test("discovery uses TLS if the options ask for it", async () => {
   const place = `127.0.0.1:${(listener.address() as AddressInfo).port}`;
   const firstOf = async (endpoint: string, ...flags: readonly string[]): Promise<number[]> => {
     first.length = 0;
-    await meet(endpoint, "--discovery-request-timeout=300ms", ...flags);
+    while (first.length === 0) await meet(endpoint, "--discovery-request-timeout=300ms", ...flags);
     return [...new Set(first)];
   };
   const [text, hello] = [["P".charCodeAt(0)], [0x16]];
