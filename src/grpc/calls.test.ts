@@ -402,6 +402,15 @@ for (const [what, encoding, flag, message, answer] of BAD_MESSAGES) {
   });
 }
 
+test("the compressed messages of one frame share the limit of a message", () => {
+  const message = [1, gzipSync(new Uint8Array(400))] as const;
+  const request = literalRequest({ "grpc-encoding": "gzip" }, [message, message, message]);
+  let received = 0;
+  const counting = service((call) => (call.onMessage = () => received++));
+  assert.equal(rawConversation(counting, request).lists.at(-1)!.get("grpc-status"), "8");
+  assert.equal(received, 2);
+});
+
 test("a request that ends within a message is refused", () => {
   const request = literalRequest({}, [[0, text("abcdef")]], { cutBytes: 2 });
   const list = rawConversation(service(echo), request).lists.at(-1)!;

@@ -60,6 +60,11 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
   #reader: MessageReader | undefined = undefined;
   /** Bytes of an incomplete message, as counted in the connection's total. */
   #partialBytes = 0;
+  /**
+   * What the compressed messages of the latest frame have expanded to. They share the limit of one
+   * message, because a frame is served in one turn and could hold eight of the longest.
+   */
+  #expandedBytes = 0;
   readonly #stats: MethodStats | undefined;
   readonly #begunAt: number;
   #headSent = false;
@@ -144,6 +149,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
 
   data(bytes: Uint8Array, start: number, end: number, last: boolean): void {
     if (!this.#open) return;
+    this.#expandedBytes = 0;
     if (start < end) this.#read(bytes, start, end);
     // A client that does not read its answers may not send more requests either.
     if (this.#stream.queuedBytes > 0 && !this.#http.canSend(this.#stream)) {
@@ -226,9 +232,12 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     }
     const { gzip, messageBytesMax } = this.#connection.service.options;
     const result = gzip.expand(bytes, messageBytesMax);
-    if (result instanceof Uint8Array) return result;
-    if (result.error !== "too large")
+    if (result instanceof Uint8Array) {
+      this.#expandedBytes += result.length;
+      if (this.#expandedBytes <= messageBytesMax) return result;
+    } else if (result.error !== "too large") {
       return internal(`grpc: failed to decompress the message: ${result.error}`);
+    }
     const message = `grpc: received message after decompression larger than max ${messageBytesMax}`;
     return { code: Code.resourceExhausted, message };
   }
