@@ -35,6 +35,7 @@ import { costOfPut, costOfTxn, LEASE_COST, Quota } from "./quota.ts";
 import { Replies, writeFrames } from "./replies.ts";
 import { StoredPosition } from "./stored-position.ts";
 import { Transaction } from "./txn.ts";
+import { TxnReply } from "./txn-reply.ts";
 import { Unsupported } from "./unsupported.ts";
 
 /** The requests of this member whose clients wait for an answer. */
@@ -332,11 +333,11 @@ export class State {
     const refusal = yield* this.#transaction.check(plan);
     if (refusal !== undefined) return refuse(refusal);
     const txn = this.store.begin();
-    // Reads are answered between the slices: the reply grows in a buffer of its own.
-    const fields = wanted ? new Writer(512) : undefined;
-    yield* this.#transaction.execute(plan, txn, fields);
+    const reply = wanted ? new TxnReply() : undefined;
+    yield* this.#transaction.execute(plan, txn, reply?.fields);
     this.#end(txn);
-    return this.#reply(term, (w) => fields && w.raw(fields.view()));
+    const header = this.#reply(term);
+    return reply?.finish(header.message!) ?? header;
   }
 
   #compact(body: Reader, term: number): Applied | Slices<Applied> {

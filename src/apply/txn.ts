@@ -32,6 +32,7 @@ const DETACHED_IN_A_SLICE = 2000;
 const DELETED_IN_A_SLICE = 200;
 /** To plan, check or run one operation or compare of a nested txn. */
 const NESTED_NANOSECONDS = 5000;
+const REPLY_BYTE_NANOSECONDS = 1;
 
 /** Tag of DeleteRangeResponse.prev_kvs. */
 const PREV_KVS_TAG = 0x1a;
@@ -132,7 +133,10 @@ export class Transaction {
       if (this.#endsSlice(op)) yield;
       const response = w?.open(3);
       yield* this.#step(op, nested, txn, w);
-      if (response !== undefined) w?.close(response);
+      if (w === undefined || response === undefined) continue;
+      w.close(response);
+      this.#budget.spend((w.length - response) * REPLY_BYTE_NANOSECONDS);
+      if (this.#budget.isSpent()) yield;
     }
   }
 

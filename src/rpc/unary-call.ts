@@ -104,9 +104,10 @@ export class TimedCall extends RemoteCall {
 }
 
 /** Replies with what an entry of the log came to. */
-export function settle(call: Pick<UnaryCall, "reply" | "fail">, { error, message }: Applied): void {
+export function settle(call: Pick<UnaryCall, "reply" | "fail">, applied: Applied): void {
+  const { error, message } = applied;
   if (error !== undefined) call.fail(fail(error));
-  else if (message !== undefined) call.reply(message);
+  else if (message !== undefined) call.reply(message, "isOwned" in applied ? "owned" : "copy");
 }
 
 /** The message in one piece. */

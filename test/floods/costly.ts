@@ -64,6 +64,7 @@ function call(
   method: string,
   message: string | Uint8Array,
   fields: Record<string, string> = {},
+  times = 1,
 ): Send {
   const bytes = typeof message === "string" ? bytesOf(message) : message;
   const body = Buffer.concat([Buffer.alloc(5), bytes]);
@@ -82,7 +83,7 @@ function call(
       stream
         .on("close", () => resolve(answer))
         .resume()
-        .end(body);
+        .end(Buffer.concat(list(times, () => body)));
       setTimeout(() => session.destroy(), method.endsWith("Watch") ? STREAM_MS : ANSWER_MS);
     });
 }
@@ -170,6 +171,8 @@ const REQUESTS: Record<string, () => Send> = {
   "gRPC: gzip of 200 MB": () => etcd("KV/Range", gzipSync(Buffer.alloc(100 * MESSAGE)), GZIP),
   "gRPC: empty members of gzip": () =>
     etcd("KV/Range", fill(gzipSync("").toString("latin1"), MESSAGE), GZIP),
+  "gRPC: a stream of gzip": () =>
+    etcd("Watch/Watch", gzipSync(fill("\x0a\0\x12\0", MESSAGE)), GZIP, 30),
   "protobuf: a key again and again": () => etcd("KV/Range", fill(field(1, "a"), MESSAGE)),
   "protobuf: a lease again and again": () =>
     etcd("KV/Put", field(1, "a") + fill("\x18\x01", ENTRY)),
@@ -205,6 +208,11 @@ const LONG_WRITES: Record<string, () => Send> = {
   "txn: 160,000 nested puts and deletes": () =>
     txn(tree(20, 4, (i) => (i < 80_000 ? remove(i) : put(i)))),
   "txn: 100,000 puts, 80 txns deep": () => txn(below(75, tree(10, 5, put))),
+  "txn: 127 ranges of a megabyte": () =>
+    txn([
+      { requestPut: { key: key(0), value: Buffer.alloc(1e6) } },
+      ...list(127, () => ({ requestRange: { key: key(0) } })),
+    ]),
   "txn: 330,000 empty txns": () => txn(tree(24, 4, () => ({ requestTxn: {} }))),
   "txn: 160,000 nested ranges": () => txn(tree(20, 4, (i) => ({ requestRange: { key: key(i) } }))),
 };
