@@ -54,11 +54,7 @@ function fail(reader: string, text: string, why: string): never {
 function quote(text: string): string {
   const quoted = text
     .replace(/["\\]/g, "\\$&")
-    .replace(/[^ -\x7f]/gu, (character) =>
-      Array.from(Buffer.from(character), (byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join(
-        "",
-      ),
-    );
+    .replace(/[^ -\x7f]+/g, (run) => Buffer.from(run).toString("hex").replace(/../g, "\\x$&"));
   return `"${quoted}"`;
 }
 
