@@ -21,6 +21,13 @@ import {
   Reader,
   readRaftMessage,
 } from "../../src/proto/index.ts";
+import {
+  checkComplete,
+  decodePem,
+  parseCertificate,
+  revokedSerials,
+} from "../../src/x509/index.ts";
+import { CERTIFICATE, REVOCATION_LIST } from "./der.ts";
 import { type Part, row, split, wrapped } from "./inputs.ts";
 
 export interface Parser {
@@ -36,6 +43,8 @@ const KIB = 1024;
 const MIB = 1024 * KIB;
 /** What Linux lets an argument of a command have. */
 const ARGUMENT_BYTES = 128 * KIB;
+/** What OpenSSL lets the certificates of a handshake have. */
+const CHAIN_BYTES = 100 * KIB;
 
 /** For a parser that refuses by throwing errors of exactly these classes. */
 function throwing(
@@ -220,6 +229,26 @@ export const PARSERS: readonly Parser[] = [
     ),
     bytesMax: 4 * MIB,
     accepts: acceptsFrames,
+  },
+  {
+    name: "DER of certificates",
+    sample: CERTIFICATE,
+    bytesMax: CHAIN_BYTES,
+    accepts: throwing([Error], parseCertificate),
+  },
+  {
+    name: "DER of revocation lists",
+    sample: REVOCATION_LIST,
+    bytesMax: MIB,
+    accepts: throwing([Error], revokedSerials),
+  },
+  {
+    name: "PEM",
+    sample: split(
+      "x|\n|-----BEGIN A-----\n|-|----BEGIN |B|-----| |\r|\n|N: v\n|QUJD| |QUJD\n|QQ=|=|\n|-----END B-----\n",
+    ),
+    bytesMax: MIB,
+    accepts: throwing([Error], (input) => checkComplete(decodePem(input))),
   },
   {
     name: "URLs",
