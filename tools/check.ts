@@ -8,6 +8,7 @@ const CHECKS: Readonly<Record<string, readonly string[]>> = {
   format: ["biome", "format", "."],
   rooms: ["node", "tools/tidy.ts"],
   "unused members": ["node", "tools/unused-members.ts"],
+  "regular expressions": ["node", "tools/regexps.ts"],
   "reference pages": ["node", "tools/library/reference.ts", "--check"],
 };
 
