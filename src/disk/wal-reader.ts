@@ -37,9 +37,14 @@ export interface TailState {
 /**
  * Reads a log and checks every record from the newest committed snapshot position on. Older
  * segments are not read. Throws WalError when the log is damaged before its last write, and
- * DiskError when it cannot be read.
+ * DiskError when it cannot be read. `isGrowing`: another process appends to the log, which
+ * therefore ends at the first invalid record of its last segment, whatever follows by then.
  */
-export async function readWal(io: FileIo, directory: string): Promise<WalContent> {
+export async function readWal(
+  io: FileIo,
+  directory: string,
+  { isGrowing = false } = {},
+): Promise<WalContent> {
   const listing = io.readdir(directory);
   const segments = segmentsOf(await orDiskError(listing, { path: directory, doing: "list" }));
   if (segments.length === 0) throw new Error(`no write-ahead log in ${directory}`);
@@ -49,7 +54,7 @@ export async function readWal(io: FileIo, directory: string): Promise<WalContent
   for (let count = 1; ; count *= 2) {
     const read = connected.slice(-count);
     const replay = new Replay();
-    const tail = await replaySegments(io, directory, read, replay);
+    const tail = await replaySegments(io, directory, read, { replay, isGrowing });
     const recovered = replay.finish();
     if (recovered !== undefined) return { ...recovered, segments, read, tail };
     if (count < connected.length) continue;
@@ -117,7 +122,7 @@ async function replaySegments(
   io: FileIo,
   directory: string,
   segments: readonly SegmentName[],
-  replay: Replay,
+  { replay, isGrowing }: { readonly replay: Replay; readonly isGrowing: boolean },
 ): Promise<TailState> {
   let tail: TailState | undefined;
   for (const segment of segments) {
@@ -125,7 +130,7 @@ async function replaySegments(
     replay.beginSegment(segment);
     try {
       const isLast = segment === segments.at(-1);
-      tail = await replaySegment(file, segment, replay, isLast);
+      tail = await replaySegment(file, segment, replay, { isLast, isGrowing });
     } finally {
       await file.close();
     }
@@ -137,13 +142,14 @@ async function replaySegment(
   file: SegmentReader,
   segment: SegmentName,
   replay: Replay,
-  isLast: boolean,
+  { isLast, isGrowing }: { readonly isLast: boolean; readonly isGrowing: boolean },
 ): Promise<TailState> {
   const sound = await replayRecords(file, replay);
   const offset = file.nextOffset;
   // `wal/repair.ts` explains these rules.
   const isBegun = replay.segmentIsBegun;
-  if (sound && isBegun && (await file.onlyZerosFrom(offset))) {
+  const isEnd = (isLast && isGrowing) || (sound && (await file.onlyZerosFrom(offset)));
+  if (isBegun && isEnd) {
     return { offset, crc: replay.crc, fileBytes: file.fileBytes, torn: false };
   }
   const rest = await file.readRange(offset);

@@ -33,7 +33,7 @@ import { CRC_TAG, Frame, RECORD, TYPE_TAG } from "./record.ts";
 // always notices, because a record with a flipped type is not valid: an entry lacks the hard
 // state's first field or its term or has one field more; a hard state read as an entry is one of
 // type >= 1 without data, or of an unknown type; metadata must repeat the first; a snapshot
-// position has data and, above index 0, a configuration; a crc record has no data.
+// position has data, and never stands where metadata must; a crc record has no data.
 
 /** A disk writes a sector completely or not at all. */
 const SECTOR_BYTES = 512;

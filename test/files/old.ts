@@ -8,6 +8,9 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { globSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { makeConfig } from "../../src/server/config/config.ts";
+import { parseFlags } from "../../src/server/config/flags.ts";
+import { inspectDirectory } from "../../src/server/directory/inspect.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { readArguments, runCommand, say, skip } from "../cluster/command.ts";
 import { pathOf, type Program, Seat } from "../cluster/seat.ts";
@@ -29,6 +32,7 @@ const SCENES: Readonly<Record<string, () => Promise<void>>> = {
   "founders of 3.4 that start later are refused": refuseLateFounders,
   "a stopped cluster of 3.3 moves": () => moveStopped("etcd-3.3.25"),
   "a stopped cluster of 3.4 moves": () => moveStopped("etcd-3.4.23"),
+  "a directory is inspected while 3.5 writes to it": inspectRunning,
   "held at 3.5, a cluster moves there and back": () => thereAndBack("etcd-3.5.16", "3.5"),
   "held at 3.6, a cluster moves there and back": () => thereAndBack("etcd-3.6", "3.6"),
 };
@@ -71,6 +75,22 @@ async function moveStopped(old: Program): Promise<void> {
   assert.equal(await replaceOldest(cluster, "quord"), "snapshot");
   await expectWhole(cluster, "3.7");
   await expectLogIn(cluster);
+  await cluster.stop();
+}
+
+async function inspectRunning(): Promise<void> {
+  const cluster = await grown("etcd-3.5.16", "--snapshot-count=10");
+  const config = makeConfig(parseFlags([`--data-dir=${cluster.seats[0]!.dir}`], {}));
+  const done = new AbortController();
+  const writing = (async () => {
+    while (!done.signal.aborted) await write(cluster, 10);
+  })();
+  for (let round = 0; round < 10; round++) {
+    const { refusals, corrections } = (await inspectDirectory(config))!;
+    assert.deepEqual([refusals, corrections.length], [[], 2]);
+  }
+  done.abort();
+  await writing;
   await cluster.stop();
 }
 
@@ -165,7 +185,7 @@ async function expectWhole(cluster: Cluster, version: string): Promise<void> {
       assert.deepEqual([etcdcluster, storage], [`${version}.0`, `${version}.0`]);
       const { members } = await client.call(ClusterApi.method.memberList, {});
       assert.deepEqual(
-        members.map((one) => [one.name, ...one.peerURLs, one.isLearner]).sort(),
+        members.map((one) => [one.name, one.peerURLs.join(), one.isLearner]).sort(),
         voters,
       );
       assert.deepEqual((await client.call(Auth.method.userList, {})).users, [ROOT.name]);

@@ -15,7 +15,7 @@ import type { Bootstrap } from "../bootstrap/bootstrap.ts";
 import type { Host } from "../machine/host.ts";
 import { auditDirectory, correctMembers } from "./older-release.ts";
 import { openPageFile } from "./page-file.ts";
-import { BootError, missingData, refuseMember, refuseUnservable } from "./refusals.ts";
+import { BootError, missingData, refuseGap, refuseMember, refuseVersions } from "./refusals.ts";
 import { newState, restoreState, type StateParts } from "./state.ts";
 
 type Ids = Bootstrap["ids"];
@@ -103,7 +103,8 @@ async function readState(
   const db = await pageFile.openDb();
   const state = newState(db, parts);
   await restoreState(state, pageFile, db, parts);
-  refuseUnservable({ state, log }, config);
+  refuseVersions(state, config);
+  refuseGap(state, log);
   const files = log && { io: host.io, walDir: dir.wal, log, snapshots };
   const audit = files && (await auditDirectory(state, files, config));
   if (audit !== undefined) await correctMembers(audit, { state, pageFile, logger });

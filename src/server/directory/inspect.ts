@@ -4,7 +4,6 @@ import type { State } from "../../apply/index.ts";
 import { systemErrorText } from "../../base/index.ts";
 import type { ClusterMember } from "../../cluster/index.ts";
 import {
-  type DataDir,
   dataDirPaths,
   type FileIo,
   nodeFileIo,
@@ -19,7 +18,7 @@ import { Logger } from "../../observe/index.ts";
 import type { Config } from "../config/config.ts";
 import { machine } from "../machine/host.ts";
 import { auditDirectory } from "./older-release.ts";
-import { BootError, refuseMember, refuseUnservable } from "./refusals.ts";
+import { BootError, refuseGap, refuseMember, refuseVersions } from "./refusals.ts";
 import { newState } from "./state.ts";
 
 /** The findings about a data directory. Fields that could not be read are 0 or empty. */
@@ -36,8 +35,11 @@ export interface Inspection {
   readonly refusals: readonly string[];
 }
 
-/** A running member changes the files while they are read, so a refusal has to repeat. */
-const ATTEMPTS = 3;
+/**
+ * Files that change while they are read look damaged, each time at another place. So a refusal
+ * counts when it repeats, and after `strict` different ones the log is read as one that grows.
+ */
+const ATTEMPTS = { strict: 2, max: 6 };
 
 const NO_IDS = { memberId: 0n, clusterId: 0n };
 
@@ -48,20 +50,27 @@ const io: FileIo = { ...nodeFileIo, open: (path) => nodeFileIo.open(path, consta
  * lock and writes nothing, so a member may be running there. Undefined if there is no log.
  */
 export async function inspectDirectory(config: Config): Promise<Inspection | undefined> {
+  let before: string | undefined;
   for (let attempt = 1; ; attempt++) {
-    const found = await inspect(dataDirPaths(config), config);
-    if (found === undefined || found.refusals.length === 0 || attempt === ATTEMPTS) return found;
+    const found = await inspect(config, { isGrowing: attempt > ATTEMPTS.strict });
+    const refusal = found?.refusals[0];
+    if (refusal === undefined || refusal === before || attempt === ATTEMPTS.max) return found;
+    before = refusal;
   }
 }
 
-async function inspect(dir: DataDir, config: Config): Promise<Inspection | undefined> {
+async function inspect(
+  config: Config,
+  { isGrowing }: { readonly isGrowing: boolean },
+): Promise<Inspection | undefined> {
+  const dir = dataDirPaths(config);
   let found: Inspection = { ...NO_IDS, version: "", members: [], corrections: [], refusals: [] };
   try {
     if (!(await walExists(io, dir.wal))) return undefined;
     const snapshots = new SnapshotFiles({ directory: dir.snap, io, kept: 0, warn: () => {} });
     // The page file comes first: a running member keeps its log ahead of it.
     let state = await readPageFile(join(dir.snap, "db"), config);
-    const log = await readWal(io, dir.wal);
+    const log = await readWal(io, dir.wal, { isGrowing });
     const { index } = log.snapshot;
     if (state.storedIndex < index && (await snapshots.hasDatabase(index))) {
       state = await readPageFile(snapshots.databasePath(index), config);
@@ -70,7 +79,8 @@ async function inspect(dir: DataDir, config: Config): Promise<Inspection | undef
     const stored = state.members.roster();
     const { version } = state.members;
     found = { ...found, memberId, clusterId, version, members: stored.members };
-    refuseUnservable({ state, log }, config);
+    refuseVersions(state, config);
+    if (!isGrowing) refuseGap(state, log);
     const audit = await auditDirectory(state, { io, walDir: dir.wal, log, snapshots }, config);
     refuseMember(memberId, audit?.correction.roster ?? stored, config);
     return audit ? { ...found, members: audit.latest.members, corrections: audit.faults } : found;

@@ -12,24 +12,21 @@ import { startError } from "../config/flags.ts";
 /** A reason not to start that the operator can do something about. */
 export class BootError extends Error {}
 
-export interface Contents {
-  readonly state: State;
-  /** Undefined in a new directory. */
-  readonly log: WalContent | undefined;
-}
-
 /**
- * Refuses a data directory that this release cannot serve safely. Throws the FlagError that
+ * Refuses a data directory with a version that cannot be served. Throws the FlagError that
  * `startError` makes for a storage version that does not fit, and BootError for all other reasons.
  */
-export function refuseUnservable({ state, log }: Contents, config: Config): void {
-  const { members, storedIndex } = state;
+export function refuseVersions({ members }: State, config: Config): void {
   const storageVersion = refusalOfStorageVersion(members.storageVersion);
   if (storageVersion !== undefined) throw startError(storageVersion);
   const clusterVersion = refusalOfClusterVersion(members.version);
   if (clusterVersion !== undefined) throw new BootError(`${clusterVersion}: ${members.version}`);
   const hold = refusalOfHold(members.version, config.maxClusterVersion);
   if (hold !== undefined) throw new BootError(hold);
+}
+
+/** Refuses a log that does not continue the page file. Throws BootError. */
+export function refuseGap({ storedIndex }: State, log: WalContent | undefined): void {
   const snapshotIndex = log?.snapshot.index ?? 0;
   if (storedIndex < snapshotIndex) throw missingData(storedIndex, snapshotIndex);
   const lastIndex = Math.max(log?.lastIndex ?? 0, snapshotIndex);
