@@ -12,7 +12,9 @@ export class Timer {
   }
 
   stop(): void {
-    clearTimeout(this.#handle);
+    // Node keeps the expiry of a cleared timer that is unref'd, which must not get into the tools'
+    // start-up snapshot: see `resetTimers` in tools/snapshot/entry.ts.
+    clearTimeout(this.#handle.ref());
   }
 
   unref(): this {

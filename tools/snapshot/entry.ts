@@ -15,7 +15,7 @@ import { processIo, runMain } from "../../src/cli/io.ts";
 import { settle } from "../../src/cli/launched.ts";
 import { main as ctl } from "../../src/ctl/main.ts";
 import { rawArgs } from "../../src/ctl/raw-args.ts";
-import { after, type Timer } from "../../src/timers/index.ts";
+import { after } from "../../src/timers/index.ts";
 import { main as utl } from "../../src/utl/main.ts";
 
 const WARM_UP: readonly string[] = [
@@ -41,15 +41,14 @@ async function warmUp(endpoint: string): Promise<void> {
 /**
  * Node remembers the time for which it has set libuv's timer, and does not set it for later times.
  * A snapshot keeps that memory but not libuv's timer, so timeouts would never fire. A timer that
- * fires corrects the memory: before the snapshot, and again after it if unref'd timers were left.
+ * fires while no other is left clears the memory.
  */
-function resetTimers(): Timer {
-  return after(0, () => {});
+function resetTimers(): void {
+  after(0, () => {});
 }
 
 function start(): void {
   settle(process.env);
-  resetTimers().unref();
   // The launcher passes the command's name. An executable finds here the path it was called by.
   const [, command = "", ...argv] = process.argv;
   if (basename(command).includes("utl")) void runMain(utl, argv);

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { spawn, spawnSync } from "node:child_process";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { ctlProgram, ROOT } from "../../test/lib/binaries.ts";
 import { freePort, run, startMember } from "../../test/lib/processes.ts";
 
@@ -22,6 +24,27 @@ test("a tool from the snapshot has timers that fire, and its own clock and time 
   const { ts } = JSON.parse(stderr.split("\n")[0]!) as { ts: string };
   assert.match(ts, /\+0530$/);
   assert.ok(Date.parse(ts) >= before, ts);
+});
+
+test("timers fire also when a busy machine delays the start by seconds", {
+  skip: process.platform !== "linux",
+}, async () => {
+  const args = [
+    `--endpoints=127.0.0.1:${await freePort()}`,
+    "--command-timeout=50ms",
+    "get",
+    "key",
+  ];
+  const child = spawn(join(ROOT, "bin/quordctl"), args);
+  const stderr = text(child.stderr);
+  // Node has started its clock when it has threads, and has not yet read the snapshot.
+  const isEarly = (): boolean =>
+    /State:\t[^Z].*Threads:\t[12]\n/s.test(readFileSync(`/proc/${child.pid}/status`, "utf8"));
+  while (isEarly());
+  child.kill("SIGSTOP");
+  await sleep(5000);
+  child.kill("SIGCONT");
+  assert.match(await stderr, /Error: context deadline exceeded\n$/);
 });
 
 test("a command under `quordctl lock` inherits none of the launcher's settings", async (t) => {
