@@ -40,6 +40,13 @@ async function main(argv: readonly string[]): Promise<void> {
     const { runDev } = await import("./dev/dev.ts");
     process.exit(await orText("quord dev", runDev(argv.slice(1))));
   }
+  if (argv[0] === "preflight") {
+    const { preflight } = await import("./preflight/main.ts");
+    const stdout = new Descriptor(1);
+    const status = await preflight(argv.slice(1), process.env, (text) => stdout.write(text));
+    await stdout.flushed();
+    process.exit(status);
+  }
   if (argv[0] === "gateway" || argv[0] === "grpc-proxy") {
     const { runProxy } = await import("./proxies/main.ts");
     const status = await runProxy(argv);

@@ -37,6 +37,17 @@ export class FlagError extends Error {
   }
 }
 
+/** Settings of an older etcd ask for something that quord lacks. The message has a line for each. */
+export class RefusedFlags extends FlagError {
+  /** The remaining settings, which `quord preflight` goes on to check. */
+  readonly others: ParsedFlags;
+
+  constructor(problems: readonly string[], others: ParsedFlags) {
+    super(problems.join("\n"));
+    this.others = others;
+  }
+}
+
 /** An error that etcd logs as "discovery failed". */
 export const startError = (message: string): FlagError => new FlagError(message, "start");
 
@@ -89,7 +100,8 @@ export function parseFlags(
   const values = parseArguments(argv);
   const isRun = !parseBool(values.get("version") ?? "false");
   if (!isRun || configFileOf(values, env) !== undefined) {
-    // The other flags do not count, so none of them is refused.
+    if (isRun) refuseIgnoredHold(values, env);
+    // The other flags do not count, so old ones among them are not refused.
     return { values: translate(values).values, source: "flags", outdated: [] };
   }
   const inLine = new Set(values.keys());
@@ -98,13 +110,21 @@ export function parseFlags(
   return accept(translate(values, fromVariables), "flags");
 }
 
-/** Throws a FlagError with one line for each old setting that is refused. */
+/** Throws RefusedFlags if the translation found problems. */
 export function accept(
   { values, warnings, problems }: Translation,
   source: ParsedFlags["source"],
 ): ParsedFlags {
-  if (problems.length > 0) throw new FlagError(problems.join("\n"));
-  return { values, source, outdated: warnings };
+  const flags = { values, source, outdated: warnings };
+  if (problems.length > 0) throw new RefusedFlags(problems, flags);
+  return flags;
+}
+
+/** Beside a file the flag would be ignored like all others, and the way back to etcd would close. */
+function refuseIgnoredHold(values: Given, env: Environment): void {
+  const name = "max-cluster-version";
+  if (!values.get(name) && !env[variableOf(name)]) return;
+  throw new FlagError(`--${name} does not count beside --config-file; set ${name} in the file`);
 }
 
 /** Path of the configuration file, if one was given. */

@@ -8,6 +8,7 @@ export const hint = (name: string): string => `Usage:
   ${name} --config-file FILE
   ${name} --version
   ${name} --help
+  ${name} preflight [flags]
   ${name} dev --members 3
   ${name} gateway start --help
   ${name} grpc-proxy start --help
@@ -28,6 +29,7 @@ const about = (
   name: string,
 ): string => `Without flags, ${name} serves clients at 127.0.0.1:2379 and keeps the data in
 default.etcd. "${name} dev" starts a cluster on this machine, to try things out.
+"${name} preflight" says whether a member of etcd with these flags can move.
 "${name} shims" makes links named etcd, etcdctl and etcdutl in DIR.
 
 Example:

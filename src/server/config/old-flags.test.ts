@@ -137,3 +137,11 @@ PeerTLSInfo: { CRLFile: crl.pem, AllowedCN: member }`);
 test("the cluster can be held only at a version that quord speaks", () => {
   assert.throws(() => makeConfig(line("--max-cluster-version=3.4")), /must be 3.5, 3.6 or 3.7/);
 });
+
+test("a configuration file does not make quord ignore the hold in silence", () => {
+  assert.throws(() => line("--config-file=x --max-cluster-version=3.5"), /in the file/);
+  assert.throws(
+    () => parseFlags(["--config-file=x"], { ETCD_MAX_CLUSTER_VERSION: "3.5" }),
+    /in the file/,
+  );
+});
