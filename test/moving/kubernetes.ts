@@ -1,0 +1,116 @@
+import assert from "node:assert/strict";
+import { createInterface } from "node:readline";
+import { json, text } from "node:stream/consumers";
+import { setTimeout as sleep } from "node:timers/promises";
+import { httpsTo, type Send } from "./certificates.ts";
+import { call, type Member } from "./cluster.ts";
+import { eventually, type Service, type Shell } from "./shell.ts";
+import { KUBE_APISERVER } from "./tools.ts";
+
+const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
+const STORED = {
+  key: btoa("/registry/configmaps/default/"),
+  range_end: btoa("/registry/configmaps/default0"),
+};
+const WRITERS = 2;
+const PAUSE_MS = 100;
+
+interface ConfigMap {
+  readonly metadata: { readonly name: string; readonly resourceVersion: string };
+}
+
+/** A kube-apiserver, with clients that create, update, delete and watch ConfigMaps. */
+export class Kubernetes {
+  readonly figures = { acknowledged: 0, failed: 0, slowestMs: 0 };
+  /** The last acknowledged revision of each object; undefined for a deleted object. */
+  readonly #expected = new Map<string, string | undefined>();
+  /** The revisions of all events of one watch, which is never opened again. */
+  readonly #watched = new Set<string>();
+  readonly #service: Service;
+  readonly #send: Send;
+  #writers: Promise<void>[] = [];
+  #isStopped = false;
+
+  constructor(shell: Shell, port: number, endpoints: readonly string[]) {
+    // The interval is shorter than the default, so that both programs compact during the move.
+    const FLAGS = `
+      --etcd-servers=${endpoints.join()} --etcd-compaction-interval=15s
+      --etcd-cafile=ca.pem --etcd-certfile=client.pem --etcd-keyfile=client-key.pem
+      --bind-address=127.0.0.1 --advertise-address=127.0.0.1 --secure-port=${port}
+      --endpoint-reconciler-type=none --service-cluster-ip-range=10.96.0.0/16
+      --tls-cert-file=server.pem --tls-private-key-file=server-key.pem --client-ca-file=ca.pem
+      --service-account-key-file=server.pem --service-account-signing-key-file=server-key.pem
+      --service-account-issuer=https://localhost --authorization-mode=RBAC`;
+    this.#service = shell.start("kube-apiserver", '"$KUBE_APISERVER" $FLAGS', {
+      KUBE_APISERVER,
+      FLAGS,
+    });
+    this.#send = httpsTo(port, shell);
+  }
+
+  async startClients(): Promise<void> {
+    for (const path of ["/readyz", "/api/v1/namespaces/default"])
+      await eventually(() => this.#send("GET", path).then(text));
+    createInterface(await this.#send("GET", `${CONFIG_MAPS}?watch=true`))
+      .on("line", (line) => this.#watched.add(JSON.parse(line).object.metadata.resourceVersion))
+      // A broken watch shows as missing events.
+      .on("error", () => {});
+    this.#writers = Array.from({ length: WRITERS }, (_, i) => this.#keepWriting(`w${i}`));
+  }
+
+  /** Writes go on, and each member and the watch have all that were acknowledged so far. */
+  async assertNothingLost(members: readonly Member[]): Promise<void> {
+    const goal = this.figures.acknowledged + 50;
+    await eventually(() => assert.ok(this.figures.acknowledged >= goal, "the writes have stopped"));
+    const expected = [...this.#expected];
+    for (const member of members) {
+      type Range = { kvs: { key: string; mod_revision: string }[] };
+      const { kvs } = await eventually(() => call<Range>(member, "kv/range", STORED));
+      const stored = new Map(kvs.map((kv) => [atob(kv.key).split("/").at(-1), kv.mod_revision]));
+      const lost = expected.filter(([name, revision]) => stored.get(name) !== revision);
+      assert.deepEqual(lost, [], `writes that ${member.name} has lost`);
+    }
+    await eventually(() => {
+      const missed = expected.filter(([, revision]) => revision && !this.#watched.has(revision));
+      assert.equal(missed.length, 0, "events that the watch has missed");
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.all(this.#writers);
+    await this.#service.stop("SIGKILL");
+  }
+
+  async #keepWriting(writer: string): Promise<void> {
+    for (let i = 0; !this.#isStopped; i++) {
+      const name = `${writer}-${i}`;
+      try {
+        let object: ConfigMap | undefined = await this.#write("POST", "", { metadata: { name } });
+        if (i % 3 === 1)
+          object = await this.#write("PUT", `/${name}`, { ...object, data: { name } });
+        if (i % 3 === 2) object = await this.#write("DELETE", `/${name}`).then(() => undefined);
+        this.#expected.set(name, object?.metadata.resourceVersion);
+      } catch (error) {
+        // After 404 or 409 the acknowledged creation is gone. After others the state is unknown.
+        assert.doesNotMatch((error as Error).message, /^(PUT|DELETE) .*: 40[49]$/);
+        this.figures.failed++;
+      }
+    }
+  }
+
+  async #write(method: string, path: string, body?: object): Promise<ConfigMap> {
+    await sleep(PAUSE_MS);
+    const started = performance.now();
+    try {
+      const object = await json(await this.#send(method, CONFIG_MAPS + path, body));
+      this.figures.acknowledged++;
+      return object as ConfigMap;
+    } finally {
+      this.figures.slowestMs = Math.max(
+        this.figures.slowestMs,
+        Math.round(performance.now() - started),
+      );
+    }
+  }
+}
