@@ -1,7 +1,8 @@
 /**
  * `npm run examples [-- NAME...]`: packs quord, installs the package into a copy of each folder of
  * examples/, and runs the folder as its README says. The folder `consumer` beside this file runs in
- * the same way, and gets the code examples of quord's own README.
+ * the same way, and gets the code examples of quord's own README. Its copy of the package then runs
+ * with each kind of TLS on the oldest supported Node.js, on the checkout's, and on the newest.
  */
 import assert from "node:assert/strict";
 import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -9,7 +10,7 @@ import { basename, join } from "node:path";
 import { skip } from "../cluster/command.ts";
 import { ROOT } from "../lib/binaries.ts";
 import { freshDir, run } from "../lib/processes.ts";
-import { blocksOf, hasNamespaces, runBlocks } from "./readme.ts";
+import { blocksOf, hasNamespaces, quoted, runBlocks } from "./readme.ts";
 
 const CONSUMER = join(import.meta.dirname, "consumer");
 const EXAMPLES = readdirSync(join(ROOT, "examples")).map((name) => join(ROOT, "examples", name));
@@ -36,12 +37,32 @@ async function check(folder: string): Promise<void> {
       language,
       code: code.replace(/^npm install$/m, ""),
     }));
-    const output = await runBlocks(copy, blocks);
+    let output = await runBlocks(copy, blocks);
+    if (folder === CONSUMER) output += await checkTls(copy);
     console.log(`${names.length > 0 ? output : ""}ok     ${basename(folder)}`);
   } catch (error) {
     console.log(`FAILED ${basename(folder)}: ${(error as Error).message}`);
     process.exitCode = 1;
   }
+}
+
+async function checkTls(folder: string): Promise<string> {
+  const newest = freshDir();
+  await npm(
+    "install",
+    "--prefix",
+    newest,
+    "--ignore-scripts",
+    "--no-audit",
+    `node-linux-${process.arch}@latest`,
+  );
+  let output = "";
+  for (const owner of [folder, ROOT, newest]) {
+    const node = join(owner, "node_modules/.bin/node");
+    const command = [process.execPath, join(import.meta.dirname, "tls.check.ts"), folder, node];
+    output += await runBlocks(folder, [{ language: "sh", code: command.map(quoted).join(" ") }]);
+  }
+  return output;
 }
 
 async function npm(...args: string[]): Promise<void> {

@@ -63,4 +63,5 @@ function commandsOf({ language, code }: Block): string[] {
     .map((line) => `expect ${quoted(line)}`);
 }
 
-const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;
+/** A text as one word of the shell. */
+export const quoted = (text: string): string => `'${text.replaceAll("'", "'\\''")}'`;

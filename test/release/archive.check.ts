@@ -11,6 +11,7 @@ import { serveDns } from "../lib/dns.ts";
 import { Pki } from "../lib/pki.ts";
 import { freshDir } from "../lib/processes.ts";
 import { atTerminal } from "../lib/terminal.ts";
+import { testTls } from "../shipped/tls.ts";
 import { Box, outputOf, RELEASE } from "./box.ts";
 
 const root = freshDir();
@@ -110,6 +111,8 @@ test("the parts that load late work: YAML, TLS, SRV records, passwords and JWTs"
   await assert.rejects(ctl(box, `${flags} --user=root:wrong put a 1`), /authentication failed/);
   assert.equal(await ctl(box, `${flags} --user=root:secret put a 1`), "OK\n");
 });
+
+testTls({ name: "the archive", bin: opt });
 
 test("a tool takes keys that are no text, and asks for passwords at a terminal", async (t) => {
   const box = await start(t, "/opt/quord");
