@@ -30,10 +30,14 @@ export function* jsonToProtobuf(schema: Schema<unknown>, bytes: Uint8Array): Sli
     yield* new Transcoder(bytes, writer).message(schema, 0);
     return { kind: "message", message: writer.view() };
   } catch (error) {
-    if (error instanceof JsonError) return { kind: "error", text: `proto: ${error.message}` };
+    if (error instanceof JsonError)
+      return { kind: "error", text: `proto: ${error.message.slice(0, ERROR_LENGTH_MAX)}` };
     throw error;
   }
 }
+
+/** An error quotes the bad value, which can have megabytes. The rest is cut. */
+const ERROR_LENGTH_MAX = 64 * 1024;
 
 /** The JSON is valid, but not as this message. */
 class JsonError extends Error {}
@@ -128,14 +132,15 @@ class Transcoder {
       writer.close(start);
       this.#budget.spend((writer.length - start) * MOVE_NANOSECONDS);
     } else {
-      const value = this.#plainValue(field);
+      const token = this.#token();
+      if (this.#budget.isSpent()) yield;
+      const value = this.#plainValue(field, token);
       if (value !== undefined) writeValue(writer, field, value);
     }
   }
 
   /** Reads a value that is no message. Undefined if it is an unknown name of an enum value. */
-  #plainValue(field: FieldInfo): unknown {
-    const token = this.#token();
+  #plainValue(field: FieldInfo, token: Token): unknown {
     if (field.kind === "enum" && token.kind === "string") {
       const name = this.#text(token);
       return Object.hasOwn(field.names!, name) ? field.names![name] : undefined;
