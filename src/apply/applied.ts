@@ -7,6 +7,8 @@ import type { ErrorName } from "../proto/index.ts";
 export interface Applied {
   readonly error: ErrorName | undefined;
   readonly message: Uint8Array | undefined;
+  /** The message has a buffer of its own, so it can be sent without a copy. */
+  readonly isOwned?: true;
 }
 
 export const NOTHING: Applied = { error: undefined, message: undefined };

@@ -26,4 +26,5 @@ export {
 } from "./state.ts";
 export { storedIndexOf } from "./stored-position.ts";
 export { isReadOnly, isSerializable, Transaction } from "./txn.ts";
+export { TxnReply } from "./txn-reply.ts";
 export { Unsupported } from "./unsupported.ts";

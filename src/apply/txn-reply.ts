@@ -17,7 +17,7 @@ export class TxnReply {
     this.fields.length = HEADER_ROOM_BYTES;
   }
 
-  finish(header: Uint8Array): Applied & { readonly isOwned: true } {
+  finish(header: Uint8Array): Applied {
     const message = this.fields.view().subarray(HEADER_ROOM_BYTES - header.length);
     message.set(header);
     return { error: undefined, message, isOwned: true };

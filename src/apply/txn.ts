@@ -19,7 +19,6 @@ import type {
   DeleteRangeRequest,
   ErrorName,
   PutRequest,
-  RangeRequest,
   RequestOp,
   TxnRequest,
   Writer,
@@ -56,9 +55,6 @@ interface Plan {
   readonly succeeded: boolean;
   readonly steps: readonly { readonly op: RequestOp; readonly nested: Plan | undefined }[];
 }
-
-/** Where a range inside a txn reads: in the open write transaction, or in the store. */
-type Reads = Pick<WriteTxn, "range">;
 
 /**
  * Runs a Txn request in three steps: all compares, of all levels, against the state before it; all
@@ -140,15 +136,25 @@ export class Transaction {
     }
   }
 
-  /** As `execute`, for a txn that only reads. */
-  *executeReads(plan: Plan, reads: Reads, w: Writer): Slices<void> {
+  /**
+   * As `execute`, for a txn that only reads. Writes go on between the slices, and all ranges see
+   * the revision at the beginning. False if a compaction has meanwhile removed what a range needs.
+   */
+  *executeReads(plan: Plan, w: Writer): Slices<boolean> {
+    const { currentRevision } = this.#store;
     w.boolField(2, plan.succeeded);
     for (const { op } of plan.steps) {
       assert(op.kind === "range", "a txn of nothing but reads");
+      if (this.#budget.isSpent()) yield;
+      const revision = op.range.revision > 0 ? op.range.revision : currentRevision;
+      const result = yield* this.#store.range({ ...op.range, revision });
+      if (typeof result === "string") return false;
       const response = w.open(3);
-      yield* writeRange(w, op.range, reads);
+      writeRange(w, result, currentRevision);
       w.close(response);
+      this.#budget.spend((w.length - response) * REPLY_BYTE_NANOSECONDS);
     }
+    return true;
   }
 
   *#step(
@@ -159,7 +165,7 @@ export class Transaction {
   ): Slices<void> {
     switch (op.kind) {
       case "range":
-        if (w !== undefined) yield* writeRange(w, op.range, txn);
+        if (w !== undefined) writeRange(w, yield* mustRange(txn, op.range));
         return;
       case "put": {
         const start = w?.open(2);
@@ -257,16 +263,15 @@ export class Transaction {
 }
 
 /** Writes a RangeResponse inside a txn. Its header has only the revision. */
-function* writeRange(w: Writer, request: RangeRequest, reads: Reads): Slices<void> {
+function writeRange(w: Writer, result: RangeResult, revision = result.revision): void {
   const start = w.open(1);
-  const result = yield* mustRange(reads, request);
-  writeRevision(w, result.revision);
+  writeRevision(w, revision);
   writeRangeFields(w, result);
   w.close(start);
 }
 
-function* mustRange(reads: Reads, query: RangeQuery): Slices<RangeResult> {
-  const result = yield* reads.range(query);
+function* mustRange(txn: WriteTxn, query: RangeQuery): Slices<RangeResult> {
+  const result = yield* txn.range(query);
   assert(typeof result !== "string", "the revision was checked before the txn began");
   return result;
 }

@@ -105,9 +105,9 @@ export class TimedCall extends RemoteCall {
 
 /** Replies with what an entry of the log came to. */
 export function settle(call: Pick<UnaryCall, "reply" | "fail">, applied: Applied): void {
-  const { error, message } = applied;
+  const { error, message, isOwned } = applied;
   if (error !== undefined) call.fail(fail(error));
-  else if (message !== undefined) call.reply(message, "isOwned" in applied ? "owned" : "copy");
+  else if (message !== undefined) call.reply(message, isOwned ? "owned" : "copy");
 }
 
 /** The message in one piece. */

@@ -197,6 +197,11 @@ const REQUESTS: Record<string, () => Send> = {
         [i % 2 ? "requestPut" : "requestDeleteRange"]: { key: bytesOf(`${i}`.padStart(1500)) },
       })),
     ),
+  "txn: only reads, 128 megabytes": () => {
+    const write = txn([{ requestPut: { key: key(0), value: Buffer.alloc(1e6) } }]);
+    const read = txn(list(128, () => ({ requestRange: { key: key(0) } })));
+    return (ports) => write(ports).then(() => read(ports));
+  },
   "peer: long revision": () => peer("/members/hashkv", `{"revision":${fill("9", HEAD)}}`),
   "peer: nested JSON": () => peer("/members/hashkv", fill("[", HEAD / 2) + fill("]", HEAD / 2)),
   "peer: long version": () =>

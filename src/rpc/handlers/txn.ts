@@ -1,4 +1,11 @@
-import { checkTxn, costOfTxn, isReadOnly, isSerializable, Transaction } from "../../apply/index.ts";
+import {
+  checkTxn,
+  costOfTxn,
+  isReadOnly,
+  isSerializable,
+  Transaction,
+  TxnReply,
+} from "../../apply/index.ts";
 import type { Slices } from "../../base/index.ts";
 import { errorText, OPERATION } from "../../member/index.ts";
 import {
@@ -11,7 +18,6 @@ import {
   REQUEST,
   type TxnRequest,
   txnText,
-  Writer,
 } from "../../proto/index.ts";
 import type { HandlerContext } from "../context.ts";
 import { shedding } from "../load/shedding.ts";
@@ -74,7 +80,7 @@ function route(
 
 /**
  * Runs a transaction that only reads. All its reads must see one revision: if the store changed
- * between two slices, the transaction runs again.
+ * before the ranges began, or was compacted under them, the transaction runs again.
  */
 async function readTxn(
   context: HandlerContext,
@@ -92,28 +98,32 @@ async function readTxn(
     const result = step.done
       ? step.value
       : await context.slicer.resume(shedding(reading, context.memory, call), step);
-    if (store.currentRevision !== revision) continue;
+    if (result === undefined) continue;
     const ms = context.member.now() - begun;
     context.member.metrics.requests.observe(OPERATION.readonlyTxn, typeof result !== "string", ms);
-    const error = typeof result === "string" ? result : undefined;
-    const message = typeof result === "string" ? undefined : txnReply(context, revision, result);
+    const applied =
+      typeof result === "string"
+        ? { error: result, message: undefined }
+        : result.finish(context.replies.message(revision, context.raftTerm));
+    const { error, message } = applied;
     const waitedMs = begun - arrived;
     if (context.member.requestLog.shouldLogRead(waitedMs + ms, ms)) {
       logSlow(context, call, { bytes, ms, waitedMs, message, error });
     }
     context.activity.readByTxn(request, message?.length ?? 0);
-    call.settle({ error, message });
+    call.settle(applied);
     return;
   }
 }
 
+/** Undefined if the transaction has to run again. */
 function* runReadTxn(
   context: HandlerContext,
   transaction: Transaction,
   request: TxnRequest,
   { caller }: UnaryCall,
-): Slices<Writer | ErrorName> {
-  const { authorizer } = context;
+): Slices<TxnReply | ErrorName | undefined> {
+  const { authorizer, revision } = context;
   const denial =
     authorizer.refusal(caller, "no bad token") ??
     (yield* context.check(caller).txn(request)) ??
@@ -121,16 +131,10 @@ function* runReadTxn(
   if (denial !== undefined) return denial;
   const plan = yield* transaction.plan(request);
   const refusal = yield* transaction.check(plan);
+  if (context.revision !== revision) return undefined;
   if (refusal !== undefined) return refusal;
-  const fields = new Writer(512);
-  yield* transaction.executeReads(plan, context.state.store, fields);
-  return fields;
-}
-
-function txnReply(context: HandlerContext, revision: number, fields: Writer): Uint8Array {
-  const w = context.replies.start(revision, context.raftTerm);
-  w.raw(fields.view());
-  return w.view();
+  const reply = new TxnReply();
+  return (yield* transaction.executeReads(plan, reply.fields)) ? reply : undefined;
 }
 
 interface SlowTxn {
