@@ -62,7 +62,7 @@ const KINDS: Readonly<Record<string, Kind>> = {
   "2.5.29.37": { name: "extended key usages", read: extendedKeyUsages },
   "2.5.29.54": {
     name: "inhibit any policy extension",
-    read: (value) => ({ inhibitAnyPolicy: value.integer() }),
+    read: (value) => ({ inhibitAnyPolicy: skipCount(value, INTEGER) }),
   },
   "1.3.6.1.5.5.7.1.1": { name: "authority info access", read: infoAccess, isNeverCritical: true },
 };
@@ -129,8 +129,14 @@ function policyMappings(value: Fields): Extensions {
 
 function policyConstraints(value: Fields): Extensions {
   const fields = value.enter();
-  const count = (tag: number): number => (fields.tag === tag ? fields.integer(tag) : Infinity);
+  const count = (tag: number): number => (fields.tag === tag ? skipCount(fields, tag) : Infinity);
   return { requireExplicitPolicy: count(TAGGED), inhibitPolicyMapping: count(TAGGED + 1) };
+}
+
+/** Go takes a negative count for no limit. */
+function skipCount(fields: Fields, tag: number): number {
+  const count = fields.integer(tag);
+  return count < 0 ? Infinity : count;
 }
 
 // Nothing is fetched from the URIs in these two extensions, but Go refuses malformed ones.

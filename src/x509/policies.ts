@@ -12,6 +12,7 @@ export function hasValidPolicies(chain: readonly Certificate[]): boolean {
   const [leaf, ...intermediates] = chain.slice(0, -1);
   if (leaf === undefined) return true;
   let expected = new Set([ANY_POLICY]);
+  let allHavePolicies = true;
   const left = {
     requireExplicitPolicy: Infinity,
     inhibitPolicyMapping: Infinity,
@@ -22,7 +23,9 @@ export function hasValidPolicies(chain: readonly Certificate[]): boolean {
     const valid = validIn(authority, expected, {
       allowsAny: left.inhibitAnyPolicy > 0 || isSelfIssued,
     });
-    const { policyMappings = [] } = authority;
+    // Go ignores mappings, also forbidden ones, from the first certificate without policies on.
+    allHavePolicies &&= (authority.policies?.size ?? 0) > 0;
+    const policyMappings = allHavePolicies ? (authority.policyMappings ?? []) : [];
     expected = new Set(valid);
     for (const { from } of policyMappings) expected.delete(from);
     for (const { from, to } of left.inhibitPolicyMapping > 0 ? policyMappings : []) {

@@ -145,7 +145,7 @@ export class ChainMaker {
 
   *#policies(): Generator<Extension> {
     if (!this.#varies("policies", 1)) return;
-    const count = () => this.#pick([undefined, 0, 0, 1, 2]);
+    const count = () => this.#pick([undefined, -1, 0, 0, 1, 2]);
     const pairs = [
       [1, 2],
       [2, 1],
