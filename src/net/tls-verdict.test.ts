@@ -88,6 +88,15 @@ test("all certificates that were sent count, also those that OpenSSL cannot link
   await expect("refused", pairOf(app, leaf, ROOT, expired));
 });
 
+test("a chain is not searched among more than 32 certificates", async () => {
+  const chain = [
+    issue(app, middle, [HERE, has.issuerKeyId(1)]),
+    issue(middle, root, [CA, has.keyId(2)]),
+  ];
+  await expect("served", pairOf(app, ...chain, ...Array(30).fill(ROOT)));
+  await expect("refused", pairOf(app, ...chain, ...Array(31).fill(ROOT)));
+});
+
 test("no byte passes with a chain that only OpenSSL trusts", async () => {
   const lax = issue(middle, middle, [has.keyUsage(0x04)]);
   await expect("refused", pairOf(app, issue(app, middle, [HERE])), [ROOT, lax]);

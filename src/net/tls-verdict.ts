@@ -1,12 +1,13 @@
 /**
  * Judges the certificates of a finished handshake, for servers and for clients. OpenSSL has checked
- * that the other side holds the key of the leaf. OpenSSL's opinion on the chain is never asked.
+ * that the other side holds the key of the leaf. OpenSSL's verdict on the chain is ignored.
  *
  * Node has two ways to the certificates. `getPeerCertificate` leaves out those that OpenSSL cannot
  * link to the leaf. `getPeerX509Certificate` returns all, but Node 22 and 24 answer it only once,
  * and never free the certificates. So the second way is taken only where the first is not enough.
  */
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
+import { isDeepStrictEqual } from "node:util";
 import {
   type Certificate,
   chainProblem,
@@ -37,6 +38,9 @@ export type Verdict =
       readonly leaf?: Certificate;
     };
 
+/** More are refused unread. The 100 kB that OpenSSL takes from a stranger can hold hundreds. */
+const CERTIFICATES_MAX = 32;
+
 /**
  * Bytes of refused certificates that may still be read the second way, which leaks some six times
  * as much memory. At zero, a chain is accepted only if OpenSSL can link it.
@@ -50,10 +54,11 @@ export function verdictOn(socket: TLSSocket, trust: Trust, purpose: Purpose): Ve
   const isFinal =
     first.kind === "accepted"
       ? trust.sentProblem === undefined
-      : first.leaf !== undefined || refusedBytesLeft <= 0;
+      : first.leaf !== undefined || linked.length > CERTIFICATES_MAX || refusedBytesLeft <= 0;
   if (isFinal) return first;
   const all = allCertificates(socket);
-  const verdict = judge(all, trust, purpose);
+  const isRefusedAgain = first.kind === "refused" && isDeepStrictEqual(all, linked);
+  const verdict = isRefusedAgain ? first : judge(all, trust, purpose);
   // A server reads the leaf of its client without a leak.
   const leaked = purpose.usage === "client" ? all.slice(1) : all;
   if (verdict.kind === "refused") for (const der of leaked) refusedBytesLeft -= der.length;
@@ -61,6 +66,10 @@ export function verdictOn(socket: TLSSocket, trust: Trust, purpose: Purpose): Ve
 }
 
 function judge(ders: readonly Buffer[], trust: Trust, purpose: Purpose): Verdict {
+  if (ders.length > CERTIFICATES_MAX) {
+    const reason = `tls: a chain has more than ${CERTIFICATES_MAX} certificates`;
+    return { kind: "refused", reason, alert: ALERT.badCertificate };
+  }
   let sent: Certificate[];
   try {
     sent = ders.map(parseCertificate);

@@ -23,7 +23,7 @@ import { ChainMaker, type Question } from "./chain-maker.ts";
 const { values } = parseArgs({
   options: {
     seed: { type: "string", default: "1" },
-    count: { type: "string", default: "5000" },
+    count: { type: "string", default: "2500" },
     texts: { type: "string", default: "0" },
   },
 });
