@@ -3,6 +3,9 @@ import { isIP } from "node:net";
 
 const MAPPED_IPV4 = "00000000000000000000ffff";
 
+/** Whether the bytes begin with an IPv4 address that is mapped to IPv6. */
+export const isMapped = (bytes: Buffer): boolean => bytes.toString("hex").startsWith(MAPPED_IPV4);
+
 /** The bytes of an address, without its zone; undefined if the text is no address. */
 export function ipBytes(text: string): Buffer | undefined {
   const family = isIP(text);
@@ -21,9 +24,8 @@ export function ipBytes(text: string): Buffer | undefined {
 
 /** An address as Go prints it. Equal addresses have equal texts, also IPv4 mapped to IPv6. */
 export function ipText(bytes: Buffer): string {
-  const hex = bytes.toString("hex");
-  if (bytes.length === 4 || hex.startsWith(MAPPED_IPV4)) return bytes.subarray(-4).join(".");
-  return shortest(hex.match(/.{4}/g)!.join(":"));
+  if (bytes.length === 4 || isMapped(bytes)) return bytes.subarray(-4).join(".");
+  return shortest(bytes.toString("hex").match(/.{4}/g)!.join(":"));
 }
 
 const shortest = (ipv6: string): string => new URL(`http://[${ipv6}]`).hostname.slice(1, -1);

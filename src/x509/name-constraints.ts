@@ -1,7 +1,7 @@
 /** The names for which an authority may sign (RFC 5280 §4.2.1.10), by the rules of Go 1.26. */
 import { quoteText } from "../base/index.ts";
 import { fail, type Fields, NESTED } from "./der.ts";
-import { ipBytes, ipText } from "./ip.ts";
+import { ipBytes, ipText, isMapped } from "./ip.ts";
 import { type GeneralNames, hostOfUri, isDomain, NAME_TAG, noNames } from "./names.ts";
 
 /** Each of `addresses` is a network: an address, then its mask. */
@@ -124,9 +124,10 @@ function mayBeInDomain(name: string, domain: string): boolean {
 
 const parentOf = (name: string): string => name.replace(/^[^.]*/, "");
 
+/** A mapped address is valid for an IPv4 host, so `::/0` must not permit it. */
 function isInNetwork(address: Buffer, network: Buffer): boolean {
   const { length } = address;
-  if (network.length !== 2 * length) return false;
+  if (network.length !== 2 * length || isMapped(address) !== isMapped(network)) return false;
   return address.every((byte, i) => ((byte ^ network[i]!) & network[length + i]!) === 0);
 }
 

@@ -61,6 +61,12 @@ test("name constraints hold for whole labels and for wildcards", () => {
   assert.match(below([CA, limits], [has.names("dns:*.db.test")]), /excluded/);
 });
 
+test("an authority for IPv6 cannot sign for a mapped IPv4 address", () => {
+  const limits = has.constraints({ permitted: ["address:::/::"] });
+  assert.equal(below([CA, limits], [has.names("address:fd00::1")]), "accepted");
+  assert.match(below([CA, limits], [has.names("address:::ffff:10.0.0.1")]), /not permitted/);
+});
+
 test("a wildcard is the whole first label, and stands for one label", () => {
   const fits = (name: string, host: string): boolean =>
     hostProblem(parseCertificate(issue(app, root, [has.names(`dns:${name}`)])), host) === undefined;
