@@ -101,6 +101,18 @@ test("a removal that a page file of 3.4 has beyond its index still reaches raft"
   assert.deepEqual(told, [2n]);
 });
 
+test("removed members stay removed when the snapshot does not list them", () => {
+  const { members, auth } = benchWith([member(1n)], [1n, 2n]).state;
+  members.setVersion("3.6.0", { store: true });
+  const meta = { index: 5, term: 1, confState: confStateOf([member(1n)]) };
+  const snapshot = { meta, data: textToBytes('{"Root":{}}') };
+  for (const storedIndex of [5, 6]) {
+    const audit = new Audit({ members, auth, storedIndex }, snapshot, { learnersMax: 1 });
+    audit.read({ ...add(member(3n)), index: 6, term: 1 });
+    assert.deepEqual(audit.correction.roster.removedIds, [2n]);
+  }
+});
+
 test("a voter without a URL is refused", () => {
   const meta = { index: 5, term: 1, confState: confStateOf([member(1n), member(2n)]) };
   const { state } = benchWith([member(1n)]);

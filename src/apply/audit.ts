@@ -6,6 +6,7 @@ import {
   idToHex,
   isBelow,
   Members,
+  MIN_PEER_VERSION,
   readChange,
   readV2Dump,
   refusalOf,
@@ -68,9 +69,9 @@ export class Audit {
   constructor(stored: Stored, snapshot: Snapshot, options: { readonly learnersMax: number }) {
     this.#stored = stored;
     this.#learnersMax = options.learnersMax;
-    const { index, term } = snapshot.meta;
+    const { index } = snapshot.meta;
     if (index > 0) this.#members.setRoster(rosterOf(snapshot, stored.members.roster()));
-    this.#correction = { roster: this.latest, index, term };
+    this.#correction = this.#correctionAt(snapshot.meta);
   }
 
   /** The members at the page file's last entry; at the snapshot until that entry is read. */
@@ -95,10 +96,24 @@ export class Audit {
 
   /** Reads the next entry after the snapshot. */
   read(entry: Entry): void {
-    const { index, term, type, data } = entry;
+    const { index, type, data } = entry;
     if (type === ENTRY_TYPE.confChange) this.#changeMembers(entry);
     else if (data.length > 0) this.#readRequest(entry);
-    if (index === this.#stored.storedIndex) this.#correction = { roster: this.latest, index, term };
+    if (index === this.#stored.storedIndex) this.#correction = this.#correctionAt(entry);
+  }
+
+  /**
+   * Some releases leave the removed members out of their snapshots, so those of the page file count
+   * too. Before 3.5 they do not, because the page file may have removals beyond its index.
+   */
+  #correctionAt({ index, term }: Pick<Entry, "index" | "term">): Correction {
+    const { members, storedIndex } = this.#stored;
+    if (index === storedIndex && !isBelow(members.version, MIN_PEER_VERSION)) {
+      for (const id of members.removedIds()) {
+        if (this.#members.known(id) === undefined) this.#members.remove(id);
+      }
+    }
+    return { roster: this.latest, index, term };
   }
 
   #changeMembers({ index, data }: Entry): void {
