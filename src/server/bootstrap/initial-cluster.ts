@@ -30,6 +30,12 @@ export async function checkFounding(
   names: UrlsMap,
   lines: LogLines,
 ): Promise<void> {
+  if (config.hasV2Discovery) {
+    throw startError(
+      "--discovery (ETCD_DISCOVERY) is not supported: begin a new cluster with " +
+        "--initial-cluster, or with --discovery-endpoints and --discovery-token",
+    );
+  }
   checkLocalName(config, names);
   await checkOwnUrls(config, names.get(config.name)!, lines);
   checkUnique(names);

@@ -40,10 +40,17 @@ export function checkSettings(settings: Settings, gates: Features, say: Say): vo
   });
   checkAutoTls(settings, "peer");
   checkAutoTls(settings, "client");
-  checkClusterVersion(settings.text("max-cluster-version"));
+  checkHold(settings);
 }
 
-function checkClusterVersion(version: string): void {
+function checkHold(settings: Settings): void {
+  const version = settings.text("max-cluster-version");
+  if (version === "3.5" && settings.number("max-learners") !== 1) {
+    throw new FlagError(
+      "--max-learners must be 1 with --max-cluster-version=3.5: etcd 3.5 has that limit, " +
+        "and members with different limits would disagree about the member list",
+    );
+  }
   if (["", "3.5", "3.6", "3.7"].includes(version)) return;
   throw new FlagError(`--max-cluster-version must be 3.5, 3.6 or 3.7 (set to ${version})`);
 }

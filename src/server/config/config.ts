@@ -43,6 +43,8 @@ export interface Config {
   readonly initialClusterState: "new" | "existing";
   /** The service where members of a new cluster find each other, instead of `initialCluster`. */
   readonly discovery: Discovery;
+  /** The removed flag `--discovery` has a URL, so this member must not found a cluster. */
+  readonly hasV2Discovery: boolean;
   /** The DNS domain that names the members, instead of `initialCluster`; empty for none. */
   readonly discoverySrv: { readonly domain: string; readonly name: string };
   readonly forceNewCluster: boolean;
@@ -182,6 +184,7 @@ export function makeConfig(
     initialClusterToken: settings.text("discovery-token") || settings.text("initial-cluster-token"),
     initialClusterState: settings.text("initial-cluster-state") === "existing" ? "existing" : "new",
     discovery: discovery(settings),
+    hasV2Discovery: flags.hasV2Discovery,
     discoverySrv: {
       domain: settings.text("discovery-srv"),
       name: settings.text("discovery-srv-name"),

@@ -74,6 +74,8 @@ export interface ParsedFlags {
   readonly source: "flags" | "file";
   /** A warning for each setting of an older etcd. `values` has the successors. */
   readonly outdated: readonly string[];
+  /** Whether the removed flag `--discovery` has a URL. */
+  readonly hasV2Discovery: boolean;
 }
 
 /** Values by the names of current and old flags. */
@@ -102,20 +104,20 @@ export function parseFlags(
   if (!isRun || configFileOf(values, env) !== undefined) {
     if (isRun) refuseIgnoredHold(values, env);
     // The other flags do not count, so old ones among them are not refused.
-    return { values: translate(values).values, source: "flags", outdated: [] };
+    return accept({ ...translate(values, () => "line"), warnings: [], problems: [] }, "flags");
   }
   const inLine = new Set(values.keys());
   addEnvironment(values, env, say);
-  const fromVariables = new Set([...values.keys()].filter((name) => !inLine.has(name)));
-  return accept(translate(values, fromVariables), "flags");
+  const originOf = (name: string) => (inLine.has(name) ? "line" : "variable");
+  return accept(translate(values, originOf), "flags");
 }
 
 /** Throws RefusedFlags if the translation found problems. */
 export function accept(
-  { values, warnings, problems }: Translation,
+  { values, warnings, problems, hasV2Discovery }: Translation,
   source: ParsedFlags["source"],
 ): ParsedFlags {
-  const flags = { values, source, outdated: warnings };
+  const flags = { values, source, outdated: warnings, hasV2Discovery };
   if (problems.length > 0) throw new RefusedFlags(problems, flags);
   return flags;
 }
@@ -193,6 +195,8 @@ function addEnvironment(values: Given, env: Environment, say: Say): void {
     const variable = variableOf(name);
     const value = env[variable];
     if (given.has(variable) || used.has(variable) || !value) continue;
+    // No etcd ever used a malformed value, and 3.7 only warns of the unknown variable.
+    if (OLD_FLAGS.has(name) && valueProblem(syntaxOf(name)!, value) !== undefined) continue;
     used.add(variable);
     problem = readVariable(values, name, value, say) ?? problem;
   }

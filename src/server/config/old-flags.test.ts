@@ -4,6 +4,8 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "../../../test/lib/binaries.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
+import { Logger } from "../../observe/index.ts";
+import { bootstrap } from "../bootstrap/bootstrap.ts";
 import { flagWarnings } from "./config-checks.ts";
 import { type Config, makeConfig } from "./config.ts";
 import { type FileFlags, readConfigFile } from "./file/config-file.ts";
@@ -63,7 +65,7 @@ test("a renamed setting does what its successor does, and a warning names the su
   }
 });
 
-test("a removed setting is accepted where quord behaves as it asks", async () => {
+test("a removed setting is accepted where it is harmless", async () => {
   for (const old of [
     "enable-v2=false",
     "proxy=off",
@@ -72,7 +74,7 @@ test("a removed setting is accepted where quord behaves as it asks", async () =>
     "logger=capnslog",
     "v2-deprecation=not-yet",
     "discovery-fallback=proxy",
-    "log-package-levels=etcdmain=INFO",
+    "log-package-levels=etcdserver=DEBUG",
   ]) {
     for (const form of forms(old))
       assert.deepEqual(effect(await form()), effect(parseFlags([], {})), old);
@@ -84,8 +86,6 @@ test("other removed settings are refused with advice, all at once", async () => 
     "enable-v2=true": /to v3/,
     "experimental-enable-v2v3=/v2": /to v3/,
     "proxy=on": /grpc-proxy/,
-    "discovery=http://127.0.0.1:1/token": /--discovery-endpoints/,
-    "log-package-levels=etcdserver=DEBUG": /--log-level/,
   })) {
     for (const form of forms(old)) await assert.rejects(form, advice);
   }
@@ -104,6 +104,44 @@ test("an old flag and its successor must agree", () => {
     line(`${old} --feature-gates=AllAlpha=false,CompactHashCheck=true`),
   );
   assert.deepEqual([features.initialCorruptCheck, features.compactHashCheck], [true, true]);
+});
+
+test("an old variable or key yields to its successor, with a warning", async () => {
+  const current = "--corrupt-check-time=2s --feature-gates=InitialCorruptCheck=false";
+  const variables = parseFlags(current.split(" "), {
+    ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME: "1s",
+    ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK: "true",
+  });
+  const keys = await file(`
+corrupt-check-time: 2s
+feature-gates: InitialCorruptCheck=false
+experimental-corrupt-check-time: 1s
+experimental-initial-corrupt-check: true`);
+  for (const flags of [variables, keys]) {
+    assert.deepEqual(effect(flags), effect(line(current)));
+    assert.equal(flags.outdated.filter((text) => text.includes("is ignored")).length, 2);
+  }
+  const { clientTls } = makeConfig(parseFlags(["--trusted-ca-file=b"], { ETCD_CA_FILE: "a" }));
+  assert.equal(clientTls.trustedCaFile, "b");
+});
+
+test("an old variable or key with a malformed value counts as unknown, except ca-file", async () => {
+  const said: string[] = [];
+  const { values } = parseFlags([], { ETCD_DEBUG: "no" }, ({ message }) => said.push(message));
+  assert.deepEqual([values.size, said], [0, ["unrecognized environment variable"]]);
+  const { unknownKeys } = await file("proxy: off\nproxy-dial-timeout: 1s");
+  assert.deepEqual(unknownKeys, ["proxy-dial-timeout"]);
+  await assert.rejects(file("proxy: on"), /grpc-proxy/);
+  await assert.rejects(file("client-transport-security: { ca-file: [a] }"), /cannot unmarshal/);
+});
+
+test("v2 discovery is refused only to a member that would found a cluster", async () => {
+  for (const form of forms("discovery=http://127.0.0.1:1/token")) {
+    const flags = await form();
+    assert.match(flags.outdated[0]!, /remove it/);
+    const founding = bootstrap(makeConfig(flags), new Logger({ level: "fatal" }));
+    await assert.rejects(founding, /--discovery-endpoints/);
+  }
 });
 
 test("no other flag makes quord drop the authorities of --ca-file", () => {
@@ -136,6 +174,15 @@ PeerTLSInfo: { CRLFile: crl.pem, AllowedCN: member }`);
 
 test("the cluster can be held only at a version that quord speaks", () => {
   assert.throws(() => makeConfig(line("--max-cluster-version=3.4")), /must be 3.5, 3.6 or 3.7/);
+});
+
+test("a hold at 3.5 needs the limit of learners that etcd 3.5 has", () => {
+  for (const limit of [0, 2]) {
+    const held = (at: string) =>
+      makeConfig(line(`--max-cluster-version=${at} --max-learners=${limit}`));
+    assert.throws(() => held("3.5"), /--max-learners must be 1/);
+    assert.equal(held("3.6").learnersMax, limit);
+  }
 });
 
 test("a configuration file does not make quord ignore the hold in silence", () => {

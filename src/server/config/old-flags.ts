@@ -1,6 +1,6 @@
 /**
  * The flags and values of etcd 3.2 to 3.6 that 3.7 no longer has. A renamed flag sets its
- * successor. A removed flag is accepted if quord behaves as the flag asks, and refused otherwise.
+ * successor. A removed flag is accepted unless it asks for a service that quord lacks.
  */
 import { parseBool } from "../../cli/index.ts";
 import { type GateName, parsePairs } from "./features.ts";
@@ -10,7 +10,7 @@ import { FLAGS, type FlagName, type Kind, variableOf } from "./flag-table.ts";
 type Meaning =
   | { readonly is: "flag"; readonly name: FlagName; readonly value: string }
   | { readonly is: "gate"; readonly name: GateName; readonly isOpen: boolean }
-  | { readonly is: "needless" }
+  | { readonly is: "needless"; readonly advice: string }
   | { readonly is: "refused"; readonly advice: string };
 
 interface OldFlag {
@@ -18,7 +18,7 @@ interface OldFlag {
   readonly meaning: (value: string) => Meaning;
 }
 
-const NEEDLESS: Meaning = { is: "needless" };
+const NEEDLESS: Meaning = { is: "needless", advice: "remove it" };
 
 /** The value `unset` was the old flag's way to say nothing. */
 const renamed = (name: FlagName, unset = ""): OldFlag => ({
@@ -86,20 +86,15 @@ export const OLD_FLAGS: ReadonlyMap<string, OldFlag> = new Map([
         parseBool(value) ? { is: "flag", name: "log-level", value: "debug" } : NEEDLESS,
     },
     "log-output": renamed("log-outputs", "default"),
-    "log-package-levels": removed(
-      "string",
-      (value) => value === "" || value.split(",").every((pair) => pair.endsWith("=INFO")),
-      "the whole log has one level; use --log-level",
-    ),
+    "log-package-levels": {
+      kind: "string",
+      meaning: () => ({ is: "needless", advice: "the whole log has one level, use --log-level" }),
+    },
 
     "enable-v2": removed("bool", (value) => !parseBool(value), NO_V2),
     "experimental-enable-v2v3": removed("string", isEmpty, NO_V2),
-    discovery: removed(
-      "string",
-      isEmpty,
-      "remove it from a member that has a data directory; begin a new cluster with " +
-        "--initial-cluster, or with --discovery-endpoints and --discovery-token",
-    ),
+    // Only the founding of a cluster used the URL, and `checkFounding` refuses that.
+    discovery: needless("string"),
     "discovery-proxy": needless("string"),
     proxy: removed(
       "string",
@@ -130,17 +125,22 @@ export interface Translation {
   readonly warnings: string[];
   /** One sentence for each old setting with which the member must not start. */
   readonly problems: string[];
+  /** Whether `--discovery` has a URL. */
+  readonly hasV2Discovery: boolean;
 }
 
+type Origin = "line" | "variable" | "file";
+
 /**
- * Turns old and current flags, whose values fit their kinds, into current flags. `fromVariables`
- * has the flags that the environment set, so that sentences can name the variables.
+ * Turns old and current flags, whose values fit their kinds, into current flags. An old variable or
+ * key yields to a successor with another value, because etcd 3.7 starts with such leftovers.
  */
 export function translate(
   given: ReadonlyMap<string, string>,
-  fromVariables: ReadonlySet<string> = new Set(),
+  originOf: (name: string) => Origin,
 ): Translation {
-  const result: Translation = { values: new Map(), warnings: [], problems: [] };
+  const hasV2Discovery = Boolean(given.get("discovery"));
+  const result: Translation = { values: new Map(), warnings: [], problems: [], hasV2Discovery };
   const old = new Map<string, Meaning>();
   for (const [name, value] of given) {
     const meaning =
@@ -149,24 +149,28 @@ export function translate(
     else old.set(name, meaning);
   }
   for (const [name, meaning] of old) {
-    const isVariable = fromVariables.has(name);
+    const isVariable = originOf(name) === "variable";
     const setting = `${isVariable ? variableOf(name) : `--${name}`}=${given.get(name)}`;
     if (meaning.is === "needless") {
-      result.warnings.push(`${setting} has no effect any more; remove it`);
+      result.warnings.push(`${setting} has no effect any more; ${meaning.advice}`);
     } else if (meaning.is === "refused") {
       result.problems.push(`${setting} is not supported: ${meaning.advice}`);
     } else {
       const { flag, value, conflict } = setSuccessor(result.values, meaning);
       const successor = `--${flag}=${value}${isVariable ? ` (${variableOf(flag)})` : ""}`;
-      if (conflict === undefined)
+      if (conflict === undefined) {
         result.warnings.push(`${setting} is deprecated; use ${successor}`);
-      else result.problems.push(`${setting} contradicts --${flag}: ${conflict}`);
+      } else if (originOf(name) === "line") {
+        result.problems.push(`${setting} contradicts --${flag}: ${conflict}`);
+      } else {
+        result.warnings.push(`${setting} contradicts --${flag} and is ignored: ${conflict}`);
+      }
     }
   }
   return result;
 }
 
-/** `conflict` is the advice for a successor that has another value already. */
+/** `conflict` is the advice for a successor that has another value already, and keeps it. */
 function setSuccessor(
   values: Map<FlagName, string>,
   meaning: Extract<Meaning, { is: "flag" | "gate" }>,
@@ -174,14 +178,14 @@ function setSuccessor(
   if (meaning.is === "gate") {
     const [flag, value] = ["feature-gates", `${meaning.name}=${meaning.isOpen}`] as const;
     const before = values.get(flag) ?? "";
-    values.set(flag, `${before},${value}`);
     const differs = parsePairs(before).get(meaning.name) === !meaning.isOpen;
+    if (!differs) values.set(flag, `${before},${value}`);
     return { flag, value, conflict: differs ? `set ${meaning.name} there alone` : undefined };
   }
   const { name: flag, value } = meaning;
   // In etcd 3.4, --debug overrides --log-level.
   const differs = flag !== "log-level" && (values.get(flag) || value) !== value;
-  values.set(flag, value);
+  if (!differs) values.set(flag, value);
   const advice = flag.endsWith("ca-file") ? "join both files, and set" : "set";
   return { flag, value, conflict: differs ? `${advice} --${flag} alone` : undefined };
 }

@@ -9,7 +9,7 @@ import { type Field, findField, type Group, TOP } from "./config-file-fields.ts"
 import { gatesProblem } from "../features.ts";
 import type { FlagName } from "../flag-table.ts";
 import { accept, FlagError, type ParsedFlags } from "../flags.ts";
-import { translate } from "../old-flags.ts";
+import { OLD_FLAGS, translate } from "../old-flags.ts";
 import { isRecord, kindOf, textOfValue } from "./json-types.ts";
 import { readYaml, type YamlFile } from "./yaml.ts";
 import { YamlError } from "./yaml-text.ts";
@@ -34,7 +34,14 @@ export async function readConfigFile(path: string): Promise<FileFlags> {
   }
   dropEmpty(values);
   checkValues(values);
-  return { ...accept(translate(values), "file"), unknownKeys, warnings };
+  return {
+    ...accept(
+      translate(values, () => "file"),
+      "file",
+    ),
+    unknownKeys,
+    warnings,
+  };
 }
 
 function readBytes(path: string): Uint8Array {
@@ -81,13 +88,22 @@ function readGroup(content: unknown, group: Group, result: Result): void {
 
 function readField(value: unknown, field: Field, result: Result): void {
   if (field.kind === "group") return readGroup(value, field.group, result);
-  result.values.set(field.flag, textOfValue(loosened(field.flag, value), field.type, field.path));
+  const { flag, type, path } = field;
+  try {
+    result.values.set(flag, textOfValue(loosened(flag, value), type, path));
+  } catch (error) {
+    // etcd 3.7 skips an old key of any type. A demand for certificates must not get lost, though.
+    if (!OLD_FLAGS.has(flag) || flag.endsWith("ca-file")) throw error;
+    result.unknownKeys.push(flag);
+  }
 }
 
 /** Converts the values of keys that take a second type. */
 function loosened(flag: string, value: unknown): unknown {
   // YAML reads a version without quotes as a number.
   if (flag === "max-cluster-version" && typeof value === "number") return String(value);
+  // YAML reads `on` and `off` without quotes as booleans.
+  if (flag === "proxy" && typeof value === "boolean") return value ? "on" : "off";
   // A number of hours in etcd 3.2.
   if (flag === "auto-compaction-retention" && typeof value === "bigint") return String(value);
   // One text in etcd 3.3, a list in 3.4.
