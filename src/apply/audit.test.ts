@@ -19,6 +19,7 @@ import {
   REQUEST,
   V2Request,
 } from "../proto/index.ts";
+import { v2StoreJson } from "../wal/index.ts";
 import { Audit } from "./audit.ts";
 import { Bench } from "./testing.ts";
 
@@ -111,6 +112,18 @@ test("removed members stay removed when the snapshot does not list them", () => 
     audit.read({ ...add(member(3n)), index: 6, term: 1 });
     assert.deepEqual(audit.correction.roster.removedIds, [2n]);
   }
+});
+
+test("a refused member stays out when an earlier quord's snapshot has later members", () => {
+  const { members, auth } = benchWith([member(1n)], [2n]).state;
+  const meta = { index: 5, term: 1, confState: confStateOf([member(1n)]) };
+  const data = v2StoreJson([member(1n)], "3.5.0", [2n]);
+  const audit = new Audit({ members, auth, storedIndex: 8 }, { meta, data }, { learnersMax: 1 });
+  const twin = { ...member(2n), id: 3n };
+  const log = [add(member(2n)), add(twin), change(removeNode, 2n), add(member(4n))];
+  for (const [at, entry] of log.entries()) audit.read({ ...entry, index: 6 + at, term: 1 });
+  assert.deepEqual(audit.correction.roster.members, [member(1n)]);
+  assert.deepEqual(audit.latest.members, [member(1n), member(4n)]);
 });
 
 test("a voter without a URL is refused", () => {

@@ -13,6 +13,7 @@ import {
   type Roster,
   rosterAt,
   SEE_GUIDE,
+  type V2Dump,
 } from "../cluster/index.ts";
 import {
   api,
@@ -23,6 +24,7 @@ import {
   InternalRequest,
   REQUEST,
   type Snapshot,
+  type SnapshotMeta,
 } from "../proto/index.ts";
 import type { AuthStore } from "../auth/index.ts";
 import { applyClusterRequest } from "./cluster-requests.ts";
@@ -63,15 +65,18 @@ export class Audit {
   });
   readonly #request = new InternalRequest();
   readonly #deletedUsers = new Set<string>();
+  readonly #isOwnSnapshot: boolean;
   #correction: Correction;
 
   /** A snapshot with index 0 stands for the beginning of the log. */
   constructor(stored: Stored, snapshot: Snapshot, options: { readonly learnersMax: number }) {
     this.#stored = stored;
     this.#learnersMax = options.learnersMax;
-    const { index } = snapshot.meta;
-    if (index > 0) this.#members.setRoster(rosterOf(snapshot, stored.members.roster()));
-    this.#correction = this.#correctionAt(snapshot.meta);
+    const { meta, data } = snapshot;
+    const dump = data.length === 0 ? undefined : readV2Dump(data);
+    if (meta.index > 0) this.#members.setRoster(rosterOf(meta, dump, stored.members.roster()));
+    this.#isOwnSnapshot = dump?.isOwn === true;
+    this.#correction = this.#correctionAt(meta);
   }
 
   /** The members at the page file's last entry; at the snapshot until that entry is read. */
@@ -119,8 +124,11 @@ export class Audit {
   #changeMembers({ index, data }: Entry): void {
     const { members, storedIndex } = this.#stored;
     const change = readChange(decodeConfChange(data));
-    // The limit of learners may have been another one then. The page file shows the outcome.
     const wasAdded = members.known(change.id) !== undefined || members.isRemoved(change.id);
+    // Earlier releases of quord took snapshots during a replay, with the members of a later entry.
+    // An addition that the cluster refused could pass among those members.
+    if (this.#isOwnSnapshot && index <= storedIndex && change.kind === "add" && !wasAdded) return;
+    // The limit of learners may have been another one then. The page file shows the outcome.
     const limitThen = wasAdded ? Number.POSITIVE_INFINITY : Math.min(1, this.#learnersMax);
     const learnersMax = index > storedIndex ? this.#learnersMax : limitThen;
     const refusal = refusalOf(change, this.#members, { learnersMax });
@@ -147,11 +155,11 @@ export class Audit {
   }
 }
 
-function rosterOf({ meta, data }: Snapshot, stored: Roster): Roster {
+function rosterOf(meta: SnapshotMeta, dump: V2Dump | undefined, stored: Roster): Roster {
   const place = `the snapshot at entry ${meta.index}`;
-  const dump = data.length === 0 ? { ...stored, keys: [] } : readV2Dump(data);
-  if (dump.keys.length > 0) throw v2Keys(`${place} holds keys (such as ${dump.keys[0]})`);
-  const roster = rosterAt(meta.confState, { dump, stored });
+  const key = dump?.keys[0];
+  if (key !== undefined) throw v2Keys(`${place} holds keys (such as ${key})`);
+  const roster = rosterAt(meta.confState, { dump: dump ?? stored, stored });
   if (typeof roster !== "bigint") return roster;
   throw new Unsupported(
     `${place} counts member ${idToHex(roster)}, whose URL is stored nowhere. Save a backup with ` +

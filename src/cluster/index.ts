@@ -55,7 +55,7 @@ export {
 } from "./older-peers.ts";
 export { parseSize, Registry, registryKeys } from "./registry.ts";
 export { faultsOf, type Roster, rosterAt } from "./roster.ts";
-export { readV2Dump } from "./v2-dump.ts";
+export { readV2Dump, type V2Dump } from "./v2-dump.ts";
 export { hasDuplicateUrl, parseUrlsMap, type UrlsMap, urlsMapText } from "./urls.ts";
 export {
   CLUSTER_VERSION,

@@ -13,9 +13,12 @@ import type { Roster } from "./roster.ts";
 export interface V2Dump extends Roster {
   /** The keys and directories at the top of the v2 API, such as `/config`. */
   readonly keys: readonly string[];
+  /** Whether quord wrote the dump: etcd numbers the nodes that it creates from 1. */
+  readonly isOwn: boolean;
 }
 
 interface V2Node {
+  readonly CreatedIndex?: number;
   readonly Value?: string;
   readonly Children?: Readonly<Record<string, V2Node>> | null;
 }
@@ -30,6 +33,9 @@ export function readV2Dump(data: Uint8Array): V2Dump {
     members: Object.entries(childrenOf(members)).map(([id, node]) => memberOf(id, node)),
     removedIds: Object.keys(childrenOf(removed)).map(idFromHex),
     keys: Object.keys(childrenOf(keys)).map((name) => `/${name}`),
+    isOwn: Object.values(childrenOf(members)).some(
+      (member) => childrenOf(member)["raftAttributes"]?.CreatedIndex === 0,
+    ),
   };
 }
 
