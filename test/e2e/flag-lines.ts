@@ -75,7 +75,7 @@ const SYNTAX: readonly Case[] = [
   line("--backend-batch-interval=5x"),
   line("--bogus"),
   line("--bogus=1 --help"),
-  only("--discovery=x is not supported", line("--discovery=x")),
+  only("--proxy=readonly is not supported", line("--proxy=readonly")),
   line("--name"),
   line("---x"),
   line("-=x"),
