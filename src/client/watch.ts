@@ -15,10 +15,12 @@ export interface WatchOptions extends Pick<CallContext, "signal" | "metadata"> {
   /** Ends the watch when its member has no leader. By default the watch moves to another member. */
   readonly endsWithoutLeader?: boolean;
   /**
-   * Ends the watch, as a compaction would, when the cluster has gone back to an earlier revision.
+   * Ends the watch, as a compaction would, when the cluster has a new id or an earlier revision.
    * After a restore from a backup, the watch would silently skip changes up to its old revision.
    */
   readonly endsAfterRestore?: boolean;
+  /** Ends the iterator, without an error, where the watch would resume on another stream. */
+  readonly endsWithStream?: boolean;
 }
 
 type WatchStream = MessageStream<api.WatchRequest, api.WatchResponse>;
@@ -44,6 +46,8 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
   #failures = 0;
   /** The highest revision that the cluster is known to have had. */
   #highestRevision = 0;
+  /** Undefined before the first answer; 0 while a proxy has left the id out. */
+  #clusterId: bigint | undefined;
 
   constructor(client: Client, request: Init<api.WatchCreateRequest>, options: WatchOptions = {}) {
     this.#client = client;
@@ -69,6 +73,8 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
       while (yield* this.#followMember()) {
         const pauseMs = Math.min(++this.#failures * RESUME_STEP_MS, RESUME_MAX_MS);
         await sleep(pauseMs, this.#closing.signal);
+        // Before its first answer the watch goes on, so that the pauses grow during an outage.
+        if (this.#options.endsWithStream && this.#clusterId !== undefined) return;
       }
     } finally {
       signal?.removeEventListener("abort", this.close);
@@ -106,9 +112,14 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
     created: api.WatchResponse,
     context: CallContext,
   ): Promise<api.WatchResponse> {
+    if (!this.#options.endsAfterRestore) return created;
     const highest = this.#highestRevision;
-    if (!this.#options.endsAfterRestore || (created.header?.revision ?? 0) >= highest)
-      return created;
+    const { clusterId, revision: shown = 0 } = created.header ?? {};
+    if (clusterId && this.#clusterId && clusterId !== this.#clusterId) {
+      const cancelReason = `the cluster was replaced by the cluster ${clusterId.toString(16)}`;
+      return { ...created, canceled: true, compactRevision: Math.max(1, shown), cancelReason };
+    }
+    if (shown >= highest) return created;
     const key = this.#request.key?.length ? this.#request.key : FROM_KEY;
     const { revision } = (await this.#client.call(kv.range, { key, countOnly: true }, context))
       .header!;
@@ -119,6 +130,7 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
 
   #advance({ header, created, canceled, events }: api.WatchResponse): void {
     this.#failures = 0;
+    this.#clusterId ||= header?.clusterId ?? 0n;
     // etcd's proxy confirms a shared watch with its start, which the cluster may not have reached.
     const revision = header?.revision ?? 0;
     const isEcho = created && revision === this.nextRevision;
@@ -133,6 +145,27 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
     if (this.#client.isClosed) return false;
     if (error.is("noLeader") && this.#options.endsWithoutLeader === true) return false;
     return this.#stream?.report(error) === true || error.isOutage || error.code === CODE.internal;
+  }
+}
+
+/**
+ * Watches for a caller that keeps a state, until the signal aborts. Each stream starts at its
+ * member's present revision with a response that has `created`. The caller then reads the state
+ * linearizably, and skips events up to the revision of that read. Throws `StatusError`.
+ *
+ * A cluster that was restored from a backup may have its old id and revision, and other keys. A
+ * broken stream is the only sure sign of that, so this watch never resumes.
+ */
+export async function* watchAfresh(
+  client: Client,
+  request: Omit<Init<api.WatchCreateRequest>, "startRevision">,
+  signal: AbortSignal,
+): AsyncGenerator<api.WatchResponse, void> {
+  while (!signal.aborted) {
+    for await (const answer of new Watch(client, request, { signal, endsWithStream: true })) {
+      if (!answer.canceled) yield answer;
+      else if (answer.compactRevision === 0) throw whyCanceled(answer);
+    }
   }
 }
 
