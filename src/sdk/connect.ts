@@ -1,10 +1,10 @@
-import { type ClientTls, dial, kv, parseEndpoint, Client as RpcClient } from "../client/index.ts";
+import { type ClientTls, dial, parseEndpoint, Client as RpcClient } from "../client/index.ts";
 import { followTlsFiles, type Reloaded } from "../net/index.ts";
-import type { Client, ConnectOptions, TlsOptions } from "./api/client.ts";
-import type { CallOptions } from "./api/keys.ts";
-import { checkNames, duration, wholeNumber } from "./arguments.ts";
+import type { Client } from "./api/client.ts";
+import type { ConnectOptions, TlsOptions } from "./api/connection.ts";
+import { checkNames, duration } from "./arguments.ts";
+import { ClusterClient } from "./cluster-client.ts";
 import { Core } from "./core.ts";
-import { Space } from "./space.ts";
 
 const OPTIONS: readonly string[] = ["endpoints", "user", "token", "tls", "timeoutMs", "silenceMs"];
 const TLS_OPTIONS: readonly string[] = ["caFile", "certFile", "keyFile", "serverName"];
@@ -39,11 +39,7 @@ export function connect(options: ConnectOptions): Client {
     receiveBytesMax: MESSAGE_BYTES_MAX,
   });
   const core = Core.of(rpc, duration(timeoutMs, "timeoutMs"));
-  const close = (): Promise<void> => core.close();
-  const compact = async (revision: number, call: CallOptions = {}): Promise<void> => {
-    await core.call(kv.compact, { revision: wholeNumber(revision, "the revision", 1) }, call);
-  };
-  return Object.assign(new Space(core), { compact, close, [Symbol.asyncDispose]: close });
+  return new ClusterClient(core);
 }
 
 function endpointsOf(options: ConnectOptions | undefined): string[] {

@@ -1,3 +1,4 @@
+import { concatBytes, EMPTY_BYTES } from "../base/index.ts";
 import { type CallContext, type Client, Deadline, type Unary, within } from "../client/index.ts";
 import { CODE, type Init } from "../proto/index.ts";
 import { ClosedError } from "./api/errors.ts";
@@ -25,9 +26,12 @@ export interface Lifetime {
 /** Makes the calls of one key space: with the client's limits, and with public errors. */
 export class Core {
   readonly rpc: Client;
+  /** The whole prefix of the namespace. */
+  readonly prefix: Uint8Array;
   readonly #shared: Shared;
 
-  private constructor(rpc: Client, shared: Shared) {
+  private constructor(rpc: Client, shared: Shared, prefix: Uint8Array = EMPTY_BYTES) {
+    this.prefix = prefix;
     this.rpc = rpc;
     this.#shared = shared;
   }
@@ -37,7 +41,7 @@ export class Core {
   }
 
   namespace(prefix: Uint8Array): Core {
-    return new Core(this.rpc.namespaced(prefix), this.#shared);
+    return new Core(this.rpc.namespaced(prefix), this.#shared, concatBytes([this.prefix, prefix]));
   }
 
   async call<Q, R>(method: Unary<Q, R>, request: Init<Q>, options: ReadOptions): Promise<R> {
@@ -61,7 +65,7 @@ export class Core {
 
   contextOf({ signal, timeoutMs, serializable }: ReadOptions): CallContext {
     const deadline = Deadline.in(duration(timeoutMs ?? this.#shared.timeoutMs, "timeoutMs"));
-    return { signal, deadline, requireLeader: serializable !== true };
+    return { signal: signal ?? undefined, deadline, requireLeader: serializable !== true };
   }
 
   /** The error that the caller gets for an error of the room `client`. */

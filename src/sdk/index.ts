@@ -3,7 +3,8 @@
  * of quord. The other files build it on the room `client`, which quordctl and the proxy use, too.
  */
 export { connect } from "./connect.ts";
-export type { Client, ConnectOptions, KeySpace, TlsOptions } from "./api/client.ts";
+export type { Client, KeySpace } from "./api/client.ts";
+export type { Connection, ConnectOptions, TlsOptions } from "./api/connection.ts";
 export type {
   Bytes,
   CallOptions,

@@ -51,8 +51,13 @@ function reading<Result>(
 export const op: Operations = {
   get: (key) => reading({ key: bytesOf(key, "the key") }, firstEntry),
   range: (keys, { limit, keysOnly } = {}) =>
-    reading({ ...rangeOf(keys), limit: wholeNumber(limit, "limit", 1), keysOnly }, ({ kvs }) =>
-      kvs.map(entryOf),
+    reading(
+      {
+        ...rangeOf(keys),
+        limit: limit === undefined ? 0 : wholeNumber(limit, "limit", 1),
+        keysOnly,
+      },
+      ({ kvs }) => kvs.map(entryOf),
     ),
   count: (keys) => reading({ ...rangeOf(keys), countOnly: true }, ({ count }) => count),
   put: (key, value, options = {}) => {

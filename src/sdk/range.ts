@@ -2,7 +2,7 @@ import { concatBytes } from "../base/index.ts";
 import { kv } from "../client/index.ts";
 import { type api, fail, type Init } from "../proto/index.ts";
 import type { Entry, Range, RangeOptions, ReadOptions } from "./api/keys.ts";
-import { type KeyRange, wholeNumber } from "./arguments.ts";
+import type { KeyRange } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { entryOf } from "./entry.ts";
 
@@ -13,8 +13,8 @@ export function read(
   request: Init<api.RangeRequest>,
   options: ReadOptions,
 ): Promise<api.RangeResponse> {
-  const revision = wholeNumber(options.revision, "revision");
-  return core.call(kv.range, { revision, serializable: options.serializable, ...request }, options);
+  const { revision, serializable } = options;
+  return core.call(kv.range, { revision, serializable, ...request }, options);
 }
 
 export class PagedRange implements Range {
@@ -31,9 +31,8 @@ export class PagedRange implements Range {
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Entry, void> {
     const { keysOnly, pageSize = PAGE_SIZE, limit } = this.#options;
-    wholeNumber(pageSize, "pageSize", 1);
     let { key } = this.#keys;
-    for (let left = wholeNumber(limit, "limit") ?? Infinity; left > 0; left -= pageSize) {
+    for (let left = limit ?? Infinity; left > 0; left -= pageSize) {
       const request = { ...this.#keys, key, keysOnly, limit: Math.min(pageSize, left) };
       const { header, kvs, more } = await this.#page(request);
       this.revision ||= this.#options.revision || header!.revision;

@@ -4,7 +4,7 @@ import { api, fail } from "../proto/index.ts";
 import { every } from "../timers/index.ts";
 import { CompactedError } from "./api/errors.ts";
 import type { Watcher, WatchEvent, WatchOptions } from "./api/watch.ts";
-import { type KeyRange, checkNames, wholeNumber } from "./arguments.ts";
+import { type KeyRange, checkNames, oneOf } from "./arguments.ts";
 import type { Core, Lifetime } from "./core.ts";
 import { entryOf } from "./entry.ts";
 import { read } from "./range.ts";
@@ -23,10 +23,8 @@ export class ResumingWatcher implements Watcher {
   #isRead = false;
 
   constructor(core: Core, keys: KeyRange, options: WatchOptions) {
-    wholeNumber(options.fromRevision, "fromRevision", 1);
     checkNames(options, ["fromRevision", "previous", "only", "signal"]);
-    if (options.only && !(options.only in FILTERS))
-      throw new TypeError('only must be "put" or "delete"');
+    oneOf(options.only ?? "put", "only", ["put", "delete"]);
     this.#core = core;
     this.#keys = keys;
     this.#options = options;

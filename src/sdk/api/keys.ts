@@ -6,8 +6,8 @@ export type Bytes = string | Uint8Array;
 /** One key; all keys with a prefix; or the keys from `from` on, up to and without `to`. */
 export type Keys =
   | Bytes
-  | { readonly prefix: Bytes }
-  | { readonly from: Bytes; readonly to?: Bytes };
+  | { readonly prefix: Bytes; readonly from?: never; readonly to?: never }
+  | { readonly from: Bytes; readonly to?: Bytes; readonly prefix?: never };
 
 /** The limits of one call. */
 export interface CallOptions {
@@ -67,6 +67,8 @@ export interface PutOptions extends CallOptions {
   readonly lease?: { readonly id: bigint } | bigint | undefined;
   /** Seconds after which the key is deleted, by a new lease that nobody renews. */
   readonly ttl?: number | undefined;
+  /** Leaves the key on its lease. Rejects with `InvalidArgumentError` if the key is missing. */
+  readonly keepLease?: boolean | undefined;
   /** Asks for the entry that is replaced. */
   readonly previous?: boolean | undefined;
 }
