@@ -1,8 +1,9 @@
+import { equalBytes } from "../base/index.ts";
 import { api } from "../proto/index.ts";
 import type { Client } from "./client.ts";
 import { kv } from "./kv.ts";
 import { oldestOf, queueOf } from "./waiting.ts";
-import { Watch, whyCanceled } from "./watch.ts";
+import { watchAfresh } from "./watch.ts";
 
 /**
  * Follows an election, whose candidates each hold a `Mutex` with a value. Yields the leader's key
@@ -14,39 +15,45 @@ export async function* observeLeader(
   name: Uint8Array,
   signal: AbortSignal,
 ): AsyncGenerator<api.RangeResponse, void> {
-  let shownRevision: number | undefined;
-  while (!signal.aborted) {
-    for await (const [header, leader] of oneReign(client, name, signal)) {
-      const revision = leader?.modRevision ?? 0;
-      if (revision === shownRevision) continue;
-      shownRevision = revision;
-      yield { header, kvs: leader === undefined ? [] : [leader], more: false, count: 0 };
-    }
+  let shown: api.RangeResponse | undefined;
+  for await (const state of states(client, name, signal)) {
+    if (shown === undefined || !isSame(shown.kvs[0], state.kvs[0])) yield (shown = state);
   }
 }
 
-/** Ends when the leader's key is deleted, or a compaction hides whether it was. */
-async function* oneReign(
+/** A revision alone does not name a change: a restored cluster uses revisions again. */
+function isSame(a: api.KeyValue | undefined, b: api.KeyValue | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return (
+    a.modRevision === b.modRevision && equalBytes(a.key, b.key) && equalBytes(a.value, b.value)
+  );
+}
+
+/** Reads the leader for each new stream and after each reign, and follows its values in between. */
+async function* states(
   client: Client,
   name: Uint8Array,
   signal: AbortSignal,
-): AsyncGenerator<[api.ResponseHeader | undefined, api.KeyValue | undefined], void> {
+): AsyncGenerator<api.RangeResponse, void> {
   const oldest = oldestOf(queueOf(name));
-  const { header, kvs } = await client.call(kv.range, oldest, { signal });
-  let [leader] = kvs;
-  yield [header, leader];
-  const request = {
-    key: oldest.key,
-    rangeEnd: oldest.rangeEnd,
-    startRevision: header!.revision + 1,
+  const queue = { key: oldest.key, rangeEnd: oldest.rangeEnd };
+  let leader: api.KeyValue | undefined;
+  let readAt = 0;
+  const reread = async (): Promise<api.RangeResponse> => {
+    const { header, kvs } = await client.call(kv.range, oldest, { signal });
+    [leader, readAt] = [kvs[0], header!.revision];
+    return { header, kvs, more: false, count: 0 };
   };
-  for await (const answer of new Watch(client, request, { signal })) {
-    if (answer.canceled && answer.compactRevision === 0) throw whyCanceled(answer);
-    for (const { type, kv: pair } of answer.events) {
-      if (leader !== undefined && Buffer.compare(leader.key, pair!.key) !== 0) continue;
-      if (type === api.EVENT_TYPE.DELETE) return;
-      leader = pair;
-      yield [{ ...answer.header!, revision: pair!.modRevision }, leader];
+  for await (const { created, header, events } of watchAfresh(client, queue, signal)) {
+    if (created) yield await reread();
+    for (const { type, kv: pair } of events) {
+      const { key, modRevision: revision } = pair!;
+      if (revision <= readAt || (leader !== undefined && !equalBytes(leader.key, key))) continue;
+      if (type === api.EVENT_TYPE.DELETE) yield await reread();
+      else {
+        leader = pair!;
+        yield { header: { ...header!, revision }, kvs: [leader], more: false, count: 0 };
+      }
     }
   }
 }

@@ -36,6 +36,6 @@ export {
   StatusError,
   type ClientConnection,
 } from "./connection.ts";
-export { oldestOf, queueOf, waitForDelete } from "./waiting.ts";
+export { oldestOf, queueOf, waitForDelete, waitWhile } from "./waiting.ts";
 export { Watch, watchAfresh, whyCanceled } from "./watch.ts";
 export { type WatchAnswer, WatchClient } from "./watch-client.ts";

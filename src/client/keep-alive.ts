@@ -34,6 +34,8 @@ export interface KeepAliveOptions {
   readonly expiry?: Deadline;
   /** 3 by default. */
   readonly renewalsPerTtl?: number | undefined;
+  /** Called at the first renewal over each stream. */
+  readonly onStream?: () => void;
 }
 
 /**
@@ -51,7 +53,7 @@ export async function* keepAlive(
   const goesOn = (): boolean => !expiry.expired && signal?.aborted !== true && !client.isClosed;
   while (goesOn()) {
     const attempt = new AbortController();
-    let pauseMs = RETRY_MS;
+    let hasRenewed = false;
     let stream: Renewals | undefined;
     try {
       const context = { requireLeader: true, signal: attempt.signal };
@@ -66,7 +68,8 @@ export async function* keepAlive(
         if (answer.TTL <= 0) return;
         const [ttlMs, tookMs] = [answer.TTL * 1_000, performance.now() - sentAt];
         expiry = Deadline.in(ttlMs - tookMs);
-        pauseMs = 0;
+        if (!hasRenewed) options.onStream?.();
+        hasRenewed = true;
         yield { ...answer, expiry };
         // If the stream breaks during the pause, the lease is renewed elsewhere at once.
         next = answerOn(stream);
@@ -76,7 +79,7 @@ export async function* keepAlive(
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       if (goesOn()) stream?.report(error);
-      await sleep(Math.min(pauseMs, expiry.remainingMs!), signal);
+      await sleep(hasRenewed ? 0 : Math.min(RETRY_MS, expiry.remainingMs!), signal);
     } finally {
       attempt.abort();
     }

@@ -1,12 +1,12 @@
-import { EMPTY_BYTES } from "../base/index.ts";
+import { EMPTY_BYTES, equalBytes } from "../base/index.ts";
 import { api, type Init } from "../proto/index.ts";
 import { sleep } from "../timers/index.ts";
 import { StatusError } from "./connection.ts";
 import { type CallContext, canceled } from "./context.ts";
 import { kv } from "./kv.ts";
 import { attemptMsFor, type Session } from "./session.ts";
-import { oldestOf, queueOf, waitForOlder } from "./waiting.ts";
-import { Watch } from "./watch.ts";
+import { oldestOf, queueOf, waitWhile } from "./waiting.ts";
+import { watchAfresh } from "./watch.ts";
 
 const RETRY_MS = 50;
 /** No other client writes the key, so deleting it twice does no harm. */
@@ -24,6 +24,13 @@ export interface MutexOptions {
   readonly value?: Uint8Array;
   /** Ends the key. Mutexes of one session exclude each other only if their suffixes differ. */
   readonly suffix?: string;
+}
+
+/** A client's key in the queue of a lock, and the key before it, at a revision. */
+interface Place {
+  readonly revision: number;
+  readonly own: api.KeyValue;
+  readonly ahead: api.KeyValue | undefined;
 }
 
 /**
@@ -60,7 +67,6 @@ export class Mutex {
    * signal aborts. Call `unlock` in every case.
    */
   async lock(callerSignal: AbortSignal, { waits } = { waits: true }): Promise<number> {
-    const { client } = this.#session;
     const signal = AbortSignal.any([callerSignal, this.#session.signal]);
     try {
       const { header, responses } = await this.#enqueue();
@@ -69,23 +75,39 @@ export class Mutex {
       if (signal.aborted) throw canceled();
       if (owner?.createRevision === this.createRevision) return header!.revision;
       if (!waits) return 0;
-      await waitForOlder(client, this.#prefix, this.createRevision - 1, signal);
-      const now = await client.call(kv.range, { key: this.key }, { signal });
-      if (now.kvs[0]?.createRevision === this.createRevision) return now.header!.revision;
+      return await this.#waitForTurn(signal);
     } catch (error) {
-      if (!this.#session.signal.aborted) throw error;
+      throw this.#session.signal.aborted ? new SessionExpired() : error;
     }
-    throw new SessionExpired();
+  }
+
+  /**
+   * Reads this client's place in the queue. Rejects with `SessionExpired` if its key is gone, or
+   * with `StatusError`.
+   */
+  async place(signal: AbortSignal): Promise<Place> {
+    const request = {
+      ...oldestOf(this.#prefix),
+      sortOrder: api.SORT_ORDER.DESCEND,
+      maxCreateRevision: this.createRevision,
+      limit: 2,
+    };
+    const { header, kvs } = await this.#session.client.call(kv.range, request, { signal });
+    const [own, ahead] = kvs;
+    // In a restored cluster, another client's key may have been created at the same revision.
+    const isThere = own?.createRevision === this.createRevision && equalBytes(own.key, this.key);
+    if (!isThere) throw new SessionExpired();
+    return { revision: header!.revision, own, ahead };
   }
 
   /** Deletes the key. After the session, its lease does that. Rejects with `StatusError`. */
   async unlock(): Promise<void> {
     const { client, signal } = this.#session;
     if (signal.aborted || (this.createRevision === 0 && !this.#hasStrayRequest)) return;
-    const { header } = await client.call(DELETE, { key: this.key }, this.#context);
+    await client.call(DELETE, { key: this.key }, this.#context);
     if (!this.#hasStrayRequest) return;
     this.#hasStrayRequest = false;
-    this.#sweep(header!.revision + 1).catch(() => this.#session.close());
+    this.#sweep().catch(() => this.#session.close());
   }
 
   /**
@@ -112,12 +134,23 @@ export class Mutex {
     }
   }
 
+  /** Each client watches only the key before its own, so that a release wakes one client. */
+  async #waitForTurn(signal: AbortSignal): Promise<number> {
+    for (;;) {
+      const { revision, ahead } = await this.place(signal);
+      if (ahead === undefined) return revision;
+      const isStillAhead = async (): Promise<boolean> =>
+        equalBytes((await this.place(signal)).ahead?.key ?? EMPTY_BYTES, ahead.key);
+      await waitWhile(this.#session.client, ahead.key, isStillAhead, signal);
+    }
+  }
+
   /** Deletes the key whenever it comes back. It would block the lock while the session lives. */
-  async #sweep(startRevision: number): Promise<void> {
+  async #sweep(): Promise<void> {
     const { client, signal } = this.#session;
-    const request = { key: this.key, startRevision, filters: [api.FILTER_TYPE.NODELETE] };
-    for await (const answer of new Watch(client, request, { signal })) {
-      if (answer.events.length > 0 || answer.canceled)
+    const request = { key: this.key, filters: [api.FILTER_TYPE.NODELETE] };
+    for await (const answer of watchAfresh(client, request, signal)) {
+      if (answer.events.length > 0 || answer.created)
         await client.call(DELETE, { key: this.key }, { signal });
     }
   }

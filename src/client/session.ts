@@ -28,6 +28,8 @@ export class Session {
   readonly done: Promise<void>;
   /** The highest raft term in the answers so far. */
   raftTerm: number;
+  /** Called when the renewals go on over a new stream, which may lead to a restored cluster. */
+  onResume = (): void => {};
   readonly #ending = new AbortController();
   #expiry: Deadline;
 
@@ -86,7 +88,8 @@ export class Session {
   }
 
   async #renew({ renewalsPerTtl, onNewTerm }: SessionOptions): Promise<void> {
-    const options = { signal: this.signal, expiry: this.#expiry, renewalsPerTtl };
+    const onStream = (): void => this.onResume();
+    const options = { signal: this.signal, expiry: this.#expiry, onStream, renewalsPerTtl };
     for await (const answer of keepAlive(this.client, this.leaseId, options)) {
       this.#expiry = answer.expiry;
       if ((answer.header?.raftTerm ?? 0) <= this.raftTerm) continue;

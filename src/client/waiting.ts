@@ -1,8 +1,8 @@
 import { api, type Init } from "../proto/index.ts";
 import type { Client } from "./client.ts";
-import { kv, prefixEnd } from "./kv.ts";
+import { prefixEnd } from "./kv.ts";
 import { canceled } from "./context.ts";
-import { Watch, type WatchOptions, whyCanceled } from "./watch.ts";
+import { Watch, watchAfresh, type WatchOptions, whyCanceled } from "./watch.ts";
 
 /** The prefix of the keys of a lock or an election. */
 export const queueOf = (name: Uint8Array): Uint8Array => Buffer.concat([name, Buffer.from("/")]);
@@ -19,31 +19,23 @@ export function oldestOf(prefix: Uint8Array): Init<api.RangeRequest> {
 }
 
 /**
- * Waits until all keys with this prefix that were created up to this revision are deleted. Each
- * client watches only the key before its own, so that a released lock wakes one client, not all.
+ * Waits until a key is deleted, or `holds` resolves to false. `holds` reads the cluster, at the
+ * start and whenever the watch may have missed something, for example a restore from a backup.
  */
-export async function waitForOlder(
+export async function waitWhile(
   client: Client,
-  prefix: Uint8Array,
-  createdMax: number,
+  key: Uint8Array,
+  holds: () => Promise<boolean>,
   signal: AbortSignal,
 ): Promise<void> {
-  for (;;) {
-    const { header, kvs } = await client.call(
-      kv.range,
-      {
-        ...oldestOf(prefix),
-        sortOrder: api.SORT_ORDER.DESCEND,
-        maxCreateRevision: createdMax,
-      },
-      { signal },
-    );
-    if (kvs.length === 0) return;
-    await waitForDelete(client, kvs[0]!.key, (header?.revision ?? 0) + 1, { signal });
+  const request = { key, filters: [api.FILTER_TYPE.NOPUT] };
+  for await (const { created, events } of watchAfresh(client, request, signal)) {
+    if (events.length > 0 || (created && !(await holds()))) return;
   }
+  throw canceled();
 }
 
-/** Waits until a key is deleted. Resolves with false if a compaction hides whether it was. */
+/** Waits until a key is deleted. False if a compaction or a broken stream hides that. */
 export async function waitForDelete(
   client: Client,
   key: Uint8Array,
@@ -51,10 +43,11 @@ export async function waitForDelete(
   options: WatchOptions,
 ): Promise<boolean> {
   const request = { key, startRevision, filters: [api.FILTER_TYPE.NOPUT] };
-  for await (const answer of new Watch(client, request, options)) {
+  for await (const answer of new Watch(client, request, { ...options, endsWithStream: true })) {
     if (answer.events.length > 0) return true;
     if (answer.compactRevision > 0) return false;
     if (answer.canceled) throw whyCanceled(answer);
   }
-  throw canceled();
+  if (options.signal?.aborted) throw canceled();
+  return false;
 }

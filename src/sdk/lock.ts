@@ -1,5 +1,5 @@
 import { bytesToText } from "../base/index.ts";
-import { kv, Mutex, SessionExpired, waitForDelete } from "../client/index.ts";
+import { Mutex, SessionExpired, waitWhile } from "../client/index.ts";
 import { CODE } from "../proto/index.ts";
 import { ClosedError, LeaseLostError, LockLostError } from "./api/errors.ts";
 import type { Bytes, CallOptions } from "./api/keys.ts";
@@ -9,6 +9,7 @@ import { bytesOf, checkOptions, ttlOf } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { KeptLease, REVOKE_MS } from "./lease.ts";
 import { compare, op } from "./operations.ts";
+import { beginTurn } from "./turns.ts";
 import { TxnBuilder } from "./txn.ts";
 
 interface Wish {
@@ -18,9 +19,6 @@ interface Wish {
   /** Without a session, the lock gets a lease of its own. */
   readonly session?: KeptLease;
 }
-
-/** Gives each lock of a session another key, so that two tasks of one session exclude each other. */
-let turns = 0;
 
 /** Takes a lock, or the lead of an election. Undefined if it is taken and the wish is not to wait. */
 export async function acquire(
@@ -54,14 +52,17 @@ async function take(
   const [name, value] = [bytesOf(wish.name, "the name"), bytesOf(wish.value, "the value")];
   for (;;) {
     const lease = session ?? (await KeptLease.grant(core, { ttl, signal, timeoutMs: Infinity }));
-    const mutex = new Mutex(lease.session, name, { value, suffix: session ? `-${++turns}` : "" });
+    const turn = session && beginTurn(session.session);
+    const mutex = new Mutex(lease.session, name, { value, suffix: turn?.suffix ?? "" });
     // If the key cannot be deleted, only the end of its lease lets the next holder in.
-    const leave = (): Promise<void> =>
-      session ? mutex.unlock().catch(() => lease.session.close()) : lease.revoke();
+    const leave = (): Promise<void> => {
+      turn?.end();
+      return session ? mutex.unlock().catch(() => lease.session.close()) : lease.revoke();
+    };
     try {
       const revision = await mutex.lock(signal, { waits });
       if (!lease.isAlive) throw new SessionExpired();
-      if (revision > 0) return new HeldLock({ core, lease, mutex, leave }, revision);
+      if (revision > 0) return new HeldLock({ core, lease, mutex, leave });
       await leave();
       return undefined;
     } catch (error) {
@@ -99,15 +100,19 @@ class HeldLock implements Leadership {
   readonly #parts: Parts;
   readonly #ending = new AbortController();
   #left: Promise<void> | undefined;
+  /** The revision of the last value that the cluster has acknowledged. */
+  #proclaimedAt = 0;
 
-  /** The lock was seen to be held at `revision`. */
-  constructor(parts: Parts, revision: number) {
-    const { lease, mutex } = parts;
+  constructor(parts: Parts) {
+    const { core, lease, mutex } = parts;
     this.#parts = parts;
     this.token = mutex.createRevision;
     this.held = compare.createRevision(mutex.key, "=", this.token);
     lease.signal.addEventListener("abort", this.#lose);
-    this.#untilDeleted(revision).then(this.#lose, this.#lose);
+    waitWhile(core.rpc, mutex.key, () => this.#isIntact(), this.signal).then(
+      this.#lose,
+      this.#lose,
+    );
   }
 
   get isHeld(): boolean {
@@ -121,7 +126,9 @@ class HeldLock implements Leadership {
   async proclaim(value: Bytes, options?: CallOptions): Promise<void> {
     const { core, lease, mutex } = this.#parts;
     const txn = new TxnBuilder(core).if(this.held).do(op.put(mutex.key, value, { lease }));
-    if (!(await txn.commit(options)).succeeded) throw this.#lost();
+    const { succeeded, revision } = await txn.commit(options);
+    if (!succeeded) throw this.#lost();
+    this.#proclaimedAt = revision;
   }
 
   release(): Promise<void> {
@@ -152,14 +159,10 @@ class HeldLock implements Leadership {
     );
   }
 
-  async #untilDeleted(heldAt: number): Promise<void> {
-    const { core, mutex } = this.#parts;
-    const { signal } = this;
-    for (let revision = heldAt; ; ) {
-      if (await waitForDelete(core.rpc, mutex.key, revision + 1, { signal })) return;
-      const { header, kvs } = await core.rpc.call(kv.range, { key: mutex.key }, { signal });
-      if (kvs[0]?.createRevision !== this.token) return;
-      revision = header!.revision;
-    }
+  /** A restore can take the key away, bring an older holder back, or undo a proclamation. */
+  async #isIntact(): Promise<boolean> {
+    const proclaimedAt = this.#proclaimedAt;
+    const { own, ahead } = await this.#parts.mutex.place(this.signal);
+    return ahead === undefined && own.modRevision >= proclaimedAt;
   }
 }
