@@ -1,15 +1,16 @@
+import { setMaxListeners } from "node:events";
+import type { LookUp } from "../net/index.ts";
 import { CODE } from "../proto/index.ts";
-import { after, type Timer } from "../timers/index.ts";
+import { after } from "../timers/index.ts";
 import { type Dial, type DialOptions, StatusError, type ClientConnection } from "./connection.ts";
 import { type CallContext, late, within } from "./context.ts";
+import { Resolver, type Target } from "./resolver.ts";
+import { Slot } from "./slot.ts";
+import { isTlsRefusal } from "./socket.ts";
 
 /** The pause between attempts to connect stays short, so that a member's return is noticed soon. */
 const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 1_000;
-/** How long a member that has failed a call gets no calls, if there are other members. */
-const DEMOTED_MS = 1_000;
-/** Connections to one endpoint. When all are full, calls wait for a free stream. */
-const CONNECTIONS_MAX = 64;
 
 /** Begins the error of a call that was never sent. The grpc-proxy passes it on to its clients. */
 export const UNREACHABLE = "no member is reachable";
@@ -19,18 +20,33 @@ export interface BalancerOptions extends DialOptions {
   readonly dial: Dial;
   /** A call that has waited this long for a connection fails as Unavailable. */
   readonly connectWaitMs?: number | undefined;
+  /** With this, each address of an endpoint's name counts as a member. */
+  readonly lookUp?: LookUp | undefined;
+  /**
+   * A server that has refused calls for this long, for lack of a leader, is dialed again. Behind a
+   * load balancer, the new connection may reach another member.
+   */
+  readonly leaderlessMs?: number | undefined;
+  readonly onConnection?: ((event: ConnectionEvent) => void) | undefined;
 }
 
+/** `failed` is an attempt to connect; `lost` is a connection that was open. */
+export type ConnectionEvent =
+  | { readonly kind: "dialing"; readonly target: Target }
+  | { readonly kind: "opened"; readonly target: Target }
+  | { readonly kind: "failed" | "lost"; readonly target: Target; readonly reason: string };
+
 /**
- * Keeps a connection to each endpoint, opened by the first call and again after it has broken.
+ * Keeps a connection to each server, opened by the first call and again after it has broken.
  * Calls take turns over the open connections; while there is none, a call waits for one. If
  * watches take all streams that a member permits on a connection, another one is opened.
  */
 export class Balancer {
   readonly #options: BalancerOptions;
-  #slots: Slot[];
-  /** Endpoints that were replaced. Calls may still be under way on their connections. */
-  #dropped: Slot[] = [];
+  #resolvers: Resolver[] = [];
+  #slots: Slot[] = [];
+  /** Connections that get no new calls, and close after their last one. */
+  #retired: ClientConnection[] = [];
   readonly #waiters = new Set<PromiseWithResolvers<void>>();
   readonly #closing = new AbortController();
   #turn = Math.floor(Math.random() * 2 ** 20);
@@ -38,7 +54,9 @@ export class Balancer {
 
   constructor(options: BalancerOptions) {
     this.#options = options;
-    this.#slots = options.endpoints.map((endpoint) => new Slot(endpoint));
+    // Each attempt to connect listens to the signal.
+    setMaxListeners(0, this.#closing.signal);
+    this.setEndpoints(options.endpoints);
   }
 
   get size(): number {
@@ -46,7 +64,11 @@ export class Balancer {
   }
 
   get endpoints(): string[] {
-    return this.#slots.map(({ endpoint }) => endpoint);
+    return this.#resolvers.map(({ endpoint }) => endpoint);
+  }
+
+  get isConnected(): boolean {
+    return this.#slots.some((slot) => slot.usable.length > 0);
   }
 
   get isClosed(): boolean {
@@ -55,15 +77,16 @@ export class Balancer {
 
   /** Calls under way stay on their connections; new calls go to these endpoints. */
   setEndpoints(endpoints: readonly string[]): void {
-    const known = new Map([...this.#dropped, ...this.#slots].map((slot) => [slot.endpoint, slot]));
-    this.#slots = endpoints.map((endpoint) => known.get(endpoint) ?? new Slot(endpoint));
-    for (const slot of this.#slots) known.delete(slot.endpoint);
-    this.#dropped = [...known.values()].filter((slot) => slot.isBusy || slot.usable.length > 0);
+    const known = new Map(this.#resolvers.map((resolver) => [resolver.endpoint, resolver]));
+    const { lookUp } = this.#options;
+    this.#resolvers = endpoints.map((each) => known.get(each) ?? new Resolver(each, lookUp));
+    this.#arrangeSlots();
     if (this.#waiters.size > 0) this.#connectAll();
   }
 
   /** The connection whose turn it is; undefined if none is open. */
   pick(): ClientConnection | undefined {
+    this.#resolveDue();
     let demoted: Slot | undefined;
     for (let left = this.#slots.length; left > 0; left--) {
       const slot = this.#slots[this.#turn++ % this.#slots.length]!;
@@ -92,14 +115,20 @@ export class Balancer {
   }
 
   /** Prefers the other connections for a while. */
-  demote(connection: ClientConnection): void {
+  demote(connection: ClientConnection, error: StatusError): void {
     const slot = this.#slots.find((each) => each.connections.includes(connection));
-    if (slot !== undefined) slot.demotedUntil = performance.now() + DEMOTED_MS;
+    if (slot === undefined) return;
+    slot.demote();
+    this.#doubtAddresses();
+    const { leaderlessMs = Infinity } = this.#options;
+    if (!error.is("noLeader") || performance.now() - slot.demotedSince < leaderlessMs) return;
+    slot.demotedSince = performance.now();
+    this.#retire(slot);
   }
 
   close(): void {
     this.#closing.abort();
-    for (const slot of [...this.#slots, ...this.#dropped]) slot.close();
+    for (const each of [...this.#slots, ...this.#retired]) each.close();
     for (const waiter of this.#waiters) waiter.reject(closed());
   }
 
@@ -118,8 +147,41 @@ export class Balancer {
     return new StatusError(CODE.unavailable, `${UNREACHABLE}: ${why}`, true);
   }
 
+  #doubtAddresses(): void {
+    for (const resolver of this.#resolvers) resolver.doubt();
+  }
+
+  #resolveDue(): void {
+    for (const resolver of this.#resolvers) {
+      if (!resolver.isDue || this.isClosed) continue;
+      void resolver.resolve(this.#closing.signal).then(() => {
+        this.#arrangeSlots();
+        this.#connectAll();
+      });
+    }
+  }
+
+  /** Gives each target a slot, and retires the other slots. */
+  #arrangeSlots(): void {
+    const old = this.#slots;
+    this.#slots = this.#resolvers
+      .flatMap(({ targets }) => targets)
+      .map((target) => old.find((slot) => slot.serves(target)) ?? new Slot(target));
+    for (const slot of old.filter((each) => !this.#slots.includes(each))) {
+      slot.timer?.stop();
+      this.#retire(slot);
+    }
+  }
+
+  #retire(slot: Slot): void {
+    const connections = slot.connections.splice(0);
+    for (const connection of connections) connection.closeWhenIdle?.();
+    this.#retired = [...this.#retired, ...connections].filter(({ usable }) => usable);
+  }
+
   /** Begins at a random endpoint, so that short-lived clients do not all use the first one. */
   #connectAll(): void {
+    this.#resolveDue();
     const { length } = this.#slots;
     const first = Math.floor(Math.random() * length);
     for (let i = 0; i < length; i++) this.#connect(this.#slots[(first + i) % length]!);
@@ -128,7 +190,15 @@ export class Balancer {
   #connect(slot: Slot): void {
     if (slot.isBusy || slot.open !== undefined || this.isClosed) return;
     slot.isBusy = true;
-    this.#options.dial(slot.endpoint, { ...this.#options, signal: this.#closing.signal }).then(
+    const { target } = slot;
+    const { dial, onConnection } = this.#options;
+    const onLost = (reason: string): void => {
+      this.#doubtAddresses();
+      if (this.#slots.includes(slot)) onConnection?.({ kind: "lost", target, reason });
+    };
+    const { signal } = this.#closing;
+    onConnection?.({ kind: "dialing", target });
+    dial(target.endpoint, { ...this.#options, ip: target.ip, signal, onLost }).then(
       (connection) => this.#connected(slot, connection),
       (error: Error) => this.#failed(slot, error),
     );
@@ -141,14 +211,23 @@ export class Balancer {
     }
     slot.isBusy = false;
     slot.failures = 0;
+    slot.problem = undefined;
     slot.connections = [...slot.usable, connection];
     if (this.isClosed || !this.#slots.includes(slot)) return connection.close();
+    this.#options.onConnection?.({ kind: "opened", target: slot.target });
     for (const waiter of this.#waiters) waiter.resolve();
   }
 
   #failed(slot: Slot, error: Error): void {
-    if (this.isClosed) return;
-    this.#lastError = error.message;
+    if (this.isClosed || !this.#slots.includes(slot)) return;
+    slot.problem = error.message;
+    // A name often has an address without a server, whose error would hide a wrong certificate.
+    const refused = this.#slots.find(
+      ({ target, problem = "" }) => target.ip !== undefined && isTlsRefusal(problem),
+    );
+    this.#lastError = (refused ?? slot).problem;
+    this.#doubtAddresses();
+    this.#options.onConnection?.({ kind: "failed", target: slot.target, reason: error.message });
     const backoff = Math.min(BACKOFF_FIRST_MS * 2 ** slot.failures++, BACKOFF_MAX_MS);
     slot.timer = after(backoff * (1 - Math.random() / 2), () => {
       slot.isBusy = false;
@@ -159,36 +238,3 @@ export class Balancer {
 
 const closed = (): StatusError =>
   new StatusError(CODE.canceled, "grpc: the client connection is closing", true);
-
-/** One endpoint and the connections to it. */
-class Slot {
-  readonly endpoint: string;
-  connections: ClientConnection[] = [];
-  /** A connection is being opened, or the next attempt is scheduled. */
-  isBusy = false;
-  failures = 0;
-  demotedUntil = 0;
-  timer: Timer | undefined;
-
-  constructor(endpoint: string) {
-    this.endpoint = endpoint;
-  }
-
-  get open(): ClientConnection | undefined {
-    const roomy = this.connections.find(({ usable, isFull }) => usable && isFull !== true);
-    return roomy ?? this.usable[CONNECTIONS_MAX - 1];
-  }
-
-  get usable(): ClientConnection[] {
-    return this.connections.filter(({ usable }) => usable);
-  }
-
-  get isDemoted(): boolean {
-    return this.demotedUntil > 0 && this.demotedUntil >= performance.now();
-  }
-
-  close(): void {
-    this.timer?.stop();
-    for (const connection of this.connections) connection.close();
-  }
-}

@@ -34,14 +34,15 @@ const TIMEOUT_MS = 20_000;
  * the reason in grpc-go's words.
  */
 export async function connectChannel(address: Address, options: DialOptions): Promise<Channel> {
-  const { timeoutMs = TIMEOUT_MS, signal } = options;
-  const socket = await openSocket(address, options.tls, { timeoutMs, signal });
+  const { timeoutMs = TIMEOUT_MS, signal, ip } = options;
+  const socket = await openSocket(address, options.tls, { timeoutMs, signal, ip });
   const channel = new Channel(socket, address, options);
   const giveUp = (): void => void socket.destroy();
   const timer = after(timeoutMs, giveUp);
   signal?.addEventListener("abort", giveUp);
   try {
     await channel.settled();
+    channel.onLost = options.onLost;
     return channel;
   } finally {
     timer.stop();
@@ -64,6 +65,7 @@ export function keepaliveOf(
 /** One connection to one server, and the calls on it. After it has broken, dial again. */
 export class Channel implements ClientConnection {
   readonly peer: ConnectionInfo;
+  onLost: DialOptions["onLost"];
   readonly #socket: Socket;
   readonly #grpc: GrpcClientConnection;
   readonly #sendBytesMax: number;
@@ -72,6 +74,7 @@ export class Channel implements ClientConnection {
   readonly #deadlines: DeadlineWatch;
   readonly #silence: SilenceDetector | undefined;
   #flushing = false;
+  #closesWhenIdle = false;
 
   /** `socket` is connected. */
   constructor(socket: Socket, address: Address, options: DialOptions) {
@@ -90,7 +93,7 @@ export class Channel implements ClientConnection {
       changed: () => this.#settled.resolve(),
     });
     this.#deadlines = new DeadlineWatch(this.#grpc, EXPIRE_MS);
-    this.#ticker = every(TICK_MS, () => this.#grpc.tick(performance.now())).unref();
+    this.#ticker = every(TICK_MS, () => this.#tick()).unref();
     this.#silence = options.silenceMs === undefined ? undefined : this.#detect(options.silenceMs);
     this.#listen();
     this.#flush();
@@ -154,18 +157,34 @@ export class Channel implements ClientConnection {
 
   /** Ends every call as Canceled, and the connection. */
   close(): void {
+    this.onLost = undefined;
     this.#grpc.close();
     this.#flush();
+  }
+
+  closeWhenIdle(): void {
+    this.#closesWhenIdle = true;
+  }
+
+  #tick(): void {
+    this.#grpc.tick(performance.now());
+    if (this.#closesWhenIdle && this.#grpc.http.openStreams === 0) this.close();
   }
 
   #detect(silenceMs: number): SilenceDetector {
     const { http } = this.#grpc;
     return new SilenceDetector(silenceMs, {
-      isWaiting: () => http.openStreams > 0 && http.canOpen,
-      // A refusal is a sign of life, too.
-      probe: () => void this.unary(health.path, EMPTY_BYTES, { metadata: {} }).catch(() => {}),
+      isWaiting: () => http.openStreams > 0,
+      probe: () => this.#probe(),
       onDead: () => this.#lost(`no answer from ${this.peer.remote} for ${silenceMs} ms`),
     });
+  }
+
+  /** A call also tests the member behind a proxy, but needs a free stream. */
+  #probe(): void {
+    if (this.isFull) return this.#grpc.http.probe();
+    // A refusal is a sign of life, too.
+    this.unary(health.path, EMPTY_BYTES, { metadata: {} }).catch(() => {});
   }
 
   #listen(): void {
@@ -190,6 +209,8 @@ export class Channel implements ClientConnection {
       `connection error: desc = ${JSON.stringify(`error reading from server: ${reason}`)}`,
     );
     this.#socket.destroy();
+    this.onLost?.(reason);
+    this.onLost = undefined;
   }
 
   #flushSoon(): void {

@@ -22,6 +22,7 @@ import { type CallContext, canceled, late, within } from "./context.ts";
 import { Deadline } from "./deadline.ts";
 import { type Credentials, isStaleToken, Login } from "./login.ts";
 import { Namespace } from "./namespace.ts";
+import { WriteGate } from "./write-gate.ts";
 
 const ATTEMPTS_MAX = 100;
 const BACKOFF_MS = 25;
@@ -63,6 +64,7 @@ const refusals = new Set(errorNames.map((name) => fail(name).message));
  * failed calls where that is safe. All methods reject with `StatusError`.
  */
 export class Client {
+  readonly writes: WriteGate;
   readonly #options: ClientOptions;
   readonly #balancer: Balancer;
   readonly #login: Login;
@@ -71,6 +73,7 @@ export class Client {
   /** With a `parent`, the client uses the parent's connections and token. */
   constructor(options: ClientOptions, parent?: Client) {
     this.#options = options;
+    this.writes = parent?.writes ?? new WriteGate();
     this.#balancer = parent === undefined ? new Balancer(options) : parent.#balancer;
     this.#login = parent === undefined ? new Login(options) : parent.#login;
   }
@@ -81,6 +84,10 @@ export class Client {
 
   get endpoints(): readonly string[] {
     return this.#balancer.endpoints;
+  }
+
+  get isConnected(): boolean {
+    return this.#balancer.isConnected;
   }
 
   get isClosed(): boolean {
@@ -121,6 +128,7 @@ export class Client {
     const { path } = method;
     const { attemptsMax = ATTEMPTS_MAX, prefersLeader = false } = this.#options;
     const bytes = this.#enter(method, request);
+    if (this.writes.holds(path)) await this.writes.pass(context);
     let cause: StatusError | undefined;
     for (let attempt = 0; ; attempt++) {
       if (attempt > 0) await this.#backOff(attempt);
@@ -188,11 +196,24 @@ export class Client {
     };
   }
 
-  /** Sends all later calls to the voting members that the cluster lists. */
-  async sync(context: CallContext = {}): Promise<void> {
+  /** Begins to connect, if no connection is open. Each call does that, too. */
+  connect(): void {
+    this.#balancer.pick();
+  }
+
+  /** The error of a wait whose deadline has passed. It says why no connection has opened. */
+  lateError(): StatusError {
+    return this.#balancer.lateError();
+  }
+
+  /** Sends all later calls to the voting members that the cluster lists, or to a choice of URLs. */
+  async sync(
+    context: CallContext = {},
+    choose = (urls: string[]): string[] => urls,
+  ): Promise<void> {
     const { members } = await this.call(cluster.memberList, { linearizable: true }, context);
     const voting = members.filter(({ name, isLearner }) => name !== "" && !isLearner);
-    const endpoints = voting.flatMap(({ clientURLs }) => clientURLs);
+    const endpoints = choose(voting.flatMap(({ clientURLs }) => clientURLs));
     if (endpoints.length > 0) this.#balancer.setEndpoints(endpoints);
   }
 
@@ -202,7 +223,7 @@ export class Client {
 
   /** Other calls share the sign-in, so the limits of this call only end its wait. */
   #signIn(context: CallContext): Promise<void> {
-    return within(this.authenticate(), context, () => this.#balancer.lateError());
+    return within(this.authenticate(), context, () => this.lateError());
   }
 
   /**
@@ -216,7 +237,7 @@ export class Client {
       return this.#login.expire(token) || (token === "" && error.is("authOldRevision"));
     }
     const isLearner = error.is("notSupportedForLearner");
-    if (isLearner || error.isOutage) this.#balancer.demote(connection);
+    if (isLearner || error.isOutage) this.#balancer.demote(connection, error);
     if (isLearner) return this.#balancer.size > 1;
     if (error.is("noLeader") || error.is("proposalDropped")) return "hasleader" in metadata;
     return error.isUnprocessed;

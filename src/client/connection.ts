@@ -19,6 +19,8 @@ export interface ClientConnection {
   readonly isSuspect?: boolean;
   readonly peer: ConnectionInfo;
   close(): void;
+  /** Closes the connection after its last call has ended. */
+  closeWhenIdle?(): void;
 }
 
 export interface CallOptions extends Pick<ClientCallOptions, "gzipped"> {
@@ -57,6 +59,10 @@ export interface DialOptions {
   readonly pingsWhenIdle?: boolean;
   /** A server that has calls open, and answers nothing for this time, is disconnected. */
   readonly silenceMs?: number | undefined;
+  /** The address to connect to. TLS and `:authority` still use the endpoint's name. */
+  readonly ip?: string | undefined;
+  /** Called once if an open connection ends for another reason than `close`. */
+  readonly onLost?: ((reason: string) => void) | undefined;
   /** Gives up connecting. */
   readonly signal?: AbortSignal;
   readonly receiveBytesMax: number;

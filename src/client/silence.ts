@@ -5,7 +5,7 @@ const STEPS = 5;
 const PROBE_STEP = 2;
 
 export interface SilencePorts {
-  /** Whether calls wait for the server, and a probe could be sent. */
+  /** Whether calls wait for the server. */
   isWaiting(): boolean;
   /** Sends a request that any living server answers at once. */
   probe(): void;

@@ -1,4 +1,4 @@
-import type { Socket } from "node:net";
+import { isIP, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { errnoWord, networkErrorText } from "../base/index.ts";
 import {
@@ -8,6 +8,7 @@ import {
   dialInProcess,
   endText,
   handshake,
+  type Proxy,
   proxyFor,
   tlsText,
 } from "../net/index.ts";
@@ -15,9 +16,13 @@ import type { Address } from "./endpoint.ts";
 import { type ClientTls, type ConnectionInfo, USER_AGENT } from "./connection.ts";
 import { dialThrough } from "./tunnel.ts";
 
+const HOST_AND_PORT = /^\[?([^\]]*?)\]?:(\d+)$/;
+
 interface SocketOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
+  /** Takes the place of the host's addresses. */
+  readonly ip?: string | undefined;
   /** The protocol that TLS negotiates; HTTP/2 by default. */
   readonly protocol?: "http/1.1";
 }
@@ -34,15 +39,33 @@ export async function openSocket(
   return secured(raw, address, tls, { ...limits, timeoutMs: until - performance.now() });
 }
 
+/**
+ * The name of an endpoint that may stand for several servers. `localhost` is one machine, and an
+ * HTTP proxy looks names up itself.
+ */
+export function nameToLookUp({ socket, target }: Address): string | undefined {
+  if (socket || !HOST_AND_PORT.test(target)) return undefined;
+  const place = hostAndPort(target);
+  const isOneMachine = isIP(place.host) !== 0 || /^(localhost\.?)?$/i.test(place.host);
+  return isOneMachine || proxyOf(place) !== undefined ? undefined : place.host;
+}
+
+/** Whether a connection has failed for its settings of TLS, which waiting does not mend. */
+export const isTlsRefusal = (reason: string): boolean => /\b(tls|x509|credentials): /.test(reason);
+
+/** grpc-go looks for an HTTPS proxy, with and without TLS. */
+function proxyOf(place: { host: string; port: number }): Proxy | undefined {
+  return proxyFor({ scheme: "https", ...place }, process.env);
+}
+
 async function connect(address: Address, limits: SocketOptions): Promise<Socket> {
   try {
     const { target, socket } = address;
     if (address.isInProcess) return dialInProcess(target);
     if (socket) return await dial({ path: target }, limits);
     const place = hostAndPort(target);
-    // grpc-go looks for an HTTPS proxy, with and without TLS.
-    const proxy = proxyFor({ scheme: "https", ...place }, process.env);
-    if (proxy === undefined) return await dial(place, limits);
+    const proxy = proxyOf(place);
+    if (proxy === undefined) return await dial({ ...place, host: limits.ip ?? place.host }, limits);
     return await dialThrough(proxy, { target, userAgent: USER_AGENT, ...limits });
   } catch (error) {
     const why = networkErrorText(error as Error);
@@ -94,7 +117,7 @@ function sideOf(tls: ClientTls): ClientSide {
 
 /** Throws with Go's text. */
 function hostAndPort(target: string): { readonly host: string; readonly port: number } {
-  const match = /^\[?([^\]]*?)\]?:(\d+)$/.exec(target);
+  const match = HOST_AND_PORT.exec(target);
   if (match === null) throw new Error(`dial tcp: address ${target}: missing port in address`);
   return { host: match[1]!, port: Number(match[2]) };
 }

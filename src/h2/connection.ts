@@ -147,6 +147,16 @@ export class Connection<Owner> {
     this.#flushSoon();
   }
 
+  /**
+   * Asks for a sign of life without a stream: the peer must acknowledge even empty settings (RFC
+   * 9113 §6.5.3). Servers of gRPC would disconnect a client that pings as often.
+   */
+  probe(): void {
+    if (this.closeReason !== undefined) return;
+    this.#control.settings([]);
+    this.#flushSoon();
+  }
+
   /** The socket is closed. The handler is called for each open stream. */
   abort(text: string): void {
     this.#finish({ code: ErrorCode.noError, text, byPeer: true });
