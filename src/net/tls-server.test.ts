@@ -24,7 +24,7 @@ import { CERTIFICATES, NO_TLS_FILES } from "./testing.ts";
 /** The beginning of a record that never ends. */
 const STALL = "\x16\x03\x01";
 /** A revocation list with empty fields and no entry. */
-const NOTHING_REVOKED = Buffer.from("3006300430003000", "hex");
+const NOTHING_REVOKED = Buffer.from("30083006300030001700", "hex");
 
 /** A listener with files of its own. It answers each input with the client's common name. */
 async function listen(more: Partial<TlsSettings> = {}, timeoutMs = 10_000) {

@@ -2,6 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { CERTIFICATES, REVOKED_SERIAL } from "../net/testing.ts";
+import {
+  BIT_STRING,
+  field,
+  GENERALIZED_TIME,
+  INTEGER,
+  NESTED,
+  SEQUENCE,
+  SET,
+  UTC_TIME,
+} from "./der.ts";
 import { pemText, revokedSerials } from "./index.ts";
 
 const LIST = CERTIFICATES["crl.der"];
@@ -43,6 +53,7 @@ test("every list of a file counts, and a damaged one is not passed over", () => 
   for (const parts of [
     [LIST, next, "\n"],
     [first, second],
+    [pemText(Buffer.concat([LIST, next]), "X509 CRL")],
     [CERTIFICATES["ca.crt"], first, "next:\n\uFEFF", second],
   ]) {
     assert.deepEqual(read(parts), [REVOKED_SERIAL, serial]);
@@ -57,4 +68,26 @@ test("every list of a file counts, and a damaged one is not passed over", () => 
   ]) {
     assert.throws(() => read(parts), /malformed crl/);
   }
+});
+
+test("no changed tag makes a list revoke less", () => {
+  for (const [at, byte] of LIST.entries()) {
+    if (![SEQUENCE, UTC_TIME, GENERALIZED_TIME].includes(byte)) continue;
+    for (const tag of [0, SET, NESTED]) {
+      let size = 1;
+      try {
+        size = revokedSerials(Buffer.from(LIST.with(at, tag))).size;
+      } catch (error) {
+        assert.match((error as Error).message, /malformed crl/);
+      }
+      assert.equal(size, 1, `tag ${tag} at byte ${at}`);
+    }
+  }
+});
+
+test("a request for a certificate is not an empty list", () => {
+  const empty = field(SEQUENCE);
+  const body = field(SEQUENCE, field(INTEGER, Buffer.of(0)), empty, empty, field(NESTED));
+  const request = field(SEQUENCE, body, empty, field(BIT_STRING, Buffer.of(0)));
+  assert.throws(() => revokedSerials(request), /malformed crl/);
 });

@@ -4,6 +4,7 @@ import {
   GENERALIZED_TIME,
   hexNumber,
   INTEGER,
+  NESTED,
   OID,
   SEQUENCE,
   UTC_TIME,
@@ -51,7 +52,7 @@ function listsInPem(pem: string): Buffer[] {
   if (Math.max(count("-BEGIN"), count("-END")) > blocks.length) fail(MALFORMED);
   // Each list in DER has this byte, and no text has it.
   if (pem.includes(String.fromCharCode(OID))) fail(MALFORMED);
-  return blocks.filter(({ type }) => type !== "CERTIFICATE").map(({ der }) => der);
+  return blocks.filter(({ type }) => type !== "CERTIFICATE").flatMap(({ der }) => listsInDer(der));
 }
 
 function serialsOn(list: Buffer): string[] {
@@ -59,7 +60,12 @@ function serialsOn(list: Buffer): string[] {
   fields.optional(INTEGER);
   fields.take(SEQUENCE);
   fields.take(SEQUENCE);
-  while (fields.tag === UTC_TIME || fields.tag === GENERALIZED_TIME) fields.take(fields.tag);
-  if (fields.tag !== SEQUENCE) return [];
-  return Array.from(fields.enter().each(), (entry) => hexNumber(entry.take(INTEGER)));
+  const time = () => fields.optional(UTC_TIME) ?? fields.optional(GENERALIZED_TIME);
+  if (time() === undefined) fail(MALFORMED);
+  time();
+  const entries = fields.tag === SEQUENCE ? [...fields.enter().each()] : [];
+  // The entries are optional, so only the rest tells an empty list from a damaged one.
+  if (fields.tag === NESTED) for (const each of fields.enter(NESTED).enter().each()) each.take(OID);
+  if (fields.tag !== undefined) fail(MALFORMED);
+  return entries.map((entry) => hexNumber(entry.take(INTEGER)));
 }
