@@ -12,6 +12,8 @@ import { ROOT } from "../lib/binaries.ts";
 import { freshDir, run } from "../lib/processes.ts";
 import { blocksOf, hasNamespaces, quoted, runBlocks } from "./readme.ts";
 
+/** Pinned, so that a release of Node.js does not change the result for a commit. */
+const NODE_NEWEST = "26.15.1";
 const CONSUMER = join(import.meta.dirname, "consumer");
 const EXAMPLES = readdirSync(join(ROOT, "examples")).map((name) => join(ROOT, "examples", name));
 
@@ -54,7 +56,7 @@ async function checkTls(folder: string): Promise<string> {
     newest,
     "--ignore-scripts",
     "--no-audit",
-    `node-linux-${process.arch}@latest`,
+    `node-linux-${process.arch}@${NODE_NEWEST}`,
   );
   let output = "";
   for (const owner of [folder, ROOT, newest]) {
