@@ -3,9 +3,10 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { test } from "node:test";
+import { TLSSocket } from "node:tls";
 import { freshDir } from "../../test/lib/processes.ts";
 import { type KeyPair, pemText } from "../x509/index.ts";
-import { has, type Holder, holder, issue } from "../x509/testing.ts";
+import { has, type Holder, holder, issue, revocationList } from "../x509/testing.ts";
 import {
   clientSide,
   dial,
@@ -128,4 +129,40 @@ test("a revoked certificate refuses its client, even if the chain does not need 
   const client = { ...USUAL, cert: USUAL.cert + CERTIFICATES["other.crt"] };
   assert.equal(await connects({}, { crlFile }), true);
   assert.equal(await connects({ client }, { crlFile }), false);
+});
+
+test("a revoked intermediate refuses its client without the call that leaks", async (t) => {
+  const leaks = t.mock.method(TLSSocket.prototype, "getPeerX509Certificate");
+  const client = pairOf(app, issue(app, middle), issue(middle, root, [CA], { serial: 7 }));
+  assert.equal(await connects({ client }, { crlFile: fileWith(revocationList(root, 7)) }), false);
+  assert.equal(leaks.mock.callCount(), 0);
+});
+
+test("a trusted authority's serial number counts only if the client sends it", async () => {
+  const roots = [issue(root, root, [CA], { serial: 7 })];
+  const crlFile = fileWith(revocationList(root, 7));
+  const client = { ...USUAL, cert: USUAL.cert + bundle(roots) };
+  assert.equal(await connects({ roots }, { crlFile }), true);
+  assert.equal(await connects({ roots, client }, { crlFile }), false);
+});
+
+// This test uses up the allowances of the process, so it comes last.
+test("after a stranger's flood, known chains are judged anew, and leak no more", async (t) => {
+  const authority = issue(middle, root, [CA, has.keyId(2)], { serial: 7 });
+  const clients = [1, 2].map((id) =>
+    pairOf(app, issue(app, middle, [has.issuerKeyId(id)]), authority),
+  );
+  const expectAll = async (isServed: boolean, revoked: number): Promise<void> => {
+    const crlFile = fileWith(revocationList(root, revoked));
+    for (const client of clients) assert.equal(await connects({ client }, { crlFile }), isServed);
+  };
+  await expectAll(true, 8);
+  const ballast = issue(root, root, [{ id: "1.2.3", value: Buffer.alloc(96 * 1024) }]);
+  const stranger = pairOf(app, issue(app, app), ballast);
+  for (let i = 0; i < 43; i++) assert.equal(await connects({ client: stranger }, {}), false);
+  const leaks = t.mock.method(TLSSocket.prototype, "getPeerX509Certificate");
+  await expectAll(true, 8);
+  await expectAll(false, 7);
+  assert.equal(await connects({ client: stranger }, {}), false);
+  assert.equal(leaks.mock.callCount(), 0);
 });

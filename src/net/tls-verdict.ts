@@ -1,12 +1,8 @@
 /**
  * Judges the certificates of a finished handshake, for servers and for clients. OpenSSL has checked
  * that the other side holds the key of the leaf. OpenSSL's verdict on the chain is ignored.
- *
- * Node has two ways to the certificates. `getPeerCertificate` leaves out those that OpenSSL cannot
- * link to the leaf. `getPeerX509Certificate` returns all, but Node 22 and 24 answer it only once,
- * and never free the certificates. So the second way is taken only where the first is not enough.
  */
-import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
+import type { TLSSocket } from "node:tls";
 import { isDeepStrictEqual } from "node:util";
 import {
   type Certificate,
@@ -15,6 +11,7 @@ import {
   type Purpose,
   type Roots,
 } from "../x509/index.ts";
+import { allCertificates, LeakLedger, linkedCertificates } from "./sent-certificates.ts";
 import { ALERT } from "./tls-alert.ts";
 
 /** The certificates that one side accepts of the other. */
@@ -41,27 +38,32 @@ export type Verdict =
 /** More are refused unread. The 100 kB that OpenSSL takes from a stranger can hold hundreds. */
 const CERTIFICATES_MAX = 32;
 
-/**
- * Bytes of refused certificates that may still be read the second way, which leaks some six times
- * as much memory. At zero, a chain is accepted only if OpenSSL can link it.
- */
-let refusedBytesLeft = 4 * 1024 * 1024;
+const ledger = new LeakLedger();
 
 /** Call this once, when the handshake ends, and before any application data is read or written. */
 export function verdictOn(socket: TLSSocket, trust: Trust, purpose: Purpose): Verdict {
   const linked = linkedCertificates(socket);
-  const first = judge(linked, { ...trust, sentProblem: undefined }, purpose);
+  // OpenSSL may have added the trusted ones. The other side has sent all others.
+  const sentProblem = (chain: readonly Certificate[]): string | undefined =>
+    trust.sentProblem?.(chain.filter((each) => !trust.roots.has(each)));
+  const first = judge(linked, { ...trust, sentProblem }, purpose);
   const isFinal =
     first.kind === "accepted"
       ? trust.sentProblem === undefined
-      : first.leaf !== undefined || linked.length > CERTIFICATES_MAX || refusedBytesLeft <= 0;
+      : first.leaf !== undefined || linked.length > CERTIFICATES_MAX;
   if (isFinal) return first;
+
+  const known = ledger.substituteFor(linked);
+  const second = known && judge(known, trust, purpose);
+  if (second?.kind === "accepted") return second;
+  if (first.kind === "refused" && !ledger.affordsStrangers) return second ?? first;
+
   const all = allCertificates(socket);
   const isRefusedAgain = first.kind === "refused" && isDeepStrictEqual(all, linked);
   const verdict = isRefusedAgain ? first : judge(all, trust, purpose);
   // A server reads the leaf of its client without a leak.
   const leaked = purpose.usage === "client" ? all.slice(1) : all;
-  if (verdict.kind === "refused") for (const der of leaked) refusedBytesLeft -= der.length;
+  ledger.record(verdict.kind, { linked, all, leaked });
   return verdict;
 }
 
@@ -93,21 +95,4 @@ function alertFor(problem: string): number {
   if (problem.startsWith("x509: certificate signed by unknown authority")) return ALERT.unknownCa;
   if (problem.startsWith("x509: certificate has expired")) return ALERT.certificateExpired;
   return ALERT.badCertificate;
-}
-
-/** The list may end with trusted authorities that the other side has not sent. */
-function linkedCertificates(socket: TLSSocket): Buffer[] {
-  const ders = new Set<Buffer>();
-  let next: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
-  // A root is its own issuer.
-  for (; next?.raw !== undefined && !ders.has(next.raw); next = next.issuerCertificate)
-    ders.add(next.raw);
-  return [...ders];
-}
-
-function allCertificates(socket: TLSSocket): Buffer[] {
-  const ders: Buffer[] = [];
-  for (let next = socket.getPeerX509Certificate(); next; next = next.issuerCertificate)
-    ders.push(next.raw);
-  return ders;
 }

@@ -81,6 +81,14 @@ export function issue(
   return sequence(body, algorithm, field(BIT_STRING, Buffer.of(0), signatureOf(body)));
 }
 
+/** A list that revokes a serial number of one byte, in DER. */
+export function revocationList(issuer: Holder, serial: number): Buffer {
+  const { algorithm, signatureOf } = signer(issuer.privateKey, {});
+  const since = time("200101000000Z");
+  const body = sequence(algorithm, nameOf(issuer), since, sequence(sequence(small(serial), since)));
+  return sequence(body, algorithm, field(BIT_STRING, Buffer.of(0), signatureOf(body)));
+}
+
 const USAGES = {
   server: "1.3.6.1.5.5.7.3.1",
   client: "1.3.6.1.5.5.7.3.2",
