@@ -245,6 +245,8 @@ test("a partial success is logged once, counted, and not sent again", async (t) 
   // The stop waits for the last answer, however slow the machine is.
   t.mock.timers.enable({ apis: ["setTimeout"] });
   await tracer.close();
+  // The mock cannot clear the real interval of the exporter. The last `close`, in `start`, does.
+  t.mock.timers.reset();
   assert.equal(namesIn(collector), "abcd");
   assert.deepEqual(log, [
     "the collector objects to spans: OTLP partial success: too old (1 spans rejected)",
