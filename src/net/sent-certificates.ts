@@ -1,7 +1,7 @@
 /**
  * Node has two ways to the other side's certificates. `getPeerCertificate` leaves out those that
  * OpenSSL cannot link to the leaf. `getPeerX509Certificate` returns all, but Node 22 to 26 never
- * free them, and may answer only once. So the second way is taken only where the first is not enough.
+ * free them, and may answer only once. So the second way is the last resort.
  */
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
 import { crypto } from "../x509/index.ts";
