@@ -16,13 +16,15 @@ const KEY_COST = 300;
 type Refusal = Slices<ErrorName | undefined>;
 
 /**
- * Which permissions a request needs. Checks run in slices, because a lease may have any number of
- * keys. Source: etcd `server/etcdserver/apply/auth.go`.
+ * Which permissions one request needs. Checks run in slices, because a lease may have any number
+ * of keys. Source: etcd `server/etcdserver/apply/auth.go`.
  */
 export class PermissionCheck {
   readonly #rights: Rights;
   readonly #lessor: Lessor;
   readonly #budget = new SliceBudget();
+  /** Leases that have passed: each put of a txn may name the same one. */
+  readonly #usable = new Set<bigint>();
 
   constructor(rights: Rights, lessor: Lessor) {
     this.#rights = rights;
@@ -43,6 +45,7 @@ export class PermissionCheck {
   *txn({ compare, success, failure }: TxnRequest): Refusal {
     if (this.#rights === Rights.ALL) return undefined;
     for (const { key, rangeEnd } of compare) {
+      if (this.#spend()) yield undefined;
       const refusal = this.#rights.refusalToRead(key, rangeEnd);
       if (refusal !== undefined) return refusal;
     }
@@ -55,9 +58,11 @@ export class PermissionCheck {
 
   /** To revoke or renew a lease, or to attach a key, a user must be able to write all its keys. */
   *useLease(id: bigint): Refusal {
-    if (this.#rights.isRoot) return undefined;
+    if (this.#rights.isRoot || this.#usable.has(id)) return undefined;
     const keys = asBytes(this.#lessor.get(id)?.keys ?? []);
-    return yield* this.#each(keys, (key) => this.#rights.refusalToWrite(key));
+    const refusal = yield* this.#each(keys, (key) => this.#rights.refusalToWrite(key));
+    if (refusal === undefined) this.#usable.add(id);
+    return refusal;
   }
 
   /** To list the leases, a user must be able to read the keys of all leases. */

@@ -1,30 +1,35 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { textToBytes } from "../base/index.ts";
+import { EMPTY_BYTES, textToBytes } from "../base/index.ts";
 import { toEnd, withSliceOf } from "../base/testing.ts";
 import {
   api,
   decodeMessage,
   decodeTxnRequest,
   encodeMessage,
+  type Init,
   Reader,
-  Writer,
 } from "../proto/index.ts";
 import { Bench } from "./testing.ts";
 import { Transaction } from "./txn.ts";
+import { TxnReply } from "./txn-reply.ts";
 
 /** Reads a key three times, each in a slice. Undefined if the txn has to run again. */
-function readBeside(between: (bench: Bench) => void): api.TxnResponse | undefined {
+function readBeside(
+  between: (bench: Bench) => void,
+  compare: Init<api.Compare>[] = [],
+): api.TxnResponse | undefined {
   const bench = new Bench();
   bench.put("a");
   const range = { requestRange: { key: textToBytes("a") } };
-  const bytes = encodeMessage(api.TxnRequest, { success: [range, range, range] });
+  const bytes = encodeMessage(api.TxnRequest, { compare, success: [range, range, range] });
   return withSliceOf(1, () => {
     const transaction = new Transaction(bench.state.store, bench.state.lessor);
-    const plan = toEnd(transaction.plan(toEnd(decodeTxnRequest(new Reader(bytes)))));
-    const w = new Writer();
-    const isDone = toEnd(transaction.executeReads(plan, w), () => between(bench));
-    return isDone ? decodeMessage(api.TxnResponse, w.view()) : undefined;
+    const request = toEnd(decodeTxnRequest(new Reader(bytes)));
+    const reply = new TxnReply(0);
+    const refusal = toEnd(transaction.read(request, 2, reply), () => between(bench));
+    if (refusal === "again") return undefined;
+    return decodeMessage(api.TxnResponse, reply.finish(EMPTY_BYTES)!.message!);
   });
 }
 
@@ -44,4 +49,17 @@ test("a txn that only reads has to run again when its revision is compacted", ()
     bench.compact(3);
   });
   assert.equal(response, undefined);
+});
+
+const UNCHANGED = { key: textToBytes("a"), rangeEnd: textToBytes("b"), version: 1 };
+
+test("writes between its compares neither show in a txn that only reads nor restart it", () => {
+  const response = readBeside((bench) => bench.put("a"), [UNCHANGED, UNCHANGED, UNCHANGED]);
+  assert.equal(response?.succeeded, true);
+  assert.equal(response.responses[0]?.responseRange?.kvs[0]?.version, 1);
+});
+
+test("a compaction between its compares restarts a txn that only reads", () => {
+  const compact = (bench: Bench) => [bench.put("a"), bench.compact(3)];
+  assert.equal(readBeside(compact, [UNCHANGED, { ...UNCHANGED, version: 7 }]), undefined);
 });

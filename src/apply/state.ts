@@ -205,9 +205,7 @@ export class State {
         return this.#finishWhenDone(entry, this.#applyCluster(request, isNew));
     }
     if (!isNew) return this.#finish(entry, NOTHING);
-    const wanted = waiting.has(request.member, request.sequence);
-    const applied = this.#applyRequest(entry, wanted);
-    return this.#finishWhenDone(entry, applied);
+    return this.#finishWhenDone(entry, this.#applyRequest(entry, waiting));
   }
 
   #finishWhenDone(entry: Entry, applied: Applied | Slices<Applied>): Applied | Slices<Applied> {
@@ -224,7 +222,7 @@ export class State {
     return this.#finish(entry, yield* applying);
   }
 
-  #applyRequest({ index, term }: Entry, wanted: boolean): Applied | Slices<Applied> {
+  #applyRequest({ index, term }: Entry, waiting: WaitingClients): Applied | Slices<Applied> {
     const { field, body } = this.request;
     if (this.alarms.hasCorrupt && CORRUPT_REFUSES.has(field)) return refuse("corrupt");
     switch (field) {
@@ -235,7 +233,7 @@ export class State {
       case REQUEST.deleteRange:
         return this.#deleteRange(decodeDeleteRangeRequest(body), term);
       case REQUEST.txn:
-        return this.#chargedTxn(body, term, wanted);
+        return this.#chargedTxn(body, term, waiting);
       case REQUEST.compaction:
         return this.#compact(body, term);
       case REQUEST.leaseGrant:
@@ -320,24 +318,25 @@ export class State {
     });
   }
 
-  *#chargedTxn(body: Reader, term: number, wanted: boolean): Slices<Applied> {
+  *#chargedTxn(body: Reader, term: number, waiting: WaitingClients): Slices<Applied> {
     const txn = yield* decodeTxnRequest(body);
-    const applied = this.#charged(costOfTxn(txn), () => this.#txn(txn, term, wanted));
+    const applied = this.#charged(costOfTxn(txn), () => this.#txn(txn, term, waiting));
     return "next" in applied ? yield* applied : applied;
   }
 
-  *#txn(request: TxnRequest, term: number, wanted: boolean): Slices<Applied> {
+  *#txn(request: TxnRequest, term: number, waiting: WaitingClients): Slices<Applied> {
     const denial = yield* this.#check().txn(request);
     if (denial !== undefined) return refuse(denial);
     const plan = yield* this.#transaction.plan(request);
     const refusal = yield* this.#transaction.check(plan);
     if (refusal !== undefined) return refuse(refusal);
     const txn = this.store.begin();
-    const reply = wanted ? new TxnReply() : undefined;
-    yield* this.#transaction.execute(plan, txn, reply?.fields);
+    const isWanted = () => waiting.has(this.request.member, this.request.sequence);
+    const reply = new TxnReply(this.quota.usedBytes, isWanted);
+    yield* this.#transaction.execute(plan, txn, reply);
     this.#end(txn);
     const header = this.#reply(term);
-    return reply?.finish(header.message!) ?? header;
+    return reply.finish(header.message!) ?? (isWanted() ? refuse("appliedWithoutReply") : header);
   }
 
   #compact(body: Reader, term: number): Applied | Slices<Applied> {

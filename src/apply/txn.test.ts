@@ -7,6 +7,7 @@ import { Lessor } from "../lease/index.ts";
 import { Store } from "../mvcc/index.ts";
 import type { PutRequest, RequestOp } from "../proto/index.ts";
 import { Transaction } from "./txn.ts";
+import { TxnReply } from "./txn-reply.ts";
 
 const NO_BYTES = new Uint8Array(0);
 
@@ -57,7 +58,7 @@ for (const [claim, success, one, two] of cases) {
       const plan = toEnd(transaction.plan({ compare: [], success: ops, failure: [] }));
       assert.equal(toEnd(transaction.check(plan)), undefined);
       const txn = store.begin();
-      toEnd(transaction.execute(plan, txn, undefined));
+      toEnd(transaction.execute(plan, txn, new TxnReply(0)));
       txn.end();
     };
     run([put("a", 1n), put("b", 1n)]);

@@ -19,11 +19,13 @@ import type {
   DeleteRangeRequest,
   ErrorName,
   PutRequest,
+  RangeRequest,
   RequestOp,
   TxnRequest,
   Writer,
 } from "../proto/index.ts";
 import { writeFrames, writeRangeFields } from "./replies.ts";
+import type { TxnReply } from "./txn-reply.ts";
 
 /** Deleted keys that leave their leases in one slice. */
 const DETACHED_IN_A_SLICE = 2000;
@@ -31,7 +33,10 @@ const DETACHED_IN_A_SLICE = 2000;
 const DELETED_IN_A_SLICE = 200;
 /** To plan, check or run one operation or compare of a nested txn. */
 const NESTED_NANOSECONDS = 5000;
-const REPLY_BYTE_NANOSECONDS = 1;
+/** To copy a byte of a value. */
+const BYTE_NANOSECONDS = 1;
+/** A walk over keys has a budget of its own, and may use most of a slice without yielding. */
+const WALK_NANOSECONDS = 200_000;
 
 /** Tag of DeleteRangeResponse.prev_kvs. */
 const PREV_KVS_TAG = 0x1a;
@@ -71,18 +76,29 @@ export class Transaction {
     this.#lessor = lessor;
   }
 
-  *plan(request: TxnRequest): Slices<Plan> {
+  /** The plan is void if `revision` is compacted meanwhile. That cannot happen to a log entry. */
+  *plan(request: TxnRequest, revision = this.#store.currentRevision): Slices<Plan> {
     let succeeded = true;
     for (const compare of request.compare) {
-      succeeded = yield* this.#store.holds(compare);
+      if (this.#budget.isSpent()) yield;
+      if (revision < this.#store.compactedRevision) break;
+      this.#spendOn(compare);
+      succeeded = yield* this.#store.holds(compare, revision);
       if (!succeeded) break;
     }
     const steps: { op: RequestOp; nested: Plan | undefined }[] = [];
     for (const op of succeeded ? request.success : request.failure) {
       if (this.#endsSlice(op)) yield;
-      steps.push({ op, nested: op.kind === "txn" ? yield* this.plan(op.txn) : undefined });
+      steps.push({
+        op,
+        nested: op.kind === "txn" ? yield* this.plan(op.txn, revision) : undefined,
+      });
     }
     return { succeeded, steps };
+  }
+
+  #spendOn({ rangeEnd }: { readonly rangeEnd: Uint8Array }): void {
+    if (rangeEnd.length > 0) this.#budget.spend(WALK_NANOSECONDS);
   }
 
   /** Counts the work of a nested txn: `--max-txn-ops` bounds each level, but not their product. */
@@ -94,21 +110,21 @@ export class Transaction {
   }
 
   /** Why one of the chosen operations is not possible; undefined when all are. */
-  *check(plan: Plan): Slices<ErrorName | undefined> {
+  *check(plan: Plan, current = this.#store.currentRevision): Slices<ErrorName | undefined> {
     for (const { op, nested } of plan.steps) {
       if (this.#endsSlice(op)) yield;
       let refusal: ErrorName | undefined;
-      if (op.kind === "range") refusal = this.#checkRevision(op.range.revision);
+      if (op.kind === "range") refusal = this.#checkRevision(op.range, current);
       else if (op.kind === "put") refusal = yield* this.checkPut(op.put);
-      else if (nested !== undefined) refusal = yield* this.check(nested);
+      else if (nested !== undefined) refusal = yield* this.check(nested, current);
       if (refusal !== undefined) return refusal;
     }
     return undefined;
   }
 
-  #checkRevision(revision: number): ErrorName | undefined {
+  #checkRevision({ revision }: RangeRequest, current: number): ErrorName | undefined {
     if (revision === 0) return undefined;
-    if (revision > this.#store.currentRevision) return "futureRev";
+    if (revision > current) return "futureRev";
     return revision < this.#store.compactedRevision ? "compacted" : undefined;
   }
 
@@ -120,52 +136,63 @@ export class Transaction {
   }
 
   /**
-   * Runs the operations and writes the fields of TxnResponse after the header. Without `w` no reply
-   * is needed.
+   * Runs the operations and writes the fields of TxnResponse after the header. Once the reply is
+   * dropped, only the writes run: those must be the same on all members.
    */
-  *execute(plan: Plan, txn: WriteTxn, w: Writer | undefined): Slices<void> {
-    w?.boolField(2, plan.succeeded);
+  *execute(plan: Plan, txn: WriteTxn, reply: TxnReply): Slices<void> {
+    reply.fields?.boolField(2, plan.succeeded);
     for (const { op, nested } of plan.steps) {
       if (this.#endsSlice(op)) yield;
-      const response = w?.open(3);
-      yield* this.#step(op, nested, txn, w);
-      if (w === undefined || response === undefined) continue;
-      w.close(response);
-      this.#budget.spend((w.length - response) * REPLY_BYTE_NANOSECONDS);
+      const response = reply.fields?.open(3);
+      yield* this.#step(op, nested, txn, reply);
+      if (response !== undefined) this.#closeResponse(reply, response);
       if (this.#budget.isSpent()) yield;
     }
+  }
+
+  #closeResponse(reply: TxnReply, start: number): void {
+    reply.review();
+    if (reply.fields === undefined) return;
+    reply.fields.close(start);
+    this.#budget.spend((reply.fields.length - start) * BYTE_NANOSECONDS);
   }
 
   /**
-   * As `execute`, for a txn that only reads. Writes go on between the slices, and all ranges see
-   * the revision at the beginning. False if a compaction has meanwhile removed what a range needs.
+   * All three steps for a txn that only reads. Writes go on between the slices, and all compares
+   * and ranges see `revision`. "again" if a compaction has meanwhile removed what the txn needs.
    */
-  *executeReads(plan: Plan, w: Writer): Slices<boolean> {
-    const { currentRevision } = this.#store;
-    w.boolField(2, plan.succeeded);
+  *read(
+    request: TxnRequest,
+    revision: number,
+    reply: TxnReply,
+  ): Slices<ErrorName | "again" | undefined> {
+    const plan = yield* this.plan(request, revision);
+    if (revision < this.#store.compactedRevision) return "again";
+    const refusal = yield* this.check(plan, revision);
+    if (refusal !== undefined) return refusal;
+    reply.fields?.boolField(2, plan.succeeded);
     for (const { op } of plan.steps) {
       assert(op.kind === "range", "a txn of nothing but reads");
+      if (reply.fields === undefined) break;
       if (this.#budget.isSpent()) yield;
-      const revision = op.range.revision > 0 ? op.range.revision : currentRevision;
-      const result = yield* this.#store.range({ ...op.range, revision });
-      if (typeof result === "string") return false;
-      const response = w.open(3);
-      writeRange(w, result, currentRevision);
-      w.close(response);
-      this.#budget.spend((w.length - response) * REPLY_BYTE_NANOSECONDS);
+      this.#spendOn(op.range);
+      const at = op.range.revision > 0 ? op.range.revision : revision;
+      const result = yield* this.#store.range({ ...op.range, revision: at });
+      if (typeof result === "string") return "again";
+      const response = reply.fields.open(3);
+      writeRange(reply.fields, result, revision);
+      this.#closeResponse(reply, response);
     }
-    return true;
+    return undefined;
   }
 
-  *#step(
-    op: RequestOp,
-    nested: Plan | undefined,
-    txn: WriteTxn,
-    w: Writer | undefined,
-  ): Slices<void> {
+  *#step(op: RequestOp, nested: Plan | undefined, txn: WriteTxn, reply: TxnReply): Slices<void> {
+    const w = reply.fields;
     switch (op.kind) {
       case "range":
-        if (w !== undefined) writeRange(w, yield* mustRange(txn, op.range));
+        if (w === undefined) return;
+        this.#spendOn(op.range);
+        writeRange(w, yield* mustRange(txn, op.range));
         return;
       case "put": {
         const start = w?.open(2);
@@ -175,6 +202,7 @@ export class Transaction {
       }
       case "delete": {
         const start = w?.open(3);
+        this.#spendOn(op.delete);
         yield* this.#delete(op.delete, txn, w);
         if (start !== undefined) w?.close(start);
         return;
@@ -184,8 +212,8 @@ export class Transaction {
         const start = w?.open(4);
         // A nested response has a header, and it is empty.
         w?.messageField(1, EMPTY_BYTES);
-        yield* this.execute(nested, txn, w);
-        if (start !== undefined) w?.close(start);
+        yield* this.execute(nested, txn, reply);
+        if (start !== undefined) reply.fields?.close(start);
         return;
       }
       case "none":
@@ -195,6 +223,7 @@ export class Transaction {
 
   *#put(put: PutRequest, txn: WriteTxn, w: Writer | undefined): Slices<void> {
     const previous = yield* this.write(put, txn);
+    this.#budget.spend((previous?.length ?? 0) * BYTE_NANOSECONDS);
     if (w === undefined) return;
     writeRevision(w, txn.beginRevision + 1);
     if (put.prevKv && previous !== undefined) w.messageField(2, previous);

@@ -90,10 +90,10 @@ export class Store {
     return readRange(this.#state, request, this.#state.currentRevision);
   }
 
-  /** Whether a txn's compare holds for every key of its range. */
-  holds(compare: Compare): Slices<boolean> {
+  /** Whether a txn's compare holds for every key of its range. `revision` must not be compacted. */
+  holds(compare: Compare, revision = this.currentRevision): Slices<boolean> {
     this.#state.counters.ranges++;
-    return compareHolds(this.#state, compare);
+    return compareHolds(this.#state, compare, revision);
   }
 
   /**

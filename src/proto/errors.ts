@@ -72,6 +72,9 @@ const TABLE = {
   compacted: row("outOfRange", "mvcc: required revision has been compacted"),
   futureRev: row("outOfRange", "mvcc: required revision is a future revision"),
   noSpace: row("resourceExhausted", "mvcc: database space exceeded"),
+  replyTooLarge: row("resourceExhausted", "txn response is too large"),
+  // Clients take ResourceExhausted for a refusal, and would repeat the writes.
+  appliedWithoutReply: row("unknown", "txn was applied, but its response is too large"),
 
   // Leases and watches.
   leaseNotFound: row("notFound", "requested lease not found"),

@@ -10,9 +10,12 @@ import type { StoreState } from "../store-state.ts";
 /** The field of the operand for target 0. The other targets follow in order. */
 const FIRST_UNION_FIELD = 4;
 
-/** Whether a txn's compare holds for every key of its range, at the last finished revision. */
-export function* compareHolds(state: StoreState, compare: Compare): Slices<boolean> {
-  const revision = state.currentRevision;
+/** Whether a txn's compare holds for every key of its range at a revision. */
+export function* compareHolds(
+  state: StoreState,
+  compare: Compare,
+  revision: number,
+): Slices<boolean> {
   const pin = state.pin(revision);
   try {
     const check = new CompareCheck(state, compare, revision);

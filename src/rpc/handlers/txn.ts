@@ -1,4 +1,5 @@
 import {
+  type Applied,
   checkTxn,
   costOfTxn,
   isReadOnly,
@@ -79,8 +80,8 @@ function route(
 }
 
 /**
- * Runs a transaction that only reads. All its reads must see one revision: if the store changed
- * before the ranges began, or was compacted under them, the transaction runs again.
+ * Runs a transaction that only reads. All its reads must see one revision: if that revision is
+ * compacted meanwhile, the transaction runs again.
  */
 async function readTxn(
   context: HandlerContext,
@@ -92,19 +93,15 @@ async function readTxn(
   const transaction = new Transaction(store, lessor);
   const begun = context.member.now();
   for (;;) {
-    const revision = store.currentRevision;
     const reading = runReadTxn(context, transaction, request, call);
     const step = reading.next();
     const result = step.done
       ? step.value
       : await context.slicer.resume(shedding(reading, context.memory, call), step);
-    if (result === undefined) continue;
+    if (result === "again") continue;
     const ms = context.member.now() - begun;
     context.member.metrics.requests.observe(OPERATION.readonlyTxn, typeof result !== "string", ms);
-    const applied =
-      typeof result === "string"
-        ? { error: result, message: undefined }
-        : result.finish(context.replies.message(revision, context.raftTerm));
+    const applied = typeof result === "string" ? { error: result, message: undefined } : result;
     const { error, message } = applied;
     const waitedMs = begun - arrived;
     if (context.member.requestLog.shouldLogRead(waitedMs + ms, ms)) {
@@ -116,25 +113,23 @@ async function readTxn(
   }
 }
 
-/** Undefined if the transaction has to run again. */
 function* runReadTxn(
   context: HandlerContext,
   transaction: Transaction,
   request: TxnRequest,
   { caller }: UnaryCall,
-): Slices<TxnReply | ErrorName | undefined> {
+): Slices<Applied | ErrorName | "again"> {
   const { authorizer, revision } = context;
   const denial =
     authorizer.refusal(caller, "no bad token") ??
     (yield* context.check(caller).txn(request)) ??
     authorizer.refusalOfRevision(caller);
   if (denial !== undefined) return denial;
-  const plan = yield* transaction.plan(request);
-  const refusal = yield* transaction.check(plan);
-  if (context.revision !== revision) return undefined;
-  if (refusal !== undefined) return refusal;
-  const reply = new TxnReply();
-  return (yield* transaction.executeReads(plan, reply.fields)) ? reply : undefined;
+  const reply = new TxnReply(context.state.quota.usedBytes);
+  const refusal = yield* transaction.read(request, revision, reply);
+  return (
+    refusal ?? reply.finish(context.replies.message(revision, context.raftTerm)) ?? "replyTooLarge"
+  );
 }
 
 interface SlowTxn {
