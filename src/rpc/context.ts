@@ -11,6 +11,7 @@ import type { WatchService } from "./handlers/watch.ts";
 import type { Activity } from "./insight/activity.ts";
 import type { RevisionTimes } from "./insight/revision-times.ts";
 import { ClientSlots } from "./load/client-slots.ts";
+import { LongChecks } from "./load/long-checks.ts";
 import { SharedWork } from "./load/shared-work.ts";
 import { notingResult, type TracedWaiter } from "./stats/spans.ts";
 import type { UnaryCall } from "./unary-call.ts";
@@ -67,8 +68,7 @@ export class HandlerContext {
   readonly recipeCalls = new RecipeCalls();
   /** Keeps parts of requests that have to wait: the buffer that a request came in is used again. */
   readonly arena = new Arena();
-  /** Bytes of the txns that are being decoded and checked. */
-  checkedTxnBytes = 0;
+  readonly longChecks = new LongChecks();
 
   constructor(options: ContextOptions) {
     const { member } = options;

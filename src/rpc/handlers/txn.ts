@@ -27,16 +27,22 @@ import { countsOfTxn, foundByTxn, UNCOUNTED } from "../stats/slow-requests.ts";
 import { txnSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
-/** While txns of so many bytes wait for their checks, more get "too many requests". */
-const CHECKED_BYTES_MAX = 128 * 1024 * 1024;
-
 /** Transactions that write go through the log; the others read the store as a Range does. */
 export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCall): void {
-  if (context.checkedTxnBytes > CHECKED_BYTES_MAX) return call.fail(fail("tooManyRequests"));
   const kept = context.arena.copy(request);
-  context.run(call, checked(context, kept, call), (decoded) => {
+  const proceed = (decoded: TxnRequest | undefined): void => {
     if (decoded !== undefined) route(context, kept, decoded, call);
+  };
+  const step = checked(context, kept, call).next();
+  if (step.done === true) return proceed(step.value);
+  // The check begins again in its turn, so that only the bytes of the request wait.
+  const checking = context.longChecks.add(kept.length, async () => {
+    if (!call.isOpen) return;
+    const decoded = await context.slicer.run(checked(context, kept, call));
+    if (call.isOpen) proceed(decoded);
   });
+  if (checking === undefined) call.fail(fail("tooManyRequests"));
+  else context.member.spawn(checking);
 }
 
 /** Decodes and checks a request. Undefined if it has refused the call. */
@@ -45,7 +51,6 @@ function* checked(
   request: Uint8Array,
   call: UnaryCall,
 ): Slices<TxnRequest | undefined> {
-  context.checkedTxnBytes += request.length;
   try {
     const decoded = yield* decodeTxnRequest(new Reader(request));
     if (context.refuseForQuota(costOfTxn(decoded), call)) return undefined;
@@ -54,8 +59,6 @@ function* checked(
     call.fail(fail(refusal));
   } catch (error) {
     call.fail(malformed(error));
-  } finally {
-    context.checkedTxnBytes -= request.length;
   }
   return undefined;
 }
