@@ -120,7 +120,8 @@ export class Client {
   ): Promise<Uint8Array> {
     const { path } = method;
     const { attemptsMax = ATTEMPTS_MAX, prefersLeader = false } = this.#options;
-    const bytes = this.#enter(method, request);
+    const namespace = this.#namespace;
+    const bytes = namespace.covers(path) ? await namespace.enter(method.request, request) : request;
     let cause: StatusError | undefined;
     for (let attempt = 0; ; attempt++) {
       if (attempt > 0) await this.#backOff(attempt);
@@ -242,10 +243,13 @@ export class Client {
   }
 
   #enter({ path, request }: Streaming<unknown, unknown>, bytes: Uint8Array): Uint8Array {
-    return this.#namespace.covers(path) ? this.#namespace.enter(request, bytes) : bytes;
+    return this.#namespace.covers(path) ? this.#namespace.enterAtOnce(request, bytes) : bytes;
   }
 
-  #leave({ path, response }: Streaming<unknown, unknown>, bytes: Uint8Array): Uint8Array {
+  #leave(
+    { path, response }: Streaming<unknown, unknown>,
+    bytes: Uint8Array,
+  ): Uint8Array | Promise<Uint8Array> {
     return this.#namespace.covers(path) ? this.#namespace.leave(response, bytes) : bytes;
   }
 }
