@@ -52,6 +52,7 @@ export { decodeForLog, entryText, messageText, putText, txnText } from "./text.t
 export {
   decodeMessage,
   encodeMessage,
+  hasMoreFields,
   exactly,
   type FieldInfo,
   type Init,

@@ -1,18 +1,11 @@
 import { bytesToKey } from "../base/index.ts";
 import { type CallContext, type Client, kv, StatusError } from "../client/index.ts";
-import {
-  api,
-  BYTES,
-  CODE,
-  decodeMessage,
-  decodeRangeRequest,
-  Reader,
-  VARINT,
-} from "../proto/index.ts";
+import { BYTES, CODE, decodeRangeRequest, Reader, VARINT } from "../proto/index.ts";
+import { effectsOf, operationOf } from "./effects.ts";
 import type { Leasing } from "./leasing.ts";
 import type { Method } from "./methods.ts";
 import { RangeCache } from "./range-cache.ts";
-import { ALL_KEYS, spanOf, writtenBy } from "./spans.ts";
+import { ALL_KEYS, spanOf } from "./spans.ts";
 
 /** With ordering, a read asks each member so many times for a revision that is high enough. */
 const ORDERING_ROUNDS = 5;
@@ -67,21 +60,20 @@ export class KvProxy {
 
   /** A put, a delete or a transaction. */
   async write(method: Method, bytes: Uint8Array, context: CallContext): Promise<Uint8Array> {
-    const op = operationOf(method, bytes);
-    const written = writtenBy(op);
+    const { mayWrite, ranges } = effectsOf(method, bytes);
     try {
-      if (written.length === 0) return await this.#read(method, bytes, context);
-      const guarded = this.#options.leasing?.write(op, context);
+      if (!mayWrite) return await this.#read(method, bytes, context);
+      const guarded = this.#options.leasing?.write(operationOf(method, bytes), context);
       const before = this.#highestRevision;
       const response = await (guarded ?? this.#client.forward(method, bytes, context));
       // Only a cluster that was restored answers a write with a lower revision than before.
       if (revisionOf(response) < before) this.#highestRevision = 0;
       return this.#seen(response);
     } finally {
-      // A client whose comparison has failed reads the key again, and needs the new value.
-      const stale = this.cache.size === 0 ? [] : [...written, ...(op.requestTxn?.compare ?? [])];
-      const spans = stale.length > INVALIDATIONS_MAX ? [ALL_KEYS] : stale.map(spanOf);
-      for (const span of spans) this.cache.invalidate(span);
+      if (this.cache.size > 0) {
+        const areFew = ranges !== undefined && ranges.length <= INVALIDATIONS_MAX;
+        for (const span of areFew ? ranges.map(spanOf) : [ALL_KEYS]) this.cache.invalidate(span);
+      }
     }
   }
 
@@ -105,12 +97,6 @@ export class KvProxy {
     this.#highestRevision = Math.max(this.#highestRevision, revisionOf(response));
     return response;
   }
-}
-
-function operationOf({ path }: Method, bytes: Uint8Array): Partial<api.RequestOp> {
-  if (path === kv.put.path) return { requestPut: decodeMessage(api.PutRequest, bytes) };
-  if (path === kv.txn.path) return { requestTxn: decodeMessage(api.TxnRequest, bytes) };
-  return { requestDeleteRange: decodeMessage(api.DeleteRangeRequest, bytes) };
 }
 
 /** `header.revision` of a response, without decoding the rest. Members write the header first. */

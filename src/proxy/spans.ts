@@ -28,8 +28,13 @@ export const overlap = (a: Span, b: Span): boolean => a.from < b.to && b.from < 
 
 /** The keys that an operation may change, in either branch of a transaction. */
 export function writtenBy(op: Partial<api.RequestOp>): KeyRange[] {
-  const { requestPut, requestDeleteRange, requestTxn: txn } = op;
-  if (txn !== undefined) return [...txn.success, ...txn.failure].flatMap(writtenBy);
-  const range = requestPut ?? requestDeleteRange;
-  return range === undefined ? [] : [range];
+  const written: KeyRange[] = [];
+  const visit = ({ requestPut, requestDeleteRange, requestTxn }: Partial<api.RequestOp>): void => {
+    const range = requestPut ?? requestDeleteRange;
+    if (range !== undefined) written.push(range);
+    requestTxn?.success.forEach(visit);
+    requestTxn?.failure.forEach(visit);
+  };
+  visit(op);
+  return written;
 }
