@@ -9,8 +9,8 @@ import { RANGE_FIELDS } from "../lib/probe.ts";
 import type { Ports } from "../lib/processes.ts";
 import { headerFrames, http1, http2, UPGRADE } from "./bytes.ts";
 
-/** Sends a request to a member on this machine. Resolves with the beginning of the answer. */
-type Send = (ports: Ports) => Promise<string>;
+/** Sends a request to this machine, by gRPC with the token. Resolves with how the answer begins. */
+type Send = (ports: Ports, token: string) => Promise<string>;
 
 export interface Costly {
   readonly name: string;
@@ -70,12 +70,17 @@ function call(
   const body = Buffer.concat([Buffer.alloc(5), bytes]);
   body[0] = "grpc-encoding" in fields ? 1 : 0;
   body.writeUInt32BE(bytes.length, 1);
-  return ({ client }) =>
+  return ({ client }, token) =>
     new Promise((resolve, reject) => {
       const session = connectHttp2(`http://127.0.0.1:${client}`, {
         maxSendHeaderBlockLength: BODY,
       });
-      const stream = session.request({ ...RANGE_FIELDS, ":path": `/${method}`, ...fields });
+      const stream = session.request({
+        ...RANGE_FIELDS,
+        ":path": `/${method}`,
+        ...(token && { token }),
+        ...fields,
+      });
       let answer = "";
       const read = (got: Record<string, unknown>) => (answer = String(got["grpc-message"] || "OK"));
       session.on("error", reject);
@@ -190,7 +195,18 @@ const REQUESTS: Record<string, () => Send> = {
   "member: empty URLs": () => etcd("Cluster/MemberAdd", fill("\x0a\0", MESSAGE)),
   "member: long URL": () => addLearner([`http://a:${fill("é", MESSAGE / 2)}`]),
   "txn: empty compares": () => etcd("KV/Txn", fill("\x0a\0", MESSAGE)),
+  "txn: empty compares, 40 at once": () => {
+    const send = etcd("KV/Txn", fill("\x0a\0", MESSAGE));
+    return async (...target) => (await Promise.all(list(40, () => send(...target))))[0]!;
+  },
   "txn: empty ranges": () => etcd("KV/Txn", fill(field(2, "\x0a\0"), MESSAGE)),
+  "txn: empty puts, 400 txns deep": () =>
+    txn(
+      below(
+        400,
+        list(300_000, () => ({ requestPut: {} })),
+      ),
+    ),
   "txn: keys with a long prefix": () =>
     txn(
       tree(30, 2, (i) => ({
@@ -200,7 +216,7 @@ const REQUESTS: Record<string, () => Send> = {
   "txn: only reads, 128 megabytes": () => {
     const write = txn([{ requestPut: { key: key(0), value: Buffer.alloc(1e6) } }]);
     const read = txn(list(128, () => ({ requestRange: { key: key(0) } })));
-    return (ports) => write(ports).then(() => read(ports));
+    return (...target) => write(...target).then(() => read(...target));
   },
   "peer: long revision": () => peer("/members/hashkv", `{"revision":${fill("9", HEAD)}}`),
   "peer: nested JSON": () => peer("/members/hashkv", fill("[", HEAD / 2) + fill("]", HEAD / 2)),
@@ -217,6 +233,11 @@ const LONG_WRITES: Record<string, () => Send> = {
     txn([
       { requestPut: { key: key(0), value: Buffer.alloc(1e6) } },
       ...list(127, () => ({ requestRange: { key: key(0) } })),
+    ]),
+  "txn: 8,000 ranges of a megabyte": () =>
+    txn([
+      { requestPut: { key: key(0), value: Buffer.alloc(1e6) } },
+      ...tree(20, 3, () => ({ requestRange: { key: key(0) } })),
     ]),
   "txn: 330,000 empty txns": () => txn(tree(24, 4, () => ({ requestTxn: {} }))),
   "txn: 160,000 nested ranges": () => txn(tree(20, 4, (i) => ({ requestRange: { key: key(i) } }))),
