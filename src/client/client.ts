@@ -127,7 +127,8 @@ export class Client {
   ): Promise<Uint8Array> {
     const { path } = method;
     const { attemptsMax = ATTEMPTS_MAX, prefersLeader = false } = this.#options;
-    const bytes = this.#enter(method, request);
+    const namespace = this.#namespace;
+    const bytes = namespace.covers(path) ? await namespace.enter(method.request, request) : request;
     if (this.writes.holds(path)) await this.writes.pass(context);
     let cause: StatusError | undefined;
     for (let attempt = 0; ; attempt++) {
@@ -263,10 +264,13 @@ export class Client {
   }
 
   #enter({ path, request }: Streaming<unknown, unknown>, bytes: Uint8Array): Uint8Array {
-    return this.#namespace.covers(path) ? this.#namespace.enter(request, bytes) : bytes;
+    return this.#namespace.covers(path) ? this.#namespace.enterAtOnce(request, bytes) : bytes;
   }
 
-  #leave({ path, response }: Streaming<unknown, unknown>, bytes: Uint8Array): Uint8Array {
+  #leave(
+    { path, response }: Streaming<unknown, unknown>,
+    bytes: Uint8Array,
+  ): Uint8Array | Promise<Uint8Array> {
     return this.#namespace.covers(path) ? this.#namespace.leave(response, bytes) : bytes;
   }
 }

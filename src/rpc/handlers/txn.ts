@@ -1,4 +1,5 @@
 import {
+  type Applied,
   checkTxn,
   costOfTxn,
   isReadOnly,
@@ -26,16 +27,22 @@ import { countsOfTxn, foundByTxn, UNCOUNTED } from "../stats/slow-requests.ts";
 import { txnSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
-/** While txns of so many bytes wait for their checks, more get "too many requests". */
-const CHECKED_BYTES_MAX = 128 * 1024 * 1024;
-
 /** Transactions that write go through the log; the others read the store as a Range does. */
 export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCall): void {
-  if (context.checkedTxnBytes > CHECKED_BYTES_MAX) return call.fail(fail("tooManyRequests"));
   const kept = context.arena.copy(request);
-  context.run(call, checked(context, kept, call), (decoded) => {
+  const proceed = (decoded: TxnRequest | undefined): void => {
     if (decoded !== undefined) route(context, kept, decoded, call);
+  };
+  const step = checked(context, kept, call).next();
+  if (step.done === true) return proceed(step.value);
+  // The check begins again in its turn, so that only the bytes of the request wait.
+  const checking = context.longChecks.add(kept.length, async () => {
+    if (!call.isOpen) return;
+    const decoded = await context.slicer.run(checked(context, kept, call));
+    if (call.isOpen) proceed(decoded);
   });
+  if (checking === undefined) call.fail(fail("tooManyRequests"));
+  else context.member.spawn(checking);
 }
 
 /** Decodes and checks a request. Undefined if it has refused the call. */
@@ -44,7 +51,6 @@ function* checked(
   request: Uint8Array,
   call: UnaryCall,
 ): Slices<TxnRequest | undefined> {
-  context.checkedTxnBytes += request.length;
   try {
     const decoded = yield* decodeTxnRequest(new Reader(request));
     if (context.refuseForQuota(costOfTxn(decoded), call)) return undefined;
@@ -53,8 +59,6 @@ function* checked(
     call.fail(fail(refusal));
   } catch (error) {
     call.fail(malformed(error));
-  } finally {
-    context.checkedTxnBytes -= request.length;
   }
   return undefined;
 }
@@ -79,8 +83,8 @@ function route(
 }
 
 /**
- * Runs a transaction that only reads. All its reads must see one revision: if the store changed
- * before the ranges began, or was compacted under them, the transaction runs again.
+ * Runs a transaction that only reads. All its reads must see one revision: if that revision is
+ * compacted meanwhile, the transaction runs again.
  */
 async function readTxn(
   context: HandlerContext,
@@ -92,19 +96,15 @@ async function readTxn(
   const transaction = new Transaction(store, lessor);
   const begun = context.member.now();
   for (;;) {
-    const revision = store.currentRevision;
     const reading = runReadTxn(context, transaction, request, call);
     const step = reading.next();
     const result = step.done
       ? step.value
       : await context.slicer.resume(shedding(reading, context.memory, call), step);
-    if (result === undefined) continue;
+    if (result === "again") continue;
     const ms = context.member.now() - begun;
     context.member.metrics.requests.observe(OPERATION.readonlyTxn, typeof result !== "string", ms);
-    const applied =
-      typeof result === "string"
-        ? { error: result, message: undefined }
-        : result.finish(context.replies.message(revision, context.raftTerm));
+    const applied = typeof result === "string" ? { error: result, message: undefined } : result;
     const { error, message } = applied;
     const waitedMs = begun - arrived;
     if (context.member.requestLog.shouldLogRead(waitedMs + ms, ms)) {
@@ -116,25 +116,23 @@ async function readTxn(
   }
 }
 
-/** Undefined if the transaction has to run again. */
 function* runReadTxn(
   context: HandlerContext,
   transaction: Transaction,
   request: TxnRequest,
   { caller }: UnaryCall,
-): Slices<TxnReply | ErrorName | undefined> {
+): Slices<Applied | ErrorName | "again"> {
   const { authorizer, revision } = context;
   const denial =
     authorizer.refusal(caller, "no bad token") ??
     (yield* context.check(caller).txn(request)) ??
     authorizer.refusalOfRevision(caller);
   if (denial !== undefined) return denial;
-  const plan = yield* transaction.plan(request);
-  const refusal = yield* transaction.check(plan);
-  if (context.revision !== revision) return undefined;
-  if (refusal !== undefined) return refusal;
-  const reply = new TxnReply();
-  return (yield* transaction.executeReads(plan, reply.fields)) ? reply : undefined;
+  const reply = new TxnReply(context.state.quota.usedBytes);
+  const refusal = yield* transaction.read(request, revision, reply);
+  return (
+    refusal ?? reply.finish(context.replies.message(revision, context.raftTerm)) ?? "replyTooLarge"
+  );
 }
 
 interface SlowTxn {
