@@ -4,8 +4,9 @@ import type { Client } from "./client.ts";
 import { StatusError } from "./connection.ts";
 import type { CallContext } from "./context.ts";
 import { Deadline } from "./deadline.ts";
+import { keepAlive } from "./keep-alive.ts";
 import { kv } from "./kv.ts";
-import { Session } from "./session.ts";
+import { lease } from "./lease.ts";
 import { waitForDelete } from "./waiting.ts";
 
 export const HEARTBEATS_PER_TTL = 6;
@@ -17,22 +18,23 @@ const WRITE_MS = 2_000;
 export interface EndpointRecord {
   readonly address: string;
   readonly metadata: unknown;
-  /** The raft term in which the instance last wrote its record; 0 if it does not say. */
-  readonly term: number;
 }
 
-/** The JSON of etcd's Go resolver (`client/v3/naming/endpoints`), which ignores `Term`. */
-export function encodeEndpoint({ address, metadata, term }: EndpointRecord): Uint8Array {
-  const record = { Op: 0, Addr: address, Metadata: metadata ?? null, Term: term || undefined };
+/** The JSON of etcd's Go resolver (`client/v3/naming/endpoints`). */
+export function encodeEndpoint({ address, metadata }: EndpointRecord): Uint8Array {
+  const record = { Op: 0, Addr: address, Metadata: metadata ?? null };
   return textToBytes(JSON.stringify(record));
 }
 
 /** Undefined for a value that is not the record of an instance. */
-export function decodeEndpoint(value: Uint8Array): EndpointRecord | undefined {
+export function decodeEndpoint(
+  value: Uint8Array,
+  parse: (json: string) => unknown = JSON.parse,
+): EndpointRecord | undefined {
   try {
-    const { Addr, Metadata, Term } = JSON.parse(bytesToText(value)) as Record<string, unknown>;
+    const { Addr, Metadata } = parse(bytesToText(value)) as Record<string, unknown>;
     if (typeof Addr !== "string") return undefined;
-    return { address: Addr, metadata: Metadata ?? undefined, term: Number(Term) || 0 };
+    return { address: Addr, metadata: Metadata ?? undefined };
   } catch {
     return undefined;
   }
@@ -40,26 +42,35 @@ export function decodeEndpoint(value: Uint8Array): EndpointRecord | undefined {
 
 export interface RegistrationOptions {
   readonly ttlSeconds: number;
-  /** The keys to keep, at least one. They are written again in each new raft term. */
-  pairs(term: number): readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
+  /** The keys to keep, at least one. */
+  readonly pairs: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
   /** Asked at each heartbeat. While it says no, the keys are withdrawn. */
   isWell?(): Promise<boolean>;
-  /** Called after the keys were written, and whenever `isWell` has said no. */
+  /** Called when the keys are stored, and whenever `isWell` has said no. */
   onState(): void;
   /** Called with each failure. Another attempt follows. */
   onError(error: StatusError): void;
 }
 
-/** Keeps keys on a lease, and writes them again after the lease was lost or the keys deleted. */
+/**
+ * Keeps keys on a lease, and writes them again after the lease was lost or the keys deleted.
+ *
+ * A full database renews leases, but refuses grants and puts. So unlike a `Session`, a registration
+ * keeps its lease until the cluster says that the lease is gone, and writes only missing keys.
+ */
 export class Registration {
   readonly #client: Client;
   readonly #options: RegistrationOptions;
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
-  #session: Session | undefined;
-  /** The session on whose lease the keys were last written. */
-  #written: Session | undefined;
-  /** Aborted when the stored keys are missing or out of date. */
+  #leaseId: bigint | undefined;
+  /** The lease is sure to live until then. */
+  #expiry = Deadline.in(0);
+  /** Ends the renewals. Undefined while there are none. */
+  #renewing: AbortController | undefined;
+  /** Whether the keys were on the lease at the last look. */
+  #hasKeys = false;
+  /** Aborted when the keys may be missing. */
   #stored = new AbortController();
 
   constructor(client: Client, options: RegistrationOptions) {
@@ -69,7 +80,7 @@ export class Registration {
   }
 
   get isRegistered(): boolean {
-    return this.#written?.isAlive ?? false;
+    return this.#hasKeys && this.#renewing !== undefined && !this.#expiry.expired;
   }
 
   /** Withdraws the keys. If that fails, they go when the lease expires. */
@@ -77,7 +88,7 @@ export class Registration {
     this.#closing.abort();
     this.#stored.abort();
     await this.#running;
-    await this.#session?.revoke({ deadline: Deadline.in(WRITE_MS) }).catch(() => {});
+    await this.#revoke({ deadline: Deadline.in(WRITE_MS) }).catch(() => {});
   }
 
   async #run(): Promise<void> {
@@ -91,49 +102,88 @@ export class Registration {
         if (!signal.aborted) await sleep(heartbeatMs, isWell ? this.#stored.signal : signal);
       } catch (error) {
         if (!(error instanceof StatusError)) throw error;
-        if (error.is("leaseNotFound")) this.#session?.close();
+        if (error.is("leaseNotFound")) this.#renewing?.abort();
         else if (!signal.aborted) this.#options.onError(error);
         this.#stored.abort();
-        if (error.is("leaseNotFound")) continue;
-        await sleep(error.isOutage ? RETRY_MS : heartbeatMs, signal);
+        await sleep(error.isOutage || error.is("leaseNotFound") ? RETRY_MS : heartbeatMs, signal);
       }
     }
     this.#stored.abort();
   }
 
   async #store(context: CallContext): Promise<void> {
-    const session = this.#session?.isAlive === true ? this.#session : await this.#open(context);
+    if (this.#renewing === undefined) await this.#obtainLease(context);
     if (!this.#stored.signal.aborted) return;
     const stored = (this.#stored = new AbortController());
-    const pairs = this.#options.pairs(session.raftTerm);
-    const success = pairs.map((pair) => ({ requestPut: { ...pair, lease: session.leaseId } }));
-    const { header } = await this.#client.call(kv.txn, { success }, context);
-    this.#written = session;
+    const revision = (await this.#findKeys(context)) ?? (await this.#writeKeys(context));
     this.#options.onState();
-    // A user who may write the key but not read it goes without this watch.
-    waitForDelete(this.#client, pairs[0]!.key, header!.revision + 1, {
-      signal: stored.signal,
-    }).then(
+    // A broken stream may hide a restore. A user who may not read the key goes without this watch.
+    const options = { signal: stored.signal, endsWithStream: true };
+    waitForDelete(this.#client, this.#options.pairs[0]!.key, revision + 1, options).then(
       () => stored.abort(),
       () => {},
     );
   }
 
-  /** The old lease is not revoked: if it still lives, the keys move over without a gap. */
-  async #open(context: CallContext): Promise<Session> {
+  /** Takes up the old lease if it has outlived an outage, and a new one otherwise. */
+  async #obtainLease(context: CallContext): Promise<void> {
     this.#stored.abort();
-    this.#session?.close();
-    this.#session = await Session.open(this.#client, this.#options.ttlSeconds, {
-      ...context,
-      renewalsPerTtl: HEARTBEATS_PER_TTL,
-      onNewTerm: () => this.#stored.abort(),
-    });
-    return this.#session;
+    const [ID, sentAt] = [this.#leaseId, performance.now()];
+    let held: { readonly ID: bigint; readonly TTL: number } | undefined;
+    if (ID !== undefined) held = await this.#client.call(lease.timeToLive, { ID }, context);
+    if (held === undefined || held.TTL <= 0) {
+      this.#hasKeys = false;
+      held = await this.#client.call(lease.grant, { TTL: this.#options.ttlSeconds }, context);
+    }
+    this.#leaseId = held.ID;
+    this.#expiry = Deadline.in(held.TTL * 1_000 - (performance.now() - sentAt));
+    void this.#renew(held.ID);
+  }
+
+  async #renew(id: bigint): Promise<void> {
+    const { signal } = (this.#renewing = new AbortController());
+    const options = { signal, expiry: this.#expiry, renewalsPerTtl: HEARTBEATS_PER_TTL };
+    for await (const { expiry } of keepAlive(this.#client, id, options)) this.#expiry = expiry;
+    this.#renewing = undefined;
+  }
+
+  /** The present revision, if all keys are still on the lease. */
+  async #findKeys(context: CallContext): Promise<number | undefined> {
+    if (!this.#hasKeys) return undefined;
+    try {
+      const answers = await Promise.all(
+        this.#options.pairs.map(({ key }) => this.#client.call(kv.range, { key }, context)),
+      );
+      this.#hasKeys = answers.every(({ kvs }) => kvs[0]?.lease === this.#leaseId);
+      return this.#hasKeys ? answers[0]!.header!.revision : undefined;
+    } catch (error) {
+      if (error instanceof StatusError && error.is("permissionDenied")) return undefined;
+      throw error;
+    }
+  }
+
+  async #writeKeys(context: CallContext): Promise<number> {
+    const success = this.#options.pairs.map((pair) => ({
+      requestPut: { ...pair, lease: this.#leaseId },
+    }));
+    const { header } = await this.#client.call(kv.txn, { success }, context);
+    this.#hasKeys = true;
+    return header!.revision;
   }
 
   async #withdraw(context: CallContext): Promise<void> {
-    await this.#session?.revoke(context);
-    this.#session = undefined;
+    await this.#revoke(context);
     this.#options.onState();
+  }
+
+  async #revoke(context: CallContext): Promise<void> {
+    this.#renewing?.abort();
+    if (this.#leaseId === undefined) return;
+    try {
+      await this.#client.call(lease.revoke, { ID: this.#leaseId }, context);
+    } catch (error) {
+      if (!(error instanceof StatusError) || !error.is("leaseNotFound")) throw error;
+    }
+    this.#leaseId = undefined;
   }
 }

@@ -38,11 +38,10 @@ export class Resolver {
     const value = encodeEndpoint({
       address,
       metadata: JSON.stringify({ name: hostname() }),
-      term: 0,
     });
     this.#registration = new Registration(client, {
       ttlSeconds,
-      pairs: () => [{ key, value }],
+      pairs: [{ key, value }],
       onState: () =>
         logger.info("registered session with lease", { addr: address, "lease-ttl": ttlSeconds }),
       onError: ({ message }) => logger.warn("failed to create a session", { error: message }),

@@ -1,15 +1,16 @@
 import { randomUUID } from "node:crypto";
 import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { parseJson, utf8Of } from "../json.ts";
-import type { Texts } from "./tree.ts";
+import type { Leaves } from "./tree.ts";
 
 const VERSION = 1;
 
 /** The keys as they are stored, so that a newer program checks them by its own schema. */
-export interface Snapshot {
+interface Snapshot {
   readonly revision: number;
-  readonly texts: Texts;
+  readonly texts: Readonly<Record<string, string>>;
 }
 
 /** The last good configuration on disk. Failures go to `onError`: the cluster is the real source. */
@@ -17,7 +18,7 @@ export class CacheFile {
   readonly #path: string;
   readonly #prefix: string;
   readonly #onError: (error: Error) => void;
-  #unsaved: Snapshot | undefined;
+  #unsaved: { readonly leaves: Leaves; readonly revision: number } | undefined;
   /** Resolves when all snapshots so far are written. */
   saved: Promise<void> = Promise.resolve();
 
@@ -38,7 +39,7 @@ export class CacheFile {
       const hasTexts = Object.values(texts ?? [0]).every((text) => typeof text === "string");
       if (typeof revision !== "number" || !hasTexts)
         throw new Error("it lacks its revision or texts");
-      return { revision, texts: texts as Texts };
+      return { revision, texts: texts as Snapshot["texts"] };
     } catch (error) {
       const { code, name, message } = error as NodeJS.ErrnoException;
       if (code !== "ENOENT")
@@ -48,15 +49,18 @@ export class CacheFile {
   }
 
   /** Of the snapshots that come during a write, only the last is written. */
-  save(snapshot: Snapshot): void {
+  save(leaves: Leaves, revision: number): void {
     if (this.#unsaved === undefined) this.saved = this.saved.then(() => this.#write());
-    this.#unsaved = snapshot;
+    this.#unsaved = { leaves, revision };
   }
 
   /** Replaces the file whole. Only its owner may read it, because settings may be secrets. */
   async #write(): Promise<void> {
+    await nextTurn();
+    const { leaves, revision } = this.#unsaved!;
+    const texts = Object.fromEntries(Array.from(leaves, ([name, leaf]) => [name, leaf.text]));
     const text = JSON.stringify(
-      { version: VERSION, prefix: this.#prefix, ...this.#unsaved },
+      { version: VERSION, prefix: this.#prefix, revision, texts },
       null,
       2,
     );

@@ -1,37 +1,48 @@
 import { invalid, parseJson } from "../json.ts";
 
-/** The texts of keys, by their names behind the prefix. */
-export type Texts = Readonly<Record<string, string>>;
+/** One key of a configuration. It is parsed once, when it changes. */
+export interface Leaf {
+  readonly path: readonly string[];
+  /** Undefined if the value is not in UTF-8. */
+  readonly text: string | undefined;
+  readonly value: unknown;
+}
 
-type Leaf = readonly [path: readonly string[], value: unknown];
+/** Keys by their names behind the prefix. */
+export type Leaves = ReadonlyMap<string, Leaf>;
+
+export function leafOf(name: string, text: string | undefined, values?: "json" | "text"): Leaf {
+  const value = text === undefined || values === "text" ? text : jsonOrText(text);
+  return { path: name.split("/").filter(Boolean), text, value };
+}
 
 /**
  * Nests values by the slashes in their names: `db/port` becomes `{ db: { port } }`. The empty name
- * is the whole value. Throws `ValidationError` if one place would get two values.
+ * is the whole value. Throws `ValidationError` if one place would get two values, or for a value
+ * that is not in UTF-8.
  */
-export function treeOf(subject: string, texts: Texts, parse: (text: string) => unknown): unknown {
+export function treeOf(subject: string, all: Leaves): unknown {
   const nest = (leaves: readonly Leaf[], depth: number): unknown => {
-    const whole = leaves.find(([path]) => path.length === depth);
+    const whole = leaves.find(({ path }) => path.length === depth);
     if (whole !== undefined) {
-      if (leaves.length === 1) return whole[1];
-      throw invalid(subject, [
-        { path: whole[0], message: "a key has both a value and keys below it" },
-      ]);
+      if (leaves.length === 1 && whole.text !== undefined) return whole.value;
+      const message =
+        leaves.length === 1
+          ? "the text is not in UTF-8"
+          : "a key has both a value and keys below it";
+      throw invalid(subject, [{ path: whole.path, message }]);
     }
-    const branches = Map.groupBy(leaves, ([path]) => path[depth]!);
+    const branches = Map.groupBy(leaves, ({ path }) => path[depth]!);
     // `fromEntries` makes even `__proto__` an ordinary property.
     return Object.fromEntries(
       Array.from(branches, ([name, each]) => [name, nest(each, depth + 1)]),
     );
   };
-  return nest(
-    Object.entries(texts).map(([name, text]) => [name.split("/").filter(Boolean), parse(text)]),
-    0,
-  );
+  return nest([...all.values()], 0);
 }
 
 /** An id with more digits than a number holds stays text. */
-export function jsonOrText(text: string): unknown {
+function jsonOrText(text: string): unknown {
   if (/^\s*-?\d+\s*$/.test(text) && !Number.isSafeInteger(Number(text))) return text;
   try {
     return parseJson(text);

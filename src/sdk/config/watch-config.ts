@@ -1,24 +1,28 @@
-import { isDeepStrictEqual } from "node:util";
+import { isUtf8 } from "node:buffer";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { KeySpace } from "../api/client.ts";
+import type { LiveCopy } from "../api/copies.ts";
 import { UnavailableError, ValidationError } from "../api/errors.ts";
-import type { CallOptions } from "../api/keys.ts";
 import type { Schema } from "../api/schema.ts";
-import { checkOptions } from "../arguments.ts";
-import type { Core, Lifetime } from "../core.ts";
+import type { WatchEvent } from "../api/watch.ts";
+import { checkOptions, rangeOf } from "../arguments.ts";
+import type { Core } from "../core.ts";
 import { notify, warn } from "../failures.ts";
-import { checkSchema, utf8Of, validate } from "../json.ts";
-import { Mirror, type State } from "../mirror.ts";
+import { checkSchema, validate } from "../json.ts";
+import { Mirror } from "../mirror.ts";
 import { Space } from "../space.ts";
-import { CacheFile, type Snapshot } from "./cache-file.ts";
-import { deepFreeze, jsonOrText, treeOf } from "./tree.ts";
+import { CacheFile } from "./cache-file.ts";
+import { deepFreeze, type Leaf, leafOf, type Leaves, treeOf } from "./tree.ts";
 
 /** A program that has a cached configuration waits this long for the cluster at its start. */
 const START_WITH_CACHE_MS = 2_000;
+/** Each revision of a burst is checked, if their number times the number of keys is at most this. */
+const KEY_CHECKS_MAX = 2_000;
 
 export interface ConfigOptions<T> {
   /** Called after `value` has changed, but not for the first value. */
   readonly onChange?: ((value: T, revision: number) => void) | undefined;
-  /** Called with each state that does not fit the schema. By default it is a process warning. */
+  /** Called with a state that does not fit the schema. By default it is a process warning. */
   readonly onReject?: ((error: ValidationError, revision: number) => void) | undefined;
   /** Called with failures of reading and caching. By default all but outages are warnings. */
   readonly onError?: ((error: Error) => void) | undefined;
@@ -33,17 +37,13 @@ export interface ConfigOptions<T> {
 }
 
 /** A configuration that follows the cluster. */
-export interface LiveConfig<T> extends AsyncDisposable {
+export interface LiveConfig<T> extends LiveCopy {
   /** The last valid state, frozen. A change replaces it whole. */
   readonly value: T;
   /** The revision of the cluster at which the keys had this state. */
   readonly revision: number;
   /** Whether `value` still comes from the cache file. */
   readonly isCached: boolean;
-  /** Waits until the cluster's present state is taken or rejected, as after a write of your own. */
-  sync(options?: CallOptions): Promise<void>;
-  /** Stops following. `value` stays readable. */
-  close(): Promise<void>;
 }
 
 /**
@@ -59,52 +59,48 @@ export async function watchConfig<T>(
 ): Promise<LiveConfig<T>> {
   checkSchema(schema);
   checkOptions(options, "onChange", "onReject", "onError", "cacheFile", "values");
-  const config = new Follower(Space.coreOf(client), prefix, schema, options);
-  try {
-    await config.start();
-    return config;
-  } catch (error) {
-    await config.close();
-    throw error;
-  }
+  return new Follower(Space.coreOf(client), prefix, schema, options).start();
 }
 
-class Follower<T> implements LiveConfig<T> {
+/** The changes of one revision, by name. A deleted key has no leaf. */
+interface Step {
+  readonly revision: number;
+  readonly edits: readonly (readonly [name: string, leaf: Leaf | undefined])[];
+}
+
+class Follower<T> extends Mirror implements LiveConfig<T> {
   value!: T;
   revision = 0;
   isCached = false;
   readonly #core: Core;
-  readonly #mirror: Mirror;
   readonly #prefix: string;
   readonly #schema: Schema<T>;
   readonly #options: ConfigOptions<T>;
   readonly #cache: CacheFile | undefined;
-  readonly #life: Lifetime;
   /** Settles with the first answer of the cluster. Undefined after the start. */
   #starting: PromiseWithResolvers<void> | undefined = Promise.withResolvers();
-  #texts: Snapshot["texts"] | undefined;
+  /** The keys in the cluster, valid or not. */
+  #stored: Leaves | undefined;
+  /** The keys behind `value`. */
+  #adopted: Leaves | undefined;
 
   constructor(core: Core, prefix: string, schema: Schema<T>, options: ConfigOptions<T>) {
-    const { cacheFile, signal, onError = warn } = options;
+    super(core, rangeOf({ prefix }), options, async () => this.#cache?.saved);
     this.#core = core;
     this.#prefix = prefix;
     this.#schema = schema;
     this.#options = options;
-    if (cacheFile)
-      this.#cache = new CacheFile(cacheFile, prefix, (error) => notify(onError, error));
-    this.#life = core.lifetime(signal, async () => this.#cache?.saved);
-    this.#mirror = new Mirror(core, prefix, this.#life.signal);
+    if (options.cacheFile)
+      this.#cache = new CacheFile(options.cacheFile, prefix, (error) => this.report(error));
   }
 
-  async start(): Promise<void> {
-    const { timeoutMs, onError = warn } = this.#options;
-    const cached = await this.#cache?.load();
-    if (cached)
-      await this.#adopt(cached, { isCached: true }).catch((error) => notify(onError, error));
-    void this.#follow();
+  override async start(): Promise<this> {
+    const { timeoutMs } = this.#options;
+    await this.#loadCache().catch((error) => this.report(error));
+    void this.follow(this.isCached ? undefined : timeoutMs, (error) => this.#fail(error, 0));
     // Without a cache the first read fails by itself, and its error names the cause.
     const limits = {
-      signal: this.#life.signal,
+      signal: this.life.signal,
       timeoutMs: this.isCached ? (timeoutMs ?? START_WITH_CACHE_MS) : Infinity,
     };
     try {
@@ -112,66 +108,114 @@ class Follower<T> implements LiveConfig<T> {
       await this.#cache?.saved;
     } catch (error) {
       const cacheHelps = error instanceof UnavailableError || error instanceof ValidationError;
-      if (!this.isCached || !cacheHelps) throw error;
-    }
-    this.#starting = undefined;
-  }
-
-  sync(options?: CallOptions): Promise<void> {
-    return this.#mirror.sync(options);
-  }
-
-  close(): Promise<void> {
-    return this.#life.close();
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
-  }
-
-  async #follow(): Promise<void> {
-    const timeoutMs = this.isCached ? undefined : this.#options.timeoutMs;
-    const onError = (error: Error): void => this.#report(error, 0);
-    for await (const state of this.#mirror.states(timeoutMs, onError)) {
-      try {
-        await this.#adopt(snapshotOf(state, this.#prefix), { isCached: false });
-        this.#starting?.resolve();
-      } catch (error) {
-        this.#report(error as Error, state.revision);
+      if (!this.isCached || !cacheHelps) {
+        await this.close();
+        throw error;
       }
     }
+    this.#starting = undefined;
+    return this;
   }
 
-  async #adopt(snapshot: Snapshot, { isCached }: { isCached: boolean }): Promise<void> {
-    const { texts, revision } = snapshot;
-    if (!isDeepStrictEqual(texts, this.#texts)) {
+  protected async apply(changes: readonly WatchEvent[], revision: number): Promise<void> {
+    const steps = this.#stepsOf(changes);
+    if (steps.length === 0) {
+      if (this.#stored === undefined) await this.#advance([{ revision, edits: [] }]);
+      else if (this.#stored === this.#adopted) this.revision = revision;
+    } else if (steps.length * this.entries.size > KEY_CHECKS_MAX) await this.#advance(steps);
+    else for (const step of steps) await this.#advance([step]);
+  }
+
+  /** A prefix that ends within a word takes whole names only: `shop/a`, but not `shopping/a`. */
+  #stepsOf(changes: readonly WatchEvent[]): Step[] {
+    const prefix = this.#prefix;
+    const isWord = /[\p{L}\p{N}]$/u.test(prefix);
+    const own = changes.filter(({ key }) => !isWord || `${key}/`.startsWith(`${prefix}/`));
+    return Array.from(
+      Map.groupBy(own, (change) => change.revision),
+      ([revision, group]) => ({
+        revision,
+        edits: group.map(({ key, entry }) => {
+          const name = key.slice(prefix.length);
+          const text = entry && isUtf8(entry.bytes) ? entry.text : undefined;
+          return [name, entry && leafOf(name, text, this.#options.values)];
+        }),
+      }),
+    );
+  }
+
+  /**
+   * Checks the state after the last step. If it is invalid, a bisection finds the step that broke
+   * it, so that the good changes before that step still take effect.
+   */
+  async #advance(steps: readonly Step[]): Promise<void> {
+    const before = this.#stored;
+    const { revision } = steps.at(-1)!;
+    this.#stored = edited(before, steps);
+    try {
+      await this.#adopt(this.#stored, revision);
+      this.#starting?.resolve();
+    } catch (error) {
+      for (let good = 0, bad = steps.length; bad - good > 1; ) {
+        const count = (good + bad) >>> 1;
+        await this.#adopt(edited(before, steps.slice(0, count)), steps[count - 1]!.revision).then(
+          () => (good = count),
+          () => (bad = count),
+        );
+      }
+      this.#fail(error as Error, revision);
+    }
+  }
+
+  async #loadCache(): Promise<void> {
+    const cached = await this.#cache?.load();
+    if (cached === undefined) return;
+    const leaves = new Map<string, Leaf>();
+    for (const [name, text] of Object.entries(cached.texts))
+      leaves.set(name, leafOf(name, text, this.#options.values));
+    await this.#adopt(leaves, cached.revision, { isCached: true });
+  }
+
+  /** Rejects with `ValidationError`. Each check has a turn of the event loop to itself. */
+  async #adopt(
+    leaves: Leaves,
+    revision: number,
+    { isCached } = { isCached: false },
+  ): Promise<void> {
+    const isNew = !haveSameTexts(leaves, this.#adopted);
+    if (isNew) {
+      await nextTurn();
       const subject = `the ${isCached ? "cached " : ""}configuration ${this.#prefix}`;
-      const tree = treeOf(subject, texts, this.#options.values === "text" ? String : jsonOrText);
-      const value = await validate(subject, tree, this.#schema);
-      if (this.#life.signal.aborted) return;
+      const value = await validate(subject, treeOf(subject, leaves), this.#schema);
+      if (this.life.signal.aborted) return;
       this.value = deepFreeze(value);
-      this.#texts = texts;
-      if (!isCached) this.#cache?.save(snapshot);
       if (this.#starting === undefined) notify(this.#options.onChange, value, revision);
     }
+    // The first state from the cluster is always saved, which also migrates an older file.
+    if (!isCached && (isNew || this.isCached)) this.#cache?.save(leaves, revision);
+    this.#adopted = leaves;
     this.revision = revision;
     this.isCached = isCached;
   }
 
-  #report(error: Error, revision: number): void {
-    const { onReject = warn, onError = warn } = this.#options;
+  #fail(error: Error, revision: number): void {
+    if (this.life.signal.aborted) return;
     this.#starting?.reject(error);
-    if (this.#texts === undefined) return;
-    if (error instanceof ValidationError) notify(onReject, error, revision);
-    else notify(onError, error);
+    if (this.#adopted === undefined) return;
+    if (error instanceof ValidationError) notify(this.#options.onReject ?? warn, error, revision);
+    else this.report(error);
   }
 }
 
-/** A prefix that ends within a word takes whole names only: `shop/a`, but not `shopping/a`. */
-function snapshotOf({ entries, revision }: State, prefix: string): Snapshot {
-  const isWord = /[\p{L}\p{N}]$/u.test(prefix);
-  const pairs = [...entries.values()]
-    .filter(({ key }) => !isWord || `${key}/`.startsWith(`${prefix}/`))
-    .map(({ key, bytes }) => [key.slice(prefix.length), utf8Of(key, bytes)]);
-  return { revision, texts: Object.fromEntries(pairs) };
+function edited(before: Leaves | undefined, steps: readonly Step[]): Leaves {
+  const leaves = new Map(before);
+  for (const [name, leaf] of steps.flatMap(({ edits }) => edits)) {
+    if (leaf === undefined) leaves.delete(name);
+    else leaves.set(name, leaf);
+  }
+  return leaves;
+}
+
+function haveSameTexts(a: Leaves, b: Leaves | undefined): boolean {
+  return a.size === b?.size && [...b].every(([name, { text }]) => a.get(name)?.text === text);
 }

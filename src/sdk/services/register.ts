@@ -63,7 +63,7 @@ export async function register(
   };
   const keeper = new Keeper(core.rpc, {
     ttlSeconds,
-    pairs: (term) => [{ key, value: encodeEndpoint({ address, metadata, term }) }, ...more],
+    pairs: [{ key, value: encodeEndpoint({ address, metadata }) }, ...more],
     ...(check && { isWell: () => passes(check, ttlSeconds, signal) }),
     onState: () => first.resolve(),
     onError: (error) => report(publicError(error) as Error),
