@@ -24,7 +24,6 @@ export { fetchPage } from "./page.ts";
 export {
   decodeEndpoint,
   encodeEndpoint,
-  HEARTBEATS_PER_TTL,
   Registration,
 } from "./registration.ts";
 export { attemptMsFor, Session } from "./session.ts";

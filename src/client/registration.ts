@@ -7,9 +7,9 @@ import { Deadline } from "./deadline.ts";
 import { keepAlive } from "./keep-alive.ts";
 import { kv } from "./kv.ts";
 import { lease } from "./lease.ts";
-import { waitForDelete } from "./waiting.ts";
+import { waitWhile } from "./waiting.ts";
 
-export const HEARTBEATS_PER_TTL = 6;
+const HEARTBEATS_PER_TTL = 6;
 const RETRY_MS = 250;
 /** Time for one write. A write that went to a failed leader would otherwise take many seconds. */
 const WRITE_MS = 2_000;
@@ -115,11 +115,13 @@ export class Registration {
     if (this.#renewing === undefined) await this.#obtainLease(context);
     if (!this.#stored.signal.aborted) return;
     const stored = (this.#stored = new AbortController());
-    const revision = (await this.#findKeys(context)) ?? (await this.#writeKeys(context));
+    if (!(await this.#findKeys(context))) await this.#writeKeys(context);
     this.#options.onState();
-    // A broken stream may hide a restore. A user who may not read the key goes without this watch.
-    const options = { signal: stored.signal, endsWithStream: true };
-    waitForDelete(this.#client, this.#options.pairs[0]!.key, revision + 1, options).then(
+    const { signal } = stored;
+    const areThere = (): Promise<boolean> =>
+      this.#findKeys({ ...context, signal, deadline: Deadline.in(WRITE_MS) }).catch(() => false);
+    // A user who may write the key but not read it goes without this watch.
+    waitWhile(this.#client, this.#options.pairs[0]!.key, areThere, signal).then(
       () => stored.abort(),
       () => {},
     );
@@ -147,28 +149,26 @@ export class Registration {
     this.#renewing = undefined;
   }
 
-  /** The present revision, if all keys are still on the lease. */
-  async #findKeys(context: CallContext): Promise<number | undefined> {
-    if (!this.#hasKeys) return undefined;
-    try {
-      const answers = await Promise.all(
-        this.#options.pairs.map(({ key }) => this.#client.call(kv.range, { key }, context)),
-      );
-      this.#hasKeys = answers.every(({ kvs }) => kvs[0]?.lease === this.#leaseId);
-      return this.#hasKeys ? answers[0]!.header!.revision : undefined;
-    } catch (error) {
-      if (error instanceof StatusError && error.is("permissionDenied")) return undefined;
-      throw error;
+  /** Whether all keys are still on the lease. Keys that the user may not read count as stored. */
+  async #findKeys(context: CallContext): Promise<boolean> {
+    for (const { key } of this.#options.pairs) {
+      if (!this.#hasKeys) break;
+      try {
+        const { kvs } = await this.#client.call(kv.range, { key }, context);
+        if (kvs[0]?.lease !== this.#leaseId) this.#hasKeys = false;
+      } catch (error) {
+        if (!(error instanceof StatusError) || !error.is("permissionDenied")) throw error;
+      }
     }
+    return this.#hasKeys;
   }
 
-  async #writeKeys(context: CallContext): Promise<number> {
+  async #writeKeys(context: CallContext): Promise<void> {
     const success = this.#options.pairs.map((pair) => ({
       requestPut: { ...pair, lease: this.#leaseId },
     }));
-    const { header } = await this.#client.call(kv.txn, { success }, context);
+    await this.#client.call(kv.txn, { success }, context);
     this.#hasKeys = true;
-    return header!.revision;
   }
 
   async #withdraw(context: CallContext): Promise<void> {

@@ -3,14 +3,8 @@ import type { Client } from "./client.ts";
 import { StatusError } from "./connection.ts";
 import type { CallContext } from "./context.ts";
 import { Deadline } from "./deadline.ts";
-import { keepAlive, type KeepAliveOptions } from "./keep-alive.ts";
+import { keepAlive } from "./keep-alive.ts";
 import { lease } from "./lease.ts";
-
-/** The limits are those of the grant. */
-export interface SessionOptions extends CallContext, Pick<KeepAliveOptions, "renewalsPerTtl"> {
-  /** Called when a renewal shows that the cluster has had an election. */
-  readonly onNewTerm?: () => void;
-}
 
 /**
  * Time for one attempt of a session's write. A member that has forwarded a write to a failed leader
@@ -26,39 +20,31 @@ export class Session {
   readonly ttlSeconds: number;
   /** Resolves when the lease is lost, or the session closed. */
   readonly done: Promise<void>;
-  /** The highest raft term in the answers so far. */
-  raftTerm: number;
   /** Called when the renewals go on over a new stream, which may lead to a restored cluster. */
   onResume = (): void => {};
   readonly #ending = new AbortController();
   #expiry: Deadline;
 
-  private constructor(
-    client: Client,
-    grant: api.LeaseGrantResponse,
-    expiry: Deadline,
-    options: SessionOptions,
-  ) {
+  private constructor(client: Client, grant: api.LeaseGrantResponse, expiry: Deadline) {
     this.client = client;
     this.leaseId = grant.ID;
     this.ttlSeconds = grant.TTL;
-    this.raftTerm = grant.header?.raftTerm ?? 0;
     this.#expiry = expiry;
-    this.done = this.#renew(options).finally(() => this.close());
+    this.done = this.#renew().finally(() => this.close());
   }
 
   /** Grants a lease and keeps it alive from then on. Rejects with `StatusError`. */
   static async open(
     client: Client,
     ttlSeconds: number,
-    options: SessionOptions = {},
+    context: CallContext = {},
   ): Promise<Session> {
     for (;;) {
       const sentAt = performance.now();
-      const grant = await client.call(lease.grant, { TTL: ttlSeconds }, options);
+      const grant = await client.call(lease.grant, { TTL: ttlSeconds }, context);
       const leftMs = grant.TTL * 1_000 - (performance.now() - sentAt);
       // After a long wait for the cluster, too little of the TTL is certain. That lease expires.
-      if (leftMs > grant.TTL * 500) return new Session(client, grant, Deadline.in(leftMs), options);
+      if (leftMs > grant.TTL * 500) return new Session(client, grant, Deadline.in(leftMs));
     }
   }
 
@@ -87,14 +73,11 @@ export class Session {
     }
   }
 
-  async #renew({ renewalsPerTtl, onNewTerm }: SessionOptions): Promise<void> {
+  async #renew(): Promise<void> {
     const onStream = (): void => this.onResume();
-    const options = { signal: this.signal, expiry: this.#expiry, onStream, renewalsPerTtl };
+    const options = { signal: this.signal, expiry: this.#expiry, onStream };
     for await (const answer of keepAlive(this.client, this.leaseId, options)) {
       this.#expiry = answer.expiry;
-      if ((answer.header?.raftTerm ?? 0) <= this.raftTerm) continue;
-      this.raftTerm = answer.header!.raftTerm;
-      onNewTerm?.();
     }
   }
 }
