@@ -30,6 +30,8 @@ export type {
 } from "./api/txn.ts";
 export type { Watcher, WatchEvent, WatchOptions } from "./api/watch.ts";
 export type { Leadership, Lease, LeaseOptions, Lock, Locks, Session } from "./api/leases.ts";
+export type { LiveCopy } from "./api/copies.ts";
+export { type CacheOptions, type LiveCache, watchCache } from "./cache.ts";
 export { type ConfigOptions, type LiveConfig, watchConfig } from "./config/watch-config.ts";
 export { register, type RegisterOptions, type Registration } from "./services/register.ts";
 export {
