@@ -3,9 +3,45 @@ import { bytesToText } from "../base/index.ts";
 import { CODE } from "../proto/index.ts";
 import { ValidationError } from "./api/errors.ts";
 import type { Issue, Schema } from "./api/schema.ts";
+import { Ambiguous, checkReadings, pathOf } from "./readings.ts";
 
-/** Editors on Windows put a byte order mark before JSON. Throws SyntaxError. */
-export const parseJson = (text: string): unknown => JSON.parse(text.replace(/^\uFEFF/, ""));
+/** Only a text with a long number or a long exponent needs the slower parse with a reviver. */
+const MAY_NOT_FIT = /\d{16}|\de[+-]?\d{3}/i;
+
+/**
+ * A number that would lose digits stays text. All that `JSON.stringify` writes reads back the same.
+ * Throws SyntaxError.
+ */
+export function parseJson(text: string): unknown {
+  return parseWith(text, (value, source) => (String(value) === source ? value : source));
+}
+
+/** For `validate`: a long integer that a number can stand for has both readings. */
+export function parseReadings(text: string): unknown {
+  return parseWith(text, (value, source) => {
+    const printsSame = String(value) === source;
+    const isExact = Number.isFinite(value) && String(BigInt(value)) === source;
+    if (printsSame && isExact) return new Ambiguous(value, source);
+    return printsSame || isExact ? new Ambiguous(source, value) : source;
+  });
+}
+
+function parseWith(text: string, onMisfit: (value: number, source: string) => unknown): unknown {
+  // Editors on Windows put a byte order mark before JSON.
+  const json = text.replace(/^\uFEFF/, "");
+  if (!MAY_NOT_FIT.test(json)) return JSON.parse(json);
+  return JSON.parse(
+    json,
+    (_key, value: unknown, { source = String(value) }: { source?: string } = {}) =>
+      typeof value !== "number" || fits(value, source) ? value : onMisfit(value, source),
+  );
+}
+
+/** Fractions may be rounded, but not to infinity or to zero. */
+function fits(value: number, source: string): boolean {
+  if (/^-?\d+$/.test(source)) return Number.isSafeInteger(value);
+  return value === 0 ? !/^[-0.]*[1-9]/.test(source) : Number.isFinite(value);
+}
 
 /** Throws `ValidationError` for other encodings, whose text would be silently wrong. */
 export function utf8Of(subject: string, bytes: Uint8Array): string {
@@ -17,7 +53,7 @@ export function utf8Of(subject: string, bytes: Uint8Array): string {
 export async function readJson<T>(key: string, text: string, schema?: Schema<T>): Promise<T> {
   let value: unknown;
   try {
-    value = parseJson(text);
+    value = schema === undefined ? parseJson(text) : parseReadings(text);
   } catch {
     // The parser's message quotes the value, which may be a secret.
     throw invalid(key, [{ message: "the value is not JSON" }]);
@@ -36,7 +72,7 @@ export async function validate<T>(subject: string, value: unknown, schema: Schem
   checkSchema(schema);
   let verdict;
   try {
-    verdict = await schema["~standard"].validate(value);
+    verdict = await checkReadings(value, schema);
   } catch (error) {
     throw invalid(subject, [{ message: String(error) }]);
   }
@@ -45,11 +81,9 @@ export async function validate<T>(subject: string, value: unknown, schema: Schem
 }
 
 export function invalid(subject: string, issues: readonly Issue[]): ValidationError {
-  const reasons = Array.from(issues, ({ message, path = [] }) => {
-    const place = Array.from(path, (step) =>
-      String(typeof step === "object" ? step.key : step),
-    ).join("/");
-    return place === "" ? message : `${place}: ${message}`;
+  const reasons = Array.from(issues, (issue) => {
+    const place = pathOf(issue).map(String).join("/");
+    return place === "" ? issue.message : `${place}: ${issue.message}`;
   });
   return new ValidationError(
     `${subject} is invalid: ${reasons.join("; ")}`,

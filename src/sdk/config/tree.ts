@@ -1,4 +1,8 @@
-import { invalid, parseJson } from "../json.ts";
+import { invalid, parseReadings } from "../json.ts";
+import { Ambiguous } from "../readings.ts";
+
+/** Spares most plain texts a failed parse, whose exception is slow. */
+const MAY_BE_JSON = /^(?:["[{]|(?:true|false|null|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)$)/;
 
 /** One key of a configuration. It is parsed once, when it changes. */
 export interface Leaf {
@@ -41,11 +45,15 @@ export function treeOf(subject: string, all: Leaves): unknown {
   return nest([...all.values()], 0);
 }
 
-/** An id with more digits than a number holds stays text. */
+/** JSON is the first reading, and the text as it was typed the second. Quotes leave no doubt. */
 function jsonOrText(text: string): unknown {
-  if (/^\s*-?\d+\s*$/.test(text) && !Number.isSafeInteger(Number(text))) return text;
+  const bare = text.trim();
+  if (!MAY_BE_JSON.test(bare)) return text;
+  // An id with more digits than a number holds stays text.
+  if (/^-?\d+$/.test(bare) && !Number.isSafeInteger(Number(bare))) return text;
   try {
-    return parseJson(text);
+    const value = parseReadings(text);
+    return typeof value === "string" ? value : new Ambiguous(value, text);
   } catch {
     return text;
   }

@@ -1,0 +1,103 @@
+/**
+ * People write `1.10` for a version and `123456` for a password, and only the schema knows that
+ * these are no numbers. A Standard Schema cannot be inspected, so it gets the first reading of each
+ * value, and then the second reading at the places that it has refused.
+ */
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { Issue, Schema } from "./api/schema.ts";
+
+/** A schema may stop at its first issue. After so many checks the value counts as invalid. */
+const CHECKS_MAX = 100;
+
+/** A value with two readings, within a tree of plain objects and arrays. */
+export class Ambiguous {
+  readonly first: unknown;
+  readonly second: string | number;
+
+  constructor(first: unknown, second: string | number) {
+    this.first = first;
+    this.second = second;
+  }
+}
+
+type Verdict = Awaited<ReturnType<Schema["~standard"]["validate"]>>;
+/** The values that get their second reading, each with the issue of its first. */
+type Refused = ReadonlyMap<Ambiguous, Issue>;
+
+/** What libraries add to the standard's issue. */
+interface DetailedIssue extends Issue {
+  readonly code?: unknown;
+  readonly expected?: unknown;
+  /** Zod: the issues of each branch of a union. */
+  readonly errors?: readonly (readonly Issue[])[];
+  /** Valibot: the issues of all branches. */
+  readonly issues?: readonly Issue[];
+}
+
+/** Checks a tree that may hold `Ambiguous` values. Rejects if the schema throws. */
+export async function checkReadings(tree: unknown, schema: Schema): Promise<Verdict> {
+  const refused = new Map<Ambiguous, Issue>();
+  for (let checks = 1; ; checks++) {
+    const verdict = await schema["~standard"].validate(resolve(tree, refused));
+    if (!verdict.issues) return verdict;
+    const issues = Array.from(verdict.issues);
+    const { size } = refused;
+    for (const issue of issues) {
+      for (const value of blamedBy(issue, tree)) if (!refused.has(value)) refused.set(value, issue);
+    }
+    if (refused.size === 0) return verdict;
+    if (refused.size === size || checks === CHECKS_MAX)
+      return { issues: [...new Set(issues.map((issue) => clearest(issue, tree, refused)))] };
+    await nextTurn();
+  }
+}
+
+/** The keys of an issue's path. */
+export function pathOf({ path = [] }: Issue): PropertyKey[] {
+  return Array.from(path, (step) => (typeof step === "object" ? step.key : step));
+}
+
+/** A copy with one reading of each value, which the schema is free to change. */
+function resolve(node: unknown, refused: Refused): unknown {
+  if (node instanceof Ambiguous)
+    return refused.has(node) ? node.second : resolve(node.first, refused);
+  if (!isObject(node)) return node;
+  if (Array.isArray(node)) return node.map((item) => resolve(item, refused));
+  return Object.fromEntries(Object.keys(node).map((name) => [name, resolve(node[name], refused)]));
+}
+
+/** The values whose second reading may answer an issue. */
+function blamedBy(issue: DetailedIssue, tree: unknown): Ambiguous[] {
+  const node = nodeAt(issue, tree);
+  if (node instanceof Ambiguous) {
+    // As text, an object or a value that broke the program's own rule might slip past its checks.
+    const isRisky = isObject(node.first) || issue.code === "custom";
+    if (!isRisky || wantsText(issue)) return [node];
+  }
+  for (const branch of Array.isArray(issue.errors) ? issue.errors.filter(Array.isArray) : []) {
+    const blamed = branch.map((each) => blamedBy(each, node));
+    if (blamed.every(({ length }) => length > 0)) return blamed.flat();
+  }
+  return issue.issues?.filter(wantsText).flatMap((each) => blamedBy(each, node)) ?? [];
+}
+
+/** If both readings are refused, "too big" or "too short" says more than "wrong type". */
+function clearest(issue: Issue, tree: unknown, refused: Refused): Issue {
+  const first = refused.get(nodeAt(issue, tree) as Ambiguous);
+  return first === undefined || wantsText(first) ? issue : first;
+}
+
+function nodeAt(issue: Issue, tree: unknown): unknown {
+  return pathOf(issue).reduce((node: unknown, key) => {
+    const parent = node instanceof Ambiguous ? node.first : node;
+    return isObject(parent) && Object.hasOwn(parent, key) ? parent[key] : undefined;
+  }, tree);
+}
+
+function wantsText({ expected, message }: DetailedIssue): boolean {
+  return /\bstring\b/i.test(typeof expected === "string" ? expected : message);
+}
+
+function isObject(value: unknown): value is Record<PropertyKey, unknown> {
+  return typeof value === "object" && value !== null;
+}
