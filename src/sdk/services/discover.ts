@@ -5,7 +5,7 @@ import type { KeySpace } from "../api/client.ts";
 import type { LiveCopy } from "../api/copies.ts";
 import type { CallOptions, Entry } from "../api/keys.ts";
 import type { WatchEvent } from "../api/watch.ts";
-import { checkOptions, rangeOf } from "../arguments.ts";
+import { checkOptions, flag, rangeOf } from "../arguments.ts";
 import type { Core } from "../core.ts";
 import { notify } from "../failures.ts";
 import { invalid, parseJson } from "../json.ts";
@@ -49,6 +49,7 @@ export async function discover(
   options: DiscoverOptions = {},
 ): Promise<Service> {
   checkOptions(options, "onChange", "onError", "checkLeases");
+  flag(options.checkLeases ?? false, "checkLeases");
   return new Directory(Space.coreOf(client), prefixOf(service), options).start();
 }
 

@@ -1,21 +1,24 @@
 import { textToBytes } from "../../base/index.ts";
+import { checkNames, text, wrong } from "../arguments.ts";
 
 /** The instances of a service are the keys `service/address`, as Go's resolver reads them. */
 export function prefixOf(service: string): string {
-  if (typeof service !== "string" || service === "")
-    throw new TypeError("the service needs a name");
-  return `${service}/`;
+  return `${text(service, "the name of the service")}/`;
 }
 
 /** The record of an instance for CoreDNS's plugin `etcd`: its key has the labels in reverse. */
 export function skyDnsPair(
-  { name, path = "/skydns" }: { readonly name: string; readonly path?: string | undefined },
+  skydns: { readonly name: string; readonly path?: string | undefined },
   address: string,
   ttl: number,
 ): { key: Uint8Array; value: Uint8Array } {
+  checkNames(skydns, ["name", "path"]);
+  const { name, path = "/skydns" } = skydns;
+  text(name, "skydns.name");
+  if (typeof path !== "string") throw wrong("skydns.path", "a string", path);
   const [, host, port] = /^(?:\w+:\/\/)?\[?([^[\]/]+?)\]?:(\d+)\/?$/.exec(address) ?? [];
-  if (host === undefined) throw new TypeError(`skydns needs host:port as address, not ${address}`);
-  if (!name) throw new TypeError('skydns needs a name, such as { name: "api.example.test" }');
+  if (host === undefined || Number(port) > 65_535)
+    throw new TypeError(`skydns needs host:port as address, not ${address}`);
   const own = `${host}-${port}`.replace(/[^a-z0-9]/gi, "-");
   const labels = `${own}.${name}`.toLowerCase().split(".").filter(Boolean).toReversed();
   return {

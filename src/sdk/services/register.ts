@@ -2,7 +2,7 @@ import { textToBytes } from "../../base/index.ts";
 import { Deadline, encodeEndpoint, Registration as Keeper, within } from "../../client/index.ts";
 import type { KeySpace } from "../api/client.ts";
 import { TimeoutError, UnavailableError } from "../api/errors.ts";
-import { checkOptions, ttlOf } from "../arguments.ts";
+import { checkOptions, text, ttlOf, wrong } from "../arguments.ts";
 import { notify, publicError, warn } from "../failures.ts";
 import { Space } from "../space.ts";
 import { prefixOf, skyDnsPair } from "./layout.ts";
@@ -48,11 +48,11 @@ export async function register(
   checkOptions(options, "ttl", "metadata", "check", "skydns", "onError");
   const core = Space.coreOf(client);
   const { check, skydns, timeoutMs, onError = warn } = options;
-  if (typeof address !== "string" || address === "")
-    throw new TypeError("the address must be a text, such as host:port");
+  text(address, "the address");
   const ttlSeconds = ttlOf(options);
   const key = textToBytes(prefixOf(service) + address);
-  const metadata: unknown = JSON.parse(JSON.stringify(options.metadata ?? null));
+  const { metadata = null } = options;
+  if (JSON.stringify(metadata) === undefined) throw wrong("metadata", "JSON", metadata);
   const more = skydns === undefined ? [] : [skyDnsPair(skydns, address, ttlSeconds)];
   const { signal, close } = core.lifetime(options.signal, () => keeper.close());
   const first = Promise.withResolvers<void>();
