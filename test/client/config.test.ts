@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { statSync, writeFileSync } from "node:fs";
+import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import * as v from "valibot";
 import { z } from "zod";
 import { op, TimeoutError, watchConfig } from "../../src/sdk/index.ts";
 import { freshDir } from "../lib/processes.ts";
@@ -119,7 +120,7 @@ test("a cache file that is unusable is reported with its cause, and not used", a
   await client.put("m", "1");
   for (const [text, cause] of [
     ["{", /not JSON/],
-    ['{"version":2}', /version 2/],
+    ['{"version":3}', /version 3/],
     ['{"version":1,"prefix":"other"}', /prefix other/],
     [
       '{"version":1,"prefix":"m","revision":1,"texts":{"":"x"}}',
@@ -135,4 +136,88 @@ test("a cache file that is unusable is reported with its cause, and not used", a
     assert.equal(config.value, 1);
     assert.match(errors.join(), cause);
   }
+});
+
+test("a cache file of version 1 opens, and then belongs to its namespace", async (t) => {
+  const client = clientOf(t, member);
+  const errors: Error[] = [];
+  const cacheFile = join(freshDir(), "config.json");
+  const options = { cacheFile, onReject: () => {}, onError: (error: Error) => errors.push(error) };
+  const open = (name: string) => watchConfig(client.namespace(name), "n", z.number(), options);
+  writeFileSync(cacheFile, '{"version":1,"prefix":"n","revision":7,"texts":{"":"1"}}');
+  const config = await open("staging/");
+  assert.deepEqual([config.value, config.revision, config.isCached], [1, 7, true]);
+  await client.put("staging/n", "1");
+  await config.sync();
+  await config.close();
+  assert.equal(JSON.parse(readFileSync(cacheFile, "utf8")).version, 2);
+  await assert.rejects(open("production/"), /is invalid/);
+  assert.match(errors.join(), /belongs to the namespace "staging\/"/);
+  await client.delete("staging/n");
+  assert.equal((await open("staging/")).value, 1);
+});
+
+test("the schema decides whether a value is JSON or the text as it was typed", async (t) => {
+  const client = clientOf(t, member);
+  const read = async (text: string, schema: z.ZodType) => {
+    await client.put("typed/a", text);
+    await using config = await watchConfig(client, "typed/", z.object({ a: schema }));
+    return config.value.a;
+  };
+  for (const text of ["1.10", "12e4567", "1e3", "123456", "007", "-0", "true", "null", '{"a": 1}'])
+    assert.equal(await read(text, z.string()), text);
+  assert.equal(await read("1.10", z.number()), 1.1);
+  assert.equal(await read('"1"', z.string()), "1");
+  assert.equal(await read("2", z.enum(["1", "2"])), "2");
+  assert.equal(await read("2", z.union([z.string(), z.number()])), 2);
+  assert.equal(await read("12e4567", z.unknown()), "12e4567");
+  await assert.rejects(read("70000", z.number().max(9)), /a: Too big/);
+  await assert.rejects(read("0", z.unknown().refine(Boolean, "is off")), /a: is off/);
+  await assert.rejects(read("123", z.string().min(8)), /a: Too small/);
+  await assert.rejects(read("[1]", z.array(z.string())), /a\/0: .*expected string/);
+});
+
+test("a text of digits is found within a union", async (t) => {
+  const client = clientOf(t, member);
+  await client.txn().do(op.put("or/db/port", "1"), op.put("or/db/pin", "2")).commit();
+  const zod = z.union([
+    z.object({ url: z.string() }),
+    z.object({ port: z.number(), pin: z.string() }),
+  ]);
+  const valibot = v.union([
+    v.object({ url: v.string() }),
+    v.object({ port: v.number(), pin: v.string() }),
+  ]);
+  for (const schema of [z.object({ db: zod }), v.object({ db: valibot })])
+    assert.deepEqual((await watchConfig(client, "or/", schema)).value, {
+      db: { port: 1, pin: "2" },
+    });
+});
+
+test("a number of 64 bits is never rounded", async (t) => {
+  const client = clientOf(t, member);
+  const ids = ["9007199254740993", "1234567890123456800", "9223372036854775808", `${1e18}`];
+  await client.put("ids", `[${ids}]`);
+  assert.deepEqual((await watchConfig(client, "ids", z.array(z.string()))).value, ids);
+  assert.deepEqual(await client.getJson("ids", z.array(z.coerce.bigint())), ids.map(BigInt));
+  await assert.rejects(client.getJson("ids", z.array(z.number())), /invalid: 0: [^;]*$/);
+  const numbers = [2 ** 63, 1e20, 1e300, 0.1 + 0.2];
+  await client.putJson("numbers", numbers);
+  assert.deepEqual(await client.getJson("numbers", z.array(z.number())), numbers);
+  assert.deepEqual(await (await client.get("numbers"))!.json(), numbers);
+});
+
+test("a burst is gathered, and its good changes count even if it ends badly", async (t) => {
+  const client = clientOf(t, member).namespace("burst/");
+  await Promise.all(Array.from({ length: 2_000 }, (_, i) => client.put(`${i}`, "0")));
+  let [checks, gate] = [0, Promise.resolve()];
+  const schema = z.record(z.string(), z.number()).refine(() => gate.then(() => ++checks));
+  const config = await watchConfig(client, "", schema, { onReject: () => {} });
+  gate = (async () => {
+    for (let i = 0; i < 100; i++) await client.put(`${i}`, i === 90 ? "bad" : "1");
+  })();
+  await gate;
+  await config.sync();
+  assert.equal(Object.values(config.value).filter(Boolean).length, 90);
+  assert.ok(checks < 20, `${checks} checks`);
 });

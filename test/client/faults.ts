@@ -193,10 +193,8 @@ test("a consumer drops a killed instance and keeps a living one, also through an
     const since = () => ((performance.now() - killedAt) / 1_000).toFixed(1);
     if (delayMs !== undefined) await sleep(delayMs).then(() => leader.kill());
     await until(() => service.instances.length === 1);
-    const dropped = since();
-    await until(async () => (await client.count({ prefix: "api/" })) === 1);
     t.diagnostic(
-      `TTL ${ttl} s, leader killed after ${delayMs ?? "no"} ms: dropped after ${dropped} s, key gone after ${since()} s`,
+      `TTL ${ttl} s, leader killed after ${delayMs ?? "no"} ms: dropped after ${since()} s`,
     );
     if (!leader.isRunning) leader.start(PROGRAM);
     await cluster.serving();

@@ -5,7 +5,15 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { parseJson, utf8Of } from "../json.ts";
 import type { Leaves } from "./tree.ts";
 
-const VERSION = 1;
+/** Version 1 lacks `namespace`. Any namespace may open it, and the next save claims it. */
+const VERSION = 2;
+
+/** The keys that a file stands for. */
+interface Owner {
+  /** In hexadecimal, because a namespace may be binary. */
+  readonly namespace: string;
+  readonly prefix: string;
+}
 
 /** The keys as they are stored, so that a newer program checks them by its own schema. */
 interface Snapshot {
@@ -16,15 +24,15 @@ interface Snapshot {
 /** The last good configuration on disk. Failures go to `onError`: the cluster is the real source. */
 export class CacheFile {
   readonly #path: string;
-  readonly #prefix: string;
+  readonly #owner: Owner;
   readonly #onError: (error: Error) => void;
   #unsaved: { readonly leaves: Leaves; readonly revision: number } | undefined;
   /** Resolves when all snapshots so far are written. */
   saved: Promise<void> = Promise.resolve();
 
-  constructor(path: string, prefix: string, onError: (error: Error) => void) {
+  constructor(path: string, owner: Owner, onError: (error: Error) => void) {
     this.#path = path;
-    this.#prefix = prefix;
+    this.#owner = owner;
     this.#onError = onError;
   }
 
@@ -32,10 +40,12 @@ export class CacheFile {
   async load(): Promise<Snapshot | undefined> {
     try {
       const file = parseJson(utf8Of("it", await readFile(this.#path))) as Record<string, unknown>;
-      const { version, prefix, revision, texts } = file;
-      if (version !== VERSION)
-        throw new Error(`it has the version ${JSON.stringify(version)}, not ${VERSION}`);
-      if (prefix !== this.#prefix) throw new Error(`it belongs to the prefix ${prefix}`);
+      const { version, namespace, prefix, revision, texts } = file;
+      if (version !== 1 && version !== VERSION)
+        throw new Error(`it has the version ${JSON.stringify(version)}, not 1 or ${VERSION}`);
+      if (prefix !== this.#owner.prefix) throw new Error(`it belongs to the prefix ${prefix}`);
+      if (version !== 1 && namespace !== this.#owner.namespace)
+        throw new Error(`it belongs to the namespace "${Buffer.from(String(namespace), "hex")}"`);
       const hasTexts = Object.values(texts ?? [0]).every((text) => typeof text === "string");
       if (typeof revision !== "number" || !hasTexts)
         throw new Error("it lacks its revision or texts");
@@ -59,11 +69,7 @@ export class CacheFile {
     await nextTurn();
     const { leaves, revision } = this.#unsaved!;
     const texts = Object.fromEntries(Array.from(leaves, ([name, leaf]) => [name, leaf.text]));
-    const text = JSON.stringify(
-      { version: VERSION, prefix: this.#prefix, revision, texts },
-      null,
-      2,
-    );
+    const text = JSON.stringify({ version: VERSION, ...this.#owner, revision, texts }, null, 2);
     this.#unsaved = undefined;
     const part = `${this.#path}.${randomUUID()}`;
     try {

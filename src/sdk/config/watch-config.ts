@@ -1,11 +1,12 @@
 import { isUtf8 } from "node:buffer";
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { bytesToHex } from "../../base/index.ts";
 import type { KeySpace } from "../api/client.ts";
 import type { LiveCopy } from "../api/copies.ts";
 import { UnavailableError, ValidationError } from "../api/errors.ts";
 import type { Schema } from "../api/schema.ts";
 import type { WatchEvent } from "../api/watch.ts";
-import { checkOptions, rangeOf } from "../arguments.ts";
+import { checkOptions, oneOf, rangeOf, wrong } from "../arguments.ts";
 import type { Core } from "../core.ts";
 import { notify, warn } from "../failures.ts";
 import { checkSchema, validate } from "../json.ts";
@@ -20,7 +21,7 @@ const START_WITH_CACHE_MS = 2_000;
 const KEY_CHECKS_MAX = 2_000;
 
 export interface ConfigOptions<T> {
-  /** Called after `value` has changed, but not for the first value. */
+  /** Called after `value` has changed, but not for the first value. A burst may be one change. */
   readonly onChange?: ((value: T, revision: number) => void) | undefined;
   /** Called with a state that does not fit the schema. By default it is a process warning. */
   readonly onReject?: ((error: ValidationError, revision: number) => void) | undefined;
@@ -28,7 +29,10 @@ export interface ConfigOptions<T> {
   readonly onError?: ((error: Error) => void) | undefined;
   /** Keeps the last good state, for a start while the cluster is away or its state is invalid. */
   readonly cacheFile?: string | undefined;
-  /** By default a value is JSON if it parses, and text otherwise. `"text"` parses nothing. */
+  /**
+   * By default a value is JSON if it parses and the schema accepts it, and the text as it was typed
+   * otherwise. `"text"` parses nothing.
+   */
   readonly values?: "json" | "text" | undefined;
   /** Time to wait for the cluster at the start: the client's, or 2,000 with a usable cache. */
   readonly timeoutMs?: number | undefined;
@@ -59,6 +63,10 @@ export async function watchConfig<T>(
 ): Promise<LiveConfig<T>> {
   checkSchema(schema);
   checkOptions(options, "onChange", "onReject", "onError", "cacheFile", "values");
+  const { cacheFile, values } = options;
+  if (typeof prefix !== "string") throw wrong("the prefix", "a string", prefix);
+  if (cacheFile && typeof cacheFile !== "string") throw wrong("cacheFile", "a path", cacheFile);
+  oneOf(values ?? "json", "values", ["json", "text"]);
   return new Follower(Space.coreOf(client), prefix, schema, options).start();
 }
 
@@ -90,8 +98,9 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
     this.#prefix = prefix;
     this.#schema = schema;
     this.#options = options;
+    const owner = { namespace: bytesToHex(core.prefix), prefix };
     if (options.cacheFile)
-      this.#cache = new CacheFile(options.cacheFile, prefix, (error) => this.report(error));
+      this.#cache = new CacheFile(options.cacheFile, owner, (error) => this.report(error));
   }
 
   override async start(): Promise<this> {
