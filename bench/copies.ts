@@ -89,8 +89,9 @@ const rows = [
 const atRest = await requestsAtRest();
 const section = `Written by \`npm run bench:copies\`. Client and member share ${availableParallelism()} cores.
 
-In ${REST_SECONDS} s at rest, 100 consumers of 1,000 instances sent ${atRest.others} requests about keys, watches or
-leases. Each consumer has a client of its own. All connections together sent ${atRest.healthChecks} health checks:
+In ${REST_SECONDS} s at rest, 100 consumers of 1,000 instances sent ${atRest.others} requests
+about keys, watches or leases. Each consumer has a client of its own.
+All connections together sent ${atRest.healthChecks} health checks:
 a quiet connection sends one after two fifths of \`silenceMs\`, however many instances there are.
 
 1,000 puts, 100 at a time, change a configuration of 10,000 keys that Zod checks. The aim is to

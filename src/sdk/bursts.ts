@@ -1,4 +1,3 @@
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { whyCanceled } from "../client/index.ts";
 import type { api } from "../proto/index.ts";
 import { sleep } from "../timers/index.ts";
@@ -21,7 +20,8 @@ export async function* burstsOf(
   let restsUntil = 0;
   for (let result; !(result = await next).done; ) {
     const restMs = Math.min(restsUntil - performance.now(), REST_MS_MAX);
-    const rest = restMs < REST_MS_MIN ? nextTurn() : sleep(restMs);
+    const rest =
+      restMs < REST_MS_MIN ? new Promise<void>((done) => setImmediate(done)) : sleep(restMs);
     const events: api.Event[] = [];
     while (result && !result.done && events.length < EVENTS_MAX) {
       if (result.value.compactRevision > 0) return;

@@ -11,8 +11,8 @@ import { Space } from "./space.ts";
 
 export interface CacheOptions {
   /**
-   * Called after the cache has changed, but not for the first list. A burst comes in one call. After
-   * an outage or a restore, the changes are the differences between the old and the new list.
+   * Called after the cache has changed, but not for the first list. A burst comes in one call.
+   * After an outage or a restore, the changes are the differences between the two lists.
    */
   readonly onChange?: ((changes: readonly WatchEvent[], revision: number) => void) | undefined;
   /** Called with failed reads, which are all retried. By default all but outages are warnings. */

@@ -3,7 +3,6 @@
  * these are no numbers. A Standard Schema cannot be inspected, so it gets the first reading of each
  * value, and then the second reading at the places that it has refused.
  */
-import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Issue, Schema } from "./api/schema.ts";
 
 /** A schema may stop at its first issue. After so many checks the value counts as invalid. */
@@ -48,7 +47,7 @@ export async function checkReadings(tree: unknown, schema: Schema): Promise<Verd
     if (refused.size === 0) return verdict;
     if (refused.size === size || checks === CHECKS_MAX)
       return { issues: [...new Set(issues.map((issue) => clearest(issue, tree, refused)))] };
-    await nextTurn();
+    await new Promise(setImmediate);
   }
 }
 

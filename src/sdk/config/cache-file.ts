@@ -1,7 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { parseJson, utf8Of } from "../json.ts";
 import type { Leaves } from "./tree.ts";
 
@@ -66,7 +65,7 @@ export class CacheFile {
 
   /** Replaces the file whole. Only its owner may read it, because settings may be secrets. */
   async #write(): Promise<void> {
-    await nextTurn();
+    await new Promise(setImmediate);
     const { leaves, revision } = this.#unsaved!;
     const texts = Object.fromEntries(Array.from(leaves, ([name, leaf]) => [name, leaf.text]));
     const text = JSON.stringify({ version: VERSION, ...this.#owner, revision, texts }, null, 2);

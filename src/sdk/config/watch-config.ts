@@ -1,5 +1,4 @@
 import { isUtf8 } from "node:buffer";
-import { setImmediate as nextTurn } from "node:timers/promises";
 import { bytesToHex } from "../../base/index.ts";
 import type { KeySpace } from "../api/client.ts";
 import type { LiveCopy } from "../api/copies.ts";
@@ -193,7 +192,7 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
   ): Promise<void> {
     const isNew = !haveSameTexts(leaves, this.#adopted);
     if (isNew) {
-      await nextTurn();
+      await new Promise(setImmediate);
       const subject = `the ${isCached ? "cached " : ""}configuration ${this.#prefix}`;
       const value = await validate(subject, treeOf(subject, leaves), this.#schema);
       if (this.life.signal.aborted) return;
