@@ -1,0 +1,16 @@
+import type { Unary } from "../../client/index.ts";
+import type { Init } from "../../proto/index.ts";
+import type { CallOptions } from "../api/keys.ts";
+import { checkOptions } from "../arguments.ts";
+import type { Core } from "../core.ts";
+
+/** A call that takes only `CallOptions`. */
+export async function ask<Q, R>(
+  core: Core,
+  method: Unary<Q, R>,
+  request: Init<Q>,
+  options: CallOptions = {},
+): Promise<R> {
+  checkOptions(options);
+  return core.call(method, request, options);
+}
