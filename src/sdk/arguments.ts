@@ -54,6 +54,7 @@ const CHECKS: Readonly<Record<string, (value: never, name: string) => unknown>> 
   previous: orNull(flag),
   descending: flag,
   keepLease: flag,
+  isLearner: flag,
   check: orNull(callback),
 };
 
@@ -102,6 +103,16 @@ function checkOneLease({ lease, ttl, keepLease }: PutOptions): void {
     throw new TypeError("a key has a ttl or a lease, not both");
   if (keepLease && (lease !== undefined || ttl !== undefined))
     throw new TypeError("keepLease excludes a ttl and a lease");
+}
+
+/** Refuses the values that `JSON.stringify` turns into `{}`, or into nothing. */
+export function jsonOf(value: unknown, name: string): string {
+  const json = JSON.stringify(value, (_, part: unknown) => {
+    if (["Promise", "Map", "Set"].includes(kindOf(part))) throw wrong(name, "JSON", part);
+    return part;
+  });
+  if (json === undefined) throw wrong(name, "JSON", value);
+  return json;
 }
 
 /** Takes ids with a sign, as members send them, and without, as quordctl shows them. */

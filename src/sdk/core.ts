@@ -11,8 +11,6 @@ interface Shared {
   readonly timeoutMs: number;
   /** Functions that end the open watches, leases and registrations. */
   readonly closers: Set<() => Promise<void>>;
-  /** Writes wait for these: see `beforeWrites`. */
-  readonly barriers: Set<Promise<unknown>>;
   closing?: Promise<void>;
 }
 
@@ -37,7 +35,7 @@ export class Core {
   }
 
   static of(rpc: Client, timeoutMs: number): Core {
-    return new Core(rpc, { timeoutMs, closers: new Set(), barriers: new Set() });
+    return new Core(rpc, { timeoutMs, closers: new Set() });
   }
 
   namespace(prefix: Uint8Array): Core {
@@ -47,8 +45,6 @@ export class Core {
   async call<Q, R>(method: Unary<Q, R>, request: Init<Q>, options: ReadOptions): Promise<R> {
     const context = this.contextOf(options);
     const isWrite = method.retry === "once";
-    const { barriers } = this.#shared;
-    if (isWrite && barriers.size > 0) await this.wait(Promise.all(barriers), options);
     try {
       return await this.rpc.call(method, request, context);
     } catch (error) {
@@ -58,7 +54,7 @@ export class Core {
 
   /** Waits for work within the limits of a call. */
   wait<T>(work: Promise<T>, options: CallOptions): Promise<T> {
-    return within(work, this.contextOf(options)).catch((error) => {
+    return within(work, this.contextOf(options), () => this.rpc.lateError()).catch((error) => {
       throw this.failure(error, options.signal);
     });
   }
@@ -72,13 +68,6 @@ export class Core {
   failure(error: unknown, signal?: AbortSignal, kind?: { isWrite: boolean }): unknown {
     if (signal?.aborted === true) return signal.reason;
     return this.#shared.closing === undefined ? publicError(error, kind) : closed();
-  }
-
-  /** Holds later writes back until a new watch knows its first revision, so that it sees them. */
-  beforeWrites(work: Promise<unknown>): void {
-    const { barriers } = this.#shared;
-    const barrier = work.catch(() => {}).then((): unknown => barriers.delete(barrier));
-    barriers.add(barrier);
   }
 
   /** Throws if the client is closed, or the signal has aborted. `cleanUp` runs once, at the end. */

@@ -17,6 +17,8 @@ export type {
   Range,
   RangeOptions,
   ReadOptions,
+  UpdateOptions,
+  Updater,
 } from "./api/keys.ts";
 export { compare, op } from "./operations.ts";
 export type {
@@ -40,6 +42,17 @@ export {
   type Instance,
   type Service,
 } from "./services/discover.ts";
+export type {
+  Auth,
+  Member,
+  Members,
+  Permission,
+  Role,
+  Roles,
+  Status,
+  User,
+  Users,
+} from "./api/admin.ts";
 export type { Issue, Schema } from "./api/schema.ts";
 export {
   AuthError,

@@ -1,6 +1,7 @@
-import { attemptMsFor, Deadline, Session } from "../client/index.ts";
+import { attemptMsFor, Deadline, lease, Session } from "../client/index.ts";
 import { CODE } from "../proto/index.ts";
 import { ClosedError, LeaseLostError } from "./api/errors.ts";
+import type { CallOptions } from "./api/keys.ts";
 import type { Lease, LeaseOptions } from "./api/leases.ts";
 import { checkOptions, ttlOf } from "./arguments.ts";
 import type { Core, Lifetime } from "./core.ts";
@@ -9,10 +10,21 @@ import type { Core, Lifetime } from "./core.ts";
 export const REVOKE_MS = 2_000;
 const REVOKE_MS_MAX = 60_000;
 
+export async function timeToLive(
+  core: Core,
+  ID: bigint,
+  options: CallOptions = {},
+): Promise<number | undefined> {
+  checkOptions(options);
+  const { TTL } = await core.call(lease.timeToLive, { ID }, options);
+  return TTL < 0 ? undefined : TTL;
+}
+
 export class KeptLease implements Lease {
   readonly id: bigint;
   readonly ttl: number;
   readonly session: Session;
+  readonly #core: Core;
   readonly #ending = new AbortController();
   readonly #life: Lifetime;
 
@@ -20,6 +32,7 @@ export class KeptLease implements Lease {
     this.id = session.leaseId;
     this.ttl = session.ttlSeconds;
     this.session = session;
+    this.#core = core;
     const name = `the lease ${this.id.toString(16)}`;
     this.#life = core.lifetime(undefined, async () => {
       this.#ending.abort(new ClosedError(`${name} was revoked`, CODE.canceled));
@@ -56,6 +69,10 @@ export class KeptLease implements Lease {
 
   get signal(): AbortSignal {
     return this.#ending.signal;
+  }
+
+  timeToLive(options?: CallOptions): Promise<number | undefined> {
+    return timeToLive(this.#core, this.id, options);
   }
 
   revoke(): Promise<void> {

@@ -11,6 +11,7 @@ import { KeptLease, REVOKE_MS } from "./lease.ts";
 import { compare, op } from "./operations.ts";
 import { beginTurn } from "./turns.ts";
 import { TxnBuilder } from "./txn.ts";
+import { withLockOf } from "./with-lock.ts";
 
 interface Wish {
   readonly name: Bytes;
@@ -26,7 +27,8 @@ export async function acquire(
   wish: Wish,
   options: LeaseOptions,
 ): Promise<Leadership | undefined> {
-  checkOptions(options, "ttl");
+  if (wish.session) checkOptions(options);
+  else checkOptions(options, "ttl");
   const ttl = ttlOf(options);
   const timeoutMs = options.timeoutMs ?? (wish.waits ? Infinity : undefined);
   const { signal, close } = core.lifetime(options.signal);
@@ -79,9 +81,11 @@ export function sessionOf(core: Core, session: KeptLease): Session {
     value: Bytes,
     options: CallOptions = {},
   ): Promise<Leadership> => (await acquire(core, { name, value, waits: true, session }, options))!;
+  const lock: Session["lock"] = (name, options) => campaign(name, "", options);
   return Object.assign(session, {
     campaign,
-    lock: (name: Bytes, options?: CallOptions) => campaign(name, "", options),
+    lock,
+    withLock: withLockOf(lock),
     tryLock: (name: Bytes, options: CallOptions = {}) =>
       acquire(core, { name, value: "", waits: false, session }, options),
   });

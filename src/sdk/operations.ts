@@ -1,9 +1,19 @@
 import { api, type Init } from "../proto/index.ts";
 import type { Keys } from "./api/keys.ts";
 import type { Comparisons, Operations, Relation, Txn } from "./api/txn.ts";
-import { bytesOf, checkNames, putRequest, rangeOf, wholeNumber } from "./arguments.ts";
+import {
+  bytesOf,
+  checkNames,
+  checkNoMore,
+  leaseIdOf,
+  putRequest,
+  rangeOf,
+  wholeNumber,
+  wrong,
+} from "./arguments.ts";
 import { deleteResult, entryOf, firstEntry, putResult } from "./entry.ts";
-import type { Condition, Step, TxnBuilder } from "./txn.ts";
+import { orderOf } from "./range.ts";
+import { type Condition, type Step, TxnBuilder } from "./txn.ts";
 
 const { EQUAL, NOT_EQUAL, LESS, GREATER } = api.COMPARE_RESULT;
 const { VALUE, VERSION, CREATE, MOD, LEASE } = api.COMPARE_TARGET;
@@ -21,8 +31,23 @@ function condition(keys: Keys, relation: Relation, operand: Init<api.Compare>): 
   return { kind: "comparison", request: { ...rangeOf(keys), result, ...operand } };
 }
 
+/** An id above 2^53 has lost digits if it comes as a number. */
+const exactId = (id: bigint): bigint => leaseIdOf(Number.isSafeInteger(id) ? BigInt(id) : id);
+
+/** Makes each function refuse further arguments, as the second key in `exists("a", "b")`. */
+function strict<T extends object>(owner: string, functions: T): T {
+  const checked = Object.entries(functions).map(([name, make]) => [
+    name,
+    (...args: unknown[]) => {
+      checkNoMore(args[make.length], `${owner}.${name}`);
+      return make(...args);
+    },
+  ]);
+  return Object.fromEntries(checked);
+}
+
 /** Makes the conditions of transactions: `compare.value("a", "=", "1")`. */
-export const compare: Comparisons = {
+export const compare: Comparisons = strict<Comparisons>("compare", {
   exists: (keys) => compare.createRevision(keys, ">", 0),
   missing: (keys) => compare.createRevision(keys, "=", 0),
   value: (keys, relation, value) =>
@@ -33,8 +58,8 @@ export const compare: Comparisons = {
     condition(keys, relation, { target: CREATE, createRevision: wholeNumber(n, "the revision") }),
   modRevision: (keys, relation, n) =>
     condition(keys, relation, { target: MOD, modRevision: wholeNumber(n, "the revision") }),
-  lease: (keys, relation, id) => condition(keys, relation, { target: LEASE, lease: BigInt(id) }),
-};
+  lease: (keys, relation, id) => condition(keys, relation, { target: LEASE, lease: exactId(id) }),
+});
 
 function step<Result>(request: Init<api.RequestOp>, read: Step<Result>["read"]): Step<Result> {
   return { kind: "operation", request, read };
@@ -49,30 +74,41 @@ function reading<Result>(
 
 /** Makes the operations of transactions: `op.put("a", "1")`. */
 export const op: Operations = {
-  get: (key) => reading({ key: bytesOf(key, "the key") }, firstEntry),
-  range: (keys, { limit, keysOnly } = {}) =>
-    reading(
-      {
-        ...rangeOf(keys),
-        limit: limit === undefined ? 0 : wholeNumber(limit, "limit", 1),
-        keysOnly,
-      },
-      ({ kvs }) => kvs.map(entryOf),
-    ),
-  count: (keys) => reading({ ...rangeOf(keys), countOnly: true }, ({ count }) => count),
+  get: (key, extra?: unknown) => {
+    checkNoMore(extra, "op.get");
+    return reading({ key: bytesOf(key, "the key") }, firstEntry);
+  },
+  range: (keys, options = {}) => {
+    checkNames(options, ["limit", "keysOnly", "descending"]);
+    const { limit, keysOnly } = options;
+    // Members read the limit 0 as "no limit".
+    if (limit !== undefined) wholeNumber(limit, "limit", 1);
+    const request = { ...rangeOf(keys), ...orderOf(options), limit, keysOnly };
+    return reading(request, ({ kvs }) => kvs.map(entryOf));
+  },
+  count: (keys, extra?: unknown) => {
+    checkNoMore(extra, "op.count");
+    return reading({ ...rangeOf(keys), countOnly: true }, ({ count }) => count);
+  },
   put: (key, value, options = {}) => {
-    checkNames(options, ["lease", "previous"]);
+    checkNames(options, ["lease", "keepLease", "previous"]);
     const requestPut = putRequest(key, value, options);
     return step({ requestPut }, ({ responsePut }, revision) => putResult(responsePut!, revision));
   },
-  delete: (keys, { previous } = {}) =>
-    step({ requestDeleteRange: { ...rangeOf(keys), prevKv: previous } }, (response, revision) =>
+  delete: (keys, options = {}) => {
+    checkNames(options, ["previous"]);
+    const requestDeleteRange = { ...rangeOf(keys), prevKv: options.previous };
+    return step({ requestDeleteRange }, (response, revision) =>
       deleteResult(response.responseDeleteRange!, revision),
-    ),
-  txn: <S extends unknown[], F extends unknown[]>(txn: Txn<S, F>) => {
-    const nested = txn as TxnBuilder<S, F>;
-    return step({ requestTxn: nested.request }, ({ responseTxn }, revision) =>
-      nested.resultOf(responseTxn!, revision),
     );
+  },
+  txn: <S extends unknown[], F extends unknown[]>(txn: Txn<S, F>, extra?: unknown) => {
+    checkNoMore(extra, "op.txn");
+    if (!(txn instanceof TxnBuilder))
+      throw wrong("the transaction", "from txn(), without commit()", txn);
+    const nested = step({ requestTxn: txn.request }, ({ responseTxn }, revision) =>
+      (txn as TxnBuilder<S, F>).resultOf(responseTxn!, revision),
+    );
+    return { ...nested, prefix: txn.prefix };
   },
 };

@@ -1,10 +1,11 @@
 import { concatBytes } from "../base/index.ts";
-import { kv } from "../client/index.ts";
-import { type api, fail, type Init } from "../proto/index.ts";
+import { kv, within } from "../client/index.ts";
+import { api, fail, type Init } from "../proto/index.ts";
 import type { Entry, Range, RangeOptions, ReadOptions } from "./api/keys.ts";
 import type { KeyRange } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { entryOf } from "./entry.ts";
+import { leavable } from "./leavable.ts";
 
 const PAGE_SIZE = 1_000;
 
@@ -16,6 +17,9 @@ export function read(
   const { revision, serializable } = options;
   return core.call(kv.range, { revision, serializable, ...request }, options);
 }
+
+export const orderOf = ({ descending }: RangeOptions): Init<api.RangeRequest> =>
+  descending ? { sortOrder: api.SORT_ORDER.DESCEND } : {};
 
 export class PagedRange implements Range {
   revision = 0;
@@ -29,23 +33,35 @@ export class PagedRange implements Range {
     this.#options = options;
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<Entry, void> {
-    const { keysOnly, pageSize = PAGE_SIZE, limit } = this.#options;
-    let { key } = this.#keys;
-    for (let left = limit ?? Infinity; left > 0; left -= pageSize) {
-      const request = { ...this.#keys, key, keysOnly, limit: Math.min(pageSize, left) };
-      const { header, kvs, more } = await this.#page(request);
-      this.revision ||= this.#options.revision || header!.revision;
-      for (const pair of kvs) yield entryOf(pair);
-      if (!more) return;
-      key = concatBytes([kvs.at(-1)!.key, Uint8Array.of(0)]);
-    }
+  [Symbol.asyncIterator](): AsyncGenerator<Entry, void> {
+    const leaving = new AbortController();
+    return leavable(this.#entries(leaving.signal), () => leaving.abort());
   }
 
   async toArray(): Promise<Entry[]> {
     const entries: Entry[] = [];
     for await (const entry of this) entries.push(entry);
     return entries;
+  }
+
+  /** The signal ends the loop without an error. */
+  async *#entries(signal: AbortSignal): AsyncGenerator<Entry, void> {
+    const { keysOnly, descending, pageSize = PAGE_SIZE, limit = Infinity } = this.#options;
+    let rest = { ...this.#keys, ...orderOf(this.#options), keysOnly };
+    for (let left = limit; left > 0; left -= pageSize) {
+      const reading = this.#page({ ...rest, limit: Math.min(pageSize, left) });
+      const page = await within(reading, { signal }).catch((error): undefined => {
+        if (!signal.aborted) throw error;
+      });
+      if (page === undefined) return;
+      this.revision ||= this.#options.revision || page.header!.revision;
+      for (const pair of page.kvs) yield entryOf(pair);
+      if (!page.more) return;
+      const last = page.kvs.at(-1)!.key;
+      rest = descending
+        ? { ...rest, rangeEnd: last }
+        : { ...rest, key: concatBytes([last, Uint8Array.of(0)]) };
+    }
   }
 
   async #page(request: Init<api.RangeRequest>): Promise<api.RangeResponse> {

@@ -1,5 +1,5 @@
 import { bytesToText } from "../base/index.ts";
-import { kv, lease, observeLeader, oldestOf, queueOf } from "../client/index.ts";
+import { kv, lease, oldestOf, queueOf } from "../client/index.ts";
 import type { KeySpace } from "./api/client.ts";
 import type {
   Bytes,
@@ -13,20 +13,38 @@ import type {
   Range,
   RangeOptions,
   ReadOptions,
+  UpdateOptions,
+  Updater,
 } from "./api/keys.ts";
 import type { Leadership, Lease, LeaseOptions, Lock, Session } from "./api/leases.ts";
 import type { Schema } from "./api/schema.ts";
 import type { Txn } from "./api/txn.ts";
 import type { Watcher, WatchOptions } from "./api/watch.ts";
-import { bytesOf, checkOptions, putRequest, rangeOf, ttlOf } from "./arguments.ts";
+import {
+  bytesOf,
+  callback,
+  checkNames,
+  checkNoMore,
+  checkOptions,
+  jsonOf,
+  leaseIdOf,
+  putRequest,
+  rangeOf,
+  wholeNumber,
+} from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { deleteResult, firstEntry, putResult } from "./entry.ts";
-import { readJson } from "./json.ts";
-import { KeptLease } from "./lease.ts";
+import { checkSchema, readJson } from "./json.ts";
+import { KeptLease, timeToLive } from "./lease.ts";
 import { acquire, sessionOf } from "./lock.ts";
+import { observe } from "./observe.ts";
 import { PagedRange, read } from "./range.ts";
 import { TxnBuilder } from "./txn.ts";
+import { update } from "./update.ts";
 import { ResumingWatcher } from "./watcher.ts";
+import { withLockOf } from "./with-lock.ts";
+
+const PUT_OPTIONS = ["lease", "ttl", "keepLease", "previous"] as const;
 
 /** The methods of a client and of its namespaces. `api/client.ts` describes them. */
 export class Space implements KeySpace {
@@ -47,11 +65,20 @@ export class Space implements KeySpace {
   }
 
   async getJson<T>(key: Bytes, schema: Schema<T>, options?: ReadOptions): Promise<T | undefined> {
+    if (schema !== undefined) checkSchema(schema);
     return (await this.get(key, options))?.json(schema);
   }
 
   range(keys: Keys, options: RangeOptions = {}): Range {
-    checkOptions(options, "revision", "serializable", "pageSize", "limit", "keysOnly");
+    checkOptions(
+      options,
+      "revision",
+      "serializable",
+      "pageSize",
+      "limit",
+      "keysOnly",
+      "descending",
+    );
     return new PagedRange(this.#core, rangeOf(keys), options);
   }
 
@@ -61,11 +88,11 @@ export class Space implements KeySpace {
   }
 
   async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutResult> {
-    checkOptions(options, "lease", "ttl", "previous");
+    checkOptions(options, ...PUT_OPTIONS);
     let request = putRequest(key, value, options);
     if (options.ttl !== undefined) {
-      if (options.lease !== undefined) throw new TypeError("a key has a ttl or a lease, not both");
-      const { ID } = await this.#core.call(lease.grant, { TTL: ttlOf(options) }, options);
+      const TTL = wholeNumber(options.ttl, "ttl", 1);
+      const { ID } = await this.#core.call(lease.grant, { TTL }, options);
       request = { ...request, lease: ID };
     }
     const response = await this.#core.call(kv.put, request, options);
@@ -75,11 +102,22 @@ export class Space implements KeySpace {
   async putJson(
     key: Bytes,
     value: unknown,
-    { schema, ...options }: PutOptions & { readonly schema?: Schema } = {},
+    options: PutOptions & { readonly schema?: Schema } = {},
   ): Promise<PutResult> {
-    const text = JSON.stringify(value);
+    checkOptions(options, ...PUT_OPTIONS, "schema");
+    const { schema, ...rest } = options;
+    const text = jsonOf(value, "the value");
     if (schema) await readJson(bytesToText(bytesOf(key, "the key")), text, schema);
-    return this.put(key, text, options);
+    return this.put(key, text, rest);
+  }
+
+  async update(
+    key: Bytes,
+    change: Updater,
+    options: UpdateOptions = {},
+  ): Promise<Entry | undefined> {
+    checkOptions(options, "lease");
+    return update(this.#core, bytesOf(key, "the key"), callback(change, "the change"), options);
   }
 
   async delete(keys: Keys, options: DeleteOptions = {}): Promise<DeleteResult> {
@@ -89,7 +127,8 @@ export class Space implements KeySpace {
     return deleteResult(response, response.header!.revision);
   }
 
-  txn(): Txn {
+  txn(extra?: unknown): Txn {
+    checkNoMore(extra, "txn");
     return new TxnBuilder<[], []>(this.#core);
   }
 
@@ -101,6 +140,13 @@ export class Space implements KeySpace {
     return KeptLease.grant(this.#core, options);
   }
 
+  async timeToLive(
+    of: Pick<Lease, "id"> | bigint,
+    options?: CallOptions,
+  ): Promise<number | undefined> {
+    return timeToLive(this.#core, leaseIdOf(of), options);
+  }
+
   async session(options: LeaseOptions = {}): Promise<Session> {
     return sessionOf(this.#core, await KeptLease.grant(this.#core, options));
   }
@@ -108,6 +154,8 @@ export class Space implements KeySpace {
   lock(name: Bytes, options?: LeaseOptions): Promise<Lock> {
     return this.campaign(name, "", options);
   }
+
+  readonly withLock = withLockOf<LeaseOptions>((name, options) => this.lock(name, options));
 
   tryLock(name: Bytes, options: LeaseOptions = {}): Promise<Lock | undefined> {
     return acquire(this.#core, { name, value: "", waits: false }, options);
@@ -118,25 +166,19 @@ export class Space implements KeySpace {
   }
 
   async leader(name: Bytes, options: CallOptions = {}): Promise<Entry | undefined> {
+    checkOptions(options);
     return firstEntry(
       await read(this.#core, oldestOf(queueOf(bytesOf(name, "the name"))), options),
     );
   }
 
-  async *observe(name: Bytes, options: CallOptions = {}): AsyncGenerator<Entry | undefined, void> {
-    const { signal, close } = this.#core.lifetime(options.signal);
-    try {
-      const leaders = observeLeader(this.#core.rpc, bytesOf(name, "the name"), signal);
-      for await (const leader of leaders) yield firstEntry(leader);
-    } catch (error) {
-      if (!signal.aborted) throw this.#core.failure(error);
-    } finally {
-      await close();
-    }
-    options.signal?.throwIfAborted();
+  observe(name: Bytes, options: CallOptions = {}): AsyncIterable<Entry | undefined> {
+    checkNames(options, ["signal"]);
+    return observe(this.#core, bytesOf(name, "the name"), options.signal);
   }
 
-  namespace(prefix: Bytes): KeySpace {
+  namespace(prefix: Bytes, extra?: unknown): KeySpace {
+    checkNoMore(extra, "namespace");
     return new Space(this.#core.namespace(bytesOf(prefix, "the prefix")));
   }
 }

@@ -1,7 +1,9 @@
+import { equalBytes } from "../base/index.ts";
 import { kv } from "../client/index.ts";
 import type { api, Init } from "../proto/index.ts";
 import type { CallOptions } from "./api/keys.ts";
 import type { Comparison, Operation, Txn, TxnResult } from "./api/txn.ts";
+import { checkOptions } from "./arguments.ts";
 import type { Core } from "./core.ts";
 
 const READ_ONLY_TXN = { ...kv.txn, retry: "repeatable" } as const;
@@ -14,6 +16,8 @@ export interface Condition extends Comparison {
 /** What an `Operation` is inside. */
 export interface Step<Result = unknown> extends Operation<Result> {
   readonly request: Init<api.RequestOp>;
+  /** The namespace on which a nested transaction was begun. */
+  readonly prefix?: Uint8Array;
   /** `revision` is that of the whole transaction. */
   read(response: api.ResponseOp, revision: number): Result;
 }
@@ -50,6 +54,7 @@ export class TxnBuilder<S extends unknown[] = [], F extends unknown[] = []> impl
   }
 
   async commit(options: CallOptions = {}): Promise<TxnResult<S, F>> {
+    checkOptions(options);
     const { request } = this;
     const response = await this.#core.call(
       isReadOnly(request) ? READ_ONLY_TXN : kv.txn,
@@ -57,6 +62,10 @@ export class TxnBuilder<S extends unknown[] = [], F extends unknown[] = []> impl
       options,
     );
     return this.resultOf(response, response.header!.revision);
+  }
+
+  get prefix(): Uint8Array {
+    return this.#core.prefix;
   }
 
   get request(): Init<api.TxnRequest> {
@@ -79,9 +88,11 @@ export class TxnBuilder<S extends unknown[] = [], F extends unknown[] = []> impl
     more: readonly (Comparison | Operation<unknown>)[],
   ): Txn<A, B> {
     const [kind, maker] = part === "compare" ? ["comparison", "compare"] : ["operation", "op"];
-    if (more.some((each) => each?.kind !== kind)) {
+    if (more.some((each) => each?.kind !== kind || !("request" in each))) {
       throw new TypeError(`each ${kind} of a transaction must come from a function of "${maker}"`);
     }
+    if ((more as Step[]).some(({ prefix }) => prefix?.length && !equalBytes(prefix, this.prefix)))
+      throw new TypeError("a nested transaction cannot be of another namespace than the outer one");
     return new TxnBuilder(this.#core, { ...this.#parts, [part]: [...this.#parts[part], ...more] });
   }
 }

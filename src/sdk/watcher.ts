@@ -4,9 +4,10 @@ import { api, fail } from "../proto/index.ts";
 import { every } from "../timers/index.ts";
 import { CompactedError } from "./api/errors.ts";
 import type { Watcher, WatchEvent, WatchOptions } from "./api/watch.ts";
-import { type KeyRange, checkNames, oneOf } from "./arguments.ts";
+import { type KeyRange, checkNames, checkNoMore, oneOf } from "./arguments.ts";
 import type { Core, Lifetime } from "./core.ts";
 import { entryOf } from "./entry.ts";
+import { leavable } from "./leavable.ts";
 import { read } from "./range.ts";
 
 /** A quiet watch asks for its progress, so that it can resume behind compactions of other keys. */
@@ -35,11 +36,20 @@ export class ResumingWatcher implements Watcher {
     this.ready.catch(() => this.close());
   }
 
-  async *[Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void> {
-    for await (const events of this.revisions()) yield* events;
+  [Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void> {
+    return leavable(this.#events(), this.#life.close);
   }
 
-  async *revisions(): AsyncGenerator<WatchEvent[], void> {
+  revisions(extra?: unknown): AsyncGenerator<WatchEvent[], void> {
+    checkNoMore(extra, "revisions");
+    return leavable(this.#revisions(), this.#life.close);
+  }
+
+  async *#events(): AsyncGenerator<WatchEvent, void> {
+    for await (const events of this.#revisions()) yield* events;
+  }
+
+  async *#revisions(): AsyncGenerator<WatchEvent[], void> {
     if (this.#isRead) throw new TypeError("a watcher can be read by one loop only");
     this.#isRead = true;
     try {
@@ -70,7 +80,7 @@ export class ResumingWatcher implements Watcher {
     const timer = every(PROGRESS_MS, () => watch?.requestProgress()).unref();
     try {
       const startRevision = fromRevision ?? (await this.#now()) + 1;
-      const request = { ...this.#keys, startRevision, prevKv, filters: only && FILTERS[only] };
+      const request = { ...this.#keys, startRevision, prevKv, filters: only ? FILTERS[only] : [] };
       watch = new Watch(this.#core.rpc, request, { signal, endsAfterRestore: true });
       for await (const response of watch) {
         if (response.canceled) throw cancellation(response);
@@ -87,7 +97,7 @@ export class ResumingWatcher implements Watcher {
   async #now(): Promise<number> {
     const limits = { signal: this.#life.signal, timeoutMs: Infinity };
     const answer = read(this.#core, { key: this.#keys.key, countOnly: true }, limits);
-    this.#core.beforeWrites(answer);
+    this.#core.rpc.writes.holdFor(answer);
     return (await answer).header!.revision;
   }
 }

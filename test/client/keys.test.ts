@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
+import { getEventListeners, once } from "node:events";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import fc from "fast-check";
 import * as v from "valibot";
 import { z } from "zod";
+import { StatusError } from "../../src/client/index.ts";
 import {
   ClosedError,
   CompactedError,
@@ -11,11 +14,14 @@ import {
   InvalidArgumentError,
   op,
   QuordError,
+  register,
   ResourceExhaustedError,
   TimeoutError,
   UnavailableError,
+  type Updater,
   ValidationError,
 } from "../../src/sdk/index.ts";
+import { Space } from "../../src/sdk/space.ts";
 import { freePort } from "../lib/processes.ts";
 import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
 
@@ -78,6 +84,10 @@ test("a range in a namespace has the keys of the model, for any page size", asyn
         await list({ from: "", to: from }, { pageSize }),
         sorted.filter((each) => each.compare(from) < 0),
       );
+      assert.deepEqual(
+        await list({ prefix: "" }, { pageSize, descending: true, limit: 7 }),
+        sorted.toReversed().slice(0, 7),
+      );
       assert.equal(
         await space.count({ prefix: from }),
         keys.filter((each) => each.indexOf(from) === 0).length,
@@ -136,6 +146,132 @@ test("a watch sees the writes that follow it, and none before", async (t) => {
   );
   assert.deepEqual(seen, [["a 0 1", "b undefined 2"], ["a 1 undefined"]]);
   assert.equal((await take(deletes, 1))[0]!.revision, revision);
+});
+
+test("a watch sees its client's revoke, unlock, lock and deregistration", async (t) => {
+  const space = clientOf(t, member).namespace("own/");
+  const [lease, session] = [await space.lease(), await space.session()];
+  await space.put("k", "", { lease });
+  const lock = await session.lock("l");
+  const instance = await register(space, "api", "a:1");
+  const writes = [
+    () => lease.revoke(),
+    () => lock.release(),
+    () => session.lock("m"),
+    () => instance.close(),
+  ];
+  // The watch's first read is slow, as at a member that lags.
+  const { rpc } = Space.coreOf(space);
+  const call = rpc.call.bind(rpc);
+  rpc.call = async (method, ...rest) => {
+    if (method.path.endsWith("/Range")) await sleep(50);
+    return call(method, ...rest);
+  };
+  for (const write of writes) {
+    const watcher = space.watch({ prefix: "" });
+    await write();
+    await space.put("marker", "");
+    assert.notEqual((await take(watcher, 1))[0]!.key, "marker", String(write));
+  }
+});
+
+test("an iterator that is left ends its watch, before the first next and during one", async (t) => {
+  const client = clientOf(t, member);
+  const nowhere = clientOf(t, { endpoint: `127.0.0.1:${await freePort()}` });
+  const { signal } = new AbortController();
+  const done = { done: true, value: undefined };
+  for (const waits of [false, true]) {
+    const leaders = client.observe("quiet", { signal });
+    await leaders[Symbol.asyncIterator]().next();
+    const loops = [
+      leaders,
+      client.watch("quiet", { signal }),
+      client.watch("quiet", { signal }).revisions(),
+      nowhere.watch("k", { signal }),
+      nowhere.observe("k", { signal }),
+      nowhere.range("k"),
+    ];
+    for (const loop of loops) {
+      const iterator = loop[Symbol.asyncIterator]();
+      const pending = waits ? iterator.next() : done;
+      await client.get("quiet");
+      assert.deepEqual([await iterator.return!(), await pending], [done, done]);
+    }
+    assert.deepEqual(getEventListeners(signal, "abort"), []);
+  }
+  const events = client.watch("quiet")[Symbol.asyncIterator]();
+  void events.next();
+  await assert.rejects(events.throw!(new Error("left")), /left/);
+});
+
+const increment: Updater = (entry) => String(Number(entry?.text ?? 0) + 1);
+
+test("rival updates each apply once", async (t) => {
+  const client = clientOf(t, member, { timeoutMs: Infinity });
+  const entries = await Promise.all(
+    Array.from({ length: 30 }, () => client.update("n", increment)),
+  );
+  assert.equal(new Set(entries.map((entry) => entry!.text)).size, 30);
+  await assert.rejects(
+    client.update("n", () => Promise.reject(new Error("mine"))),
+    /mine/,
+  );
+  await assert.rejects(
+    client.update("n", () => new Promise(() => {}), { timeoutMs: 50 }),
+    TimeoutError,
+  );
+  const last = await client.update("n", () => undefined);
+  assert.deepEqual([last?.text, last?.version], ["30", 30]);
+});
+
+test("an update gets over a lost request, and does not apply twice after a lost answer", async (t) => {
+  const client = clientOf(t, member);
+  await client.put("lost", "0");
+  const { rpc } = Space.coreOf(client);
+  const call = rpc.call.bind(rpc);
+  const updateLosing = (part: "request" | "answer") =>
+    client.update("lost", (entry) => {
+      rpc.call = async (...args) => {
+        rpc.call = call;
+        if (part === "answer") await call(...args);
+        throw new StatusError(14, "connection reset");
+      };
+      return increment(entry);
+    });
+  assert.equal((await updateLosing("request"))?.text, "1");
+  await assert.rejects(updateLosing("answer"), { mayHaveApplied: true });
+  assert.equal((await client.get("lost"))?.text, "2");
+});
+
+test("a key keeps its lease on request, and the lease tells its time", async (t) => {
+  const client = clientOf(t, member);
+  const lease = await client.lease({ ttl: 600 });
+  await client.update("kept", increment, { lease });
+  await client.put("kept", "2", { keepLease: true });
+  await client
+    .txn()
+    .do(op.put("kept", "3", { keepLease: true }))
+    .commit();
+  assert.equal((await client.update("kept", increment))?.lease, lease.id);
+  assert.ok((await client.timeToLive(lease.id))! > 300);
+  await lease.revoke();
+  assert.equal(await lease.timeToLive(), undefined);
+  await assert.rejects(client.put("kept", "", { keepLease: true }), InvalidArgumentError);
+});
+
+test("withLock releases in every case, and tells of a lost lock", async (t) => {
+  const client = clientOf(t, member);
+  for (const locks of [client, await client.session()]) {
+    assert.equal(await locks.withLock("w", () => client.count({ prefix: "w/" })), 1);
+    await assert.rejects(
+      locks.withLock("w", () => Promise.reject(new Error("mine"))),
+      /mine/,
+    );
+    const losing = locks.withLock("w", ({ signal }) =>
+      Promise.all([once(signal, "abort"), client.delete({ prefix: "w/" })]),
+    );
+    await assert.rejects(losing, { name: "LockLostError" });
+  }
 });
 
 test("a watch resumes after a cut, and says so if its history was compacted meanwhile", async (t) => {

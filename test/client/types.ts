@@ -8,6 +8,7 @@ import {
   type DeleteResult,
   type Entry,
   op,
+  type PutOptions,
   type PutResult,
   type TxnResult,
   watchConfig,
@@ -72,3 +73,25 @@ await client.namespace("n/").close();
 config.value = { port: 1 };
 // @ts-expect-error Endpoints are required.
 connect({});
+// @ts-expect-error A prefix has no bound.
+await client.delete({ prefix: "log/", to: "log/2024" });
+// @ts-expect-error A key has one lease.
+await client.put("k", "1", { lease: 1n, ttl: 5 });
+// @ts-expect-error The same for JSON.
+await client.putJson("k", 1, { keepLease: true, ttl: 5 });
+// @ts-expect-error The same in a transaction.
+op.put("k", "1", { keepLease: true, lease: 1n });
+// @ts-expect-error A transaction grants no lease.
+op.put("k", "1", { ttl: 5 });
+// @ts-expect-error The option is misspelled.
+await client.put("k", "1", { previous: true, TTL: 5 });
+// @ts-expect-error A number is no value.
+await client.update("k", () => 1);
+
+declare const passedOn: PutOptions | undefined;
+await client.put("k", "1", passedOn);
+await client.putJson<number>("k", 1, { ...passedOn, schema: z.number() });
+await client.put("k", "1", passedOn ? { ttl: 5 } : { lease: 1n });
+op.put("k", "1", passedOn);
+export const generic = <O extends PutOptions>(options: O) => client.put("k", "1", options);
+typeOf(await client.withLock("l", async ({ token }) => token)).is<number>(true);

@@ -1,3 +1,4 @@
+import type { Auth, Members, Roles, Status, Users } from "./admin.ts";
 import type { Connection } from "./connection.ts";
 import type {
   Bytes,
@@ -11,6 +12,8 @@ import type {
   Range,
   RangeOptions,
   ReadOptions,
+  UpdateOptions,
+  Updater,
 } from "./keys.ts";
 import type { Lease, LeaseOptions, Locks, Session } from "./leases.ts";
 import type { Schema } from "./schema.ts";
@@ -19,6 +22,12 @@ import type { Watcher, WatchOptions } from "./watch.ts";
 
 /** Connections to a cluster. They keep the process alive until `close`. */
 export interface Client extends KeySpace, Connection, AsyncDisposable {
+  readonly members: Members;
+  readonly users: Users;
+  readonly roles: Roles;
+  readonly auth: Auth;
+  /** The state of the member that answers, also without a leader. */
+  status(options?: CallOptions): Promise<Status>;
   /** Removes the history of all keys before a revision. */
   compact(revision: number, options?: CallOptions): Promise<void>;
   /** Ends all watches, revokes all leases, locks and registrations, and disconnects. */
@@ -41,11 +50,18 @@ export interface KeySpace extends Locks<LeaseOptions> {
     value: NoInfer<T>,
     options?: PutOptions & { readonly schema?: Schema<unknown, T> },
   ): Promise<PutResult>;
+  /**
+   * Writes the result of `change` if the key has not changed meanwhile, and otherwise calls it
+   * again. At most one result is applied. Resolves with the entry after the write.
+   */
+  update(key: Bytes, change: Updater, options?: UpdateOptions): Promise<Entry | undefined>;
   delete(keys: Keys, options?: DeleteOptions): Promise<DeleteResult>;
   txn(): Txn;
   /** Begins at once, and sees every later write of this client. For writes of others await `ready`. */
   watch(keys: Keys, options?: WatchOptions): Watcher;
   lease(options?: LeaseOptions): Promise<Lease>;
+  /** Whole seconds until a lease expires, such as that of an entry. Undefined if it is gone. */
+  timeToLive(lease: Pick<Lease, "id"> | bigint, options?: CallOptions): Promise<number | undefined>;
   session(options?: LeaseOptions): Promise<Session>;
   /** The entry of an election's leader; undefined if nobody leads. */
   leader(name: Bytes, options?: CallOptions): Promise<Entry | undefined>;

@@ -51,6 +51,8 @@ export interface RangeOptions extends ReadOptions {
   readonly pageSize?: number | undefined;
   /** Entries in all. */
   readonly limit?: number | undefined;
+  /** Begins with the last key. Members may read the whole range for each page. */
+  readonly descending?: boolean | undefined;
   /** Leaves the values empty. */
   readonly keysOnly?: boolean | undefined;
 }
@@ -62,7 +64,15 @@ export interface Range extends AsyncIterable<Entry> {
   toArray(): Promise<Entry[]>;
 }
 
-export interface PutOptions extends CallOptions {
+export type PutOptions = PutFields & OneLease;
+
+/** `lease`, `ttl` and `keepLease` exclude each other. */
+export type OneLease =
+  | { readonly ttl?: undefined; readonly keepLease?: false | undefined }
+  | { readonly lease?: undefined; readonly keepLease?: false | undefined }
+  | { readonly lease?: undefined; readonly ttl?: undefined };
+
+export interface PutFields extends CallOptions {
   /** A lease, or its id. The key is deleted when the lease ends. */
   readonly lease?: { readonly id: bigint } | bigint | undefined;
   /** Seconds after which the key is deleted, by a new lease that nobody renews. */
@@ -71,6 +81,15 @@ export interface PutOptions extends CallOptions {
   readonly keepLease?: boolean | undefined;
   /** Asks for the entry that is replaced. */
   readonly previous?: boolean | undefined;
+}
+
+/** The new value for the present entry; undefined leaves the key as it is. It may run many times. */
+export type Updater = (entry: Entry | undefined) => Bytes | undefined | Promise<Bytes | undefined>;
+
+/** `timeoutMs` includes all conflicts, and the time of the updater. */
+export interface UpdateOptions extends CallOptions {
+  /** By default the key stays on its lease. */
+  readonly lease?: PutOptions["lease"];
 }
 
 export interface PutResult {

@@ -15,6 +15,8 @@ export interface Lease extends AsyncDisposable {
   readonly isAlive: boolean;
   /** Aborts with `LeaseLostError`, or with `ClosedError` if this program has ended the lease. */
   readonly signal: AbortSignal;
+  /** Asks the cluster for the whole seconds that are left. Undefined if the lease is gone. */
+  timeToLive(options?: CallOptions): Promise<number | undefined>;
   /** Deletes the lease and its keys. Never rejects, and waits at most 2 s for a member. */
   revoke(): Promise<void>;
 }
@@ -23,6 +25,8 @@ export interface Lease extends AsyncDisposable {
 export interface Locks<Options> {
   /** Waits for the lock, in the order of arrival. Without `timeoutMs` or `signal` it waits for ever. */
   lock(name: Bytes, options?: Options): Promise<Lock>;
+  /** Holds the lock while `work` runs. Rejects afterwards with `LockLostError` if it was lost. */
+  withLock<T>(name: Bytes, work: (lock: Lock) => T | Promise<T>, options?: Options): Promise<T>;
   /** Takes the lock only if it is free. */
   tryLock(name: Bytes, options?: Options): Promise<Lock | undefined>;
   /** Waits, like `lock`, until this candidate leads. Observers then see `value`. */

@@ -60,14 +60,18 @@ export interface Comparisons {
 export interface Operations {
   get(key: Bytes): Operation<Entry | undefined>;
   /** All entries at once, without pages. */
-  range(keys: Keys, options?: Pick<RangeOptions, "limit" | "keysOnly">): Operation<Entry[]>;
+  range(
+    keys: Keys,
+    options?: Pick<RangeOptions, "limit" | "keysOnly" | "descending">,
+  ): Operation<Entry[]>;
   count(keys: Keys): Operation<number>;
   put(
     key: Bytes,
     value: Bytes,
-    options?: Pick<PutOptions, "lease" | "previous">,
+    options?: Pick<PutOptions, "lease" | "keepLease" | "previous"> &
+      ({ readonly lease?: undefined } | { readonly keepLease?: false | undefined }),
   ): Operation<PutResult>;
   delete(keys: Keys, options?: Pick<DeleteOptions, "previous">): Operation<DeleteResult>;
-  /** A nested transaction. */
+  /** A nested transaction. Its keys are in the namespace of the outer one. */
   txn<S extends unknown[], F extends unknown[]>(txn: Txn<S, F>): Operation<TxnResult<S, F>>;
 }

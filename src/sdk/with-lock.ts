@@ -1,0 +1,21 @@
+import { CODE } from "../proto/index.ts";
+import { ClosedError, LockLostError } from "./api/errors.ts";
+import type { Locks } from "./api/leases.ts";
+import { callback } from "./arguments.ts";
+
+/** Makes `withLock` from the `lock` of a key space or a session. */
+export function withLockOf<Options>(take: Locks<Options>["lock"]): Locks<Options>["withLock"] {
+  return async (name, work, options) => {
+    callback(work, "the work");
+    const lock = await take(name, options);
+    try {
+      const result = await work(lock);
+      const { reason } = lock.signal;
+      if (lock.isHeld || reason instanceof ClosedError) return result;
+      // After a pause of the process, the clock shows the loss before the signal does.
+      throw reason ?? new LockLostError("the lease of the lock may have expired", CODE.aborted);
+    } finally {
+      await lock.release();
+    }
+  };
+}
