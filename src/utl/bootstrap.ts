@@ -3,7 +3,7 @@ import { EXIT, Exit } from "../cli/index.ts";
 import { type ClusterMember, parseUrlsMap } from "../cluster/index.ts";
 import { clusterId, memberId } from "../keys/index.ts";
 import { whyUrlsDiffer } from "../net/index.ts";
-import type { Utl } from "./utl.ts";
+import type { UtlLog } from "./utl.ts";
 
 export interface BootstrapOptions {
   readonly name: string;
@@ -24,7 +24,7 @@ export interface Founding {
 /**
  * Makes the members of a new cluster, after the checks that a starting server makes. Throws `Exit`.
  */
-export async function foundCluster(utl: Utl, options: BootstrapOptions): Promise<Founding> {
+export async function foundCluster(utl: UtlLog, options: BootstrapOptions): Promise<Founding> {
   const advertised = checkUrls(options.advertisedPeerUrls);
   const byName = new Map(
     [...parseUrlsMap(options.initialCluster)].map(([name, urls]) => [name, checkUrls(urls)]),
@@ -68,7 +68,7 @@ function checkUrls(urls: readonly string[]): string[] {
 
 /** The advertised URLs must be the listed ones, or lead to the same addresses. Throws `Exit`. */
 async function checkAdvertised(
-  utl: Utl,
+  utl: UtlLog,
   name: string,
   advertised: readonly string[],
   listed: readonly string[],

@@ -2,36 +2,17 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { open, readdir, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { errnoText, textToBytes } from "../base/index.ts";
-import type { Bucket, Db } from "../bolt/index.ts";
+import { errnoText } from "../base/index.ts";
 import { EXIT, Exit } from "../cli/index.ts";
-import { idToHex, memberToJson } from "../cluster/index.ts";
-import {
-  commitTo,
-  createWal,
-  makeDirectories,
-  nodeFileIo,
-  SnapshotFiles,
-  v2StoreJson,
-  withPages,
-} from "../disk/index.ts";
-import { readMain, revisionKey } from "../mvcc/index.ts";
-import {
-  CONF_CHANGE_TYPE,
-  EMPTY_CONF_STATE,
-  encodeConfChange,
-  ENTRY_TYPE,
-  type SnapshotMeta,
-} from "../proto/index.ts";
+import { makeDirectories, nodeFileIo } from "../disk/index.ts";
 import type { Founding } from "./bootstrap.ts";
 import { changeDatabase, exitOnFileError, syncPath } from "./database.ts";
+import { rewriteDatabase, writeLog } from "./new-cluster.ts";
 import type { Utl } from "./utl.ts";
 
 const SHA256_BYTES = 32;
 const SECTOR_BYTES = 512;
 const COPY_BYTES = 1024 * 1024;
-/** The term of the first entries of a log, which add the members. */
-const FIRST_TERM = 1;
 
 export interface RestoreOptions {
   readonly snapshotPath: string;
@@ -85,8 +66,11 @@ export async function restore(
     makeDirectories(snapDir, 0o700);
     const digest = await copyAndHash(utl, options.snapshotPath, join(snapDir, "db"), bytes);
     if (hasDigest && !options.skipHashCheck) await compareDigest(options, bytes, digest);
-    await rewriteDatabase(utl, options, join(snapDir, "db"), founding);
-    await writeLog(options.walDir, snapDir, founding);
+    await changeDatabase(utl, join(snapDir, "db"), (opened) =>
+      rewriteDatabase(utl, opened, founding, options.revisionBump),
+    );
+    makeDirectories(dirname(options.walDir), 0o700);
+    await writeLog({ directory: options.walDir, io: nodeFileIo }, snapDir, founding);
   } catch (error) {
     for (const path of [memberDir, options.walDir]) {
       // If removing fails, too, the first error is the one to report.
@@ -158,115 +142,4 @@ async function readTail(path: string, from: number): Promise<Buffer> {
   } finally {
     await file.close();
   }
-}
-
-/** Replaces the members in the database by those of the new cluster. */
-async function rewriteDatabase(
-  utl: Utl,
-  options: RestoreOptions,
-  path: string,
-  founding: Founding,
-): Promise<void> {
-  const { revisionBump } = options;
-  await changeDatabase(utl, path, async ({ file, db }) => {
-    utl.log("schema/membership.go:125", "Trimming membership information from the backend...");
-    await withPages(file, () => {
-      removeAll(db.bucket("members"));
-      removeAll(db.bucket("members_removed"));
-    });
-    if (revisionBump > 0) await withPages(file, () => bump(utl, db, revisionBump));
-    await withPages(file, () => {
-      storeMembers(utl, db, founding);
-      storePosition(db.bucket("meta"), founding.members.length);
-    });
-    await commitTo(file, db);
-  });
-}
-
-function removeAll(bucket: Bucket): void {
-  for (const key of keysOf(bucket)) bucket.delete(key);
-}
-
-function keysOf(bucket: Bucket): Uint8Array[] {
-  const keys: Uint8Array[] = [];
-  const cursor = bucket.cursor();
-  for (let found = cursor.first(); found; found = cursor.next()) keys.push(cursor.key.slice());
-  return keys;
-}
-
-/**
- * Raises the latest revision, so that clients never see it go back, and marks all below as
- * compacted.
- */
-function bump(utl: Utl, db: Db, amount: number): void {
-  const keys = db.bucket("key", { fillPercent: 0.9 });
-  const last = keys.cursor();
-  const latest = last.last() ? readMain(last.key) : 0;
-  const revision = latest + amount;
-  utl.log("snapshot/v3_snapshot.go:397", "bumping latest revision", {
-    "latest-revision": latest,
-    "bump-amount": amount,
-    "new-latest-revision": revision,
-  });
-  keys.put(revisionKey(revision, 0), new Uint8Array(0));
-  utl.log("snapshot/v3_snapshot.go:414", "marking revision compacted", { revision });
-  db.bucket("meta").put(textToBytes("scheduledCompactRev"), revisionKey(revision, 0));
-}
-
-function storeMembers(utl: Utl, db: Db, founding: Founding): void {
-  const bucket = db.bucket("members");
-  for (const member of founding.members) {
-    const id = idToHex(member.id);
-    bucket.put(textToBytes(id), textToBytes(memberToJson(member, { withId: true })));
-    utl.log("membership/cluster.go:408", "added member", {
-      "cluster-id": idToHex(founding.clusterId),
-      "local-member-id": "0",
-      "added-peer-id": id,
-      "added-peer-peer-urls": member.peerUrls,
-      "added-peer-is-learner": member.isLearner,
-    });
-  }
-}
-
-/** Marks the first entries of the new log, which add the members, as applied. */
-function storePosition(meta: Bucket, index: number): void {
-  meta.put(textToBytes("consistent_index"), uint64(index));
-  meta.put(textToBytes("term"), uint64(FIRST_TERM));
-}
-
-function uint64(value: number): Uint8Array {
-  const bytes = Buffer.alloc(8);
-  bytes.writeBigUInt64BE(BigInt(value));
-  return bytes;
-}
-
-/** Writes a log whose entries add the members, and a snapshot record behind these entries. */
-async function writeLog(walDir: string, snapDir: string, founding: Founding): Promise<void> {
-  const { members, self } = founding;
-  const commit = members.length;
-  const metadata = { nodeId: self.id, clusterId: founding.clusterId };
-  makeDirectories(dirname(walDir), 0o700);
-  const wal = await createWal({ directory: walDir, io: nodeFileIo }, metadata);
-  const entries = members.map((member, at) => ({
-    term: FIRST_TERM,
-    index: at + 1,
-    type: ENTRY_TYPE.confChange,
-    data: encodeConfChange({
-      id: 0n,
-      type: CONF_CHANGE_TYPE.addNode,
-      nodeId: member.id,
-      context: textToBytes(memberToJson(member, { withId: true })),
-    }),
-  }));
-  const hardState = { term: FIRST_TERM, vote: members[0]!.id, commit };
-  await wal.append({ hardState, entries, mustSync: true });
-  const meta: SnapshotMeta = {
-    index: commit,
-    term: FIRST_TERM,
-    confState: { ...EMPTY_CONF_STATE, voters: members.map((member) => member.id) },
-  };
-  const files = new SnapshotFiles({ directory: snapDir, io: nodeFileIo, kept: 0, warn: () => {} });
-  await files.save({ meta, data: v2StoreJson(members, "") });
-  await wal.saveSnapshot(meta);
-  await wal.close();
 }

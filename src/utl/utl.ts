@@ -25,6 +25,8 @@ export const globalFlags = {
   ),
 } as const;
 
+export type UtlLog = Pick<Utl, "log" | "warn">;
+
 /** The context of a command. */
 export class Utl {
   readonly flags: FlagValues<typeof globalFlags>;
