@@ -26,6 +26,7 @@ export {
   type Takeover,
 } from "./listener.ts";
 export { toNodeServer } from "./node-server.ts";
+export { setReading } from "./node-internals.ts";
 export { destroyAfter } from "./linger.ts";
 export { dialInProcess, listenInProcess } from "./in-process.ts";
 export { type Acceptor, Port } from "./port.ts";

@@ -1,6 +1,7 @@
 import type { TimePort } from "../member/index.ts";
 import { loopTime } from "../server/index.ts";
 import { after, type Timer } from "../timers/index.ts";
+import { Gate } from "./gate.ts";
 
 /**
  * Disk and links are in memory, so a request needs a number of turns of the event loop, however
@@ -21,6 +22,8 @@ interface Sleeper {
 
 /** The time of a member from its start until it is killed: real time, plus the pushes. */
 export class MemberClock implements TimePort {
+  /** Closed while the member is paused: its time goes on, but its work waits. */
+  readonly gate = new Gate();
   readonly #sleepers = new Set<Sleeper>();
   #pushedMs = 0;
   #isPushing = false;
@@ -40,7 +43,7 @@ export class MemberClock implements TimePort {
 
   soon(work: () => void): void {
     loopTime.soon(() => {
-      if (!this.#isStopped) work();
+      if (!this.#isStopped) this.gate.pass(work);
     });
   }
 
@@ -74,7 +77,7 @@ export class MemberClock implements TimePort {
   #schedule(sleeper: Sleeper): void {
     sleeper.timer = after(sleeper.until - this.now(), () => {
       this.#sleepers.delete(sleeper);
-      sleeper.wake();
+      this.gate.pass(sleeper.wake);
     });
   }
 }

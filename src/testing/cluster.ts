@@ -1,12 +1,16 @@
 import { inspect } from "node:util";
 import type { Member } from "../member/index.ts";
+import { crypto } from "../net/index.ts";
 import { sleep } from "../timers/index.ts";
+import { checkNone, refuse } from "./arguments.ts";
 import { settle } from "./clock.ts";
 import type { Instance } from "./instance.ts";
-import { LocalMember, type Surroundings } from "./member.ts";
+import { type Action, LocalMember, type Surroundings } from "./member.ts";
+import { Operator } from "./operator.ts";
 import { Settings } from "./settings.ts";
-import type { TestClock, TestCluster, TestOptions } from "./types.ts";
-import { wipe } from "./wipe.ts";
+import { checkRestoreOptions, pagesOf, restoreDisk, takeSnapshot } from "./snapshots.ts";
+import type { RestoreOptions, TestClock, TestCluster, TestMember, TestOptions } from "./types.ts";
+import { readUsers, type User } from "./users.ts";
 
 /** A wait fails after this many looks, which are at least a millisecond apart. */
 const LOOKS_MAX = 30_000;
@@ -16,6 +20,9 @@ const RENEWAL_LOOKS_MAX = 500;
 /** More than the longest TTL. Far larger times are too coarse as floating-point numbers. */
 const PUSH_MS_MAX = 1e13;
 
+/** Each revision of a catch-up is a write. */
+const CATCH_UP_REVISIONS_MAX = 100_000;
+
 /** The default `--heartbeat-interval`. */
 const TICK_MS = 100;
 
@@ -23,26 +30,32 @@ const TICK_MS = 100;
 export class LocalCluster implements TestCluster {
   readonly members: readonly LocalMember[];
   readonly clock: TestClock = { advance: (ms) => this.#inOrder(() => this.#advance(ms)) };
+  readonly #settings: Settings;
+  readonly #users: readonly User[];
+  /** The `--initial-cluster-token`, once a restore has changed it. */
+  #token: string | undefined;
   #last: Promise<unknown> = Promise.resolve();
   #closing: Promise<void> | undefined;
   #failure: Error | undefined;
 
-  private constructor(settings: Settings) {
+  private constructor(settings: Settings, users: readonly User[]) {
+    this.#settings = settings;
+    this.#users = users;
     const around: Surroundings = {
       settings,
       network: new Map(),
-      kill: (member) => this.#inOrder(() => kill([member])),
-      restart: (member) => this.#inOrder(() => this.#restart([member])),
+      act: (action, member, given) => this.#act(action, () => [member], given),
       onFatal: (error) => (this.#failure ??= error),
     };
     this.members = settings.names.map((name) => new LocalMember(name, around));
   }
 
   static async start(size: number, options: TestOptions): Promise<LocalCluster> {
-    const cluster = new LocalCluster(new Settings(size, options));
+    const cluster = new LocalCluster(new Settings(size, options), await readUsers(options.users));
     try {
       for (const member of cluster.members) await member.listen();
       await cluster.#start(cluster.members);
+      if (cluster.#users.length > 0) await cluster.#change((root) => root.addUsers(cluster.#users));
       return cluster;
     } catch (error) {
       await cluster.close();
@@ -61,23 +74,75 @@ export class LocalCluster implements TestCluster {
     });
   }
 
-  kill(): Promise<void> {
-    return this.#inOrder(() => kill(this.members));
+  kill(...given: unknown[]): Promise<void> {
+    return this.#act("kill", () => this.#remaining, given);
   }
 
-  restart(): Promise<void> {
-    return this.#inOrder(() => this.#restart(this.#remaining));
+  restart(...given: unknown[]): Promise<void> {
+    return this.#act("restart", () => this.#remaining, given);
+  }
+
+  pause(...given: unknown[]): Promise<void> {
+    return this.#act("pause", () => this.#remaining, given);
+  }
+
+  resume(...given: unknown[]): Promise<void> {
+    return this.#act("resume", () => this.#remaining, given);
+  }
+
+  async partition(...groups: (readonly TestMember[])[]): Promise<void> {
+    const sides = sidesOf(this.members, groups);
+    return this.#inOrder(() => {
+      for (const [i, member] of this.members.entries()) member.side = sides[i]!;
+      return settle();
+    });
+  }
+
+  heal(...given: unknown[]): Promise<void> {
+    return this.#inOrder(() => {
+      checkNone("heal", given);
+      this.#join();
+      return this.#ready();
+    });
+  }
+
+  fillDatabase(...given: unknown[]): Promise<void> {
+    return this.#inOrder(() => {
+      checkNone("fillDatabase", given);
+      return this.#change((root) => root.fillDatabase());
+    });
+  }
+
+  freeDatabase(...given: unknown[]): Promise<void> {
+    return this.#inOrder(() => {
+      checkNone("freeDatabase", given);
+      return this.#change((root) => root.freeDatabase());
+    });
+  }
+
+  snapshot(...given: unknown[]): Promise<Uint8Array> {
+    return this.#inOrder(async () => {
+      checkNone("snapshot", given);
+      return this.#finish("the snapshot is taken", takeSnapshot(await this.#leader()));
+    });
+  }
+
+  async restore(snapshot: Uint8Array, options: RestoreOptions = {}): Promise<void> {
+    const pages = pagesOf(snapshot);
+    checkRestoreOptions(options);
+    return this.#inOrder(() => this.#restore(pages, options));
   }
 
   reset(): Promise<void> {
     return this.#inOrder(async () => {
+      this.#join();
+      for (const member of this.members) member.thaw();
       await this.#start(this.#remaining.filter(({ isRunning }) => !isRunning));
-      const leader = await this.#leader();
-      // If the leader fails, `wipe` never settles, but the second wait reports the failure.
-      let isOver = false;
-      const wiping = wipe(leader).finally(() => (isOver = true));
-      await Promise.all([wiping, this.#until("the store is empty", () => isOver)]);
-      await this.#spread(leader);
+      await this.#change(async (root) => {
+        await root.wipe();
+        await root.addUsers(this.#users);
+      });
+      await this.#renewLeases();
     });
   }
 
@@ -97,13 +162,21 @@ export class LocalCluster implements TestCluster {
     return this.members.flatMap(({ instance }) => instance ?? []);
   }
 
+  /** The largest group of members that run, are not paused, and reach each other. */
+  get #connected(): Instance[] {
+    const awake = this.members.filter(({ isRunning, isPaused }) => isRunning && !isPaused);
+    const groups = [...Map.groupBy(awake, ({ side }) => side).values()];
+    const [largest = []] = groups.toSorted((a, b) => b.length - a.length);
+    return largest.map(({ instance }) => instance!);
+  }
+
   /** The members that no client has removed from the cluster. */
   get #remaining(): LocalMember[] {
     return this.members.filter(({ isRemoved }) => !isRemoved);
   }
 
   get #hasMajority(): boolean {
-    return this.#running.length > this.#remaining.length / 2;
+    return this.#connected.length > this.#remaining.length / 2;
   }
 
   #inOrder<T>(operation: () => Promise<T>): Promise<T> {
@@ -113,25 +186,80 @@ export class LocalCluster implements TestCluster {
     return result;
   }
 
-  async #restart(members: readonly LocalMember[]): Promise<void> {
-    await kill(members);
-    await this.#start(members);
+  #act(action: Action, choose: () => LocalMember[], given: unknown[]): Promise<void> {
+    return this.#inOrder(async () => {
+      checkNone(action, given);
+      const members = choose();
+      switch (action) {
+        case "kill":
+          return kill(members);
+        case "restart":
+          await kill(members);
+          return this.#start(members);
+        case "pause":
+          await Promise.all(members.map((member) => member.freeze()));
+          return;
+        case "resume":
+          for (const member of members) member.thaw();
+          return this.#ready();
+      }
+    });
+  }
+
+  #join(): void {
+    for (const member of this.members) member.side = 0;
   }
 
   async #start(members: readonly LocalMember[]): Promise<void> {
     for (const member of members) await member.start();
+    await this.#ready();
+  }
+
+  async #ready(): Promise<void> {
     if (!this.#hasMajority) return;
-    await this.#leader();
-    await this.#until("the members serve", () => this.#running.every((one) => one.isServing));
+    const leader = await this.#leader();
+    await this.#until("the members serve", () => this.#connected.every((one) => one.isServing));
+    await this.#replicated(leader);
+  }
+
+  async #restore(pages: Uint8Array, options: RestoreOptions): Promise<void> {
+    const { members } = this;
+    const { bumpRevision = 0, newClusterId, catchUp } = options;
+    const highest = (): number => Math.max(...members.map(({ revision }) => revision));
+    const token = newClusterId ? crypto().randomUUID() : this.#token;
+    // The disks come first, so that a refusal leaves the cluster as it is.
+    const flags = members.map(({ name }) => this.#settings.bootstrapOf(name, token));
+    const restored = await Promise.all(flags.map((each) => restoreDisk(pages, each, bumpRevision)));
+    if (catchUp && highest() - restored[0]!.revision > CATCH_UP_REVISIONS_MAX) {
+      throw new RangeError(`catchUp makes up for at most ${CATCH_UP_REVISIONS_MAX} revisions`);
+    }
+    await kill(members);
+    const lost = highest();
+    this.#token = token;
+    this.#join();
+    for (const [i, member] of members.entries()) member.replaceDisk(restored[i]!.disk);
+    for (const { port } of members) port.hold();
+    try {
+      await this.#start(members);
+      if (catchUp) await this.#change((root) => root.catchUp(lost));
+    } finally {
+      for (const { port } of members) port.resume();
+    }
+  }
+
+  async #change(change: (root: Operator) => Promise<void>): Promise<void> {
+    const leader = await this.#leader();
+    await this.#finish("the change is applied", change(new Operator(leader)));
+    await this.#replicated(leader);
   }
 
   #leader(): Promise<Member> {
     return this.#until("a leader is elected", async () => {
       if (!this.#hasMajority) {
-        const counts = `${this.#running.length} of ${this.#remaining.length}`;
-        throw new Error(`there is no leader: only ${counts} members are running`);
+        const counts = `${this.#connected.length} of ${this.#remaining.length}`;
+        throw new Error(`there is no leader: only ${counts} members are running and connected`);
       }
-      const members = this.#running.map(({ member }) => member);
+      const members = this.#connected.map(({ member }) => member);
       const leader = members.find(({ leadership }) => leadership.isEstablished);
       if (leader !== undefined)
         return members.every((one) => one.leader === leader.leader) && leader;
@@ -158,30 +286,37 @@ export class LocalCluster implements TestCluster {
       leader.leaseExpiry.check();
       return !leases.some((one) => lessor.isExpired(one, now) && lessor.get(one.id) === one);
     });
-    await this.#spread(leader);
+    await this.#replicated(leader);
+    await this.#renewLeases();
   }
 
   async #push(ms: number): Promise<void> {
     await Promise.all(this.#running.map(({ clock }) => clock.push(ms)));
   }
 
-  /** Brings the changes that the leader has applied to the other members and to the clients. */
-  async #spread({ state: { appliedIndex } }: Member): Promise<void> {
-    // Clients that have given a lease up because of these changes end their streams meanwhile.
-    await settle();
+  /** Waits until the connected members have applied as much as the leader has now. */
+  async #replicated({ state: { appliedIndex } }: Member): Promise<void> {
     await this.#until("the members have caught up", () =>
-      this.#running.every(({ member }) => member.state.appliedIndex >= appliedIndex),
+      this.#connected.every(({ member }) => member.state.appliedIndex >= appliedIndex),
     );
-    await this.#renewLeases();
   }
 
   /** Breaks the keep-alive streams. Clients then renew their leases at once, or learn of the loss. */
   async #renewLeases(): Promise<void> {
-    const running = this.#running;
+    // Clients that have given a lease up because of the last changes end their streams meanwhile.
+    await settle();
+    const running = this.#connected;
     const opened = (): number => running.reduce((sum, one) => sum + one.keepAlivesOpened, 0);
     const expected = running.reduce((sum, one) => sum + one.endKeepAlives(), opened());
     for (let looks = 0; looks < RENEWAL_LOOKS_MAX && opened() < expected; looks++) await sleep(1);
     await settle();
+  }
+
+  /** The work of a member that fails never settles, so a second wait reports the failure. */
+  async #finish<T>(what: string, work: Promise<T>): Promise<T> {
+    let isOver = false;
+    await Promise.all([work.finally(() => (isOver = true)), this.#until(what, () => isOver)]);
+    return work;
   }
 
   /** Resolves to the first result of `look` that is not false. */
@@ -194,6 +329,19 @@ export class LocalCluster implements TestCluster {
     }
     throw new Error(`the test server gave up waiting until ${what}`);
   }
+}
+
+/** The side of each member: 0 if it is in no group. Throws a TypeError for wrong groups. */
+function sidesOf(members: readonly TestMember[], groups: (readonly TestMember[])[]): number[] {
+  for (const group of groups) {
+    if (Array.isArray(group) && group.every((one) => members.includes(one))) continue;
+    refuse("a group", "an array of members of this cluster", group);
+  }
+  const twice = groups.flat().find((one, i, all) => all.indexOf(one) < i);
+  if (twice !== undefined) throw new TypeError(`the partition names ${twice.name} twice`);
+  const sides = members.map((one) => groups.findIndex((group) => group.includes(one)) + 1);
+  if (new Set(sides).size < 2) throw new TypeError("a partition needs members on two sides");
+  return sides;
 }
 
 /** Resolves when the other members, and clients in this process, have noticed the kill. */

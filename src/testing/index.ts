@@ -21,4 +21,12 @@ export function cluster(size: number = 3, options: TestOptions = {}): Promise<Te
   return LocalCluster.start(size, options);
 }
 
-export type { TestOptions, TestServer, TestClock, TestCluster, TestMember } from "./types.ts";
+export type {
+  TestOptions,
+  TestUser,
+  TestServer,
+  RestoreOptions,
+  TestClock,
+  TestCluster,
+  TestMember,
+} from "./types.ts";

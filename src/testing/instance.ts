@@ -18,12 +18,8 @@ import {
   prepareClientTls,
 } from "../server/index.ts";
 import { MemberClock } from "./clock.ts";
-import { DIR } from "./disk.ts";
+import { DIR, PAGE_GROWTH_BYTES, SEGMENT_BYTES } from "./disk.ts";
 import { MemoryLinks, type Network } from "./links.ts";
-
-/** Far less than on a disk, so that a new member has little memory to fill. */
-const SEGMENT_BYTES = 256 * 1024;
-const PAGE_GROWTH_BYTES = 1024 * 1024;
 
 const KEEP_ALIVE = "/etcdserverpb.Lease/LeaseKeepAlive";
 
@@ -35,6 +31,8 @@ export interface InstanceOptions {
   readonly disk: FileIo;
   readonly port: Acceptor;
   readonly network: Network;
+  /** The side of a partition that the member is on. */
+  readonly side: () => number;
   /** The cluster has removed the member. The caller must kill it. */
   readonly onRemoved: () => void;
   /** The member cannot go on. The caller must kill it. */
@@ -90,6 +88,15 @@ export class Instance {
     return open.length;
   }
 
+  pause(): void {
+    this.clock.gate.close();
+    this.#links?.failUnanswered();
+  }
+
+  resume(): void {
+    this.clock.gate.open();
+  }
+
   kill(): void {
     this.clock.stop();
     void this.#links?.stop();
@@ -103,7 +110,7 @@ export class Instance {
   }
 
   #open(): Promise<KvServer> {
-    const { config, logger, disk, network, onRemoved, onFatal } = this.#options;
+    const { config, logger, disk, network, side, onRemoved, onFatal } = this.#options;
     const time = this.clock;
     const host: Host = {
       ...machine(),
@@ -122,7 +129,8 @@ export class Instance {
         memory: this.#memory,
         credentials: { tokens, passwords: inlinePasswords(config.auth.bcryptCost) },
         flush: () => this.#front?.grpc.flushAll(),
-        connect: (inbox) => (this.#links = new MemoryLinks(inbox, { network, time, onRemoved })),
+        connect: (inbox) =>
+          (this.#links = new MemoryLinks(inbox, { network, side, time, onRemoved })),
         onRemoved,
         onFatal,
       },

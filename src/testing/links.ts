@@ -6,21 +6,26 @@ import type {
   PeerReply,
   PeerVersion,
   SnapshotImage,
-  TimePort,
 } from "../member/index.ts";
 import { type Message, Reader, readRaftMessage, Writer, writeRaftMessage } from "../proto/index.ts";
+import type { MemberClock } from "./clock.ts";
 
 /** The links of the running members of one cluster, by member id. */
 export type Network = Map<bigint, MemoryLinks>;
 
 interface LinksOptions {
   readonly network: Network;
-  readonly time: TimePort;
+  /** Members reach each other if they are on the same side. */
+  readonly side: () => number;
+  readonly time: MemberClock;
   /** Called when another member says that this one was removed from the cluster. */
   readonly onRemoved: () => void;
 }
 
-const UNREACHED = { kind: "unreached", reason: "the member is not running" } as const;
+const UNREACHED = { kind: "unreached", reason: "the member cannot be reached" } as const;
+
+/** So many messages wait for a paused member. Further ones are dropped, and raft sends again. */
+const WAITING_MAX = 4096;
 
 /** Connects a member with the others in this process. Each message takes a turn of the loop. */
 export class MemoryLinks implements NetworkPort {
@@ -43,10 +48,16 @@ export class MemoryLinks implements NetworkPort {
     const { network } = this.#options;
     const { memberId } = this.#inbox.ids;
     network.delete(memberId);
-    for (const fail of this.#unanswered) fail();
-    for (const peer of network.values()) {
-      peer.#options.time.soon(() => peer.#inbox.reportGone(memberId));
+    this.failUnanswered();
+    for (const id of network.keys()) {
+      const peer = this.#reach(id);
+      if (peer !== undefined) peer.#options.time.soon(() => peer.#inbox.reportGone(memberId));
     }
+  }
+
+  /** Requests between members have no time limit here, so they must not wait for a silent one. */
+  failUnanswered(): void {
+    for (const fail of this.#unanswered) fail();
   }
 
   // Members find each other by id, so their URLs do not matter.
@@ -55,19 +66,13 @@ export class MemoryLinks implements NetworkPort {
 
   /** A link counts as old from the start: members could not be changed in its first 5 seconds. */
   activeSince(id: bigint): number | undefined {
-    const isPeer = id !== this.#inbox.ids.memberId && this.#options.network.has(id);
+    const isPeer = id !== this.#inbox.ids.memberId && this.#reach(id) !== undefined;
     return isPeer ? Number.NEGATIVE_INFINITY : undefined;
   }
 
   send(messages: readonly Message[]): void {
-    const { network, time, onRemoved } = this.#options;
     for (const message of messages.map(copyOf)) {
-      time.soon(() => {
-        const peer = network.get(message.to);
-        if (peer === undefined) this.#inbox.reportUnreachable(message.to);
-        else if (peer.#inbox.isRemoved(this.#inbox.ids.memberId)) onRemoved();
-        else peer.#inbox.receive(message);
-      });
+      this.#options.time.soon(() => this.#deliver(message));
     }
   }
 
@@ -99,13 +104,27 @@ export class MemoryLinks implements NetworkPort {
     return this.#ask(peer, async (inbox) => ({ kind: "value", value: inbox.version() }));
   }
 
+  #reach(id: bigint): MemoryLinks | undefined {
+    const peer = this.#options.network.get(id);
+    return peer !== undefined && peer.#options.side() === this.#options.side() ? peer : undefined;
+  }
+
+  #deliver(message: Message): void {
+    const peer = this.#reach(message.to);
+    if (peer === undefined || peer.#options.time.gate.size >= WAITING_MAX) {
+      return this.#inbox.reportUnreachable(message.to);
+    }
+    if (peer.#inbox.isRemoved(this.#inbox.ids.memberId)) return this.#options.onRemoved();
+    peer.#options.time.gate.pass(() => peer.#inbox.receive(message));
+  }
+
   async #ask<T>(
     id: bigint,
     ask: (inbox: PeerInbox) => Promise<PeerReply<T>>,
   ): Promise<PeerReply<T>> {
     await this.#options.time.nextTurn();
-    const peer = this.#options.network.get(id);
-    if (peer === undefined) return UNREACHED;
+    const peer = this.#reach(id);
+    if (peer === undefined || peer.#options.time.gate.isClosed) return UNREACHED;
     const { promise, resolve } = Promise.withResolvers<PeerReply<T>>();
     const fail = (): void => resolve(UNREACHED);
     peer.#unanswered.add(fail);

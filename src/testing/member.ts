@@ -1,3 +1,4 @@
+import { settle } from "./clock.ts";
 import { MemoryDisk } from "./disk.ts";
 import { Instance } from "./instance.ts";
 import type { Network } from "./links.ts";
@@ -5,12 +6,14 @@ import { ReservedPort } from "./port.ts";
 import type { Settings } from "./settings.ts";
 import type { TestMember } from "./types.ts";
 
+export type Action = "kill" | "restart" | "pause" | "resume";
+
 /** The things that a member needs of its cluster. */
 export interface Surroundings {
   readonly settings: Settings;
   readonly network: Network;
-  readonly kill: (member: LocalMember) => Promise<void>;
-  readonly restart: (member: LocalMember) => Promise<void>;
+  /** `given`: the arguments of the call, which are refused. */
+  readonly act: (action: Action, member: LocalMember, given: unknown[]) => Promise<void>;
   readonly onFatal: (error: Error) => void;
 }
 
@@ -20,8 +23,11 @@ export class LocalMember implements TestMember {
   id = 0n;
   /** A client has removed the member from the cluster. It cannot start again. */
   isRemoved = false;
+  /** The side of a partition that the member is on. */
+  side = 0;
+  readonly port = new ReservedPort();
   readonly #around: Surroundings;
-  readonly #port = new ReservedPort();
+  #revisionAtStop = 0;
   #disk: MemoryDisk | undefined;
   #instance: Instance | undefined;
 
@@ -31,7 +37,7 @@ export class LocalMember implements TestMember {
   }
 
   get endpoint(): string {
-    return this.#port.endpoint;
+    return this.port.endpoint;
   }
 
   get instance(): Instance | undefined {
@@ -42,28 +48,45 @@ export class LocalMember implements TestMember {
     return this.#instance !== undefined;
   }
 
-  kill(): Promise<void> {
-    return this.#around.kill(this);
+  get isPaused(): boolean {
+    return this.#instance?.clock.gate.isClosed ?? false;
   }
 
-  restart(): Promise<void> {
-    return this.#around.restart(this);
+  get revision(): number {
+    return this.#instance?.member.state.store.currentRevision ?? this.#revisionAtStop;
+  }
+
+  kill(...given: unknown[]): Promise<void> {
+    return this.#around.act("kill", this, given);
+  }
+
+  restart(...given: unknown[]): Promise<void> {
+    return this.#around.act("restart", this, given);
+  }
+
+  pause(...given: unknown[]): Promise<void> {
+    return this.#around.act("pause", this, given);
+  }
+
+  resume(...given: unknown[]): Promise<void> {
+    return this.#around.act("resume", this, given);
   }
 
   listen(): Promise<void> {
     const { settings } = this.#around;
-    return this.#port.open(settings.portOf(this.name), settings.scheme);
+    return this.port.open(settings.portOf(this.name), settings.scheme);
   }
 
   async start(): Promise<void> {
     if (this.isRemoved) throw new Error(`${this.name} was removed from the cluster`);
     const { settings, network, onFatal } = this.#around;
     const instance = new Instance({
-      config: settings.configOf(this.name, this.#port),
+      config: settings.configOf(this.name, this.port),
       logger: settings.logger.named(this.name),
       disk: (this.#disk ??= new MemoryDisk()),
-      port: this.#port,
+      port: this.port,
       network,
+      side: () => this.side,
       onRemoved: () => {
         this.isRemoved = true;
         this.stop();
@@ -81,14 +104,39 @@ export class LocalMember implements TestMember {
     this.id = instance.member.ids.memberId;
   }
 
+  async freeze(): Promise<void> {
+    if (!this.isRunning) return;
+    this.port.hold();
+    // A TLS handshake that is under way would turn the reading of its connection on again.
+    await settle();
+    this.port.freeze();
+    this.#instance?.pause();
+    // Bytes that the member has sent before reach their clients.
+    await settle();
+  }
+
+  thaw(): void {
+    this.#instance?.resume();
+    this.port.resume();
+  }
+
   stop(): void {
+    this.#revisionAtStop = this.revision;
     this.#instance?.kill();
     this.#instance = undefined;
+    // The port is closed now, and so it refuses the connections that have waited.
+    this.port.resume();
+  }
+
+  /** Gives a stopped member the files of a restore, with which a removed member is back. */
+  replaceDisk(disk: MemoryDisk): void {
+    this.#disk = disk;
+    this.isRemoved = false;
   }
 
   close(): void {
     this.stop();
-    this.#port.release();
+    this.port.release();
     this.#disk = undefined;
   }
 }

@@ -1,9 +1,12 @@
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
+import { Gate } from "./gate.ts";
 
 /** One end of a connection in memory. As with a socket, bytes arrive in a later turn. */
-class PipeEnd extends Duplex {
+export class PipeEnd extends Duplex {
   other!: PipeEnd;
+  /** Holds the input back. The other end waits with its next write meanwhile. */
+  readonly gate = new Gate();
   /** Completes the write of the other end, which waits while this end has too much unread. */
   #onRoom: (() => void) | undefined;
 
@@ -20,10 +23,11 @@ class PipeEnd extends Duplex {
   override _writev(chunks: { chunk: Buffer }[], done: () => void): void {
     // This makes a copy, because the writer reuses its buffers.
     const bytes = Buffer.concat(chunks.map(({ chunk }) => chunk));
-    setImmediate(() => {
+    const deliver = (): void => {
       if (this.other.push(bytes)) done();
       else this.other.#onRoom = done;
-    });
+    };
+    setImmediate(() => this.other.gate.pass(deliver));
   }
 
   override _final(done: () => void): void {

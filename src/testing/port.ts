@@ -1,6 +1,16 @@
 import type { Socket } from "node:net";
-import { type Acceptor, crypto, listenInProcess, parseAddress, Port } from "../net/index.ts";
-import { socketPair } from "./pipe.ts";
+import {
+  type Acceptor,
+  crypto,
+  listenInProcess,
+  parseAddress,
+  Port,
+  setReading,
+} from "../net/index.ts";
+import { PipeEnd, socketPair } from "./pipe.ts";
+
+/** So many connections wait for a member. Further ones are closed. */
+const WAITING_MAX = 1024;
 
 /**
  * The address of a member, which outlasts kills and restarts. If a killed member freed its port, a
@@ -12,13 +22,17 @@ export class ReservedPort implements Acceptor {
   endpoint = "";
   /** Frees the address. */
   release = (): void => {};
+  readonly #served = new Set<Socket>();
+  /** The connections since `hold`. */
+  #waiting: Set<Socket> | undefined;
+  #isFrozen = false;
   #serve = refuse;
 
   /** `port`: 0 for a free one, false for none. Rejects if the port is in use. */
   async open(port: number | false, scheme: string): Promise<void> {
     if (port === false) return this.#openInProcess();
     const tcp = await Port.open(parseAddress(`http://127.0.0.1:${port}`));
-    tcp.serve((socket) => this.#serve(socket));
+    tcp.serve((socket) => this.#accept(socket));
     this.number = tcp.number;
     this.endpoint = `${scheme}://127.0.0.1:${tcp.number}`;
     this.release = () => tcp.close();
@@ -33,15 +47,62 @@ export class ReservedPort implements Acceptor {
     this.#serve = refuse;
   }
 
+  /** Lets new connections wait until `resume`. */
+  hold(): void {
+    this.#waiting ??= new Set();
+  }
+
+  /** Stops the bytes of the open connections until `resume`. */
+  freeze(): void {
+    this.#setFrozen({ isFrozen: true });
+  }
+
+  resume(): void {
+    this.#setFrozen({ isFrozen: false });
+    const waiting = this.#waiting ?? [];
+    this.#waiting = undefined;
+    for (const socket of waiting) if (!socket.destroyed) this.#accept(socket);
+  }
+
+  #setFrozen({ isFrozen }: { readonly isFrozen: boolean }): void {
+    if (isFrozen === this.#isFrozen) return;
+    this.#isFrozen = isFrozen;
+    for (const socket of this.#served) {
+      if (!socket.destroyed) (isFrozen ? freeze : thaw)(socket);
+    }
+  }
+
+  #accept(socket: Socket): void {
+    if (this.#waiting?.size === WAITING_MAX) return refuse(socket);
+    const sockets = this.#waiting ?? this.#served;
+    sockets.add(socket.on("close", () => sockets.delete(socket)));
+    if (this.#waiting === undefined) this.#serve(socket);
+    // Without a listener, an error of one connection would end the process.
+    else socket.on("error", () => socket.destroy());
+  }
+
   #openInProcess(): void {
     const name = crypto().randomUUID();
     this.endpoint = `memory://${name}`;
     this.release = listenInProcess(name, () => {
       const [client, server] = socketPair();
-      this.#serve(server);
+      this.#accept(server);
       return client;
     });
   }
+}
+
+/** `socket.pause` would not do: the server undoes it, and TLS reads past it. */
+function freeze(socket: Socket): void {
+  socket.cork();
+  if (socket instanceof PipeEnd) socket.gate.close();
+  else setReading(socket, { isReading: false });
+}
+
+function thaw(socket: Socket): void {
+  socket.uncork();
+  if (socket instanceof PipeEnd) socket.gate.open();
+  else setReading(socket, { isReading: true });
 }
 
 function refuse(socket: Socket): void {

@@ -1,8 +1,10 @@
-import { inspect } from "node:util";
 import { LOG_LEVELS, Logger } from "../observe/index.ts";
 import { type Config, makeConfig, parseFlags } from "../server/index.ts";
+import type { BootstrapOptions } from "../utl/index.ts";
+import { checkOptions, checkRange, checkStrings, refuse } from "./arguments.ts";
 import type { ReservedPort } from "./port.ts";
 import type { TestOptions } from "./types.ts";
+import { BCRYPT_COST } from "./users.ts";
 
 const MEMBERS_MAX = 9;
 const PORT_MAX = 65_535;
@@ -20,11 +22,9 @@ export class Settings {
   readonly #flags: readonly string[];
 
   /** Throws an error that names the wrong option. */
-  constructor(size: number, { port = 0, flags = [], log, ...others }: TestOptions) {
-    const [unknown] = Object.keys(others);
-    if (unknown !== undefined) {
-      throw new TypeError(`unknown option "${unknown}": a test server takes port, flags and log`);
-    }
+  constructor(size: number, options: TestOptions) {
+    checkOptions("a test server", options, ["port", "flags", "log", "users"]);
+    const { port = 0, flags = [], log } = options;
     checkRange("the size of a cluster", size, 1, MEMBERS_MAX);
     if (port !== false) checkRange("port", port, 0, PORT_MAX + 1 - size);
     const values = readFlags(flags);
@@ -49,26 +49,33 @@ export class Settings {
       `--listen-client-urls=${url}`,
       `--advertise-client-urls=${url}`,
       `--initial-advertise-peer-urls=${peerUrl(name)}`,
-      `--initial-cluster=${this.names.map((each) => `${each}=${peerUrl(each)}`).join()}`,
-      "--bcrypt-cost=4",
+      `--initial-cluster=${this.#initialCluster}`,
+      `--bcrypt-cost=${BCRYPT_COST}`,
     ];
     const config = makeConfig(parseFlags([...own, ...this.#flags], {}));
     return { ...config, advertiseClientUrls: [endpoint] };
+  }
+
+  /** The flags of a restore. The ids of the members and of the cluster follow from `token`. */
+  bootstrapOf(name: string, token = "etcd-cluster"): BootstrapOptions {
+    return {
+      name,
+      token,
+      initialCluster: this.#initialCluster,
+      advertisedPeerUrls: [peerUrl(name)],
+    };
+  }
+
+  get #initialCluster(): string {
+    return this.names.map((name) => `${name}=${peerUrl(name)}`).join();
   }
 }
 
 /** The id of a member is a hash of this URL. Nothing connects to it. */
 const peerUrl = (name: string): string => `http://${name}.invalid:2380`;
 
-function checkRange(what: string, value: number, min: number, max: number): void {
-  if (Number.isInteger(value) && value >= min && value <= max) return;
-  throw new RangeError(`${what} must be an integer from ${min} to ${max}, not ${inspect(value)}`);
-}
-
 function readFlags(flags: readonly string[]): ReadonlyMap<string, string> {
-  if (!Array.isArray(flags) || flags.some((flag) => typeof flag !== "string")) {
-    throw new TypeError(`flags must be an array of strings, not ${inspect(flags)}`);
-  }
+  checkStrings("flags", flags);
   const { values } = parseFlags(flags, {});
   const refused = [...values.keys()].find((name) => REFUSED_FLAGS.test(name));
   if (refused !== undefined) throw new TypeError(`a test server does not take --${refused}`);
@@ -80,7 +87,7 @@ function newLogger(log: TestOptions["log"], levelName = "info"): Logger {
   if (level === undefined)
     throw new TypeError(`--log-level must be one of ${LOG_LEVELS.join(", ")}`);
   if (log === undefined) return new Logger({ level: "fatal", sinks: [] });
-  if (typeof log !== "function") throw new TypeError(`log must be a function, not ${inspect(log)}`);
+  if (typeof log !== "function") refuse("log", "a function", log);
   const write = (line: string): void => log(line.trimEnd());
   return new Logger({ level, sinks: [{ write, flush: () => {}, onLost: () => {} }] });
 }
