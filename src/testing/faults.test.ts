@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
-import { connect } from "../sdk/index.ts";
+import { freshDir } from "../../test/lib/processes.ts";
+import { connect, type TlsOptions } from "../sdk/index.ts";
+import { selfSign } from "../x509/index.ts";
 import { settle } from "./clock.ts";
 import { cluster, startTestServer, type TestOptions } from "./index.ts";
 import { post } from "./testkit.ts";
@@ -10,9 +12,9 @@ const PATIENT = { timeoutMs: 60_000, silenceMs: 60_000 };
 const key = btoa("a");
 const read = (endpoint: string) => post(endpoint, "kv/range", { key, serializable: true });
 
-async function checkPause(options: TestOptions): Promise<void> {
+async function checkPause(options: TestOptions, tls?: TlsOptions): Promise<void> {
   await using server = await startTestServer(options);
-  const settings = { endpoints: server.endpoints, ...PATIENT };
+  const settings = { endpoints: server.endpoints, tls, ...PATIENT };
   await using early = connect(settings);
   await early.put("a", "1");
   await server.pause();
@@ -26,6 +28,15 @@ async function checkPause(options: TestOptions): Promise<void> {
 
 test("a paused server answers old and new connections after the pause", () => checkPause({}));
 test("a pause holds without a port, too", () => checkPause({ port: false }));
+
+test("a pause holds with TLS, too", () => {
+  const pair = selfSign({ hosts: ["127.0.0.1"], from: new Date(0), until: new Date("2120") });
+  const folder = freshDir();
+  const [caFile, keyFile] = [`${folder}/cert.pem`, `${folder}/key.pem`];
+  writeFileSync(caFile, pair.cert);
+  writeFileSync(keyFile, pair.key);
+  return checkPause({ flags: [`--cert-file=${caFile}`, `--key-file=${keyFile}`] }, { caFile });
+});
 
 test("a paused or cut leader is replaced, and catches up afterwards", async () => {
   await using servers = await cluster(3);
