@@ -71,6 +71,10 @@ export class Balancer {
     return this.#slots.some((slot) => slot.usable.length > 0);
   }
 
+  get closed(): AbortSignal {
+    return this.#closing.signal;
+  }
+
   get isClosed(): boolean {
     return this.#closing.signal.aborted;
   }

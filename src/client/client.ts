@@ -90,6 +90,11 @@ export class Client {
     return this.#balancer.isConnected;
   }
 
+  /** Aborts at `close`. */
+  get closed(): AbortSignal {
+    return this.#balancer.closed;
+  }
+
   get isClosed(): boolean {
     return this.#balancer.isClosed;
   }

@@ -3,7 +3,7 @@
  * keep-alives that survive a lost connection.
  */
 export { auth } from "./auth.ts";
-export { UNREACHABLE } from "./balancer.ts";
+export { type ConnectionEvent, UNREACHABLE } from "./balancer.ts";
 export { type MessageStream, type Streaming, type Unary, unary } from "./call.ts";
 export { Client, type ClientOptions, describeError, type FailedAttempt } from "./client.ts";
 export { cluster } from "./cluster.ts";
@@ -16,7 +16,7 @@ export { insight } from "./insight.ts";
 export { FROM_KEY, kv, prefixEnd } from "./kv.ts";
 export { keepAlive, keepAliveOnce } from "./keep-alive.ts";
 export { lease } from "./lease.ts";
-export { isStaleToken } from "./login.ts";
+export { type Credentials, isStaleToken } from "./login.ts";
 export { health, maintenance } from "./maintenance.ts";
 export { Mutex, SessionExpired } from "./mutex.ts";
 export { followTlsFiles, readTlsFiles } from "../net/index.ts";
@@ -27,6 +27,7 @@ export {
   Registration,
 } from "./registration.ts";
 export { attemptMsFor, Session } from "./session.ts";
+export { isTlsRefusal } from "./socket.ts";
 export {
   type ClientTls,
   type Dial,

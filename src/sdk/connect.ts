@@ -1,15 +1,42 @@
-import { type ClientTls, dial, parseEndpoint, Client as RpcClient } from "../client/index.ts";
-import { followTlsFiles, type Reloaded } from "../net/index.ts";
+import { dial, Client as RpcClient } from "../client/index.ts";
+import { systemLookUp } from "../net/index.ts";
 import type { Client } from "./api/client.ts";
-import type { ConnectOptions, TlsOptions } from "./api/connection.ts";
-import { checkNames, duration } from "./arguments.ts";
+import type { ConnectionState, ConnectOptions } from "./api/connection.ts";
+import type { QuordError } from "./api/errors.ts";
+import { callback, checkNames, checkNoMore, duration, flag } from "./arguments.ts";
 import { ClusterClient } from "./cluster-client.ts";
+import { loginOf, tlsOf } from "./connection/credentials.ts";
+import { endpointsOf } from "./connection/endpoints.ts";
+import { MemberFollower } from "./connection/member-follower.ts";
+import { Monitor } from "./connection/monitor.ts";
 import { Core } from "./core.ts";
 
-const OPTIONS: readonly string[] = ["endpoints", "user", "token", "tls", "timeoutMs", "silenceMs"];
-const TLS_OPTIONS: readonly string[] = ["caFile", "certFile", "keyFile", "serverName"];
+const OPTIONS: readonly (keyof ConnectOptions)[] = [
+  "endpoints",
+  "followMembers",
+  "user",
+  "token",
+  "tls",
+  "timeoutMs",
+  "silenceMs",
+  "onStateChange",
+  "log",
+];
 /** The limits of messages are left to the members. */
 const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
+
+const SETTINGS = {
+  tls: undefined,
+  lookUp: systemLookUp,
+  attemptsMax: Infinity,
+  prefersLeader: true,
+  // An ordinary election is over sooner, and makes no client connect again.
+  leaderlessMs: 3_000,
+  keepAliveMs: 0,
+  keepAliveTimeoutMs: 0,
+  sendBytesMax: MESSAGE_BYTES_MAX,
+  receiveBytesMax: MESSAGE_BYTES_MAX,
+};
 
 /**
  * Makes a client of quord, or of etcd 3.5 to 3.7. It connects with its first call. Throws if an
@@ -18,48 +45,51 @@ const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
 export function connect(options: ConnectOptions): Client {
   const endpoints = endpointsOf(options);
   checkNames(options, OPTIONS);
-  const { user, token, timeoutMs = 10_000, silenceMs = 5_000 } = options;
-  if (user !== undefined && !(user.name && user.password))
-    throw new TypeError("user needs a name and a password");
-  const tls = options.tls && tlsOf(options.tls);
-  const rpc = new RpcClient({
+  checkNoMore(arguments[1], "connect");
+  const { timeoutMs = 10_000, silenceMs = 5_000, followMembers = false, log } = options;
+  if (log !== undefined) callback(log, "log");
+  const monitor = new Monitor(options);
+  const limits = { timeoutMs: duration(timeoutMs, "timeoutMs"), signal: () => rpc.closed };
+  const tls = tlsOf(options, limits);
+  const rpc: RpcClient = new RpcClient({
+    ...SETTINGS,
+    ...loginOf(options, limits, (message) => monitor.failed("error", message)),
     endpoints,
-    dial: (endpoint, limits) => dial(endpoint, { ...limits, tls: tls?.current() }),
-    tls: undefined,
-    username: user?.name,
-    password: user?.password,
-    token,
+    dial: async (endpoint, settings) => dial(endpoint, { ...settings, tls: await tls() }),
     timeoutMs: duration(silenceMs, "silenceMs"),
     silenceMs,
-    attemptsMax: Infinity,
-    prefersLeader: true,
-    keepAliveMs: 0,
-    keepAliveTimeoutMs: 0,
-    sendBytesMax: MESSAGE_BYTES_MAX,
-    receiveBytesMax: MESSAGE_BYTES_MAX,
+    onFailedAttempt: (attempt) => monitor.attemptFailed(attempt),
+    onConnection: (event) => {
+      monitor.connectionChanged(event, rpc);
+      if (event.kind === "opened" || event.kind === "lost") follower?.listSoon();
+    },
   });
-  const core = Core.of(rpc, duration(timeoutMs, "timeoutMs"));
-  return new ClusterClient(core);
+  const follower = flag(followMembers, "followMembers")
+    ? new MemberFollower(rpc, monitor, { hasTls: Boolean(options.tls) })
+    : undefined;
+  rpc.closed.addEventListener("abort", () => monitor.close());
+  return new MonitoredClient(Core.of(rpc, timeoutMs), monitor);
 }
 
-function endpointsOf(options: ConnectOptions | undefined): string[] {
-  const given = options?.endpoints ?? [];
-  const endpoints = (typeof given === "string" ? given.split(",") : given)
-    .map((each) => each.trim())
-    .filter(Boolean);
-  if (endpoints.length === 0) throw new TypeError('connect needs { endpoints: ["host:port"] }');
-  for (const endpoint of endpoints) {
-    const { target, socket, tls } = parseEndpoint(endpoint);
-    if (!socket && !/:\d+$/.test(target))
-      throw new TypeError(`the endpoint ${endpoint} has no port`);
-    if (tls === "never" && options?.tls)
-      throw new TypeError(`the endpoint ${endpoint} would not use tls`);
+class MonitoredClient extends ClusterClient implements Client {
+  readonly #rpc: RpcClient;
+  readonly #monitor: Monitor;
+
+  constructor(core: Core, monitor: Monitor) {
+    super(core);
+    this.#rpc = core.rpc;
+    this.#monitor = monitor;
   }
-  return endpoints;
-}
 
-function tlsOf(options: TlsOptions): Reloaded<ClientTls> {
-  checkNames(options, TLS_OPTIONS);
-  const { caFile = "", certFile = "", keyFile = "", serverName } = options;
-  return followTlsFiles({ caFile, certFile, keyFile }, (texts) => ({ ...texts, serverName }));
+  get state(): ConnectionState {
+    return this.#monitor.state;
+  }
+
+  get lastError(): QuordError | undefined {
+    return this.#monitor.lastError;
+  }
+
+  get endpoints(): readonly string[] {
+    return this.#rpc.endpoints;
+  }
 }

@@ -4,7 +4,14 @@
  */
 export { connect } from "./connect.ts";
 export type { Client, KeySpace } from "./api/client.ts";
-export type { Connection, ConnectOptions, TlsOptions } from "./api/connection.ts";
+export type {
+  Connection,
+  ConnectionState,
+  ConnectOptions,
+  LogEntry,
+  Provided,
+  TlsOptions,
+} from "./api/connection.ts";
 export type {
   Bytes,
   CallOptions,

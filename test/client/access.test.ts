@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import dns from "node:dns";
+import { once } from "node:events";
 import { copyFileSync } from "node:fs";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -6,16 +8,17 @@ import { AuthError, connect, PermissionDeniedError } from "../../src/sdk/index.t
 import { Auth } from "../lib/api.ts";
 import { Pki } from "../lib/pki.ts";
 import { freePort } from "../lib/processes.ts";
-import { metric } from "../lib/until.ts";
+import { metric, until } from "../lib/until.ts";
 import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
 
 const pki = new Pki();
-pki.issue("server");
+pki.issue("server", { hosts: "DNS:localhost,DNS:store.test,IP:127.0.0.1" });
+const tlsPort = await freePort();
 const flags = ["--bcrypt-cost=4", "--auth-token-ttl=1", ...pki.serverFlags("server")];
 const member = await oneMember(flags);
 
 test("a certificate that is replaced on disk is used for the next connection", async (t) => {
-  const endpoint = `https://localhost:${await freePort()}`;
+  const endpoint = `https://localhost:${tlsPort}`;
   flags.push(`--listen-client-urls=http://${member.endpoint},${endpoint}`);
   await member.kill();
   member.start(PROGRAM);
@@ -36,6 +39,34 @@ test("a certificate that is replaced on disk is used for the next connection", a
     () => connect({ endpoints: endpoint, tls: { caFile: "/missing.crt" } }),
     /missing\.crt/,
   );
+});
+
+const inMemory = () => ({
+  ca: pki.read("ca.crt"),
+  cert: pki.read("renewed.crt").toString(),
+  key: pki.read("renewed.key"),
+});
+
+test("a certificate is checked against the name, and not against its address", async (t) => {
+  t.mock.method(dns.promises, "lookup", async () => [{ address: "127.0.0.1", family: 4 }]);
+  const named = (name: string) =>
+    clientOf(t, { endpoint: `${name}:${tlsPort}` }, { tls: inMemory(), log: () => {} });
+  assert.equal(await named("store.test").get("k"), undefined);
+  const other = named("other.test");
+  other.get("k").catch(() => {});
+  await until(() => other.lastError?.message.includes("not other.test"));
+});
+
+test("a lock that waits for a wrong authority says so, and comes with the right one", async (t) => {
+  pki.issue("other", { by: "other", isAuthority: true });
+  let tls = { ...inMemory(), ca: pki.read("other.crt") };
+  const client = clientOf(t, { endpoint: `localhost:${tlsPort}` }, { tls: async () => tls });
+  const lock = client.lock("job");
+  assert.match((await once(process, "warning"))[0].message, /unknown authority/);
+  assert.equal(client.state, "disconnected");
+  assert.match(client.lastError!.message, /unknown authority/);
+  tls = inMemory();
+  assert.ok((await lock).isHeld);
 });
 
 test("calls, watches and leases go on when users are turned on, and when tokens expire", async (t) => {
@@ -76,4 +107,27 @@ test("calls, watches and leases go on when users are turned on, and when tokens 
     clientOf(t, member, { user: { ...user, password: "no" } }).get("k"),
     AuthError,
   );
+});
+
+test("functions give the user, and a new token when the last one is refused", async (t) => {
+  const user = { name: "app", password: "secret" };
+  await clientOf(t, member, { user: async () => user }).put("k", "3");
+  const stale = ["stale.1"];
+  const token = async () =>
+    stale.pop() ?? `${(await member.client.call(Auth.method.authenticate, user)).token}\n`;
+  assert.ok(await clientOf(t, member, { token }).get("k"));
+  await assert.rejects(clientOf(t, member, { token: () => "wrong.1" }).get("k"), AuthError);
+});
+
+test("a failing function of credentials fails a call, and a watch outlasts it", async (t) => {
+  let asked = 0;
+  const user = () => {
+    if (++asked <= 3) throw new Error("the vault is sealed");
+    return { name: "app", password: "secret" };
+  };
+  const log = t.mock.fn();
+  const client = clientOf(t, member, { user, log });
+  await assert.rejects(client.put("k", "3"), { message: /vault is sealed/, mayHaveApplied: false });
+  await client.watch("k", { fromRevision: 1 }).ready;
+  assert.equal(log.mock.calls.filter((call) => call.arguments[0].level === "error").length, 1);
 });

@@ -30,20 +30,30 @@ export function clientOf(
 /** The way from a client to a member. While it is cut, bytes vanish without a word. */
 export class Line {
   endpoint = "";
+  /** New connections go to this member. */
+  member: Seat;
   #isCut = false;
   readonly #sockets = new Set<Socket>();
 
-  static async to(t: TestContext, { clientPort, address }: Seat): Promise<Line> {
-    const line = new Line();
+  private constructor(member: Seat) {
+    this.member = member;
+  }
+
+  static async to(
+    t: TestContext,
+    member: Seat,
+    at?: { host: string; port: number },
+  ): Promise<Line> {
+    const line = new Line(member);
     const server = createServer((socket) => {
-      const onward = dial(clientPort, address);
+      const onward = dial(line.member.clientPort, line.member.address);
       line.#pass(socket, onward);
       line.#pass(onward, socket);
     });
-    const port = await freePort();
-    await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve).unref());
+    const { host, port } = at ?? { host: "127.0.0.1", port: await freePort() };
+    await new Promise<void>((resolve) => server.listen(port, host, resolve).unref());
     t.after(() => server.close());
-    line.endpoint = `127.0.0.1:${port}`;
+    line.endpoint = `${host}:${port}`;
     return line;
   }
 
