@@ -5,7 +5,7 @@
  * with each kind of TLS on the oldest supported Node.js, on the checkout's, and on the newest.
  */
 import assert from "node:assert/strict";
-import { cpSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { skip } from "../cluster/command.ts";
 import { ROOT } from "../lib/binaries.ts";
@@ -33,7 +33,7 @@ await Promise.all(folders.map(check));
 async function check(folder: string): Promise<void> {
   try {
     const copy = await install(folder);
-    if (folder === CONSUMER) addReadmeExamples(copy);
+    if (folder === CONSUMER) [copy, await installWithPnpm(copy)].forEach(addReadmeExamples);
     // The namespace has no registry, so `install` has run this command before.
     const blocks = blocksOf(join(copy, "README.md")).map(({ language, code }) => ({
       language,
@@ -81,12 +81,50 @@ async function pack(): Promise<string> {
 /** Resolves to a copy of the folder that depends on the tarball instead of the checkout. */
 async function install(folder: string): Promise<string> {
   const copy = freshDir();
-  const filter = (path: string) => !["node_modules", "package-lock.json"].includes(basename(path));
+  const filter = (path: string) => basename(path) !== "node_modules";
   cpSync(folder, copy, { recursive: true, filter });
   const manifest = join(copy, "package.json");
   writeFileSync(manifest, readFileSync(manifest, "utf8").replace(/file:[./]+/, `file:${tarball}`));
+  if (folder !== CONSUMER) unlockQuord(folder, copy);
   await npm("install", "--prefix", copy, "--prefer-offline", "--no-audit", "--no-fund");
   return copy;
+}
+
+/** Checks the lockfile of an example. In the copy, it pins all packages but quord. */
+function unlockQuord(folder: string, copy: string): void {
+  const path = join(copy, "package-lock.json");
+  const [lock, manifest] = [readJson(path), readJson(join(folder, "package.json"))];
+  for (const kind of ["dependencies", "devDependencies"])
+    assert.deepEqual(lock.packages[""][kind], manifest[kind], "the lockfile is out of date");
+  const text = JSON.stringify(lock, (key, value) =>
+    key === "../.." || key === "node_modules/quord" ? undefined : value,
+  );
+  assert.ok(!text.includes('"resolved"'), "lock with --omit-lockfile-registry-resolved");
+  writeFileSync(path, text);
+}
+
+/** Resolves to a new project, to which the consumer gets a link. */
+async function installWithPnpm(consumer: string): Promise<string> {
+  const project = freshDir();
+  const { quord, zod } = readJson(join(consumer, "package.json")).dependencies;
+  writeFileSync(join(project, "package.json"), JSON.stringify({ dependencies: { quord, zod } }));
+  const pnpm = join(consumer, "node_modules/.bin/pnpm");
+  const args = [
+    "install",
+    "--dir",
+    project,
+    "--store-dir",
+    freshDir(),
+    "--config.update-notifier=false",
+  ];
+  const { code, stdout } = await run(pnpm, args, { timeoutMs: 300_000 });
+  assert.equal(code, 0, stdout);
+  symlinkSync(project, join(consumer, "with-pnpm"));
+  return project;
+}
+
+function readJson(path: string): ReturnType<typeof JSON.parse> {
+  return JSON.parse(readFileSync(path, "utf8"));
 }
 
 function addReadmeExamples(folder: string): void {
@@ -94,5 +132,8 @@ function addReadmeExamples(folder: string): void {
   for (const [i, { code }] of examples.entries()) {
     for (const ending of ["mts", "mjs"])
       writeFileSync(join(folder, `readme${i + 1}.${ending}`), code);
+    // The first empty line ends the imports.
+    const wrapped = `${code.replace("\n\n", "\n(async () => {\n")}})();`;
+    writeFileSync(join(folder, `wrapped${i + 1}.ts`), wrapped);
   }
 }
