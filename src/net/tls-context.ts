@@ -30,13 +30,15 @@ export function newContext(options: ContextOptions): SecureContext {
   const known =
     side === "server" ? all : all.filter(({ issuer, subject }) => issuer.id !== subject.id);
   const hasOldSuites = ciphers.split(":").some((name) => !name.startsWith("TLS_"));
+  // BoringSSL, which Bun uses, refuses a list of ciphers with a level of security.
+  const hasLevels = process.versions["boringssl"] === undefined;
   return tls().createSecureContext({
     ...versions,
     cert: pair?.cert,
     key: pair?.key,
     ca: mayFormCycle(known) ? [] : known.map(({ der }) => pemText(der)),
     // Level 1 allows RSA keys from 1024 bits on, as Go does. It needs a suite of TLS 1.2.
-    ciphers: hasOldSuites ? `${ciphers}:@SECLEVEL=1` : ciphers,
+    ciphers: hasOldSuites && hasLevels ? `${ciphers}:@SECLEVEL=1` : ciphers,
     honorCipherOrder: true,
     // A client that resumes a session shows no chain, which may have expired or been revoked since.
     // A renegotiation could bring other certificates after the verdict, and would not wait in line.
