@@ -115,7 +115,9 @@ export class Client {
 
   /** Signs in, if there are a user name and a password. Otherwise the first call does that. */
   authenticate(deadline: Deadline = Deadline.within(this.dialTimeoutMs)): Promise<void> {
-    return this.#login.signIn((user) => this.call(AUTHENTICATE, user, { deadline }));
+    // A member without a leader would hold the sign-in, and so would never be left.
+    const context = { deadline, requireLeader: this.#options.leaderlessMs !== undefined };
+    return this.#login.signIn((user) => this.call(AUTHENTICATE, user, context));
   }
 
   async call<Q, R>(method: Unary<Q, R>, request: Init<Q>, context: CallContext = {}): Promise<R> {
@@ -134,7 +136,7 @@ export class Client {
     const { attemptsMax = ATTEMPTS_MAX, prefersLeader = false } = this.#options;
     const namespace = this.#namespace;
     const bytes = namespace.covers(path) ? await namespace.enter(method.request, request) : request;
-    if (this.writes.holds(path)) await this.writes.pass(context);
+    if (this.writes.holds(path)) await this.writes.pass(context, () => this.lateError());
     let cause: StatusError | undefined;
     for (let attempt = 0; ; attempt++) {
       if (attempt > 0) await this.#backOff(attempt);

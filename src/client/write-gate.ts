@@ -1,4 +1,4 @@
-import { type CallContext, late, within } from "./context.ts";
+import { type CallContext, within } from "./context.ts";
 
 /** The calls that can change keys, or their history. */
 const WRITES = /\/(Put|DeleteRange|Txn|Compact|LeaseRevoke)$/;
@@ -18,7 +18,7 @@ export class WriteGate {
   }
 
   /** Waits for the present holds, not for later ones. Rejects with `StatusError` at the limits. */
-  async pass(context: CallContext): Promise<void> {
-    await within(Promise.all(this.#holds), context, () => late(true));
+  async pass(context: CallContext, lateError: () => Error): Promise<void> {
+    await within(Promise.all(this.#holds), context, lateError);
   }
 }

@@ -81,9 +81,13 @@ test("a member without a leader is left behind a load balancer", async (t) => {
   await client.get("none");
   await cluster.seats[1]!.kill();
   await until(async () => (await cluster.seats[0]!.status())?.leader === 0n);
+  const withUser = clientOf(t, line, { user: { name: "a", password: "b" }, ...PATIENT });
+  const signedIn = withUser.get("none");
+  await until(() => withUser.state === "connected");
   line.member = member;
   assert.equal(await client.get("none"), undefined);
   assert.match(client.lastError!.message, /no leader/);
+  assert.equal(await signedIn, undefined);
 });
 
 test("the state and the log follow the connection, which returns without a call", async (t) => {
