@@ -23,6 +23,8 @@ const KEEPALIVE_PING = new Uint8Array(8);
 
 const STREAM_ID_MAX = 0x7fff_ffff;
 
+const WINDOWS = { sendBytes: INITIAL_WINDOW_BYTES, receiveBytes: CONNECTION_WINDOW_BYTES };
+
 /**
  * One end of an HTTP/2 connection (RFC 9113) as a state machine over bytes. `receive` takes what
  * the socket received and calls the handler. Output is kept until `takeOutput`. Time is an
@@ -60,10 +62,7 @@ export class Connection<Owner> {
     this.nowMs = nowMs;
     this.#keepalive = new Keepalive(options.keepalive, nowMs);
     this.#pings = pingPolicy && new PingLimiter(pingPolicy);
-    const windows = new FlowWindows({
-      sendBytes: INITIAL_WINDOW_BYTES,
-      receiveBytes: CONNECTION_WINDOW_BYTES,
-    });
+    const windows = new FlowWindows(WINDOWS);
     this.#sender = new Sender(this.#out, windows, { handler, events: this });
     this.#frames = new FrameHandler({
       role,
@@ -147,13 +146,9 @@ export class Connection<Owner> {
     this.#flushSoon();
   }
 
-  /**
-   * Asks for a sign of life without a stream: the peer must acknowledge even empty settings (RFC
-   * 9113 §6.5.3). Servers of gRPC would disconnect a client that pings as often.
-   */
+  /** Asks for a sign of life: the peer must acknowledge even empty settings (§6.5.3). */
   probe(): void {
-    if (this.closeReason !== undefined) return;
-    this.#control.settings([]);
+    if (this.isOpen) this.#control.settings([]);
     this.#flushSoon();
   }
 
@@ -359,9 +354,7 @@ export class Connection<Owner> {
   #finish(reason: CloseReason): void {
     if (this.closeReason !== undefined) return;
     this.closeReason = reason;
-    for (const stream of this.#streams.snapshot()) {
-      this.#dropStream(stream, reason.code);
-    }
+    for (const stream of this.#streams.snapshot()) this.#dropStream(stream, reason.code);
     this.#askFlush();
   }
 
