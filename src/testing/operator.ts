@@ -19,7 +19,7 @@ const { ACTIVATE, DEACTIVATE } = api.ALARM_ACTION;
 const { NOSPACE } = api.ALARM_TYPE;
 
 /** A client may have removed the same thing before the operator does. */
-const GONE: readonly ErrorName[] = ["leaseNotFound", "userNotFound", "roleNotFound"];
+const GONE = new Set<ErrorName>(["leaseNotFound", "userNotFound", "roleNotFound"]);
 
 /** Changes a cluster through its log, with the rights of root. Clients see ordinary changes. */
 export class Operator {
@@ -96,7 +96,7 @@ export class Operator {
     return new Promise((resolve, reject) => {
       const waiter: ProposalWaiter = {
         settle: ({ error }) =>
-          error === undefined || GONE.includes(error) ? resolve() : waiter.fail(fail(error)),
+          error === undefined || GONE.has(error) ? resolve() : waiter.fail(fail(error)),
         fail: ({ message }) => reject(new Error(`cannot change the test server: ${message}`)),
       };
       const { ownIdentity } = this.#leader.state.auth;

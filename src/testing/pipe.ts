@@ -1,9 +1,10 @@
 import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
+import { setReading } from "../net/index.ts";
 import { Gate } from "./gate.ts";
 
 /** One end of a connection in memory. As with a socket, bytes arrive in a later turn. */
-export class PipeEnd extends Duplex {
+class PipeEnd extends Duplex {
   other!: PipeEnd;
   /** Holds the input back. The other end waits with its next write meanwhile. */
   readonly gate = new Gate();
@@ -39,6 +40,19 @@ export class PipeEnd extends Duplex {
     if (!this.other.destroyed) setImmediate(() => this.other.destroy());
     done(error);
   }
+}
+
+/**
+ * Stops or restarts the bytes of a pipe or a TCP socket, in both directions. `socket.pause` would
+ * not do: the server undoes it, and TLS reads past it.
+ */
+export function setFrozen(socket: Socket, { isFrozen }: { readonly isFrozen: boolean }): void {
+  if (socket.destroyed) return;
+  if (isFrozen) socket.cork();
+  else socket.uncork();
+  if (!(socket instanceof PipeEnd)) setReading(socket, { isReading: !isFrozen });
+  else if (isFrozen) socket.gate.close();
+  else socket.gate.open();
 }
 
 /** Two connected streams, with as much of `Socket` as quord's client and server use. */

@@ -1,13 +1,6 @@
 import type { Socket } from "node:net";
-import {
-  type Acceptor,
-  crypto,
-  listenInProcess,
-  parseAddress,
-  Port,
-  setReading,
-} from "../net/index.ts";
-import { PipeEnd, socketPair } from "./pipe.ts";
+import { type Acceptor, crypto, listenInProcess, parseAddress, Port } from "../net/index.ts";
+import { setFrozen, socketPair } from "./pipe.ts";
 
 /** So many connections wait for a member. Further ones are closed. */
 const WAITING_MAX = 1024;
@@ -67,9 +60,7 @@ export class ReservedPort implements Acceptor {
   #setFrozen({ isFrozen }: { readonly isFrozen: boolean }): void {
     if (isFrozen === this.#isFrozen) return;
     this.#isFrozen = isFrozen;
-    for (const socket of this.#served) {
-      if (!socket.destroyed) (isFrozen ? freeze : thaw)(socket);
-    }
+    for (const socket of this.#served) setFrozen(socket, { isFrozen });
   }
 
   #accept(socket: Socket): void {
@@ -90,19 +81,6 @@ export class ReservedPort implements Acceptor {
       return client;
     });
   }
-}
-
-/** `socket.pause` would not do: the server undoes it, and TLS reads past it. */
-function freeze(socket: Socket): void {
-  socket.cork();
-  if (socket instanceof PipeEnd) socket.gate.close();
-  else setReading(socket, { isReading: false });
-}
-
-function thaw(socket: Socket): void {
-  socket.uncork();
-  if (socket instanceof PipeEnd) socket.gate.open();
-  else setReading(socket, { isReading: true });
 }
 
 function refuse(socket: Socket): void {
