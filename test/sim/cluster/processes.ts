@@ -13,8 +13,17 @@ export function simulate(
   onLine: (line: string) => void,
   plant?: string,
 ): Promise<number> {
+  return runScript([MAIN, ...args], onLine, plant);
+}
+
+/** The same for any script, whose path is the first of `args`. */
+export function runScript(
+  args: readonly string[],
+  onLine: (line: string) => void,
+  plant?: string,
+): Promise<number> {
   const hook = plant === undefined ? [] : ["--import", HOOK];
-  const child = spawn(process.execPath, [...hook, MAIN, ...args], {
+  const child = spawn(process.execPath, [...hook, ...args], {
     stdio: ["ignore", "pipe", "inherit"],
     env: { ...process.env, ...(plant !== undefined && { QUORD_SIM_PLANT: plant }) },
   });
