@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
-import { compare, discover, op, register, watchConfig } from "../../src/sdk/index.ts";
+import { compare, discover, op, register, watchCache, watchConfig } from "../../src/sdk/index.ts";
 import { Space } from "../../src/sdk/space.ts";
 import { clientOf, oneMember } from "./stage.ts";
 
@@ -22,6 +22,7 @@ test("every function refuses wrong options, and writes nothing", async (t) => {
   const client = clientOf(t, member);
   const session = await client.session({ ttl: 600 });
   const lead = await session.campaign("e", "");
+  const config = await watchConfig(client, "c/", z.object({}));
   const { revision } = await client.status();
   const stop = new AbortController();
   await refuses(
@@ -54,6 +55,8 @@ test("every function refuses wrong options, and writes nothing", async (t) => {
       (o) => Reflect.apply(op.get, op, ["k", o]),
       (o) => Reflect.apply(compare.exists, compare, ["k", o]),
       (o) => register(client, "s", "a:1", o),
+      (o) => config.sync(o),
+      (o) => watchCache(client, "k", o),
       (o) => discover(client, "s", o),
       (o) => watchConfig(client, "c/", z.object({}), o),
     ],
