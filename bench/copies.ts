@@ -3,8 +3,8 @@
  *
  *   npm run bench:copies -- [--quick]
  *
- * The full run writes its section of docs/benchmarks.md. Exits with 1 if consumers send anything
- * at rest but the health checks of their connections.
+ * The full run writes its section of docs/benchmarks.md. Exits with 1 if consumers make any call
+ * at rest.
  */
 import { availableParallelism } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -22,22 +22,17 @@ const open = () => connect({ endpoints: endpoint, timeoutMs: 60_000 });
 const times = <T>(length: number, make: (i: number) => T): T[] =>
   Array.from({ length }, (_, i) => make(i));
 
-interface Requests {
-  readonly healthChecks: number;
-  readonly others: number;
-}
-
 /** Calls and messages on streams that the member has got, without the instances' renewals. */
-async function requests(): Promise<Requests> {
-  const counts = { healthChecks: 0, others: 0 };
+async function requests(): Promise<number> {
+  let sum = 0;
   for (const [name, count] of await metrics(endpoint)) {
     if (name.startsWith("grpc_server_msg_received_total") && !name.includes("LeaseKeepAlive"))
-      counts[name.includes("grpc.health") ? "healthChecks" : "others"] += count;
+      sum += count;
   }
-  return counts;
+  return sum;
 }
 
-async function requestsAtRest(): Promise<Requests> {
+async function requestsAtRest(): Promise<number> {
   await using owner = open();
   for (let i = 0; i < 1_000; i++) await register(owner, "api", `host${i}:80`, { ttl: 30 });
   const consumers = times(100, open);
@@ -46,14 +41,11 @@ async function requestsAtRest(): Promise<Requests> {
     if (instances.length !== 1_000) throw new Error(`a consumer has ${instances.length} instances`);
   }
   const before = await requests();
-  if (before.others === 0) throw new Error("the member counts no requests");
+  if (before === 0) throw new Error("the member counts no requests");
   await sleep(REST_SECONDS * 1_000);
   const after = await requests();
   await Promise.all(consumers.map((consumer) => consumer.close()));
-  return {
-    healthChecks: after.healthChecks - before.healthChecks,
-    others: after.others - before.others,
-  };
+  return after - before;
 }
 
 async function burst(name: string, schema: z.ZodType): Promise<string> {
@@ -89,10 +81,8 @@ const rows = [
 const atRest = await requestsAtRest();
 const section = `Written by \`npm run bench:copies\`. Client and member share ${availableParallelism()} cores.
 
-In ${REST_SECONDS} s at rest, 100 consumers of 1,000 instances sent ${atRest.others} requests
-about keys, watches or leases. Each consumer has a client of its own.
-All connections together sent ${atRest.healthChecks} health checks:
-a quiet connection sends one after two fifths of \`silenceMs\`, however many instances there are.
+In ${REST_SECONDS} s at rest, 100 consumers of 1,000 instances sent ${atRest} requests.
+Each consumer has a client of its own, which tests its quiet connection with HTTP/2 frames.
 
 1,000 puts, 100 at a time, change a configuration of 10,000 keys that Zod checks. The aim is to
 hold the event loop for at most 100 ms at a time.
@@ -102,4 +92,4 @@ hold the event loop for at most 100 ms at a time.
 ${rows.join("\n")}`;
 console.log(section);
 if (!isQuick) writeSection("Configurations and services", section);
-process.exit(atRest.others === 0 ? 0 : 1);
+process.exit(atRest === 0 ? 0 : 1);

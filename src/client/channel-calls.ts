@@ -10,12 +10,18 @@ const UNREAD_BYTES_MAX = 1024 * 1024;
 export class UnaryEvents implements ClientCallEvents {
   readonly #resolve: (response: Uint8Array) => void;
   readonly #reject: (error: StatusError) => void;
+  readonly #ended: () => void;
   #response: Uint8Array | undefined = undefined;
   #responses = 0;
 
-  constructor(resolve: (response: Uint8Array) => void, reject: (error: StatusError) => void) {
+  constructor(
+    resolve: (response: Uint8Array) => void,
+    reject: (error: StatusError) => void,
+    ended: () => void,
+  ) {
     this.#resolve = resolve;
     this.#reject = reject;
+    this.#ended = ended;
   }
 
   onMessage(bytes: Uint8Array): void {
@@ -24,6 +30,7 @@ export class UnaryEvents implements ClientCallEvents {
   }
 
   onEnd(status: GrpcStatus, trailers: Metadata): void {
+    this.#ended();
     const { code, message, isUnprocessed } = status;
     if (code !== 0)
       this.#reject(new StatusError(code, message, isUnprocessed, detailsIn(trailers)));

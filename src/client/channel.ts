@@ -26,6 +26,8 @@ const EXPIRE_MS = 20;
 const KEEP_ALIVE_MS_MIN = 10_000;
 /** How often to check whether a ping is due. */
 const TICK_MS = 1000;
+/** A shorter `silenceMs` would probe with more frames than a member permits. */
+const FRAME_SILENCE_MS_MIN = 250;
 /** Time to connect, and to answer a ping, as in grpc-go. */
 const TIMEOUT_MS = 20_000;
 
@@ -73,6 +75,7 @@ export class Channel implements ClientConnection {
   readonly #ticker: Timer;
   readonly #deadlines: DeadlineWatch;
   readonly #silence: SilenceDetector | undefined;
+  #unaryCalls = 0;
   #flushing = false;
   #closesWhenIdle = false;
 
@@ -145,9 +148,14 @@ export class Channel implements ClientConnection {
     return new Promise((resolve, reject) => {
       const refusal = this.#refuseSend(request);
       if (refusal !== undefined) return reject(refusal);
-      this.#call(path, options, new UnaryEvents(resolve, reject)).sendLast(request);
+      this.#unaryCalls++;
+      this.#call(path, options, new UnaryEvents(resolve, reject, this.#unaryEnded)).sendLast(
+        request,
+      );
     });
   }
+
+  readonly #unaryEnded = (): void => void this.#unaryCalls--;
 
   stream(path: string, options: CallOptions): ByteStream {
     const stream = new PulledStream((message) => this.#refuseSend(message));
@@ -175,14 +183,18 @@ export class Channel implements ClientConnection {
     const { http } = this.#grpc;
     return new SilenceDetector(silenceMs, {
       isWaiting: () => http.openStreams > 0,
-      probe: () => this.#probe(),
+      probe: () => this.#probe(silenceMs),
       onDead: () => this.#lost(`no answer from ${this.peer.remote} for ${silenceMs} ms`),
     });
   }
 
-  /** A call also tests the member behind a proxy, but needs a free stream. */
-  #probe(): void {
-    if (this.isFull) return this.#grpc.http.probe();
+  /**
+   * A client at rest probes with a frame, and so makes no calls. While an answer is overdue, a call
+   * also tests the member behind a proxy, but it needs a free stream.
+   */
+  #probe(silenceMs: number): void {
+    const prefersCall = this.#unaryCalls > 0 || silenceMs < FRAME_SILENCE_MS_MIN;
+    if (this.isFull || !prefersCall) return this.#grpc.http.probe();
     // A refusal is a sign of life, too.
     this.unary(health.path, EMPTY_BYTES, { metadata: {} }).catch(() => {});
   }

@@ -5,7 +5,7 @@ import { withMembers } from "../../src/sdk/connection/endpoints.ts";
 import { connect, type ConnectOptions, type LogEntry } from "../../src/sdk/index.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { freePort } from "../lib/processes.ts";
-import { until } from "../lib/until.ts";
+import { metric, until } from "../lib/until.ts";
 import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
 
 const member = await oneMember(["--max-concurrent-streams=2"]);
@@ -71,6 +71,16 @@ test("a connection without a free stream notices a frozen member", async (t) => 
   line.heal();
   await clientOf(t, member).put("full", "1");
   for (const watcher of watchers) assert.equal((await take(watcher, 1))[0]!.entry?.text, "1");
+});
+
+test("a connection at rest is probed without calls", async (t) => {
+  const line = await Line.to(t, member);
+  const client = clientOf(t, line, { silenceMs: 1_000, ...PATIENT });
+  await client.watch("quiet").ready;
+  const probes = () => metric(`${member.endpoint}/metrics`, /started_total.*Health/);
+  const [before, answers] = [await probes(), line.answers];
+  await until(() => line.answers >= answers + 5);
+  assert.equal(await probes(), before);
 });
 
 test("a member without a leader is left behind a load balancer", async (t) => {

@@ -32,6 +32,8 @@ export class Line {
   endpoint = "";
   /** New connections go to this member. */
   member: Seat;
+  /** Chunks of bytes that have come from the member. */
+  answers = 0;
   #isCut = false;
   readonly #sockets = new Set<Socket>();
 
@@ -47,6 +49,7 @@ export class Line {
     const line = new Line(member);
     const server = createServer((socket) => {
       const onward = dial(line.member.clientPort, line.member.address);
+      onward.on("data", () => line.answers++);
       line.#pass(socket, onward);
       line.#pass(onward, socket);
     });
