@@ -2,7 +2,7 @@
 import { compareBytes, textToBytes } from "../base/index.ts";
 import { FROM_KEY, prefixEnd } from "../client/index.ts";
 import type { api, Init } from "../proto/index.ts";
-import type { Bytes, Keys, PutOptions } from "./api/keys.ts";
+import type { Bytes, KeepLease, Keys, PutOptions } from "./api/keys.ts";
 
 const TTL_SECONDS = 10;
 const NO_KEYS = { key: Uint8Array.of(1), rangeEnd: Uint8Array.of(1) };
@@ -87,7 +87,11 @@ export function checkNoMore(extra: unknown, name: string): void {
     throw new TypeError(`${name} has got one argument too many: ${kindOf(extra)}`);
 }
 
-export function putRequest(key: Bytes, value: Bytes, options: PutOptions): Init<api.PutRequest> {
+export function putRequest(
+  key: Bytes,
+  value: Bytes,
+  options: PutOptions & KeepLease,
+): Init<api.PutRequest> {
   checkOneLease(options);
   return {
     key: bytesOf(key, "the key"),
@@ -98,7 +102,7 @@ export function putRequest(key: Bytes, value: Bytes, options: PutOptions): Init<
   };
 }
 
-function checkOneLease({ lease, ttl, keepLease }: PutOptions): void {
+function checkOneLease({ lease, ttl, keepLease }: PutOptions & KeepLease): void {
   if (lease !== undefined && ttl !== undefined)
     throw new TypeError("a key has a ttl or a lease, not both");
   if (keepLease && (lease !== undefined || ttl !== undefined))

@@ -18,6 +18,7 @@ export type {
   DeleteOptions,
   DeleteResult,
   Entry,
+  KeepLease,
   Keys,
   PutOptions,
   PutResult,

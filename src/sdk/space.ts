@@ -7,6 +7,7 @@ import type {
   DeleteOptions,
   DeleteResult,
   Entry,
+  KeepLease,
   Keys,
   PutOptions,
   PutResult,
@@ -87,7 +88,7 @@ export class Space implements KeySpace {
     return (await read(this.#core, { ...rangeOf(keys), countOnly: true }, options)).count;
   }
 
-  async put(key: Bytes, value: Bytes, options: PutOptions = {}): Promise<PutResult> {
+  async put(key: Bytes, value: Bytes, options: PutOptions & KeepLease = {}): Promise<PutResult> {
     checkOptions(options, ...PUT_OPTIONS);
     let request = putRequest(key, value, options);
     if (options.ttl !== undefined) {
@@ -102,7 +103,7 @@ export class Space implements KeySpace {
   async putJson(
     key: Bytes,
     value: unknown,
-    options: PutOptions & { readonly schema?: Schema } = {},
+    options: PutOptions & KeepLease & { readonly schema?: Schema } = {},
   ): Promise<PutResult> {
     checkOptions(options, ...PUT_OPTIONS, "schema");
     const { schema, ...rest } = options;

@@ -76,7 +76,7 @@ connect({});
 // @ts-expect-error A prefix has no bound.
 await client.delete({ prefix: "log/", to: "log/2024" });
 // @ts-expect-error A key has one lease.
-await client.put("k", "1", { lease: 1n, ttl: 5 });
+await client.put("k", "1", { lease: 1n, keepLease: true });
 // @ts-expect-error The same for JSON.
 await client.putJson("k", 1, { keepLease: true, ttl: 5 });
 // @ts-expect-error The same in a transaction.
@@ -93,5 +93,10 @@ await client.put("k", "1", passedOn);
 await client.putJson<number>("k", 1, { ...passedOn, schema: z.number() });
 await client.put("k", "1", passedOn ? { ttl: 5 } : { lease: 1n });
 op.put("k", "1", passedOn);
+interface Expiring extends PutOptions {
+  readonly ttl: number;
+}
+await client.put("k", "1", { ...passedOn, ttl: 5 } satisfies Expiring);
+await client.put("k", "1", { lease: passedOn?.lease, ttl: passedOn?.ttl });
 export const generic = <O extends PutOptions>(options: O) => client.put("k", "1", options);
 typeOf(await client.withLock("l", async ({ token }) => token)).is<number>(true);

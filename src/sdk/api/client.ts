@@ -6,6 +6,7 @@ import type {
   DeleteOptions,
   DeleteResult,
   Entry,
+  KeepLease,
   Keys,
   PutOptions,
   PutResult,
@@ -43,12 +44,12 @@ export interface KeySpace extends Locks<LeaseOptions> {
   /** Reads page by page, all pages at one revision. */
   range(keys: Keys, options?: RangeOptions): Range;
   count(keys: Keys, options?: ReadOptions): Promise<number>;
-  put(key: Bytes, value: Bytes, options?: PutOptions): Promise<PutResult>;
+  put(key: Bytes, value: Bytes, options?: PutOptions & KeepLease): Promise<PutResult>;
   /** Stores JSON. With a schema, it rejects with `ValidationError` where `getJson` would. */
   putJson<T = unknown>(
     key: Bytes,
     value: NoInfer<T>,
-    options?: PutOptions & { readonly schema?: Schema<unknown, T> },
+    options?: PutOptions & KeepLease & { readonly schema?: Schema<unknown, T> },
   ): Promise<PutResult>;
   /**
    * Writes the result of `change` if the key has not changed meanwhile, and otherwise calls it

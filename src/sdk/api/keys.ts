@@ -64,24 +64,24 @@ export interface Range extends AsyncIterable<Entry> {
   toArray(): Promise<Entry[]>;
 }
 
-export type PutOptions = PutFields & OneLease;
-
-/** `lease`, `ttl` and `keepLease` exclude each other. */
-export type OneLease =
-  | { readonly ttl?: undefined; readonly keepLease?: false | undefined }
-  | { readonly lease?: undefined; readonly keepLease?: false | undefined }
-  | { readonly lease?: undefined; readonly ttl?: undefined };
-
-export interface PutFields extends CallOptions {
+/** `lease` and `ttl` exclude each other. */
+export interface PutOptions extends CallOptions {
   /** A lease, or its id. The key is deleted when the lease ends. */
   readonly lease?: { readonly id: bigint } | bigint | undefined;
   /** Seconds after which the key is deleted, by a new lease that nobody renews. */
   readonly ttl?: number | undefined;
-  /** Leaves the key on its lease. Rejects with `InvalidArgumentError` if the key is missing. */
-  readonly keepLease?: boolean | undefined;
   /** Asks for the entry that is replaced. */
   readonly previous?: boolean | undefined;
 }
+
+/** `keepLease` leaves the key on its lease. A missing key then is an `InvalidArgumentError`. */
+export type KeepLease =
+  | { readonly keepLease?: false | undefined }
+  | {
+      readonly keepLease?: boolean | undefined;
+      readonly lease?: undefined;
+      readonly ttl?: undefined;
+    };
 
 /** The new value for the present entry; undefined leaves the key as it is. It may run many times. */
 export type Updater = (entry: Entry | undefined) => Bytes | undefined | Promise<Bytes | undefined>;

@@ -4,6 +4,7 @@ import type {
   DeleteOptions,
   DeleteResult,
   Entry,
+  KeepLease,
   Keys,
   PutOptions,
   PutResult,
@@ -68,8 +69,7 @@ export interface Operations {
   put(
     key: Bytes,
     value: Bytes,
-    options?: Pick<PutOptions, "lease" | "keepLease" | "previous"> &
-      ({ readonly lease?: undefined } | { readonly keepLease?: false | undefined }),
+    options?: Pick<PutOptions, "lease" | "previous"> & KeepLease,
   ): Operation<PutResult>;
   delete(keys: Keys, options?: Pick<DeleteOptions, "previous">): Operation<DeleteResult>;
   /** A nested transaction. Its keys are in the namespace of the outer one. */
