@@ -48,6 +48,7 @@ const CHECKS: Readonly<Record<string, (value: never, name: string) => unknown>> 
   revision: wholeNumber,
   limit: wholeNumber,
   fromRevision: (value, name) => wholeNumber(value, name, 1),
+  ttl: orNull((value, name) => wholeNumber(value, name, 1)),
   pageSize: (value, name) => wholeNumber(value, name, 1),
   serializable: orNull(flag),
   keysOnly: orNull(flag),
@@ -66,7 +67,9 @@ export function checkNames(options: object, known: readonly string[]): void {
   // An AbortController and a Request fit the type `CallOptions`.
   if (!isRecord(options) && !("signal" in Object(options)))
     throw new TypeError(`options are an object with ${known.join(", ")}, not ${kindOf(options)}`);
-  const unknown = Object.keys(options).find((name) => !known.includes(name));
+  const unknown = Object.keys(options).find(
+    (name) => !known.includes(name) && options[name as never] !== undefined,
+  );
   if (unknown === "prefix") throw new TypeError('write { prefix: "…" } in place of the key');
   if (unknown !== undefined)
     throw new TypeError(`unknown option ${unknown}; there are ${known.join(", ")}`);
@@ -79,6 +82,11 @@ export function checkNames(options: object, known: readonly string[]): void {
 /** The same for the options of a call, which include `CallOptions`. */
 export function checkOptions<T extends object>(options: T, ...known: (keyof T & string)[]): void {
   checkNames(options, [...known, "signal", "timeoutMs"]);
+}
+
+/** Programs pass the options of `campaign` to the other calls of an election, which need no `ttl`. */
+export function checkElectionOptions(options: object, ...known: string[]): void {
+  checkNames(options, [...known, "ttl", "signal", "timeoutMs"]);
 }
 
 /** Refuses an argument after the last one. The index that `Array.map` adds is harmless. */

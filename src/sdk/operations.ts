@@ -72,14 +72,33 @@ function reading<Result>(
   return step({ requestRange }, ({ responseRange }) => read(responseRange!));
 }
 
+/**
+ * The options after the keys; none for the index and the array that `Array.map` adds. Programs
+ * share options with the call of the same name, so those that cannot change the result are allowed.
+ */
+function optionsIn<T extends object>(
+  [options = {}, array]: [(Partial<T> | undefined)?, unknown?],
+  known: readonly string[],
+): Partial<T> {
+  if (typeof options === "number" && Array.isArray(array)) return {};
+  checkNames(options, [...known, "signal", "timeoutMs"]);
+  return options;
+}
+
 /** Makes the operations of transactions: `op.put("a", "1")`. */
 export const op: Operations = {
   get: (key, extra?: unknown) => {
     checkNoMore(extra, "op.get");
     return reading({ key: bytesOf(key, "the key") }, firstEntry);
   },
-  range: (keys, options = {}) => {
-    checkNames(options, ["limit", "keysOnly", "descending"]);
+  range: (keys, ...rest) => {
+    const options = optionsIn(rest, [
+      "limit",
+      "keysOnly",
+      "descending",
+      "pageSize",
+      "serializable",
+    ]);
     const { limit, keysOnly } = options;
     // Members read the limit 0 as "no limit".
     if (limit !== undefined) wholeNumber(limit, "limit", 1);
@@ -95,8 +114,8 @@ export const op: Operations = {
     const requestPut = putRequest(key, value, options);
     return step({ requestPut }, ({ responsePut }, revision) => putResult(responsePut!, revision));
   },
-  delete: (keys, options = {}) => {
-    checkNames(options, ["previous"]);
+  delete: (keys, ...rest) => {
+    const options = optionsIn(rest, ["previous"]);
     const requestDeleteRange = { ...rangeOf(keys), prevKv: options.previous };
     return step({ requestDeleteRange }, (response, revision) =>
       deleteResult(response.responseDeleteRange!, revision),

@@ -24,7 +24,7 @@ import type { Watcher, WatchOptions } from "./api/watch.ts";
 import {
   bytesOf,
   callback,
-  checkNames,
+  checkElectionOptions,
   checkNoMore,
   checkOptions,
   jsonOf,
@@ -167,14 +167,14 @@ export class Space implements KeySpace {
   }
 
   async leader(name: Bytes, options: CallOptions = {}): Promise<Entry | undefined> {
-    checkOptions(options);
+    checkElectionOptions(options, "revision", "serializable");
     return firstEntry(
       await read(this.#core, oldestOf(queueOf(bytesOf(name, "the name"))), options),
     );
   }
 
   observe(name: Bytes, options: CallOptions = {}): AsyncIterable<Entry | undefined> {
-    checkNames(options, ["signal"]);
+    checkElectionOptions(options);
     return observe(this.#core, bytesOf(name, "the name"), options.signal);
   }
 

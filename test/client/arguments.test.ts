@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { z } from "zod";
 import { compare, discover, op, register, watchCache, watchConfig } from "../../src/sdk/index.ts";
 import { Space } from "../../src/sdk/space.ts";
-import { clientOf, oneMember } from "./stage.ts";
+import { clientOf, oneMember, take } from "./stage.ts";
 
 const member = await oneMember();
 const wrong = (value: unknown) => value as never;
@@ -77,7 +77,7 @@ test("every function refuses wrong options, and writes nothing", async (t) => {
       { onError: "log" },
     ],
   );
-  await refuses([(ttl) => session.lock("k", wrong({ ttl }))], [5]);
+  await refuses([(o) => op.range("k", o)], [10, { revision: 1 }]);
   assert.equal((await client.status()).revision, revision);
 });
 
@@ -145,4 +145,24 @@ test("null is no signal, and op.get can be mapped over keys", async (t) => {
     .do(...["k"].map(op.get))
     .commit(none);
   assert.equal(results[0]?.text, "1");
+});
+
+test("related calls can share their options, and an undefined option is none", async (t) => {
+  const client = clientOf(t, member);
+  const limits = { signal: t.signal, timeoutMs: 60_000 };
+  const election = { ...limits, ttl: 600 };
+  const reading = { ...limits, serializable: true };
+  await client.campaign("shared", "me", election);
+  assert.equal((await take(client.observe("shared", election), 1))[0]?.text, "me");
+  for (const options of [election, reading])
+    assert.equal((await client.leader("shared", options))?.text, "me");
+
+  await client.put("s", "1", wrong({ revision: undefined }));
+  const { results } = await client
+    .txn()
+    .do(op.range("s", { ...reading, limit: 1 }), op.delete("s", { ...limits, previous: true }))
+    .commit();
+  assert.deepEqual([results[0]?.[0]?.text, results[1]?.previous[0]?.text], ["1", "1"]);
+  for (const make of [op.range, op.delete])
+    assert.equal(JSON.stringify(["s"].map(wrong(make))), JSON.stringify([make("s")]));
 });
