@@ -1,7 +1,10 @@
 import { CODE } from "../proto/index.ts";
-import { ClosedError, LockLostError } from "./api/errors.ts";
+import { LockLostError } from "./api/errors.ts";
 import type { Locks } from "./api/leases.ts";
 import { callback } from "./arguments.ts";
+
+/** The work may release its lock early. The end of the session or the client is a failure. */
+export const RELEASED = "the lock was released";
 
 /** Makes `withLock` from the `lock` of a key space or a session. */
 export function withLockOf<Options>(take: Locks<Options>["lock"]): Locks<Options>["withLock"] {
@@ -11,7 +14,7 @@ export function withLockOf<Options>(take: Locks<Options>["lock"]): Locks<Options
     try {
       const result = await work(lock);
       const { reason } = lock.signal;
-      if (lock.isHeld || reason instanceof ClosedError) return result;
+      if (lock.isHeld || reason?.message === RELEASED) return result;
       // After a pause of the process, the clock shows the loss before the signal does.
       throw reason ?? new LockLostError("the lease of the lock may have expired", CODE.aborted);
     } finally {

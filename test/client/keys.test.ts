@@ -274,6 +274,17 @@ test("withLock releases in every case, and tells of a lost lock", async (t) => {
   }
 });
 
+test("withLock fails if its session or client ends, but not after an early release", async (t) => {
+  const client = clientOf(t, member);
+  const session = await client.session();
+  await session.withLock("w", (lock) => lock.release());
+  await assert.rejects(
+    session.withLock("w", () => session.revoke()),
+    ClosedError,
+  );
+  await assert.rejects(client.withLock("w", client.close), ClosedError);
+});
+
 test("a watch resumes after a cut, and says so if its history was compacted meanwhile", async (t) => {
   const [direct, line] = [clientOf(t, member), await Line.to(t, member)];
   const watcher = clientOf(t, line).watch("cut");

@@ -25,7 +25,10 @@ export interface Lease extends AsyncDisposable {
 export interface Locks<Options> {
   /** Waits for the lock, in the order of arrival. Without `timeoutMs` or `signal` it waits for ever. */
   lock(name: Bytes, options?: Options): Promise<Lock>;
-  /** Holds the lock while `work` runs. Rejects afterwards with `LockLostError` if it was lost. */
+  /**
+   * Holds the lock while `work` runs. Rejects afterwards with `LockLostError` if it was lost, or
+   * with `ClosedError` if its session or client has ended.
+   */
   withLock<T>(name: Bytes, work: (lock: Lock) => T | Promise<T>, options?: Options): Promise<T>;
   /** Takes the lock only if it is free. */
   tryLock(name: Bytes, options?: Options): Promise<Lock | undefined>;
