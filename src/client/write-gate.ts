@@ -5,20 +5,23 @@ const WRITES = /\/(Put|DeleteRange|Txn|Compact|LeaseRevoke)$/;
 
 /** Holds a client's writes back until its new watches know their first revision, and so see them. */
 export class WriteGate {
-  readonly #holds = new Set<Promise<unknown>>();
+  /** The end of all holds so far. A write waits for one promise, however many watches are new. */
+  #opened: Promise<void> | undefined;
 
   /** Later writes wait until `work` has succeeded or failed. */
   holdFor(work: Promise<unknown>): void {
-    const hold = work.catch(() => {}).then((): unknown => this.#holds.delete(hold));
-    this.#holds.add(hold);
+    const opened = Promise.allSettled([this.#opened, work]).then((): void => {
+      if (this.#opened === opened) this.#opened = undefined;
+    });
+    this.#opened = opened;
   }
 
   holds(path: string): boolean {
-    return this.#holds.size > 0 && WRITES.test(path);
+    return this.#opened !== undefined && WRITES.test(path);
   }
 
   /** Waits for the present holds, not for later ones. Rejects with `StatusError` at the limits. */
   async pass(context: CallContext, lateError: () => Error): Promise<void> {
-    await within(Promise.all(this.#holds), context, lateError);
+    if (this.#opened !== undefined) await within(this.#opened, context, lateError);
   }
 }
