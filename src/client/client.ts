@@ -27,6 +27,8 @@ import { WriteGate } from "./write-gate.ts";
 const ATTEMPTS_MAX = 100;
 const BACKOFF_MS = 25;
 const BACKOFF_JITTER = 0.1;
+/** The pause after `askCredentials` has failed. */
+const ASK_AGAIN_MS = 250;
 
 const AUTHENTICATE = unary(
   "/etcdserverpb.Auth/Authenticate",
@@ -211,7 +213,7 @@ export class Client {
 
   /** The error of a wait whose deadline has passed. It says why no connection has opened. */
   lateError(): StatusError {
-    return this.#balancer.lateError();
+    return Object.assign(this.#balancer.lateError(), { cause: this.#login.askFailure });
   }
 
   /** Sends all later calls to the voting members that the cluster lists, or to a choice of URLs. */
@@ -230,8 +232,17 @@ export class Client {
   }
 
   /** Other calls share the sign-in, so the limits of this call only end its wait. */
-  #signIn(context: CallContext): Promise<void> {
-    return within(this.authenticate(), context, () => this.lateError());
+  async #signIn(context: CallContext): Promise<void> {
+    for (;;) {
+      try {
+        return await within(this.authenticate(), context, () => this.lateError());
+      } catch (error) {
+        // The calls of watches and locks have no deadline, and wait through any outage.
+        const hasDeadline = Number.isFinite(context.deadline?.remainingMs);
+        if (error !== this.#login.askFailure || hasDeadline || this.isClosed) throw error;
+        await within(sleep(ASK_AGAIN_MS), context);
+      }
+    }
   }
 
   /**

@@ -34,6 +34,8 @@ type Authenticate = (user: User) => Promise<{ token: string }>;
 export class Login {
   /** Undefined until the first sign-in has ended; empty if calls need no token. */
   token: string | undefined;
+  /** The error of `askCredentials`, until it succeeds again. */
+  askFailure: unknown;
   readonly #ask: Credentials["askCredentials"];
   #signingIn: Promise<void> | undefined;
   /** The last token from `askCredentials`. */
@@ -62,7 +64,11 @@ export class Login {
   }
 
   async #fetch(authenticate: Authenticate): Promise<void> {
-    const credentials = await this.#ask!();
+    const credentials = await this.#ask!().catch((error: unknown) => {
+      this.askFailure = error;
+      throw error;
+    });
+    this.askFailure = undefined;
     if (typeof credentials === "string") {
       const newUntil = this.#given === undefined ? 0 : performance.now() + NEW_TOKEN_MS;
       this.#given = { token: credentials, newUntil };

@@ -65,6 +65,9 @@ test("a lock that waits for a wrong authority says so, and comes with the right 
   assert.match((await once(process, "warning"))[0].message, /unknown authority/);
   assert.equal(client.state, "disconnected");
   assert.match(client.lastError!.message, /unknown authority/);
+  client.watch("k");
+  const unsent = { message: /unknown authority/, mayHaveApplied: false };
+  await assert.rejects(client.put("k", "1", { timeoutMs: 20 }), unsent);
   tls = inMemory();
   assert.ok((await lock).isHeld);
 });
@@ -130,4 +133,19 @@ test("a failing function of credentials fails a call, and a watch outlasts it", 
   await assert.rejects(client.put("k", "3"), { message: /vault is sealed/, mayHaveApplied: false });
   await client.watch("k", { fromRevision: 1 }).ready;
   assert.equal(log.mock.calls.filter((call) => call.arguments[0].level === "error").length, 1);
+});
+
+test("a new watch and a lock wait for credentials, and a write behind them says why", async (t) => {
+  let isSealed = true;
+  const user = () => {
+    if (isSealed) throw new Error("the vault is sealed");
+    return { name: "app", password: "secret" };
+  };
+  const client = clientOf(t, member, { user, log: () => {} });
+  const { ready } = client.watch("k");
+  await assert.rejects(client.put("k", "4", { timeoutMs: 20 }), /vault is sealed/);
+  const late = { name: "TimeoutError", message: /vault is sealed/ };
+  await assert.rejects(client.lock("k", { timeoutMs: 20 }), late);
+  isSealed = false;
+  await ready;
 });
