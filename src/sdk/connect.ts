@@ -1,7 +1,7 @@
 import { dial, Client as RpcClient } from "../client/index.ts";
 import { systemLookUp } from "../net/index.ts";
 import type { Client } from "./api/client.ts";
-import type { ConnectionState, ConnectOptions } from "./api/connection.ts";
+import type { ClientOptions, ConnectionState } from "./api/connection.ts";
 import type { QuordError } from "./api/errors.ts";
 import { callback, checkNames, checkNoMore, duration, flag } from "./arguments.ts";
 import { ClusterClient } from "./cluster-client.ts";
@@ -11,7 +11,7 @@ import { MemberFollower } from "./connection/member-follower.ts";
 import { Monitor } from "./connection/monitor.ts";
 import { Core } from "./core.ts";
 
-const OPTIONS: readonly (keyof ConnectOptions)[] = [
+const OPTIONS: readonly (keyof ClientOptions)[] = [
   "endpoints",
   "followMembers",
   "user",
@@ -42,7 +42,7 @@ const SETTINGS = {
  * Makes a client of quord, or of etcd 3.5 to 3.7. It connects with its first call. Throws if an
  * option, or a file of TLS, is wrong.
  */
-export function connect(options: ConnectOptions): Client {
+export function connect(options: ClientOptions): Client {
   const endpoints = endpointsOf(options);
   checkNames(options, OPTIONS);
   checkNoMore(arguments[1], "connect");

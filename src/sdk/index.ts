@@ -5,6 +5,7 @@
 export { connect } from "./connect.ts";
 export type { Client, KeySpace } from "./api/client.ts";
 export type {
+  ClientOptions,
   Connection,
   ConnectionState,
   ConnectOptions,

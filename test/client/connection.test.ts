@@ -141,15 +141,14 @@ test("wrong options of connect are refused, and no secret is shown", () => {
   const pem = "-----BEGIN secret";
   const cases: [object, RegExp][] = [
     [{ endpoints: [1] }, /must be a string/],
-    [{ endpoints: "htps://a:1" }, /is not host:port/],
+    [{ endpoints: "htps://a:1" }, /unknown scheme/],
     [{ endpoints: "a:1 b:1" }, /is not host:port/],
-    [{ endpoints: "http://a:1/app" }, /is not host:port/],
+    [{ endpoints: "http://a:1/ http://b:1/" }, /is not host:port/],
     [{ endpoints: "a:65536" }, /is not host:port/],
     [{ endpoints: "http://a:secret@a:1" }, /option user/],
     [{ user, token: "t" }, /not both/],
     [{ user: "a:secret" }, /a name and a password/],
     [{ user: { ...user, password: 1234 } }, /user.password must be/],
-    [{ user: { ...user, role: "r" } }, /unknown option role/],
     [{ token: "secret\nb" }, /one line/],
     [{ token: Promise.resolve("t") }, /not Promise/],
     [{ tls: true }, /are an object/],
@@ -168,4 +167,10 @@ test("wrong options of connect are refused, and no secret is shown", () => {
     assert.throws(attempt, { name: "TypeError", message });
     assert.throws(attempt, (error: Error) => !error.message.includes("secret"));
   }
+});
+
+test("an endpoint may have a path or a neutral scheme, and a user further fields", async (t) => {
+  const user = { name: "a", password: "b", id: 7 };
+  for (const endpoint of [`http://${member.endpoint}/v3`, `tcp://${member.endpoint}/`])
+    assert.equal(await clientOf(t, { endpoint }, { user, token: "" }).get("none"), undefined);
 });

@@ -1,7 +1,7 @@
 /** Real members for the tests of the client. `npm run client` sets the program. */
 import { connect as dial, createServer, type Socket } from "node:net";
 import { after, type TestContext } from "node:test";
-import { type Client, connect, type ConnectOptions } from "../../src/sdk/index.ts";
+import { type Client, type ClientOptions, connect } from "../../src/sdk/index.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import type { Program, Seat } from "../cluster/seat.ts";
 import { freePort } from "../lib/processes.ts";
@@ -19,7 +19,7 @@ export async function oneMember(flags: readonly string[] = []): Promise<Seat> {
 export function clientOf(
   t: TestContext,
   to: { readonly endpoint: string } | Cluster,
-  options: Partial<ConnectOptions> = {},
+  options: Partial<ClientOptions> = {},
 ): Client {
   const endpoints = (to instanceof Cluster ? to.seats : [to]).map(({ endpoint }) => endpoint);
   const client = connect({ endpoints, ...options });

@@ -5,6 +5,7 @@ import {
   type Client,
   compare,
   connect,
+  type ConnectOptions,
   type DeleteResult,
   type Entry,
   op,
@@ -100,3 +101,7 @@ await client.put("k", "1", { ...passedOn, ttl: 5 } satisfies Expiring);
 await client.put("k", "1", { lease: passedOn?.lease, ttl: passedOn?.ttl });
 export const generic = <O extends PutOptions>(options: O) => client.put("k", "1", options);
 typeOf(await client.withLock("l", async ({ token }) => token)).is<number>(true);
+
+declare const settings: ConnectOptions;
+connect({ ...settings, tls: { caFile: settings.tls?.caFile }, token: settings.token?.trim() });
+connect({ ...settings, user: () => ({ name: "app", password: settings.user!.password }) });

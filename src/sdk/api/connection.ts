@@ -1,7 +1,7 @@
 import type { QuordError } from "./errors.ts";
 import type { Bytes } from "./keys.ts";
 
-export interface ConnectOptions {
+export interface ClientOptions {
   /**
    * Members or proxies: `host:port`, `http://…`, `https://…` or `unix:…`. A text may have commas.
    * Each address of a name counts as a member.
@@ -25,6 +25,13 @@ export interface ConnectOptions {
   readonly onStateChange?: ((state: ConnectionState) => void) | undefined;
   /** Gets the events of the connections. By default, the level `error` is a warning of the process. */
   readonly log?: ((entry: LogEntry) => void) | undefined;
+}
+
+/** Options whose credentials are values, so that a program can read them back. */
+export interface ConnectOptions extends ClientOptions {
+  readonly user?: { readonly name: string; readonly password: string } | undefined;
+  readonly token?: string | undefined;
+  readonly tls?: TlsOptions | undefined;
 }
 
 /** A value, or a function that returns the current value within the client's `timeoutMs`. */

@@ -9,7 +9,7 @@ import {
 } from "../../client/index.ts";
 import { clientSide, followTlsFiles, type TlsTexts } from "../../net/index.ts";
 import { CODE } from "../../proto/index.ts";
-import type { ConnectOptions, TlsOptions } from "../api/connection.ts";
+import type { ClientOptions, TlsOptions } from "../api/connection.ts";
 import type { Bytes } from "../api/keys.ts";
 import { bytesOf, checkNames, text } from "../arguments.ts";
 
@@ -25,7 +25,7 @@ interface Limits {
 
 /** A function that fails counts as an outage, so that watches and leases try again. */
 export function loginOf(
-  { user, token }: ConnectOptions,
+  { user, token }: ClientOptions,
   limits: Limits,
   onFailure: (message: string) => void,
 ): Credentials {
@@ -46,7 +46,7 @@ export function loginOf(
 
 /** Returns a function that gives the settings for the next connection. */
 export function tlsOf(
-  { tls }: ConnectOptions,
+  { tls }: ClientOptions,
   limits: Limits,
 ): () => Promise<ClientTls | undefined> {
   if (typeof tls === "function")
@@ -71,9 +71,9 @@ async function ask<T, R>(
   }
 }
 
+/** Both fields are required, so a further one cannot be a misspelling. */
 function checkUser(user: { name: string; password: string }): typeof user {
   if (!(user?.name && user.password)) throw new TypeError("user needs a name and a password");
-  checkNames(user, ["name", "password"]);
   return { name: text(user.name, "user.name"), password: text(user.password, "user.password") };
 }
 

@@ -6,7 +6,7 @@ import {
 } from "../../client/index.ts";
 import { CODE } from "../../proto/index.ts";
 import { after, type Timer } from "../../timers/index.ts";
-import type { ConnectionState, ConnectOptions, LogEntry } from "../api/connection.ts";
+import type { ClientOptions, ConnectionState, LogEntry } from "../api/connection.ts";
 import { type QuordError, UnavailableError } from "../api/errors.ts";
 import { notify } from "../failures.ts";
 
@@ -19,7 +19,7 @@ const REPEAT_MS = 60_000;
 /** At this number of different failures, all are forgotten and may be logged again. */
 const REMEMBERED_MAX = 256;
 
-type Listeners = Pick<ConnectOptions, "log" | "onStateChange">;
+type Listeners = Pick<ClientOptions, "log" | "onStateChange">;
 
 /** Turns the events of a client's connections into its state, its last error and its log. */
 export class Monitor {
