@@ -38,17 +38,18 @@ export class CacheFile {
   /** Undefined if the file is missing or unusable. */
   async load(): Promise<Snapshot | undefined> {
     try {
-      const file = parseJson(utf8Of("it", await readFile(this.#path))) as Record<string, unknown>;
-      const { version, namespace, prefix, revision, texts } = file;
+      const file = parseJson(utf8Of("it", await readFile(this.#path))) ?? {};
+      const { version, namespace, prefix, revision, texts } = file as Record<string, unknown>;
       if (version !== 1 && version !== VERSION)
         throw new Error(`it has the version ${JSON.stringify(version)}, not 1 or ${VERSION}`);
+      const incomplete = `it lacks the fields of version ${version}`;
+      if (typeof prefix !== "string" || (version !== 1 && typeof namespace !== "string"))
+        throw new Error(incomplete);
       if (prefix !== this.#owner.prefix) throw new Error(`it belongs to the prefix ${prefix}`);
       if (version !== 1 && namespace !== this.#owner.namespace)
         throw new Error(`it belongs to the namespace "${Buffer.from(String(namespace), "hex")}"`);
-      const hasTexts = Object.values(texts ?? [0]).every((text) => typeof text === "string");
-      if (typeof revision !== "number" || !hasTexts)
-        throw new Error("it lacks its revision or texts");
-      return { revision, texts: texts as Snapshot["texts"] };
+      if (typeof revision !== "number" || !areTexts(texts)) throw new Error(incomplete);
+      return { revision, texts };
     } catch (error) {
       const { code, name, message } = error as NodeJS.ErrnoException;
       if (code !== "ENOENT")
@@ -84,4 +85,9 @@ export class CacheFile {
   #fail(verb: string, reason: string): void {
     this.#onError(new Error(`cannot ${verb} the cached configuration ${this.#path}: ${reason}`));
   }
+}
+
+function areTexts(texts: unknown): texts is Snapshot["texts"] {
+  if (typeof texts !== "object" || texts === null || Array.isArray(texts)) return false;
+  return Object.values(texts).every((text) => typeof text === "string");
 }
