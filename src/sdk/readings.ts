@@ -7,13 +7,15 @@ import type { Issue, Schema } from "./api/schema.ts";
 
 /** A schema may stop at its first issue. After so many checks the value counts as invalid. */
 const CHECKS_MAX = 100;
+/** The kinds of issues that come from a function of the program. */
+const OWN_RULES = new Set<unknown>(["custom", "check", "partial_check", "raw_check"]);
 
 /** A value with two readings, within a tree of plain objects and arrays. */
 export class Ambiguous {
   readonly first: unknown;
-  readonly second: string | number;
+  readonly second: unknown;
 
-  constructor(first: unknown, second: string | number) {
+  constructor(first: unknown, second: unknown) {
     this.first = first;
     this.second = second;
   }
@@ -25,7 +27,9 @@ type Refused = ReadonlyMap<Ambiguous, Issue>;
 
 /** What libraries add to the standard's issue. */
 interface DetailedIssue extends Issue {
+  /** The kind of the issue: Zod has `code`, Valibot `type`. */
   readonly code?: unknown;
+  readonly type?: unknown;
   readonly expected?: unknown;
   /** Zod: the issues of each branch of a union. */
   readonly errors?: readonly (readonly Issue[])[];
@@ -35,6 +39,41 @@ interface DetailedIssue extends Issue {
 
 /** Checks a tree that may hold `Ambiguous` values. Rejects if the schema throws. */
 export async function checkReadings(tree: unknown, schema: Schema): Promise<Verdict> {
+  const verdict = await checkInTurn(tree, schema);
+  if (verdict.issues) return verdict;
+  const swapped = swapDoubtful(tree, verdict.value);
+  if (swapped === tree) return verdict;
+  await new Promise(setImmediate);
+  const better = await checkInTurn(swapped, schema).catch(() => verdict);
+  return better.issues ? verdict : better;
+}
+
+/**
+ * A schema that takes both readings refuses nothing, so only its output shows a wrong choice: the
+ * text "1.1" for `1.10`, or text for a long number that prints the same. Puts the second reading
+ * of these values first. Returns the node itself if it has none.
+ */
+function swapDoubtful(node: unknown, output: unknown): unknown {
+  if (node instanceof Ambiguous) {
+    const { first, second } = node;
+    if (!isObject(first)) return isDoubtful(node, output) ? new Ambiguous(second, first) : node;
+    const swapped = swapDoubtful(first, output);
+    return swapped === first ? node : new Ambiguous(swapped, second);
+  }
+  if (!isObject(node) || !isObject(output)) return node;
+  const pairs = Object.keys(node).map(
+    (name) => [name, swapDoubtful(node[name], output[name])] as const,
+  );
+  if (pairs.every(([name, child]) => child === node[name])) return node;
+  return Array.isArray(node) ? pairs.map(([, child]) => child) : Object.fromEntries(pairs);
+}
+
+function isDoubtful({ first, second }: Ambiguous, output: unknown): boolean {
+  if (output !== String(first)) return false;
+  return typeof second === "string" ? output !== second.trim() : output === String(second);
+}
+
+async function checkInTurn(tree: unknown, schema: Schema): Promise<Verdict> {
   const refused = new Map<Ambiguous, Issue>();
   for (let checks = 1; ; checks++) {
     const verdict = await schema["~standard"].validate(resolve(tree, refused));
@@ -70,7 +109,7 @@ function blamedBy(issue: DetailedIssue, tree: unknown): Ambiguous[] {
   const node = nodeAt(issue, tree);
   if (node instanceof Ambiguous) {
     // As text, an object or a value that broke the program's own rule might slip past its checks.
-    const isRisky = isObject(node.first) || issue.code === "custom";
+    const isRisky = isObject(node.first) || OWN_RULES.has(issue.code ?? issue.type);
     if (!isRisky || wantsText(issue)) return [node];
   }
   for (const branch of Array.isArray(issue.errors) ? issue.errors.filter(Array.isArray) : []) {
