@@ -121,6 +121,9 @@ test("a cache file that is unusable is reported with its cause, and not used", a
   for (const [text, cause] of [
     ["{", /not JSON/],
     ['{"version":3}', /version 3/],
+    ['{"version":2}', /fields of version 2/],
+    ["null", /version undefined/],
+    ['{"version":1,"prefix":"m","revision":1,"texts":"12"}', /fields of version 1/],
     ['{"version":1,"prefix":"other"}', /prefix other/],
     [
       '{"version":1,"prefix":"m","revision":1,"texts":{"":"x"}}',
@@ -221,3 +224,57 @@ test("a burst is gathered, and its good changes count even if it ends badly", as
   assert.equal(Object.values(config.value).filter(Boolean).length, 90);
   assert.ok(checks < 20, `${checks} checks`);
 });
+
+test("text reaches a string as it was typed, wherever the string is", async (t) => {
+  const client = clientOf(t, member);
+  const texts = { a: "1.10", b: "1e3", c: "12e4567\n", d: "123456", e: "-0" };
+  for (const [name, text] of Object.entries(texts)) await client.put(`text/${name}`, text);
+  for (const schema of [
+    z.record(z.string(), z.coerce.string()),
+    z.record(z.string(), z.string().nullish()),
+    z.record(z.string(), z.union([z.array(z.string()), z.string()])),
+    v.record(v.string(), v.optional(v.union([v.boolean(), v.string()]))),
+    v.record(v.string(), v.pipe(v.unknown(), v.transform(String))),
+  ])
+    assert.deepEqual((await watchConfig<unknown>(client, "text/", schema)).value, texts);
+  const mixed = z.object({ a: z.coerce.string(), b: z.number().transform(String) });
+  assert.deepEqual((await watchConfig(client, "text/", mixed)).value, { a: "1.10", b: "1000" });
+});
+
+test("a value that breaks a rule of Valibot does not pass as text", async (t) => {
+  const client = clientOf(t, member);
+  await client.put("rule", "0");
+  const schema = v.pipe(v.unknown(), v.check(Boolean, "is off"));
+  await assert.rejects(watchConfig(client, "rule", schema), /is off/);
+});
+
+test("a large number of putJson reads back as a number where the schema takes both", async (t) => {
+  const client = clientOf(t, member);
+  const nanos = 1_798_203_230_123 * 1e6;
+  await client.putJson("nanos", { free: nanos, text: nanos });
+  assert.deepEqual(await client.getJson("nanos", z.looseObject({ text: z.string() })), {
+    free: nanos,
+    text: `${nanos}`,
+  });
+});
+
+for (const [shape, keys, value] of [
+  ["one large value", 1, "x".repeat(20_000)],
+  ["many keys", 500, "x"],
+] as const) {
+  test(`a burst that ends with the deletion of ${shape} is gathered`, async (t) => {
+    const client = clientOf(t, member).namespace(`${shape}/`);
+    await Promise.all(Array.from({ length: keys }, (_, i) => client.put(`${i}`, value)));
+    let [checks, gate] = [0, Promise.resolve()];
+    const schema = z.unknown().refine(() => gate.then(() => ++checks));
+    const config = await watchConfig(client, "", schema);
+    gate = (async () => {
+      for (let i = 0; i < 60; i++) await client.put("0", value + i);
+      await client.delete({ prefix: "" });
+    })();
+    await gate;
+    await config.sync();
+    assert.deepEqual(config.value, {});
+    assert.ok(checks < 30, `${checks} checks`);
+  });
+}

@@ -4,19 +4,21 @@ import { Ambiguous } from "../readings.ts";
 /** Spares most plain texts a failed parse, whose exception is slow. */
 const MAY_BE_JSON = /^(?:["[{]|(?:true|false|null|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)$)/;
 
-/** One key of a configuration. It is parsed once, when it changes. */
+/** One key of a configuration. It is parsed at most once, and not at all if a burst skips it. */
 export interface Leaf {
   readonly path: readonly string[];
   /** Undefined if the value is not in UTF-8. */
   readonly text: string | undefined;
-  readonly value: unknown;
+  value(): unknown;
 }
 
 /** Keys by their names behind the prefix. */
 export type Leaves = ReadonlyMap<string, Leaf>;
 
 export function leafOf(name: string, text: string | undefined, values?: "json" | "text"): Leaf {
-  const value = text === undefined || values === "text" ? text : jsonOrText(text);
+  let parsed: unknown;
+  const value = (): unknown =>
+    text === undefined || values === "text" ? text : (parsed ??= jsonOrText(text));
   return { path: name.split("/").filter(Boolean), text, value };
 }
 
@@ -29,7 +31,7 @@ export function treeOf(subject: string, all: Leaves): unknown {
   const nest = (leaves: readonly Leaf[], depth: number): unknown => {
     const whole = leaves.find(({ path }) => path.length === depth);
     if (whole !== undefined) {
-      if (leaves.length === 1 && whole.text !== undefined) return whole.value;
+      if (leaves.length === 1 && whole.text !== undefined) return whole.value();
       const message =
         leaves.length === 1
           ? "the text is not in UTF-8"
@@ -53,7 +55,8 @@ function jsonOrText(text: string): unknown {
   if (/^-?\d+$/.test(bare) && !Number.isSafeInteger(Number(bare))) return text;
   try {
     const value = parseReadings(text);
-    return typeof value === "string" ? value : new Ambiguous(value, text);
+    if (typeof value !== "string") return new Ambiguous(value, text);
+    return bare.startsWith('"') ? value : text;
   } catch {
     return text;
   }

@@ -18,6 +18,8 @@ import { deepFreeze, type Leaf, leafOf, type Leaves, treeOf } from "./tree.ts";
 const START_WITH_CACHE_MS = 2_000;
 /** Each revision of a burst is checked, if their number times the number of keys is at most this. */
 const KEY_CHECKS_MAX = 2_000;
+/** A value may be a whole document. So many of its characters count as one more key. */
+const CHARACTERS_PER_KEY = 100;
 
 export interface ConfigOptions<T> {
   /** Called after `value` has changed, but not for the first value. A burst may be one change. */
@@ -130,7 +132,7 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
     if (steps.length === 0) {
       if (this.#stored === undefined) await this.#advance([{ revision, edits: [] }]);
       else if (this.#stored === this.#adopted) this.revision = revision;
-    } else if (steps.length * this.entries.size > KEY_CHECKS_MAX) await this.#advance(steps);
+    } else if (isCostly(this.#stored, steps)) await this.#advance(steps);
     else for (const step of steps) await this.#advance([step]);
   }
 
@@ -215,7 +217,16 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
   }
 }
 
-function edited(before: Leaves | undefined, steps: readonly Step[]): Leaves {
+/** Whether a check of the state after each step would be too much work. */
+function isCostly(before: Leaves | undefined, steps: readonly Step[]): boolean {
+  const written = steps.flatMap(({ edits }) => edits).filter(([, leaf]) => leaf !== undefined);
+  let keys = 0;
+  for (const leaf of edited(before, [{ edits: written }]).values())
+    keys += 1 + Math.floor((leaf.text?.length ?? 0) / CHARACTERS_PER_KEY);
+  return steps.length * keys > KEY_CHECKS_MAX;
+}
+
+function edited(before: Leaves | undefined, steps: readonly Pick<Step, "edits">[]): Leaves {
   const leaves = new Map(before);
   for (const [name, leaf] of steps.flatMap(({ edits }) => edits)) {
     if (leaf === undefined) leaves.delete(name);
