@@ -2,7 +2,7 @@ import { textToBytes } from "../../base/index.ts";
 import { Deadline, encodeEndpoint, Registration as Keeper, within } from "../../client/index.ts";
 import type { KeySpace } from "../api/client.ts";
 import { TimeoutError, UnavailableError } from "../api/errors.ts";
-import { checkOptions, text, ttlOf, wrong } from "../arguments.ts";
+import { checkOptions, jsonOf, text, ttlOf } from "../arguments.ts";
 import { notify, publicError, warn } from "../failures.ts";
 import { Space } from "../space.ts";
 import { prefixOf, skyDnsPair } from "./layout.ts";
@@ -52,7 +52,7 @@ export async function register(
   const ttlSeconds = ttlOf(options);
   const key = textToBytes(prefixOf(service) + address);
   const { metadata = null } = options;
-  if (JSON.stringify(metadata) === undefined) throw wrong("metadata", "JSON", metadata);
+  jsonOf(metadata, "metadata");
   const more = skydns === undefined ? [] : [skyDnsPair(skydns, address, ttlSeconds)];
   const { signal, close } = core.lifetime(options.signal, () => keeper.close());
   const first = Promise.withResolvers<void>();
