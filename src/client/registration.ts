@@ -133,7 +133,8 @@ export class Registration {
     const [ID, sentAt] = [this.#leaseId, performance.now()];
     let held: { readonly ID: bigint; readonly TTL: number } | undefined;
     if (ID !== undefined) held = await this.#client.call(lease.timeToLive, { ID }, context);
-    if (held === undefined || held.TTL <= 0) {
+    // Members round down: a lease in its last second has a TTL of 0, and a lost one -1.
+    if (held === undefined || held.TTL < 0) {
       this.#hasKeys = false;
       held = await this.#client.call(lease.grant, { TTL: this.#options.ttlSeconds }, context);
     }
@@ -144,8 +145,10 @@ export class Registration {
 
   async #renew(id: bigint): Promise<void> {
     const { signal } = (this.#renewing = new AbortController());
-    const options = { signal, expiry: this.#expiry, renewalsPerTtl: HEARTBEATS_PER_TTL };
-    for await (const { expiry } of keepAlive(this.#client, id, options)) this.#expiry = expiry;
+    // A lease that may have expired still gets an attempt, because only the cluster knows.
+    const expiry = Deadline.in(Math.max(this.#expiry.remainingMs!, WRITE_MS));
+    const options = { signal, expiry, renewalsPerTtl: HEARTBEATS_PER_TTL };
+    for await (const answer of keepAlive(this.#client, id, options)) this.#expiry = answer.expiry;
     this.#renewing = undefined;
   }
 

@@ -93,6 +93,6 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     name: "lease-taken-for-granted",
     what: "a registration keeps a lease that a restore has undone",
     fault: "restore",
-    edits: [{ file: "client/registration.ts", find: " || held.TTL <= 0", replace: "" }],
+    edits: [{ file: "client/registration.ts", find: " || held.TTL < 0", replace: "" }],
   },
 ];
