@@ -37,5 +37,5 @@ export {
   type ClientConnection,
 } from "./connection.ts";
 export { oldestOf, queueOf, waitForDelete, waitWhile } from "./waiting.ts";
-export { Watch, whyCanceled } from "./watch.ts";
+export { NO_RESUME, Watch, whyCanceled } from "./watch.ts";
 export { type WatchAnswer, WatchClient } from "./watch-client.ts";

@@ -6,6 +6,8 @@ import { Deadline } from "./deadline.ts";
 import { keepAlive } from "./keep-alive.ts";
 import { lease } from "./lease.ts";
 
+const RENEWALS_PER_DOUBT = 6;
+
 /**
  * Time for one attempt of a session's write. A member that has forwarded a write to a failed leader
  * would wait for many seconds.
@@ -20,8 +22,11 @@ export class Session {
   readonly ttlSeconds: number;
   /** Resolves when the lease is lost, or the session closed. */
   readonly done: Promise<void>;
-  /** Called when the renewals go on over a new stream, which may lead to a restored cluster. */
-  onResume = (): void => {};
+  /**
+   * Called when the cluster may have been restored: at each new stream of renewals, and every two
+   * TTLs, because a proxy keeps that stream open.
+   */
+  onDoubt = (): void => {};
   readonly #ending = new AbortController();
   #expiry: Deadline;
 
@@ -74,10 +79,12 @@ export class Session {
   }
 
   async #renew(): Promise<void> {
-    const onStream = (): void => this.onResume();
+    const onStream = (): void => this.onDoubt();
     const options = { signal: this.signal, expiry: this.#expiry, onStream };
+    let renewals = 0;
     for await (const answer of keepAlive(this.client, this.leaseId, options)) {
       this.#expiry = answer.expiry;
+      if (++renewals % RENEWALS_PER_DOUBT === 0) this.onDoubt();
     }
   }
 }

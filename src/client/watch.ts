@@ -11,6 +11,9 @@ const WATCH = streaming("/etcdserverpb.Watch/Watch", api.WatchRequest, api.Watch
 const RESUME_STEP_MS = 25;
 const RESUME_MAX_MS = 250;
 
+/** With this metadata, quord's grpc-proxy ends a stream when its own watch at a member resumes. */
+export const NO_RESUME = "quord-no-resume";
+
 export interface WatchOptions extends Pick<CallContext, "signal" | "metadata"> {
   /** Ends the watch when its member has no leader. By default the watch moves to another member. */
   readonly endsWithoutLeader?: boolean;
@@ -84,7 +87,9 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
   /** Yields the responses of one stream. Returns whether the watch resumes on another. */
   async *#followMember(): AsyncGenerator<api.WatchResponse, boolean> {
     const { signal } = this.#closing;
-    const context = { signal, metadata: this.#options.metadata, requireLeader: true };
+    const metadata = { ...this.#options.metadata };
+    if (this.#options.endsWithStream) metadata[NO_RESUME] = "true";
+    const context = { signal, metadata, requireLeader: true };
     try {
       const stream = (this.#stream = await this.#client.stream(WATCH, context));
       stream.send({ createRequest: { ...this.#request, startRevision: this.nextRevision } });

@@ -20,7 +20,7 @@ export function beginTurn(session: Session): Turn {
   const turn = next++;
   open.add(turn);
   // A user who may not read all keys of the lease goes without this.
-  session.onResume = () => void deleteEndedTurns(session).catch(() => {});
+  session.onDoubt = () => void deleteEndedTurns(session).catch(() => {});
   return { suffix: `-${turn}`, end: () => open.delete(turn) };
 }
 

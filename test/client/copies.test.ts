@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { z } from "zod";
+import { lease, Client as Rpc } from "../../src/client/index.ts";
 import {
   connect,
   discover,
@@ -12,6 +13,7 @@ import {
   watchConfig,
 } from "../../src/sdk/index.ts";
 import { startTestServer } from "../../src/testing/index.ts";
+import { startProxy } from "../lib/proxy.ts";
 import { until } from "../lib/until.ts";
 
 async function start(t: TestContext) {
@@ -138,8 +140,50 @@ test("wrong arguments are refused before anything is stored", async (t) => {
     () => service.sync({ timeout: 1 } as never),
     () => service.wait(1 as never),
     () => register(client, "api", "a:1", { metadata: () => {} }),
+    () => register(client, "api", "a:1", { metadata: { zone: Promise.resolve("a") } }),
     () => register(client, "api", "a:1", { skydns: { name: "a", pth: "/" } as never }),
   ])
     await assert.rejects(call, TypeError, String(call));
   assert.equal(await client.count({ prefix: "" }), 0);
+});
+
+test("behind a grpc-proxy, locks and copies notice a restore that has caught up", async (t) => {
+  const { server } = await start(t);
+  const proxy = await startProxy("grpc-proxy", server.endpoints);
+  const far = connect({ endpoints: [proxy.endpoint] });
+  t.after(() => far.close().then(() => proxy.kill()));
+  const client = far.namespace("team/");
+  const session = await client.session({ ttl: 3 });
+  const released = await session.lock("released");
+  const snapshot = await server.snapshot();
+  await released.release();
+  const undone = await client.lock("undone", { ttl: 600 });
+  const cache = await watchCache(client, "a");
+  await client.put("a", "1");
+  await cache.sync();
+  await server.restore(snapshot, { catchUp: true });
+  await until(() => !undone.isHeld && cache.size === 0);
+  await client.lock("released", { timeoutMs: 60_000 });
+  await far.close();
+});
+
+test("an instance takes up a lease that has less than a second left", async (t) => {
+  const { server, client } = await start(t);
+  // Members round the time down, so they report 0 for this lease.
+  const { call } = Rpc.prototype;
+  t.mock.method(
+    Rpc.prototype,
+    "call",
+    async function (this: Rpc, ...args: Parameters<typeof call>) {
+      const answer = await call.apply(this, args);
+      return args[0].path === lease.timeToLive.path ? { ...answer!, TTL: 0 } : answer;
+    },
+  );
+  const registration = await register(client, "api", "a:1", { ttl: 3, onError: () => {} });
+  await server.fillDatabase();
+  await server.kill();
+  await until(() => !registration.isRegistered);
+  await server.restart();
+  await until(() => registration.isRegistered);
+  assert.ok(await client.get("api/a:1"));
 });

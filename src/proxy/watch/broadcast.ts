@@ -64,12 +64,16 @@ export class Broadcast {
   }
 
   async run(events: BroadcastEvents): Promise<void> {
+    let streams = 0;
     try {
       for await (const response of this.#watch) {
         if (response.canceled) return events.ended(this, response);
         const update = new Update(response);
         this.#isAhead = response.created && update.revision < this.nextRevision;
-        if (response.created) continue;
+        if (response.created) {
+          if (++streams > 1) await this.#tellAll(({ sink }) => sink.resumed());
+          continue;
+        }
         await this.#deliver(update);
         events.delivered(this, update);
       }
@@ -83,12 +87,16 @@ export class Broadcast {
     const hasEvents = update.response.events.length > 0;
     if (hasEvents) this.from = update.revision + 1;
     this.nextRevision = this.#watch.nextRevision;
-    let count = 0;
     // A watcher that joins between two turns is past this update, and gets nothing of it.
+    await this.#tellAll((watcher) => watcher.sink.deliver(watcher, update));
+    if (!hasEvents) this.#onProgress?.();
+  }
+
+  async #tellAll(tell: (watcher: Watcher) => void): Promise<void> {
+    let count = 0;
     for (const watcher of this.watchers) {
-      watcher.sink.deliver(watcher, update);
+      tell(watcher);
       if (++count % WATCHERS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
     }
-    if (!hasEvents) this.#onProgress?.();
   }
 }

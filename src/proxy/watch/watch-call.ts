@@ -1,6 +1,6 @@
 import { copyBytes } from "../../base/index.ts";
-import { StatusError } from "../../client/index.ts";
-import type { ServerCall } from "../../grpc/index.ts";
+import { NO_RESUME, StatusError } from "../../client/index.ts";
+import { OK, type ServerCall } from "../../grpc/index.ts";
 import {
   api,
   CODE,
@@ -76,6 +76,10 @@ export class WatchCall implements Sink {
   /** As at a member, the id stays taken until the client cancels the watch. */
   canceled({ idField }: Watcher, response: api.WatchResponse): void {
     this.#reply(idField, { ...response, watchId: 0, created: false });
+  }
+
+  resumed(): void {
+    if (this.#call.metadata.get(NO_RESUME) === "true") this.#call.end(OK);
   }
 
   failed(error: StatusError): void {
