@@ -31,6 +31,8 @@ interface DetailedIssue extends Issue {
   readonly code?: unknown;
   readonly type?: unknown;
   readonly expected?: unknown;
+  /** Zod: the values of a literal or an enum. */
+  readonly values?: unknown;
   /** Zod: the issues of each branch of a union. */
   readonly errors?: readonly (readonly Issue[])[];
   /** Valibot: the issues of all branches. */
@@ -108,6 +110,7 @@ function resolve(node: unknown, refused: Refused): unknown {
 function blamedBy(issue: DetailedIssue, tree: unknown): Ambiguous[] {
   const node = nodeAt(issue, tree);
   if (node instanceof Ambiguous) {
+    if (Array.isArray(issue.values) && !issue.values.includes(node.second)) return [];
     // As text, an object or a value that broke the program's own rule might slip past its checks.
     const isRisky = isObject(node.first) || OWN_RULES.has(issue.code ?? issue.type);
     if (!isRisky || wantsText(issue)) return [node];
@@ -132,7 +135,9 @@ function nodeAt(issue: Issue, tree: unknown): unknown {
   }, tree);
 }
 
+/** Valibot expects literals as `"a"` or `("a" | "b")`. */
 function wantsText({ expected, message }: DetailedIssue): boolean {
+  if (typeof expected === "string" && /^\(?"/.test(expected)) return true;
   return /\bstring\b/i.test(typeof expected === "string" ? expected : message);
 }
 

@@ -278,3 +278,22 @@ for (const [shape, keys, value] of [
     assert.ok(checks < 30, `${checks} checks`);
   });
 }
+
+test("a literal of digits chooses the branch of a union", async (t) => {
+  const client = clientOf(t, member);
+  await client.txn().do(op.put("branch/api", "2"), op.put("branch/n", "5")).commit();
+  for (const schema of [
+    z.union([
+      z.object({ api: z.literal("1"), n: z.string() }),
+      z.object({ api: z.literal("2"), n: z.number() }),
+    ]),
+    v.union([
+      v.object({ url: v.string() }),
+      v.object({ api: v.picklist(["1", "2"]), n: v.number() }),
+    ]),
+  ])
+    assert.deepEqual((await watchConfig<unknown>(client, "branch/", schema)).value, {
+      api: "2",
+      n: 5,
+    });
+});
