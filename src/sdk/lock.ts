@@ -5,13 +5,13 @@ import { ClosedError, LeaseLostError, LockLostError } from "./api/errors.ts";
 import type { Bytes, CallOptions } from "./api/keys.ts";
 import type { Leadership, LeaseOptions, Session } from "./api/leases.ts";
 import type { Comparison } from "./api/txn.ts";
-import { bytesOf, checkOptions, ttlOf } from "./arguments.ts";
+import { bytesOf, checkElectionOptions, checkOptions, ttlOf } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { KeptLease, REVOKE_MS } from "./lease.ts";
 import { compare, op } from "./operations.ts";
 import { beginTurn } from "./turns.ts";
 import { TxnBuilder } from "./txn.ts";
-import { withLockOf } from "./with-lock.ts";
+import { RELEASED, withLockOf } from "./with-lock.ts";
 
 interface Wish {
   readonly name: Bytes;
@@ -27,8 +27,7 @@ export async function acquire(
   wish: Wish,
   options: LeaseOptions,
 ): Promise<Leadership | undefined> {
-  if (wish.session) checkOptions(options);
-  else checkOptions(options, "ttl");
+  checkOptions(options, "ttl");
   const ttl = ttlOf(options);
   const timeoutMs = options.timeoutMs ?? (wish.waits ? Infinity : undefined);
   const { signal, close } = core.lifetime(options.signal);
@@ -127,16 +126,18 @@ class HeldLock implements Leadership {
     return this.#ending.signal;
   }
 
-  async proclaim(value: Bytes, options?: CallOptions): Promise<void> {
+  async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
+    checkElectionOptions(options);
+    const { signal, timeoutMs } = options;
     const { core, lease, mutex } = this.#parts;
     const txn = new TxnBuilder(core).if(this.held).do(op.put(mutex.key, value, { lease }));
-    const { succeeded, revision } = await txn.commit(options);
+    const { succeeded, revision } = await txn.commit({ signal, timeoutMs });
     if (!succeeded) throw this.#lost();
     this.#proclaimedAt = revision;
   }
 
   release(): Promise<void> {
-    const left = this.#end(new ClosedError("the lock was released", CODE.canceled));
+    const left = this.#end(new ClosedError(RELEASED, CODE.canceled));
     return this.#parts.core.wait(left, { timeoutMs: REVOKE_MS }).catch(() => {});
   }
 

@@ -152,7 +152,9 @@ test("related calls can share their options, and an undefined option is none", a
   const limits = { signal: t.signal, timeoutMs: 60_000 };
   const election = { ...limits, ttl: 600 };
   const reading = { ...limits, serializable: true };
-  await client.campaign("shared", "me", election);
+  const session = await client.session(election);
+  await session.lock("job", election);
+  await (await session.campaign("shared", "", election)).proclaim("me", election);
   assert.equal((await take(client.observe("shared", election), 1))[0]?.text, "me");
   for (const options of [election, reading])
     assert.equal((await client.leader("shared", options))?.text, "me");
