@@ -6,7 +6,7 @@ import {
   encodeMessage,
   type Init,
   type MessageOf,
-} from "../src/proto/index.ts";
+} from "../src/wire/proto/index.ts";
 import type { Kind } from "../test/lib/binaries.ts";
 import { cpuSeconds } from "../test/lib/cpu.ts";
 import { quantile } from "../test/lib/figures.ts";

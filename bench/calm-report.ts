@@ -3,8 +3,13 @@ import { availableParallelism } from "node:os";
 import type { Kind } from "../test/lib/binaries.ts";
 import { median } from "../test/lib/figures.ts";
 import { type CalmSample, type Puts, type Sizes, type Work, WORKS } from "./calm-load.ts";
-import type { StalledSample, WatchSample } from "./calm-watch.ts";
-import { CONNECTIONS, EVENTS, WATCHERS_PER_CONNECTION } from "./calm-watch.ts";
+import {
+  CONNECTIONS,
+  EVENTS,
+  type StalledSample,
+  WATCHERS_PER_CONNECTION,
+  type WatchSample,
+} from "./calm-watch.ts";
 import { table } from "./report.ts";
 
 export interface CalmResults {

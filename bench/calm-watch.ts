@@ -2,7 +2,7 @@
  * Measures many watchers: how long it takes until all have all events, how long the puts take
  * meanwhile, and how watchers that do not read slow down the others.
  */
-import { api, decodeMessage, encodeMessage, Reader } from "../src/proto/index.ts";
+import { api, decodeMessage, encodeMessage, Reader } from "../src/wire/proto/index.ts";
 import { quantile } from "../test/lib/figures.ts";
 import { memoryMib, resetPeak } from "../test/lib/memory.ts";
 import type { Member } from "../test/lib/processes.ts";

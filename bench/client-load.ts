@@ -1,7 +1,7 @@
 /** One client of `client.ts`. It answers each order with its CPU time for one call, in µs. */
 import assert from "node:assert/strict";
 import { Etcd3 } from "etcd3";
-import { connect } from "../src/sdk/index.ts";
+import { connect } from "../src/client/sdk/index.ts";
 
 export interface Order {
   readonly call: "put" | "get";

@@ -9,7 +9,7 @@
 import { availableParallelism } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
-import { connect, discover, op, register, watchConfig } from "../src/sdk/index.ts";
+import { connect, discover, op, register, watchConfig } from "../src/client/sdk/index.ts";
 import { readArguments } from "../test/cluster/command.ts";
 import { metrics } from "../test/cluster/metrics.ts";
 import { startMember } from "../test/lib/processes.ts";

@@ -1,5 +1,5 @@
 /** The keys and requests of benchmarks that fill a store themselves. */
-import { api, encodeMessage, type Init, type MessageOf } from "../src/proto/index.ts";
+import { api, encodeMessage, type Init, type MessageOf } from "../src/wire/proto/index.ts";
 import type { Wire } from "./wire.ts";
 
 export const RANGE = "/etcdserverpb.KV/Range";

@@ -7,7 +7,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { api, decodeMessage, encodeMessage } from "../src/proto/index.ts";
+import { api, decodeMessage, encodeMessage } from "../src/wire/proto/index.ts";
 import type { Kind } from "../test/lib/binaries.ts";
 import { memoryMib } from "../test/lib/memory.ts";
 import { inMemoryGroup } from "../test/lib/memory-group.ts";

@@ -11,7 +11,7 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { api, decodeMessage, encodeMessage } from "../src/proto/index.ts";
+import { api, decodeMessage, encodeMessage } from "../src/wire/proto/index.ts";
 import type { Kind } from "../test/lib/binaries.ts";
 import { cpuSeconds } from "../test/lib/cpu.ts";
 import { quantile } from "../test/lib/figures.ts";

@@ -6,9 +6,9 @@ import {
   type ClientCallEvents,
   GrpcClientConnection,
   type GrpcStatus,
-} from "../src/grpc/index.ts";
-import { BufferPool } from "../src/h2/index.ts";
-import { writeOutput } from "../src/net/index.ts";
+} from "../src/wire/grpc/index.ts";
+import { BufferPool } from "../src/wire/http2/index.ts";
+import { writeOutput } from "../src/wire/sockets/index.ts";
 
 /** Largest reply: the whole store in one message. */
 const MESSAGE_BYTES_MAX = 2 ** 31 - 1;

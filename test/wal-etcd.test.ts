@@ -2,23 +2,23 @@ import assert from "node:assert/strict";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { textToBytes } from "../src/base/index.ts";
+import { textToBytes } from "../src/common/base/index.ts";
 import {
   createWal,
   nodeFileIo,
   openWal,
   readWal,
   SnapshotFiles,
-  v2StoreJson,
   type WalFiles,
-} from "../src/disk/index.ts";
+} from "../src/storage/disk/index.ts";
+import { v2StoreJson } from "../src/storage/wal/index.ts";
 import {
   CONF_CHANGE_TYPE,
   EMPTY_CONF_STATE,
   encodeConfChange,
   type Entry,
   Writer,
-} from "../src/proto/index.ts";
+} from "../src/wire/proto/index.ts";
 import { peer } from "./lib/binaries.ts";
 import { freePort, freshDir, run, startMember } from "./lib/processes.ts";
 

@@ -13,9 +13,9 @@ import { serverLoader, toolLoader } from "./loaders.ts";
 import { withMember } from "./snapshot/member.ts";
 
 const COMMANDS = {
-  quord: "src/server/main.ts",
-  quordctl: "src/ctl/main.ts",
-  quordutl: "src/utl/main.ts",
+  quord: "src/commands/quord/main.ts",
+  quordctl: "src/commands/quordctl/main.ts",
+  quordutl: "src/commands/quordutl/main.ts",
 };
 
 const root = new URL("..", import.meta.url).pathname;
@@ -61,10 +61,10 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
   // The first run fills the cache of compiled code: users may lack the right to write there.
   execFileSync(process.execPath, [loader, "--help"], { stdio: "ignore" });
 }
-copyFileSync(`${root}src/server/notify-socket.sh`, `${root}dist/notify-socket.sh`);
+copyFileSync(`${root}src/server/process/notify-socket.sh`, `${root}dist/notify-socket.sh`);
 await build({
   ...BUNDLE,
-  entryPoints: ["src/credentials/bcrypt-thread.ts"],
+  entryPoints: ["src/server/credentials/bcrypt-thread.ts"],
   outfile: "dist/bcrypt-thread.cjs",
 });
 for (const [library, file] of Object.entries(LICENSES)) {
@@ -98,7 +98,8 @@ async function buildSnapshot(): Promise<void> {
 async function startOfProcess(): Promise<string> {
   const { outputFiles } = await build({
     stdin: {
-      contents: 'import { settle } from "./src/cli/launched.ts"; settle(process.env);',
+      contents:
+        'import { settle } from "./src/common/command-line/launched.ts"; settle(process.env);',
       resolveDir: root,
     },
     write: false,

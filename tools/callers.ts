@@ -1,6 +1,6 @@
 /**
  * Adds the source file and line to each call of the log: a stack trace would show only the bundle.
- * `logger.info(` becomes `at(logger, "server/serve.ts:96").info(`.
+ * `logger.info(` becomes `at(logger, "serve/serve.ts:96").info(`.
  */
 import { readFileSync } from "node:fs";
 import { basename, dirname } from "node:path";
@@ -26,9 +26,12 @@ export const callers: Plugin = {
     build.onLoad({ filter: /\/src\/.*\.ts$/ }, ({ path }) => {
       const [, root, file] = /^(.*\/src\/)(.*)$/.exec(path)!;
       // observe/ is the log itself, which writes the lines of all others.
-      if (file!.startsWith("observe/")) return undefined;
+      if (file!.startsWith("common/observe/")) return undefined;
       const source = readFileSync(path, "utf8");
-      return { contents: markCallers(source, path, `${root}observe/index.ts`), loader: "ts" };
+      return {
+        contents: markCallers(source, path, `${root}common/observe/index.ts`),
+        loader: "ts",
+      };
     });
   },
 };

@@ -1,5 +1,5 @@
 /**
- * Run `node tools/generate.ts` after a change of a schema in proto/. It writes src/proto/gen:
+ * Run `node tools/generate.ts` after a change of a schema in proto/. It writes src/wire/proto/gen:
  * codecs that tests compare with quord's own, and descriptors for the reflection service.
  *
  * npm installs the generator and the compiler into a temporary folder, so that building and testing
@@ -9,12 +9,12 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Reader } from "../src/proto/wire.ts";
+import { Reader } from "../src/wire/proto/wire.ts";
 
 const PACKAGES = ["@bufbuild/buf@1.75.0", "@bufbuild/protoc-gen-es@2.17.0"];
 const root = join(import.meta.dirname, "..");
 const home = process.env.QUORD_GENERATOR_DIR ?? join(tmpdir(), "quord-generator");
-const out = join(root, "src/proto/gen");
+const out = join(root, "src/wire/proto/gen");
 
 /** Without enums, and with `.ts` in imports: the result runs under type stripping. */
 const template = {

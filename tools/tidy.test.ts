@@ -16,73 +16,91 @@ test("the tree keeps the house rules", () => {
 const breaches: { what: string; file: string; text: string; says: RegExp }[] = [
   {
     what: "an import that the table does not allow",
-    file: "src/h2/planted.ts",
-    text: 'import { Raft } from "../raft/index.ts";\nexport const x = Raft;\n',
-    says: /h2 may not import raft/,
+    file: "src/storage/bolt/planted.ts",
+    text: 'import { x } from "../wal/index.ts";\nexport const y = x;\n',
+    says: /bolt may not import wal/,
+  },
+  {
+    what: "an import from a wing above, also by a room that may import all below it",
+    file: "src/server/serve/planted.ts",
+    text: 'import type { X } from "../../apps/daemon/index.ts";\nexport type Y = X;\n',
+    says: /imports daemon, which is above/,
+  },
+  {
+    what: "a file outside the rooms",
+    file: "src/wire/planted.ts",
+    text: "export const x = 1;\n",
+    says: /this file is in no room/,
+  },
+  {
+    what: "a face that does not introduce its room",
+    file: "src/storage/wal/index.ts",
+    text: "export {};\n",
+    says: /does not say what its room is for/,
   },
   {
     what: "an import past a face",
-    file: "src/bolt/planted.ts",
-    text: 'import { Heap } from "../base/heap.ts";\nexport const x = Heap;\n',
+    file: "src/storage/bolt/planted.ts",
+    text: 'import { Heap } from "../../common/base/heap.ts";\nexport const x = Heap;\n',
     says: /past its face/,
   },
   {
     what: "a dynamic import that the table does not allow",
-    file: "src/cli/planted.ts",
-    text: 'export const x = () => import("../client/index.ts");\n',
-    says: /cli may not import client/,
+    file: "src/wire/tls/planted.ts",
+    text: 'export const x = () => import("../grpc/index.ts");\n',
+    says: /tls may not import grpc/,
   },
   {
     what: "a type of another room, named in place",
-    file: "src/lease/planted.ts",
-    text: 'export type X = import("../raft/index.ts").Raft;\n',
-    says: /lease may not import raft/,
+    file: "src/state/lease/planted.ts",
+    text: 'export type X = import("../../storage/mvcc/index.ts").Store;\n',
+    says: /lease may not import mvcc/,
   },
   {
     what: "a subfolder that imports a later one",
-    file: "src/mvcc/records/planted.ts",
+    file: "src/storage/mvcc/records/planted.ts",
     text: 'import type { Hub } from "../watch/hub.ts";\nexport type X = Hub;\n',
     says: /records may not import watch\/hub.ts, which comes after it/,
   },
   {
     what: "a subfolder that imports a file beside it, where those come last",
-    file: "src/server/config/planted.ts",
-    text: 'import { main } from "../main.ts";\nexport const x = main;\n',
-    says: /config may not import main.ts, which comes after it/,
+    file: "src/client/core/calls/planted.ts",
+    text: 'import { Client } from "../client.ts";\nexport const x = Client;\n',
+    says: /calls may not import client.ts, which comes after it/,
   },
   {
     what: "a clock in a pure room",
-    file: "src/lease/planted.ts",
+    file: "src/state/lease/planted.ts",
     text: "export const now = () => Date.now();\n",
     says: /"Date" in a pure room/,
   },
   {
     what: "await in a pure room",
-    file: "src/wal/planted.ts",
+    file: "src/storage/wal/planted.ts",
     text: "export async function f() {}\n",
     says: /"async" in a pure room/,
   },
   {
     what: "a file that nobody imports",
-    file: "src/base/planted.ts",
+    file: "src/common/base/planted.ts",
     text: "export const x = 1;\n",
     says: /nothing imports this file/,
   },
   {
     what: "a name that a face shows to nobody",
-    file: "src/keys/index.ts",
+    file: "src/state/member-ids/index.ts",
     text: 'export { type Shape, x } from "./x.ts";\n',
     says: /nobody outside uses x$/m,
   },
   {
     what: "a function that is too long",
-    file: "src/base/planted.ts",
+    file: "src/common/base/planted.ts",
     text: `export function f() {\n${"  g();\n".repeat(80)}}\n`,
     says: /function of 82 lines/,
   },
   {
     what: "a class with too many fields",
-    file: "src/base/planted.ts",
+    file: "src/common/base/planted.ts",
     text: `export class X {\n${Array.from({ length: 21 }, (_, i) => `  f${i} = 0;\n`).join("")}}\n`,
     says: /X has 23 lines and 21 fields/,
   },
@@ -93,7 +111,7 @@ for (const { what, file, text, says } of breaches) {
     const copy = mkdtempSync(join(tmpdir(), "tidy-"));
     try {
       mkdirSync(join(copy, dirname(file)), { recursive: true });
-      cpSync(join(root, "src/base"), join(copy, "src/base"), { recursive: true });
+      cpSync(join(root, "src/common/base"), join(copy, "src/common/base"), { recursive: true });
       writeFileSync(join(copy, file), text);
       assert.match(tidy(copy).join("\n"), says);
     } finally {
@@ -101,6 +119,25 @@ for (const { what, file, text, says } of breaches) {
     }
   });
 }
+
+test("tidy finds a folder with more than 25 source files", () => {
+  const copy = mkdtempSync(join(tmpdir(), "tidy-"));
+  try {
+    mkdirSync(join(copy, "test"));
+    for (let i = 0; i < 26; i++) writeFileSync(join(copy, "test", `${i}.ts`), "");
+    assert.deepEqual(tidy(copy), ["test: 26 source files side by side"]);
+  } finally {
+    rmSync(copy, { recursive: true });
+  }
+});
+
+test("the table of rooms names only rooms that stand earlier", () => {
+  for (const [at, { name, imports, types }] of ROOMS.entries()) {
+    const earlier = new Set(ROOMS.slice(0, at).map((room) => room.name));
+    assert.ok(!earlier.has(name), `two rooms are called ${name}`);
+    for (const other of [...imports, ...types]) assert.ok(earlier.has(other), `${name}: ${other}`);
+  }
+});
 
 test("a pure room that calls Node does not compile", () => {
   const dir = mkdtempSync(join(tmpdir(), "tidy-"));
@@ -126,6 +163,6 @@ test("a pure room that calls Node does not compile", () => {
 
 test("all rooms that are pure or ported are compiled without Node's types", () => {
   const { include } = JSON.parse(readFileSync(join(root, "tools/pure/tsconfig.json"), "utf8"));
-  const rooms = Object.keys(ROOMS).filter((room) => ROOMS[room]!.kind !== "edge");
-  assert.deepEqual(include, ["globals.d.ts", ...rooms.map((room) => `../../src/${room}`)]);
+  const rooms = ROOMS.filter(({ kind }) => kind !== "edge");
+  assert.deepEqual(include, ["globals.d.ts", ...rooms.map(({ path }) => `../../${path}`)]);
 });

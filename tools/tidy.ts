@@ -3,6 +3,7 @@
  * `npm run check` and of the tests.
  */
 import { join } from "node:path";
+import { checkFace, fullFolders } from "./tidy/folders.ts";
 import { checkImports } from "./tidy/imports.ts";
 import { checkLines } from "./tidy/lines.ts";
 import { readSources } from "./tidy/sources.ts";
@@ -15,9 +16,11 @@ export function tidy(root: string): string[] {
   return [
     ...sources.flatMap((source) => [
       ...checkImports(source),
+      ...checkFace(source),
       ...checkWords(source),
       ...checkLines(source),
     ]),
+    ...fullFolders(sources),
     ...unusedFiles(sources),
     ...unusedNames(sources),
   ];

@@ -24,7 +24,7 @@ import {
 } from "typescript/unstable/ast/is";
 import { API, type Checker, type Project, type Symbol, type Type } from "typescript/unstable/sync";
 
-const TEST_FILE = /(\.test|testkit|testing)\.ts$/;
+const TEST_FILE = /(\.test|testkit)\.ts$/;
 /** How many uses of a name the compiler explains first. Most members need no more. */
 const FIRST_USES = 4;
 

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { copyFileSync } from "node:fs";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AuthError, connect, PermissionDeniedError } from "../../src/sdk/index.ts";
+import { AuthError, connect, PermissionDeniedError } from "../../src/client/sdk/index.ts";
 import { Auth } from "../lib/api.ts";
 import { Pki } from "../lib/pki.ts";
 import { freePort } from "../lib/processes.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AuthError, type Keys, PermissionDeniedError } from "../../src/sdk/index.ts";
+import { AuthError, type Keys, PermissionDeniedError } from "../../src/client/sdk/index.ts";
 import { freePort } from "../lib/processes.ts";
 import { clientOf, oneMember } from "./stage.ts";
 

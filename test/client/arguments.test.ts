@@ -1,8 +1,15 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { z } from "zod";
-import { compare, discover, op, register, watchCache, watchConfig } from "../../src/sdk/index.ts";
-import { Space } from "../../src/sdk/space.ts";
+import {
+  compare,
+  discover,
+  op,
+  register,
+  watchCache,
+  watchConfig,
+} from "../../src/client/sdk/index.ts";
+import { Space } from "../../src/client/sdk/space.ts";
 import { clientOf, oneMember, take } from "./stage.ts";
 
 const member = await oneMember();

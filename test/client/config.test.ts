@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import * as v from "valibot";
 import { z } from "zod";
-import { op, TimeoutError, watchConfig } from "../../src/sdk/index.ts";
+import { op, TimeoutError, watchConfig } from "../../src/client/sdk/index.ts";
 import { freshDir } from "../lib/processes.ts";
 import { until } from "../lib/until.ts";
 import { clientOf, Line, oneMember } from "./stage.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import dns from "node:dns";
 import { test, type TestContext } from "node:test";
-import { withMembers } from "../../src/sdk/connection/endpoints.ts";
-import { connect, type ConnectOptions, type LogEntry } from "../../src/sdk/index.ts";
+import { withMembers } from "../../src/client/sdk/connection/endpoints.ts";
+import { connect, type ConnectOptions, type LogEntry } from "../../src/client/sdk/index.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { freePort } from "../lib/processes.ts";
 import { metric, until } from "../lib/until.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { z } from "zod";
-import { lease, Client as Rpc } from "../../src/client/index.ts";
+import { lease, Client as Rpc } from "../../src/client/core/index.ts";
 import {
   connect,
   discover,
@@ -11,8 +11,8 @@ import {
   UnavailableError,
   watchCache,
   watchConfig,
-} from "../../src/sdk/index.ts";
-import { startTestServer } from "../../src/testing/index.ts";
+} from "../../src/client/sdk/index.ts";
+import { startTestServer } from "../../src/server/embedded/index.ts";
 import { startProxy } from "../lib/proxy.ts";
 import { until } from "../lib/until.ts";
 

@@ -4,8 +4,14 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Prng } from "../../src/base/index.ts";
-import { type Client, discover, op, register, UnavailableError } from "../../src/sdk/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
+import {
+  type Client,
+  discover,
+  op,
+  register,
+  UnavailableError,
+} from "../../src/client/sdk/index.ts";
 import { Cluster, type ClusterOptions } from "../cluster/cluster.ts";
 import { hasNamespaces, Network } from "../cluster/network.ts";
 import { endWithUs } from "../lib/processes.ts";

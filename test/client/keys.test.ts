@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import fc from "fast-check";
 import * as v from "valibot";
 import { z } from "zod";
-import { StatusError } from "../../src/client/index.ts";
+import { StatusError } from "../../src/client/core/index.ts";
 import {
   ClosedError,
   CompactedError,
@@ -20,8 +20,8 @@ import {
   UnavailableError,
   type Updater,
   ValidationError,
-} from "../../src/sdk/index.ts";
-import { Space } from "../../src/sdk/space.ts";
+} from "../../src/client/sdk/index.ts";
+import { Space } from "../../src/client/sdk/space.ts";
 import { freePort } from "../lib/processes.ts";
 import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
 

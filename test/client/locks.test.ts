@@ -8,7 +8,7 @@ import {
   LockLostError,
   op,
   TimeoutError,
-} from "../../src/sdk/index.ts";
+} from "../../src/client/sdk/index.ts";
 import { Lease } from "../lib/api.ts";
 import { ctlProgram, peer } from "../lib/binaries.ts";
 import { run } from "../lib/processes.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { discover, register, TimeoutError } from "../../src/sdk/index.ts";
+import { discover, register, TimeoutError } from "../../src/client/sdk/index.ts";
 import { Cluster, Lease } from "../lib/api.ts";
 import { peer } from "../lib/binaries.ts";
 import { Client } from "../lib/grpc.ts";

@@ -1,7 +1,7 @@
 /** Real members for the tests of the client. `npm run client` sets the program. */
 import { connect as dial, createServer, type Socket } from "node:net";
 import { after, type TestContext } from "node:test";
-import { type Client, type ClientOptions, connect } from "../../src/sdk/index.ts";
+import { type Client, type ClientOptions, connect } from "../../src/client/sdk/index.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import type { Program, Seat } from "../cluster/seat.ts";
 import { freePort } from "../lib/processes.ts";

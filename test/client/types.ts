@@ -13,7 +13,7 @@ import {
   type PutResult,
   type TxnResult,
   watchConfig,
-} from "../../src/sdk/index.ts";
+} from "../../src/client/sdk/index.ts";
 
 type Same<A, B> =
   (<T>() => T extends A ? 1 : 2) extends <T>() => T extends B ? 1 : 2 ? true : false;

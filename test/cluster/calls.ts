@@ -1,8 +1,13 @@
 /** Requests of a history as calls of gRPC, and answers back. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { DescMessage, DescMethod, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
-import { CompareSchema, KV, Lease } from "../lib/api.ts";
-import { Compare_CompareResult, Compare_CompareTarget } from "../lib/api.ts";
+import {
+  Compare_CompareResult,
+  Compare_CompareTarget,
+  CompareSchema,
+  KV,
+  Lease,
+} from "../lib/api.ts";
 import { type Client, pathOf } from "../lib/grpc.ts";
 import type { Answer, Compare, Pair, Request, Write } from "../lib/history/index.ts";
 

@@ -6,7 +6,7 @@
  *   npm run cuts -- [--quick] [--seed N] [--programs etcd,quord,both] [--only REGEXP] [--rate 200]
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import { Lease } from "../lib/api.ts";
 import { Cluster } from "./cluster.ts";
 import { blame, readArguments, runCommand, say, skip } from "./command.ts";

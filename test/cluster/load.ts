@@ -1,6 +1,6 @@
 /** A steady mixed load on all members, and a record of all of it. */
 import { fromBinary } from "@bufbuild/protobuf";
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import { KV } from "../lib/api.ts";
 import type { Operation, Request } from "../lib/history/index.ts";
 import { END, type Failure, perform } from "./calls.ts";

@@ -1,7 +1,6 @@
 /** A watch that goes on over every break, and keeps all that it was told. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import { Watch, type WatchResponse } from "../lib/api.ts";
-import { Event_EventType } from "../lib/api.ts";
+import { Event_EventType, Watch, type WatchResponse } from "../lib/api.ts";
 import { type Duplex, pathOf } from "../lib/grpc.ts";
 import type { Change, Span, Told, Watched } from "../lib/history/index.ts";
 import { bytesOf, END, type Failure, pairOf, textOf } from "./calls.ts";

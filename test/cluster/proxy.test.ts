@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";
 import { test } from "node:test";
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import { Proxy } from "./proxy.ts";
 
 test("a bad line delays what it carries, and keeps its bytes and their order", async (t) => {

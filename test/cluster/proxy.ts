@@ -4,7 +4,7 @@
  * Connections differ in their delays, and so the messages on one overtake those on another.
  */
 import { connect, createServer, type Server, type Socket } from "node:net";
-import type { Prng } from "../../src/base/index.ts";
+import type { Prng } from "../../src/common/base/index.ts";
 import { freePort } from "../lib/processes.ts";
 
 /** Bytes under way in one direction of one connection; at the bound the sender waits. */

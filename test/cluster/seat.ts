@@ -6,8 +6,7 @@ import { peer, serverProgram } from "../lib/binaries.ts";
 import { debianEtcd } from "../lib/debian-etcd.ts";
 import { Client } from "../lib/grpc.ts";
 import { dropDir, endWithUs, freePort, freshDir } from "../lib/processes.ts";
-import { Cluster as ClusterApi, KV, Maintenance } from "../lib/api.ts";
-import type { StatusResponse } from "../lib/api.ts";
+import { Cluster as ClusterApi, KV, Maintenance, type StatusResponse } from "../lib/api.ts";
 
 /** A program that can have a seat. */
 export type Program = "quord" | "etcd" | "etcd-3.6" | "etcd-3.5" | keyof typeof DEBIAN;

@@ -7,7 +7,7 @@
  * `--programs`: the two members that stay, and the one that is killed.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import type { Operation } from "../lib/history/index.ts";
 import { perform } from "./calls.ts";
 import { Cluster } from "./cluster.ts";

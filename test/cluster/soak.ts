@@ -12,7 +12,7 @@
  */
 import { cpSync, rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import { quantile } from "../lib/figures.ts";
 import { memoryMib } from "../lib/memory.ts";
 import { Cluster } from "./cluster.ts";

@@ -7,8 +7,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { JWT_METHODS } from "../../src/credentials/index.ts";
-import { writeJwtKeys } from "../../src/credentials/testing.ts";
+import { JWT_METHODS } from "../../src/server/credentials/index.ts";
+import { writeJwtKeys } from "../../src/server/credentials/testkit.ts";
 import { Auth, Cluster as Members, KV, Maintenance } from "../lib/api.ts";
 import { ctlProgram, type Kind, utlProgram } from "../lib/binaries.ts";
 import { freshDir, run } from "../lib/processes.ts";

@@ -1,7 +1,7 @@
 /** Concurrent writers with values that never repeat, and a record of what was acknowledged. */
 import type { DescMethod } from "@bufbuild/protobuf";
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
-import type { Prng } from "../../src/base/index.ts";
+import type { Prng } from "../../src/common/base/index.ts";
 import {
   CompactionResponseSchema,
   DeleteRangeRequestSchema,

@@ -9,12 +9,19 @@ import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import { KV, Maintenance } from "../lib/api.ts";
 import { peer } from "../lib/binaries.ts";
 import { Client } from "../lib/grpc.ts";
-import { dropDir, freePort, freshDir, run, spawnMember, startMember } from "../lib/processes.ts";
-import type { MemberOptions } from "../lib/processes.ts";
+import {
+  dropDir,
+  freePort,
+  freshDir,
+  type MemberOptions,
+  run,
+  spawnMember,
+  startMember,
+} from "../lib/processes.ts";
 import { Broken, History } from "./history.ts";
 import { Load, type Write } from "./load.ts";
 

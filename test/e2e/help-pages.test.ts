@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { runCtl } from "../../src/ctl/testing.ts";
-import { runUtl } from "../../src/utl/testing.ts";
+import { runCtl } from "../../src/commands/quordctl/testkit.ts";
+import { runUtl } from "../../src/commands/quordutl/testkit.ts";
 import { type HelpPage, helpPages } from "./help-pages.ts";
 
 const COLUMNS = 80;

@@ -10,7 +10,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import { History } from "../crash/history.ts";
 import { Load, type Write } from "../crash/load.ts";
 import { EXIT_SKIPPED } from "../lib/binaries.ts";

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import { History } from "../crash/history.ts";
 import { Load, type Write } from "../crash/load.ts";
 import { KV, Lease, Maintenance } from "../lib/api.ts";

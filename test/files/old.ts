@@ -10,7 +10,7 @@ import { globSync, readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { makeConfig } from "../../src/server/config/config.ts";
 import { parseFlags } from "../../src/server/config/flags.ts";
-import { inspectDirectory } from "../../src/server/directory/inspect.ts";
+import { inspectDirectory } from "../../src/server/data-dir/inspect.ts";
 import { Cluster } from "../cluster/cluster.ts";
 import { readArguments, runCommand, say, skip } from "../cluster/command.ts";
 import { pathOf, type Program, Seat } from "../cluster/seat.ts";

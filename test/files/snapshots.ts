@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import { Load } from "../crash/load.ts";
 import { KV, Maintenance, SnapshotResponseSchema } from "../lib/api.ts";
 import { utlProgram, type Kind } from "../lib/binaries.ts";

@@ -1,9 +1,9 @@
 /** Requests as the bytes of a connection, made before they are needed: a flood must cost its sender little. */
-import { encodeMessage, type Init, type Schema } from "../../src/proto/index.ts";
-import { EncodedField, HpackEncoder } from "../../src/h2/hpack.ts";
-import { BufferPool, OutputBuffer } from "../../src/h2/output.ts";
-import { Flag, FrameType, PREFACE, Setting } from "../../src/h2/frames.ts";
-import { data, frame, rst, setting, SETTINGS, windowUpdate } from "../../src/h2/testkit.ts";
+import { encodeMessage, type Init, type Schema } from "../../src/wire/proto/index.ts";
+import { EncodedField, HpackEncoder } from "../../src/wire/http2/hpack/hpack.ts";
+import { BufferPool, OutputBuffer } from "../../src/wire/http2/output.ts";
+import { Flag, FrameType, PREFACE, Setting } from "../../src/wire/http2/frames.ts";
+import { data, frame, rst, setting, SETTINGS, windowUpdate } from "../../src/wire/http2/testkit.ts";
 
 const FRAME_BYTES_MAX = 16_384;
 const WINDOW_BYTES_MAX = 2 ** 31 - 1;

@@ -2,9 +2,9 @@
 import { connect as connectHttp2 } from "node:http2";
 import { connect } from "node:net";
 import { gzipSync } from "node:zlib";
-import { Flag, FrameType } from "../../src/h2/frames.ts";
-import { frame, literalBlock, REQUEST } from "../../src/h2/testkit.ts";
-import { api, encodeMessage, type Init, Writer } from "../../src/proto/index.ts";
+import { Flag, FrameType } from "../../src/wire/http2/frames.ts";
+import { frame, literalBlock, REQUEST } from "../../src/wire/http2/testkit.ts";
+import { api, encodeMessage, type Init, Writer } from "../../src/wire/proto/index.ts";
 import { RANGE_FIELDS } from "../lib/probe.ts";
 import type { Ports } from "../lib/processes.ts";
 import { headerFrames, http1, http2, UPGRADE } from "./bytes.ts";

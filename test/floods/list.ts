@@ -1,5 +1,5 @@
 /** What a client may do that is out for the server's time or memory, or is just badly written. */
-import { api } from "../../src/proto/index.ts";
+import { api } from "../../src/wire/proto/index.ts";
 import { grpc, http1, http2, type Http2Request, plain, UPGRADE, type Windows } from "./bytes.ts";
 
 export interface Flood {

@@ -10,7 +10,7 @@
  */
 import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { connect } from "../../src/sdk/index.ts";
+import { connect } from "../../src/client/sdk/index.ts";
 import type { Kind } from "../lib/binaries.ts";
 import { type Member, startMember } from "../lib/processes.ts";
 import { startProxy } from "../lib/proxy.ts";

@@ -12,7 +12,7 @@ const session = new Session();
 session.connect();
 await session.post("Profiler.enable");
 await session.post("Profiler.startPreciseCoverage", { callCount: true, detailed: true });
-const { Prng } = await import("../../src/base/index.ts");
+const { Prng } = await import("../../src/common/base/index.ts");
 const { PARSERS } = await import("./parsers.ts");
 
 const SEED = Number(process.env["QUORD_SEED"] ?? 1);

@@ -3,7 +3,7 @@
  * byte. A sample is a tree, so that the lengths around a part stay right when the part is
  * stretched.
  */
-import type { Prng } from "../../src/base/index.ts";
+import type { Prng } from "../../src/common/base/index.ts";
 
 export type Part = string | Group;
 

@@ -7,7 +7,7 @@
  * Inputs grow in steps, so that a quadratic parser fails before it takes hours.
  */
 import { parseArgs } from "node:util";
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import { oddByte, stretchesOf, textOf } from "./inputs.ts";
 import { type Parser, PARSERS } from "./parsers.ts";
 

@@ -1,16 +1,16 @@
 /** The parsers that see bytes of a client, a peer or a file, each with a valid sample. */
-import { bytesToKey, EMPTY_BYTES, urlProblem } from "../../src/base/index.ts";
-import { toEnd } from "../../src/base/testing.ts";
-import { GoTextError, parseDurationMs, parseInt64 } from "../../src/cli/go-text.ts";
-import { parseUrlsMap } from "../../src/cluster/urls.ts";
-import { Http1Connection } from "../../src/h1/index.ts";
-import { ConnectionError } from "../../src/h2/frames.ts";
-import { HpackDecoder } from "../../src/h2/hpack.ts";
-import { HEADER_BLOCK_BYTES, HEADER_LIST_BYTES } from "../../src/h2/limits.ts";
-import { Target } from "../../src/http/exchange.ts";
-import { FrameReader } from "../../src/http/web-socket-frames.ts";
-import { parseAddress } from "../../src/net/addresses.ts";
-import { ResponseParser } from "../../src/peer/response-parser.ts";
+import { bytesToKey, EMPTY_BYTES, urlProblem } from "../../src/common/base/index.ts";
+import { toEnd } from "../../src/common/base/testkit.ts";
+import { GoTextError, parseDurationMs, parseInt64 } from "../../src/common/command-line/go-text.ts";
+import { parseUrlsMap } from "../../src/state/cluster/urls.ts";
+import { Http1Connection } from "../../src/wire/http1/index.ts";
+import { ConnectionError } from "../../src/wire/http2/frames.ts";
+import { HpackDecoder } from "../../src/wire/http2/hpack/hpack.ts";
+import { HEADER_BLOCK_BYTES, HEADER_LIST_BYTES } from "../../src/wire/http2/limits.ts";
+import { Target } from "../../src/server/transport/exchange.ts";
+import { FrameReader } from "../../src/server/transport/web-socket-frames.ts";
+import { parseAddress } from "../../src/wire/sockets/addresses.ts";
+import { ResponseParser } from "../../src/consensus/peer/http/response-parser.ts";
 import {
   api,
   decodeMessage,
@@ -20,13 +20,13 @@ import {
   ProtoError,
   Reader,
   readRaftMessage,
-} from "../../src/proto/index.ts";
+} from "../../src/wire/proto/index.ts";
 import {
   checkComplete,
   decodePem,
   parseCertificate,
   revokedSerials,
-} from "../../src/x509/index.ts";
+} from "../../src/wire/x509/index.ts";
 import { CERTIFICATE, REVOCATION_LIST } from "./der.ts";
 import { type Part, row, split, wrapped } from "./inputs.ts";
 

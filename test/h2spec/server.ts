@@ -5,9 +5,9 @@
  *   node test/h2spec/server.ts PORT
  */
 import { createServer } from "node:http";
-import type { PlainCall, ServerCall } from "../../src/grpc/index.ts";
-import { GrpcServer } from "../../src/http/grpc-server.ts";
-import { Listener, toNodeServer } from "../../src/net/index.ts";
+import type { PlainCall, ServerCall } from "../../src/wire/grpc/index.ts";
+import { GrpcServer } from "../../src/server/transport/grpc-server.ts";
+import { Listener, toNodeServer } from "../../src/wire/sockets/index.ts";
 
 const EMPTY = new Uint8Array(0);
 

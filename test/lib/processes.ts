@@ -167,7 +167,7 @@ function memberFlags(dir: string, ports: Ports, options: MemberOptions): string[
 function commandOf(kind: Kind): string[] {
   if (kind === "etcd" || process.env["QUORD_SIM_PLANT"] === undefined) return [serverProgram(kind)];
   const hook = join(ROOT, "test/sim/cluster/plant-hook.ts");
-  return [process.execPath, "--import", hook, join(ROOT, "src/server/main.ts")];
+  return [process.execPath, "--import", hook, join(ROOT, "src/commands/quord/main.ts")];
 }
 
 /** Starts a cluster of one and returns at once. */

@@ -2,10 +2,19 @@
  * The only differences from etcd that a comparison forgives. docs/divergence.md holds the same
  * table for readers; whoever changes one changes the other.
  */
-import type { AlarmMember, AlarmResponse } from "../lib/api.ts";
-import type { LeaseLeasesResponse, LeaseTimeToLiveResponse } from "../lib/api.ts";
-import type { KeyValue, RangeRequest, RangeResponse, TxnRequest, TxnResponse } from "../lib/api.ts";
-import { RangeRequest_SortTarget as Target, type StatusResponse } from "../lib/api.ts";
+import {
+  type AlarmMember,
+  type AlarmResponse,
+  type KeyValue,
+  type LeaseLeasesResponse,
+  type LeaseTimeToLiveResponse,
+  type RangeRequest,
+  RangeRequest_SortTarget as Target,
+  type RangeResponse,
+  type StatusResponse,
+  type TxnRequest,
+  type TxnResponse,
+} from "../lib/api.ts";
 import { bytesText } from "./plain.ts";
 
 /** What is forgiven, where, and why. */

@@ -4,10 +4,10 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Readable } from "node:stream";
 import { test } from "node:test";
-import { main as ctl } from "../../src/ctl/main.ts";
-import { METHODS } from "../../src/rpc/index.ts";
+import { main as ctl } from "../../src/commands/quordctl/main.ts";
+import { METHODS } from "../../src/server/api/index.ts";
 import { FLAG_GROUPS, FLAGS } from "../../src/server/config/flag-table.ts";
-import { main as utl } from "../../src/utl/main.ts";
+import { main as utl } from "../../src/commands/quordutl/main.ts";
 import { ROOT } from "../lib/binaries.ts";
 
 type Main = typeof ctl;

@@ -1,6 +1,6 @@
 /** Random parts of requests, from spaces small enough that requests meet. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import type { Prng } from "../../src/base/index.ts";
+import type { Prng } from "../../src/common/base/index.ts";
 import type {
   Compare_CompareResult,
   Compare_CompareTarget,

@@ -1,6 +1,6 @@
 /** A message as JSON in one of the many spellings that protobuf allows. */
 import { toJson, type DescMessage, type JsonValue, type MessageShape } from "@bufbuild/protobuf";
-import type { Prng } from "../../src/base/index.ts";
+import type { Prng } from "../../src/common/base/index.ts";
 
 /** 64-bit numbers may be written as numbers or as texts. */
 const NUMBERS = [

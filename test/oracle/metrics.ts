@@ -1,5 +1,5 @@
 /** /metrics: the same families with the same types, labels and buckets; and counts that must agree. */
-import { LEFT_OUT } from "../../src/server/status/metrics/left-out-testing.ts";
+import { LEFT_OUT } from "../../src/server/monitoring/metrics/testkit.ts";
 import type { Plain } from "./plain.ts";
 import type { World } from "./world.ts";
 

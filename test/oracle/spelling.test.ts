@@ -2,7 +2,7 @@
 import { create, fromBinary, fromJsonString, toBinary } from "@bufbuild/protobuf";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import { LeaseGrantRequestSchema, RangeRequestSchema, TxnRequestSchema } from "../lib/api.ts";
 import { Draw } from "./draw.ts";
 import { jsonText } from "./json-text.ts";

@@ -2,7 +2,7 @@
 import { create, fromBinary, fromJsonString, toBinary } from "@bufbuild/protobuf";
 import type { DescMessage, DescMethod, Message, MessageInitShape } from "@bufbuild/protobuf";
 import type { MessageShape } from "@bufbuild/protobuf";
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import { CompactionResponseSchema } from "../lib/api.ts";
 import { pathOf } from "../lib/grpc.ts";
 import { forgive, sameSpaces } from "./allowed.ts";

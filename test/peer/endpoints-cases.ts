@@ -6,8 +6,8 @@ import {
   type Message,
   Writer,
   writeRaftMessage,
-} from "../../src/proto/index.ts";
-import { type FakeInbox, messageOf } from "../../src/peer/testing.ts";
+} from "../../src/wire/proto/index.ts";
+import { type FakeInbox, messageOf } from "../../src/consensus/peer/testkit.ts";
 
 export interface Ask {
   readonly name: string;

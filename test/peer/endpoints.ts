@@ -6,9 +6,9 @@
  */
 import { connect } from "node:net";
 import { parseArgs } from "node:util";
-import type { PeerHash, PeerReply } from "../../src/member/index.ts";
-import type { FakeInbox } from "../../src/peer/testing.ts";
-import { fail } from "../../src/proto/index.ts";
+import type { PeerHash, PeerReply } from "../../src/consensus/member/index.ts";
+import type { FakeInbox } from "../../src/consensus/peer/testkit.ts";
+import { fail } from "../../src/wire/proto/index.ts";
 import { parse } from "../e2e/endpoints-wire.ts";
 import { Cluster as ClusterApi, KV, Lease, Maintenance } from "../lib/api.ts";
 import { needPeer } from "../lib/binaries.ts";

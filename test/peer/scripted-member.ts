@@ -2,11 +2,11 @@
 import { createHash, type Hash } from "node:crypto";
 import { once } from "node:events";
 import type { Server } from "node:http";
-import { memberFromJson, SERVER_VERSION } from "../../src/cluster/index.ts";
-import type { SnapshotSink } from "../../src/member/index.ts";
-import { createPeerServer, Transport } from "../../src/peer/index.ts";
-import { FakeInbox, KeptLines, transportOptions } from "../../src/peer/testing.ts";
-import type { Message } from "../../src/proto/index.ts";
+import { memberFromJson, SERVER_VERSION } from "../../src/state/cluster/index.ts";
+import type { SnapshotSink } from "../../src/consensus/member/index.ts";
+import { createPeerServer, Transport } from "../../src/consensus/peer/index.ts";
+import { FakeInbox, KeptLines, transportOptions } from "../../src/consensus/peer/testkit.ts";
+import type { Message } from "../../src/wire/proto/index.ts";
 import {
   CONF_CHANGE_TYPE,
   type ConfChange,
@@ -16,7 +16,7 @@ import {
   MemoryStorage,
   RawNode,
   type Ready,
-} from "../../src/raft/index.ts";
+} from "../../src/consensus/raft/index.ts";
 
 const TICK_MS = 100;
 

@@ -14,7 +14,7 @@ import {
   WatchResponseSchema,
 } from "../lib/api.ts";
 import { ctlProgram, peer, serverProgram } from "../lib/binaries.ts";
-import { connect as connectClient } from "../../src/sdk/index.ts";
+import { connect as connectClient } from "../../src/client/sdk/index.ts";
 import { pathOf } from "../lib/grpc.ts";
 import { Pki } from "../lib/pki.ts";
 import { freePort, freshDir, type Member, run, startMember } from "../lib/processes.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { connect, constants } from "node:http2";
 import { after, test } from "node:test";
-import { connect as connectClient } from "../../src/sdk/index.ts";
+import { connect as connectClient } from "../../src/client/sdk/index.ts";
 import { RANGE_FIELDS } from "../lib/probe.ts";
 import { startMember } from "../lib/processes.ts";
 import { startProxy } from "../lib/proxy.ts";

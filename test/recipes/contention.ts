@@ -7,7 +7,7 @@ import {
   op,
   ResourceExhaustedError,
   UnavailableError,
-} from "../../src/sdk/index.ts";
+} from "../../src/client/sdk/index.ts";
 import { BRIEF, insist, type Scene, type Stage, track } from "./stage.ts";
 
 const EXPECTED = [UnavailableError, LockLostError, ResourceExhaustedError];

@@ -9,8 +9,8 @@ import {
   UnavailableError,
   watchCache,
   watchConfig,
-} from "../../src/sdk/index.ts";
-import { startTestServer } from "../../src/testing/index.ts";
+} from "../../src/client/sdk/index.ts";
+import { startTestServer } from "../../src/server/embedded/index.ts";
 import { until } from "../lib/until.ts";
 import { BRIEF, collect, FLAGS, insist, LASTING, type Scene, type Stage } from "./stage.ts";
 

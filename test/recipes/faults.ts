@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Prng } from "../../src/base/index.ts";
-import type { RestoreOptions, TestCluster, TestMember } from "../../src/testing/index.ts";
+import type { Prng } from "../../src/common/base/index.ts";
+import type { RestoreOptions, TestCluster, TestMember } from "../../src/server/embedded/index.ts";
 
 /** Clients leave a member that is silent for this long. */
 export const SILENCE_MS = 300;

@@ -1,6 +1,11 @@
 /** Scenes of locks, sessions and elections. */
 import assert from "node:assert/strict";
-import { type KeySpace, LeaseLostError, type Lock, LockLostError } from "../../src/sdk/index.ts";
+import {
+  type KeySpace,
+  LeaseLostError,
+  type Lock,
+  LockLostError,
+} from "../../src/client/sdk/index.ts";
 import {
   BRIEF,
   collect,

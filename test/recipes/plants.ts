@@ -7,7 +7,13 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     name: "queue-not-reread",
     what: "holders and waiters trust a new stream",
     fault: "restore-caught-up",
-    edits: [{ file: "client/waiting.ts", find: "(created && !(await holds()))", replace: "false" }],
+    edits: [
+      {
+        file: "client/recipes/waiting.ts",
+        find: "(created && !(await holds()))",
+        replace: "false",
+      },
+    ],
   },
   {
     name: "leader-not-reread",
@@ -15,7 +21,7 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     fault: "restore-caught-up",
     edits: [
       {
-        file: "client/election.ts",
+        file: "client/recipes/election.ts",
         find: "if (created) yield",
         replace: "if (created && readAt === 0) yield",
       },
@@ -25,32 +31,40 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     name: "released-lock-stays",
     what: "a session keeps the key of a released lock that a restore has brought back",
     fault: "restore",
-    edits: [{ file: "sdk/turns.ts", find: "if (hasEnded)", replace: "if (false)" }],
+    edits: [{ file: "client/sdk/turns.ts", find: "if (hasEnded)", replace: "if (false)" }],
   },
   {
     name: "former-holder-ignored",
     what: "a holder goes on although a restore has put another key before its own",
     fault: "restore",
-    edits: [{ file: "sdk/lock.ts", find: "ahead === undefined && ", replace: "" }],
+    edits: [{ file: "client/sdk/lock.ts", find: "ahead === undefined && ", replace: "" }],
   },
   {
     name: "proclamation-undone",
     what: "a leader goes on although observers see its older value",
     fault: "restore-bumped",
-    edits: [{ file: "sdk/lock.ts", find: " && own.modRevision >= proclaimedAt", replace: "" }],
+    edits: [
+      { file: "client/sdk/lock.ts", find: " && own.modRevision >= proclaimedAt", replace: "" },
+    ],
   },
   {
     name: "cluster-id-ignored",
     what: "a watch resumes in another cluster",
     fault: "restore-new-id",
-    edits: [{ file: "client/watch.ts", find: "clusterId !== this.#clusterId", replace: "false" }],
+    edits: [
+      { file: "client/recipes/watch.ts", find: "clusterId !== this.#clusterId", replace: "false" },
+    ],
   },
   {
     name: "copy-resumes",
     what: "configurations, services and caches resume their watch",
     fault: "restore-caught-up",
     edits: [
-      { file: "sdk/mirror.ts", find: "endsWithStream: true", replace: "endsWithStream: false" },
+      {
+        file: "client/sdk/mirror.ts",
+        find: "endsWithStream: true",
+        replace: "endsWithStream: false",
+      },
     ],
   },
   {
@@ -59,7 +73,7 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     fault: "full-restart",
     edits: [
       {
-        file: "client/registration.ts",
+        file: "client/recipes/registration.ts",
         find: "if (ID !== undefined) held =",
         replace: "if (false) held =",
       },
@@ -71,7 +85,7 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     fault: "full-restart",
     edits: [
       {
-        file: "client/registration.ts",
+        file: "client/recipes/registration.ts",
         find: "if (!(await this.#findKeys(context))) await",
         replace: "await",
       },
@@ -83,7 +97,7 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     fault: "restore-caught-up",
     edits: [
       {
-        file: "client/registration.ts",
+        file: "client/recipes/registration.ts",
         find: "if (kvs[0]?.lease !== this.#leaseId)",
         replace: "if (false)",
       },
@@ -93,6 +107,6 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     name: "lease-taken-for-granted",
     what: "a registration keeps a lease that a restore has undone",
     fault: "restore",
-    edits: [{ file: "client/registration.ts", find: " || held.TTL < 0", replace: "" }],
+    edits: [{ file: "client/recipes/registration.ts", find: " || held.TTL < 0", replace: "" }],
   },
 ];

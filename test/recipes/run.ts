@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { Prng } from "../../src/base/index.ts";
-import { type Client, connect } from "../../src/sdk/index.ts";
-import { cluster, type TestCluster } from "../../src/testing/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
+import { type Client, connect } from "../../src/client/sdk/index.ts";
+import { cluster, type TestCluster } from "../../src/server/embedded/index.ts";
 import { CONTENTION_SCENES } from "./contention.ts";
 import { COPY_SCENES } from "./copies.ts";
 import { type Fault, FAULT_NAMES, type FaultName, FAULTS, SILENCE_MS } from "./faults.ts";

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Prng } from "../../src/base/index.ts";
-import { type KeySpace, UnavailableError } from "../../src/sdk/index.ts";
+import type { Prng } from "../../src/common/base/index.ts";
+import { type KeySpace, UnavailableError } from "../../src/client/sdk/index.ts";
 import type { Fault } from "./faults.ts";
 
 /** Elections take a fifth of their usual time. */

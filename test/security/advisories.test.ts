@@ -5,7 +5,7 @@ import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { writeJwtKeys } from "../../src/credentials/testing.ts";
+import { writeJwtKeys } from "../../src/server/credentials/testkit.ts";
 import { freshDir } from "../lib/processes.ts";
 import { BAD_TOKEN, bytes, DENIED, OK, passwordOf, Stage } from "./stage.ts";
 

@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { decodeJwt, type JWTPayload, SignJWT } from "jose";
-import { METHODS } from "../../src/rpc/index.ts";
+import { METHODS } from "../../src/server/api/index.ts";
 import { freshDir } from "../lib/processes.ts";
 import { BAD_TOKEN, bytes, DENIED, OK, passwordOf, pathOf, Stage } from "./stage.ts";
 

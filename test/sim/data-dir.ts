@@ -1,6 +1,6 @@
 /** The data directory of a member, on a disk in memory. */
-import type { Prng } from "../../src/base/index.ts";
-import { dataDirPaths, DiskError } from "../../src/disk/index.ts";
+import type { Prng } from "../../src/common/base/index.ts";
+import { dataDirPaths, DiskError } from "../../src/storage/disk/index.ts";
 import { Disk, type Survives } from "./disk.ts";
 
 export const DIR = dataDirPaths({ dataDir: "/data", walDir: "" });

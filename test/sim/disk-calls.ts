@@ -1,7 +1,7 @@
 import { constants } from "node:fs";
-import { crc32c, Prng } from "../../src/base/index.ts";
-import type { FileIo } from "../../src/disk/index.ts";
-import { systemError } from "../../src/disk/memory-files.ts";
+import { crc32c, Prng } from "../../src/common/base/index.ts";
+import type { FileIo } from "../../src/storage/disk/index.ts";
+import { systemError } from "../../src/storage/disk/memory-files.ts";
 import { type Disk, SimFile } from "./disk.ts";
 
 /** The clock that file calls need. */

@@ -3,7 +3,7 @@
  * unsynced change of a directory may be there or not, independent of the others.
  */
 import { dirname } from "node:path";
-import { systemError } from "../../src/disk/memory-files.ts";
+import { systemError } from "../../src/storage/disk/memory-files.ts";
 
 /** A disk writes a sector completely or not at all. */
 export const SECTOR_BYTES = 512;

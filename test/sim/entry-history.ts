@@ -1,5 +1,5 @@
-import { bytesToHex, copyBytes, equalBytes } from "../../src/base/index.ts";
-import { type Entry, ENTRY_TYPE, InternalRequest } from "../../src/proto/index.ts";
+import { bytesToHex, copyBytes, equalBytes } from "../../src/common/base/index.ts";
+import { type Entry, ENTRY_TYPE, InternalRequest } from "../../src/wire/proto/index.ts";
 
 /**
  * All entries that any member has applied. Checks that an index never gets another entry, and that

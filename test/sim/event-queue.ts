@@ -1,4 +1,4 @@
-import { Heap } from "../../src/base/index.ts";
+import { Heap } from "../../src/common/base/index.ts";
 
 export interface Event {
   readonly at: number;

@@ -1,5 +1,5 @@
-import { bytesToKey, bytesToText } from "../../src/base/index.ts";
-import { toEnd } from "../../src/base/testing.ts";
+import { bytesToKey, bytesToText } from "../../src/common/base/index.ts";
+import { toEnd } from "../../src/common/base/testkit.ts";
 import {
   api,
   type Compare,
@@ -14,7 +14,7 @@ import {
   type Reader,
   REQUEST,
   type RequestOp,
-} from "../../src/proto/index.ts";
+} from "../../src/wire/proto/index.ts";
 
 /** Shortest lease with an election timeout of half a second. */
 export const TTL_SECONDS_MIN = 1;

@@ -1,6 +1,6 @@
-import { Changer, ConfChangeError } from "../../src/raft/confchange.ts";
-import { describeConfiguration, describeProgressMap } from "../../src/raft/describe.ts";
-import { EMPTY_MEMBERSHIP, type Membership } from "../../src/raft/tracker.ts";
+import { Changer, ConfChangeError } from "../../src/consensus/raft/confchange.ts";
+import { describeConfiguration, describeProgressMap } from "../../src/consensus/raft/describe.ts";
+import { EMPTY_MEMBERSHIP, type Membership } from "../../src/consensus/raft/tracker.ts";
 import { parseChanges } from "./parse-changes.ts";
 import { type Command, playStories, valueOf } from "./stories.ts";
 

@@ -1,4 +1,4 @@
-import { CONF_CHANGE_TYPE, type ConfChangeSingle } from "../../src/raft/index.ts";
+import { CONF_CHANGE_TYPE, type ConfChangeSingle } from "../../src/consensus/raft/index.ts";
 
 const TYPES: Readonly<Record<string, number>> = {
   v: CONF_CHANGE_TYPE.addNode,

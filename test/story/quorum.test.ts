@@ -5,7 +5,7 @@ import {
   committedIndex,
   type Majority,
   voteResult,
-} from "../../src/raft/quorum.ts";
+} from "../../src/consensus/raft/quorum.ts";
 import { type Command, playStories, type Player, valueOf } from "./stories.ts";
 
 playStories("quorum", () => play);

@@ -16,7 +16,7 @@ import {
   RawNode,
   readConfChange,
   type Snapshot,
-} from "../../src/raft/index.ts";
+} from "../../src/consensus/raft/index.ts";
 
 const LEVELS = ["DEBUG", "INFO", "WARN", "ERROR", "FATAL", "NONE"];
 const SILENT = LEVELS.indexOf("NONE");

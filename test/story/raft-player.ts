@@ -5,9 +5,9 @@ import {
   message,
   type Refusal,
   TRANSITION,
-} from "../../src/raft/index.ts";
-import { messageName } from "../../src/proto/index.ts";
-import { roleName } from "../../src/raft/describe.ts";
+} from "../../src/consensus/raft/index.ts";
+import { messageName } from "../../src/wire/proto/index.ts";
+import { roleName } from "../../src/consensus/raft/describe.ts";
 import { parseChanges } from "./parse-changes.ts";
 import { Group, startingPoint } from "./raft-group.ts";
 import { type Command, type Player, valueOf } from "./stories.ts";

@@ -1,5 +1,5 @@
 /** Random chains. Each is good but for a few aspects, so that one fault does not hide the others. */
-import { Prng } from "../../src/base/index.ts";
+import { Prng } from "../../src/common/base/index.ts";
 import {
   type Details,
   type Extension,
@@ -7,7 +7,7 @@ import {
   type Holder,
   holder,
   issue,
-} from "../../src/x509/testing.ts";
+} from "../../src/wire/x509/testkit.ts";
 
 export interface Question {
   readonly title: string;

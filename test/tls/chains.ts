@@ -1,5 +1,5 @@
 /**
- * Verdicts of `src/x509` beside those of Go's `crypto/x509`, on each chain as a server's and as a
+ * Verdicts of `src/wire/x509` beside those of Go's `crypto/x509`, on each chain as a server's and as a
  * client's. A chain that only one side accepts is a failure. Other texts of a refusal are counted,
  * and `--texts N` prints the first N.
  *
@@ -16,7 +16,7 @@ import {
   pemBlocks,
   Pool,
   type Purpose,
-} from "../../src/x509/index.ts";
+} from "../../src/wire/x509/index.ts";
 import { needPeer } from "../lib/binaries.ts";
 import { ChainMaker, type Question } from "./chain-maker.ts";
 

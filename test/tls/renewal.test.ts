@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { test } from "node:test";
-import { connect } from "../../src/sdk/index.ts";
+import { connect } from "../../src/client/sdk/index.ts";
 import { ctlProgram } from "../lib/binaries.ts";
 import { Pki } from "../lib/pki.ts";
 import { freePort, freshDir, startMember } from "../lib/processes.ts";

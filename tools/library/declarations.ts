@@ -11,7 +11,7 @@ import { promisify } from "node:util";
 export const ROOT = join(import.meta.dirname, "../..");
 
 /** The room behind each export of the package. */
-export const LIBRARIES = { client: "sdk", testing: "testing" } as const;
+export const LIBRARIES = { client: "client/sdk", testing: "server/embedded" } as const;
 
 export interface Declaration {
   readonly name: string;

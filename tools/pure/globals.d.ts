@@ -10,7 +10,7 @@ declare class TextDecoder {
 
 declare const URL: { canParse(url: string): boolean };
 
-/** For src/base/bytes.ts alone, see `words.ts` in tools/tidy. */
+/** For src/common/base/bytes.ts alone, see `words.ts` in tools/tidy. */
 declare class Buffer extends Uint8Array<ArrayBuffer> {
   static allocUnsafeSlow(size: number): Buffer;
   static from(text: string, encoding: string): Buffer;

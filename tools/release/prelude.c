@@ -1,8 +1,8 @@
 /*
  * Does in the Linux executables of a release what bin/quord does in a checkout, and hands the same
- * variables to src/cli/launched.ts. JavaScript comes too late for this work: by then Node has reset
- * the ignored signals, obeyed its environment and started threads. Node also cannot open a datagram
- * socket of the Unix domain.
+ * variables to src/common/command-line/launched.ts. JavaScript comes too late for this work: by
+ * then Node has reset the ignored signals, obeyed its environment and started threads. Node also
+ * cannot open a datagram socket of the Unix domain.
  *
  * prelude.ts makes this code the first constructor of Node's binary, and defines IS_SERVER and
  * HIDDEN_VARIABLES. The code has no writable data, and links only to functions that Node imports.
@@ -74,7 +74,7 @@ static void use_huge_pages(void) {
   free(heap);
 }
 
-/* Opens the socket to which src/server/notify.ts writes. See sd_notify(3). */
+/* Opens the socket to which src/server/process/notify.ts writes. See sd_notify(3). */
 static void connect_to_systemd(void) {
   const char *path = getenv("NOTIFY_SOCKET");
   struct sockaddr_un address = {.sun_family = AF_UNIX};

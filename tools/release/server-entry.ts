@@ -9,7 +9,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { getRawAsset, isSea } from "node:sea";
 import { Script } from "node:vm";
-import { settle } from "../../src/cli/launched.ts";
+import { settle } from "../../src/common/command-line/launched.ts";
 
 function asset(name: string): Buffer {
   if (isSea()) return Buffer.from(getRawAsset(name) as ArrayBuffer);

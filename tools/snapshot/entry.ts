@@ -11,12 +11,12 @@ import { basename } from "node:path";
 // `settle` would load this module in every run.
 import "node:sea";
 import { startupSnapshot } from "node:v8";
-import { processIo, runMain } from "../../src/cli/io.ts";
-import { settle } from "../../src/cli/launched.ts";
-import { main as ctl } from "../../src/ctl/main.ts";
-import { rawArgs } from "../../src/ctl/raw-args.ts";
-import { after } from "../../src/timers/index.ts";
-import { main as utl } from "../../src/utl/main.ts";
+import { processIo, runMain } from "../../src/common/command-line/io.ts";
+import { settle } from "../../src/common/command-line/launched.ts";
+import { main as ctl } from "../../src/commands/quordctl/main.ts";
+import { rawArgs } from "../../src/commands/quordctl/raw-args.ts";
+import { after } from "../../src/common/timers/index.ts";
+import { main as utl } from "../../src/commands/quordutl/main.ts";
 
 const WARM_UP: readonly string[] = [
   "version",

@@ -1,11 +1,11 @@
-import { type Room, ROOMS } from "./rooms.ts";
+import { type Room, roomOf, ROOMS } from "./rooms.ts";
 import { at, type Import, type Source } from "./sources.ts";
 
 /** Imports that the table of rooms does not allow. */
 export function checkImports(source: Source): string[] {
-  if (source.room === undefined) return [];
-  const room = ROOMS[source.room];
-  if (room === undefined) return [at(source, 1, `room ${source.room} is not in the table`)];
+  const { room } = source;
+  if (source.isTest) return [];
+  if (room === undefined) return [at(source, 1, "this file is in no room of the table")];
   return source.imports.flatMap((one) => {
     const problem = problemOf(source, room, one);
     return problem === undefined ? [] : [at(source, one.line, problem)];
@@ -13,27 +13,27 @@ export function checkImports(source: Source): string[] {
 }
 
 function problemOf(source: Source, room: Room, one: Import): string | undefined {
-  const [top, targetRoom, ...rest] = one.target.split("/");
-  if (source.isTest) return undefined;
-  if (top !== "src") return `imports ${one.target}, outside src/`;
-  if (targetRoom === source.room) return folderProblem(source, room, rest);
+  const target = roomOf(one.target);
+  if (target === undefined) return `imports ${one.target}, which is in no room`;
+  if (target === room) return folderProblem(room, source.path, one.target);
+  if (ROOMS.indexOf(target) > ROOMS.indexOf(room)) return `imports ${target.name}, which is above`;
   const isAllowed =
-    room.imports === "all" ||
-    room.imports.includes(targetRoom!) ||
-    (one.isTypeOnly && room.types?.includes(targetRoom!) === true);
-  if (!isAllowed) return `${source.room} may not import ${targetRoom}`;
-  return rest.join("/") === "index.ts" ? undefined : `imports ${one.target} past its face`;
+    room.imports.includes(target.name) || (one.isTypeOnly && room.types.includes(target.name));
+  if (!isAllowed) return `${room.name} may not import ${target.name}`;
+  if (one.target !== `${target.path}/index.ts`) return `imports ${one.target} past its face`;
+  return undefined;
 }
 
-/** Inside one room: no import from a later subfolder. */
-function folderProblem(source: Source, room: Room, target: readonly string[]): string | undefined {
-  const order = room.folders ?? [];
-  const from = order.indexOf(folderOf(source.path.split("/").slice(2)));
-  const to = order.indexOf(folderOf(target));
-  if (from === -1 || to <= from) return undefined;
-  return `${order[from]} may not import ${target.join("/")}, which comes after it`;
+/** Inside one room: no import from a later subfolder. The face may import all. */
+function folderProblem({ path, folders }: Room, from: string, to: string): string | undefined {
+  const [source, target] = [from, to].map((file) => file.slice(path.length + 1));
+  const rank = folders.indexOf(folderOf(source!));
+  if (source === "index.ts" || rank === -1 || folders.indexOf(folderOf(target!)) <= rank) {
+    return undefined;
+  }
+  return `${folders[rank]} may not import ${target}, which comes after it`;
 }
 
-function folderOf(path: readonly string[]): string {
-  return path.length === 1 ? "." : path[0]!;
+function folderOf(path: string): string {
+  return path.includes("/") ? path.split("/")[0]! : ".";
 }

@@ -1,97 +1,137 @@
-/** The rooms of `src/`: who may import whom. docs/ARCHITECTURE.md explains this table. */
+/** The wings of `src/`, their rooms, and the imports of each. docs/ARCHITECTURE.md explains them. */
 
 export type Kind = "pure" | "ported" | "edge";
 
-export interface Room {
+interface Row {
   readonly kind: Kind;
-  readonly imports: readonly string[] | "all";
+  /** Names of rooms, with spaces between them; "*" is every room that stands earlier in the table. */
+  readonly imports: string;
   /** Rooms of which types may be imported, but no code. */
-  readonly types?: readonly string[];
+  readonly types?: string;
   /**
    * Subfolders in order: each may import those before it. "." stands for the files beside the
    * folders. What is not in the list may import all folders, and all folders may import it.
    */
-  readonly folders?: readonly string[];
+  readonly folders?: string;
 }
 
-export const ROOMS: Readonly<Record<string, Room>> = {
-  base: { kind: "pure", imports: [] },
-  proto: { kind: "pure", imports: ["base"] },
-  h1: { kind: "pure", imports: ["base"] },
-  h2: { kind: "pure", imports: ["base"] },
-  grpc: { kind: "pure", imports: ["base", "proto", "h2"] },
-  raft: { kind: "pure", imports: ["base", "proto"] },
-  wal: { kind: "pure", imports: ["base", "proto"] },
-  bolt: { kind: "pure", imports: ["base"] },
-  mvcc: {
-    kind: "pure",
-    imports: ["base", "proto", "bolt"],
-    folders: ["records", "key-index", "range", "compaction", "watch"],
+/** Wings and rooms from the bottom up: no room may import one that stands later. */
+const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
+  common: {
+    base: { kind: "pure", imports: "" },
+    timers: { kind: "edge", imports: "base" },
+    files: { kind: "edge", imports: "" },
+    observe: { kind: "edge", imports: "base timers files" },
+    "command-line": { kind: "edge", imports: "base timers" },
   },
-  lease: { kind: "pure", imports: ["base", "proto", "bolt"] },
-  cluster: { kind: "pure", imports: ["base", "proto", "bolt"] },
-  auth: { kind: "pure", imports: ["base", "proto", "bolt"] },
-  apply: { kind: "pure", imports: ["base", "proto", "bolt", "mvcc", "lease", "cluster", "auth"] },
-  member: {
-    kind: "ported",
-    imports: ["base", "proto", "raft", "bolt", "apply", "mvcc", "lease", "cluster"],
+  wire: {
+    proto: { kind: "pure", imports: "base" },
+    http1: { kind: "pure", imports: "base" },
+    http2: { kind: "pure", imports: "base" },
+    grpc: { kind: "pure", imports: "base proto http2" },
+    sockets: { kind: "edge", imports: "base timers" },
+    x509: { kind: "edge", imports: "base" },
+    tls: { kind: "edge", imports: "base timers sockets x509" },
   },
-  rpc: {
-    kind: "ported",
-    imports: ["base", "proto", "grpc", "member", "apply", "mvcc", "lease", "cluster", "auth"],
+  client: {
+    core: {
+      kind: "edge",
+      imports: "base timers proto http2 grpc sockets tls",
+      folders: "calls channel .",
+    },
+    recipes: { kind: "edge", imports: "base timers proto core" },
+    sdk: { kind: "edge", imports: "base timers proto sockets tls core recipes" },
   },
-  timers: { kind: "edge", imports: ["base"] },
-  disk: {
-    kind: "edge",
-    imports: ["base", "timers", "proto", "wal", "bolt"],
-    types: ["member", "raft"],
+  storage: {
+    wal: { kind: "pure", imports: "base proto" },
+    bolt: { kind: "pure", imports: "base" },
+    mvcc: {
+      kind: "pure",
+      imports: "base proto bolt",
+      folders: "records key-index range compaction watch",
+    },
+    disk: { kind: "edge", imports: "base timers files proto wal bolt" },
   },
-  x509: { kind: "edge", imports: ["base"] },
-  net: { kind: "edge", imports: ["base", "timers", "x509"] },
-  peer: { kind: "edge", imports: ["base", "timers", "proto", "net"], types: ["member"] },
-  http: { kind: "edge", imports: ["base", "timers", "proto", "h1", "h2", "grpc", "rpc", "net"] },
-  client: { kind: "edge", imports: ["base", "timers", "proto", "h2", "grpc", "net"] },
-  observe: { kind: "edge", imports: ["base", "disk", "timers"] },
-  tracing: {
-    kind: "edge",
-    imports: ["base", "timers", "proto", "grpc", "client"],
-    types: ["observe"],
+  state: {
+    lease: { kind: "pure", imports: "base proto bolt" },
+    auth: { kind: "pure", imports: "base proto bolt" },
+    cluster: { kind: "pure", imports: "base proto bolt" },
+    "member-ids": { kind: "edge", imports: "" },
+    apply: { kind: "pure", imports: "base proto bolt mvcc lease auth cluster" },
   },
-  proxy: {
-    kind: "edge",
-    imports: ["base", "timers", "proto", "grpc", "rpc", "net", "http", "client"],
-    types: ["observe"],
-  },
-  sdk: { kind: "edge", imports: ["base", "timers", "proto", "net", "client"] },
-  keys: { kind: "edge", imports: ["base", "timers"] },
-  credentials: { kind: "edge", imports: ["base", "timers", "proto", "net"], types: ["rpc"] },
-  cli: { kind: "edge", imports: ["base", "timers"] },
-  ctl: {
-    kind: "edge",
-    imports: ["base", "timers", "proto", "net", "client", "cli", "utl"],
-    folders: ["printers", "top", "commands"],
-  },
-  utl: {
-    kind: "edge",
-    imports: [
-      "base",
-      "timers",
-      "proto",
-      "net",
-      "wal",
-      "bolt",
-      "mvcc",
-      "cluster",
-      "apply",
-      "disk",
-      "keys",
-      "cli",
-    ],
+  consensus: {
+    raft: { kind: "pure", imports: "base proto" },
+    member: { kind: "ported", imports: "base proto bolt mvcc lease cluster apply raft" },
+    peer: { kind: "edge", imports: "base timers proto http1 sockets tls", types: "member" },
   },
   server: {
-    kind: "edge",
-    imports: "all",
-    folders: ["config", "machine", "bootstrap", "directory", "status", "dev", "."],
+    api: { kind: "ported", imports: "base proto grpc mvcc lease auth cluster apply member" },
+    transport: { kind: "edge", imports: "base timers proto http1 http2 grpc sockets tls api" },
+    credentials: { kind: "edge", imports: "base timers proto x509 tls", types: "api" },
+    tracing: { kind: "edge", imports: "base timers proto grpc tls core", types: "observe" },
+    config: { kind: "edge", imports: "base observe command-line sockets", types: "tls tracing" },
+    process: {
+      kind: "edge",
+      imports: "timers observe command-line wal disk config",
+      types: "member api",
+    },
+    bootstrap: { kind: "edge", imports: "*" },
+    "data-dir": { kind: "edge", imports: "*" },
+    monitoring: { kind: "edge", imports: "*" },
+    serve: { kind: "edge", imports: "*" },
+    restore: {
+      kind: "edge",
+      imports: "base command-line proto sockets wal bolt mvcc disk cluster member-ids",
+    },
+    embedded: { kind: "edge", imports: "*" },
   },
-  testing: { kind: "edge", imports: "all" },
+  apps: {
+    daemon: { kind: "edge", imports: "base observe command-line sockets process" },
+    "tcp-gateway": {
+      kind: "edge",
+      imports: "base timers observe command-line sockets core serve daemon",
+    },
+    "grpc-proxy": { kind: "edge", imports: "*", folders: ". start" },
+  },
+  commands: {
+    quord: { kind: "edge", imports: "*" },
+    quordutl: {
+      kind: "edge",
+      imports: "base timers files command-line proto wal bolt mvcc disk cluster restore",
+    },
+    quordctl: {
+      kind: "edge",
+      imports: "base timers command-line proto sockets tls core recipes quordutl",
+      folders: "printers top commands",
+    },
+  },
 };
+
+export interface Room {
+  readonly name: string;
+  /** The room's folder, from the root of the checkout. */
+  readonly path: string;
+  readonly kind: Kind;
+  readonly imports: readonly string[];
+  readonly types: readonly string[];
+  readonly folders: readonly string[];
+}
+
+const words = (text = ""): string[] => text.match(/\S+/g) ?? [];
+
+/** All rooms, from the bottom up. */
+export const ROOMS: readonly Room[] = Object.entries(WINGS)
+  .flatMap(([wing, rooms]) => Object.entries(rooms).map(([name, row]) => ({ wing, name, row })))
+  .map(({ wing, name, row }, at, all) => ({
+    name,
+    path: `src/${wing}/${name}`,
+    kind: row.kind,
+    imports: row.imports === "*" ? all.slice(0, at).map((one) => one.name) : words(row.imports),
+    types: words(row.types),
+    folders: words(row.folders),
+  }));
+
+/** The room of a file, by its path from the root of the checkout. */
+export function roomOf(path: string): Room | undefined {
+  return ROOMS.find((room) => path.startsWith(`${room.path}/`));
+}

@@ -1,5 +1,6 @@
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
+import { type Room, roomOf } from "./rooms.ts";
 
 export interface Import {
   /** Path of the imported file from the root of the checkout. */
@@ -15,7 +16,7 @@ export interface Source {
   readonly text: string;
   readonly lines: readonly string[];
   /** The room that the file belongs to; nothing for files outside `src/`. */
-  readonly room: string | undefined;
+  readonly room: Room | undefined;
   /** Whether only tests use this file. */
   readonly isTest: boolean;
   readonly imports: readonly Import[];
@@ -26,11 +27,11 @@ export function at({ path }: Source, line: number, problem: string): string {
   return `${path}:${line}: ${problem}`;
 }
 
-const TEST_FILE = /(\.test|testkit|testing)\.ts$/;
+const TEST_FILE = /(\.test|testkit)\.ts$/;
 
 /** Imports, exports from another file, `import()`, and files that are started as a thread. */
 const IMPORTS: readonly RegExp[] = [
-  /^(?:import|export)(?<type> type)?\b[^;"]*?"(?<file>\.[^"]+)"/gm,
+  /^(?:import|export)(?<type> type)?\b[^;"]*?"(?<file>\.[^"]+\.ts)"/gm,
   /(?<type>\btypeof )?\bimport\("(?<file>\.[^"]+)"\)/g,
   /\bnew URL\("(?<file>\.[^"]+\.ts)"/g,
 ];
@@ -38,14 +39,14 @@ const IMPORTS: readonly RegExp[] = [
 /** All sources of the checkout but the generated ones. */
 export function readSources(root: string): Source[] {
   return globSync("{src,test,tools,bench}/**/*.ts", { cwd: root })
-    .filter((path) => !path.startsWith("src/proto/gen/"))
+    .filter((path) => !path.startsWith("src/wire/proto/gen/"))
     .sort()
     .map((path) => parseSource(path, readFileSync(join(root, path), "utf8")));
 }
 
 function parseSource(path: string, text: string): Source {
-  const room = path.startsWith("src/") ? path.split("/")[1]! : undefined;
-  const isTest = room === undefined || TEST_FILE.test(path);
+  const room = roomOf(path);
+  const isTest = !path.startsWith("src/") || TEST_FILE.test(path);
   return { path, text, lines: text.split("\n"), room, isTest, imports: importsOf(path, text) };
 }
 

@@ -3,7 +3,11 @@ import { ROOMS } from "./rooms.ts";
 import { at, type Source } from "./sources.ts";
 
 /** Where the three commands begin. */
-const ENTRIES = ["src/server/main.ts", "src/ctl/main.ts", "src/utl/main.ts"];
+const ENTRIES = [
+  "src/commands/quord/main.ts",
+  "src/commands/quordctl/main.ts",
+  "src/commands/quordutl/main.ts",
+];
 
 export function unusedFiles(sources: readonly Source[]): string[] {
   const imported = new Set([...ENTRIES, ...sources.flatMap(targetsOf)]);
@@ -18,8 +22,8 @@ function targetsOf({ imports }: Source): string[] {
 
 /** Values that a room's face shows, and that neither other rooms nor tests use. */
 export function unusedNames(sources: readonly Source[]): string[] {
-  return Object.keys(ROOMS).flatMap((room) => {
-    const face = sources.find(({ path }) => path === `src/${room}/index.ts`);
+  return ROOMS.flatMap((room) => {
+    const face = sources.find(({ path }) => path === `${room.path}/index.ts`);
     if (face === undefined) return [];
     const users = sources
       .filter((source) => source.room !== room || source.isTest)

@@ -1,5 +1,5 @@
 /** Words that a room must not use, where the compiler cannot know that. */
-import { type Kind, ROOMS } from "./rooms.ts";
+import type { Kind } from "./rooms.ts";
 import { at, type Source } from "./sources.ts";
 
 /** The language's own means of time, chance and waiting. Node's do not compile, see tools/pure. */
@@ -20,13 +20,13 @@ const TIMERS = [
 
 /** Files that are there to wrap what others must not use. */
 const EXCEPTIONS: Readonly<Record<string, RegExp>> = {
-  "src/base/deferred.ts": /Promise/,
-  "src/base/bytes.ts": /Buffer/,
+  "src/common/base/deferred.ts": /Promise/,
+  "src/common/base/bytes.ts": /Buffer/,
 };
 
 export function checkWords(source: Source): string[] {
-  const room = source.room === undefined ? undefined : ROOMS[source.room];
-  if (room === undefined || source.isTest || source.room === "timers") return [];
+  const { room } = source;
+  if (room === undefined || source.isTest || room.name === "timers") return [];
   const words = room.kind === "edge" ? TIMERS : [...FORBIDDEN[room.kind], /\bBuffer\b/];
   const where = room.kind === "edge" ? "outside the room timers" : `in a ${room.kind} room`;
   return source.lines.flatMap((line, i) => {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bytesToText } from "../../base/index.ts";
-import { type Bootstrap, foundByConfig, writeFounders } from "./bootstrap.ts";
+import { bytesToText } from "../../common/base/index.ts";
 import { makeConfig } from "../config/config.ts";
 import { parseFlags } from "../config/flags.ts";
+import { type Bootstrap, foundByConfig, writeFounders } from "./bootstrap.ts";
 
 const CLUSTER = "b=http://127.0.0.1:24003,a=http://127.0.0.1:24001,c=http://127.0.0.1:24005";
 const PEER_URLS = { a: 24001, b: 24003, c: 24005 };

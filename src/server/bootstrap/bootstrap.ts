@@ -1,4 +1,4 @@
-import { quoteText, textToBytes } from "../../base/index.ts";
+import { quoteText, textToBytes } from "../../common/base/index.ts";
 import {
   newCluster,
   hasDuplicateUrl,
@@ -7,13 +7,12 @@ import {
   memberToJson,
   type UrlsMap,
   urlsMapText,
-} from "../../cluster/index.ts";
-import { clusterId, memberId } from "../../keys/index.ts";
-import type { LogLines } from "../../member/index.ts";
-import type { RawNode } from "../../raft/index.ts";
+} from "../../state/cluster/index.ts";
+import { clusterId, memberId } from "../../state/member-ids/index.ts";
+import type { LogLines } from "../../consensus/member/index.ts";
+import type { RawNode } from "../../consensus/raft/index.ts";
+import { type Config, startError } from "../config/index.ts";
 import { checkFounding, checkJoining, readNames } from "./initial-cluster.ts";
-import type { Config } from "../config/config.ts";
-import { startError } from "../config/flags.ts";
 
 /** The identity and the cluster of a member whose data directory is new. */
 export interface Bootstrap {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { makeConfig } from "../config/config.ts";
-import { discoverBySrv } from "./discovery-srv.ts";
 import { parseFlags } from "../config/flags.ts";
+import { discoverBySrv } from "./discovery-srv.ts";
 
 const ADDRESSES: Readonly<Record<string, string>> = {
   "a.example.com": "10.0.0.1",

@@ -1,13 +1,13 @@
-import { lookUpSrv, type SrvRecord } from "../../cli/index.ts";
-import type { LogLines } from "../../member/index.ts";
+import { lookUpSrv, type SrvRecord } from "../../common/command-line/index.ts";
 import {
   ipv4First,
   joinHostPort,
   type LookUp,
   parseAddress,
   systemLookUp,
-} from "../../net/index.ts";
-import type { Config } from "../config/config.ts";
+} from "../../wire/sockets/index.ts";
+import type { LogLines } from "../../consensus/member/index.ts";
+import type { Config } from "../config/index.ts";
 
 export interface SrvOptions {
   readonly config: Config;

@@ -5,14 +5,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { createServer as createTlsServer, type TLSSocket } from "node:tls";
-import { textToBytes } from "../../base/index.ts";
-import { Client, dial, kv } from "../../client/index.ts";
-import { CERTIFICATES } from "../../net/testing.ts";
-import { Logger } from "../../observe/index.ts";
+import { textToBytes } from "../../common/base/index.ts";
+import { Logger } from "../../common/observe/index.ts";
+import { CERTIFICATES } from "../../wire/tls/testkit.ts";
+import { Client, dial, kv } from "../../client/core/index.ts";
 import { makeConfig } from "../config/config.ts";
-import { discover } from "./discovery.ts";
 import { FlagError, parseFlags } from "../config/flags.ts";
-import { type Running, serve } from "../serve.ts";
+import { type Running, serve } from "../serve/serve.ts";
+import { discover } from "./discovery.ts";
 
 /** A member as discovery service, without TLS and behind TLS that verifies clients. */
 

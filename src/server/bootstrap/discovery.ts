@@ -1,4 +1,7 @@
-import { bytesToText, systemErrorText, textToBytes } from "../../base/index.ts";
+import { bytesToText, systemErrorText, textToBytes } from "../../common/base/index.ts";
+import { sleep } from "../../common/timers/index.ts";
+import { type api, CODE } from "../../wire/proto/index.ts";
+import { readTlsFiles } from "../../wire/tls/index.ts";
 import {
   Client,
   type ClientTls,
@@ -8,15 +11,11 @@ import {
   kv,
   prefixEnd,
   StatusError,
-  WatchClient,
-} from "../../client/index.ts";
-import { parseSize, Registry, registryKeys } from "../../cluster/index.ts";
-import type { LogLines } from "../../member/index.ts";
-import { readTlsFiles } from "../../net/index.ts";
-import { type api, CODE } from "../../proto/index.ts";
-import { sleep } from "../../timers/index.ts";
-import type { Discovery, DiscoverySecurity } from "../config/config.ts";
-import { FlagError, startError } from "../config/flags.ts";
+} from "../../client/core/index.ts";
+import { WatchClient } from "../../client/recipes/index.ts";
+import { parseSize, Registry, registryKeys } from "../../state/cluster/index.ts";
+import type { LogLines } from "../../consensus/member/index.ts";
+import { type Discovery, type DiscoverySecurity, FlagError, startError } from "../config/index.ts";
 
 /** Pauses between attempts double up to this: 256 s (etcd: `maxExponentialRetries`). */
 const DOUBLINGS_MAX = 8;

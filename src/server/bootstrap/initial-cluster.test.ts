@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bootstrap } from "./bootstrap.ts";
 import { makeConfig } from "../config/config.ts";
 import { FlagError, parseFlags } from "../config/flags.ts";
+import { bootstrap } from "./bootstrap.ts";
 
 const LINES = { info: () => {}, warn: () => {} };
 

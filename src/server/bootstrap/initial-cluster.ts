@@ -1,15 +1,14 @@
-import { urlProblem } from "../../base/index.ts";
+import { urlProblem } from "../../common/base/index.ts";
+import { whyUrlsDiffer } from "../../wire/sockets/index.ts";
 import {
   hasDuplicateUrl,
   localNameProblem,
   parseUrlsMap,
   type UrlsMap,
   urlsMapText,
-} from "../../cluster/index.ts";
-import type { LogLines } from "../../member/index.ts";
-import { whyUrlsDiffer } from "../../net/index.ts";
-import type { Config } from "../config/config.ts";
-import { startError } from "../config/flags.ts";
+} from "../../state/cluster/index.ts";
+import type { LogLines } from "../../consensus/member/index.ts";
+import { type Config, startError } from "../config/index.ts";
 
 /** Parses the members in a text such as `--initial-cluster`. Throws FlagError. */
 export function readNames(text: string): UrlsMap {

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { test } from "node:test";
-import { bootstrap } from "./bootstrap.ts";
 import { makeConfig } from "../config/config.ts";
 import { parseFlags } from "../config/flags.ts";
+import { bootstrap } from "./bootstrap.ts";
 
 const LINES = { info: () => {}, warn: () => {} };
 

@@ -1,3 +1,4 @@
+import { type LookUp, whyUrlsDiffer } from "../../wire/sockets/index.ts";
 import {
   areQuorumWithout,
   clusterText,
@@ -9,19 +10,17 @@ import {
   assignIds,
   unmatchedText,
   type UrlsMap,
-} from "../../cluster/index.ts";
-import { clusterId, memberId } from "../../keys/index.ts";
-import type { LogLines } from "../../member/index.ts";
-import { type LookUp, whyUrlsDiffer } from "../../net/index.ts";
+} from "../../state/cluster/index.ts";
+import { clusterId, memberId } from "../../state/member-ids/index.ts";
+import type { LogLines } from "../../consensus/member/index.ts";
 import {
   fetchDowngradeEnabled,
   fetchMembers,
   fetchVersion,
   notReachedLines,
-} from "../../peer/index.ts";
+} from "../../consensus/peer/index.ts";
+import { type Config, startError } from "../config/index.ts";
 import type { Bootstrap } from "./bootstrap.ts";
-import type { Config } from "../config/config.ts";
-import { startError } from "../config/flags.ts";
 import { askVersions, checkVersions } from "./peer-versions.ts";
 import { wayTo } from "./way.ts";
 

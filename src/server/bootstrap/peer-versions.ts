@@ -3,10 +3,9 @@ import {
   type PeerVersions,
   refusalOfHold,
   refusalOfPeers,
-} from "../../cluster/index.ts";
-import { fetchVersion } from "../../peer/index.ts";
-import type { Config } from "../config/config.ts";
-import { startError } from "../config/flags.ts";
+} from "../../state/cluster/index.ts";
+import { fetchVersion } from "../../consensus/peer/index.ts";
+import { type Config, startError } from "../config/index.ts";
 import { wayTo } from "./way.ts";
 
 /** Members that start together do not answer each other yet, and all wait for this time. */

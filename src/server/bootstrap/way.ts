@@ -1,7 +1,7 @@
-import { dialTimeoutMs, requestTimeoutMs } from "../../member/index.ts";
-import { TlsIdentity } from "../../net/index.ts";
-import type { Way } from "../../peer/index.ts";
-import type { Config } from "../config/config.ts";
+import { TlsIdentity } from "../../wire/tls/index.ts";
+import { dialTimeoutMs, requestTimeoutMs } from "../../consensus/member/index.ts";
+import type { Way } from "../../consensus/peer/index.ts";
+import type { Config } from "../config/index.ts";
 
 /** How a member that has no links yet asks another member. */
 export function wayTo(urls: readonly string[], { electionMs, peerTls, localAddress }: Config): Way {

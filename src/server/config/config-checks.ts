@@ -1,6 +1,6 @@
 /** Checks of the settings by themselves, in etcd's order and with its error texts. */
 import { isIP } from "node:net";
-import { quoteText, formatDuration } from "../../base/index.ts";
+import { quoteText, formatDuration } from "../../common/base/index.ts";
 import type { Features } from "./features.ts";
 import { FLAGS, type Flag, type FlagName } from "./flag-table.ts";
 import { FlagError, type Note, type ParsedFlags, type Say } from "./flags.ts";

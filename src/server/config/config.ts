@@ -1,5 +1,6 @@
-import { joinHostPort, type TlsSettings } from "../../net/index.ts";
-import type { TracingSettings } from "../../tracing/index.ts";
+import { joinHostPort } from "../../wire/sockets/index.ts";
+import type { TlsSettings } from "../../wire/tls/index.ts";
+import type { TracingSettings } from "../tracing/index.ts";
 import { checkSettings } from "./config-checks.ts";
 import { type Features, type GateName, givenGates, parseFeatures } from "./features.ts";
 import { FLAGS } from "./flag-table.ts";
@@ -91,7 +92,7 @@ export interface Config {
   /** Allowed values of the header `Host`; `*` or an empty list allows all. */
   readonly hostWhitelist: readonly string[];
   readonly auth: {
-    /** `--auth-token` as it was given. `server/credentials.ts` reads it, and the files it names. */
+    /** `--auth-token` as it was given. `serve/credentials.ts` reads it, and the files it names. */
     readonly token: string;
     readonly tokenTtlMs: number;
     readonly bcryptCost: number;

@@ -1,4 +1,4 @@
-import { GoTextError, parseBool } from "../../cli/index.ts";
+import { GoTextError, parseBool } from "../../common/command-line/index.ts";
 
 type Stage = "ALPHA" | "BETA";
 

@@ -1,11 +1,11 @@
+import { quoteText, urlProblem } from "../../common/base/index.ts";
 import {
   GoTextError,
   parseBool,
   parseDurationMs,
   parseInt64,
   parseUint64,
-} from "../../cli/index.ts";
-import { quoteText, urlProblem } from "../../base/index.ts";
+} from "../../common/command-line/index.ts";
 import { gatesProblem } from "./features.ts";
 import type { Flag, Kind } from "./flag-table.ts";
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { startFields } from "../monitoring/log-fields.ts";
 import { type Config, makeConfig } from "./config.ts";
 import { flagWarnings } from "./config-checks.ts";
 import { type Flag, FLAGS } from "./flag-table.ts";
 import { FlagError, HelpRequest, type Note, parseFlags } from "./flags.ts";
 import { usage } from "./help.ts";
 import { logOptions } from "./log-options.ts";
-import { startFields } from "../status/log-fields.ts";
 
 type Environment = Readonly<Record<string, string>>;
 

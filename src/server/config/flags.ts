@@ -2,8 +2,8 @@
  * etcd's command line: Go's flag syntax (`-x`, `--x`, `--x=v`, booleans without a value), then
  * `ETCD_*` variables for the other flags. A flag together with its variable is a fatal error.
  */
-import { quoteText, systemErrorText } from "../../base/index.ts";
-import { parseBool } from "../../cli/index.ts";
+import { quoteText, systemErrorText } from "../../common/base/index.ts";
+import { parseBool } from "../../common/command-line/index.ts";
 import { FLAGS, type FlagName, flagNamed, variableOf } from "./flag-table.ts";
 import { type Syntax, valueProblem } from "./flag-values.ts";
 import { OLD_FLAGS, type Translation, translate } from "./old-flags.ts";

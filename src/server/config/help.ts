@@ -1,4 +1,4 @@
-import { wrap } from "../../cli/index.ts";
+import { wrap } from "../../common/command-line/index.ts";
 import { FLAG_GROUPS, type Flag } from "./flag-table.ts";
 
 /** The ways to call a program of this name; also shown after a mistake in a command line. */

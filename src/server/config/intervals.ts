@@ -1,6 +1,6 @@
 /** Durations among the settings. Each has etcd's own meaning of zero, negative and short values. */
-import { formatDuration } from "../../base/index.ts";
-import { GoTextError, parseDurationMs, parseInt64 } from "../../cli/index.ts";
+import { formatDuration } from "../../common/base/index.ts";
+import { GoTextError, parseDurationMs, parseInt64 } from "../../common/command-line/index.ts";
 import { FLAGS, type FlagName } from "./flag-table.ts";
 import { FlagError, type Say } from "./flags.ts";
 import type { Settings } from "./settings.ts";

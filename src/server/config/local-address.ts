@@ -1,5 +1,5 @@
 import { isIP } from "node:net";
-import { parseAddress, plainAddress, shortAddress } from "../../net/index.ts";
+import { parseAddress, plainAddress, shortAddress } from "../../wire/sockets/index.ts";
 import type { Say } from "./flags.ts";
 
 const LOOPBACK_OR_ANY = /^(127\..*|0\.0\.0\.0|::1?)$/;

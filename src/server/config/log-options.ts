@@ -1,5 +1,5 @@
-import { quoteText } from "../../base/index.ts";
-import { LOG_LEVELS, type LogOptions, type LogLevel } from "../../observe/index.ts";
+import { quoteText } from "../../common/base/index.ts";
+import { LOG_LEVELS, type LogOptions, type LogLevel } from "../../common/observe/index.ts";
 import { FlagError, type ParsedFlags } from "./flags.ts";
 import { parseRotation } from "./rotation-config.ts";
 import { Settings } from "./settings.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "../../../test/lib/binaries.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
-import { Logger } from "../../observe/index.ts";
+import { Logger } from "../../common/observe/index.ts";
 import { bootstrap } from "../bootstrap/bootstrap.ts";
 import { flagWarnings } from "./config-checks.ts";
 import { type Config, makeConfig } from "./config.ts";

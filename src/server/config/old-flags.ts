@@ -2,7 +2,7 @@
  * The flags and values of etcd 3.2 to 3.6 that 3.7 no longer has. A renamed flag sets its
  * successor. A removed flag is accepted unless it asks for a service that quord lacks.
  */
-import { parseBool } from "../../cli/index.ts";
+import { parseBool } from "../../common/command-line/index.ts";
 import { type GateName, parsePairs } from "./features.ts";
 import { FLAGS, type FlagName, type Kind, variableOf } from "./flag-table.ts";
 

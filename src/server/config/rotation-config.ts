@@ -1,5 +1,5 @@
-import { GoTextError } from "../../cli/index.ts";
-import { ROTATION_DEFAULTS, type Rotation } from "../../observe/index.ts";
+import { GoTextError } from "../../common/command-line/index.ts";
+import { ROTATION_DEFAULTS, type Rotation } from "../../common/observe/index.ts";
 import { FlagError } from "./flags.ts";
 import { isRecord, kindOf, textOfValue } from "./file/json-types.ts";
 

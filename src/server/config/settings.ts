@@ -1,4 +1,9 @@
-import { parseBool, parseDurationMs, parseInt64, parseUint64 } from "../../cli/index.ts";
+import {
+  parseBool,
+  parseDurationMs,
+  parseInt64,
+  parseUint64,
+} from "../../common/command-line/index.ts";
 import { FLAGS, type Flag, type FlagName } from "./flag-table.ts";
 import type { ParsedFlags } from "./flags.ts";
 

@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { checkHistory } from "./index.ts";
-import type { Answer, Change, History, Operation, Request, Watched } from "./index.ts";
+import {
+  type Answer,
+  type Change,
+  checkHistory,
+  type History,
+  type Operation,
+  type Request,
+  type Watched,
+} from "./index.ts";
 
 let clock = 0;
 

@@ -1,6 +1,6 @@
-import type { State } from "../../../src/apply/index.ts";
-import type { Member } from "../../../src/member/index.ts";
-import type { Entry } from "../../../src/proto/index.ts";
+import type { State } from "../../../src/state/apply/index.ts";
+import type { Member } from "../../../src/consensus/member/index.ts";
+import type { Entry } from "../../../src/wire/proto/index.ts";
 import type { Change, Told, Watched } from "../../lib/history/index.ts";
 import { EntryHistory } from "../entry-history.ts";
 import * as model from "../model.ts";

@@ -1,5 +1,10 @@
-import { concatBytes, copyBytes } from "../../../src/base/index.ts";
-import { type Caller, type Message, Metadata, type ServerCall } from "../../../src/grpc/index.ts";
+import { concatBytes, copyBytes } from "../../../src/common/base/index.ts";
+import {
+  type Caller,
+  type Message,
+  Metadata,
+  type ServerCall,
+} from "../../../src/wire/grpc/index.ts";
 import type { Clock } from "./clock.ts";
 import type { Network } from "./network.ts";
 

@@ -1,5 +1,5 @@
-import { Prng } from "../../../src/base/index.ts";
-import { api, decodeMessage, encodeMessage } from "../../../src/proto/index.ts";
+import { Prng } from "../../../src/common/base/index.ts";
+import { api, decodeMessage, encodeMessage } from "../../../src/wire/proto/index.ts";
 import type { Answer, Operation, Request, Write } from "../../lib/history/index.ts";
 import { Dialer, type Reply, type World } from "./dialer.ts";
 import { encode, leaseOf, revisionOf } from "./encode.ts";

@@ -1,4 +1,4 @@
-import { Prng } from "../../../src/base/index.ts";
+import { Prng } from "../../../src/common/base/index.ts";
 import { type Bootstrap, foundByConfig } from "../../../src/server/bootstrap/bootstrap.ts";
 import { type Config, makeConfig } from "../../../src/server/config/config.ts";
 import { parseFlags } from "../../../src/server/config/flags.ts";

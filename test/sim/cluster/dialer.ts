@@ -1,4 +1,4 @@
-import { api, encodeMessage } from "../../../src/proto/index.ts";
+import { api, encodeMessage } from "../../../src/wire/proto/index.ts";
 import { type CallEvents, ClientCall, type Host, type Status } from "./call.ts";
 import type { Clock } from "./clock.ts";
 import type { Network } from "./network.ts";

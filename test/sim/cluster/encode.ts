@@ -1,6 +1,6 @@
 /** Turns requests of a history into messages of the API, and replies back into answers. */
-import { bytesToKey, keyToBytes } from "../../../src/base/index.ts";
-import { api, decodeMessage, encodeMessage, type Init } from "../../../src/proto/index.ts";
+import { bytesToKey, keyToBytes } from "../../../src/common/base/index.ts";
+import { api, decodeMessage, encodeMessage, type Init } from "../../../src/wire/proto/index.ts";
 import type { Answer, Change, Pair, Request, Span, Write } from "../../lib/history/index.ts";
 
 /** The range end that stands for all keys from the first one on. */

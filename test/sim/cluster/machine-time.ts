@@ -1,5 +1,5 @@
-import { Prng } from "../../../src/base/index.ts";
-import type { TimePort } from "../../../src/member/index.ts";
+import { Prng } from "../../../src/common/base/index.ts";
+import type { TimePort } from "../../../src/consensus/member/index.ts";
 import type { DiskTime } from "../disk-calls.ts";
 import type { Clock } from "./clock.ts";
 

@@ -1,5 +1,5 @@
-import { Prng } from "../../../src/base/index.ts";
-import type { Member } from "../../../src/member/index.ts";
+import { Prng } from "../../../src/common/base/index.ts";
+import type { Member } from "../../../src/consensus/member/index.ts";
 import type { Bootstrap } from "../../../src/server/bootstrap/bootstrap.ts";
 import { drawSurvival, newDisk } from "../data-dir.ts";
 import type { Cluster } from "./cluster.ts";

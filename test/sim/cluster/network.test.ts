@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Clock } from "./clock.ts";
 import { LifeTime, MachineClock } from "./machine-time.ts";
-import type { PeerInbox } from "../../../src/member/index.ts";
+import type { PeerInbox } from "../../../src/consensus/member/index.ts";
 import { FAIR, Network } from "./network.ts";
 import { PeerLinks } from "./peer-links.ts";
 

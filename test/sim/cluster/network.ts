@@ -1,4 +1,4 @@
-import { Prng } from "../../../src/base/index.ts";
+import { Prng } from "../../../src/common/base/index.ts";
 import type { Clock } from "./clock.ts";
 
 /** The state of the whole network. */

@@ -1,12 +1,12 @@
-import { Prng } from "../../../src/base/index.ts";
-import type { ClusterMember } from "../../../src/cluster/index.ts";
+import { Prng } from "../../../src/common/base/index.ts";
+import type { ClusterMember } from "../../../src/state/cluster/index.ts";
 import {
   api,
   decodeMessage,
   encodeMessage,
   type Init,
   type Schema,
-} from "../../../src/proto/index.ts";
+} from "../../../src/wire/proto/index.ts";
 import { Dialer, type Reply } from "./dialer.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Machine } from "./machine.ts";

@@ -1,4 +1,4 @@
-import { copyBytes } from "../../../src/base/index.ts";
+import { copyBytes } from "../../../src/common/base/index.ts";
 import type {
   NetworkPort,
   PeerHash,
@@ -8,8 +8,8 @@ import type {
   PeerVersion,
   SnapshotImage,
   SnapshotSink,
-} from "../../../src/member/index.ts";
-import { MESSAGE_TYPE, type Message } from "../../../src/proto/index.ts";
+} from "../../../src/consensus/member/index.ts";
+import { MESSAGE_TYPE, type Message } from "../../../src/wire/proto/index.ts";
 import type { Network } from "./network.ts";
 
 /** Another member, as `PeerLinks` see it. */
@@ -50,7 +50,7 @@ const SNAPSHOT_MS_MAX = 5000;
 const CALL_MS = 2000;
 
 /**
- * Time between two attempts to open a stream to another member (see `src/peer/stream-reader.ts`).
+ * Time between two attempts to open a stream to another member (see `peer/stream-reader.ts`).
  */
 const DIAL_MS = 1000;
 

@@ -1,4 +1,4 @@
-import { Prng } from "../../../src/base/index.ts";
+import { Prng } from "../../../src/common/base/index.ts";
 import { FAIR, type Weather } from "./network.ts";
 
 /** The number of a machine, or "leader" for the leader at the time of the fault. */

@@ -1,5 +1,5 @@
-import type { Member } from "../../../src/member/index.ts";
-import { MESSAGE_TYPE, type Message } from "../../../src/proto/index.ts";
+import type { Member } from "../../../src/consensus/member/index.ts";
+import { MESSAGE_TYPE, type Message } from "../../../src/wire/proto/index.ts";
 
 /**
  * Votes and entries that a member has confirmed to others. They must still be there after a power

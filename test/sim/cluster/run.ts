@@ -1,6 +1,6 @@
-import { SLICE } from "../../../src/base/slices.ts";
-import { Prng } from "../../../src/base/index.ts";
-import { api, decodeMessage, encodeMessage } from "../../../src/proto/index.ts";
+import { SLICE } from "../../../src/common/base/slices.ts";
+import { Prng } from "../../../src/common/base/index.ts";
+import { api, decodeMessage, encodeMessage } from "../../../src/wire/proto/index.ts";
 import { checkHistory, type Operation } from "../../lib/history/index.ts";
 import { Dialer } from "./dialer.ts";
 import { Client, Load } from "./client.ts";

@@ -1,4 +1,4 @@
-import { Prng, textToBytes } from "../../../src/base/index.ts";
+import { Prng, textToBytes } from "../../../src/common/base/index.ts";
 import {
   api,
   decodeMessage,
@@ -6,8 +6,8 @@ import {
   fail,
   type Init,
   type Schema,
-} from "../../../src/proto/index.ts";
-import type { CredentialsPort } from "../../../src/rpc/index.ts";
+} from "../../../src/wire/proto/index.ts";
+import type { CredentialsPort } from "../../../src/server/api/index.ts";
 import type { Cluster } from "./cluster.ts";
 import { Dialer, type Reply } from "./dialer.ts";
 

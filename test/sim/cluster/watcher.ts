@@ -1,5 +1,5 @@
-import { Prng } from "../../../src/base/index.ts";
-import { api, decodeMessage, encodeMessage, type Init } from "../../../src/proto/index.ts";
+import { Prng } from "../../../src/common/base/index.ts";
+import { api, decodeMessage, encodeMessage, type Init } from "../../../src/wire/proto/index.ts";
 import type { Change, Span, Told, Watched } from "../../lib/history/index.ts";
 import type { ClientCall } from "./call.ts";
 import { Dialer, type World } from "./dialer.ts";

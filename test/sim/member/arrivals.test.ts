@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { SLICE } from "../../../src/base/slices.ts";
-import { concatBytes } from "../../../src/base/index.ts";
-import { hashAll } from "../../../src/mvcc/index.ts";
+import { SLICE } from "../../../src/common/base/slices.ts";
+import { concatBytes } from "../../../src/common/base/index.ts";
+import { hashAll } from "../../../src/storage/mvcc/index.ts";
 import { DIR, newDisk } from "../data-dir.ts";
 import type { Fault } from "../disk-calls.ts";
 import { checkPages } from "./examine.ts";

@@ -1,12 +1,12 @@
 /** Starts a member on a disk, and compares its state with the ledger. */
 import assert from "node:assert/strict";
-import { bytesToKey, bytesToText, concatBytes } from "../../../src/base/index.ts";
-import { toEnd } from "../../../src/base/testing.ts";
-import type { State } from "../../../src/apply/index.ts";
-import type { KeyValue } from "../../../src/mvcc/index.ts";
-import { readWal, walExists } from "../../../src/disk/index.ts";
-import { api, decodeMessage } from "../../../src/proto/index.ts";
-import { decodeSnapFile, snapFileName } from "../../../src/wal/index.ts";
+import { bytesToKey, bytesToText, concatBytes } from "../../../src/common/base/index.ts";
+import { toEnd } from "../../../src/common/base/testkit.ts";
+import type { State } from "../../../src/state/apply/index.ts";
+import type { KeyValue } from "../../../src/storage/mvcc/index.ts";
+import { readWal, walExists } from "../../../src/storage/disk/index.ts";
+import { api, decodeMessage } from "../../../src/wire/proto/index.ts";
+import { decodeSnapFile, snapFileName } from "../../../src/storage/wal/index.ts";
 import { DIR } from "../data-dir.ts";
 import type { Disk } from "../disk.ts";
 import { DiskCalls, type Fault } from "../disk-calls.ts";

@@ -1,8 +1,8 @@
 /** A real member that follows a fake leader. The test decides what the leader sends. */
-import { Arena, bytesToKey, concatBytes, deferred } from "../../../src/base/index.ts";
-import { toEnd } from "../../../src/base/testing.ts";
-import { Logger } from "../../../src/observe/index.ts";
-import type { Member, PeerInbox, SnapshotSink } from "../../../src/member/index.ts";
+import { Arena, bytesToKey, concatBytes, deferred } from "../../../src/common/base/index.ts";
+import { toEnd } from "../../../src/common/base/testkit.ts";
+import { Logger } from "../../../src/common/observe/index.ts";
+import type { Member, PeerInbox, SnapshotSink } from "../../../src/consensus/member/index.ts";
 import {
   api,
   decodeMessage,
@@ -10,10 +10,15 @@ import {
   ENTRY_TYPE,
   type Entry,
   type Failure,
-} from "../../../src/proto/index.ts";
-import { EMPTY_CONF_STATE, MESSAGE_TYPE, type Message, message } from "../../../src/raft/index.ts";
-import { bootIn } from "../../../src/server/directory/boot.ts";
-import { NO_NETWORK } from "../../../src/server/machine/no-network.ts";
+} from "../../../src/wire/proto/index.ts";
+import {
+  EMPTY_CONF_STATE,
+  MESSAGE_TYPE,
+  type Message,
+  message,
+} from "../../../src/consensus/raft/index.ts";
+import { bootIn } from "../../../src/server/data-dir/boot.ts";
+import { NO_NETWORK } from "../../../src/server/process/no-network.ts";
 import { DIR, isOfDisk } from "../data-dir.ts";
 import type { Disk } from "../disk.ts";
 import { DiskCalls, type Fault } from "../disk-calls.ts";

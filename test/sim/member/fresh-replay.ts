@@ -1,11 +1,11 @@
-import { AuthStore } from "../../../src/auth/index.ts";
-import { State } from "../../../src/apply/index.ts";
-import { toEnd } from "../../../src/base/testing.ts";
-import { Db, MemoryFile, pageOverflow } from "../../../src/bolt/index.ts";
-import { Members } from "../../../src/cluster/index.ts";
-import { Lessor } from "../../../src/lease/index.ts";
-import { type KvHash, Store } from "../../../src/mvcc/index.ts";
-import { type Entry, ENTRY_TYPE } from "../../../src/proto/index.ts";
+import { AuthStore } from "../../../src/state/auth/index.ts";
+import { State } from "../../../src/state/apply/index.ts";
+import { toEnd } from "../../../src/common/base/testkit.ts";
+import { Db, MemoryFile, pageOverflow } from "../../../src/storage/bolt/index.ts";
+import { Members } from "../../../src/state/cluster/index.ts";
+import { Lessor } from "../../../src/state/lease/index.ts";
+import { type KvHash, Store } from "../../../src/storage/mvcc/index.ts";
+import { type Entry, ENTRY_TYPE } from "../../../src/wire/proto/index.ts";
 import { TTL_SECONDS_MIN } from "../model.ts";
 
 const PAGE_BYTES = 4096;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Prng } from "../../../src/base/index.ts";
+import { Prng } from "../../../src/common/base/index.ts";
 import { drawSurvival, newDisk } from "../data-dir.ts";
 import type { Disk } from "../disk.ts";
 import type { Fault } from "../disk-calls.ts";

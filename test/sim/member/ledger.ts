@@ -1,6 +1,6 @@
-import { equalBytes } from "../../../src/base/index.ts";
-import type { Member } from "../../../src/member/index.ts";
-import { type Entry, InternalRequest } from "../../../src/proto/index.ts";
+import { equalBytes } from "../../../src/common/base/index.ts";
+import type { Member } from "../../../src/consensus/member/index.ts";
+import { type Entry, InternalRequest } from "../../../src/wire/proto/index.ts";
 import { EntryHistory } from "../entry-history.ts";
 import { Model } from "../model.ts";
 import { FreshReplay } from "./fresh-replay.ts";

@@ -1,7 +1,7 @@
-import { deferred } from "../../../src/base/index.ts";
-import type { Member } from "../../../src/member/index.ts";
-import { Logger } from "../../../src/observe/index.ts";
-import { bootIn } from "../../../src/server/directory/boot.ts";
+import { deferred } from "../../../src/common/base/index.ts";
+import type { Member } from "../../../src/consensus/member/index.ts";
+import { Logger } from "../../../src/common/observe/index.ts";
+import { bootIn } from "../../../src/server/data-dir/boot.ts";
 import { type Config, makeConfig } from "../../../src/server/config/config.ts";
 import { parseFlags } from "../../../src/server/config/flags.ts";
 import { DIR, isOfDisk } from "../data-dir.ts";

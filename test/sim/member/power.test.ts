@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Prng } from "../../../src/base/index.ts";
-import { BootError } from "../../../src/server/directory/refusals.ts";
+import { Prng } from "../../../src/common/base/index.ts";
+import { BootError } from "../../../src/server/data-dir/refusals.ts";
 import { DIR, drawSurvival, newDisk } from "../data-dir.ts";
 import type { Disk } from "../disk.ts";
 import { examine } from "./examine.ts";

@@ -1,6 +1,12 @@
-import type { Applied } from "../../../src/apply/index.ts";
-import { textToBytes } from "../../../src/base/index.ts";
-import { api, decodeMessage, encodeMessage, type Init, REQUEST } from "../../../src/proto/index.ts";
+import type { Applied } from "../../../src/state/apply/index.ts";
+import { textToBytes } from "../../../src/common/base/index.ts";
+import {
+  api,
+  decodeMessage,
+  encodeMessage,
+  type Init,
+  REQUEST,
+} from "../../../src/wire/proto/index.ts";
 
 /** A request in the form of an entry of the log. */
 export interface Request {

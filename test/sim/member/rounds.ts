@@ -3,7 +3,7 @@
  * a random moment.
  */
 import assert from "node:assert/strict";
-import { Prng } from "../../../src/base/index.ts";
+import { Prng } from "../../../src/common/base/index.ts";
 import { drawSurvival, newDisk } from "../data-dir.ts";
 import type { Disk } from "../disk.ts";
 import type { Fault, How } from "../disk-calls.ts";

@@ -1,5 +1,5 @@
-import { Prng } from "../../../src/base/index.ts";
-import type { TimePort } from "../../../src/member/index.ts";
+import { Prng } from "../../../src/common/base/index.ts";
+import type { TimePort } from "../../../src/consensus/member/index.ts";
 import { allSettled, type Event, EventQueue } from "../event-queue.ts";
 
 /** Milliseconds after which unfinished work counts as stuck. */

@@ -3,8 +3,8 @@
  * ignored.
  */
 import { readFileSync } from "node:fs";
-import { systemErrorText, urlProblem } from "../../../base/index.ts";
-import { GoTextError } from "../../../cli/index.ts";
+import { systemErrorText, urlProblem } from "../../../common/base/index.ts";
+import { GoTextError } from "../../../common/command-line/index.ts";
 import { type Field, findField, type Group, TOP } from "./config-file-fields.ts";
 import { gatesProblem } from "../features.ts";
 import type { FlagName } from "../flag-table.ts";

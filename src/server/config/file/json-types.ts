@@ -1,4 +1,4 @@
-import { GoTextError, parseDurationMs } from "../../../cli/index.ts";
+import { GoTextError, parseDurationMs } from "../../../common/command-line/index.ts";
 
 /** Go types of the fields of a configuration, as error texts name them. */
 export type GoType =

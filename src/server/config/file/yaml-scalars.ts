@@ -1,4 +1,4 @@
-import { GoTextError, parseInt64, parseUint64 } from "../../../cli/index.ts";
+import { GoTextError, parseInt64, parseUint64 } from "../../../common/command-line/index.ts";
 
 const NAMED = new Map<string, unknown>([
   ...named(null, "", "~", "null", "Null", "NULL"),

@@ -1,4 +1,4 @@
-import { type Encoding, encodingOf, quoteText } from "../../../base/index.ts";
+import { type Encoding, encodingOf, quoteText } from "../../../common/base/index.ts";
 
 /** A file is not valid YAML. The text is that of etcd's library. */
 export class YamlError extends Error {}

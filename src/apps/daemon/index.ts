@@ -1,0 +1,13 @@
+/**
+ * What the long-running programs on the client share: their flags for endpoints, their log and
+ * ports, and their end on a signal.
+ */
+export { endpointFlags, findEndpoints } from "./endpoints.ts";
+export {
+  addressesOf,
+  type HostPort,
+  openLog,
+  openPort,
+  runUntilSignal,
+  splitHostPort,
+} from "./process.ts";

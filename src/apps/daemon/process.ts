@@ -1,0 +1,46 @@
+/** What the two proxies have in common as processes. */
+import { isIP } from "node:net";
+import { Logger, type LogLevel } from "../../common/observe/index.ts";
+import { Port, systemLookUp } from "../../wire/sockets/index.ts";
+import { notifySystemd, settleEngine, stopOnSignals } from "../../server/process/index.ts";
+
+export interface HostPort {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** Splits `host:port` or `[host]:port`; undefined for other texts. The host may be empty. */
+export function splitHostPort(text: string): HostPort | undefined {
+  const match = /^(?:\[([^[\]]*)\]|([^:[\]]*)):(\d+)$/.exec(text);
+  return match === null ? undefined : { host: match[1] ?? match[2]!, port: Number(match[3]) };
+}
+
+/** The addresses of a host, where "" is every address; none if the host is unknown. */
+export async function addressesOf(host: string): Promise<string[]> {
+  if (host === "" || isIP(host) !== 0) return [host || "::"];
+  return (await systemLookUp(host).catch(() => [])).map(({ address }) => address);
+}
+
+export function openLog(level: LogLevel): Logger {
+  const logger = new Logger({ level });
+  process.on("exit", () => logger.flush());
+  return logger;
+}
+
+/** Rejects with etcd's text if the address is not available. */
+export function openPort(place: HostPort, logger: Logger): Promise<Port> {
+  const onError = (error: Error): void => logger.warn("accepting a connection failed", { error });
+  return Port.open({ kind: "tcp", secure: false, ...place }, { onError });
+}
+
+/** Tells systemd that the proxy serves, and has SIGTERM and SIGINT call `stop`. */
+export function runUntilSignal(logger: Logger, stop: () => Promise<void>): void {
+  const die = (error: unknown): never => {
+    logger.fatal("stopping: the proxy cannot continue", { error });
+    process.exit(1);
+  };
+  process.on("uncaughtException", die);
+  stopOnSignals({ logger, stop, die });
+  notifySystemd(process.env, logger);
+  settleEngine();
+}

@@ -1,0 +1,37 @@
+/** What all calls through the proxy have in common. */
+import type { GrpcStatus, ServerCall } from "../../wire/grpc/index.ts";
+import { type CallContext, StatusError } from "../../client/core/index.ts";
+import { malformed } from "../../server/api/index.ts";
+
+const PASSED_ON = ["client-api-version", "traceparent", "tracestate"];
+
+/**
+ * All rights of a caller: its token, or "" without one. The proxy's own certificate names no user.
+ * Whatever callers share has the token in its key.
+ */
+export const tokenOf = (call: ServerCall): string => call.caller.token ?? "";
+
+export const requiresLeader = (call: ServerCall): boolean =>
+  call.metadata.get("hasleader") === "true";
+
+/** The metadata of work that is done for all callers with this token. */
+export const metadataOf = (token: string): Record<string, string> =>
+  token === "" ? {} : { token };
+
+/**
+ * The context of a call to a member on behalf of one caller. The caller's deadline is left out: the
+ * proxy enforces it, whereas canceling many calls would make the member close a shared connection.
+ */
+export function contextOf(call: ServerCall): CallContext {
+  const metadata = metadataOf(tokenOf(call));
+  for (const name of PASSED_ON) {
+    const value = call.metadata.get(name);
+    if (value !== undefined) metadata[name] = value;
+  }
+  return { metadata, requireLeader: requiresLeader(call), isWanted: () => call.isOpen };
+}
+
+/** The status that ends a call after an error. Rethrows errors that are bugs. */
+export function statusOf(error: unknown): GrpcStatus {
+  return error instanceof StatusError ? error : malformed(error);
+}

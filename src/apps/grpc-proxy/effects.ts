@@ -1,0 +1,59 @@
+import { api, BYTES, decodeMessage, hasMoreFields, Reader } from "../../wire/proto/index.ts";
+import { kv } from "../../client/core/index.ts";
+import type { Method } from "./methods.ts";
+import { type KeyRange, writtenBy } from "./spans.ts";
+
+/** A transaction with more fields is not decoded: a million objects would hold the event loop. */
+const FIELDS_MAX = 2000;
+/** Limit of nested transactions, which protects the stack. */
+const DEPTH_MAX = 1000;
+
+/** What a put, a delete or a transaction means for the cache. */
+export interface Effects {
+  readonly mayWrite: boolean;
+  /** The keys that it writes or compares. Undefined if they are too many to list. */
+  readonly ranges: readonly KeyRange[] | undefined;
+}
+
+/** Throws ProtoError. */
+export function effectsOf(method: Pick<Method, "path">, bytes: Uint8Array): Effects {
+  if (method.path === kv.txn.path && hasMoreFields(api.TxnRequest, bytes, FIELDS_MAX)) {
+    return { mayWrite: hasWrites(new Reader(bytes), 0), ranges: undefined };
+  }
+  const op = operationOf(method, bytes);
+  const written = writtenBy(op);
+  // A client whose comparison has failed reads the key again, and needs the new value.
+  return { mayWrite: written.length > 0, ranges: [...written, ...(op.requestTxn?.compare ?? [])] };
+}
+
+export function operationOf(
+  { path }: Pick<Method, "path">,
+  bytes: Uint8Array,
+): Partial<api.RequestOp> {
+  if (path === kv.put.path) return { requestPut: decodeMessage(api.PutRequest, bytes) };
+  if (path === kv.txn.path) return { requestTxn: decodeMessage(api.TxnRequest, bytes) };
+  return { requestDeleteRange: decodeMessage(api.DeleteRangeRequest, bytes) };
+}
+
+const tagOf = (field: number): number => field * 8 + BYTES;
+const [SUCCESS, FAILURE] = [2, 3].map(tagOf);
+const [PUT, DELETE, TXN] = [2, 3, 4].map(tagOf);
+
+/** Whether an encoded TxnRequest has a put or a delete, at any depth. */
+function hasWrites(txn: Reader, depth: number): boolean {
+  if (depth > DEPTH_MAX) txn.fail("exceeded maximum recursion depth");
+  while (txn.next()) {
+    if (txn.tag !== SUCCESS && txn.tag !== FAILURE) txn.skip();
+    else if (isWrite(txn.nested(), depth)) return true;
+  }
+  return false;
+}
+
+function isWrite(op: Reader, depth: number): boolean {
+  while (op.next()) {
+    if (op.tag === PUT || op.tag === DELETE) return true;
+    if (op.tag !== TXN) op.skip();
+    else if (hasWrites(op.nested(), depth + 1)) return true;
+  }
+  return false;
+}

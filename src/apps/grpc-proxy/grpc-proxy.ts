@@ -1,0 +1,146 @@
+import { textToBytes } from "../../common/base/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
+import type { ServerCall } from "../../wire/grpc/index.ts";
+import { api, CODE, decodeMessage, fail } from "../../wire/proto/index.ts";
+import {
+  auth,
+  type CallContext,
+  type Client,
+  cluster,
+  kv,
+  lease,
+} from "../../client/core/index.ts";
+import { callType } from "../../server/transport/index.ts";
+import { Admission } from "./admission.ts";
+import { logMessages } from "./call-log.ts";
+import { contextOf, requiresLeader, statusOf } from "./calls.ts";
+import { KvProxy } from "./kv-proxy.ts";
+import { Leasing } from "./leasing.ts";
+import { type Method, PROXIED_METHODS } from "./methods.ts";
+import { Monitor } from "./monitor.ts";
+import { Relays } from "./relays.ts";
+import { Renewals } from "./renewals.ts";
+import { Resolver, type ResolverOptions } from "./resolver.ts";
+import { ALL_KEYS } from "./spans.ts";
+import { WatchCall } from "./watch/watch-call.ts";
+import { WatchGroups } from "./watch/watch-groups.ts";
+
+/** Unary methods that wait for other clients. */
+const WAITING = /\/(Lock|Campaign)$/;
+/** Methods that change keys, history or rights in ways that the request does not show. */
+const SWEEPING =
+  /Revoke|Delete$|\/(UserChangePassword|RoleGrantPermission|Auth(En|Dis)able|Compact|Unlock|Proclaim|Resign)$/;
+
+/** A client with more unread responses gets this status in place of further ones. */
+const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
+const UNREAD = { code: CODE.unavailable, message: "grpc-proxy: too many responses are unread" };
+
+export interface GrpcProxyOptions {
+  /** The way to the members. It has no user of its own. */
+  readonly client: Client;
+  readonly logger: Logger;
+  readonly isOrdered: boolean;
+  /** The prefix of the markers of `leasing.ts`; "" leases no keys. */
+  readonly leasingPrefix: string;
+  /** Without a resolver, `MemberList` is forwarded. */
+  readonly resolver: ResolverOptions | undefined;
+  readonly logsMessages: boolean;
+}
+
+/** Serves etcd's API by calling the members of a cluster. */
+export class GrpcProxy {
+  readonly keys: KvProxy;
+  readonly watches: WatchGroups;
+  readonly monitor: Monitor;
+  readonly #options: GrpcProxyOptions;
+  readonly #renewals: Renewals;
+  readonly #relays: Relays;
+  readonly #leasing: Leasing | undefined;
+  readonly #resolver: Resolver | undefined;
+  readonly #admission = new Admission();
+  readonly #closing = new AbortController();
+  readonly #background: Promise<unknown>;
+
+  constructor(options: GrpcProxyOptions) {
+    const { client, logger, isOrdered, leasingPrefix, resolver } = options;
+    const { signal } = this.#closing;
+    this.#options = options;
+    if (leasingPrefix !== "") this.#leasing = new Leasing(client, textToBytes(leasingPrefix));
+    this.keys = new KvProxy(client, { isOrdered, leasing: this.#leasing });
+    this.watches = new WatchGroups(client);
+    this.monitor = new Monitor(client, logger);
+    this.#renewals = new Renewals(client);
+    this.#relays = new Relays(client);
+    this.#resolver = resolver && new Resolver(client, resolver, logger);
+    this.#background = Promise.all([this.monitor.run(signal), this.#leasing?.run(signal, logger)]);
+  }
+
+  /** Takes a call of one of the `PROXIED_METHODS`. */
+  readonly serve = (call: ServerCall): void => {
+    const method = PROXIED_METHODS.get(call.path)!;
+    if (callType(call.path) === "bidi_stream") {
+      if (requiresLeader(call)) this.monitor.requireLeader(call);
+      if (call.path === lease.keepAlive.path) this.#renewals.serve(call);
+      else new WatchCall(this.watches, call).start();
+    } else {
+      call.onHalfClose = () => call.end({ code: CODE.unknown, message: "EOF" });
+      call.onMessage = (request) => {
+        call.onMessage = call.onHalfClose = () => {};
+        void this.#serveRequest(method, Buffer.from(request), call);
+      };
+    }
+    if (this.#options.logsMessages) logMessages(call, method, this.#options.logger);
+  };
+
+  /** Withdraws the registration, gives leased keys back, and closes the client. */
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await Promise.all([this.#resolver?.close(), this.#background]);
+    this.watches.close();
+    this.#relays.close();
+    this.#options.client.close();
+  }
+
+  async #serveRequest(method: Method, request: Uint8Array, call: ServerCall): Promise<void> {
+    const { address } = call.caller;
+    if (!this.#admission.enter(address, request.length)) return call.end(fail("tooManyRequests"));
+    try {
+      if (callType(method.path) !== "unary" || WAITING.test(method.path)) {
+        return await this.#relays.relay(method, request, call);
+      }
+      const response = await this.#answer(method, request, contextOf(call));
+      if ((call.connectionBufferedBytes ?? 0) > UNREAD_BYTES_MAX) call.end(UNREAD);
+      else call.reply(response, "owned");
+    } catch (error) {
+      call.end(statusOf(error));
+    } finally {
+      this.#admission.leave(address, request.length);
+    }
+  }
+
+  #answer(method: Method, request: Uint8Array, context: CallContext): Promise<Uint8Array> {
+    switch (method.path) {
+      case kv.range.path:
+        return this.keys.range(request, context);
+      case kv.put.path:
+      case kv.deleteRange.path:
+      case kv.txn.path:
+        return this.keys.write(method, request, context);
+      case cluster.memberList.path:
+        return this.#resolver?.memberList(context) ?? this.#forward(method, request, context);
+      default:
+        return this.#forward(method, request, context);
+    }
+  }
+
+  async #forward(method: Method, request: Uint8Array, context: CallContext): Promise<Uint8Array> {
+    const { path } = method;
+    const response = await this.#options.client.forward(method, request, context);
+    if (SWEEPING.test(path)) this.keys.cache.invalidate(ALL_KEYS);
+    if (path === auth.enable.path) this.#leasing?.release();
+    if (path === kv.compact.path) {
+      this.watches.compactRevision = decodeMessage(api.CompactionRequest, request).revision;
+    }
+    return response;
+  }
+}

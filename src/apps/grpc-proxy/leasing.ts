@@ -1,0 +1,195 @@
+import {
+  bytesToKey,
+  concatBytes,
+  EMPTY_BYTES,
+  equalBytes,
+  textToBytes,
+} from "../../common/base/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
+import { every, sleep } from "../../common/timers/index.ts";
+import { api, encodeMessage, type Init, type RangeRequest } from "../../wire/proto/index.ts";
+import {
+  type CallContext,
+  type Client,
+  Deadline,
+  FROM_KEY,
+  kv,
+  prefixEnd,
+} from "../../client/core/index.ts";
+import { Session, waitForDelete, Watch, whyCanceled } from "../../client/recipes/index.ts";
+import { statusOf } from "./calls.ts";
+import { type KeyRange, writtenBy } from "./spans.ts";
+
+const TTL_SECONDS = 60;
+const RETRY_MS = 1_000;
+/** A key that was given back is not leased again for this time, so that its writer gets through. */
+const REST_MS = 2_000;
+/** Further keys, and larger values, are read from a member each time. */
+const KEYS_MAX = 4_096;
+const VALUE_BYTES_MAX = 64 * 1024;
+const REVOKE = textToBytes("REVOKE");
+const { CREATE, LEASE } = api.COMPARE_TARGET;
+
+/** A session, and the keys that it has claimed. A claim without a response serves no read. */
+interface Tenure {
+  readonly session: Session;
+  readonly claims: Map<string, { response?: api.RangeResponse }>;
+  /** Up to this header's revision, no claimed key has changed. */
+  progress?: api.ResponseHeader | undefined;
+}
+
+/**
+ * Linearizable reads of single keys without a member (etcd: `client/v3/leasing`).
+ * A reader owns a key while the marker `prefix + key` is on its lease. A writer sets the marker to
+ * "REVOKE", and waits until the owner, or the end of the owner's lease, has deleted the marker.
+ * This is correct only if all writers follow the protocol.
+ */
+export class Leasing {
+  readonly #client: Client;
+  readonly #prefix: Uint8Array;
+  #tenure: Tenure | undefined;
+
+  constructor(client: Client, prefix: Uint8Array) {
+    this.#client = client;
+    this.#prefix = prefix;
+  }
+
+  /** Keeps a session, and gives keys back on request, until the signal aborts. */
+  async run(signal: AbortSignal, logger: Logger): Promise<void> {
+    signal.addEventListener("abort", () => this.release());
+    while (!signal.aborted) {
+      let session: Session | undefined;
+      try {
+        session = await Session.open(this.#client, TTL_SECONDS, { signal });
+        await this.#serve({ session, claims: new Map() }, signal);
+      } catch (error) {
+        if (!signal.aborted) logger.warn("keys are not leased", { error: statusOf(error).message });
+      }
+      await session?.revoke({ deadline: Deadline.in(RETRY_MS) }).catch(() => {});
+      await sleep(RETRY_MS, signal);
+    }
+  }
+
+  /** Gives all keys back. */
+  release(): void {
+    this.#tenure?.session.close();
+  }
+
+  /** The encoded response; undefined if a member has to be asked in the usual way. */
+  async read(request: RangeRequest, context: CallContext): Promise<Uint8Array | undefined> {
+    const tenure = this.#tenure;
+    // The session has no user, so only callers without a user share its answers.
+    const isAnonymous = context.metadata?.["token"] === undefined;
+    if (tenure?.session.isAlive !== true || !isAnonymous || !isPlainGet(request)) return undefined;
+    const claim = tenure.claims.get(bytesToKey(request.key));
+    const mayClaim = claim === undefined && tenure.claims.size < KEYS_MAX;
+    const response = mayClaim ? await this.#claim(tenure, request.key, context) : claim?.response;
+    if (response === undefined) return undefined;
+    // Clients watch from the revision of a read, so it must not fall behind compactions.
+    const isLater = !mayClaim && (tenure.progress?.revision ?? 0) > response.header!.revision;
+    return encodeMessage(
+      api.RangeResponse,
+      isLater ? { ...response, header: tenure.progress } : response,
+    );
+  }
+
+  /** Runs a write when no reader owns its keys. Returns the encoded response. */
+  async write(op: Partial<api.RequestOp>, context: CallContext): Promise<Uint8Array> {
+    const markers = writtenBy(op).map((range) => this.#markers(range));
+    const guarded = {
+      compare: markers.map((range) => createdAt(range, 0)),
+      success: [op],
+      failure: markers.map((requestRange) => ({ requestRange })),
+    };
+    for (;;) {
+      const { header, succeeded, responses } = await this.#client.call(kv.txn, guarded, context);
+      if (succeeded) return encodeResponse(responses[0]!, header);
+      const owned = responses.flatMap(({ responseRange }) => responseRange!.kvs);
+      await Promise.all(owned.map((marker) => this.#recall(marker, context)));
+    }
+  }
+
+  async #serve(tenure: Tenure, closing: AbortSignal): Promise<void> {
+    const { session, claims } = tenure;
+    const all = this.#markers({ key: EMPTY_BYTES, rangeEnd: FROM_KEY });
+    const signal = AbortSignal.any([session.signal, closing]);
+    const watch = new Watch(this.#client, all, { signal, endsAfterRestore: true });
+    const timer = every(RETRY_MS, () => watch.requestProgress());
+    void session.done.then(() => timer.stop());
+    for await (const answer of watch) {
+      if (answer.canceled) throw whyCanceled(answer);
+      this.#tenure = tenure;
+      if (!answer.created && answer.events.length === 0) tenure.progress = answer.header;
+      for (const { type, kv: marker } of answer.events) {
+        const { key, value, lease, createRevision } = marker!;
+        const name = bytesToKey(key.subarray(this.#prefix.length));
+        const isRecalled = lease === session.leaseId && equalBytes(value, REVOKE);
+        if (isRecalled || (type === api.EVENT_TYPE.DELETE && claims.has(name))) rest(tenure, name);
+        if (!isRecalled) continue;
+        const success = [{ requestDeleteRange: { key } }];
+        await this.#client.call(kv.txn, { compare: [createdAt({ key }, createRevision)], success });
+      }
+    }
+  }
+
+  async #claim(tenure: Tenure, key: Uint8Array, context: CallContext): Promise<api.RangeResponse> {
+    const claim: { response?: api.RangeResponse } = {};
+    tenure.claims.set(bytesToKey(key), claim);
+    const [marker, read] = [this.#markers({ key }), { requestRange: { key } }];
+    const request = {
+      // A key with a lease can vanish without a writer.
+      compare: [createdAt(marker, 0), { key, target: LEASE, lease: 0n }],
+      success: [read, { requestPut: { key: marker.key, lease: tenure.session.leaseId } }],
+      failure: [read],
+    };
+    try {
+      const { header, succeeded, responses } = await this.#client.call(kv.txn, request, context);
+      const response = { ...responses[0]!.responseRange!, header };
+      const isSmall = response.kvs.every(({ value }) => value.length <= VALUE_BYTES_MAX);
+      if (succeeded && isSmall) claim.response = response;
+      return response;
+    } finally {
+      if (claim.response === undefined) rest(tenure, bytesToKey(key));
+    }
+  }
+
+  async #recall({ key, createRevision }: api.KeyValue, context: CallContext): Promise<void> {
+    const compare = [createdAt({ key }, createRevision)];
+    const success = [{ requestPut: { key, value: REVOKE, ignoreLease: true } }];
+    const { header, succeeded } = await this.#client.call(kv.txn, { compare, success }, context);
+    if (succeeded) await waitForDelete(this.#client, key, header!.revision + 1, context);
+  }
+
+  #markers({ key, rangeEnd = EMPTY_BYTES }: KeyRange): KeyRange {
+    const prefix = this.#prefix;
+    const first = { key: concatBytes([prefix, key]) };
+    if (rangeEnd.length === 0) return first;
+    const isOpen = equalBytes(rangeEnd, FROM_KEY);
+    return { ...first, rangeEnd: isOpen ? prefixEnd(prefix) : concatBytes([prefix, rangeEnd]) };
+  }
+}
+
+/** Ends a claim, also one that is still under way, and prevents a new one for a while. */
+function rest({ claims, session }: Tenure, name: string): void {
+  const resting = {};
+  claims.set(name, resting);
+  void sleep(REST_MS, session.signal).then(
+    () => claims.get(name) === resting && claims.delete(name),
+  );
+}
+
+function createdAt(range: KeyRange, createRevision: number): Init<api.Compare> {
+  return { ...range, target: CREATE, createRevision };
+}
+
+/** Whether a request has a key and no option. */
+function isPlainGet({ key, rangeEnd, ...options }: RangeRequest): boolean {
+  return key.length > 0 && rangeEnd.length === 0 && !Object.values(options).some(Boolean);
+}
+
+function encodeResponse(op: api.ResponseOp, header: api.ResponseHeader | undefined): Uint8Array {
+  const { responsePut, responseTxn, responseDeleteRange } = op;
+  if (responsePut) return encodeMessage(api.PutResponse, { ...responsePut, header });
+  if (responseTxn) return encodeMessage(api.TxnResponse, { ...responseTxn, header });
+  return encodeMessage(api.DeleteRangeResponse, { ...responseDeleteRange, header });
+}

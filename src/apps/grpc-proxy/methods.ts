@@ -1,0 +1,28 @@
+import {
+  auth,
+  cluster,
+  health,
+  insight,
+  kv,
+  lease,
+  maintenance,
+  type Unary,
+  unary,
+} from "../../client/core/index.ts";
+import { ROUTES } from "../../server/transport/index.ts";
+
+export type Method = Unary<unknown, unknown>;
+
+/** The client knows which calls may be repeated. The table of the JSON gateway has all others. */
+function* allMethods(): Iterable<Method> {
+  for (const { method, request, response } of ROUTES.values())
+    yield unary(method, request, response);
+  for (const service of [kv, lease, cluster, maintenance, auth, insight, { health }]) {
+    for (const method of Object.values(service)) yield { retry: "once", ...method };
+  }
+}
+
+/** The methods that the proxy serves, by path. */
+export const PROXIED_METHODS: ReadonlyMap<string, Method> = new Map(
+  Array.from(allMethods(), (method) => [method.path, method]),
+);

@@ -1,0 +1,182 @@
+import { textToBytes } from "../../../common/base/index.ts";
+import { command, type CommandBody } from "../../../common/command-line/index.ts";
+import type { Logger } from "../../../common/observe/index.ts";
+import { sleep } from "../../../common/timers/index.ts";
+import { MethodStats } from "../../../wire/grpc/index.ts";
+import { encodeMessage } from "../../../wire/proto/index.ts";
+import { parseAddress, Port } from "../../../wire/sockets/index.ts";
+import type { Reloaded } from "../../../wire/tls/index.ts";
+import {
+  Client,
+  type ClientTls,
+  Deadline,
+  dial,
+  fetchPage,
+  isStaleToken,
+  kv,
+  parseEndpoint,
+} from "../../../client/core/index.ts";
+import { callType } from "../../../server/transport/index.ts";
+import {
+  addressesOf,
+  findEndpoints,
+  type HostPort,
+  openLog,
+  openPort,
+  runUntilSignal,
+  splitHostPort,
+} from "../../daemon/index.ts";
+import { leadsBack } from "../../tcp-gateway/index.ts";
+import { GrpcProxy } from "../grpc-proxy.ts";
+import { PROXIED_METHODS } from "../methods.ts";
+import { checkProxyFlags, type ProxyFlags, proxyFlags } from "./flags.ts";
+import { proxyPages } from "./pages.ts";
+import { ProxyPorts } from "./ports.ts";
+import { tlsForClients, tlsForMembers } from "./tls.ts";
+
+/** Time for a member to accept a connection, and to answer the proxy's own questions. */
+const MEMBER_MS = 5_000;
+/** A call waits this long for any member: enough for a restart, and less than clients wait. */
+const CONNECT_WAIT_MS = 2_000;
+/** Enough to try each member of a large cluster. Further attempts are the application's. */
+const ATTEMPTS_MAX = 10;
+
+export const startGrpcProxy: CommandBody<void> = command({
+  use: "start",
+  long: `
+Applications stay connected to the proxy while members come and go. Callers
+with the same token share watches, renewals of leases and serializable reads.`,
+  example: "quord grpc-proxy start --endpoints a.example:2379,b.example:2379,c.example:2379",
+  flags: proxyFlags,
+  run: (_, flags) => start(flags),
+});
+
+async function start(flags: ProxyFlags): Promise<void> {
+  checkProxyFlags(flags);
+  const logger = openLog(flags.debug ? "debug" : "info");
+  const { "listen-addr": address, "metrics-addr": metricsUrl } = flags;
+  const own = splitHostPort(address);
+  if (own === undefined) {
+    throw new Error(
+      `listen tcp: address ${address}: ${/:.*:/.test(address) ? "too many colons" : "missing port"} in address`,
+    );
+  }
+  const secure = tlsForClients(flags, logger);
+  const port = await openPort(own, logger);
+  logger.info("listening for gRPC proxy client requests", { address });
+  const endpoints = (await findEndpoints(flags, logger)).map(({ url }) => url);
+  await checkEndpoints(endpoints, own);
+  const tls = tlsForMembers(flags, logger);
+  const client = newClient(flags, { endpoints, tls, logger });
+  const proxy = newProxy(flags, client, logger);
+  if (flags["experimental-serializable-ordering"]) await recoverOrdering(proxy, logger);
+  void followMembers(client, flags["endpoints-auto-sync-interval"], logger);
+
+  const stats = new Map(
+    Array.from(PROXIED_METHODS.keys(), (path) => [path, new MethodStats(path, callType(path))]),
+  );
+  const metricsOf = (endpoint: string): Promise<string> =>
+    fetchPage(endpoint, "/metrics", { tls: tls?.current(), timeoutMs: MEMBER_MS });
+  const sources = { proxy, client, stats, logger, metricsOf };
+  const ports = new ProxyPorts(flags, { onCall: proxy.serve, stats, logger });
+  const hasProfiles = flags["enable-pprof"];
+  ports.serve(port, { pages: proxyPages(sources, { hasProfiles }), secure, isPlainOnly: false });
+  if (hasProfiles) logger.info("gRPC proxy enabled pprof", { path: "/debug/pprof" });
+  if (metricsUrl !== "") {
+    const place = parseAddress(metricsUrl);
+    if (place.secure && secure === undefined) {
+      throw new Error(
+        `cannot listen on TLS for ${metricsUrl}: KeyFile and CertFile are not presented`,
+      );
+    }
+    const offer = { pages: proxyPages(sources, { hasProfiles: false }), isPlainOnly: true };
+    ports.serve(await Port.open(place), { ...offer, secure: place.secure ? secure : undefined });
+    logger.info("gRPC proxy listening for metrics", { address: metricsUrl });
+  }
+  logger.info("started gRPC proxy", { address });
+  runUntilSignal(logger, () => ports.drain().then(() => proxy.close()));
+}
+
+/** Throws if there is no endpoint, or if calls would go round through the proxy itself. */
+async function checkEndpoints(endpoints: readonly string[], own: HostPort): Promise<void> {
+  if (endpoints.length === 0) throw new Error("etcdclient: no available endpoints");
+  const listening = { addresses: await addressesOf(own.host), port: own.port };
+  for (const endpoint of endpoints) {
+    const place = splitHostPort(parseEndpoint(endpoint).target);
+    if (place?.port !== own.port) continue;
+    if ((await addressesOf(place.host)).some((each) => leadsBack(each, place.port, listening))) {
+      throw new Error(`the endpoint ${endpoint} is the proxy itself`);
+    }
+  }
+}
+
+function newClient(
+  flags: ProxyFlags,
+  parts: { endpoints: string[]; tls: Reloaded<ClientTls> | undefined; logger: Logger },
+): Client {
+  const { endpoints, tls, logger } = parts;
+  return new Client({
+    endpoints,
+    dial: (endpoint, options) => dial(endpoint, { ...options, tls: tls?.current() }),
+    tls: undefined,
+    timeoutMs: MEMBER_MS,
+    silenceMs: MEMBER_MS,
+    connectWaitMs: CONNECT_WAIT_MS,
+    attemptsMax: ATTEMPTS_MAX,
+    prefersLeader: true,
+    keepAliveMs: flags["dial-keepalive-time"],
+    keepAliveTimeoutMs: flags["dial-keepalive-timeout"],
+    pingsWhenIdle: flags["permit-without-stream"],
+    sendBytesMax: flags["max-send-bytes"] > 0 ? flags["max-send-bytes"] : 2 * 1024 * 1024,
+    receiveBytesMax: flags["max-recv-bytes"] > 0 ? flags["max-recv-bytes"] : 2 ** 31 - 1,
+    onFailedAttempt: ({ path, peer, error }) =>
+      logger.debug("a call to a member failed", {
+        method: path,
+        peer: peer?.remote,
+        error: error.withCode,
+      }),
+  }).namespaced(textToBytes(flags.namespace));
+}
+
+function newProxy(flags: ProxyFlags, client: Client, logger: Logger): GrpcProxy {
+  const { "advertise-client-url": address, "resolver-prefix": prefix } = flags;
+  return new GrpcProxy({
+    client,
+    logger,
+    isOrdered: flags["experimental-serializable-ordering"],
+    leasingPrefix: flags["experimental-leasing-prefix"],
+    resolver: address === "" ? undefined : { address, prefix, ttlSeconds: flags["resolver-ttl"] },
+    logsMessages: flags["experimental-enable-grpc-logging"],
+  });
+}
+
+/** Learns the current revision, so that reads do not go back behind those before a restart. */
+async function recoverOrdering({ keys }: GrpcProxy, logger: Logger): Promise<void> {
+  logger.info("waiting for linearized read from cluster to recover ordering");
+  const request = encodeMessage(kv.range.request, { key: textToBytes("_"), keysOnly: true });
+  for (; ; await sleep(1_000)) {
+    try {
+      await keys.range(request, {});
+      return;
+    } catch (error) {
+      const { message } = error as Error;
+      // With authentication on, the proxy cannot read by itself. The first caller sets the floor.
+      if (isStaleToken(message)) return;
+      logger.warn("ordering recovery failed, retrying in 1s", { error: message });
+    }
+  }
+}
+
+async function followMembers(client: Client, everyMs: number, logger: Logger): Promise<void> {
+  if (everyMs <= 0) return;
+  for (await sleep(everyMs); !client.isClosed; await sleep(everyMs)) {
+    const before = client.endpoints.join();
+    await client
+      .sync({ deadline: Deadline.in(MEMBER_MS) })
+      .catch(({ message }: Error) =>
+        logger.warn("Auto sync endpoints failed.", { error: message }),
+      );
+    const { endpoints } = client;
+    if (endpoints.join() !== before) logger.info("the endpoints have changed", { endpoints });
+  }
+}

@@ -1,0 +1,228 @@
+import { copyBytes } from "../../../common/base/index.ts";
+import { OK, type ServerCall } from "../../../wire/grpc/index.ts";
+import {
+  api,
+  CODE,
+  decodeWatchRequest,
+  encodeMessage,
+  encodeWatchIdField,
+  fail,
+  type Init,
+  type WatchCreateRequest,
+} from "../../../wire/proto/index.ts";
+import { StatusError } from "../../../client/core/index.ts";
+import { NO_RESUME } from "../../../client/recipes/index.ts";
+import { WATCH_REFUSALS } from "../../../server/api/index.ts";
+import { statusOf, tokenOf } from "../calls.ts";
+import { InOrder } from "../in-order.ts";
+import { spanOf } from "../spans.ts";
+import type { Update } from "./update.ts";
+import type { WatchGroups } from "./watch-groups.ts";
+import type { Sink, Watcher } from "./watcher.ts";
+
+/** While more is unread on a connection, its watchers keep only their position. */
+const UNREAD_BYTES_MAX = 16 * 1024 * 1024;
+/** The same for one stream, so that the stream does not take all room of its connection. */
+const STREAM_BYTES_MAX = 4 * 1024 * 1024;
+const COPIED_BYTES_MAX = 2048;
+/** The watch id in responses that are about no watch. */
+const NO_WATCH = encodeWatchIdField(-1n);
+
+/** One call of `Watch` at the proxy. It answers as a member does. */
+export class WatchCall implements Sink {
+  readonly #groups: WatchGroups;
+  readonly #call: ServerCall;
+  readonly #requests = new InOrder((status) => this.#call.end(status));
+  readonly #watchers = new Map<bigint, Watcher>();
+  readonly #parked = new Set<Watcher>();
+  #nextId = 0n;
+  /** The newest header so far. */
+  #header: api.ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
+  /** The highest revision that the client may take as reached by one of its watches. */
+  #toldRevision = 0;
+  #progress: "idle" | "syncing" | "asked again" = "idle";
+  #hasRoom = true;
+
+  constructor(groups: WatchGroups, call: ServerCall) {
+    this.#groups = groups;
+    this.#call = call;
+  }
+
+  start(): void {
+    this.#call.onMessage = (message) => this.#receive(copyBytes(message));
+    this.#call.onDrain = () => this.#drained();
+    this.#call.onClose = () => this.#close();
+  }
+
+  // --- Sink ------------------------------------------------------------------------------------
+
+  deliver(watcher: Watcher, update: Update): void {
+    if (!this.#call.isOpen) return;
+    const { request, idField, nextRevision } = watcher;
+    const { header, events, watchId } = update.response;
+    if (update.revision < nextRevision - 1) return;
+    if (this.#isBehind) {
+      this.#parked.add(watcher);
+      return this.#groups.leave(watcher);
+    }
+    this.#see(header);
+    watcher.nextRevision = update.revision + 1;
+    for (const message of update.messages(request, nextRevision)) {
+      this.#send(idField, message, update.revision);
+    }
+    const isPeriodic = events.length === 0 && watchId !== -1;
+    if (isPeriodic && request.progressNotify) this.#tellProgress(idField, update.revision);
+  }
+
+  /** As at a member, the id stays taken until the client cancels the watch. */
+  canceled({ idField }: Watcher, response: api.WatchResponse): void {
+    this.#reply(idField, { ...response, watchId: 0, created: false });
+  }
+
+  resumed(): void {
+    if (this.#call.metadata.get(NO_RESUME) === "true") this.#call.end(OK);
+  }
+
+  failed(error: StatusError): void {
+    this.#call.end(error);
+  }
+
+  // --- Requests --------------------------------------------------------------------------------
+
+  #receive(message: Uint8Array): void {
+    try {
+      const request = decodeWatchRequest(message);
+      if (request.kind === "cancel") this.#requests.add(request.watchId, (id) => this.#cancel(id));
+      else if (request.kind === "progress") this.#requests.add(undefined, () => void this.#sync());
+      else if (request.kind === "create") {
+        const { create } = request;
+        this.#requests.add(this.#check(create), (verdict) => this.#create(create, verdict));
+      }
+    } catch (error) {
+      this.#call.end(statusOf(error));
+    }
+  }
+
+  /** The header of a member that permits the watch, or the reason of its refusal. */
+  async #check(request: WatchCreateRequest): Promise<api.ResponseHeader | string> {
+    try {
+      return await this.#groups.check({ token: tokenOf(this.#call), request });
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error;
+      if (error.isOutage || error.is("tooManyRequests"))
+        throw new StatusError(CODE.unavailable, error.message);
+      return error.withCode;
+    }
+  }
+
+  #create(request: WatchCreateRequest, verdict: api.ResponseHeader | string): void {
+    if (!this.#call.isOpen) return;
+    if (typeof verdict === "string") return this.#refuse(verdict);
+    this.#header = verdict;
+    const { from, to } = spanOf(request);
+    if (request.startRevision < 0) return this.#refuse(fail("compacted").message);
+    if (from >= to) return this.#refuse(WATCH_REFUSALS["empty range"]);
+    if (request.watchId !== 0n && this.#watchers.has(request.watchId)) {
+      return this.#refuse(WATCH_REFUSALS["duplicate id"]);
+    }
+    const subject = { token: tokenOf(this.#call), request };
+    if (!this.#groups.hasRoomFor(subject)) return this.#refuse(fail("tooManyRequests").message);
+    const id = request.watchId === 0n ? this.#freeId() : request.watchId;
+    const revision = this.#groups.currentRevision(subject, verdict);
+    const nextRevision = request.startRevision || revision + 1;
+    const idField = encodeWatchIdField(id);
+    const watcher = { ...subject, id, idField, sink: this, nextRevision, broadcast: undefined };
+    this.#watchers.set(id, watcher);
+    this.#groups.join(watcher, revision);
+    const reached = Math.min(revision, nextRevision - 1);
+    this.#reply(idField, { header: { ...verdict, revision }, created: true }, reached);
+  }
+
+  #freeId(): bigint {
+    while (this.#watchers.has(this.#nextId)) this.#nextId++;
+    return this.#nextId++;
+  }
+
+  #refuse(cancelReason: string): void {
+    this.#reply(NO_WATCH, { header: this.#header, created: true, canceled: true, cancelReason });
+  }
+
+  #cancel(id: bigint): void {
+    const watcher = this.#watchers.get(id);
+    if (watcher === undefined) return;
+    this.#watchers.delete(id);
+    this.#parked.delete(watcher);
+    this.#groups.leave(watcher);
+    this.#reply(watcher.idField, { header: this.#header, canceled: true });
+  }
+
+  /** Answers a request for progress, if all watchers are up to date. */
+  async #sync(): Promise<void> {
+    const isRunning = this.#progress !== "idle";
+    this.#progress = "asked again";
+    if (isRunning) return;
+    while (this.#progress === "asked again") {
+      this.#progress = "syncing";
+      const broadcasts = new Set(Array.from(this.#watchers.values(), (each) => each.broadcast));
+      const synced = await Promise.all(Array.from(broadcasts, async (each) => each?.sync()));
+      if (!synced.includes(false) && this.#parked.size === 0) this.#tellAllProgress();
+    }
+    this.#progress = "idle";
+  }
+
+  // --- Responses -------------------------------------------------------------------------------
+
+  /**
+   * One notice speaks for the whole stream, unless a watch was already sent a later revision than
+   * another has reached: the client would resume that watch too early, and get events twice.
+   */
+  #tellAllProgress(): void {
+    const watchers = [...this.#watchers.values()].filter(({ broadcast }) => broadcast);
+    const waitsForStart = (each: Watcher): boolean =>
+      each.request.startRevision > each.broadcast!.nextRevision;
+    if (watchers.length === 0 || watchers.some(waitsForStart)) return;
+    const lowest = watchers.reduce((low, each) => Math.min(low, each.nextRevision - 1), Infinity);
+    if (lowest >= this.#toldRevision) this.#tellProgress(NO_WATCH, lowest);
+    else for (const each of watchers) this.#tellProgress(each.idField, each.nextRevision - 1);
+  }
+
+  #tellProgress(idField: Uint8Array, revision: number): void {
+    this.#reply(idField, { header: { ...this.#header, revision } }, revision);
+  }
+
+  #reply(idField: Uint8Array, response: Init<api.WatchResponse>, reached = 0): void {
+    this.#send(idField, encodeMessage(api.WatchResponse, response), reached);
+  }
+
+  #send(idField: Uint8Array, message: Uint8Array, reached: number): void {
+    this.#toldRevision = Math.max(this.#toldRevision, reached);
+    // Each part becomes a frame. Long messages are shared among the watchers instead of copied.
+    const parts = [idField, message];
+    const whole = message.length > COPIED_BYTES_MAX ? parts : Buffer.concat(parts);
+    this.#hasRoom = this.#call.send(whole, "owned");
+  }
+
+  #see(header: api.ResponseHeader | undefined): void {
+    if (header !== undefined && header.revision >= this.#header.revision) this.#header = header;
+  }
+
+  /** True only after a send without room, which makes sure that `onDrain` follows. */
+  get #isBehind(): boolean {
+    if (this.#hasRoom) return false;
+    const { bufferedBytes, connectionBufferedBytes = 0 } = this.#call;
+    return bufferedBytes > STREAM_BYTES_MAX || connectionBufferedBytes > UNREAD_BYTES_MAX;
+  }
+
+  /** Parked watchers read the events that they have missed from a member's history. */
+  #drained(): void {
+    this.#hasRoom = true;
+    for (const watcher of this.#parked) this.#groups.join(watcher, watcher.nextRevision - 1);
+    this.#parked.clear();
+  }
+
+  #close(): void {
+    this.#groups.leaveSoon(this.#watchers.values());
+    this.#watchers.clear();
+    this.#parked.clear();
+  }
+}

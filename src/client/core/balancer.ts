@@ -1,0 +1,249 @@
+import { setMaxListeners } from "node:events";
+import { after } from "../../common/timers/index.ts";
+import { CODE } from "../../wire/proto/index.ts";
+import type { LookUp } from "../../wire/sockets/index.ts";
+import {
+  type Dial,
+  type DialOptions,
+  StatusError,
+  type ClientConnection,
+} from "./calls/connection.ts";
+import { type CallContext, late, within } from "./context.ts";
+import { Resolver, type Target } from "./resolver.ts";
+import { Slot } from "./slot.ts";
+import { isTlsRefusal } from "./channel/socket.ts";
+
+/** The pause between attempts to connect stays short, so that a member's return is noticed soon. */
+const BACKOFF_FIRST_MS = 100;
+const BACKOFF_MAX_MS = 1_000;
+
+/** Begins the error of a call that was never sent. The grpc-proxy passes it on to its clients. */
+export const UNREACHABLE = "no member is reachable";
+
+export interface BalancerOptions extends DialOptions {
+  readonly endpoints: readonly string[];
+  readonly dial: Dial;
+  /** A call that has waited this long for a connection fails as Unavailable. */
+  readonly connectWaitMs?: number | undefined;
+  /** With this, each address of an endpoint's name counts as a member. */
+  readonly lookUp?: LookUp | undefined;
+  /**
+   * A server that has refused calls for this long, for lack of a leader, is dialed again. Behind a
+   * load balancer, the new connection may reach another member.
+   */
+  readonly leaderlessMs?: number | undefined;
+  readonly onConnection?: ((event: ConnectionEvent) => void) | undefined;
+}
+
+/** `failed` is an attempt to connect; `lost` is a connection that was open. */
+export type ConnectionEvent =
+  | { readonly kind: "dialing"; readonly target: Target }
+  | { readonly kind: "opened"; readonly target: Target }
+  | { readonly kind: "failed" | "lost"; readonly target: Target; readonly reason: string };
+
+/**
+ * Keeps a connection to each server, opened by the first call and again after it has broken.
+ * Calls take turns over the open connections; while there is none, a call waits for one. If
+ * watches take all streams that a member permits on a connection, another one is opened.
+ */
+export class Balancer {
+  readonly #options: BalancerOptions;
+  #resolvers: Resolver[] = [];
+  #slots: Slot[] = [];
+  /** Connections that get no new calls, and close after their last one. */
+  #retired: ClientConnection[] = [];
+  readonly #waiters = new Set<PromiseWithResolvers<void>>();
+  readonly #closing = new AbortController();
+  #turn = Math.floor(Math.random() * 2 ** 20);
+  #lastError: string | undefined;
+
+  constructor(options: BalancerOptions) {
+    this.#options = options;
+    // Each attempt to connect listens to the signal.
+    setMaxListeners(0, this.#closing.signal);
+    this.setEndpoints(options.endpoints);
+  }
+
+  get size(): number {
+    return this.#slots.length;
+  }
+
+  get endpoints(): string[] {
+    return this.#resolvers.map(({ endpoint }) => endpoint);
+  }
+
+  get isConnected(): boolean {
+    return this.#slots.some((slot) => slot.usable.length > 0);
+  }
+
+  get closed(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  get isClosed(): boolean {
+    return this.#closing.signal.aborted;
+  }
+
+  /** Calls under way stay on their connections; new calls go to these endpoints. */
+  setEndpoints(endpoints: readonly string[]): void {
+    const known = new Map(this.#resolvers.map((resolver) => [resolver.endpoint, resolver]));
+    const { lookUp } = this.#options;
+    this.#resolvers = endpoints.map((each) => known.get(each) ?? new Resolver(each, lookUp));
+    this.#arrangeSlots();
+    if (this.#waiters.size > 0) this.#connectAll();
+  }
+
+  /** The connection whose turn it is; undefined if none is open. */
+  pick(): ClientConnection | undefined {
+    this.#resolveDue();
+    let demoted: Slot | undefined;
+    for (let left = this.#slots.length; left > 0; left--) {
+      const slot = this.#slots[this.#turn++ % this.#slots.length]!;
+      const { open } = slot;
+      // A server that could not be reached may be back.
+      if (open === undefined) this.#connectAll();
+      else if (open.isSuspect !== true && !slot.isDemoted) return open;
+      else if (demoted === undefined || slot.demotedUntil < demoted.demotedUntil) demoted = slot;
+    }
+    return demoted?.open;
+  }
+
+  /** Resolves when a connection opens. Call after `pick` has failed. Rejects with `StatusError`. */
+  async wait(context: CallContext): Promise<void> {
+    if (this.isClosed) throw closed();
+    const waiter = Promise.withResolvers<void>();
+    const { connectWaitMs = Infinity } = this.#options;
+    const timer = after(connectWaitMs, () => waiter.reject(this.#unreachable()));
+    this.#waiters.add(waiter);
+    try {
+      await within(waiter.promise, context, () => this.lateError());
+    } finally {
+      timer.stop();
+      this.#waiters.delete(waiter);
+    }
+  }
+
+  /** Prefers the other connections for a while. */
+  demote(connection: ClientConnection, error: StatusError): void {
+    const slot = this.#slots.find((each) => each.connections.includes(connection));
+    if (slot === undefined) return;
+    slot.demote();
+    this.#doubtAddresses();
+    const { leaderlessMs = Infinity } = this.#options;
+    if (!error.is("noLeader") || performance.now() - slot.demotedSince < leaderlessMs) return;
+    slot.demotedSince = performance.now();
+    this.#retire(slot);
+  }
+
+  close(): void {
+    this.#closing.abort();
+    for (const each of [...this.#slots, ...this.#retired]) each.close();
+    for (const waiter of this.#waiters) waiter.reject(closed());
+  }
+
+  /** The error of a call whose deadline has passed before it could be sent. */
+  lateError(): StatusError {
+    if (this.#slots.some((slot) => slot.open !== undefined)) return late(true);
+    const why =
+      this.#lastError === undefined
+        ? "context deadline exceeded while waiting for connections to become ready"
+        : `latest balancer error: connection error: desc = "${this.#lastError}"`;
+    return new StatusError(CODE.deadlineExceeded, why, true);
+  }
+
+  #unreachable(): StatusError {
+    const why = this.#lastError ?? "no connection has opened in time";
+    return new StatusError(CODE.unavailable, `${UNREACHABLE}: ${why}`, true);
+  }
+
+  #doubtAddresses(): void {
+    for (const resolver of this.#resolvers) resolver.doubt();
+  }
+
+  #resolveDue(): void {
+    for (const resolver of this.#resolvers) {
+      if (!resolver.isDue || this.isClosed) continue;
+      void resolver.resolve(this.#closing.signal).then(() => {
+        this.#arrangeSlots();
+        this.#connectAll();
+      });
+    }
+  }
+
+  /** Gives each target a slot, and retires the other slots. */
+  #arrangeSlots(): void {
+    const old = this.#slots;
+    this.#slots = this.#resolvers
+      .flatMap(({ targets }) => targets)
+      .map((target) => old.find((slot) => slot.serves(target)) ?? new Slot(target));
+    for (const slot of old.filter((each) => !this.#slots.includes(each))) {
+      slot.timer?.stop();
+      this.#retire(slot);
+    }
+  }
+
+  #retire(slot: Slot): void {
+    const connections = slot.connections.splice(0);
+    for (const connection of connections) connection.closeWhenIdle?.();
+    this.#retired = [...this.#retired, ...connections].filter(({ usable }) => usable);
+  }
+
+  /** Begins at a random endpoint, so that short-lived clients do not all use the first one. */
+  #connectAll(): void {
+    this.#resolveDue();
+    const { length } = this.#slots;
+    const first = Math.floor(Math.random() * length);
+    for (let i = 0; i < length; i++) this.#connect(this.#slots[(first + i) % length]!);
+  }
+
+  #connect(slot: Slot): void {
+    if (slot.isBusy || slot.open !== undefined || this.isClosed) return;
+    slot.isBusy = true;
+    const { target } = slot;
+    const { dial, onConnection } = this.#options;
+    const onLost = (reason: string): void => {
+      this.#doubtAddresses();
+      if (this.#slots.includes(slot)) onConnection?.({ kind: "lost", target, reason });
+    };
+    const { signal } = this.#closing;
+    onConnection?.({ kind: "dialing", target });
+    dial(target.endpoint, { ...this.#options, ip: target.ip, signal, onLost }).then(
+      (connection) => this.#connected(slot, connection),
+      (error: Error) => this.#failed(slot, error),
+    );
+  }
+
+  #connected(slot: Slot, connection: ClientConnection): void {
+    if (!connection.usable) {
+      connection.close();
+      return this.#failed(slot, new Error("the connection is draining"));
+    }
+    slot.isBusy = false;
+    slot.failures = 0;
+    slot.problem = undefined;
+    slot.connections = [...slot.usable, connection];
+    if (this.isClosed || !this.#slots.includes(slot)) return connection.close();
+    this.#options.onConnection?.({ kind: "opened", target: slot.target });
+    for (const waiter of this.#waiters) waiter.resolve();
+  }
+
+  #failed(slot: Slot, error: Error): void {
+    if (this.isClosed || !this.#slots.includes(slot)) return;
+    slot.problem = error.message;
+    // A name often has an address without a server, whose error would hide a wrong certificate.
+    const refused = this.#slots.find(
+      ({ target, problem = "" }) => target.ip !== undefined && isTlsRefusal(problem),
+    );
+    this.#lastError = (refused ?? slot).problem;
+    this.#doubtAddresses();
+    this.#options.onConnection?.({ kind: "failed", target: slot.target, reason: error.message });
+    const backoff = Math.min(BACKOFF_FIRST_MS * 2 ** slot.failures++, BACKOFF_MAX_MS);
+    slot.timer = after(backoff * (1 - Math.random() / 2), () => {
+      slot.isBusy = false;
+      if (this.#waiters.size > 0) this.#connectAll();
+    });
+  }
+}
+
+const closed = (): StatusError =>
+  new StatusError(CODE.canceled, "grpc: the client connection is closing", true);

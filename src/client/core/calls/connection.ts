@@ -1,0 +1,112 @@
+import type { ClientCallOptions } from "../../../wire/grpc/index.ts";
+import { CODE, codeName, type ErrorName, fail } from "../../../wire/proto/index.ts";
+import type { TlsTexts } from "../../../wire/tls/index.ts";
+
+export const USER_AGENT = "grpc-node-quord/1.0";
+
+/**
+ * What the client needs of a connection. Bytes are single messages, without the gRPC frame.
+ */
+export interface ClientConnection {
+  /** Rejects with `StatusError`. */
+  unary(path: string, request: Uint8Array, call: CallOptions): Promise<Uint8Array>;
+  stream(path: string, call: CallOptions): ByteStream;
+  /** False once the connection is broken or the server closes it: dial again. */
+  readonly usable: boolean;
+  /** The server's limit of streams is reached. */
+  readonly isFull?: boolean;
+  /** The server is late with the answer to a probe, see `silenceMs`. */
+  readonly isSuspect?: boolean;
+  readonly peer: ConnectionInfo;
+  close(): void;
+  /** Closes the connection after its last call has ended. */
+  closeWhenIdle?(): void;
+}
+
+export interface CallOptions extends Pick<ClientCallOptions, "gzipped"> {
+  /** Names in lower case. */
+  readonly metadata: Readonly<Record<string, string>>;
+  /** Milliseconds from now until the call fails with DeadlineExceeded. */
+  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Both halves of a stream. */
+export interface ByteStream {
+  send(message: Uint8Array): void;
+  /** Nothing more will be sent. */
+  end(): void;
+  /** The next message, undefined when the server ended well. Rejects with `StatusError`. */
+  next(): Promise<Uint8Array | undefined>;
+  cancel(): void;
+}
+
+export interface ConnectionInfo {
+  readonly remote: string;
+  readonly local: string;
+  readonly secure: boolean;
+}
+
+/** How to reach a server. */
+export interface DialOptions {
+  /** Time to connect; 20 seconds if undefined. */
+  readonly timeoutMs?: number;
+  /** Silence after which to ping the server; 0 never pings. */
+  readonly keepAliveMs: number;
+  /** How long the answer to a ping may take; 0 is 20 seconds. */
+  readonly keepAliveTimeoutMs: number;
+  /** Pings also while no call is open. */
+  readonly pingsWhenIdle?: boolean;
+  /** A server that has calls open, and answers nothing for this time, is disconnected. */
+  readonly silenceMs?: number | undefined;
+  /** The address to connect to. TLS and `:authority` still use the endpoint's name. */
+  readonly ip?: string | undefined;
+  /** Called once if an open connection ends for another reason than `close`. */
+  readonly onLost?: ((reason: string) => void) | undefined;
+  /** Gives up connecting. */
+  readonly signal?: AbortSignal;
+  readonly receiveBytesMax: number;
+  readonly sendBytesMax: number;
+  readonly tls: ClientTls | undefined;
+}
+
+export interface ClientTls extends TlsTexts {
+  /** The name the server's certificate must carry, when it is not the endpoint's host. */
+  readonly serverName?: string | undefined;
+  readonly unverified?: boolean | undefined;
+}
+
+/** Opens a connection. Rejects with an error whose message is the reason, as Go would say it. */
+export type Dial = (endpoint: string, options: DialOptions) => Promise<ClientConnection>;
+
+/** The status of a failed call. */
+export class StatusError extends Error {
+  readonly code: number;
+  /** The server has not begun the call, so that any call can be sent to another server. */
+  readonly isUnprocessed: boolean;
+  /** An encoded google.rpc.Status, if the server has ended a unary call with one. */
+  readonly details: Uint8Array | undefined;
+
+  constructor(code: number, message: string, isUnprocessed = false, details?: Uint8Array) {
+    super(message);
+    this.code = code;
+    this.isUnprocessed = isUnprocessed;
+    this.details = details;
+  }
+
+  /** With its code, as gRPC libraries print it. */
+  get withCode(): string {
+    return `rpc error: code = ${codeName(this.code)} desc = ${this.message}`;
+  }
+
+  /** Whether the member, or the way to it, has failed: the request itself may be right. */
+  get isOutage(): boolean {
+    const { code } = this;
+    return code === CODE.unavailable || code === CODE.deadlineExceeded || code === CODE.canceled;
+  }
+
+  /** Whether this is the error of etcd with that name. */
+  is(name: ErrorName): boolean {
+    return this.message === fail(name).message;
+  }
+}

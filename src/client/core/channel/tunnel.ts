@@ -1,0 +1,52 @@
+import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import { after } from "../../../common/timers/index.ts";
+import { dial, type Proxy } from "../../../wire/sockets/index.ts";
+
+/** The port of a proxy whose URL has none, as in grpc-go. */
+const PORT_DEFAULT = 443;
+
+export interface TunnelOptions {
+  /** `host:port` of the server. */
+  readonly target: string;
+  readonly userAgent: string;
+  readonly timeoutMs: number;
+}
+
+/**
+ * Connects to a server through an HTTP proxy, by a CONNECT request. Rejects with Node's error if
+ * the proxy cannot be reached, and with grpc-go's text if the proxy refuses.
+ */
+export async function dialThrough(
+  { host, port = PORT_DEFAULT, user }: Proxy,
+  { target, userAgent, timeoutMs }: TunnelOptions,
+): Promise<Socket> {
+  const until = performance.now() + timeoutMs;
+  const socket = await dial({ host, port }, { timeoutMs });
+  const { request: begin } = process.getBuiltinModule("node:http");
+  const credentials = `Basic ${Buffer.from(user).toString("base64")}`;
+  const request = begin({
+    method: "CONNECT",
+    path: target,
+    headers: {
+      Host: target,
+      "User-Agent": userAgent,
+      ...(user !== "" && { "Proxy-Authorization": credentials }),
+    },
+    createConnection: () => socket,
+  });
+  request.removeHeader("Connection");
+  const timer = after(until - performance.now(), () => request.destroy(new Error("i/o timeout")));
+  const connected = Promise.withResolvers<void>();
+  request.on("error", connected.reject);
+  request.on("connect", ({ statusCode, statusMessage }: IncomingMessage, _socket, head: Buffer) => {
+    if (head.length > 0) socket.unshift(head);
+    if (statusCode === 200) return connected.resolve();
+    socket.destroy();
+    const status = `${statusCode} ${statusMessage}`;
+    connected.reject(new Error(`failed to do connect handshake, status code: ${status}`));
+  });
+  request.end();
+  await connected.promise.finally(() => timer.stop());
+  return socket;
+}

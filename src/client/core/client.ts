@@ -1,0 +1,321 @@
+import { concatBytes, EMPTY_BYTES } from "../../common/base/index.ts";
+import { sleep } from "../../common/timers/index.ts";
+import {
+  api,
+  CODE,
+  decodeMessage,
+  encodeMessage,
+  errorNames,
+  fail,
+  type Init,
+} from "../../wire/proto/index.ts";
+import { Balancer, type BalancerOptions } from "./balancer.ts";
+import { type MessageStream, type Streaming, type Unary, unary } from "./calls/call.ts";
+import { cluster } from "./calls/cluster.ts";
+import {
+  type CallOptions,
+  type ClientConnection,
+  type ConnectionInfo,
+  StatusError,
+} from "./calls/connection.ts";
+import { type CallContext, canceled, late, within } from "./context.ts";
+import { Deadline } from "./deadline.ts";
+import { type Credentials, isStaleToken, Login } from "./login.ts";
+import { Namespace } from "./namespace.ts";
+import { WriteGate } from "./write-gate.ts";
+
+const ATTEMPTS_MAX = 100;
+const BACKOFF_MS = 25;
+const BACKOFF_JITTER = 0.1;
+/** The pause after `askCredentials` has failed. */
+const ASK_AGAIN_MS = 250;
+
+const AUTHENTICATE = unary(
+  "/etcdserverpb.Auth/Authenticate",
+  api.AuthenticateRequest,
+  api.AuthenticateResponse,
+  "repeatable",
+);
+
+/** One failed attempt of a call, for the log. */
+export interface FailedAttempt {
+  readonly path: string;
+  readonly attempt: number;
+  readonly error: StatusError;
+  readonly peer: ConnectionInfo | undefined;
+}
+
+export interface ClientOptions extends BalancerOptions, Credentials {
+  /**
+   * Time for signing in, and for the first renewal of a lease; 0 is no limit. The name is etcd's:
+   * opening a connection has a limit of its own, `timeoutMs`.
+   */
+  readonly dialTimeoutMs?: number;
+  /** Attempts of one call; 100 by default. */
+  readonly attemptsMax?: number;
+  /** A call goes to a member without a leader only after the other members have refused it. */
+  readonly prefersLeader?: boolean;
+  readonly onFailedAttempt?: ((attempt: FailedAttempt) => void) | undefined;
+}
+
+/** The texts of etcd's own errors. */
+const refusals = new Set(errorNames.map((name) => fail(name).message));
+
+/**
+ * Calls any member of a cluster: picks an open connection, adds the user's token, and repeats
+ * failed calls where that is safe. All methods reject with `StatusError`.
+ */
+export class Client {
+  readonly writes: WriteGate;
+  readonly #options: ClientOptions;
+  readonly #balancer: Balancer;
+  readonly #login: Login;
+  #namespace = new Namespace(EMPTY_BYTES);
+
+  /** With a `parent`, the client uses the parent's connections and token. */
+  constructor(options: ClientOptions, parent?: Client) {
+    this.#options = options;
+    this.writes = parent?.writes ?? new WriteGate();
+    this.#balancer = parent === undefined ? new Balancer(options) : parent.#balancer;
+    this.#login = parent === undefined ? new Login(options) : parent.#login;
+  }
+
+  get dialTimeoutMs(): number {
+    return this.#options.dialTimeoutMs ?? 0;
+  }
+
+  get endpoints(): readonly string[] {
+    return this.#balancer.endpoints;
+  }
+
+  get isConnected(): boolean {
+    return this.#balancer.isConnected;
+  }
+
+  /** Aborts at `close`. */
+  get closed(): AbortSignal {
+    return this.#balancer.closed;
+  }
+
+  get isClosed(): boolean {
+    return this.#balancer.isClosed;
+  }
+
+  /** A view of this client in which all keys have a prefix. Closing one of the two closes both. */
+  namespaced(prefix: Uint8Array): Client {
+    const view = new Client(this.#options, this);
+    view.#namespace = new Namespace(concatBytes([this.#namespace.prefix, prefix]));
+    return view;
+  }
+
+  /** A client like this one with connections of its own. */
+  fork(): Client {
+    const fork = new Client({ ...this.#options, endpoints: this.endpoints });
+    fork.#namespace = this.#namespace;
+    return fork;
+  }
+
+  /** Signs in, if there are a user name and a password. Otherwise the first call does that. */
+  authenticate(deadline: Deadline = Deadline.within(this.dialTimeoutMs)): Promise<void> {
+    // A member without a leader would hold the sign-in, and so would never be left.
+    const context = { deadline, requireLeader: this.#options.leaderlessMs !== undefined };
+    return this.#login.signIn((user) => this.call(AUTHENTICATE, user, context));
+  }
+
+  async call<Q, R>(method: Unary<Q, R>, request: Init<Q>, context: CallContext = {}): Promise<R> {
+    refuseBrokenTexts(request as object);
+    const answer = await this.forward(method, encodeMessage(method.request, request), context);
+    return decodeMessage(method.response, answer);
+  }
+
+  /** Like `call`, with encoded messages. In a namespace it may reject with ProtoError. */
+  async forward(
+    method: Unary<unknown, unknown>,
+    request: Uint8Array,
+    context: CallContext,
+  ): Promise<Uint8Array> {
+    const { path } = method;
+    const { attemptsMax = ATTEMPTS_MAX, prefersLeader = false } = this.#options;
+    const namespace = this.#namespace;
+    const bytes = namespace.covers(path) ? await namespace.enter(method.request, request) : request;
+    if (this.writes.holds(path)) await this.writes.pass(context, () => this.lateError());
+    let cause: StatusError | undefined;
+    for (let attempt = 0; ; attempt++) {
+      if (attempt > 0) await this.#backOff(attempt);
+      if (this.#login.token === undefined && method !== AUTHENTICATE) await this.#signIn(context);
+      let connection: ClientConnection | undefined;
+      let call: CallOptions | undefined;
+      try {
+        if (context.deadline?.expired === true) throw Object.assign(late(true), { cause });
+        while ((connection = this.#balancer.pick()) === undefined)
+          await this.#balancer.wait(context);
+        call = this.#callOptions(context, prefersLeader && attempt < this.#balancer.size - 1);
+        return this.#leave(method, await connection.unary(path, bytes, call));
+      } catch (error) {
+        if (!(error instanceof StatusError) || this.isClosed) throw error;
+        // A server that stops says which calls it has not begun. That is routine (gRFC A6).
+        if (call === undefined || !error.isUnprocessed) {
+          this.#options.onFailedAttempt?.({ path, attempt, error, peer: connection?.peer });
+        }
+        if (call === undefined || context.signal?.aborted === true) throw error;
+        const mayRetry = this.#learn(error, connection!, call) || isTransient(method, error);
+        if (!mayRetry || attempt + 1 >= attemptsMax || context.deadline?.expired) throw error;
+        cause = error;
+      }
+    }
+  }
+
+  /** Opens a stream. The stream is not opened again when it breaks. */
+  async stream<Q, R>(
+    method: Streaming<Q, R>,
+    context: CallContext = {},
+  ): Promise<MessageStream<Q, R>> {
+    const stream = await this.forwardStream(method, context);
+    return {
+      ...stream,
+      send: (request) => stream.send(encodeMessage(method.request, request)),
+      next: async () => {
+        const bytes = await stream.next();
+        return bytes === undefined ? undefined : decodeMessage(method.response, bytes);
+      },
+    };
+  }
+
+  /** Like `stream`, with encoded messages. */
+  async forwardStream(
+    method: Streaming<unknown, unknown>,
+    context: CallContext,
+  ): Promise<MessageStream<Uint8Array, Uint8Array>> {
+    if (context.deadline?.expired === true) throw late(true);
+    // Authentication may have been turned on since the last sign-in, and a stream is not repeated.
+    this.#login.expire("");
+    if (this.#login.token === undefined) await this.#signIn(context);
+    let connection: ClientConnection | undefined;
+    while ((connection = this.#balancer.pick()) === undefined) await this.#balancer.wait(context);
+    const call = this.#callOptions(context, false);
+    const stream = connection.stream(method.path, call);
+    return {
+      send: (request) => stream.send(this.#enter(method, request)),
+      end: () => stream.end(),
+      cancel: () => stream.cancel(),
+      next: async () => {
+        const bytes = await stream.next();
+        return bytes === undefined ? undefined : this.#leave(method, bytes);
+      },
+      report: (error) => this.#learn(error, connection, call),
+    };
+  }
+
+  /** Begins to connect, if no connection is open. Each call does that, too. */
+  connect(): void {
+    this.#balancer.pick();
+  }
+
+  /** The error of a wait whose deadline has passed. It says why no connection has opened. */
+  lateError(): StatusError {
+    return Object.assign(this.#balancer.lateError(), { cause: this.#login.askFailure });
+  }
+
+  /** Sends all later calls to the voting members that the cluster lists, or to a choice of URLs. */
+  async sync(
+    context: CallContext = {},
+    choose = (urls: string[]): string[] => urls,
+  ): Promise<void> {
+    const { members } = await this.call(cluster.memberList, { linearizable: true }, context);
+    const voting = members.filter(({ name, isLearner }) => name !== "" && !isLearner);
+    const endpoints = choose(voting.flatMap(({ clientURLs }) => clientURLs));
+    if (endpoints.length > 0) this.#balancer.setEndpoints(endpoints);
+  }
+
+  close(): void {
+    this.#balancer.close();
+  }
+
+  /** Other calls share the sign-in, so the limits of this call only end its wait. */
+  async #signIn(context: CallContext): Promise<void> {
+    for (;;) {
+      try {
+        return await within(this.authenticate(), context, () => this.lateError());
+      } catch (error) {
+        // The calls of watches and locks have no deadline, and wait through any outage.
+        const hasDeadline = Number.isFinite(context.deadline?.remainingMs);
+        if (error !== this.#login.askFailure || hasDeadline || this.isClosed) throw error;
+        await within(sleep(ASK_AGAIN_MS), context);
+      }
+    }
+  }
+
+  /**
+   * Draws the lessons of a failure for later calls. Returns true if the member has done nothing
+   * with the call, and another attempt may succeed.
+   */
+  #learn(error: StatusError, connection: ClientConnection, { metadata }: CallOptions): boolean {
+    if (isStaleToken(error.message)) {
+      const { token = "" } = metadata;
+      // The user of a certificate has no token, and gets the current revision with each call.
+      return this.#login.expire(token) || (token === "" && error.is("authOldRevision"));
+    }
+    const isLearner = error.is("notSupportedForLearner");
+    if (isLearner || error.isOutage) this.#balancer.demote(connection, error);
+    if (isLearner) return this.#balancer.size > 1;
+    if (error.is("noLeader") || error.is("proposalDropped")) return "hasleader" in metadata;
+    return error.isUnprocessed;
+  }
+
+  /** Pauses after every n-th attempt, where n is a majority of the endpoints. */
+  async #backOff(attempt: number): Promise<void> {
+    const quorum = Math.floor(this.#balancer.size / 2) + 1;
+    if (attempt % quorum !== 0) return;
+    await sleep(BACKOFF_MS * (1 + BACKOFF_JITTER * (Math.random() * 2 - 1)));
+  }
+
+  /** Throws if the caller has given up. */
+  #callOptions(context: CallContext, prefersLeader: boolean): CallOptions {
+    const { deadline, signal, attemptMs = Infinity } = context;
+    if (signal?.aborted === true || context.isWanted?.() === false) throw canceled();
+    const metadata: Record<string, string> = { "client-api-version": "3.7" };
+    if (this.#login.token) metadata["token"] = this.#login.token;
+    if (prefersLeader || context.requireLeader === true) metadata["hasleader"] = "true";
+    Object.assign(metadata, context.metadata);
+    const timeoutMs = Math.min(deadline?.remainingMs ?? Infinity, attemptMs);
+    return { metadata, signal, timeoutMs: timeoutMs === Infinity ? undefined : timeoutMs };
+  }
+
+  #enter({ path, request }: Streaming<unknown, unknown>, bytes: Uint8Array): Uint8Array {
+    return this.#namespace.covers(path) ? this.#namespace.enterAtOnce(request, bytes) : bytes;
+  }
+
+  #leave(
+    { path, response }: Streaming<unknown, unknown>,
+    bytes: Uint8Array,
+  ): Uint8Array | Promise<Uint8Array> {
+    return this.#namespace.covers(path) ? this.#namespace.leave(response, bytes) : bytes;
+  }
+}
+
+/** Whether a call that the member may have executed is worth, and safe for, another attempt. */
+function isTransient({ retry }: Unary<unknown, unknown>, error: StatusError): boolean {
+  return retry === "repeatable" && error.isOutage;
+}
+
+/**
+ * The reason of a failed call, for users: etcd's own errors plainly, others with their gRPC code.
+ */
+export function describeError(error: unknown, deadline: Deadline = Deadline.never): string {
+  if (!(error instanceof StatusError))
+    return error instanceof Error ? error.message : String(error);
+  if (refusals.has(error.message)) return error.message;
+  if (error.code === CODE.deadlineExceeded && deadline.expired) return "context deadline exceeded";
+  return error.withCode;
+}
+
+/**
+ * Encoding would replace each lone surrogate by U+FFFD, and make different passwords or names
+ * equal. The error is that of etcd's client.
+ */
+function refuseBrokenTexts(request: object): void {
+  if (Object.values(request).every((field) => typeof field !== "string" || field.isWellFormed()))
+    return;
+  const message = "grpc: error while marshaling: string field contains invalid UTF-8";
+  throw new StatusError(CODE.internal, message);
+}

@@ -1,0 +1,45 @@
+import { after } from "../../common/timers/index.ts";
+import { CODE } from "../../wire/proto/index.ts";
+import { StatusError } from "./calls/connection.ts";
+import type { Deadline } from "./deadline.ts";
+
+/** The limits and the metadata of one call. */
+export interface CallContext {
+  /** Without a deadline the call may wait for ever. */
+  readonly deadline?: Deadline | undefined;
+  /** Cancels the call, also at the member. */
+  readonly signal?: AbortSignal | undefined;
+  /** Asked before each attempt is sent. Unlike `signal`, it leaves a running attempt alone. */
+  readonly isWanted?: (() => boolean) | undefined;
+  /** Time for one attempt. A repeatable call then goes to another member. */
+  readonly attemptMs?: number | undefined;
+  /** A member without a leader refuses the call, and ends the stream when it loses its leader. */
+  readonly requireLeader?: boolean | undefined;
+  /** Names in lower case. They replace the client's own, `token` included. */
+  readonly metadata?: Readonly<Record<string, string>> | undefined;
+}
+
+/** The error of a call whose signal has aborted. */
+export const canceled = (): StatusError => new StatusError(CODE.canceled, "context canceled");
+
+/** The error of a call whose deadline has passed. */
+export const late = (isUnprocessed = false): StatusError =>
+  new StatusError(CODE.deadlineExceeded, "context deadline exceeded", isUnprocessed);
+
+/** Waits for `work`, but rejects at the deadline or the signal. The work itself goes on. */
+export function within<T>(
+  work: Promise<T>,
+  { deadline, signal }: CallContext,
+  lateError: () => Error = late,
+): Promise<T> {
+  const { promise, resolve, reject } = Promise.withResolvers<T>();
+  const timer = after(deadline?.remainingMs ?? Infinity, () => reject(lateError()));
+  const abort = (): void => reject(canceled());
+  signal?.addEventListener("abort", abort);
+  if (signal?.aborted === true) abort();
+  work.then(resolve, reject);
+  return promise.finally(() => {
+    timer.stop();
+    signal?.removeEventListener("abort", abort);
+  });
+}

@@ -1,0 +1,28 @@
+/**
+ * Calls to any member of a cluster, with fail-over. In reading order: `calls/` has the methods of
+ * etcd's API and the types of a connection; `channel/` is one connection to one member;
+ * `balancer.ts` chooses the member; `client.ts` decides whether a call may be repeated.
+ */
+export { type ConnectionEvent, UNREACHABLE } from "./balancer.ts";
+export { auth } from "./calls/auth.ts";
+export { type MessageStream, streaming, type Unary, unary } from "./calls/call.ts";
+export { cluster } from "./calls/cluster.ts";
+export {
+  type ClientConnection,
+  type ClientTls,
+  type ConnectionInfo,
+  type DialOptions,
+  StatusError,
+} from "./calls/connection.ts";
+export { insight } from "./calls/insight.ts";
+export { FROM_KEY, kv, prefixEnd } from "./calls/kv.ts";
+export { lease } from "./calls/lease.ts";
+export { health, maintenance } from "./calls/maintenance.ts";
+export { dial } from "./channel/dial.ts";
+export { parseEndpoint } from "./channel/endpoint.ts";
+export { fetchPage } from "./channel/page.ts";
+export { isTlsRefusal } from "./channel/socket.ts";
+export { Client, type ClientOptions, describeError, type FailedAttempt } from "./client.ts";
+export { type CallContext, canceled, within } from "./context.ts";
+export { Deadline } from "./deadline.ts";
+export { type Credentials, isStaleToken } from "./login.ts";

@@ -1,0 +1,126 @@
+import {
+  compareRegions,
+  concatBytes,
+  EMPTY_BYTES,
+  equalBytes,
+  SliceBudget,
+  type Slices,
+} from "../../common/base/index.ts";
+import {
+  api,
+  BYTES,
+  type FieldInfo,
+  ProtoError,
+  Reader,
+  type Schema,
+  Writer,
+} from "../../wire/proto/index.ts";
+import { FROM_KEY, prefixEnd } from "./calls/kv.ts";
+
+/** Limit of nested transactions, which protects the stack. */
+const DEPTH_MAX = 1_000;
+const FIELD_NANOSECONDS = 400;
+const BYTE_NANOSECONDS = 0.5;
+
+/** The services whose keys are in the namespace. Permissions of roles name whole keys. */
+const SERVICES = /^\/etcdserverpb\.(KV|Watch|Lease)\//;
+
+/** Returns the new value of a field with a key; undefined drops the field. */
+type Rename = (key: Uint8Array, field: FieldInfo) => Uint8Array | undefined;
+
+/**
+ * Puts a prefix before the keys of requests, and takes it from the keys of responses (etcd:
+ * `client/v3/namespace`). It works on encoded messages, so values are copied but never decoded.
+ */
+export class Namespace {
+  readonly prefix: Uint8Array;
+
+  constructor(prefix: Uint8Array) {
+    this.prefix = prefix;
+  }
+
+  /** Whether the messages of a method have to be rewritten. */
+  covers(path: string): boolean {
+    return this.prefix.length > 0 && SERVICES.test(path);
+  }
+
+  /** Rewrites a request. A long one takes turns with other work. Rejects with ProtoError. */
+  enter(schema: Schema<unknown>, request: Uint8Array): Promise<Uint8Array> {
+    return inTurns(this.#entering(schema, request));
+  }
+
+  /** The same for the requests of a stream, which must keep their order. */
+  enterAtOnce(schema: Schema<unknown>, request: Uint8Array): Uint8Array {
+    for (const slices = this.#entering(schema, request); ; ) {
+      const step = slices.next();
+      if (step.done === true) return step.value;
+    }
+  }
+
+  #entering(schema: Schema<unknown>, request: Uint8Array): Slices<Uint8Array> {
+    return renameKeys(schema, request, (key, { name }) =>
+      name === "rangeEnd" && equalBytes(key, FROM_KEY)
+        ? prefixEnd(this.prefix)
+        : concatBytes([this.prefix, key]),
+    );
+  }
+
+  /** Rewrites a response. Keys of a lease that are outside the namespace are left out. */
+  leave(schema: Schema<unknown>, response: Uint8Array): Promise<Uint8Array> {
+    const { prefix } = this;
+    const { length } = prefix;
+    const slices = renameKeys(schema, response, (key) =>
+      key.length >= length && compareRegions(key, 0, length, prefix, 0, length) === 0
+        ? key.subarray(length)
+        : undefined,
+    );
+    return inTurns(slices);
+  }
+}
+
+async function inTurns<T>(slices: Slices<T>): Promise<T> {
+  for (;;) {
+    const step = slices.next();
+    if (step.done === true) return step.value;
+    await new Promise((resolve) => setImmediate(resolve));
+  }
+}
+
+function* renameKeys(
+  root: Schema<unknown>,
+  message: Uint8Array,
+  rename: Rename,
+): Slices<Uint8Array> {
+  const budget = new SliceBudget();
+  const writer = new Writer(message.length + 64);
+  const writeKey = (key: Uint8Array, field: FieldInfo): void => {
+    const renamed = rename(key, field);
+    if (renamed !== undefined) writer.messageField(field.number, renamed);
+  };
+  function* copy(schema: Schema<unknown>, reader: Reader, depth: number): Slices<void> {
+    if (depth > DEPTH_MAX) throw new ProtoError("messages are nested too deep");
+    // In a transaction or a watch an empty key stands for the prefix itself, as in etcd. A key
+    // that the message does have comes later, and replaces this one.
+    const keyField =
+      depth > 0 && schema !== api.KeyValue && schema.fields.find(({ name }) => name === "key");
+    if (keyField) writeKey(EMPTY_BYTES, keyField);
+    for (let start = reader.at; reader.next(); start = reader.at) {
+      const field = reader.tag % 8 === BYTES ? schema.byNumber.get(reader.tag >>> 3) : undefined;
+      if (field?.of !== undefined) {
+        const opened = writer.open(field.number);
+        yield* copy(field.of(), reader.nested(), depth + 1);
+        writer.close(opened);
+      } else if (field?.kind === "bytes" && field.name !== "value") {
+        const key = reader.view();
+        if (key.length > 0) writeKey(key, field);
+      } else {
+        reader.skip();
+        writer.raw(message.subarray(start, reader.at));
+      }
+      budget.spend(FIELD_NANOSECONDS + (reader.at - start) * BYTE_NANOSECONDS);
+      if (budget.isSpent()) yield;
+    }
+  }
+  yield* copy(root, new Reader(message), 0);
+  return writer.view();
+}

@@ -1,9 +1,0 @@
-import { connectChannel } from "./channel.ts";
-import { type Address, parseEndpoint, tlsFor } from "./endpoint.ts";
-import type { DialOptions, ClientConnection } from "./connection.ts";
-
-/** Opens a connection to an endpoint. */
-export function dial(endpoint: string | Address, options: DialOptions): Promise<ClientConnection> {
-  const address = typeof endpoint === "string" ? parseEndpoint(endpoint) : endpoint;
-  return connectChannel(address, { ...options, tls: tlsFor(address, options.tls) });
-}

@@ -1,0 +1,58 @@
+import { equalBytes } from "../../common/base/index.ts";
+import { api } from "../../wire/proto/index.ts";
+import { type Client, kv } from "../core/index.ts";
+import { oldestOf, queueOf } from "./waiting.ts";
+import { watchAfresh } from "./watch.ts";
+
+/**
+ * Follows an election, whose candidates each hold a `Mutex` with a value. Yields the leader's key
+ * at each new leader and each new value, and no key while nobody leads. Goes on until the signal
+ * aborts. Throws `StatusError`.
+ */
+export async function* observeLeader(
+  client: Client,
+  name: Uint8Array,
+  signal: AbortSignal,
+): AsyncGenerator<api.RangeResponse, void> {
+  let shown: api.RangeResponse | undefined;
+  for await (const state of states(client, name, signal)) {
+    if (shown === undefined || !isSame(shown.kvs[0], state.kvs[0])) yield (shown = state);
+  }
+}
+
+/** A revision alone does not name a change: a restored cluster uses revisions again. */
+function isSame(a: api.KeyValue | undefined, b: api.KeyValue | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return (
+    a.modRevision === b.modRevision && equalBytes(a.key, b.key) && equalBytes(a.value, b.value)
+  );
+}
+
+/** Reads the leader for each new stream and after each reign, and follows its values in between. */
+async function* states(
+  client: Client,
+  name: Uint8Array,
+  signal: AbortSignal,
+): AsyncGenerator<api.RangeResponse, void> {
+  const oldest = oldestOf(queueOf(name));
+  const queue = { key: oldest.key, rangeEnd: oldest.rangeEnd };
+  let leader: api.KeyValue | undefined;
+  let readAt = 0;
+  const reread = async (): Promise<api.RangeResponse> => {
+    const { header, kvs } = await client.call(kv.range, oldest, { signal });
+    [leader, readAt] = [kvs[0], header!.revision];
+    return { header, kvs, more: false, count: 0 };
+  };
+  for await (const { created, header, events } of watchAfresh(client, queue, signal)) {
+    if (created) yield await reread();
+    for (const { type, kv: pair } of events) {
+      const { key, modRevision: revision } = pair!;
+      if (revision <= readAt || (leader !== undefined && !equalBytes(leader.key, key))) continue;
+      if (type === api.EVENT_TYPE.DELETE) yield await reread();
+      else {
+        leader = pair!;
+        yield { header: { ...header!, revision }, kvs: [leader], more: false, count: 0 };
+      }
+    }
+  }
+}

@@ -1,0 +1,86 @@
+import type { api } from "../../wire/proto/index.ts";
+import { type CallContext, type Client, Deadline, lease, StatusError } from "../core/index.ts";
+import { keepAlive } from "./keep-alive.ts";
+
+const RENEWALS_PER_DOUBT = 6;
+
+/**
+ * Time for one attempt of a session's write. A member that has forwarded a write to a failed leader
+ * would wait for many seconds.
+ */
+export const attemptMsFor = (ttlSeconds: number): number => Math.max(1_000, ttlSeconds * 250);
+
+/** Keeps a lease alive for as long as this process runs. After that, the lease and its keys go. */
+export class Session {
+  readonly client: Client;
+  readonly leaseId: bigint;
+  /** The TTL that was granted. Members raise one that is too short. */
+  readonly ttlSeconds: number;
+  /** Resolves when the lease is lost, or the session closed. */
+  readonly done: Promise<void>;
+  /**
+   * Called when the cluster may have been restored: at each new stream of renewals, and every two
+   * TTLs, because a proxy keeps that stream open.
+   */
+  onDoubt = (): void => {};
+  readonly #ending = new AbortController();
+  #expiry: Deadline;
+
+  private constructor(client: Client, grant: api.LeaseGrantResponse, expiry: Deadline) {
+    this.client = client;
+    this.leaseId = grant.ID;
+    this.ttlSeconds = grant.TTL;
+    this.#expiry = expiry;
+    this.done = this.#renew().finally(() => this.close());
+  }
+
+  /** Grants a lease and keeps it alive from then on. Rejects with `StatusError`. */
+  static async open(
+    client: Client,
+    ttlSeconds: number,
+    context: CallContext = {},
+  ): Promise<Session> {
+    for (;;) {
+      const sentAt = performance.now();
+      const grant = await client.call(lease.grant, { TTL: ttlSeconds }, context);
+      const leftMs = grant.TTL * 1_000 - (performance.now() - sentAt);
+      // After a long wait for the cluster, too little of the TTL is certain. That lease expires.
+      if (leftMs > grant.TTL * 500) return new Session(client, grant, Deadline.in(leftMs));
+    }
+  }
+
+  /** Aborts when the lease is lost, or the session closed. */
+  get signal(): AbortSignal {
+    return this.#ending.signal;
+  }
+
+  /** False once the lease may have expired, even if no timer has run since. */
+  get isAlive(): boolean {
+    return !this.signal.aborted && !this.#expiry.expired;
+  }
+
+  /** Ends the renewals; the lease then expires. */
+  close(): void {
+    this.#ending.abort();
+  }
+
+  /** Ends the renewals, and deletes the lease with its keys. Rejects with `StatusError`. */
+  async revoke(context: CallContext): Promise<void> {
+    this.close();
+    try {
+      await this.client.call(lease.revoke, { ID: this.leaseId }, context);
+    } catch (error) {
+      if (!(error instanceof StatusError) || !error.is("leaseNotFound")) throw error;
+    }
+  }
+
+  async #renew(): Promise<void> {
+    const onStream = (): void => this.onDoubt();
+    const options = { signal: this.signal, expiry: this.#expiry, onStream };
+    let renewals = 0;
+    for await (const answer of keepAlive(this.client, this.leaseId, options)) {
+      this.#expiry = answer.expiry;
+      if (++renewals % RENEWALS_PER_DOUBT === 0) this.onDoubt();
+    }
+  }
+}

@@ -1,0 +1,52 @@
+import { EMPTY_BYTES } from "../../common/base/index.ts";
+import { api, decodeMessage, type Init } from "../../wire/proto/index.ts";
+import type { Client } from "../core/index.ts";
+import { Watch, whyCanceled } from "./watch.ts";
+
+/** An answer to one watch. The last one has an `error`, which says why the watch ended. */
+export interface WatchAnswer extends api.WatchResponse {
+  error?: string;
+}
+
+/**
+ * A set of watches for commands, with the habits of etcd's Go client: an error is the last answer,
+ * the confirmation of a watch is not shown, and a member without a leader ends its watches.
+ */
+export class WatchClient {
+  readonly #client: Client;
+  readonly #watches = new Set<Watch>();
+
+  constructor(client: Client) {
+    this.#client = client;
+  }
+
+  /** Begins with the first read. Ends after an answer with an `error`, or after `close`. */
+  watch(request: Init<api.WatchCreateRequest>): AsyncGenerator<WatchAnswer, void> {
+    const watch = new Watch(this.#client, request, { endsWithoutLeader: true });
+    this.#watches.add(watch);
+    return this.#answers(watch);
+  }
+
+  /** Asks for an answer without events to each watch, with the revision that it has reached. */
+  requestProgress(): void {
+    for (const watch of this.#watches) watch.requestProgress();
+  }
+
+  close(): void {
+    for (const watch of this.#watches) watch.close();
+  }
+
+  async *#answers(watch: Watch): AsyncGenerator<WatchAnswer, void> {
+    try {
+      for await (const answer of watch) {
+        if (answer.canceled) yield { ...answer, error: whyCanceled(answer).message };
+        else if (!answer.created) yield answer;
+      }
+    } catch (error) {
+      const empty = decodeMessage(api.WatchResponse, EMPTY_BYTES);
+      yield { ...empty, canceled: true, error: (error as Error).message };
+    } finally {
+      this.#watches.delete(watch);
+    }
+  }
+}

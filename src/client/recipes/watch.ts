@@ -1,0 +1,187 @@
+import { sleep } from "../../common/timers/index.ts";
+import { api, CODE, fail, type Init } from "../../wire/proto/index.ts";
+import {
+  type CallContext,
+  type Client,
+  FROM_KEY,
+  kv,
+  type MessageStream,
+  StatusError,
+  streaming,
+} from "../core/index.ts";
+
+const WATCH = streaming("/etcdserverpb.Watch/Watch", api.WatchRequest, api.WatchResponse);
+/** The pause before a watch resumes grows by one step with each failure in a row. */
+const RESUME_STEP_MS = 25;
+const RESUME_MAX_MS = 250;
+
+/** With this metadata, quord's grpc-proxy ends a stream when its own watch at a member resumes. */
+export const NO_RESUME = "quord-no-resume";
+
+export interface WatchOptions extends Pick<CallContext, "signal" | "metadata"> {
+  /** Ends the watch when its member has no leader. By default the watch moves to another member. */
+  readonly endsWithoutLeader?: boolean;
+  /**
+   * Ends the watch, as a compaction would, when the cluster has a new id or an earlier revision.
+   * After a restore from a backup, the watch would silently skip changes up to its old revision.
+   */
+  readonly endsAfterRestore?: boolean;
+  /** Ends the iterator, without an error, where the watch would resume on another stream. */
+  readonly endsWithStream?: boolean;
+}
+
+type WatchStream = MessageStream<api.WatchRequest, api.WatchResponse>;
+
+/**
+ * One watch that outlives its connections: it resumes at any member behind the last revision that
+ * it has yielded, so no event is missed and none comes twice. Each watch has a stream of its own,
+ * so flow control holds back the member for a slow reader, and for that reader only.
+ *
+ * The iterator yields the member's responses, with one `created` for each stream. It ends after a
+ * response with `canceled`, and after `close` or the signal. It throws `StatusError` when another
+ * attempt would fail, too.
+ */
+export class Watch implements AsyncIterable<api.WatchResponse> {
+  /** All events before this revision were yielded. 0 until a watch without a start is created. */
+  nextRevision: number;
+  readonly #client: Client;
+  readonly #request: Init<api.WatchCreateRequest>;
+  readonly #options: WatchOptions;
+  readonly #closing = new AbortController();
+  #stream: WatchStream | undefined;
+  #wantsProgress = false;
+  #failures = 0;
+  /** The highest revision that the cluster is known to have had. */
+  #highestRevision = 0;
+  /** Undefined before the first answer; 0 while a proxy has left the id out. */
+  #clusterId: bigint | undefined;
+
+  constructor(client: Client, request: Init<api.WatchCreateRequest>, options: WatchOptions = {}) {
+    this.#client = client;
+    this.#request = request;
+    this.#options = options;
+    this.nextRevision = request.startRevision ?? 0;
+  }
+
+  /** Asks for a response without events. A member ignores that while the watch is behind. */
+  requestProgress(): void {
+    this.#wantsProgress = this.#stream === undefined;
+    this.#stream?.send({ progressRequest: {} });
+  }
+
+  // The default reason is an exception, whose stack costs more than all the rest.
+  readonly close = (): void => this.#closing.abort("closed");
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<api.WatchResponse, void> {
+    const { signal } = this.#options;
+    signal?.addEventListener("abort", this.close);
+    if (signal?.aborted === true) this.close();
+    try {
+      while (yield* this.#followMember()) {
+        const pauseMs = Math.min(++this.#failures * RESUME_STEP_MS, RESUME_MAX_MS);
+        await sleep(pauseMs, this.#closing.signal);
+        // Before its first answer the watch goes on, so that the pauses grow during an outage.
+        if (this.#options.endsWithStream && this.#clusterId !== undefined) return;
+      }
+    } finally {
+      signal?.removeEventListener("abort", this.close);
+    }
+  }
+
+  /** Yields the responses of one stream. Returns whether the watch resumes on another. */
+  async *#followMember(): AsyncGenerator<api.WatchResponse, boolean> {
+    const { signal } = this.#closing;
+    const metadata = { ...this.#options.metadata };
+    if (this.#options.endsWithStream) metadata[NO_RESUME] = "true";
+    const context = { signal, metadata, requireLeader: true };
+    try {
+      const stream = (this.#stream = await this.#client.stream(WATCH, context));
+      stream.send({ createRequest: { ...this.#request, startRevision: this.nextRevision } });
+      if (this.#wantsProgress) this.requestProgress();
+      for (let answer; (answer = await stream.next()) !== undefined && !signal.aborted; ) {
+        if (answer.canceled && stream.report(whyCanceled(answer))) return true;
+        if (answer.created && !answer.canceled) answer = await this.#checkHistory(answer, context);
+        this.#advance(answer);
+        yield answer;
+        if (answer.canceled) return false;
+      }
+      return !signal.aborted;
+    } catch (error) {
+      if (signal.aborted) return false;
+      if (!(error instanceof StatusError) || !this.#mayResume(error)) throw error;
+      return true;
+    } finally {
+      this.#stream?.cancel();
+      this.#stream = undefined;
+    }
+  }
+
+  /** A low revision may also come from a member that lags. A linearizable read tells which. */
+  async #checkHistory(
+    created: api.WatchResponse,
+    context: CallContext,
+  ): Promise<api.WatchResponse> {
+    if (!this.#options.endsAfterRestore) return created;
+    const highest = this.#highestRevision;
+    const { clusterId, revision: shown = 0 } = created.header ?? {};
+    if (clusterId && this.#clusterId && clusterId !== this.#clusterId) {
+      const cancelReason = `the cluster was replaced by the cluster ${clusterId.toString(16)}`;
+      return { ...created, canceled: true, compactRevision: Math.max(1, shown), cancelReason };
+    }
+    if (shown >= highest) return created;
+    const key = this.#request.key?.length ? this.#request.key : FROM_KEY;
+    const { revision } = (await this.#client.call(kv.range, { key, countOnly: true }, context))
+      .header!;
+    if (revision >= highest) return created;
+    const cancelReason = `the cluster has gone back from revision ${highest} to ${revision}`;
+    return { ...created, canceled: true, compactRevision: revision, cancelReason };
+  }
+
+  #advance({ header, created, canceled, events }: api.WatchResponse): void {
+    this.#failures = 0;
+    this.#clusterId ||= header?.clusterId ?? 0n;
+    // etcd's proxy confirms a shared watch with its start, which the cluster may not have reached.
+    const revision = header?.revision ?? 0;
+    const isEcho = created && revision === this.nextRevision;
+    if (!isEcho) this.#highestRevision = Math.max(this.#highestRevision, revision);
+    if (canceled || (created && this.nextRevision !== 0)) return;
+    // The header of a response with events may be ahead of the events that are still to come.
+    const reached = events.at(-1)?.kv?.modRevision ?? revision;
+    this.nextRevision = Math.max(this.nextRevision, reached + 1);
+  }
+
+  #mayResume(error: StatusError): boolean {
+    if (this.#client.isClosed) return false;
+    if (error.is("noLeader") && this.#options.endsWithoutLeader === true) return false;
+    return this.#stream?.report(error) === true || error.isOutage || error.code === CODE.internal;
+  }
+}
+
+/**
+ * Watches for a caller that keeps a state, until the signal aborts. Each stream starts at its
+ * member's present revision with a response that has `created`. The caller then reads the state
+ * linearizably, and skips events up to the revision of that read. Throws `StatusError`.
+ *
+ * A cluster that was restored from a backup may have its old id and revision, and other keys. A
+ * broken stream is the only sure sign of that, so this watch never resumes.
+ */
+export async function* watchAfresh(
+  client: Client,
+  request: Omit<Init<api.WatchCreateRequest>, "startRevision">,
+  signal: AbortSignal,
+): AsyncGenerator<api.WatchResponse, void> {
+  while (!signal.aborted) {
+    for await (const answer of new Watch(client, request, { signal, endsWithStream: true })) {
+      if (!answer.canceled) yield answer;
+      else if (answer.compactRevision === 0) throw whyCanceled(answer);
+    }
+  }
+}
+
+/** The error behind a response with `canceled`. */
+export function whyCanceled({ compactRevision, cancelReason }: api.WatchResponse): StatusError {
+  if (compactRevision === 0 && cancelReason !== "")
+    return new StatusError(CODE.unknown, cancelReason);
+  const { code, message } = fail(compactRevision === 0 ? "futureRev" : "compacted");
+  return new StatusError(code, message);
+}

@@ -1,0 +1,45 @@
+import { kv } from "../core/index.ts";
+import { authOf, rolesOf, usersOf } from "./admin/access.ts";
+import { ask } from "./admin/call.ts";
+import { membersOf, statusOf } from "./admin/members.ts";
+import type { Auth, Members, Roles, Status, Users } from "./api/admin.ts";
+import type { Client } from "./api/client.ts";
+import type { Connection } from "./api/connection.ts";
+import type { CallOptions } from "./api/keys.ts";
+import { wholeNumber } from "./arguments.ts";
+import type { Core } from "./core.ts";
+import { Space } from "./space.ts";
+
+/** All of a client but the state of its connection. `api/client.ts` describes the methods. */
+export class ClusterClient extends Space implements Omit<Client, keyof Connection> {
+  readonly members: Members;
+  readonly users: Users;
+  readonly roles: Roles;
+  readonly auth: Auth;
+  readonly #core: Core;
+
+  constructor(core: Core) {
+    super(core);
+    this.#core = core;
+    this.members = membersOf(core);
+    this.users = usersOf(core);
+    this.roles = rolesOf(core);
+    this.auth = authOf(core);
+  }
+
+  status(options: CallOptions = {}): Promise<Status> {
+    return statusOf(this.#core, options);
+  }
+
+  readonly compact = async (revision: number, options: CallOptions = {}): Promise<void> => {
+    const request = { revision: wholeNumber(revision, "the revision", 1) };
+    await ask(this.#core, kv.compact, request, options);
+  };
+
+  /** Bound, so that it can be the listener of a signal of the process. */
+  readonly close = (): Promise<void> => this.#core.close();
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

@@ -1,0 +1,95 @@
+import { systemLookUp } from "../../wire/sockets/index.ts";
+import { dial, Client as RpcClient } from "../core/index.ts";
+import type { Client } from "./api/client.ts";
+import type { ClientOptions, ConnectionState } from "./api/connection.ts";
+import type { QuordError } from "./api/errors.ts";
+import { callback, checkNames, checkNoMore, duration, flag } from "./arguments.ts";
+import { ClusterClient } from "./cluster-client.ts";
+import { loginOf, tlsOf } from "./connection/credentials.ts";
+import { endpointsOf } from "./connection/endpoints.ts";
+import { MemberFollower } from "./connection/member-follower.ts";
+import { Monitor } from "./connection/monitor.ts";
+import { Core } from "./core.ts";
+
+const OPTIONS: readonly (keyof ClientOptions)[] = [
+  "endpoints",
+  "followMembers",
+  "user",
+  "token",
+  "tls",
+  "timeoutMs",
+  "silenceMs",
+  "onStateChange",
+  "log",
+];
+/** The limits of messages are left to the members. */
+const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
+
+const SETTINGS = {
+  tls: undefined,
+  lookUp: systemLookUp,
+  attemptsMax: Infinity,
+  prefersLeader: true,
+  // An ordinary election is over sooner, and makes no client connect again.
+  leaderlessMs: 3_000,
+  keepAliveMs: 0,
+  keepAliveTimeoutMs: 0,
+  sendBytesMax: MESSAGE_BYTES_MAX,
+  receiveBytesMax: MESSAGE_BYTES_MAX,
+};
+
+/**
+ * Makes a client of quord, or of etcd 3.5 to 3.7. It connects with its first call. Throws if an
+ * option, or a file of TLS, is wrong.
+ */
+export function connect(options: ClientOptions): Client {
+  const endpoints = endpointsOf(options);
+  checkNames(options, OPTIONS);
+  checkNoMore(arguments[1], "connect");
+  const { timeoutMs = 10_000, silenceMs = 5_000, followMembers = false, log } = options;
+  if (log !== undefined) callback(log, "log");
+  const monitor = new Monitor(options);
+  const limits = { timeoutMs: duration(timeoutMs, "timeoutMs"), signal: () => rpc.closed };
+  const tls = tlsOf(options, limits);
+  const rpc: RpcClient = new RpcClient({
+    ...SETTINGS,
+    ...loginOf(options, limits, (message) => monitor.failed("error", message)),
+    endpoints,
+    dial: async (endpoint, settings) => dial(endpoint, { ...settings, tls: await tls() }),
+    timeoutMs: duration(silenceMs, "silenceMs"),
+    silenceMs,
+    onFailedAttempt: (attempt) => monitor.attemptFailed(attempt),
+    onConnection: (event) => {
+      monitor.connectionChanged(event, rpc);
+      if (event.kind === "opened" || event.kind === "lost") follower?.listSoon();
+    },
+  });
+  const follower = flag(followMembers, "followMembers")
+    ? new MemberFollower(rpc, monitor, { hasTls: Boolean(options.tls) })
+    : undefined;
+  rpc.closed.addEventListener("abort", () => monitor.close());
+  return new MonitoredClient(Core.of(rpc, timeoutMs), monitor);
+}
+
+class MonitoredClient extends ClusterClient implements Client {
+  readonly #rpc: RpcClient;
+  readonly #monitor: Monitor;
+
+  constructor(core: Core, monitor: Monitor) {
+    super(core);
+    this.#rpc = core.rpc;
+    this.#monitor = monitor;
+  }
+
+  get state(): ConnectionState {
+    return this.#monitor.state;
+  }
+
+  get lastError(): QuordError | undefined {
+    return this.#monitor.lastError;
+  }
+
+  get endpoints(): readonly string[] {
+    return this.#rpc.endpoints;
+  }
+}

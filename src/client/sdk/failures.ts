@@ -1,0 +1,59 @@
+import { CODE, errorNames, fail } from "../../wire/proto/index.ts";
+import { isStaleToken, StatusError, UNREACHABLE } from "../core/index.ts";
+import { SessionExpired } from "../recipes/index.ts";
+import {
+  AuthError,
+  CompactedError,
+  InvalidArgumentError,
+  LeaseLostError,
+  PermissionDeniedError,
+  QuordError,
+  ResourceExhaustedError,
+  TimeoutError,
+  UnavailableError,
+} from "./api/errors.ts";
+
+const BY_CODE: Readonly<Record<number, typeof QuordError>> = {
+  [CODE.invalidArgument]: InvalidArgumentError,
+  [CODE.permissionDenied]: PermissionDeniedError,
+  [CODE.resourceExhausted]: ResourceExhaustedError,
+};
+
+/** The public error for one of the room `core`. Other errors stay as they are. */
+export function publicError(error: unknown, { isWrite } = { isWrite: false }): unknown {
+  if (error instanceof SessionExpired) return new LeaseLostError(error.message, CODE.notFound);
+  if (!(error instanceof StatusError)) return error;
+  // Refusals of watches, and errors behind etcd's proxy, have their text but not their code.
+  const name = errorNames.find((each) => error.message.endsWith(fail(each).message));
+  const { code, message } = name !== undefined && error.code === CODE.unknown ? fail(name) : error;
+  if (name === "compacted") return new CompactedError(message, code);
+  if (name === "leaseNotFound") return new LeaseLostError(message, code);
+  if (name === "authFailed" || isStaleToken(message)) return new AuthError(message, code);
+  if (name === "tooManyRequests") return new ResourceExhaustedError(message, code);
+  const wasRefused =
+    name === "noLeader" || name === "proposalDropped" || message.startsWith(UNREACHABLE);
+  const mayHaveApplied = isWrite && !error.isUnprocessed && !wasRefused;
+  if (code === CODE.deadlineExceeded) {
+    const last = error.cause instanceof StatusError ? ` after: ${error.cause.message}` : "";
+    const reason = /^latest balancer error: .*?desc = "(.*)/s.exec(message)?.[1]?.replace(/"$/, "");
+    const text = reason === undefined ? message : `timed out, ${UNREACHABLE}: ${reason}`;
+    return new TimeoutError(text + last, code, mayHaveApplied);
+  }
+  if (wasRefused || error.isOutage || code === CODE.unavailable || code === CODE.internal) {
+    return new UnavailableError(message, code, mayHaveApplied);
+  }
+  return new (BY_CODE[code] ?? QuordError)(message, code);
+}
+
+/** The default for problems in the background. Outages mend themselves, and are not shown. */
+export function warn(error: Error): void {
+  if (!(error instanceof UnavailableError)) process.emitWarning(error.message, error.name);
+}
+
+/** Calls a function of the user. If it throws, that is an uncaught exception, as with any listener. */
+export function notify<A extends unknown[]>(
+  listener: ((...args: A) => void) | undefined,
+  ...args: A
+): void {
+  if (listener !== undefined) queueMicrotask(() => listener(...args));
+}

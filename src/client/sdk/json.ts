@@ -1,0 +1,93 @@
+import { isUtf8 } from "node:buffer";
+import { bytesToText } from "../../common/base/index.ts";
+import { CODE } from "../../wire/proto/index.ts";
+import { ValidationError } from "./api/errors.ts";
+import type { Issue, Schema } from "./api/schema.ts";
+import { Ambiguous, checkReadings, pathOf } from "./readings.ts";
+
+/** Only a text with a long number or a long exponent needs the slower parse with a reviver. */
+const MAY_NOT_FIT = /\d{16}|\de[+-]?\d{3}/i;
+
+/**
+ * A number that would lose digits stays text. All that `JSON.stringify` writes reads back the same.
+ * Throws SyntaxError.
+ */
+export function parseJson(text: string): unknown {
+  return parseWith(text, (value, source) => (String(value) === source ? value : source));
+}
+
+/** For `validate`: a long integer that a number can stand for has both readings. */
+export function parseReadings(text: string): unknown {
+  return parseWith(text, (value, source) => {
+    const printsSame = String(value) === source;
+    const isExact = Number.isFinite(value) && String(BigInt(value)) === source;
+    if (printsSame && isExact) return new Ambiguous(value, source);
+    return printsSame || isExact ? new Ambiguous(source, value) : source;
+  });
+}
+
+function parseWith(text: string, onMisfit: (value: number, source: string) => unknown): unknown {
+  // Editors on Windows put a byte order mark before JSON.
+  const json = text.replace(/^\uFEFF/, "");
+  if (!MAY_NOT_FIT.test(json)) return JSON.parse(json);
+  return JSON.parse(
+    json,
+    (_key, value: unknown, { source = String(value) }: { source?: string } = {}) =>
+      typeof value !== "number" || fits(value, source) ? value : onMisfit(value, source),
+  );
+}
+
+/** Fractions may be rounded, but not to infinity or to zero. */
+function fits(value: number, source: string): boolean {
+  if (/^-?\d+$/.test(source)) return Number.isSafeInteger(value);
+  return value === 0 ? !/^[-0.]*[1-9]/.test(source) : Number.isFinite(value);
+}
+
+/** Throws `ValidationError` for other encodings, whose text would be silently wrong. */
+export function utf8Of(subject: string, bytes: Uint8Array): string {
+  if (isUtf8(bytes)) return bytesToText(bytes);
+  throw invalid(subject, [{ message: "the text is not in UTF-8" }]);
+}
+
+/** Parses and checks the value of a key. Rejects with `ValidationError`. */
+export async function readJson<T>(key: string, text: string, schema?: Schema<T>): Promise<T> {
+  let value: unknown;
+  try {
+    value = schema === undefined ? parseJson(text) : parseReadings(text);
+  } catch {
+    // The parser's message quotes the value, which may be a secret.
+    throw invalid(key, [{ message: "the value is not JSON" }]);
+  }
+  return schema === undefined ? (value as T) : validate(key, value, schema);
+}
+
+export function checkSchema(schema: Schema): void {
+  if (typeof schema?.["~standard"]?.validate !== "function") {
+    throw new TypeError("the schema must be a Standard Schema, as Zod, Valibot and ArkType make");
+  }
+}
+
+/** Rejects with `ValidationError`, also if a function within the schema throws. */
+export async function validate<T>(subject: string, value: unknown, schema: Schema<T>): Promise<T> {
+  checkSchema(schema);
+  let verdict;
+  try {
+    verdict = await checkReadings(value, schema);
+  } catch (error) {
+    throw invalid(subject, [{ message: String(error) }]);
+  }
+  if (verdict.issues) throw invalid(subject, verdict.issues);
+  return verdict.value as T;
+}
+
+export function invalid(subject: string, issues: readonly Issue[]): ValidationError {
+  const reasons = Array.from(issues, (issue) => {
+    const place = pathOf(issue).map(String).join("/");
+    return place === "" ? issue.message : `${place}: ${issue.message}`;
+  });
+  return new ValidationError(
+    `${subject} is invalid: ${reasons.join("; ")}`,
+    CODE.invalidArgument,
+    issues,
+  );
+}

@@ -1,0 +1,173 @@
+import { bytesToText } from "../../common/base/index.ts";
+import { CODE } from "../../wire/proto/index.ts";
+import { Mutex, SessionExpired, waitWhile } from "../recipes/index.ts";
+import { ClosedError, LeaseLostError, LockLostError } from "./api/errors.ts";
+import type { Bytes, CallOptions } from "./api/keys.ts";
+import type { Leadership, LeaseOptions, Session } from "./api/leases.ts";
+import type { Comparison } from "./api/txn.ts";
+import { bytesOf, checkElectionOptions, checkOptions, ttlOf } from "./arguments.ts";
+import type { Core } from "./core.ts";
+import { KeptLease, REVOKE_MS } from "./lease.ts";
+import { compare, op } from "./operations.ts";
+import { beginTurn } from "./turns.ts";
+import { TxnBuilder } from "./txn.ts";
+import { RELEASED, withLockOf } from "./with-lock.ts";
+
+interface Wish {
+  readonly name: Bytes;
+  readonly value: Bytes;
+  readonly waits: boolean;
+  /** Without a session, the lock gets a lease of its own. */
+  readonly session?: KeptLease;
+}
+
+/** Takes a lock, or the lead of an election. Undefined if it is taken and the wish is not to wait. */
+export async function acquire(
+  core: Core,
+  wish: Wish,
+  options: LeaseOptions,
+): Promise<Leadership | undefined> {
+  checkOptions(options, "ttl");
+  const ttl = ttlOf(options);
+  const timeoutMs = options.timeoutMs ?? (wish.waits ? Infinity : undefined);
+  const { signal, close } = core.lifetime(options.signal);
+  const taking = take(core, wish, { ttl, signal });
+  try {
+    return await core.wait(taking, { signal, timeoutMs });
+  } catch (error) {
+    // The lock may have come just as the caller gave up.
+    taking.then((lock) => lock?.release()).catch(() => {});
+    throw error;
+  } finally {
+    await close();
+  }
+}
+
+/** A waiter that has lost its own lease, as in a long outage, joins the queue again. */
+async function take(
+  core: Core,
+  wish: Wish,
+  { ttl, signal }: { ttl: number; signal: AbortSignal },
+): Promise<HeldLock | undefined> {
+  const { session, waits } = wish;
+  const [name, value] = [bytesOf(wish.name, "the name"), bytesOf(wish.value, "the value")];
+  for (;;) {
+    const lease = session ?? (await KeptLease.grant(core, { ttl, signal, timeoutMs: Infinity }));
+    const turn = session && beginTurn(session.session);
+    const mutex = new Mutex(lease.session, name, { value, suffix: turn?.suffix ?? "" });
+    // If the key cannot be deleted, only the end of its lease lets the next holder in.
+    const leave = (): Promise<void> => {
+      turn?.end();
+      return session ? mutex.unlock().catch(() => lease.session.close()) : lease.revoke();
+    };
+    try {
+      const revision = await mutex.lock(signal, { waits });
+      if (!lease.isAlive) throw new SessionExpired();
+      if (revision > 0) return new HeldLock({ core, lease, mutex, leave });
+      await leave();
+      return undefined;
+    } catch (error) {
+      const failure = core.failure(error, signal);
+      await leave();
+      if (session || !(failure instanceof LeaseLostError)) throw failure;
+    }
+  }
+}
+
+export function sessionOf(core: Core, session: KeptLease): Session {
+  const campaign = async (
+    name: Bytes,
+    value: Bytes,
+    options: CallOptions = {},
+  ): Promise<Leadership> => (await acquire(core, { name, value, waits: true, session }, options))!;
+  const lock: Session["lock"] = (name, options) => campaign(name, "", options);
+  return Object.assign(session, {
+    campaign,
+    lock,
+    withLock: withLockOf(lock),
+    tryLock: (name: Bytes, options: CallOptions = {}) =>
+      acquire(core, { name, value: "", waits: false, session }, options),
+  });
+}
+
+interface Parts {
+  readonly core: Core;
+  readonly lease: KeptLease;
+  readonly mutex: Mutex;
+  leave(): Promise<void>;
+}
+
+class HeldLock implements Leadership {
+  readonly token: number;
+  readonly held: Comparison;
+  readonly #parts: Parts;
+  readonly #ending = new AbortController();
+  #left: Promise<void> | undefined;
+  /** The revision of the last value that the cluster has acknowledged. */
+  #proclaimedAt = 0;
+
+  constructor(parts: Parts) {
+    const { core, lease, mutex } = parts;
+    this.#parts = parts;
+    this.token = mutex.createRevision;
+    this.held = compare.createRevision(mutex.key, "=", this.token);
+    lease.signal.addEventListener("abort", this.#lose);
+    waitWhile(core.rpc, mutex.key, () => this.#isIntact(), this.signal).then(
+      this.#lose,
+      this.#lose,
+    );
+  }
+
+  get isHeld(): boolean {
+    return !this.signal.aborted && this.#parts.lease.isAlive;
+  }
+
+  get signal(): AbortSignal {
+    return this.#ending.signal;
+  }
+
+  async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
+    checkElectionOptions(options);
+    const { signal, timeoutMs } = options;
+    const { core, lease, mutex } = this.#parts;
+    const txn = new TxnBuilder(core).if(this.held).do(op.put(mutex.key, value, { lease }));
+    const { succeeded, revision } = await txn.commit({ signal, timeoutMs });
+    if (!succeeded) throw this.#lost();
+    this.#proclaimedAt = revision;
+  }
+
+  release(): Promise<void> {
+    const left = this.#end(new ClosedError(RELEASED, CODE.canceled));
+    return this.#parts.core.wait(left, { timeoutMs: REVOKE_MS }).catch(() => {});
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
+
+  readonly #lose = (): void => {
+    if (this.signal.aborted) return;
+    const { reason } = this.#parts.lease.signal;
+    void this.#end(reason instanceof ClosedError ? reason : this.#lost());
+  };
+
+  #end(reason: Error): Promise<void> {
+    this.#parts.lease.signal.removeEventListener("abort", this.#lose);
+    this.#ending.abort(reason);
+    return (this.#left ??= this.#parts.leave());
+  }
+
+  #lost(): LockLostError {
+    return new LockLostError(
+      `the lock ${bytesToText(this.#parts.mutex.key)} is lost`,
+      CODE.aborted,
+    );
+  }
+
+  /** A restore can take the key away, bring an older holder back, or undo a proclamation. */
+  async #isIntact(): Promise<boolean> {
+    const proclaimedAt = this.#proclaimedAt;
+    const { own, ahead } = await this.#parts.mutex.place(this.signal);
+    return ahead === undefined && own.modRevision >= proclaimedAt;
+  }
+}

@@ -1,0 +1,224 @@
+import { bytesToKey, equalBytes } from "../../common/base/index.ts";
+import { sleep } from "../../common/timers/index.ts";
+import { api } from "../../wire/proto/index.ts";
+import { Watch, whyCanceled } from "../recipes/index.ts";
+import type { LiveCopy } from "./api/copies.ts";
+import { CompactedError } from "./api/errors.ts";
+import type { CallOptions, Entry } from "./api/keys.ts";
+import type { WatchEvent } from "./api/watch.ts";
+import { checkOptions, type KeyRange } from "./arguments.ts";
+import { burstsOf } from "./bursts.ts";
+import type { Core, Lifetime } from "./core.ts";
+import { entryOf } from "./entry.ts";
+import { notify, warn } from "./failures.ts";
+import { PagedRange, read } from "./range.ts";
+
+/** Attempts to follow the cluster begin at least this far apart. */
+const RETRY_MS = 500;
+const NOTHING_YET = { revision: -1, size: 0 };
+const NEWEST = { sortTarget: api.SORT_TARGET.MOD, sortOrder: api.SORT_ORDER.DESCEND, limit: 1 };
+
+interface MirrorOptions extends CallOptions {
+  readonly onError?: ((error: Error) => void) | undefined;
+}
+
+/**
+ * Lists a range of keys and watches it: the base of caches, configurations and services.
+ *
+ * The watch never resumes. No header shows that a cluster was restored from a backup once its
+ * revision has caught up, but every restore breaks the stream. So the mirror lists the keys again
+ * for each new stream, and passes on the differences.
+ */
+export abstract class Mirror implements LiveCopy {
+  protected readonly life: Lifetime;
+  readonly #core: Core;
+  readonly #keys: KeyRange;
+  readonly #options: MirrorOptions;
+  readonly #waiters = new Set<() => void>();
+  #entries = new Map<string, Entry>();
+  #watch: Watch | undefined;
+  /** The last state that `apply` is done with. Undefined while the copy is stale. */
+  #applied: { readonly revision: number; readonly size: number } | undefined;
+
+  constructor(core: Core, keys: KeyRange, options: MirrorOptions, cleanUp?: () => Promise<void>) {
+    this.#core = core;
+    this.#keys = keys;
+    this.#options = options;
+    this.life = core.lifetime(options.signal, cleanUp);
+    this.life.signal.addEventListener("abort", () => this.#wake());
+  }
+
+  get isStale(): boolean {
+    return this.#applied === undefined || this.life.signal.aborted;
+  }
+
+  async sync(options: CallOptions = {}): Promise<void> {
+    checkOptions(options);
+    const before = this.#applied;
+    const { header, kvs, count } = await read(this.#core, { ...this.#keys, ...NEWEST }, options);
+    if (before !== undefined && before === this.#applied && header!.revision < before.revision) {
+      // The cluster was restored, and a proxy or a silent connection has kept the stream open.
+      this.#applied = undefined;
+      this.#watch?.close();
+    }
+    const lastPut = kvs[0]?.modRevision ?? 0;
+    await this.until(() => {
+      if (this.#applied === undefined) return false;
+      const { revision, size } = this.#applied;
+      // From the last put on the copy has all present keys, and more only until it sees deletes.
+      return revision >= header!.revision || (revision >= lastPut && size === count);
+    }, options);
+  }
+
+  close(): Promise<void> {
+    return this.life.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  /** Resolves when the first list is applied. If that fails, the mirror is closed. */
+  async start(): Promise<this> {
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    let onError: (error: Error) => void = reject;
+    void this.follow(this.#options.timeoutMs, (error) => onError(error));
+    this.until(() => !this.isStale, { timeoutMs: Infinity }).then(resolve, reject);
+    try {
+      await promise;
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
+    onError = (error) => this.report(error);
+    return this;
+  }
+
+  /**
+   * Takes the changes up to a revision, in order. The changes that a list has found all carry the
+   * revision of the list, and there may be none.
+   */
+  protected abstract apply(changes: readonly WatchEvent[], revision: number): void | Promise<void>;
+
+  /** By `bytesToKey` of their keys, because different binary keys may have the same text. */
+  protected get entries(): ReadonlyMap<string, Entry> {
+    return this.#entries;
+  }
+
+  /** Runs until the mirror is closed. `timeoutMs` limits each read. */
+  protected async follow(
+    timeoutMs: number | undefined,
+    onError: (error: Error) => void,
+  ): Promise<void> {
+    const { signal } = this.life;
+    while (!signal.aborted) {
+      const retryAt = performance.now() + RETRY_MS;
+      try {
+        await this.#followStream({ signal, timeoutMs });
+      } catch (error) {
+        if (!signal.aborted && !(error instanceof CompactedError))
+          onError(this.#core.failure(error) as Error);
+      }
+      await sleep(Math.max(0, retryAt - performance.now()), signal);
+    }
+  }
+
+  /** Waits for a condition, which is checked after each `apply`. */
+  protected async until(holds: () => boolean, options: CallOptions): Promise<void> {
+    if (holds()) return;
+    const { signal } = this.life;
+    signal.throwIfAborted();
+    const { promise, resolve, reject } = Promise.withResolvers<void>();
+    const check = (): void => {
+      if (holds()) resolve();
+      else if (signal.aborted) reject(signal.reason);
+    };
+    this.#waiters.add(check);
+    await this.#core.wait(promise, options).finally(() => this.#waiters.delete(check));
+  }
+
+  protected report(error: Error): void {
+    notify(this.#options.onError ?? warn, error);
+  }
+
+  /** The stream opens before the list is read, so that no restore fits between the two. */
+  async #followStream(limits: CallOptions): Promise<void> {
+    // A watch waits for the cluster in silence. A read fails, and names the cause.
+    await read(this.#core, { key: this.#keys.key, countOnly: true }, limits);
+    const { signal } = this.life;
+    this.#watch = new Watch(this.#core.rpc, this.#keys, { signal, endsWithStream: true });
+    const responses = this.#watch[Symbol.asyncIterator]();
+    try {
+      const created = await this.#core.wait(responses.next(), limits);
+      if (created.done) return;
+      if (created.value.canceled) throw whyCanceled(created.value);
+      const listedAt = await this.#list(limits);
+      for await (const burst of burstsOf(responses)) {
+        if (this.isStale) return;
+        const events = burst.filter(({ kv }) => kv!.modRevision > listedAt);
+        const changes = events.map((event) => this.#enter(event));
+        if (changes.length > 0) await this.#publish(changes, changes.at(-1)!.revision);
+      }
+    } finally {
+      this.#applied = undefined;
+      this.#watch.close();
+      await responses.return();
+    }
+  }
+
+  /** Replaces the entries, and returns their revision. */
+  async #list(limits: CallOptions): Promise<number> {
+    const range = new PagedRange(this.#core, this.#keys, limits);
+    const entries = new Map<string, Entry>();
+    const changes: WatchEvent[] = [];
+    for await (const entry of range) {
+      const id = bytesToKey(entry.keyBytes);
+      const previous = this.#entries.get(id);
+      entries.set(id, entry);
+      if (!isSame(entry, previous)) changes.push(changeOf("put", entry, previous, range.revision));
+    }
+    for (const [id, previous] of this.#entries) {
+      if (!entries.has(id)) changes.push(changeOf("delete", previous, previous, range.revision));
+    }
+    this.life.signal.throwIfAborted();
+    this.#entries = entries;
+    await this.#publish(changes, range.revision);
+    return range.revision;
+  }
+
+  #enter({ type, kv }: api.Event): WatchEvent {
+    const [id, entry] = [bytesToKey(kv!.key), entryOf(kv!)];
+    const previous = this.#entries.get(id);
+    const isDelete = type === api.EVENT_TYPE.DELETE;
+    if (isDelete) this.#entries.delete(id);
+    else this.#entries.set(id, entry);
+    return changeOf(isDelete ? "delete" : "put", entry, previous, entry.modRevision);
+  }
+
+  async #publish(changes: readonly WatchEvent[], revision: number): Promise<void> {
+    // Listeners run before the `await` below returns, and must not find a new list stale.
+    this.#applied ??= NOTHING_YET;
+    await this.apply(changes, revision);
+    this.#applied &&= { revision, size: this.#entries.size };
+    this.#wake();
+  }
+
+  #wake(): void {
+    for (const check of this.#waiters) check();
+  }
+}
+
+function changeOf(
+  type: WatchEvent["type"],
+  entry: Entry,
+  previous: Entry | undefined,
+  revision: number,
+): WatchEvent {
+  const common = { key: entry.key, keyBytes: entry.keyBytes, revision, previous };
+  return type === "put" ? { type, entry, ...common } : { type, entry: undefined, ...common };
+}
+
+/** After a restore, one revision may stand for another write. */
+function isSame(a: Entry, b: Entry | undefined): boolean {
+  return a.modRevision === b?.modRevision && a.lease === b.lease && equalBytes(a.bytes, b.bytes);
+}

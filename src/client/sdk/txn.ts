@@ -1,0 +1,107 @@
+import { equalBytes } from "../../common/base/index.ts";
+import type { api, Init } from "../../wire/proto/index.ts";
+import { kv } from "../core/index.ts";
+import type { CallOptions } from "./api/keys.ts";
+import type { Comparison, Operation, Txn, TxnResult } from "./api/txn.ts";
+import { checkOptions } from "./arguments.ts";
+import type { Core } from "./core.ts";
+
+const READ_ONLY_TXN = { ...kv.txn, retry: "repeatable" } as const;
+
+/** What a `Comparison` is inside. */
+export interface Condition extends Comparison {
+  readonly request: Init<api.Compare>;
+}
+
+/** What an `Operation` is inside. */
+export interface Step<Result = unknown> extends Operation<Result> {
+  readonly request: Init<api.RequestOp>;
+  /** The namespace on which a nested transaction was begun. */
+  readonly prefix?: Uint8Array;
+  /** `revision` is that of the whole transaction. */
+  read(response: api.ResponseOp, revision: number): Result;
+}
+
+interface Parts {
+  readonly compare: readonly Condition[];
+  readonly success: readonly Step[];
+  readonly failure: readonly Step[];
+}
+
+export class TxnBuilder<S extends unknown[] = [], F extends unknown[] = []> implements Txn<S, F> {
+  readonly #core: Core;
+  readonly #parts: Parts;
+
+  constructor(core: Core, parts: Parts = { compare: [], success: [], failure: [] }) {
+    this.#core = core;
+    this.#parts = parts;
+  }
+
+  if(...comparisons: Comparison[]): Txn<S, F> {
+    return this.#with("compare", comparisons);
+  }
+
+  do<R extends unknown[]>(
+    ...operations: { [I in keyof R]: Operation<R[I]> }
+  ): Txn<[...S, ...R], F> {
+    return this.#with("success", operations);
+  }
+
+  else<R extends unknown[]>(
+    ...operations: { [I in keyof R]: Operation<R[I]> }
+  ): Txn<S, [...F, ...R]> {
+    return this.#with("failure", operations);
+  }
+
+  async commit(options: CallOptions = {}): Promise<TxnResult<S, F>> {
+    checkOptions(options);
+    const { request } = this;
+    const response = await this.#core.call(
+      isReadOnly(request) ? READ_ONLY_TXN : kv.txn,
+      request,
+      options,
+    );
+    return this.resultOf(response, response.header!.revision);
+  }
+
+  get prefix(): Uint8Array {
+    return this.#core.prefix;
+  }
+
+  get request(): Init<api.TxnRequest> {
+    const { compare, success, failure } = this.#parts;
+    return {
+      compare: requestsOf(compare),
+      success: requestsOf(success),
+      failure: requestsOf(failure),
+    };
+  }
+
+  resultOf({ succeeded, responses }: api.TxnResponse, revision: number): TxnResult<S, F> {
+    const steps = succeeded ? this.#parts.success : this.#parts.failure;
+    const results = steps.map((step, i) => step.read(responses[i]!, revision));
+    return { succeeded, revision, results } as TxnResult<S, F>;
+  }
+
+  #with<A extends unknown[], B extends unknown[]>(
+    part: keyof Parts,
+    more: readonly (Comparison | Operation<unknown>)[],
+  ): Txn<A, B> {
+    const [kind, maker] = part === "compare" ? ["comparison", "compare"] : ["operation", "op"];
+    if (more.some((each) => each?.kind !== kind || !("request" in each))) {
+      throw new TypeError(`each ${kind} of a transaction must come from a function of "${maker}"`);
+    }
+    if ((more as Step[]).some(({ prefix }) => prefix?.length && !equalBytes(prefix, this.prefix)))
+      throw new TypeError("a nested transaction cannot be of another namespace than the outer one");
+    return new TxnBuilder(this.#core, { ...this.#parts, [part]: [...this.#parts[part], ...more] });
+  }
+}
+
+const requestsOf = <T>(parts: readonly { request: T }[]): T[] =>
+  parts.map(({ request }) => request);
+
+function isReadOnly({ success = [], failure = [] }: Init<api.TxnRequest>): boolean {
+  return [...success, ...failure].every(({ requestRange, requestTxn }) =>
+    requestTxn === undefined ? requestRange !== undefined : isReadOnly(requestTxn),
+  );
+}

@@ -1,0 +1,57 @@
+import { sleep } from "../../common/timers/index.ts";
+import { UnavailableError } from "./api/errors.ts";
+import type { CallOptions, Entry, UpdateOptions, Updater } from "./api/keys.ts";
+import type { Txn, TxnResult } from "./api/txn.ts";
+import { leaseIdOf } from "./arguments.ts";
+import type { Core } from "./core.ts";
+import { firstEntry } from "./entry.ts";
+import { compare, op } from "./operations.ts";
+import { read } from "./range.ts";
+import { TxnBuilder } from "./txn.ts";
+
+/** Rivals pause for a random time, whose bound doubles with each conflict up to this one. */
+const PAUSE_MS_MAX = 500;
+
+/** Reads, changes and writes a key, until no other write has come between. */
+export async function update(
+  core: Core,
+  key: Uint8Array,
+  change: Updater,
+  options: UpdateOptions,
+): Promise<Entry | undefined> {
+  const lease = options.lease === undefined ? undefined : leaseIdOf(options.lease);
+  const { signal, deadline } = core.contextOf(options);
+  const limits = (): CallOptions => ({ signal, timeoutMs: Math.max(deadline!.remainingMs!, 1) });
+  for (let pauseMs = 4; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
+    const entry = firstEntry(await read(core, { key }, limits()));
+    const value = await core.wait(Promise.resolve(change(entry)), limits());
+    if (value === undefined) return entry;
+    const swap = new TxnBuilder(core)
+      .if(compare.modRevision(key, "=", entry?.modRevision ?? 0))
+      .do(op.put(key, value, { lease: lease ?? entry?.lease }), op.get(key));
+    // A key can be missing again after a creation, so a repeated creation could apply twice.
+    const answer = await (entry === undefined ? swap.commit(limits()) : settle(swap, limits));
+    if (answer.succeeded) return answer.results[1];
+    await core.wait(sleep(Math.random() * pauseMs), limits());
+  }
+}
+
+/**
+ * Commits a swap, and once more if its outcome is unknown: the comparison lets only one copy apply.
+ * If the second copy fails, the first or a rival has won. Both may have written the same value, so
+ * the outcome stays unknown.
+ */
+async function settle<S extends unknown[]>(
+  swap: Txn<S>,
+  limits: () => CallOptions,
+): Promise<TxnResult<S, []>> {
+  try {
+    return await swap.commit(limits());
+  } catch (error) {
+    if (!(error instanceof UnavailableError && error.mayHaveApplied)) throw error;
+    const second = await swap.commit(limits()).catch(() => undefined);
+    if (second?.succeeded) return second;
+    limits().signal?.throwIfAborted();
+    throw error;
+  }
+}

@@ -1,0 +1,124 @@
+import { bytesToText } from "../../common/base/index.ts";
+import { every } from "../../common/timers/index.ts";
+import { api, fail } from "../../wire/proto/index.ts";
+import { Watch, whyCanceled } from "../recipes/index.ts";
+import { CompactedError } from "./api/errors.ts";
+import type { Watcher, WatchEvent, WatchOptions } from "./api/watch.ts";
+import { type KeyRange, checkNames, checkNoMore, oneOf } from "./arguments.ts";
+import type { Core, Lifetime } from "./core.ts";
+import { entryOf } from "./entry.ts";
+import { leavable } from "./leavable.ts";
+import { read } from "./range.ts";
+
+/** A quiet watch asks for its progress, so that it can resume behind compactions of other keys. */
+const PROGRESS_MS = 5_000;
+const FILTERS = { put: [api.FILTER_TYPE.NODELETE], delete: [api.FILTER_TYPE.NOPUT] } as const;
+
+export class ResumingWatcher implements Watcher {
+  readonly ready: Promise<void>;
+  readonly #core: Core;
+  readonly #keys: KeyRange;
+  readonly #options: WatchOptions;
+  readonly #life: Lifetime;
+  readonly #responses: AsyncGenerator<api.WatchResponse, void>;
+  #isRead = false;
+
+  constructor(core: Core, keys: KeyRange, options: WatchOptions) {
+    checkNames(options, ["fromRevision", "previous", "only", "signal"]);
+    oneOf(options.only ?? "put", "only", ["put", "delete"]);
+    this.#core = core;
+    this.#keys = keys;
+    this.#options = options;
+    this.#life = core.lifetime(options.signal, () => this.#responses.return());
+    this.#responses = this.#follow();
+    // The first response is the confirmation. A failure reaches the loop, if nobody awaits `ready`.
+    this.ready = this.#responses.next().then(() => options.signal?.throwIfAborted());
+    this.ready.catch(() => this.close());
+  }
+
+  [Symbol.asyncIterator](): AsyncGenerator<WatchEvent, void> {
+    return leavable(this.#events(), this.#life.close);
+  }
+
+  revisions(extra?: unknown): AsyncGenerator<WatchEvent[], void> {
+    checkNoMore(extra, "revisions");
+    return leavable(this.#revisions(), this.#life.close);
+  }
+
+  async *#events(): AsyncGenerator<WatchEvent, void> {
+    for await (const events of this.#revisions()) yield* events;
+  }
+
+  async *#revisions(): AsyncGenerator<WatchEvent[], void> {
+    if (this.#isRead) throw new TypeError("a watcher can be read by one loop only");
+    this.#isRead = true;
+    try {
+      await this.ready;
+      for await (const { events } of this.#responses) {
+        for (const batch of Map.groupBy(events.map(eventOf), (each) => each.revision).values()) {
+          if (!this.#life.signal.aborted) yield batch;
+        }
+      }
+      this.#options.signal?.throwIfAborted();
+    } finally {
+      await this.close();
+    }
+  }
+
+  close(): Promise<void> {
+    return this.#life.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async *#follow(): AsyncGenerator<api.WatchResponse, void> {
+    const { fromRevision, previous: prevKv, only } = this.#options;
+    const { signal } = this.#life;
+    let watch: Watch | undefined;
+    const timer = every(PROGRESS_MS, () => watch?.requestProgress()).unref();
+    try {
+      const startRevision = fromRevision ?? (await this.#now()) + 1;
+      const request = { ...this.#keys, startRevision, prevKv, filters: only ? FILTERS[only] : [] };
+      watch = new Watch(this.#core.rpc, request, { signal, endsAfterRestore: true });
+      for await (const response of watch) {
+        if (response.canceled) throw cancellation(response);
+        yield response;
+      }
+    } catch (error) {
+      if (!signal.aborted) throw this.#core.failure(error);
+    } finally {
+      timer.stop();
+    }
+  }
+
+  /** The cluster's revision. The member of the watch may lag, so its own would not do. */
+  async #now(): Promise<number> {
+    const limits = { signal: this.#life.signal, timeoutMs: Infinity };
+    const answer = read(this.#core, { key: this.#keys.key, countOnly: true }, limits);
+    this.#core.rpc.writes.holdFor(answer);
+    return (await answer).header!.revision;
+  }
+}
+
+function cancellation(response: api.WatchResponse): Error {
+  const { code, message } = fail("compacted");
+  const { compactRevision, cancelReason } = response;
+  return compactRevision > 0
+    ? new CompactedError(cancelReason || message, code, compactRevision)
+    : whyCanceled(response);
+}
+
+function eventOf({ type, kv, prevKv }: api.Event): WatchEvent {
+  const { key: keyBytes, modRevision: revision } = kv!;
+  const common = {
+    key: bytesToText(keyBytes),
+    keyBytes,
+    revision,
+    previous: prevKv && entryOf(prevKv),
+  };
+  return type === api.EVENT_TYPE.DELETE
+    ? { type: "delete", entry: undefined, ...common }
+    : { type: "put", entry: entryOf(kv!), ...common };
+}

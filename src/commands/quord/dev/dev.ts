@@ -1,0 +1,207 @@
+/**
+ * `quord dev`: starts a cluster on this machine, each member as a process of its own. Commands
+ * kill, stop and restart members by name, to try out what a cluster survives.
+ */
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { connect } from "node:net";
+import { join, relative } from "node:path";
+import { createInterface } from "node:readline";
+import { Descriptor, ignoredSignals } from "../../../common/command-line/index.ts";
+import { makeDirectories } from "../../../common/files/index.ts";
+import { commandPath } from "../../../server/process/index.ts";
+import { DevMember, print } from "./member.ts";
+import { DevError, type Options, readOptions, SHAPE_FILE, USAGE } from "./options.ts";
+
+const HELP = `kill NAME     kill a member (SIGKILL)
+stop NAME     stop a member as an operator would
+start NAME    start a member again, on its data; restart NAME does both
+pause NAME    suspend a member (SIGSTOP); resume NAME continues it
+status        show which members run, and which one leads
+quit          stop all members
+`;
+
+/** Runs until a signal or `quit`. Resolves with the exit code of the process. */
+export async function runDev(argv: readonly string[]): Promise<number> {
+  try {
+    const options = readOptions(argv);
+    if (options === undefined) {
+      new Descriptor(1).write(USAGE);
+      return 0;
+    }
+    return await new Dev(options).run();
+  } catch (error) {
+    if (!(error instanceof DevError)) throw error;
+    process.stderr.write(`quord dev: ${error.message}\n`);
+    return 1;
+  }
+}
+
+class Dev {
+  readonly #options: Options;
+  readonly #members: readonly DevMember[];
+  readonly #stopped = Promise.withResolvers<number>();
+  #isStopping = false;
+
+  constructor(options: Options) {
+    this.#options = options;
+    this.#takeDir();
+    const names = Array.from({ length: options.members }, (_, i) => `m${i + 1}`);
+    const peerUrl = (i: number) => `http://127.0.0.1:${options.port + 2 * i + 1}`;
+    const initialCluster = names.map((name, i) => `${name}=${peerUrl(i)}`).join(",");
+    this.#members = names.map((name, i) => {
+      const client = `127.0.0.1:${options.port + 2 * i}`;
+      const ended = (how: string) => this.#ended(name, how);
+      return new DevMember({ ...options, name, client, peer: peerUrl(i), initialCluster, ended });
+    });
+  }
+
+  /** Refuses a directory whose members still run. */
+  #takeDir(): void {
+    const { dir, members, port } = this.#options;
+    makeDirectories(dir);
+    const names = readdirSync(dir);
+    const running = names.filter((name) => name.endsWith(".pid") && isAlive(join(dir, name)));
+    if (running.length > 0) {
+      throw new DevError(
+        `members of an earlier run are still there: ${running.join(", ")} in ${dir}`,
+      );
+    }
+    writeFileSync(join(dir, SHAPE_FILE), `${JSON.stringify({ members, port })}\n`);
+  }
+
+  async run(): Promise<number> {
+    const ignored = ignoredSignals(process.env);
+    for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
+      if (!ignored.includes(signal)) process.on(signal, () => this.#stop(0));
+    }
+    // The terminal was closed.
+    process.stdout.on("error", () => this.#stop(1));
+    await this.#checkPorts();
+    for (const member of this.#members) member.start();
+    const ready = Promise.all(this.#members.map((member) => member.ready()));
+    ready.then(
+      () => this.#greet(),
+      (error: Error) => {
+        if (!this.#isStopping) print(error.message);
+        this.#stop(1);
+      },
+    );
+    return this.#stopped.promise;
+  }
+
+  /** Another program on a member's port would be mistaken for the member. */
+  async #checkPorts(): Promise<void> {
+    const { members, port } = this.#options;
+    const ports = Array.from({ length: 2 * members }, (_, i) => port + i);
+    const taken = (await Promise.all(ports.map(isTaken))).flatMap((is, i) => (is ? port + i : []));
+    if (taken.length === 0) return;
+    throw new DevError(`ports in use: ${taken.join(", ")}; --port chooses others`);
+  }
+
+  #greet(): void {
+    if (this.#isStopping) return;
+    const { dir } = this.#options;
+    for (const { name, client, pid } of this.#members) {
+      print(`${name}  http://${client}  pid ${pid}`);
+    }
+    const endpoints = this.#members.map(({ client }) => client).join(",");
+    print(`data and logs are in ${dir}; from another terminal:\n`);
+    print(`  ${clientCommand()} --endpoints ${endpoints} put greeting hello`);
+    print(`  kill -9 $(cat ${join(dir, "m1.pid")})\n`);
+    print(
+      `here: ${HELP.split("\n")
+        .flatMap((line) => /^\w+( NAME)?/.exec(line)?.[0] ?? [])
+        .join(", ")}`,
+    );
+    this.#listen();
+  }
+
+  /** Reads commands. After the end of the input, the cluster runs until a signal. */
+  #listen(): void {
+    const lines = createInterface({
+      input: process.stdin,
+      prompt: "dev> ",
+      output: process.stdout,
+    });
+    if (process.stdin.isTTY) lines.prompt();
+    lines.on("line", (line) => {
+      void this.#obey(line.trim().split(/\s+/)).then(() => {
+        if (process.stdin.isTTY && !this.#isStopping) lines.prompt();
+      });
+    });
+    lines.on("SIGINT", () => this.#stop(0));
+  }
+
+  async #obey([word = "", name = ""]: readonly string[]): Promise<void> {
+    if (word === "") return;
+    if (word === "quit" || word === "exit") return this.#stop(0);
+    if (word === "status") return this.#tellStatus();
+    const action = ACTIONS[word];
+    if (action === undefined) return print(HELP.trimEnd());
+    const member = this.#members.find((one) => one.name === name);
+    if (member === undefined) {
+      return print(`which one? ${this.#members.map((one) => one.name).join(", ")}`);
+    }
+    await action(member);
+  }
+
+  async #tellStatus(): Promise<void> {
+    const lines = await Promise.all(this.#members.map((member) => member.describe()));
+    for (const line of lines) print(line);
+  }
+
+  #ended(name: string, how: string): void {
+    if (!this.#isStopping) print(`${name} ended: ${how}; start ${name} brings it back`);
+  }
+
+  /** Stops all members cleanly; a second call kills them. */
+  #stop(code: number): void {
+    const signal = this.#isStopping ? "SIGKILL" : "SIGTERM";
+    this.#isStopping = true;
+    for (const member of this.#members) {
+      member.signal("SIGCONT");
+      member.signal(signal);
+    }
+    const ends = this.#members.map((member) => member.exited);
+    void Promise.all(ends).then(() => this.#stopped.resolve(code));
+  }
+}
+
+function isTaken(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect(port, "127.0.0.1");
+    const answer = (is: boolean) => {
+      socket.destroy();
+      resolve(is);
+    };
+    socket.once("connect", () => answer(true)).once("error", () => answer(false));
+  });
+}
+
+const ACTIONS: Readonly<Record<string, (member: DevMember) => unknown>> = {
+  kill: (member) => member.end("SIGKILL"),
+  stop: (member) => member.end("SIGTERM"),
+  start: (member) => member.startAgain(),
+  restart: async (member) => {
+    await member.end("SIGTERM");
+    await member.startAgain();
+  },
+  pause: (member) => member.signal("SIGSTOP"),
+  resume: (member) => member.signal("SIGCONT"),
+};
+
+/** The command for the client: its path if that is below the working directory, else its name. */
+function clientCommand(): string {
+  const path = relative(process.cwd(), commandPath("quordctl"));
+  if (!existsSync(path) || path.startsWith("..")) return "quordctl";
+  return path.includes("/") ? path : `./${path}`;
+}
+
+/** Whether the process with the id in the file runs. */
+function isAlive(pidFile: string): boolean {
+  try {
+    return process.kill(Number(readFileSync(pidFile, "utf8")), 0);
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,160 @@
+import { type ChildProcess, spawn } from "node:child_process";
+import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, sleep } from "../../../common/timers/index.ts";
+import { serverArguments } from "../../../server/process/index.ts";
+import { DevError, type Options } from "./options.ts";
+
+/** A member that takes longer counts as failed. */
+const READY_MS_MAX = 60_000;
+const READY_POLL_MS = 50;
+const STATUS_MS_MAX = 1_000;
+const LOG_TAIL_CHARS = 2_000;
+
+export interface MemberOptions extends Options {
+  readonly name: string;
+  /** host:port */
+  readonly client: string;
+  /** URL for the other members. */
+  readonly peer: string;
+  readonly initialCluster: string;
+  /** Called when the process has ended. */
+  readonly ended: (how: string) => void;
+}
+
+/** One member of the cluster, and its process while that runs. */
+export class DevMember {
+  readonly #options: MemberOptions;
+  readonly #log: string;
+  readonly #pidFile: string;
+  #child: ChildProcess | undefined;
+  exited: Promise<void> = Promise.resolve();
+
+  constructor(options: MemberOptions) {
+    this.#options = options;
+    this.#log = join(options.dir, `${options.name}.log`);
+    this.#pidFile = join(options.dir, `${options.name}.pid`);
+  }
+
+  get name(): string {
+    return this.#options.name;
+  }
+
+  get client(): string {
+    return this.#options.client;
+  }
+
+  get pid(): number | undefined {
+    return this.#child?.pid;
+  }
+
+  start(): void {
+    const log = openSync(this.#log, "a");
+    const child = spawn(process.execPath, [...serverArguments(), ...this.#flags()], {
+      // "ignore" would open /dev/null, which a chroot may lack.
+      stdio: ["pipe", log, log],
+      // Ctrl-C must reach this process only, which then stops the members in order.
+      detached: true,
+    });
+    closeSync(log);
+    this.#child = child;
+    writeFileSync(this.#pidFile, `${child.pid}\n`);
+    this.exited = new Promise((resolve) => {
+      child.once("exit", (code, signal) => {
+        this.#child = undefined;
+        rmSync(this.#pidFile, { force: true });
+        this.#options.ended(signal ?? `exit code ${code}`);
+        resolve();
+      });
+    });
+  }
+
+  #flags(): string[] {
+    const { name, dir, client, peer, initialCluster, flags } = this.#options;
+    return [
+      ["--name", name, "--data-dir", join(dir, name)],
+      ["--listen-client-urls", `http://${client}`, "--advertise-client-urls", `http://${client}`],
+      ["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
+      ["--initial-cluster", initialCluster, "--initial-cluster-state", "new"],
+      ["--initial-cluster-token", "quord-dev"],
+      flags,
+    ].flat();
+  }
+
+  /**
+   * Resolves when the member is healthy. Rejects with the end of its log if it ends or takes too
+   * long.
+   */
+  async ready(): Promise<void> {
+    const until = performance.now() + READY_MS_MAX;
+    while (!(await this.#isHealthy())) {
+      if (this.#child === undefined || performance.now() > until) {
+        const tail = readFileSync(this.#log, "utf8").slice(-LOG_TAIL_CHARS);
+        throw new DevError(`${this.name} did not start; the end of ${this.#log}:\n${tail}`);
+      }
+      await sleep(READY_POLL_MS);
+    }
+  }
+
+  async #isHealthy(): Promise<boolean> {
+    try {
+      const signal = abortAfter(STATUS_MS_MAX);
+      return (await fetch(`http://${this.client}/health`, { signal })).ok;
+    } catch {
+      return false;
+    }
+  }
+
+  async startAgain(): Promise<void> {
+    if (this.#child !== undefined) return print(`${this.name} runs already`);
+    this.start();
+    print(`${this.name}  http://${this.client}  pid ${this.pid}`);
+  }
+
+  signal(signal: NodeJS.Signals): void {
+    this.#child?.kill(signal);
+  }
+
+  async end(signal: NodeJS.Signals): Promise<void> {
+    if (this.#child === undefined) return print(`${this.name} does not run`);
+    this.signal("SIGCONT");
+    this.signal(signal);
+    await this.exited;
+  }
+
+  /** Its state in one line. */
+  async describe(): Promise<string> {
+    if (this.#child === undefined) return `${this.name}  down`;
+    const who = `${this.name}  http://${this.client}  pid ${this.pid}`;
+    try {
+      const answer = await fetch(`http://${this.client}/v3/maintenance/status`, {
+        method: "POST",
+        body: "{}",
+        signal: abortAfter(STATUS_MS_MAX),
+      });
+      const status = (await answer.json()) as Status;
+      const role = status.leader === status.header.member_id ? "leads" : "follows";
+      const seen = status.leader === undefined ? "sees no leader" : role;
+      return `${who}  ${seen} in term ${status.raftTerm}, revision ${status.header.revision}`;
+    } catch {
+      return `${who}  does not answer`;
+    }
+  }
+}
+
+function abortAfter(ms: number): AbortSignal {
+  const controller = new AbortController();
+  after(ms, () => controller.abort()).unref();
+  return controller.signal;
+}
+
+/** The gateway's answer, which leaves out zeros. */
+interface Status {
+  readonly header: { readonly member_id: string; readonly revision: string };
+  readonly leader?: string;
+  readonly raftTerm?: string;
+}
+
+export function print(text: string): void {
+  process.stdout.write(`${text}\n`);
+}

@@ -1,0 +1,24 @@
+import { systemErrorText } from "../../../common/base/index.ts";
+import { Logger } from "../../../common/observe/index.ts";
+import { FlagError } from "../../../server/config/index.ts";
+
+/** One result of a check. A `stop` has to be mended before the move; a `note` is worth reading. */
+export interface Finding {
+  readonly level: "ok" | "note" | "stop";
+  readonly text: string;
+}
+
+export const ok = (text: string): Finding => ({ level: "ok", text });
+export const note = (text: string): Finding => ({ level: "note", text });
+export const stop = (text: string): Finding => ({ level: "stop", text });
+
+export const isStop = ({ level }: Finding): boolean => level === "stop";
+
+/** For steps of the start whose errors say all that the report needs. */
+export const SILENT = new Logger({ level: "fatal", sinks: [] });
+
+/** One stop for each line of an error that would end the start. */
+export function stopsOf(error: unknown): Finding[] {
+  const details = error instanceof FlagError ? Object.values(error.fields) : [];
+  return [systemErrorText(error as Error), ...details].join(": ").split("\n").map(stop);
+}

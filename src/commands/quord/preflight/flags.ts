@@ -1,0 +1,57 @@
+import {
+  type Config,
+  configFileOf,
+  flagWarnings,
+  logOptions,
+  makeConfig,
+  type Note,
+  type ParsedFlags,
+  parseFlags,
+  readConfigFile,
+  RefusedFlags,
+} from "../../../server/config/index.ts";
+import { defaultHost } from "../../../server/process/index.ts";
+import { openCredentials } from "../../../server/serve/index.ts";
+import { type Finding, isStop, note, ok, SILENT, stopsOf } from "./findings.ts";
+
+/** Reads the settings as a start does. Throws if they are too wrong for further checks. */
+export async function checkFlags(
+  argv: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Promise<{ config: Config; findings: Finding[] }> {
+  const findings: Finding[] = [];
+  const flags = await readFlags(argv, env, findings).catch((error: unknown) => {
+    if (!(error instanceof RefusedFlags)) throw error;
+    findings.push(...stopsOf(error));
+    return error.others;
+  });
+  findings.push(...flagWarnings(flags).map(noteOf));
+  logOptions(flags);
+  const config = makeConfig(flags, { defaultHost });
+  openCredentials(config, SILENT);
+  if (config.forceNewCluster)
+    findings.push(note("--force-new-cluster removes all other members at each start"));
+  if (!findings.some(isStop)) findings.unshift(ok("quord takes these settings"));
+  return { config, findings };
+}
+
+async function readFlags(
+  argv: readonly string[],
+  env: NodeJS.ProcessEnv,
+  findings: Finding[],
+): Promise<ParsedFlags> {
+  const line = parseFlags(argv, env, (said) => {
+    if (said.level === "warn") findings.push(noteOf(said));
+  });
+  const path = configFileOf(line.values, env);
+  if (path === undefined) return line;
+  const file = await readConfigFile(path);
+  findings.push(
+    ...file.unknownKeys.map((key) => note(`unknown key in ${path}: ${key}`)),
+    ...file.warnings.map(note),
+  );
+  return file;
+}
+
+const noteOf = ({ message, fields = {} }: Note): Finding =>
+  note([message, ...Object.values(fields)].join(": "));

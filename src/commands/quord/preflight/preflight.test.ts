@@ -1,0 +1,125 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { readdirSync, statSync, writeFileSync } from "node:fs";
+import { createServer, type RequestListener } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { freePort, freshDir, spawnMember } from "../../../../test/lib/processes.ts";
+import { selfSign } from "../../../wire/x509/index.ts";
+import { preflight } from "./main.ts";
+
+/** The exit status, then the report. */
+async function check(flags: readonly string[], env: NodeJS.ProcessEnv = {}): Promise<string> {
+  let text = "";
+  const status = await preflight(
+    [`--data-dir=${freshDir()}`, ...flags],
+    env,
+    (part) => (text += part),
+  );
+  return `${status} ${text}`;
+}
+
+const certificate = (until: string): { cert: string; key: string } =>
+  selfSign({ hosts: ["127.0.0.1"], from: new Date("2020"), until: new Date(until) });
+
+/** The flags to join a cluster whose only member reports this version. */
+async function joining(t: TestContext, version: string, scheme = "http"): Promise<string[]> {
+  const answer: RequestListener = (_, response) =>
+    response.end(JSON.stringify({ etcdserver: `${version}.9`, etcdcluster: `${version}.0` }));
+  const server =
+    scheme === "http" ? createServer(answer) : createTlsServer(certificate("2120"), answer);
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close());
+  const old = `${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  return [
+    "--initial-cluster-state=existing",
+    `--initial-cluster=default=http://localhost:2380,old=${old}`,
+  ];
+}
+
+test("old settings are named, and a refused one does not hide the other checks", async () => {
+  assert.match(
+    await check(["--experimental-initial-corrupt-check"]),
+    /^0 .*note .*InitialCorruptCheck/s,
+  );
+  assert.match(
+    await check(["--proxy=on"], { ETCD_ENABLE_V2: "true" }),
+    /^1 .*stop +--proxy.*stop +ETCD_ENABLE_V2.*\ndirectory\n/s,
+  );
+  assert.match(await check(["--bogus"]), /^1 .*stop .*-bogus/s);
+  assert.match(await check(["--help"]), /^0 Usage/);
+});
+
+test("no directory, log or certificate is made", async () => {
+  const dir = freshDir();
+  const flags = [
+    `--data-dir=${dir}/data`,
+    `--log-outputs=${dir}/log`,
+    "--auto-tls",
+    "--peer-auto-tls",
+  ];
+  assert.match(await check(flags), /^0 .*has no data/s);
+  assert.deepEqual(readdirSync(dir), []);
+});
+
+test("a certificate that is missing, expired or not the key's is a stop", async () => {
+  const dir = freshDir();
+  const https = [
+    "--listen-client-urls=https://127.0.0.1:1",
+    "--advertise-client-urls=https://127.0.0.1:1",
+  ];
+  const withFiles = ({ cert, key }: { cert: string; key: string }): Promise<string> => {
+    writeFileSync(join(dir, "cert"), cert);
+    writeFileSync(join(dir, "key"), key);
+    return check([...https, `--cert-file=${dir}/cert`, `--key-file=${dir}/key`]);
+  };
+  const [good, expired] = [certificate("2120"), certificate("2021")];
+  assert.match(await withFiles(good), /^0 /);
+  assert.match(await withFiles(expired), /^1 .*stop +clients: renew/s);
+  assert.match(await withFiles({ ...good, key: expired.key }), /^1 .*does not match/s);
+  assert.match(await check(https), /^1 .*needs a certificate/s);
+});
+
+test("the cluster's version decides whether a member may join, and with which hold", async (t) => {
+  const hold = "--max-cluster-version=3.5";
+  assert.match(await check(await joining(t, "3.4")), /^1 .*stop .*3\.4\.9/s);
+  assert.match(await check(await joining(t, "3.5")), /^0 .*note +set --max-cluster-version=3\.5/s);
+  assert.match(await check([...(await joining(t, "3.5")), hold]), /^0 .*stays at version 3\.5/s);
+  assert.match(await check([...(await joining(t, "3.6")), hold]), /^1 .*cannot lower/s);
+});
+
+test("a failed handshake with a member is a stop", async (t) => {
+  const flags = await joining(t, "3.5", "https");
+  assert.match(await check(flags), /^1 .*stop +member old .*check the peer certificates/s);
+  assert.match(await check([...flags, "--peer-auto-tls"]), /^0 /);
+});
+
+test("a running member must not stop while the majority needs it; files stay as they are", async (t) => {
+  const peers = [await freePort(), await freePort(), await freePort()];
+  const flags = [`--initial-cluster=${peers.map((port, i) => `m${i}=http://127.0.0.1:${port}`)}`];
+  const members = await Promise.all(
+    peers.map(async (peer, i) =>
+      spawnMember("quord", { name: `m${i}`, flags, ports: { peer, client: await freePort() } }),
+    ),
+  );
+  t.after(() => Promise.all(members.map((member) => member.kill())));
+  await Promise.all(members.map((member) => member.serving()));
+  const { dir } = members[0]!;
+  const checkFirst = (): Promise<string> => check([`--data-dir=${dir}`]);
+  assert.match(await checkFirst(), /^0 .*ok +member m2/s);
+  await members[2]!.kill();
+  assert.match(await checkFirst(), /^1 .*stop +only 2 of 3 voters/s);
+
+  await members[0]!.kill();
+  const files = (): string[] =>
+    readdirSync(dir, { recursive: true, encoding: "utf8" }).map(
+      (name) => `${name} ${statSync(join(dir, name)).ctimeMs}`,
+    );
+  const before = files();
+  assert.match(await checkFirst(), /^0 /);
+  assert.deepEqual(files(), before);
+  writeFileSync(join(dir, "member/snap/db"), "damaged".repeat(4096));
+  assert.match(await checkFirst(), /^1 .*directory\n +stop/s);
+});

@@ -1,0 +1,58 @@
+import { spawn } from "node:child_process";
+import { quoteText, errnoText } from "../../common/base/index.ts";
+import { ignoredSignals } from "../../common/command-line/index.ts";
+
+/** Why a command that the user gave has failed. */
+export interface ChildFailure {
+  /** Its exit status, 255 when a signal ended it, 1 when it could not be started. */
+  readonly status: number;
+  /** In Go's words. */
+  readonly why: string;
+}
+
+/**
+ * Runs a command to its end, with this program's outputs and no input. Undefined if it succeeds.
+ */
+export async function runChild(
+  command: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Promise<ChildFailure | undefined> {
+  const [program = "", ...args] = keepIgnoring(command);
+  const child = spawn(program, args, { env, stdio: ["ignore", "inherit", "inherit"] });
+  return new Promise((resolve) => {
+    child.once("error", (error) => resolve({ status: 1, why: startFailure(program, error) }));
+    child.once("close", (status, signal) => {
+      if (signal !== null) resolve({ status: 255, why: `signal: ${SIGNALS[signal] ?? signal}` });
+      else if (status === 0) resolve(undefined);
+      else resolve({ status: status!, why: `exit status ${status}` });
+    });
+  });
+}
+
+/**
+ * Node resets the signal handlers of its children. The command must ignore the signals that this
+ * process ignores, such as SIGHUP under nohup: a shell sets that up, and then becomes the command.
+ */
+function keepIgnoring(command: readonly string[]): readonly string[] {
+  const ignored = ignoredSignals(process.env).filter((name) => process.listenerCount(name) <= 1);
+  if (ignored.length === 0) return command;
+  const names = ignored.map((name) => name.slice("SIG".length)).join(" ");
+  return ["/bin/sh", "-c", `trap '' ${names}; exec "$0" "$@"`, ...command];
+}
+
+function startFailure(program: string, error: NodeJS.ErrnoException): string {
+  if (program.includes("/")) return `fork/exec ${program}: ${errnoText(error)}`;
+  return `exec: ${quoteText(program)}: executable file not found in $PATH`;
+}
+
+const SIGNALS: Readonly<Record<string, string>> = {
+  SIGHUP: "hangup",
+  SIGINT: "interrupt",
+  SIGQUIT: "quit",
+  SIGABRT: "aborted",
+  SIGKILL: "killed",
+  SIGSEGV: "segmentation fault",
+  SIGPIPE: "broken pipe",
+  SIGALRM: "alarm clock",
+  SIGTERM: "terminated",
+};

@@ -1,0 +1,183 @@
+import { type Command, type CommandBody, lazy } from "../../common/command-line/index.ts";
+import type { Ctl } from "./ctl.ts";
+
+const KEYS = "Read and write keys";
+const PROGRAMS = "Coordinate programs";
+const CLUSTER = "Look after a cluster";
+const ACCESS = "Control access";
+export const OTHERS = "Other tools";
+
+/** The headings of the list of commands, in order. */
+export const groups = [KEYS, PROGRAMS, CLUSTER, ACCESS, OTHERS];
+
+type Load = (program: string) => Promise<CommandBody<Ctl>>;
+type Row = readonly [group: string, name: string, short: string, load: Load];
+
+/**
+ * After a typing mistake quordctl proposes similar commands in this order, which is etcdctl's.
+ */
+const ROWS: readonly Row[] = [
+  [
+    KEYS,
+    "get",
+    "Read a key or a range of keys",
+    () => import("./commands/get.ts").then((m) => m.get),
+  ],
+  [KEYS, "put", "Store a value under a key", () => import("./commands/put.ts").then((m) => m.put)],
+  [
+    KEYS,
+    "del",
+    "Delete a key or a range of keys",
+    () => import("./commands/del.ts").then((m) => m.del),
+  ],
+  [
+    KEYS,
+    "txn",
+    "Read and write several keys in one step",
+    () => import("./commands/txn.ts").then((m) => m.txn),
+  ],
+  [
+    KEYS,
+    "watch",
+    "Print changes of keys as they happen",
+    () => import("./commands/watch.ts").then((m) => m.watch),
+  ],
+  [
+    PROGRAMS,
+    "lease",
+    "Let keys expire: grant, renew and revoke leases",
+    () => import("./commands/lease.ts").then((m) => m.lease),
+  ],
+  [
+    CLUSTER,
+    "endpoint",
+    "Check servers: their health, status and data",
+    () => import("./commands/endpoint.ts").then((m) => m.endpoint),
+  ],
+  [
+    CLUSTER,
+    "member",
+    "List, add, update, promote and remove members",
+    () => import("./commands/member.ts").then((m) => m.member),
+  ],
+  [
+    CLUSTER,
+    "snapshot",
+    "Save a backup of the data",
+    () => import("./commands/snapshot.ts").then((m) => m.snapshot),
+  ],
+  [
+    CLUSTER,
+    "alarm",
+    "List and clear alarms, such as a full database",
+    () => import("./commands/alarm.ts").then((m) => m.alarm),
+  ],
+  [
+    CLUSTER,
+    "compaction",
+    "Forget old values of keys, to make room",
+    () => import("./commands/compaction.ts").then((m) => m.compaction),
+  ],
+  [
+    CLUSTER,
+    "defrag",
+    "Return free space in the database file to the disk",
+    () => import("./commands/defrag.ts").then((m) => m.defrag),
+  ],
+  [
+    CLUSTER,
+    "move-leader",
+    "Make another member the leader",
+    () => import("./commands/move-leader.ts").then((m) => m.moveLeader),
+  ],
+  [
+    CLUSTER,
+    "downgrade",
+    "Prepare a cluster for servers of an older version",
+    () => import("./commands/downgrade.ts").then((m) => m.downgrade),
+  ],
+  [
+    PROGRAMS,
+    "lock",
+    "Hold a lock, or run a command under it",
+    () => import("./commands/lock.ts").then((m) => m.lock),
+  ],
+  [
+    PROGRAMS,
+    "elect",
+    "Choose a leader among programs, or show the leader",
+    () => import("./commands/elect.ts").then((m) => m.elect),
+  ],
+  [
+    ACCESS,
+    "auth",
+    "Switch authentication on or off",
+    () => import("./commands/auth.ts").then((m) => m.auth),
+  ],
+  [
+    ACCESS,
+    "user",
+    "Add and change users, their passwords and roles",
+    () => import("./commands/user.ts").then((m) => m.user),
+  ],
+  [
+    ACCESS,
+    "role",
+    "Add and change roles: which keys their users may use",
+    () => import("./commands/role.ts").then((m) => m.role),
+  ],
+  [
+    OTHERS,
+    "make-mirror",
+    "Copy keys to another cluster, and keep the copy current",
+    () => import("./commands/make-mirror.ts").then((m) => m.makeMirror),
+  ],
+  [
+    OTHERS,
+    "check",
+    "Test the speed and the memory use of a cluster",
+    () => import("./commands/check.ts").then((m) => m.check),
+  ],
+  [
+    OTHERS,
+    "completion",
+    "Print a script that completes commands in your shell",
+    (program) => import("./commands/completion.ts").then((m) => m.completion(program)),
+  ],
+  [
+    OTHERS,
+    "version",
+    "Print the version of etcdctl whose commands these are",
+    () => import("./commands/version.ts").then((m) => m.version),
+  ],
+  [
+    OTHERS,
+    "options",
+    "List the flags that every command takes",
+    () => import("./commands/options.ts").then((m) => m.options),
+  ],
+];
+
+/** Commands that etcdctl lacks. */
+const EXTRA_ROWS: readonly Row[] = [
+  [
+    KEYS,
+    "diff",
+    "Show what changed between two revisions",
+    () => import("./commands/diff.ts").then((m) => m.diff),
+  ],
+  [
+    CLUSTER,
+    "top",
+    "Show members, busy prefixes, watchers and slow requests",
+    () => import("./commands/top.ts").then((m) => m.top),
+  ],
+];
+
+/** All commands. The code of each is loaded when it is called. */
+export function commands(program: string): readonly Command<Ctl>[] {
+  const command = ([group, name, short, load]: Row): Command<Ctl> =>
+    lazy(name, short, () => load(program), group);
+  const extra = (row: Row): Command<Ctl> => ({ ...command(row), isExtra: true });
+  return [...ROWS.map(command), ...EXTRA_ROWS.map(extra)];
+}

@@ -1,0 +1,85 @@
+import http, { type ClientRequest } from "node:http";
+import type { Socket } from "node:net";
+import { networkErrorText, quoteText, systemErrorText } from "../../../common/base/index.ts";
+import { dial, parseTcpAddress, proxyFor } from "../../../wire/sockets/index.ts";
+import { readTlsFiles } from "../../../wire/tls/index.ts";
+import { type ClientTls, fetchPage } from "../../../client/core/index.ts";
+import type { Ctl } from "../ctl.ts";
+
+/** The limit that Go's client has. */
+const DIAL_MS = 30_000;
+
+const METRIC = "process_resident_memory_bytes";
+
+/**
+ * The resident memory of a server in bytes, from its metrics. If they cannot be read, prints the
+ * reason and returns 0.
+ */
+export async function residentBytes(ctl: Ctl, endpoint: string): Promise<number> {
+  const url = /^https?:\/\//.test(endpoint) ? endpoint : `http://${endpoint}`;
+  try {
+    const page = await fetchMetrics(ctl, url);
+    const line = page.split("\n").find((text) => text.startsWith(METRIC));
+    const value = line?.slice(METRIC.length).trim() ?? "";
+    if (value === "") ctl.out(`could not find: ${METRIC}\n`);
+    return Number(value);
+  } catch (error) {
+    ctl.out(`${(error as Error).message}\n`);
+    return 0;
+  }
+}
+
+function fetchMetrics(ctl: Ctl, url: string): Promise<string> {
+  const page = url.startsWith("https://")
+    ? fetchPage(url, "/metrics", { tls: tlsOf(ctl), timeoutMs: DIAL_MS })
+    : fetchPlain(url);
+  return page.catch((error: Error) => {
+    throw new Error(`fetch error: Get ${quoteText(`${url}/metrics`)}: ${networkErrorText(error)}`);
+  });
+}
+
+function tlsOf({ flags }: Ctl): ClientTls {
+  try {
+    const texts = readTlsFiles({ certFile: flags.cert, keyFile: flags.key, caFile: flags.cacert });
+    return { ...texts, unverified: flags["insecure-skip-tls-verify"] };
+  } catch (error) {
+    throw new Error(`client certificate error: ${systemErrorText(error as Error)}`, {
+      cause: error,
+    });
+  }
+}
+
+/** Unlike `fetchPage`, this obeys `HTTP_PROXY`, as etcdctl does. */
+function fetchPlain(url: string): Promise<string> {
+  const { promise, resolve, reject } = Promise.withResolvers<string>();
+  const request = requestOf(url);
+  request.on("error", reject);
+  request.on("response", (response) => {
+    const chunks: Buffer[] = [];
+    response.on("data", (chunk: Buffer) => chunks.push(chunk));
+    response.on("end", () => resolve(Buffer.concat(chunks).toString()));
+    response.on("error", reject);
+  });
+  request.end();
+  return promise;
+}
+
+/** Uses the proxy of the environment or, without one, this program's own way to connect. */
+function requestOf(url: string): ClientRequest {
+  const { host, port } = parseTcpAddress(url);
+  const where = { host, port, path: "/metrics" };
+  const proxy = proxyFor({ scheme: "http", host, port }, process.env);
+  if (proxy !== undefined) {
+    return http.request({
+      ...where,
+      agent: new http.Agent({ proxyEnv: { HTTP_PROXY: proxy.url } }),
+    });
+  }
+  const agent = new http.Agent();
+  const createConnection = (_options: object, created: Created): void => {
+    dial({ host, port }, { timeoutMs: DIAL_MS }).then((socket) => created(null, socket), created);
+  };
+  return http.request({ ...where, agent: Object.assign(agent, { createConnection }) });
+}
+
+type Created = (error: Error | null, socket?: Socket) => void;

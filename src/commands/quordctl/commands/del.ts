@@ -1,0 +1,79 @@
+import { quoteText } from "../../../common/base/index.ts";
+import { boolFlag, type FlagValues, type Page } from "../../../common/command-line/index.ts";
+import { sleep } from "../../../common/timers/index.ts";
+import { api, type Init } from "../../../wire/proto/index.ts";
+import type { Ctl } from "../ctl.ts";
+import { badArgs, callOrExit, commandDeadline, define } from "../define.ts";
+import { keyRange } from "../key-range.ts";
+import type { AnswerLines } from "../printers/fields.ts";
+import { keyValueLines, type KeyValueStyle } from "../printers/simple.ts";
+import { messageView } from "../printers/view.ts";
+
+const REGRET_MS = 2_000;
+
+export const delFlags = {
+  prefix: boolFlag("delete all keys that begin with <key>"),
+  "prev-kv": boolFlag("also print the deleted keys and their values"),
+  "from-key": boolFlag("delete <key> and all keys behind it, in byte order"),
+  range: boolFlag("delete up to <range_end> without the pause"),
+} as const;
+
+export const del = define({
+  use: "del [options] <key> [range_end]",
+  long: `
+Prints how many keys were deleted. With <range_end>, the command deletes all
+keys from <key> up to <range_end>, which stays itself. It pauses for two seconds
+before that, so that Ctrl-C can stop it.`,
+  example: `
+quordctl put greeting hello
+quordctl del greeting`,
+  flags: delFlags,
+  run: async ({ args, context: ctl }, flags) => {
+    const request = await deleteRequest(args, flags, ctl);
+    const deadline = await commandDeadline(ctl);
+    const { kv } = await import("../../../client/core/index.ts");
+    const answer = await callOrExit(await ctl.connect(), kv.deleteRange, request, { deadline });
+    ctl.show(
+      messageView(api.DeleteRangeResponse, answer, {
+        simple: (page) => deleteLines(page, answer, { hex: ctl.flags.hex }),
+        fields: (lines) => deleteFields(lines, answer),
+      }),
+    );
+  },
+});
+
+export function deleteLines(
+  page: Page,
+  answer: api.DeleteRangeResponse,
+  style: KeyValueStyle,
+): void {
+  page.line(String(answer.deleted));
+  for (const kv of answer.prevKvs) keyValueLines(page, kv, style);
+}
+
+export function deleteFields(lines: AnswerLines, answer: api.DeleteRangeResponse): void {
+  lines.header(answer.header);
+  lines.add("Deleted", answer.deleted);
+  for (const kv of answer.prevKvs) lines.keyValue("Prev", kv);
+}
+
+/** Before a range is deleted, the user has some time to interrupt, unless `--range` is given. */
+export async function deleteRequest(
+  args: readonly string[],
+  flags: FlagValues<typeof delFlags>,
+  ctl: Pick<Ctl, "err">,
+): Promise<Init<api.DeleteRangeRequest>> {
+  if (args.length === 0 || args.length > 2) {
+    badArgs("del command needs one argument as key and an optional argument as range_end");
+  }
+  const range = keyRange(args, flags);
+  if (args.length > 1 && !flags.range) {
+    ctl.err(
+      `Warning: Keys between ${quoteText(args[0]!)} and ${quoteText(args[1]!)} will be deleted. ` +
+        "Please interrupt the command within next 2 seconds to cancel. You can provide `--range` " +
+        "flag to avoid the delay.\n",
+    );
+    await sleep(REGRET_MS);
+  }
+  return { ...range, prevKv: flags["prev-kv"] };
+}

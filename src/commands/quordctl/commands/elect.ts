@@ -1,0 +1,65 @@
+import { boolFlag, EXIT, Exit } from "../../../common/command-line/index.ts";
+import type { Client } from "../../../client/core/index.ts";
+import type { Mutex, Session } from "../../../client/recipes/index.ts";
+import type { Ctl } from "../ctl.ts";
+import { badArgs, callOrExit, define, orExit } from "../define.ts";
+import { aborted, interrupts } from "../interrupts.ts";
+import { showRange } from "../printers/range.ts";
+import { argBytes } from "../raw-args.ts";
+import { lockOrExit } from "./lock.ts";
+
+const TTL_SECONDS = 60;
+
+export const elect = define({
+  use: "elect <election-name> [proposal]",
+  long: `
+With a proposal, the command waits until it is elected, prints its key and its
+proposal, and leads until Ctrl-C. Only one candidate leads at a time.`,
+  example: `
+quordctl elect workers host-1
+quordctl elect workers --listen`,
+  flags: { listen: boolFlag("print each leader and its proposal, and take no part", false, "l") },
+  run: async ({ args, context: ctl }, { listen }) => {
+    if (args.length !== 1 && args.length !== 2) {
+      badArgs("elect takes one election name argument and an optional proposal argument");
+    }
+    const client = await ctl.connect();
+    const [name = "", proposal] = args;
+    if (proposal === undefined && !listen) badArgs("no proposal argument but -l not set");
+    if (proposal !== undefined && listen) badArgs("proposal given but -l is set");
+    const { Mutex, Session } = await import("../../../client/recipes/index.ts");
+    const session = await orExit(() => Session.open(client, TTL_SECONDS));
+    if (proposal === undefined) await observe(ctl, client, argBytes(name));
+    else
+      await campaign(
+        ctl,
+        session,
+        new Mutex(session, argBytes(name), { value: argBytes(proposal) }),
+      );
+  },
+});
+
+/** Shows each leader until an interrupt. */
+async function observe(ctl: Ctl, client: Client, name: Uint8Array): Promise<void> {
+  const { observeLeader } = await import("../../../client/recipes/index.ts");
+  const signal = interrupts();
+  try {
+    for await (const leader of observeLeader(client, name, signal)) {
+      if (leader.kvs.length > 0) showRange(ctl, leader);
+    }
+  } catch (error) {
+    if (error instanceof Exit) throw error;
+  }
+  if (!signal.aborted) throw new Exit(EXIT.error, "elect: observer lost");
+}
+
+/** Shows the key once this candidate is elected, and leads until an interrupt. */
+async function campaign(ctl: Ctl, session: Session, mutex: Mutex): Promise<void> {
+  const signal = interrupts();
+  await lockOrExit(mutex, signal);
+  const { kv } = await import("../../../client/core/index.ts");
+  showRange(ctl, await callOrExit(session.client, kv.range, { key: mutex.key }));
+  await Promise.race([aborted(signal), session.done]);
+  if (!signal.aborted) throw new Exit(EXIT.error, "elect: session expired");
+  await orExit(() => mutex.unlock());
+}

@@ -1,0 +1,108 @@
+import { concatBytes, textToBytes } from "../../../common/base/index.ts";
+import { api, type Init } from "../../../wire/proto/index.ts";
+import { type Client, FROM_KEY, kv, prefixEnd } from "../../../client/core/index.ts";
+import { WatchClient } from "../../../client/recipes/index.ts";
+
+const PAGE_KEYS = 1000;
+/** Read to learn the revision of the store, for which any key will do. */
+const ANY_KEY = textToBytes("foo");
+
+type Operation = Init<api.RequestOp>;
+
+/** Copies the keys of one cluster to another, and keeps the copy current. */
+export class Mirror {
+  /** The number of copied keys and changes. */
+  total = 0;
+  readonly #from: Client;
+  readonly #to: Client;
+  readonly #prefix: Uint8Array;
+  readonly #rename: (key: Uint8Array) => Uint8Array;
+  readonly #opsMax: number;
+
+  constructor(options: {
+    readonly from: Client;
+    readonly to: Client;
+    /** Selects keys; all keys if empty. */
+    readonly prefix: Uint8Array;
+    /** Returns the name of a key in the other cluster. */
+    readonly rename: (key: Uint8Array) => Uint8Array;
+    /** The most changes in one transaction. */
+    readonly opsMax: number;
+  }) {
+    this.#from = options.from;
+    this.#to = options.to;
+    this.#prefix = options.prefix;
+    this.#rename = options.rename;
+    this.#opsMax = options.opsMax;
+  }
+
+  /** Copies all keys at the present revision, which is returned. Rejects with StatusError. */
+  async copy(): Promise<number> {
+    const key = this.#prefix.length === 0 ? ANY_KEY : this.#prefix;
+    const { header } = await this.#from.call(kv.range, { key });
+    const revision = header!.revision;
+    const range = this.#range();
+    for (let next = range.key; ; ) {
+      const page = await this.#from.call(kv.range, {
+        key: next,
+        rangeEnd: range.rangeEnd,
+        limit: PAGE_KEYS,
+        revision,
+        sortOrder: api.SORT_ORDER.ASCEND,
+      });
+      await Promise.all(page.kvs.map((pair) => this.#copyPair(pair)));
+      if (!page.more) return revision;
+      next = concatBytes([page.kvs.at(-1)!.key, Uint8Array.of(0)]);
+    }
+  }
+
+  async #copyPair({ key, value }: api.KeyValue): Promise<void> {
+    await this.#to.call(kv.put, { key: this.#rename(key), value });
+    this.total++;
+  }
+
+  /** Copies all changes after a revision, until the watch ends. Returns the reason of the end. */
+  async follow(revision: number): Promise<string> {
+    const watcher = new WatchClient(this.#from);
+    try {
+      const watch = watcher.watch({ ...this.#range(), startRevision: revision + 1 });
+      for await (const { events, error } of watch) {
+        for (const operations of this.#transactions(events)) {
+          await this.#to.call(kv.txn, { success: operations });
+        }
+        if (error !== undefined) return error;
+      }
+      return "<nil>";
+    } finally {
+      watcher.close();
+    }
+  }
+
+  #range(): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
+    const key = this.#prefix.length === 0 ? FROM_KEY : this.#prefix;
+    return { key, rangeEnd: this.#prefix.length === 0 ? FROM_KEY : prefixEnd(key) };
+  }
+
+  /** Makes one transaction for each revision, or several if the revision has too many changes. */
+  *#transactions(events: readonly api.Event[]): Generator<Operation[], void> {
+    let operations: Operation[] = [];
+    let revision = 0;
+    for (const { type, kv: pair } of events) {
+      const { key, value, modRevision } = pair!;
+      const isNext = operations.length > 0 && modRevision > revision;
+      if (isNext || operations.length === this.#opsMax) {
+        yield operations;
+        operations = [];
+      }
+      revision = modRevision;
+      const renamed = this.#rename(key);
+      operations.push(
+        type === api.EVENT_TYPE.DELETE
+          ? { requestDeleteRange: { key: renamed } }
+          : { requestPut: { key: renamed, value } },
+      );
+      this.total++;
+    }
+    if (operations.length > 0) yield operations;
+  }
+}

@@ -1,0 +1,235 @@
+import { open, rename, rm, stat } from "node:fs/promises";
+import { errnoText, formatDuration, formatBytes } from "../../../common/base/index.ts";
+import {
+  type Command,
+  EXIT,
+  Exit,
+  lazy,
+  type Progress,
+} from "../../../common/command-line/index.ts";
+import type { api } from "../../../wire/proto/index.ts";
+import type { Client, Deadline, MessageStream } from "../../../client/core/index.ts";
+import type { Ctl } from "../ctl.ts";
+import { badArgs, define, defineSub } from "../define.ts";
+import { type LogEntry, logLine } from "../log-line.ts";
+
+const SHA256_BYTES = 32;
+const SECTOR_BYTES = 512;
+
+const save = defineSub({
+  use: "save <filename>",
+  short: "Save a backup of one server's data to a file",
+  long: `
+Give exactly one server in --endpoints. "quordutl snapshot restore" makes a data
+directory out of the file.`,
+  example: "quordctl snapshot save backup.db",
+  run: async ({ args, context: ctl }) => {
+    if (args.length !== 1) badArgs("snapshot save expects one argument <filename>");
+    const endpoints = await ctl.endpoints();
+    const { Deadline } = await import("../../../client/core/index.ts");
+    // A snapshot has a deadline only if `--command-timeout` is given.
+    const deadline = ctl.given("command-timeout")
+      ? Deadline.in(ctl.flags["command-timeout"])
+      : Deadline.never;
+    if (endpoints.length !== 1) {
+      const list = endpoints.join(" ");
+      refuse(`snapshot must be requested to one selected node, not multiple [${list}]`);
+    }
+    const status = EXIT.interrupted;
+    const client = await ctl.connect(endpoints, { logger: "client", status });
+    const path = args[0]!;
+    const version = await new Download(ctl, client, deadline, endpoints[0]!).saveTo(path);
+    ctl.out(`Snapshot saved at ${path}\n`);
+    if (version !== "") ctl.out(`Server version ${version}\n`);
+  },
+});
+
+function refuse(message: string): never {
+  throw new Exit(EXIT.interrupted, message);
+}
+
+type Snapshot = MessageStream<api.SnapshotRequest, api.SnapshotResponse>;
+
+interface File {
+  readonly path: string;
+  readonly handle: Awaited<ReturnType<typeof open>>;
+}
+
+/**
+ * Downloads a snapshot into a temporary file, which gets its name when it is complete and synced.
+ */
+class Download {
+  readonly #ctl: Ctl;
+  readonly #client: Client;
+  readonly #deadline: Deadline;
+  readonly #endpoint: string;
+  #progress: Progress | undefined;
+
+  constructor(ctl: Ctl, client: Client, deadline: Deadline, endpoint: string) {
+    this.#ctl = ctl;
+    this.#client = client;
+    this.#deadline = deadline;
+    this.#endpoint = endpoint;
+  }
+
+  /** Returns the storage version of the snapshot; "" from servers before 3.6. */
+  async saveTo(path: string): Promise<string> {
+    const partPath = `${path}.part`;
+    const found = await stat(path).catch(() => undefined);
+    // etcdctl, run as root, replaces even /dev/null by its file.
+    if (found !== undefined && !found.isFile() && !found.isDirectory()) {
+      refuse(`could not open ${path} (it is a device or a socket, and would be replaced)`);
+    }
+    const handle = await open(partPath, "w", 0o600).catch((error: NodeJS.ErrnoException) =>
+      refuse(`could not open ${partPath} (open ${partPath}: ${errnoText(error)})`),
+    );
+    this.#log({ caller: SAVE(83), msg: "created temporary db file", fields: { path: partPath } });
+    try {
+      const version = await this.#fetch({ path: partPath, handle }).finally(() => {
+        this.#progress?.clear();
+        return handle.close();
+      });
+      await this.#rename(partPath, path);
+      return version;
+    } catch (error) {
+      await rm(partPath, { force: true }).catch(() => {});
+      throw error;
+    }
+  }
+
+  async #rename(partPath: string, path: string): Promise<void> {
+    await rename(partPath, path).catch((error: NodeJS.ErrnoException) => {
+      const why = error.code === "EISDIR" ? "file exists" : errnoText(error);
+      refuse(`could not rename ${partPath} to ${path} (rename ${partPath} ${path}: ${why})`);
+    });
+    this.#log({ caller: SAVE(121), msg: "saved", fields: { path } });
+  }
+
+  async #fetch(file: File): Promise<string> {
+    const started = performance.now();
+    const stream = await this.#open();
+    this.#log({ logger: "client", caller: CLIENT(236), msg: OPENED });
+    const first = await this.#first(stream);
+    const endpoint = this.#endpoint;
+    this.#log({ caller: SAVE(96), msg: "fetching snapshot", fields: { endpoint } });
+    const bytes = await this.#copy(stream, first, file);
+    // The file ends with a digest of 32 bytes; all before it has whole sectors.
+    if (bytes % SECTOR_BYTES !== SHA256_BYTES) {
+      refuse(`sha256 checksum not found [bytes: ${bytes}]`);
+    }
+    await file.handle.sync().catch((error: NodeJS.ErrnoException) => {
+      refuse(`could not fsync snapshot: ${errnoText(error)}`);
+    });
+    const size = formatBytes(bytes);
+    const took = formatDuration(performance.now() - started);
+    const fields = { endpoint, size, took, "etcd-version": first.version };
+    this.#log({ caller: SAVE(111), msg: "fetched snapshot", fields });
+    return first.version;
+  }
+
+  async #open(): Promise<Snapshot> {
+    const { describeError, maintenance, StatusError } = await import(
+      "../../../client/core/index.ts"
+    );
+    try {
+      const stream = await this.#client.stream(maintenance.snapshot, { deadline: this.#deadline });
+      stream.send({});
+      stream.end();
+      return stream;
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error;
+      const caller = "v3@v3.7.3/retry_interceptor.go:134";
+      const msg = "streamer failed to create ClientStream";
+      this.#log({
+        level: "error",
+        logger: "client",
+        caller,
+        msg,
+        fields: { error: error.withCode },
+      });
+      return refuse(describeError(error, this.#deadline));
+    }
+  }
+
+  async #first(stream: Snapshot): Promise<api.SnapshotResponse> {
+    const { StatusError } = await import("../../../client/core/index.ts");
+    try {
+      const first = await stream.next();
+      return first ?? refuse("EOF");
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error;
+      this.#logBroken(error.withCode);
+      return refuse(error.withCode);
+    }
+  }
+
+  /** Returns the number of bytes. */
+  async #copy(stream: Snapshot, first: api.SnapshotResponse, file: File): Promise<number> {
+    const { describeError, StatusError } = await import("../../../client/core/index.ts");
+    const total = first.remainingBytes + first.blob.length;
+    this.#progress = this.#ctl.progress("snapshot", total);
+    let bytes = 0;
+    try {
+      let piece: api.SnapshotResponse | undefined = first;
+      for (; piece !== undefined; piece = await stream.next()) {
+        await file.handle.writeFile(piece.blob);
+        bytes += piece.blob.length;
+        this.#progress.update(bytes);
+      }
+    } catch (error) {
+      if (error instanceof StatusError) this.#logBroken(error.withCode);
+      const why =
+        error instanceof StatusError
+          ? describeError(error, this.#deadline)
+          : `write ${file.path}: ${errnoText(error as NodeJS.ErrnoException)}`;
+      return refuse(`could not write snapshot: ${why}`);
+    }
+    this.#log({ logger: "client", caller: CLIENT(302), msg: "completed snapshot read; closing" });
+    return bytes;
+  }
+
+  #logBroken(error: string): void {
+    const msg = "failed to receive from snapshot stream; closing";
+    this.#log({ level: "warn", logger: "client", caller: CLIENT(304), msg, fields: { error } });
+  }
+
+  #log(entry: Omit<LogEntry, "level"> & { readonly level?: LogEntry["level"] }): void {
+    this.#progress?.clear();
+    this.#ctl.err(logLine({ level: "info", ...entry }));
+  }
+}
+
+const OPENED = "opened snapshot stream; downloading";
+
+/** The places in etcd's client that write these lines. */
+const SAVE = (line: number) => `snapshot/v3_snapshot.go:${line}`;
+const CLIENT = (line: number) => `v3@v3.7.3/maintenance.go:${line}`;
+
+/** A command that etcdctl had up to 3.5, and that is quordutl's now. */
+function borrowed(name: string, exported: "restore" | "statusOf35", short: string): Command<Ctl> {
+  const command = lazy<Ctl>(name, short, async () => {
+    const { [exported]: lent, globalFlags, Utl } = await import("../../quordutl/index.ts");
+    const { commands: _commands, load: _load, run, ...help } = lent;
+    return {
+      ...help,
+      run: ({ context: ctl, ...call }, flags) => {
+        ctl.err(`Deprecated: Use \`quordutl snapshot ${name}\` instead.\n\n`);
+        const utl = new Utl(
+          { timeout: globalFlags.timeout.fallback, "write-out": ctl.format },
+          ctl.io,
+        );
+        return run!({ ...call, context: utl }, flags);
+      },
+    };
+  });
+  return { ...command, isExtra: true };
+}
+
+export const snapshot = define({
+  use: "snapshot <subcommand>",
+  commands: [
+    borrowed("restore", "restore", "Make a data directory out of a backup"),
+    save,
+    borrowed("status", "statusOf35", "Check a backup, and show what it holds"),
+  ],
+});

@@ -1,0 +1,99 @@
+import { deferred, formatDuration } from "../../../common/base/index.ts";
+import { boolFlag, durationFlag, intFlag } from "../../../common/command-line/index.ts";
+import { api } from "../../../wire/proto/index.ts";
+import type { Ctl } from "../ctl.ts";
+import { badArgs, define } from "../define.ts";
+import { layOut } from "../top/layout.ts";
+import { makeReport, type Report } from "../top/report.ts";
+import { Screen } from "../top/screen.ts";
+import { Survey } from "../top/survey.ts";
+
+const INTERVAL_MS_MIN = 100;
+const DEPTH_MAX = 16;
+/** The height of a report that is printed as text. */
+const PRINTED_LINES = 60;
+
+export const top = define({
+  use: "top [options]",
+  long: `
+Shows the members, the prefixes with the most reads, writes and watchers, and
+the latest slow requests. Members of etcd show only their status. With
+authentication on, the command needs the role root.
+
+At a terminal the view is live: q ends it, + and - change the depth. Otherwise,
+and with --write-out=json, the command prints one report.`,
+  example: `
+quordctl top
+quordctl top --count=2 --depth=3 --write-out=json`,
+  flags: {
+    interval: durationFlag("how long each report measures", 1000),
+    depth: intFlag("segments of a key, between slashes, that make its prefix", 2),
+    count: intFlag("print this many reports, in place of the live view"),
+    cluster: boolFlag("ask all members, not only those of --endpoints", true),
+  },
+  run: async ({ args, context: ctl }, { interval, depth, count, cluster }) => {
+    if (args.length > 0) badArgs("top command takes no arguments");
+    if (interval < INTERVAL_MS_MIN || interval > api.ACTIVITY_LIMITS.durationMs) {
+      const limits = [INTERVAL_MS_MIN, api.ACTIVITY_LIMITS.durationMs].map(formatDuration);
+      badArgs(`--interval must be from ${limits.join(" to ")}`);
+    }
+    if (depth < 1 || depth > DEPTH_MAX) badArgs(`--depth must be from 1 to ${DEPTH_MAX}`);
+    if (count < 0) badArgs("--count must not be negative");
+    ctl.requireFormat("simple", "json");
+    const survey = new Survey(ctl, cluster);
+    await survey.open();
+    const request = { durationMs: Math.round(interval), depth };
+    const hasScreen = ctl.io.stdout.isTTY === true && ctl.variable("TERM") !== "dumb";
+    if (hasScreen && count === 0 && ctl.format === "simple") await showLive(ctl, survey, request);
+    else await print(ctl, survey, request, count || 1);
+  },
+});
+
+async function print(
+  ctl: Ctl,
+  survey: Survey,
+  request: api.ActivityRequest,
+  count: number,
+): Promise<void> {
+  for (let i = 0; i < count; i++) {
+    const report = makeReport(await survey.measure(request), new Date());
+    ctl.show({
+      simple: (page) => {
+        page.line(i === 0 ? "" : "\n", report.time);
+        for (const { text } of layOut(report, PRINTED_LINES)) page.line(text);
+      },
+      json: () => report,
+    });
+    await ctl.io.stdout.flushed?.();
+  }
+}
+
+async function showLive(
+  ctl: Ctl,
+  survey: Survey,
+  { durationMs, depth }: api.ActivityRequest,
+): Promise<void> {
+  let report: Report | undefined;
+  const quit = deferred<void>();
+  const screen = new Screen(ctl.io, {
+    content: (height) => {
+      const time = report ? new Date(report.time).toTimeString().slice(0, 8) : "measuring";
+      const text = `${time}  every ${formatDuration(durationMs)}  depth ${depth} (+ -)  quit (q)`;
+      return [{ text }, ...(report ? layOut(report, height - 1) : [])];
+    },
+    onKey: (key) => {
+      if (key === "+" && depth < DEPTH_MAX) depth++;
+      if (key === "-" && depth > 1) depth--;
+      screen.draw();
+    },
+    onQuit: () => quit.resolve(),
+  });
+  // The loop ends with the process: a user who quits must not wait for a measurement.
+  const refresh = async (): Promise<never> => {
+    for (;;) {
+      report = makeReport(await survey.measure({ durationMs, depth }), new Date());
+      screen.draw();
+    }
+  };
+  await Promise.race([refresh(), quit.promise]).finally(() => screen.close());
+}

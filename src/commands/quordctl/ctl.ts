@@ -1,0 +1,299 @@
+import { formatDuration, systemErrorText } from "../../common/base/index.ts";
+import {
+  EXIT,
+  Exit,
+  FORMATS,
+  type FlagSet,
+  type Format,
+  type Io,
+  type Output,
+  Progress,
+  render,
+} from "../../common/command-line/index.ts";
+import type { Reloaded } from "../../wire/tls/index.ts";
+import type {
+  Client,
+  ClientOptions,
+  ClientTls,
+  ConnectionInfo,
+  FailedAttempt,
+} from "../../client/core/index.ts";
+import { applyEnvironment, variableOf } from "./environment.ts";
+import { type GlobalFlags, globalFlags } from "./global-flags.ts";
+import { logLine } from "./log-line.ts";
+import { LineReader } from "./line-reader.ts";
+import { askPassword } from "./password.ts";
+import { AnswerLines } from "./printers/fields.ts";
+import type { AnswerView } from "./printers/view.ts";
+
+const SEND_BYTES_MAX = 2 * 1024 * 1024;
+const RECEIVE_BYTES_MAX = 2 ** 31 - 1;
+
+export interface ConnectOptions {
+  /** The name of the logger in lines about this connection. */
+  readonly logger?: string;
+  /** The exit status if signing in fails. */
+  readonly status?: number;
+  /** Replaces the access by the global flags. */
+  readonly access?: Access;
+  /** Writes no log lines about failed calls: the command explains them itself. */
+  readonly isQuiet?: boolean;
+}
+
+/** The credentials of the user, and the settings for TLS. */
+export interface Access {
+  readonly user: string;
+  readonly password: string;
+  readonly token?: string;
+  /** The prompt for the password, if the command has to ask for one. */
+  readonly prompt: string;
+  /** Paths of files. */
+  readonly cert: string;
+  readonly key: string;
+  readonly cacert: string;
+  /** Connects without TLS, unless another field asks for TLS. */
+  readonly isPlain: boolean;
+  /** The name that the server's certificate must have. */
+  readonly domain?: string;
+  readonly unverified?: boolean;
+}
+
+/** The context of a command: flags, connections, and input and output. */
+export class Ctl {
+  readonly io: Io;
+  #lines: LineReader | undefined;
+  /** Passwords that the user has typed, by their prompts. */
+  readonly #asked = new Map<string, Promise<string>>();
+  readonly #flagSet: FlagSet;
+  readonly #env: NodeJS.ProcessEnv;
+  readonly #watch: boolean;
+  readonly #clients: Client[] = [];
+  #configured = false;
+
+  constructor(
+    flags: FlagSet,
+    env: NodeJS.ProcessEnv,
+    io: Io,
+    options: { readonly watch: boolean },
+  ) {
+    this.#flagSet = flags;
+    this.#env = env;
+    this.#watch = options.watch;
+    this.io = io;
+  }
+
+  get flags(): GlobalFlags {
+    return this.#flagSet.values as GlobalFlags;
+  }
+
+  given(flag: keyof GlobalFlags): boolean {
+    return this.#flagSet.given.has(flag);
+  }
+
+  variable(name: string): string {
+    return this.#env[name] ?? "";
+  }
+
+  out(text: string | Uint8Array): void {
+    this.io.stdout.write(text);
+  }
+
+  err(text: string): void {
+    this.io.stderr.write(text);
+  }
+
+  /** The output for questions: standard error if a program may read standard output. */
+  get questions(): Output {
+    return this.format === "simple" ? this.io.stdout : this.io.stderr;
+  }
+
+  /** Standard input by lines. A password and the input behind it are read from the same reader. */
+  get lines(): LineReader {
+    return (this.#lines ??= new LineReader(this.io));
+  }
+
+  get format(): Format {
+    return this.flags["write-out"] as Format;
+  }
+
+  /** Throws `Exit` if `--write-out` names another format. */
+  requireFormat(...formats: readonly Format[]): void {
+    this.configure();
+    if (formats.includes(this.format)) return;
+    throw new Exit(EXIT.badFeature, `${this.format} not supported as output format`);
+  }
+
+  show(view: AnswerView): void {
+    this.out(render(view, this.format, (page) => new AnswerLines(page, this.flags.hex)));
+  }
+
+  /** Shows the progress of work. `total` is in bytes, unless `show` turns amounts into text. */
+  progress(what: string, total: number, show?: (amount: number) => string): Progress {
+    return new Progress({ out: this.io.stderr, format: this.format, what, total, show });
+  }
+
+  /** Reads the environment and checks the flags, at the first call only. Throws `Exit`. */
+  configure(): void {
+    if (this.#configured) return;
+    this.#configured = true;
+    const log = (line: string) => this.err(line);
+    applyEnvironment(this.#flagSet, this.#env, { watch: this.#watch, log });
+    if (this.flags.debug) this.#listFlags();
+    for (const flag of ["cert", "key", "cacert"] as const) {
+      if (this.flags[flag] === "" && this.given(flag)) {
+        throw new Exit(EXIT.badArgs, `empty string is passed to --${flag} option`);
+      }
+    }
+  }
+
+  #listFlags(): void {
+    for (const name of Object.keys(globalFlags).toSorted()) {
+      const value = this.#flagSet.values[name];
+      const isDuration = globalFlags[name as keyof GlobalFlags].kind === "duration";
+      const text = isDuration ? formatDuration(value as number) : String(value);
+      this.err(`${variableOf(name)}=${Array.isArray(value) ? `[${text}]` : text}\n`);
+    }
+  }
+
+  /** The endpoints from the flags, or from DNS if `--discovery-srv` is given. */
+  async endpoints(): Promise<readonly string[]> {
+    this.configure();
+    const domain = this.flags["discovery-srv"];
+    if (domain === "") return this.flags.endpoints.map((endpoint) => endpoint.trim());
+    const { discoverEndpoints } = await import("./discovery.ts");
+    const found = await discoverEndpoints(domain, this.flags["discovery-srv-name"]);
+    if (found.length === 0) return this.flags.endpoints.map((endpoint) => endpoint.trim());
+    if (this.flags["insecure-discovery"]) return found;
+    return found.filter((endpoint) => {
+      if (!endpoint.startsWith("http://")) return true;
+      this.err(`ignoring discovered insecure endpoint "${endpoint}"\n`);
+      return false;
+    });
+  }
+
+  /** A client for these endpoints or, without any, for those of the flags. Throws `Exit`. */
+  async connect(endpoints?: readonly string[], options: ConnectOptions = {}): Promise<Client> {
+    const { Client, Deadline, describeError, dial } = await import("../../client/core/index.ts");
+    const targets = endpoints ?? (await this.endpoints());
+    this.configure();
+    const access = options.access ?? this.#access();
+    const credentials = await this.#credentials(access);
+    if (!FORMATS.includes(this.format)) {
+      throw new Exit(EXIT.badFeature, "unsupported output format");
+    }
+    const tls = await tlsOf(access);
+    const status = options.status ?? EXIT.badConnection;
+    if (targets.length === 0) {
+      throw new Exit(status, "etcdclient: no available endpoints");
+    }
+    const report = failureReport(targets[0]!, options.logger ?? "etcd-client");
+    const client = new Client({
+      endpoints: targets,
+      dial: (endpoint, limits) => dial(endpoint, { ...limits, tls: tls?.current() }),
+      ...credentials,
+      ...this.#limits(status),
+      tls: undefined,
+      onFailedAttempt: options.isQuiet ? undefined : (attempt) => this.err(report(attempt)),
+    });
+    const deadline = Deadline.within(client.dialTimeoutMs);
+    try {
+      await client.authenticate(deadline);
+    } catch (error) {
+      client.close();
+      throw new Exit(status, describeError(error, deadline));
+    }
+    this.#clients.push(client);
+    return client;
+  }
+
+  #limits(status: number): Omit<ClientOptions, "endpoints" | "dial" | "tls"> {
+    const { "max-request-bytes": send, "max-recv-bytes": receive, ...flags } = this.flags;
+    if (receive > 0 && send > receive) {
+      const limits = `recv limit (${receive} bytes) must be greater than send limit (${send} bytes)`;
+      throw new Exit(status, `gRPC message ${limits}`);
+    }
+    return {
+      dialTimeoutMs: flags["dial-timeout"],
+      keepAliveMs: flags["keepalive-time"],
+      keepAliveTimeoutMs: flags["keepalive-timeout"],
+      sendBytesMax: send || SEND_BYTES_MAX,
+      receiveBytesMax: receive || RECEIVE_BYTES_MAX,
+    };
+  }
+
+  #access(): Access {
+    const { user, password, cert, key, cacert, "auth-jwt-token": token } = this.flags;
+    return {
+      user,
+      password,
+      token,
+      cert,
+      key,
+      cacert,
+      prompt: "Password: ",
+      isPlain: this.flags["insecure-transport"],
+      domain: this.flags["insecure-discovery"] ? "" : this.flags["discovery-srv"],
+      unverified: this.flags["insecure-skip-tls-verify"],
+    };
+  }
+
+  async #credentials({ user, password, token = "", prompt }: Access): Promise<Credentials> {
+    if (token !== "") return { token };
+    if (user === "") return {};
+    if (password !== "") return { username: user, password };
+    const colon = user.indexOf(":");
+    if (colon < 0) return { username: user, password: await this.#askPassword(prompt) };
+    return { username: user.slice(0, colon), password: user.slice(colon + 1) };
+  }
+
+  /** Asks once for each prompt, also if the command opens many connections. */
+  #askPassword(prompt: string): Promise<string> {
+    const asked = this.#asked.get(prompt) ?? askPassword(this, prompt);
+    this.#asked.set(prompt, asked);
+    return asked;
+  }
+
+  close(): void {
+    for (const client of this.#clients) client.close();
+  }
+}
+
+interface Credentials {
+  readonly username?: string;
+  readonly password?: string;
+  readonly token?: string;
+}
+
+/** Each connection uses the newest files, since a watch or a lock may outlive a certificate. */
+async function tlsOf(access: Access): Promise<Reloaded<ClientTls> | undefined> {
+  const { cert, key, cacert, isPlain, domain = "", unverified = false } = access;
+  if (cert + key + cacert + domain === "" && isPlain && !unverified) return undefined;
+  const { followTlsFiles } = await import("../../wire/tls/index.ts");
+  try {
+    const files = { certFile: cert, keyFile: key, caFile: cacert };
+    const serverName = domain === "" ? undefined : domain;
+    return followTlsFiles(files, (texts) => ({ ...texts, serverName, unverified }));
+  } catch (error) {
+    throw new Exit(EXIT.badArgs, systemErrorText(error as Error));
+  }
+}
+
+/** Makes the log line for a failed attempt of a call, which may be repeated and succeed. */
+function failureReport(endpoint: string, logger: string): (attempt: FailedAttempt) => string {
+  const channel = `0x${Math.floor(Math.random() * 2 ** 44).toString(16)}`;
+  const target = `etcd-endpoints://${channel}/${endpoint.replace(/^[a-z]+:\/\//, "")}`;
+  return ({ path: method, attempt, error, peer }) =>
+    logLine({
+      level: "warn",
+      logger,
+      caller: "v3@v3.7.3/retry_interceptor.go:68",
+      msg: "retrying of unary invoker failed",
+      fields: { target, peer: peerText(peer), method, attempt, error: error.withCode },
+    });
+}
+
+function peerText(peer: ConnectionInfo | undefined): string {
+  if (peer === undefined) return "Peer{Addr: <nil>, LocalAddr: <nil>, AuthInfo: <nil>}";
+  const security = peer.secure ? "tls" : "insecure";
+  return `Peer{Addr: '${peer.remote}', LocalAddr: '${peer.local}', AuthInfo: '${security}'}`;
+}

@@ -1,0 +1,13 @@
+import { EXIT, Exit, lookUpClientRecords } from "../../common/command-line/index.ts";
+
+/**
+ * The endpoints in the SRV records of a domain, those with TLS first. Throws `Exit` if there are no
+ * records at all.
+ */
+export async function discoverEndpoints(domain: string, name: string): Promise<string[]> {
+  try {
+    return (await lookUpClientRecords(domain, name)).map(({ url }) => url);
+  } catch (error) {
+    throw new Exit(EXIT.error, (error as Error).message);
+  }
+}

@@ -1,0 +1,32 @@
+import type { Io } from "../../common/command-line/index.ts";
+import { bytesAsText } from "./raw-args.ts";
+
+/** Standard input line by line, without the newlines. Lines hold any bytes, as in `rawArgs`. */
+export class LineReader {
+  readonly #chunks: AsyncIterator<string | Buffer>;
+  /** Input that was read and not returned. Only the last part can have a newline. */
+  #parts: Buffer[] = [];
+
+  constructor(io: Io) {
+    this.#chunks = io.stdin[Symbol.asyncIterator]();
+  }
+
+  /** Undefined at the end of the input, also if a last line has no newline. */
+  async next(): Promise<string | undefined> {
+    while (!this.#parts.at(-1)?.includes(0x0a)) {
+      const chunk = await this.#chunks.next();
+      if (chunk.done === true) return undefined;
+      this.#parts.push(Buffer.from(chunk.value));
+    }
+    const last = this.#parts.pop()!;
+    const end = last.indexOf(0x0a);
+    const line = Buffer.concat([...this.#parts, last.subarray(0, end)]);
+    this.#parts = [last.subarray(end + 1)];
+    return bytesAsText(line);
+  }
+
+  /** The next line, which at the end of the input may lack its newline. */
+  async lastOrNext(): Promise<string> {
+    return (await this.next()) ?? bytesAsText(Buffer.concat(this.#parts.splice(0)));
+  }
+}

@@ -1,0 +1,43 @@
+import type { Io } from "../../common/command-line/index.ts";
+import type { Ctl } from "./ctl.ts";
+import { argBytes, bytesAsText } from "./raw-args.ts";
+
+/** Asks for a password, without showing it at a terminal. Blanks around it are dropped. */
+export async function askPassword(ctl: Ctl, prompt: string): Promise<string> {
+  const { io, lines, questions } = ctl;
+  questions.write(prompt);
+  const terminal = io.stdin as Partial<NodeJS.ReadStream>;
+  try {
+    const typed = terminal.isTTY === true ? await readHidden(io) : await lines.lastOrNext();
+    return typed.trim();
+  } finally {
+    questions.write("\n");
+  }
+}
+
+/** In raw mode the terminal shows nothing, and this function handles backspace and Ctrl-C. */
+function readHidden({ stdin }: Io): Promise<string> {
+  const terminal = stdin as NodeJS.ReadStream;
+  const { promise, resolve } = Promise.withResolvers<string>();
+  const typed: string[] = [];
+  const read = (chunk: Buffer) => {
+    // The last chunk may have ended within a character, so all is decoded again.
+    const text = bytesAsText(Buffer.concat([argBytes(typed.splice(0).join("")), chunk]));
+    for (const character of text) {
+      if ("\r\n\u0004".includes(character)) return resolve(typed.join(""));
+      if (character === "\u0003") {
+        terminal.setRawMode(false);
+        process.kill(process.pid, "SIGINT");
+      } else if (character === "\u007f") typed.pop();
+      else typed.push(character);
+    }
+  };
+  terminal.setRawMode(true);
+  terminal.on("data", read);
+  terminal.resume();
+  return promise.finally(() => {
+    terminal.off("data", read);
+    terminal.setRawMode(false);
+    terminal.pause();
+  });
+}

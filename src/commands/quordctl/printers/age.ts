@@ -1,0 +1,18 @@
+import type { api } from "../../../wire/proto/index.ts";
+import { readableTime } from "./readable.ts";
+
+/** Bounds that differ by less than this share of the age are shown as one approximate age. */
+const CLOSE_SHARE = 0.1;
+
+/** The age of a revision, no more exactly than the member's spans give it. */
+export function ageText(revision: number, spans: readonly api.RevisionSpan[]): string {
+  const span = spans.find(({ lastRevision }) => lastRevision >= revision);
+  if (span === undefined) return "age unknown";
+  const { minAgeMs, maxAgeMs } = span;
+  const [least, most] = [minAgeMs, maxAgeMs].map(readableTime);
+  if (maxAgeMs === 0) return minAgeMs < 1000 ? "age unknown" : `older than ${least}`;
+  const doubtMs = maxAgeMs - minAgeMs;
+  if (doubtMs < 1000 || least === most) return `${least} old`;
+  if (doubtMs > minAgeMs * CLOSE_SHARE) return `${least} to ${most} old`;
+  return `about ${readableTime(minAgeMs + doubtMs / 2)} old`;
+}

@@ -1,0 +1,78 @@
+import { structuredPatch } from "diff";
+import { equalBytes } from "../../../common/base/index.ts";
+import { api } from "../../../wire/proto/index.ts";
+import { leaseHex } from "./fields.ts";
+import { messageJson } from "./json.ts";
+import { readableKey, valueLines } from "./readable.ts";
+import type { AnswerView } from "./view.ts";
+
+/** Unchanged lines around each changed one. */
+const CONTEXT_LINES = 3;
+/** Values that differ in more lines are shown whole: the search takes quadratic time. */
+const EDITS_MAX = 1000;
+
+/** A key at two revisions. It exists at one of them at least. */
+export interface KeyChange {
+  readonly before: api.KeyValue | undefined;
+  readonly after: api.KeyValue | undefined;
+}
+
+export interface ChangeStyle {
+  readonly hex: boolean;
+  readonly keysOnly: boolean;
+}
+
+export function kindOf({ before, after }: KeyChange): "added" | "changed" | "deleted" {
+  if (before === undefined) return "added";
+  return after === undefined ? "deleted" : "changed";
+}
+
+/** A change as lines for people, or as one JSON object with pairs in the form of `get`. */
+export function changeView(change: KeyChange, { hex, keysOnly }: ChangeStyle): AnswerView {
+  const { before, after } = change;
+  return {
+    simple: (page) => {
+      const title = `${kindOf(change).padEnd(7)} ${readableKey((after ?? before)!.key)}`;
+      if (keysOnly) return void page.line(title);
+      page.line(title, after === undefined ? "" : `  (revision ${after.modRevision})`);
+      for (const line of [...leaseLines(change), ...valueDiff(change, hex)]) page.line(`  ${line}`);
+    },
+    json: () => ({
+      change: kindOf(change),
+      before: before && messageJson(api.KeyValue, before),
+      after: after && messageJson(api.KeyValue, after),
+    }),
+  };
+}
+
+function leaseLines({ before, after }: KeyChange): string[] {
+  if (before === undefined || after === undefined || before.lease === after.lease) return [];
+  const [from, to] = [before, after].map(({ lease }) => (lease === 0n ? "none" : leaseHex(lease)));
+  return [`(lease ${from} -> ${to})`];
+}
+
+function valueDiff({ before, after }: KeyChange, hex: boolean): string[] {
+  if (before === undefined || after === undefined) {
+    const lines = valueLines((after ?? before)!.value, { hex, whole: hex });
+    return marked(after === undefined ? "-" : "+", lines);
+  }
+  if (equalBytes(before.value, after.value)) return ["(same value)"];
+  const style = { hex, whole: true };
+  const lines = lineDiff(valueLines(before.value, style), valueLines(after.value, style));
+  return lines.length > 0 ? lines : ["(only white space or escapes differ: see --hex)"];
+}
+
+function lineDiff(olds: readonly string[], news: readonly string[]): string[] {
+  const text = (lines: readonly string[]): string => lines.map((line) => `${line}\n`).join("");
+  const options = { context: CONTEXT_LINES, maxEditLength: EDITS_MAX };
+  const patch = structuredPatch("", "", text(olds), text(news), "", "", options);
+  if (patch === undefined) return [...marked("-", olds), ...marked("+", news)];
+  return patch.hunks.flatMap(({ newStart, lines }) => {
+    const spaced = lines.map((line) => `${line[0]} ${line.slice(1)}`);
+    return newStart > 1 ? [`@ line ${newStart}`].concat(spaced) : spaced;
+  });
+}
+
+function marked(sign: string, lines: readonly string[]): string[] {
+  return lines.map((line) => `${sign} ${line}`);
+}

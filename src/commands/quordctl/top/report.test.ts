@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  api,
+  decodeMessage,
+  encodeMessage,
+  type Init,
+  type Schema,
+} from "../../../wire/proto/index.ts";
+import { layOut } from "./layout.ts";
+import { makeReport } from "./report.ts";
+import type { Reading } from "./survey.ts";
+
+const filled = <T>(schema: Schema<T>, message: NoInfer<Init<T>>): T =>
+  decodeMessage(schema, encodeMessage(schema, message));
+
+function reading(id: bigint, activity?: Init<api.ActivityResponse>): Reading {
+  const header = { revision: 5 };
+  return {
+    id,
+    name: `m${id}`,
+    endpoint: "",
+    status: filled(api.StatusResponse, { header, leader: 1n }),
+    activity: activity && filled(api.ActivityResponse, { header, durationMs: 2000, ...activity }),
+  };
+}
+
+const screen = (...readings: Reading[]): string[] =>
+  layOut(makeReport(readings, new Date(0)), 20).map(({ text }) => text);
+
+test("reads and watchers of members add up, and a write counts once", () => {
+  const prefix = Buffer.from("a/");
+  const activity = {
+    traffic: [{ prefix, reads: 10, writes: 6 }],
+    watchers: [{ prefix, watchers: 2, behind: 1 }],
+  };
+  const { prefixes, watchers } = makeReport(
+    [reading(1n, activity), reading(2n, activity)],
+    new Date(0),
+  );
+  assert.deepEqual(
+    prefixes?.map((row) => [row.reads_per_second, row.writes_per_second]),
+    [[10, 3]],
+  );
+  assert.deepEqual(watchers, [{ prefix: "a/", watchers: 4, behind: 2 }]);
+});
+
+test("a long list leaves room on the screen for the others", () => {
+  const traffic = Array.from({ length: 50 }, (_, i) => ({
+    prefix: Buffer.from(`${i}/`),
+    reads: i,
+  }));
+  const lines = screen(
+    reading(1n, { traffic, slowRequests: [{ method: "/kv/Put", request: "\x1b" }] }),
+  );
+  assert.equal(lines.length, 20);
+  assert.match(lines[4]!, / 49\/$/);
+  assert.match(lines[19]!, /Put \\x1b$/);
+});
+
+test("a member that is down and a member of etcd each get a note, and no zeros", () => {
+  assert.deepEqual(
+    screen(reading(1n), { id: 2n, name: "m2", endpoint: "", error: "down" }).slice(1),
+    [
+      "m1      leader          5      0 B       0        -         -         -",
+      "m2      unknown         -        -       -        -         -         -",
+      "m2: down",
+      "m1: no prefixes, watchers or slow requests; only quord reports them",
+    ],
+  );
+});

@@ -1,0 +1,158 @@
+import { join } from "node:path";
+import { formatBytes } from "../../../common/base/index.ts";
+import {
+  boolFlag,
+  EXIT,
+  Exit,
+  offering,
+  stringFlag,
+  uintFlag,
+  type View,
+} from "../../../common/command-line/index.ts";
+import { foundCluster } from "../../../server/restore/index.ts";
+import { checkExists } from "../database.ts";
+import { define, defineSub } from "../define.ts";
+import { checkTargets, restore as restoreSnapshot } from "../restore.ts";
+import { type SnapshotStatus, snapshotStatus } from "../status.ts";
+import type { Utl } from "../utl.ts";
+
+/** The default of a flag that scripts use. quord maps no files into memory. */
+const MEMORY_MAP_BYTES = 10 * 1024 ** 3;
+
+export const restore = defineSub({
+  use: "restore <filename> --data-dir {output dir} [options]",
+  short: "Make a data directory out of a backup",
+  long: `
+A server that starts with this directory begins a new cluster with the keys of
+the backup. For a cluster of several members, run the command for each of them:
+always with the same file and the same --initial-cluster, and with the --name
+and the --initial-advertise-peer-urls of that member.`,
+  example: `
+quordctl snapshot save backup.db
+quordutl snapshot restore backup.db --data-dir=restored.etcd`,
+  flags: {
+    "data-dir": offering("directories", stringFlag("the directory to make; without it, NAME.etcd")),
+    "wal-dir": offering("directories", stringFlag("another place for the log")),
+    "initial-cluster": stringFlag(
+      "all members: name=peerURL, with commas between",
+      "default=http://localhost:2380",
+    ),
+    "initial-cluster-token": stringFlag(
+      "any text that tells this cluster from others",
+      "etcd-cluster",
+    ),
+    "initial-advertise-peer-urls": stringFlag(
+      "where the other members reach this one",
+      "http://localhost:2380",
+    ),
+    name: stringFlag("the name of this member in --initial-cluster", "default"),
+    "skip-hash-check": boolFlag(
+      "take a file without a checksum, such as one from a data directory",
+    ),
+    "initial-memory-map-size": uintFlag("has no effect", MEMORY_MAP_BYTES),
+    "bump-revision": uintFlag(
+      "raise the revision by this much, so that clients never see it go back",
+    ),
+    "mark-compacted": boolFlag(
+      "let watches of older revisions end; needed with --bump-revision, and only then",
+    ),
+  },
+  run: async ({ args, context: utl }, flags) => {
+    if (args.length !== 1) badArgs("snapshot restore requires exactly one argument");
+    const revisionBump = flags["bump-revision"];
+    if (revisionBump > 0 !== flags["mark-compacted"]) {
+      badArgs("--mark-compacted required if --revision-bump > 0");
+    }
+    const dataDir = flags["data-dir"] === "" ? `${flags.name}.etcd` : flags["data-dir"];
+    const walDir = flags["wal-dir"] === "" ? join(dataDir, "member", "wal") : flags["wal-dir"];
+    const skipHashCheck = flags["skip-hash-check"];
+    const options = { snapshotPath: args[0]!, dataDir, walDir, skipHashCheck, revisionBump };
+    const founding = await foundCluster(utl, {
+      name: flags.name,
+      initialCluster: flags["initial-cluster"],
+      token: flags["initial-cluster-token"],
+      advertisedPeerUrls: flags["initial-advertise-peer-urls"].split(","),
+    });
+    await checkTargets(options);
+    const where = {
+      path: args[0],
+      "wal-dir": walDir,
+      "data-dir": dataDir,
+      "snap-dir": join(dataDir, "member", "snap"),
+      "initial-memory-map-size": flags["initial-memory-map-size"],
+    };
+    utl.log("snapshot/v3_snapshot.go:306", "restoring snapshot", where);
+    await restoreSnapshot(utl, options, founding);
+    utl.log("snapshot/v3_snapshot.go:334", "restored snapshot", where);
+  },
+});
+
+function badArgs(message: string): never {
+  throw new Exit(EXIT.badArgs, message);
+}
+
+const status = defineSub({
+  use: "status <filename>",
+  short: "Check a backup, and show what it holds",
+  long: `
+Prints a checksum, the revision, the number of keys, the size and the version. A
+table names the columns.`,
+  example: `
+quordctl snapshot save backup.db
+quordutl snapshot status backup.db --write-out=table`,
+  run: async ({ args, context: utl }) => {
+    const { hash, revision, totalKey, totalSize, version } = await readStatus(utl, args);
+    utl.show(statusView({ hash, revision, totalKey, totalSize, version }));
+  },
+});
+
+/** `status` with the output of etcdctl 3.5, which scripts read by its columns. */
+export const statusOf35 = defineSub({
+  use: status.use,
+  short: status.short,
+  long: `
+Prints a checksum, the revision, the number of records of all kinds and the
+size, as etcdctl 3.5 does. "quordutl snapshot status" counts the keys.`,
+  example: `
+quordctl snapshot save backup.db
+quordctl snapshot status backup.db --write-out=table`,
+  run: async ({ args, context: utl }) => {
+    const { hash, revision, records, totalSize } = await readStatus(utl, args);
+    utl.show(statusView({ hash, revision, totalKey: records, totalSize }));
+  },
+});
+
+async function readStatus(utl: Utl, args: readonly string[]): Promise<SnapshotStatus> {
+  if (args.length !== 1) badArgs("snapshot status requires exactly one argument");
+  await checkExists(args[0]!);
+  utl.checkFormat();
+  return snapshotStatus(utl, args[0]!);
+}
+
+function statusView(
+  shown: Omit<SnapshotStatus, "records" | "version"> & { readonly version?: string },
+): View {
+  const { hash, revision, totalKey, totalSize, version } = shown;
+  const row = [hash.toString(16), String(revision), String(totalKey), formatBytes(totalSize)];
+  if (version !== undefined) row.push(version);
+  return {
+    simple: (page) => page.line(row.join(", ")),
+    fields: (lines) => {
+      lines.add("Hash", hash);
+      lines.add("Revision", revision);
+      lines.add("Keys", totalKey);
+      lines.add("Size", totalSize);
+      if (version !== undefined) lines.add("Version", version);
+    },
+    json: () => shown,
+    table: () => ({
+      header: ["hash", "revision", "total keys", "total size", "version"].slice(0, row.length),
+      rows: [row],
+    }),
+  };
+}
+
+export const snapshot = define({
+  use: "snapshot <subcommand>",
+  commands: [restore, status],
+});

@@ -1,0 +1,62 @@
+import {
+  calledName,
+  type FlagValues,
+  helpCommand,
+  type Io,
+  lazy,
+  type Program,
+  runIfMain,
+  runProgram,
+} from "../../common/command-line/index.ts";
+import { globalFlags, Utl } from "./utl.ts";
+
+/**
+ * `quordutl`: works on a member's files while the member is not running, as etcdutl does. Returns
+ * the exit status; the output may still be on its way.
+ */
+export function main(argv: readonly string[], env: NodeJS.ProcessEnv, io: Io): Promise<number> {
+  const name = calledName(env, "quordutl");
+  const program: Program<Utl> = {
+    root: {
+      use: name,
+      short: "Work on backups, and on the files of a member that is stopped",
+      example: `
+quordctl snapshot save backup.db
+quordutl snapshot status backup.db`,
+      flags: {},
+      persistentFlags: globalFlags,
+      commands: [
+        lazy("snapshot", "Check a backup, or make a data directory out of it", () =>
+          import("./commands/snapshot.ts").then((m) => m.snapshot),
+        ),
+        lazy("hashkv", "Print a hash of the keys in a backup or a database file", () =>
+          import("./commands/hashkv.ts").then((m) => m.hashKv),
+        ),
+        lazy("defrag", "Return free space in a database file to the disk", () =>
+          import("./commands/defrag.ts").then((m) => m.defrag),
+        ),
+        lazy("migrate", "Change the storage version of a data directory", () =>
+          import("./commands/migrate.ts").then((m) => m.migrate),
+        ),
+        lazy("completion", "Print a script that completes commands in your shell", () =>
+          import("./commands/completion.ts").then((m) => m.completion(name)),
+        ),
+        lazy("version", "Print the version of etcdutl whose commands these are", () =>
+          import("./commands/version.ts").then((m) => m.version),
+        ),
+        helpCommand(() => program),
+      ],
+    },
+    groups: [],
+    ownName: "quordutl",
+    rootFlagsShown: true,
+    helpFooter: "",
+    repeatsUsageErrors: true,
+    context: (flags) => new Utl(flags.values as FlagValues<typeof globalFlags>, io),
+    out: (text) => io.stdout.write(text),
+    err: (text) => io.stderr.write(text),
+  };
+  return runProgram(program, argv);
+}
+
+void runIfMain(import.meta.filename, main, process.argv.slice(2));

@@ -1,0 +1,145 @@
+import { createHash } from "node:crypto";
+import { createReadStream } from "node:fs";
+import { open, readdir, rm, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { errnoText } from "../../common/base/index.ts";
+import { EXIT, Exit } from "../../common/command-line/index.ts";
+import { makeDirectories } from "../../common/files/index.ts";
+import { nodeFileIo } from "../../storage/disk/index.ts";
+import { type Founding, rewriteDatabase, writeLog } from "../../server/restore/index.ts";
+import { changeDatabase, exitOnFileError, syncPath } from "./database.ts";
+import type { Utl } from "./utl.ts";
+
+const SHA256_BYTES = 32;
+const SECTOR_BYTES = 512;
+const COPY_BYTES = 1024 * 1024;
+
+export interface RestoreOptions {
+  readonly snapshotPath: string;
+  readonly dataDir: string;
+  readonly walDir: string;
+  readonly skipHashCheck: boolean;
+  /**
+   * The amount to add to the latest revision, below which all is marked as compacted; 0 changes
+   * nothing.
+   */
+  readonly revisionBump: number;
+}
+
+/** Throws `Exit` if the directories to make are there already. */
+export async function checkTargets({ dataDir, walDir }: RestoreOptions): Promise<void> {
+  if (await exists(dataDir)) {
+    const files = await readdir(dataDir).catch(() => undefined);
+    if (files?.length !== 0) refuse(`data-dir "${dataDir}" not empty or could not be read`);
+  }
+  if (await exists(walDir)) refuse(`wal-dir "${walDir}" exists`);
+}
+
+/**
+ * Returns false also for a path that cannot be reached: making the directory then fails with the
+ * reason.
+ */
+async function exists(path: string): Promise<boolean> {
+  return stat(path).then(
+    () => true,
+    () => false,
+  );
+}
+
+function refuse(message: string): never {
+  throw new Exit(EXIT.error, message);
+}
+
+/**
+ * Makes a data directory for a new cluster out of a snapshot. After a failure nothing is left,
+ * because a server must not start with half of a directory. Throws `Exit`.
+ */
+export async function restore(
+  utl: Utl,
+  options: RestoreOptions,
+  founding: Founding,
+): Promise<void> {
+  const { bytes, hasDigest } = await measure(options);
+  const memberDir = join(options.dataDir, "member");
+  const snapDir = join(memberDir, "snap");
+  try {
+    makeDirectories(snapDir, 0o700);
+    const digest = await copyAndHash(utl, options.snapshotPath, join(snapDir, "db"), bytes);
+    if (hasDigest && !options.skipHashCheck) await compareDigest(options, bytes, digest);
+    await changeDatabase(utl, join(snapDir, "db"), (opened) =>
+      rewriteDatabase(utl, opened, founding, options.revisionBump),
+    );
+    makeDirectories(dirname(options.walDir), 0o700);
+    await writeLog({ directory: options.walDir, io: nodeFileIo }, snapDir, founding);
+  } catch (error) {
+    for (const path of [memberDir, options.walDir]) {
+      // If removing fails, too, the first error is the one to report.
+      await rm(path, { recursive: true, force: true }).catch(() => {});
+    }
+    exitOnFileError(error);
+  }
+  for (const path of [snapDir, memberDir, options.dataDir]) await syncPath(path);
+}
+
+interface Content {
+  /** Without the digest at the end. */
+  readonly bytes: number;
+  /** A file from a data directory has no digest. */
+  readonly hasDigest: boolean;
+}
+
+async function measure({ snapshotPath: path, skipHashCheck }: RestoreOptions): Promise<Content> {
+  const found = await stat(path).catch((error: NodeJS.ErrnoException) =>
+    refuse(`open ${path}: ${errnoText(error)}`),
+  );
+  if (found.isDirectory()) refuse(`read ${path}: is a directory`);
+  const { size } = found;
+  if (size < SHA256_BYTES) refuse(`seek ${path}: invalid argument`);
+  const hasDigest = size % SECTOR_BYTES === SHA256_BYTES;
+  if (!hasDigest && !skipHashCheck) refuse("snapshot missing hash but --skip-hash-check=false");
+  return { bytes: hasDigest ? size - SHA256_BYTES : size, hasDigest };
+}
+
+async function compareDigest(
+  { snapshotPath: path }: RestoreOptions,
+  bytes: number,
+  digest: Buffer,
+): Promise<void> {
+  const expected = await readTail(path, bytes);
+  if (expected.equals(digest)) return;
+  refuse(`expected sha256 [${[...expected].join(" ")}], got [${[...digest].join(" ")}]`);
+}
+
+async function copyAndHash(utl: Utl, path: string, target: string, bytes: number): Promise<Buffer> {
+  const progress = utl.progress("restoring", bytes);
+  const hash = createHash("sha256");
+  const file = await open(target, "wx", 0o600);
+  try {
+    const range = { end: bytes - 1, highWaterMark: COPY_BYTES };
+    const source: AsyncIterable<Buffer> | [] = bytes === 0 ? [] : createReadStream(path, range);
+    let done = 0;
+    for await (const chunk of source) {
+      hash.update(chunk);
+      await file.writeFile(chunk).catch((error: Error) => {
+        throw Object.assign(error, { path: target });
+      });
+      done += chunk.length;
+      progress.update(done);
+    }
+    await file.sync();
+  } finally {
+    progress.clear();
+    await file.close();
+  }
+  return hash.digest();
+}
+
+async function readTail(path: string, from: number): Promise<Buffer> {
+  const file = await open(path, "r");
+  try {
+    const { buffer } = await file.read(Buffer.alloc(SHA256_BYTES), 0, SHA256_BYTES, from);
+    return buffer;
+  } finally {
+    await file.close();
+  }
+}

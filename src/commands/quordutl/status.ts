@@ -1,0 +1,126 @@
+import {
+  bytesToText,
+  crc32c,
+  quoteBytes,
+  type Slices,
+  textToBytes,
+} from "../../common/base/index.ts";
+import { EXIT, Exit, type Progress } from "../../common/command-line/index.ts";
+import { ProtoError } from "../../wire/proto/index.ts";
+import { runSlices, withPages } from "../../storage/disk/index.ts";
+import { isTombstone, KeyValueReader, readMain } from "../../storage/mvcc/index.ts";
+import { type OpenDatabase, readDatabase } from "./database.ts";
+import { KeyCount } from "./key-count.ts";
+import type { Utl } from "./utl.ts";
+
+/** The contents of a snapshot, in numbers. */
+export interface SnapshotStatus {
+  /** CRC-32C over the names of all buckets and all their keys and values. */
+  readonly hash: number;
+  readonly revision: number;
+  /** The number of keys that are not deleted. */
+  readonly totalKey: number;
+  /** The number of records in all buckets, which etcd 3.5 reports as the number of keys. */
+  readonly records: number;
+  /** The size in bytes, with free pages. */
+  readonly totalSize: number;
+  /** The storage version; "" before 3.6. */
+  readonly version: string;
+}
+
+/** Checks all pages of a snapshot, and describes it. Throws `Exit`. */
+export function snapshotStatus(utl: Utl, path: string): Promise<SnapshotStatus> {
+  return readDatabase(path, async (opened) => {
+    // The file is read twice.
+    const progress = utl.progress("reading", 2 * opened.file.sizeBytes);
+    try {
+      await checkIntegrity(opened, progress);
+      return await withPages(opened.file, () => describe(opened, progress));
+    } finally {
+      progress.clear();
+    }
+  });
+}
+
+async function checkIntegrity(opened: OpenDatabase, progress: Progress): Promise<void> {
+  const check = opened.db.check();
+  const showProgress = () => progress.update(opened.bytesRead());
+  await runSlices(opened.file, withEachSlice(check.run(), showProgress));
+  const { problems } = check;
+  if (problems.length === 0) return;
+  const head = `snapshot file integrity check failed. ${problems.length} errors found.`;
+  throw new Exit(EXIT.error, [head, ...problems].join("\n"));
+}
+
+function* withEachSlice<T>(slices: Slices<T>, call: () => void): Slices<T> {
+  for (;;) {
+    const { done, value } = slices.next();
+    if (done === true) return value;
+    call();
+    yield value;
+  }
+}
+
+function describe({ db, bytesRead }: OpenDatabase, progress: Progress): SnapshotStatus {
+  const keys = new KeyRecords();
+  let hash = 0;
+  let records = 0;
+  for (const name of db.bucketNames()) {
+    hash = crc32c(hash, textToBytes(name));
+    const cursor = db.bucket(name).cursor();
+    for (let found = cursor.first(); found; found = cursor.next()) {
+      const { key, value } = cursor;
+      hash = crc32c(crc32c(hash, key), value);
+      records++;
+      if (name === "key") keys.add(key, value);
+      progress.update(bytesRead());
+    }
+  }
+  const version = db.bucket("meta").get(textToBytes("storageVersion"));
+  return {
+    hash,
+    revision: keys.revision,
+    totalKey: keys.count,
+    records,
+    totalSize: db.sizeInPages * db.pageSize,
+    version: version === undefined ? "" : bytesToText(version),
+  };
+}
+
+const REVISION_KEY_BYTES = 17;
+
+/** Counts keys from the records of a store, which must come in their order. */
+class KeyRecords {
+  revision = 0;
+  readonly #keys = new KeyCount();
+  readonly #pair = new KeyValueReader();
+
+  get count(): number {
+    return this.#keys.live;
+  }
+
+  /** Throws `Exit` if the record is malformed. */
+  add(revisionKey: Uint8Array, value: Uint8Array): void {
+    if (revisionKey.length < REVISION_KEY_BYTES) {
+      refuse(`cannot parse revision key: ${quoteBytes(revisionKey)} err: too short`);
+    }
+    this.revision = readMain(revisionKey);
+    this.#read(revisionKey, value);
+    if (isTombstone(revisionKey)) this.#keys.delete(this.#pair.key);
+    else this.#keys.add(this.#pair.key);
+  }
+
+  #read(revisionKey: Uint8Array, value: Uint8Array): void {
+    try {
+      this.#pair.read(value);
+    } catch (error) {
+      if (!(error instanceof ProtoError)) throw error;
+      const where = `key: ${quoteBytes(revisionKey)} value: ${quoteBytes(value)}`;
+      refuse(`cannot unmarshal value, ${where} err: proto: ${error.message}`);
+    }
+  }
+}
+
+function refuse(reason: string): never {
+  throw new Exit(EXIT.error, `error during bucket key iteration, name: "key" err: ${reason}`);
+}

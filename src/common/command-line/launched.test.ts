@@ -1,0 +1,147 @@
+import assert from "node:assert/strict";
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { after, test } from "node:test";
+import { userEnvironment } from "./index.ts";
+
+/** The real launcher, with a program that repeats each line of its input. */
+const root = mkdtempSync(join(tmpdir(), "launched-"));
+after(() => rmSync(root, { recursive: true }));
+mkdirSync(join(root, "bin"));
+mkdirSync(join(root, "dist"));
+const launcher = join(root, "bin", "quordctl");
+copyFileSync(join(import.meta.dirname, "../../../bin/quord"), launcher);
+const settled = `const launched = require(${JSON.stringify(join(import.meta.dirname, "launched.ts"))});
+launched.settle(process.env);\n`;
+const program = (text: string) => writeFileSync(join(root, "dist", "quordctl.cjs"), settled + text);
+const env = { ...process.env, QUORD_NODE: process.execPath };
+
+class Echo {
+  readonly process: ChildProcess;
+  readonly #lines: AsyncIterator<string>;
+
+  constructor(command: readonly string[]) {
+    program("process.stdout.write('ready\\n'); process.stdin.pipe(process.stdout);");
+    const [file, ...args] = command;
+    this.process = spawn(file!, args, { env, stdio: ["pipe", "pipe", "ignore"] });
+    this.#lines = createInterface({ input: this.process.stdout! })[Symbol.asyncIterator]();
+  }
+
+  async line(): Promise<string> {
+    return (await this.#lines.next()).value as string;
+  }
+
+  /**
+   * Asserts that the process runs after these signals. They arrive before the line that is written
+   * later.
+   */
+  async outlives(signals: readonly NodeJS.Signals[]): Promise<void> {
+    for (const signal of signals) this.process.kill(signal);
+    this.process.stdin!.write("alive\n");
+    assert.equal(await this.line(), "alive", signals.join());
+  }
+
+  async endBy(signal: NodeJS.Signals): Promise<readonly unknown[]> {
+    this.process.kill(signal);
+    return once(this.process, "exit");
+  }
+}
+
+test("a command ignores the signals that Go programs ignore", async () => {
+  const echo = new Echo([launcher]);
+  assert.equal(await echo.line(), "ready");
+  await echo.outlives(["SIGUSR1", "SIGUSR2", "SIGALRM", "SIGPIPE", "SIGIO", "SIGXCPU", "SIGPROF"]);
+  assert.deepEqual(await echo.endBy("SIGHUP"), [null, "SIGHUP"]);
+});
+
+test("SIGQUIT ends a command with status 2, without a core file", async () => {
+  const echo = new Echo([launcher]);
+  assert.equal(await echo.line(), "ready");
+  assert.deepEqual(await echo.endBy("SIGQUIT"), [2, null]);
+});
+
+test("a signal that is ignored at the start stays so: nohup, and a shell's background", async () => {
+  const echo = new Echo(["/bin/sh", "-c", 'trap "" HUP INT; exec "$0"', launcher]);
+  assert.equal(await echo.line(), "ready");
+  await echo.outlives(["SIGHUP", "SIGINT"]);
+  assert.deepEqual(await echo.endBy("SIGTERM"), [null, "SIGTERM"]);
+});
+
+test("process 1 of a container ends by a signal without a handler", async (t) => {
+  const asFirst = ["--pid", "--fork", "--mount-proc", "--kill-child"];
+  if (spawnSync("unshare", [...asFirst, "true"]).status !== 0) return t.skip("needs namespaces");
+  const echo = new Echo(["unshare", ...asFirst, launcher]);
+  assert.equal(await echo.line(), "ready");
+  const children = `/proc/${echo.process.pid}/task/${echo.process.pid}/children`;
+  process.kill(Number(readFileSync(children, "utf8")), "SIGTERM");
+  assert.deepEqual(await once(echo.process, "exit"), [2, null]);
+});
+
+test("a process has the name that it was called by, and shows its own arguments", async (t) => {
+  if (process.platform !== "linux") return t.skip("reads /proc");
+  const echo = new Echo([launcher, "watch", "some key"]);
+  assert.equal(await echo.line(), "ready");
+  const read = (file: string) => readFileSync(`/proc/${echo.process.pid}/${file}`, "utf8");
+  assert.equal(read("comm"), "quordctl\n");
+  assert.equal(read("cmdline").replace(/\0+$/, ""), "quordctl watch some key");
+  echo.process.kill();
+});
+
+test("variables for other programs on Node reach the programs that a command starts", () => {
+  program(
+    `process.stdout.write(JSON.stringify([process.env, launched.userEnvironment(process.env)]));`,
+  );
+  const others = {
+    NODE_OPTIONS: "--require /no/such/module",
+    NODE_TLS_REJECT_UNAUTHORIZED: "0",
+    NODE_EXTRA_CA_CERTS: "",
+    OPENSSL_CONF: 'it\'s "$HOME"\n',
+    UV_THREADPOOL_SIZE: "1",
+    name: "exported",
+  };
+  const given = { QUORD_NODE: process.execPath, PATH: process.env["PATH"], PWD: root, ...others };
+  const { stdout, stderr } = spawnSync(launcher, { cwd: root, env: given, encoding: "utf8" });
+  assert.equal(stderr, "");
+  const [own, users] = JSON.parse(stdout) as NodeJS.ProcessEnv[];
+  assert.deepEqual(users, given);
+  assert.deepEqual(
+    Object.keys(own!).filter((name) => name in others),
+    ["name"],
+  );
+  assert.deepEqual(userEnvironment(given), given);
+});
+
+test("QUORD_NODE_OPTIONS has options of Node.js for the commands themselves", () => {
+  program("process.stdout.write(process.execArgv.join());");
+  const options = "--stack-trace-limit=7 --no-warnings";
+  const given = { ...env, QUORD_NODE_OPTIONS: options };
+  const { stdout } = spawnSync(launcher, { env: given, encoding: "utf8" });
+  assert.equal(stdout, options.replace(" ", ","));
+});
+
+test("an installed command runs on the Node.js beside it, also with cron's short PATH", () => {
+  const prefix = join(root, "prefix");
+  const installed = join(prefix, "lib/node_modules/quord");
+  for (const folder of [join(prefix, "bin"), join(installed, "bin"), join(installed, "dist")]) {
+    mkdirSync(folder, { recursive: true });
+  }
+  copyFileSync(launcher, join(installed, "bin/quordctl"));
+  writeFileSync(join(installed, "dist/quordctl.cjs"), "");
+  writeFileSync(join(prefix, "bin/node"), "#!/bin/sh\necho beside\n", { mode: 0o755 });
+  const command = join(prefix, "bin/quordctl");
+  symlinkSync("../lib/node_modules/quord/bin/quordctl", command);
+  const { stdout } = spawnSync(command, { env: { PATH: process.env["PATH"] }, encoding: "utf8" });
+  assert.equal(stdout, "beside\n");
+});

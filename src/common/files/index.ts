@@ -1,0 +1,2 @@
+/** Calls on the file system that servers and tools share, where Node's own have a fault. */
+export { makeDirectories } from "./make-directories.ts";

@@ -1,0 +1,294 @@
+import type { Failure } from "../../wire/proto/index.ts";
+import { Applier } from "./writes/applier.ts";
+import { ClusterLines } from "./membership/cluster-lines.ts";
+import { Compactor } from "./storage/compactor.ts";
+import { CorruptionChecker } from "./checks/corruption-checker.ts";
+import { Events } from "./events.ts";
+import { ForwardedProposals } from "./writes/forwarded-proposals.ts";
+import { HeartbeatMonitor } from "./leader/heartbeat-monitor.ts";
+import { Inbox } from "./membership/inbox.ts";
+import { Elections } from "./leader/elections.ts";
+import { LeaderTransfer } from "./leader/leader-transfer.ts";
+import { Leadership } from "./leader/leadership.ts";
+import { LeaseExpiry } from "./leases/lease-expiry.ts";
+import { LogSnapshotter } from "./storage/log-snapshotter.ts";
+import { LogSize } from "./storage/log-size.ts";
+import { LogWriter } from "./writes/log-writer.ts";
+import { Maintenance } from "./storage/maintenance.ts";
+import { MemberChanges } from "./writes/member-changes.ts";
+import { Membership } from "./membership/membership.ts";
+import { MemberMetrics } from "./checks/metrics.ts";
+import type { MemberConfig, MemberOptions } from "./options.ts";
+import { Outbox } from "./writes/outbox.ts";
+import { PageCommitter } from "./storage/page-committer.ts";
+import { PeerCheck } from "./membership/peer-check.ts";
+import { Peers } from "./membership/peers.ts";
+import type { NetworkPort, Ports } from "./ports.ts";
+import { Proposals, type ProposalWaiter } from "./writes/proposals.ts";
+import { RaftLoop } from "./raft-loop.ts";
+import { LinearizableReads } from "./reads/linearizable-reads.ts";
+import { ReceivedSnapshots } from "./storage/received-snapshots.ts";
+import { LeaseRenewals } from "./leases/lease-renewals.ts";
+import { RequestLog } from "./checks/request-log.ts";
+import { SentSnapshots } from "./storage/sent-snapshots.ts";
+import { Slicer } from "./work/slices.ts";
+import { QuotaAlarm } from "./storage/quota-alarm.ts";
+import { StorageLines } from "./storage/storage-lines.ts";
+import { Tasks } from "./work/tasks.ts";
+import { requestTimeoutMs } from "./timeouts.ts";
+import { VersionMonitor } from "./membership/version-monitor.ts";
+
+/** What all parts can use. The options of each part name what it needs. */
+export interface Context extends Ports, MemberConfig, MemberOptions {
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  readonly metrics: MemberMetrics;
+  readonly requestLog: RequestLog;
+  readonly requestTimeoutMs: number;
+  /** Runs long work of requests. */
+  readonly slicer: Slicer;
+  /** Runs work that must not wait for the work of requests, such as applying entries. */
+  readonly ownSlicer: Slicer;
+  readonly events: Events;
+  readonly logSize: LogSize;
+
+  // From `Tasks`.
+  readonly isStopped: () => boolean;
+  readonly spawn: (work: Promise<unknown>) => void;
+  readonly every: (ms: number, work: () => void) => void;
+  readonly stopProcess: (error: unknown) => void;
+
+  // From the loop, the reads and the page file, which are made after some of their users.
+  readonly wake: () => void;
+  readonly propose: (field: number, request: Uint8Array, waiter: ProposalWaiter) => void;
+  /** Resolves to undefined when the request was applied. */
+  readonly proposeOnce: (field: number, request: Uint8Array) => Promise<Failure | undefined>;
+  readonly caughtUp: () => Promise<Failure | undefined>;
+  readonly committed: () => Promise<void>;
+}
+
+/** Parts of the way of a write, see `RaftLoop`. */
+interface WriteParts {
+  readonly loop: RaftLoop;
+  readonly proposals: Proposals;
+  readonly changes: MemberChanges;
+  readonly forwarded: ForwardedProposals;
+  readonly heartbeats: HeartbeatMonitor;
+  readonly applier: Applier;
+}
+
+/** Parts for the page file, the log and the snapshots. */
+interface StorageParts {
+  readonly pages: PageCommitter;
+  readonly logSnapshotter: LogSnapshotter;
+  readonly compactor: Compactor;
+  readonly sentSnapshots: SentSnapshots;
+  readonly receivedSnapshots: ReceivedSnapshots;
+  readonly maintenance: Maintenance;
+  readonly storageLines: StorageLines;
+}
+
+/** Parts for the members and the version of the cluster. */
+interface ClusterParts {
+  readonly peers: Peers;
+  readonly peerCheck: PeerCheck;
+  readonly membership: Membership;
+  readonly versions: VersionMonitor;
+  readonly clusterLines: ClusterLines;
+}
+
+interface LeaseParts {
+  readonly leaseExpiry: LeaseExpiry;
+  readonly renewals: LeaseRenewals;
+}
+
+interface CheckParts {
+  readonly quotaAlarm: QuotaAlarm;
+  readonly corruption: CorruptionChecker;
+}
+
+/** All parts of a member. */
+export interface Parts extends WriteParts, StorageParts, ClusterParts, LeaseParts, CheckParts {
+  readonly context: Context;
+  readonly tasks: Tasks;
+  readonly network: NetworkPort;
+  readonly leadership: Leadership;
+  readonly elections: Elections;
+  readonly leaderTransfer: LeaderTransfer;
+  readonly reads: LinearizableReads;
+}
+
+/** The context and the parts that are made first. */
+type Base = Context & Pick<Parts, "network" | "leadership" | "elections">;
+
+/**
+ * Creates the parts of a member and connects them. Some parts need each other. The first of them
+ * call the others through functions, and only after all parts were created.
+ */
+export function assemble(options: MemberOptions): Parts {
+  const later = (): Parts => parts;
+  const tasks = new Tasks({ time: options.ports.time, onFatal: options.onFatal });
+  const context = newContext(options, tasks, later);
+  const network = context.connect(new Inbox(options.ids, later));
+  const leadership = new Leadership({ ...context, network });
+  const elections = new Elections({ ...context, network, leadership });
+  const base = { ...context, network, leadership, elections };
+  const writes = newWriteParts(base);
+  const storage = newStorageParts(base, writes);
+  const parts: Parts = {
+    context,
+    tasks,
+    network,
+    leadership,
+    elections,
+    leaderTransfer: new LeaderTransfer(base),
+    ...writes,
+    reads: newReads(base, writes),
+    ...storage,
+    ...newClusterParts(base, writes, storage),
+    ...newLeaseParts(base, writes),
+    ...newCheckParts(base),
+  };
+  return parts;
+}
+
+function newContext(options: MemberOptions, tasks: Tasks, later: () => Parts): Context {
+  const { config, ids, ports } = options;
+  const metrics = options.metrics ?? new MemberMetrics();
+  const { isStopped, spawn, every, stopProcess } = tasks;
+  return {
+    ...options,
+    ...config,
+    ...ids,
+    ...ports,
+    isStopped,
+    spawn,
+    every,
+    stopProcess,
+    metrics,
+    requestLog: new RequestLog({ ...ports, ...config, metrics }),
+    requestTimeoutMs: requestTimeoutMs(config.electionMs),
+    slicer: Slicer.shared(ports),
+    ownSlicer: Slicer.alone(ports),
+    logSize: new LogSize(),
+    events: new Events(later),
+    wake: () => later().loop.wake(),
+    propose: (field, request, waiter) => later().loop.propose(field, request, waiter),
+    proposeOnce: (field, request) => later().loop.proposeOnce(field, request),
+    caughtUp: () => later().reads.caughtUp(),
+    committed: () => later().maintenance.committed(),
+  };
+}
+
+function newWriteParts(base: Base): WriteParts {
+  const { leadership, memberId, requestLog } = base;
+  const timeouts = {
+    timeoutMs: base.requestTimeoutMs,
+    timeoutOf: (since: number) => leadership.timeoutOf(since),
+  };
+  const changes = new MemberChanges(timeouts);
+  const proposals = new Proposals({
+    ...timeouts,
+    member: Number(memberId & 0xffffn),
+    firstSequence: base.firstSequence,
+    requestBytesMax: base.requestBytesMax,
+    metrics: base.metrics,
+    slowMs: requestLog.limitMs,
+  });
+  const forwarded = new ForwardedProposals(base);
+  const heartbeats = new HeartbeatMonitor(base);
+  const outbox = new Outbox({ ...base, forwarded, heartbeats });
+  const log = new LogWriter(base);
+  const applier = new Applier({
+    ...base,
+    proposals,
+    slicer: base.ownSlicer,
+    reply: (applied) => loop.reply(applied),
+  });
+  const loop = new RaftLoop({ ...base, proposals, changes, forwarded, outbox, log, applier });
+  return { applier, changes, forwarded, heartbeats, loop, proposals };
+}
+
+function newReads(base: Base, { loop, proposals }: WriteParts): LinearizableReads {
+  return new LinearizableReads({
+    ...base,
+    nextId: () => proposals.nextId(),
+    send: (message) => loop.send(message),
+    asked: () => loop.hasWork && loop.wake(),
+  });
+}
+
+function newStorageParts(base: Base, { applier }: WriteParts): StorageParts {
+  const { node, state, ownSlicer: slicer } = base;
+  const pages = new PageCommitter({ ...base, slicer });
+  const storageLines = new StorageLines(base);
+  const compactor = new Compactor({
+    ...base,
+    store: state.store,
+    slicer,
+    wake: () => applier.wake(),
+    onDone: (result, tookMs) => storageLines.compacted(result, tookMs),
+  });
+  const sentSnapshots = new SentSnapshots({
+    ...base,
+    durable: () => pages.durable,
+    failed: (to) => node.reportSnapshot(to, "failed"),
+  });
+  const logSnapshotter = new LogSnapshotter({ ...base, pages, sentSnapshots });
+  return {
+    pages,
+    compactor,
+    logSnapshotter,
+    sentSnapshots,
+    storageLines,
+    maintenance: new Maintenance({ ...base, pages, compactor, storageLines, applier }),
+    receivedSnapshots: new ReceivedSnapshots({
+      ...base,
+      pages,
+      compactor,
+      logSnapshotter,
+      applier,
+    }),
+  };
+}
+
+function newClusterParts(
+  base: Base,
+  { applier, loop }: WriteParts,
+  { logSnapshotter }: StorageParts,
+): ClusterParts {
+  const { ids, state, lines, ownSlicer } = base;
+  return {
+    peers: new Peers(base),
+    peerCheck: new PeerCheck(base),
+    clusterLines: new ClusterLines({ ids, members: state.members, lines }),
+    membership: new Membership({
+      ...base,
+      change: (change, waiter) => loop.changeMembers(change, waiter),
+    }),
+    versions: new VersionMonitor({
+      ...base,
+      propose: base.proposeOnce,
+      snapshotIndex: () => logSnapshotter.snapshotIndex,
+      change: (work) => applier.alone(() => ownSlicer.retry(work)),
+    }),
+  };
+}
+
+function newLeaseParts(base: Base, { loop }: WriteParts): LeaseParts {
+  const leaseExpiry = new LeaseExpiry({
+    ...base,
+    lessor: base.state.lessor,
+    // The lease may have been renewed at another leader, which therefore must not propose this.
+    propose: (field, request, waiter) => loop.proposeAsLeader(field, request, waiter),
+  });
+  return { leaseExpiry, renewals: new LeaseRenewals({ ...base, leaseExpiry }) };
+}
+
+function newCheckParts(base: Base): CheckParts {
+  const { store, members } = base.state;
+  return {
+    quotaAlarm: new QuotaAlarm(base),
+    corruption: new CorruptionChecker({ ...base, store, members }),
+  };
+}

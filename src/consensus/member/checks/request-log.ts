@@ -1,0 +1,245 @@
+import { bytesToText, textToBytes } from "../../../common/base/index.ts";
+import {
+  api,
+  decodeMessage,
+  encodeMessage,
+  entryText,
+  type ErrorName,
+  fail,
+} from "../../../wire/proto/index.ts";
+import type { Applied } from "../../../state/apply/index.ts";
+import type { MemberMetrics } from "./metrics.ts";
+import type { AllLines, TextPort, TimePort } from "../ports.ts";
+
+/** Requests that take longer are traced (etcd: `traceThreshold`). */
+const TRACE_MS = 100;
+
+export interface RequestLogOptions {
+  readonly lines: AllLines;
+  readonly text: TextPort;
+  readonly time: Pick<TimePort, "now">;
+  readonly metrics: MemberMetrics;
+  readonly warningApplyMs: number;
+  readonly warningUnaryMs: number;
+}
+
+/** An answered call of a client. */
+export interface CallStats {
+  readonly path: string;
+  readonly remote: string;
+  readonly ms: number;
+  readonly request: { readonly count: number; readonly bytes: number; readonly text: string };
+  readonly response: { readonly count: number; readonly bytes: number };
+}
+
+/** A range, or a txn that only reads. */
+export interface ReadStats {
+  readonly kind: "range" | "txn";
+  readonly ms: number;
+  readonly request: string;
+  /** The content of the response, in the format of etcd's log; undefined without a response. */
+  readonly found: string | undefined;
+  readonly error: string | undefined;
+}
+
+/** How long the steps of a request took. */
+export interface Trace {
+  readonly operation: "put" | "range" | "transaction" | "compact";
+  readonly ms: number;
+  readonly details: Readonly<Record<string, unknown>>;
+  readonly steps: readonly (readonly [name: string, ms: number])[];
+}
+
+/** Longer refused requests are logged by their size: a stranger can send any number of them. */
+const SPELLED_BYTES_MAX = 16 * 1024;
+
+/** Log lines per second. Of further ones, one in a hundred is written, as etcd's log does. */
+const LINES_PER_SECOND = 100;
+
+/** The latest slow calls stay in memory, each with the beginning of its request. */
+const KEPT_CALLS = 20;
+const KEPT_CHARS = 200;
+
+/**
+ * Log lines about slow requests. Their texts are etcd's, because people search and alert for them.
+ * Texts are built only for lines that are written: this must not make a slow server slower.
+ */
+export class RequestLog {
+  /** Faster requests leave no line. At log level debug all requests do. */
+  readonly limitMs: number;
+  readonly #entries: Sample;
+  readonly #calls: Sample;
+  readonly #options: RequestLogOptions;
+  readonly #logsAll: boolean;
+  readonly #slowMs: number;
+  readonly #kept: { readonly at: number; readonly call: Omit<api.SlowRequest, "ageMs"> }[] = [];
+  #traces = 0;
+
+  constructor(options: RequestLogOptions) {
+    const { lines, warningApplyMs, warningUnaryMs } = options;
+    this.#options = options;
+    this.#entries = new Sample(options.time);
+    this.#calls = new Sample(options.time);
+    this.#logsAll = lines.isOn("debug");
+    this.#slowMs = Math.min(TRACE_MS, warningApplyMs, warningUnaryMs);
+    this.limitMs = this.#logsAll ? -1 : this.#slowMs;
+  }
+
+  /** An entry was applied. `applied` has a reply only on the member whose client waits for it. */
+  applied(data: Uint8Array, applied: Applied, ms: number): void {
+    const { lines, text } = this.#options;
+    const { message } = applied;
+    const error = applied.error && errorText(applied.error);
+    const isSlow = this.#count(ms);
+    const isRefused = error !== undefined && applied.error !== "compacted";
+    if ((!isSlow && !isRefused) || !this.#entries.admits()) return;
+    const isSpelled = !isRefused || data.length <= SPELLED_BYTES_MAX;
+    const request = isSpelled ? entryText(data) : `size:${data.length}`;
+    const response = message === undefined ? "" : `size:${ownBytes(message)}`;
+    if (isSlow) this.#tookTooLong({ prefix: "", request, response, error, ms });
+    if (!isRefused) return;
+    const fields = { took: text.duration(ms), request, response, error };
+    lines.warn("failed to apply request", fields);
+  }
+
+  /** Whether to write a line about a call that took so long. */
+  shouldLog(ms: number): boolean {
+    return ms > this.limitMs && this.#calls.admits();
+  }
+
+  /** The same for a read. `ownMs`: the part of its time that counts as applying. */
+  shouldLogRead(ms: number, ownMs = ms): boolean {
+    if (ms <= this.limitMs) return false;
+    this.#count(ownMs);
+    return this.#calls.admits();
+  }
+
+  /** Counts a request if it took longer than applying should take, and returns whether it did. */
+  #count(ms: number): boolean {
+    const { metrics, warningApplyMs } = this.#options;
+    if (ms <= warningApplyMs) return false;
+    metrics.slowApplies++;
+    return true;
+  }
+
+  read({ kind, ms, request, found, error }: ReadStats): void {
+    if (ms <= this.#options.warningApplyMs) return;
+    const prefix = `read-only ${kind} `;
+    this.#tookTooLong({ prefix, request, response: found ?? "", error, ms });
+  }
+
+  #tookTooLong(request: {
+    readonly prefix: string;
+    readonly request: string;
+    readonly response: string;
+    readonly error: string | undefined;
+    readonly ms: number;
+  }): void {
+    const { lines, text, warningApplyMs } = this.#options;
+    const { ms, ...about } = request;
+    lines.warn("apply request took too long", {
+      took: text.duration(ms),
+      "expected-duration": text.duration(warningApplyMs),
+      ...about,
+    });
+  }
+
+  /**
+   * A call was answered. At log level debug there is a line for each call, otherwise for slow ones.
+   */
+  answered(call: CallStats): void {
+    const { path, remote, ms, request, response } = call;
+    const { lines, text, warningUnaryMs } = this.#options;
+    if (ms > this.#slowMs) this.#keep(call);
+    if (!this.#logsAll && ms <= warningUnaryMs) return;
+    const fields = {
+      "start time": text.timeAgo(ms),
+      "time spent": text.duration(ms),
+      remote,
+      "response type": path,
+      "request count": request.count,
+      "request size": request.bytes,
+      "response count": response.count,
+      "response size": response.bytes,
+      "request content": request.text,
+    };
+    if (this.#logsAll) lines.debug("request stats", fields);
+    else lines.warn("request stats", fields);
+  }
+
+  #keep({ path, remote, ms, request }: CallStats): void {
+    // The text is copied, because a slice of a string keeps the whole string in memory.
+    const text = bytesToText(textToBytes(request.text.slice(0, KEPT_CHARS)));
+    const call = { durationMs: Math.round(ms), method: path, client: remote, request: text };
+    if (this.#kept.push({ at: this.#options.time.now(), call }) > KEPT_CALLS) this.#kept.shift();
+  }
+
+  /** The latest slow calls, oldest first. */
+  slowRequests(): api.SlowRequest[] {
+    const now = this.#options.time.now();
+    return this.#kept.map(({ at, call }) => ({ ageMs: Math.round(now - at), ...call }));
+  }
+
+  /** Writes a trace. Steps that took only a small part of the time are left out. */
+  trace({ operation, ms, details, steps }: Trace): void {
+    if (ms <= TRACE_MS) return;
+    const { lines, text } = this.#options;
+    const long = steps.filter(([, took]) => took > TRACE_MS / (steps.length + 1));
+    const detail = Object.entries(details).map(([name, value]) => `${name}:${value}; `);
+    lines.info("trace", {
+      trace_id: ++this.#traces,
+      operation,
+      detail: `{${detail.join("")}}`,
+      duration: text.duration(ms),
+      start: text.timeAgo(ms),
+      end: text.timeAgo(0),
+      steps: long.map(([name, took]) => `'${name}'  (duration: ${text.duration(took)})`),
+      step_count: long.length,
+    });
+  }
+}
+
+/**
+ * The size of a response in etcd's log lines: its header has only the revision there. `first` is
+ * the part of the response with the header.
+ */
+export function ownBytes(first: Uint8Array, allBytes = first.length): number {
+  const { header } = decodeMessage(api.CompactionResponse, first);
+  if (header === undefined) return allBytes;
+  const bytesOf = (of: Partial<api.ResponseHeader>) => encodeMessage(api.ResponseHeader, of).length;
+  return allBytes - bytesOf(header) + bytesOf({ revision: header.revision });
+}
+
+const AUTH_TEXTS: Partial<Record<ErrorName, string>> = {
+  authFailed: "authentication failed, invalid user ID or password",
+  authOldRevision: "revision in header is old",
+  invalidAuthToken: "invalid auth token",
+  permissionDenied: "permission denied",
+  userEmpty: "user name is empty",
+};
+
+/** The text of an error in etcd's log, which differs from the text for clients. */
+export function errorText(error: ErrorName): string {
+  const auth = AUTH_TEXTS[error];
+  if (auth !== undefined) return `auth: ${auth}`;
+  return fail(error).message.replace(/^etcdserver: (requested )?(?=mvcc: req|lease|too large)/, "");
+}
+
+/** Limits log lines: admits the first ones of each second, and a sample of the rest. */
+class Sample {
+  readonly #time: Pick<TimePort, "now">;
+  #second = -1;
+  #count = 0;
+
+  constructor(time: Pick<TimePort, "now">) {
+    this.#time = time;
+  }
+
+  admits(): boolean {
+    const second = Math.floor(this.#time.now() / 1000);
+    if (second !== this.#second) this.#count = 0;
+    this.#second = second;
+    this.#count++;
+    return this.#count <= LINES_PER_SECOND || this.#count % LINES_PER_SECOND === 0;
+  }
+}

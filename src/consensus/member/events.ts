@@ -1,0 +1,135 @@
+import { fail, type HardState, type Message, type Snapshot } from "../../wire/proto/index.ts";
+import type { MemberChange } from "../../state/apply/index.ts";
+import type { ReadState, SoftState } from "../raft/index.ts";
+import type { ApplierEvents } from "./writes/applier.ts";
+import type { Parts } from "./assemble.ts";
+import type { LoopEvents } from "./raft-loop.ts";
+
+/**
+ * A removed member stops after this time, so that it can still send its last messages (etcd: 1 s).
+ */
+const REMOVED_MS = 1000;
+
+/** Calls the parts of a member that have to react to an event of the raft loop or the applier. */
+export class Events implements LoopEvents, ApplierEvents {
+  readonly #parts: () => Parts;
+
+  /** The parts are looked up for each event, because the loop is created before most of them. */
+  constructor(parts: () => Parts) {
+    this.#parts = parts;
+  }
+
+  // ---- raft
+
+  leaderChanged(soft: SoftState): void {
+    const { context, leadership, elections, heartbeats, reads, forwarded, loop } = this.#parts();
+    const { node, state, metrics } = context;
+    node.logLeader(leadership.leader);
+    const { isOther, isNew } = leadership.change(soft);
+    if (soft.role !== "leader" && state.lessor.isPrimary) state.lessor.demote();
+    if (isNew) {
+      elections.cancel();
+      metrics.leaderChanges++;
+      heartbeats.restart();
+    }
+    if (isOther) reads.failAsking();
+    if (!isNew) return;
+    this.#parts().peerCheck.leaderFound();
+    forwarded.retry();
+    reads.askAgain();
+    loop.wake();
+  }
+
+  readsConfirmed(states: readonly ReadState[]): void {
+    this.#parts().reads.confirm(states);
+  }
+
+  readIndexAsked(message: Message): boolean {
+    return this.#parts().reads.answer(message);
+  }
+
+  sendSnapshot(message: Message): void {
+    this.#parts().sentSnapshots.send(message);
+  }
+
+  messageDropped(message: Message): void {
+    this.#parts().peers.dropped(message);
+  }
+
+  // ---- applied entries
+
+  /** This member is now the leader for certain, and begins to count the time of leases. */
+  async termBegins(): Promise<void> {
+    const { context, leadership, versions, reads } = this.#parts();
+    const { state, time, electionMs, ownSlicer } = context;
+    const { lessor } = state;
+    if (!lessor.isPrimary) await ownSlicer.run(lessor.promote(time.now(), electionMs));
+    if (leadership.role !== "leader") {
+      // Another member was elected during the wait.
+      lessor.demote();
+      return;
+    }
+    leadership.isEstablished = true;
+    versions.check();
+    time.soon(() => reads.termBegan());
+  }
+
+  membersChanged(change: MemberChange): void {
+    const { context, clusterLines, changes, peers, elections } = this.#parts();
+    const { id, error, set, removed } = change;
+    clusterLines.changed(change);
+    changes.settle(id, error);
+    if (set !== undefined) peers.set(set);
+    if (removed === undefined) return;
+    if (removed.id === context.memberId) {
+      void context.time.sleep(REMOVED_MS).then(() => context.onRemoved?.());
+      return;
+    }
+    peers.remove(removed.id);
+    elections.removed(removed.id);
+  }
+
+  applied(): void {
+    const { clusterLines, versions, reads, leaseExpiry } = this.#parts();
+    clusterLines.applied();
+    versions.applied();
+    reads.release();
+    leaseExpiry.settle();
+  }
+
+  outOfSpace(): Promise<void> {
+    return this.#parts().quotaAlarm.raiseFor(fail("noSpace").message);
+  }
+
+  installSnapshot(snapshot: Snapshot, hardState: HardState): Promise<void> {
+    return this.#parts().receivedSnapshots.install(snapshot, hardState);
+  }
+
+  /** A snapshot of the leader has replaced the state. */
+  snapshotInstalled(): void {
+    const { context, clusterLines, peers } = this.#parts();
+    clusterLines.recovered();
+    peers.follow();
+    context.onRestored?.();
+    this.applied();
+  }
+
+  // ---- work between two batches of entries
+
+  get hasWorkBetween(): boolean {
+    return this.#parts().compactor.isDue;
+  }
+
+  betweenBatches(): Promise<void> | undefined {
+    const { logSnapshotter, pages, compactor } = this.#parts();
+    logSnapshotter.maybeSave();
+    if (!pages.isDue && !compactor.isDue) return undefined;
+    return this.#writePages();
+  }
+
+  async #writePages(): Promise<void> {
+    const { context, pages, compactor } = this.#parts();
+    await pages.maybeCommit(context.flush);
+    if (compactor.isDue) await compactor.step(context.flush);
+  }
+}

@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { ELECTION_MS, newWorld } from "./testkit.ts";
+
+test("a leader that has been silent for an election timeout is replaced a tick later", async () => {
+  const { leadership, raft, silence } = newWorld({ 1: 9 }, { memberId: 2n });
+  leadership.change({ lead: 1n, role: "follower" });
+  await silence(9);
+  assert.deepEqual([raft.lead, raft.campaigns], [1n, []]);
+  await silence(10);
+  assert.equal(raft.lead, 0n);
+  assert.equal(raft.campaigns[0], 900 + ELECTION_MS + 100);
+});
+
+test("a leader that was removed, or whose process is gone, is replaced at once", async () => {
+  for (const what of ["removed", "gone"] as const) {
+    const { leadership, elections, raft, silence } = newWorld({ 1: 9 }, { memberId: 2n });
+    leadership.change({ lead: 1n, role: "follower" });
+    elections[what](3n);
+    assert.equal(raft.lead, 1n, "another one was it");
+    elections[what](1n);
+    await silence(0);
+    assert.deepEqual([raft.lead, raft.campaigns[0]], [0n, 0]);
+  }
+});
+
+test("candidates begin one after the other", async () => {
+  const { leadership, raft, silence } = newWorld({ 1: 9 }, { memberId: 3n });
+  leadership.change({ lead: 1n, role: "follower" });
+  await silence(10);
+  assert.equal(raft.campaigns[0], ELECTION_MS + 150);
+});
+
+/** When a member first campaigns that is connected to another one 400 ms after its start. */
+async function campaignOf(memberId: bigint, lead = 0n): Promise<number | undefined> {
+  const links: Record<string, number> = {};
+  const { raft, silence } = newWorld(links, { memberId });
+  raft.lead = lead;
+  await silence(3);
+  links[memberId === 1n ? 2 : 1] = 9;
+  await silence(1);
+  return raft.campaigns[0];
+}
+
+test("the voters of a quorum without a leader campaign as soon as it is connected", async () => {
+  assert.deepEqual(await Promise.all([1n, 2n, 3n].map((id) => campaignOf(id))), [500, 700, 900]);
+  assert.equal(await campaignOf(2n, 3n), undefined, "there is a leader");
+  assert.equal(await campaignOf(4n), undefined, "it is a learner");
+});
+
+test("who has heard of a leader does not campaign early while it hands its lead over", async () => {
+  const links: Record<string, number> = {};
+  const { leadership, elections, raft, silence } = newWorld(links);
+  raft.lead = 0n;
+  await silence(3);
+  links[2] = 9;
+  const tick = silence(1);
+  for (const lead of [3n, 0n]) leadership.change({ lead, role: "follower" });
+  elections.cancel();
+  await tick;
+  assert.deepEqual(raft.campaigns, []);
+});
+
+test("a learner does not ask, nor who would force a new term on a leader that lives", async () => {
+  for (const options of [{ memberId: 4n }, { memberId: 2n, preVote: false }]) {
+    const { leadership, raft, silence } = newWorld({ 1: 9 }, options);
+    leadership.change({ lead: 1n, role: "follower" });
+    await silence(10);
+    assert.deepEqual([raft.lead, raft.campaigns], [1n, []]);
+  }
+});
+
+test("one that starts and reaches two peers waits for two ticks of an election timeout", async () => {
+  const { elections, raft, lines } = newWorld({ 2: 9, 3: 9 });
+  await elections.advance();
+  assert.equal(raft.ticks, ELECTION_MS / 100 - 2);
+  assert.deepEqual(lines, ["initialized peer connections; fast-forwarding election ticks"]);
+});
+
+test("one that reaches fewer waits for all of it", async () => {
+  const { elections, raft, now } = newWorld({ 2: 9 });
+  await elections.advance();
+  assert.equal(raft.ticks, 0);
+  assert.ok(now() > 5000 && now() <= 5100, `${now()} ms`);
+});

@@ -1,0 +1,163 @@
+import { idToHex } from "../../../state/cluster/index.ts";
+import { NONE, type RawNode } from "../../raft/index.ts";
+import type { LogLines, TextPort, TimePort } from "../ports.ts";
+import type { Leadership } from "./leadership.ts";
+import { connected, type VoterOptions } from "./voters.ts";
+
+/** How long, and how often, a member that starts looks for two peers (etcd: `adjustTicks`). */
+const PEERS_LOOK_MS = 5000;
+const PEERS_LOOK_EVERY_MS = 50;
+
+/** How often a member campaigns early, before it leaves that to the election timeout. */
+const EARLY_CAMPAIGNS = 5;
+/** Early campaigns of a member begin this part of an election timeout apart. */
+const CAMPAIGN_PARTS = 5;
+/** The first early campaigns of two members begin this part of an election timeout apart. */
+const RANK_PARTS = 20;
+
+/** The same in ticks, where each member notices at its own next tick that it may campaign. */
+const RANK_TICKS = 2;
+
+export interface ElectionsOptions extends VoterOptions {
+  readonly leadership: Leadership;
+  readonly node: RawNode;
+  readonly time: TimePort;
+  readonly lines: LogLines;
+  readonly text: TextPort;
+  readonly tickMs: number;
+  readonly electionMs: number;
+  readonly preVote: boolean;
+  /** Whether a member that starts may campaign sooner (`--initial-election-tick-advance`). */
+  readonly electionTickAdvance: boolean;
+  readonly isStopped: () => boolean;
+  /** Raft was told something: it may have work to hand out. */
+  readonly wake: () => void;
+}
+
+/**
+ * Elections that do not wait for raft's election timeout, which is random and up to twice as long
+ * as it was configured. An early candidate first asks whether the others would vote for it
+ * (PreVote). Members that still hear of the leader refuse, and nothing has happened. Without
+ * PreVote the question would force a new term on a leader that is well, so there are no early
+ * elections.
+ */
+export class Elections {
+  readonly #options: ElectionsOptions;
+  /** Counts the reasons to campaign early or not: a newer one ends the campaigns before it. */
+  #run = 0;
+
+  constructor(options: ElectionsOptions) {
+    this.#options = options;
+  }
+
+  /** To be called with each tick of raft's clock. */
+  ticked(): void {
+    const { leadership, node, electionMs, tickMs } = this.#options;
+    const wasBacked = leadership.isBacked;
+    leadership.ticked();
+    if (leadership.isBacked && !wasBacked) this.#quorumConnected();
+    // The leader was silent for an election timeout. A tick later the others notice, too.
+    if (node.status().electionElapsed === Math.floor(electionMs / tickMs)) {
+      this.#leaderLost(leadership.leader, "nothing was heard of the leader", tickMs);
+    }
+  }
+
+  /** The process of a member has ended. */
+  gone(id: bigint): void {
+    if (id !== this.#options.leadership.leader) return;
+    this.#leaderLost(id, "the leader's process is gone", 0);
+  }
+
+  /** A member was removed from the cluster. */
+  removed(id: bigint): void {
+    if (id !== this.#options.leadership.leader) return;
+    this.#leaderLost(id, "the leader was removed", 0);
+  }
+
+  /** Ends early campaigns: there is a leader, or this member has just handed its lead over. */
+  cancel(): void {
+    this.#run++;
+  }
+
+  /** A member alone in its cluster elects itself as soon as it has applied its whole log. */
+  electAlone(): void {
+    const { node, state } = this.#options;
+    const { applied, commit, softState, configuration } = node.status();
+    const isAlone = configuration.voters.incoming.length === 1;
+    if (!isAlone || state.members.list().length !== 1) return;
+    if (applied === commit && softState.role === "follower") node.campaign();
+  }
+
+  /**
+   * A member that starts does not campaign for an election timeout: there may be a leader, and it
+   * hears of one within that time. Once it is connected to two peers, two ticks are enough.
+   */
+  async advance(): Promise<void> {
+    const { state, node, time, lines, text, wake, isStopped } = this.#options;
+    const { memberId, electionTickAdvance, electionMs, tickMs } = this.#options;
+    if (!electionTickAdvance) return;
+    const until = time.now() + PEERS_LOOK_MS;
+    const ids = () => state.members.list().map(({ id }) => id);
+    const active = () => connected(ids(), this.#options).length;
+    while (active() < 2) {
+      if (isStopped() || time.now() > until) return;
+      await time.sleep(PEERS_LOOK_EVERY_MS);
+    }
+    const ticks = Math.floor(electionMs / tickMs) - 2;
+    lines.info("initialized peer connections; fast-forwarding election ticks", {
+      "local-member-id": idToHex(memberId),
+      "forward-ticks": ticks,
+      "forward-duration": text.duration(ticks * tickMs),
+      "election-ticks": ticks + 2,
+      "election-timeout": text.duration((ticks + 2) * tickMs),
+      "active-remote-members": active(),
+    });
+    for (let tick = ticks; tick > 0; tick--) node.tick();
+    wake();
+  }
+
+  /** If there were a leader, this member would hear of it within a tick. */
+  #quorumConnected(): void {
+    const { node, tickMs, preVote, electionTickAdvance } = this.#options;
+    const rank = this.#rank();
+    if (node.status().softState.lead !== NONE || rank < 0) return;
+    if (!preVote || !electionTickAdvance) return;
+    void this.#campaign((1 + rank * RANK_TICKS) * tickMs);
+  }
+
+  #leaderLost(leader: bigint, why: string, pauseMs: number): void {
+    const { leadership, memberId, node, wake, lines, electionMs, preVote } = this.#options;
+    const rank = this.#rank(leader);
+    if (leader === NONE || leadership.isOwn || !preVote || rank < 0) return;
+    node.forgetLeader();
+    wake();
+    lines.info(`${why}; asking for an election`, {
+      "local-member-id": idToHex(memberId),
+      "lost-leader-member-id": idToHex(leader),
+    });
+    void this.#campaign(pauseMs + (rank * electionMs) / RANK_PARTS);
+  }
+
+  /**
+   * How many voters campaign before this one; -1: this member has no vote. Candidates that began
+   * together would take votes from one another.
+   */
+  #rank(leader = NONE): number {
+    const { node, memberId } = this.#options;
+    const { incoming } = node.status().configuration.voters;
+    return incoming.filter((id) => id !== leader).indexOf(memberId);
+  }
+
+  async #campaign(pauseMs: number): Promise<void> {
+    const { time, node, wake, electionMs, isStopped } = this.#options;
+    const run = ++this.#run;
+    await time.sleep(pauseMs);
+    for (let tries = 0; tries < EARLY_CAMPAIGNS; tries++) {
+      const { softState } = node.status();
+      if (softState.lead !== NONE || run !== this.#run || isStopped()) return;
+      if (softState.role !== "candidate") node.campaign();
+      wake();
+      await time.sleep(electionMs / CAMPAIGN_PARTS);
+    }
+  }
+}

@@ -1,0 +1,99 @@
+import { type Failure, fail } from "../../../wire/proto/index.ts";
+import { idToHex } from "../../../state/cluster/index.ts";
+import type { RawNode } from "../../raft/index.ts";
+import type { LogLines, TextPort, TimePort } from "../ports.ts";
+import type { Leadership } from "./leadership.ts";
+import { connected, otherVoters, type VoterOptions } from "./voters.ts";
+
+/** Election timeouts for which a member that stops waits for the next leader (etcd: 7 s). */
+const STOP_TIMEOUTS = 2;
+
+export interface LeaderTransferOptions extends VoterOptions {
+  readonly leadership: Leadership;
+  readonly node: RawNode;
+  readonly time: TimePort;
+  readonly lines: LogLines;
+  readonly text: TextPort;
+  readonly tickMs: number;
+  readonly electionMs: number;
+  readonly requestTimeoutMs: number;
+  readonly isStopped: () => boolean;
+  readonly wake: () => void;
+}
+
+/** Hands the lead of this member to another voter. */
+export class LeaderTransfer {
+  readonly #options: LeaderTransferOptions;
+
+  constructor(options: LeaderTransferOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves to undefined when the member `to` leads, or to why it does not. */
+  async moveTo(
+    to: bigint,
+    timeoutMs = this.#options.requestTimeoutMs,
+  ): Promise<Failure | undefined> {
+    const { leadership, state, node, time, lines, text, memberId, tickMs } = this.#options;
+    const member = state.members.get(to);
+    if (member === undefined || member.isLearner) return fail("badLeaderTransferee");
+    const begun = time.now();
+    const self = { "local-member-id": idToHex(memberId) };
+    const before = idToHex(leadership.leader);
+    lines.info("leadership transfer starting", {
+      ...self,
+      "current-leader-member-id": before,
+      "transferee-member-id": idToHex(to),
+    });
+    node.transferLeader(to);
+    this.#options.wake();
+    while (leadership.leader !== to) {
+      if (time.now() - begun > timeoutMs) return fail("timeoutLeaderTransfer");
+      if (this.#options.isStopped()) return fail("stopped");
+      await time.sleep(tickMs / 10);
+    }
+    lines.info("leadership transfer finished", {
+      ...self,
+      "old-leader-member-id": before,
+      "new-leader-member-id": idToHex(to),
+      took: text.duration(time.now() - begun),
+    });
+    return undefined;
+  }
+
+  /**
+   * Before this member stops: moves its lead to the connected voter that has most of the log. Raft
+   * gives a transfer up after an election timeout, so there is no need to wait much longer.
+   */
+  async beforeStop(): Promise<void> {
+    const { leadership, lines, memberId, requestTimeoutMs, electionMs } = this.#options;
+    const ids = {
+      "local-member-id": idToHex(memberId),
+      "current-leader-member-id": idToHex(leadership.leader),
+    };
+    if (!leadership.isOwn) {
+      lines.info("skipped leadership transfer; local server is not leader", ids);
+      return;
+    }
+    if (otherVoters(this.#options).length === 0) {
+      lines.info("skipped leadership transfer for single voting member cluster", ids);
+      return;
+    }
+    const successor = this.#successor();
+    const timeoutMs = Math.min(requestTimeoutMs, STOP_TIMEOUTS * electionMs);
+    const failure =
+      successor === undefined ? fail("unhealthy") : await this.moveTo(successor, timeoutMs);
+    if (failure === undefined) return;
+    lines.warn("leadership transfer failed", {
+      "local-member-id": idToHex(memberId),
+      error: failure.message,
+    });
+  }
+
+  #successor(): bigint | undefined {
+    const { progress } = this.#options.node.status();
+    const match = (id: bigint) => progress.get(id)?.match ?? 0;
+    const voters = connected(otherVoters(this.#options), this.#options);
+    return voters.sort((a, b) => match(b) - match(a))[0];
+  }
+}

@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { newWorld } from "./testkit.ts";
+
+test("a leader that stood still doubts that it leads until a quorum has said so", () => {
+  const { leadership, tickAfter } = newWorld({ 1: 9, 2: 9 });
+  tickAfter(100);
+  leadership.confirmed(leadership.pauses);
+  assert.ok(leadership.isCertain);
+  tickAfter(299);
+  assert.ok(leadership.isCertain);
+  const before = leadership.pauses;
+  tickAfter(300);
+  tickAfter(100);
+  assert.ok(!leadership.isCertain);
+  leadership.confirmed(before);
+  assert.ok(!leadership.isCertain, "it was asked before the stop");
+  leadership.confirmed(leadership.pauses);
+  assert.ok(leadership.isCertain);
+});
+
+test("a leader without a quorum of connections doubts it, too", () => {
+  for (const [matches, isCertain] of [
+    [{ 1: 9, 2: 9, 3: 9 }, true],
+    [{ 1: 9, 3: 9 }, true],
+    [{ 1: 9, 4: 9 }, false],
+    [{ 1: 9 }, false],
+  ] as const) {
+    const { leadership, tickAfter } = newWorld(matches);
+    tickAfter(100);
+    leadership.confirmed(leadership.pauses);
+    assert.equal(leadership.isCertain, isCertain);
+  }
+});

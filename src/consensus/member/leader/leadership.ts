@@ -1,0 +1,158 @@
+import { type Failure, fail } from "../../../wire/proto/index.ts";
+import { NONE, type Role, type SoftState } from "../../raft/index.ts";
+import type { TimePort } from "../ports.ts";
+import { hasQuorum, type VoterOptions } from "./voters.ts";
+
+/** After so many ticks without one, another member may have been elected (etcd: 3). */
+const PAUSE_TICKS = 3;
+
+/** Pause between two attempts to reach the leader (etcd: as long). */
+const RETRY_MS = 50;
+
+export interface LeadershipOptions extends VoterOptions {
+  readonly time: TimePort;
+  readonly tickMs: number;
+  readonly electionMs: number;
+  readonly requestTimeoutMs: number;
+  readonly isStopped: () => boolean;
+}
+
+/** Which member leads, as far as this one knows, and how certain that is. */
+export class Leadership {
+  readonly #options: LeadershipOptions;
+  /** 0: no leader is known. */
+  leader = NONE;
+  role: Role = "follower";
+  /** The last leader that was known; 0 before the first. */
+  #lastLeader = NONE;
+  /** This member leads, and has applied an entry of its own term. */
+  isEstablished = false;
+  /** A quorum was connected at the last tick: without it, the cluster cannot agree on anything. */
+  isBacked = false;
+  /** When this member first heard of the last leader. */
+  #ledSince: number | undefined;
+  #tickedAt = 0;
+  /** How often the process was paused for long. */
+  #pauses = 0;
+  /** The value of `#pauses` when a quorum was last asked, and confirmed that this member leads. */
+  #pausesConfirmed = 0;
+
+  constructor(options: LeadershipOptions) {
+    this.#options = options;
+  }
+
+  get isKnown(): boolean {
+    return this.leader !== NONE;
+  }
+
+  get isOwn(): boolean {
+    return this.leader === this.#options.memberId;
+  }
+
+  /**
+   * Whether this member can be sure that it leads without asking the others (etcd: `isActive`). A
+   * process that was paused cannot. Neither can a member without a quorum of connections: the
+   * others may elect another leader sooner than an election timeout.
+   */
+  get isCertain(): boolean {
+    if (!this.isOwn || !this.isBacked) return false;
+    return this.#pauses === this.#pausesConfirmed && !this.#isAfterPause;
+  }
+
+  get #isAfterPause(): boolean {
+    const { time, tickMs } = this.#options;
+    return time.now() - this.#tickedAt >= PAUSE_TICKS * tickMs;
+  }
+
+  /** To be read before a quorum is asked, and given to `confirmed` after its answer. */
+  get pauses(): number {
+    return this.#pauses;
+  }
+
+  /** A quorum has confirmed that this member leads. It was asked after so many pauses. */
+  confirmed(pauses: number): void {
+    this.#pausesConfirmed = pauses;
+  }
+
+  /** To be called with each tick of raft's clock. */
+  ticked(): void {
+    // After a pause, this tick comes before all messages that others have sent meanwhile.
+    if (this.#isAfterPause) this.#pauses++;
+    this.#tickedAt = this.#options.time.now();
+    this.isBacked = hasQuorum(this.#options);
+  }
+
+  /**
+   * Takes over what raft says. `isNew`: there is a leader now that was not known before. `isOther`:
+   * and another member led before.
+   */
+  change({ lead, role }: SoftState): { readonly isOther: boolean; readonly isNew: boolean } {
+    const isNew = lead !== NONE && lead !== this.leader;
+    const isOther = isNew && this.#lastLeader !== NONE && lead !== this.#lastLeader;
+    if (isNew) {
+      this.#ledSince = this.#options.time.now();
+      this.#lastLeader = lead;
+    }
+    this.leader = lead;
+    this.role = role;
+    if (role !== "leader") this.isEstablished = false;
+    return { isOther, isNew };
+  }
+
+  /**
+   * Why a request from that time was not answered (etcd: `parseProposeCtxErr`): it may have been
+   * lost with the leader before this one, or on a connection that broke.
+   */
+  timeoutOf(since: number): Failure {
+    const { electionMs } = this.#options;
+    const ledSince = this.#ledSince ?? Number.NEGATIVE_INFINITY;
+    const isAround = since > ledSince - 2 * electionMs && since < ledSince;
+    if (isAround) return fail("timeoutDueToLeaderFail");
+    if (!this.isKnown) return fail("timeout");
+    const isConnected = this.isOwn
+      ? this.#isConnectedToQuorumSince(since)
+      : this.#isConnectedSince(this.leader, since);
+    return fail(isConnected ? "timeout" : "timeoutDueToConnectionLost");
+  }
+
+  #isConnectedSince(id: bigint, since: number): boolean {
+    const active = this.#options.network.activeSince(id);
+    return active !== undefined && active < since;
+  }
+
+  #isConnectedToQuorumSince(since: number): boolean {
+    const { state, memberId } = this.#options;
+    const members = state.members.list();
+    const connected = members.filter(
+      ({ id }) => id === memberId || this.#isConnectedSince(id, since),
+    );
+    return connected.length >= Math.floor(members.length / 2) + 1;
+  }
+
+  /** Resolves to the leader as soon as there is one, and to 0 if there is none until then. */
+  async #known(until: number): Promise<bigint> {
+    const { time, tickMs, isStopped } = this.#options;
+    while (!this.isKnown && time.now() < until && !isStopped()) await time.sleep(tickMs);
+    return this.leader;
+  }
+
+  /**
+   * Repeats an attempt with the current leader, which may be this member, until the attempt has an
+   * answer or the time of a request is over. An attempt without an answer resolves to undefined.
+   */
+  async reach<T>(
+    attempt: (leader: bigint, timeoutMs: number) => Promise<T | Failure | undefined>,
+  ): Promise<T | Failure> {
+    const { time, requestTimeoutMs, isStopped } = this.#options;
+    const until = time.now() + requestTimeoutMs;
+    while (time.now() < until) {
+      const leader = await this.#known(until);
+      if (isStopped()) return fail("stopped");
+      if (leader === NONE) return fail("noLeader");
+      const answer = await attempt(leader, until - time.now());
+      if (answer !== undefined) return answer;
+      await time.sleep(RETRY_MS);
+    }
+    return fail("timeout");
+  }
+}

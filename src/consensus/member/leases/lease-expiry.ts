@@ -1,0 +1,127 @@
+import { deferred } from "../../../common/base/index.ts";
+import { api, encodeMessage, type Failure, REQUEST } from "../../../wire/proto/index.ts";
+import type { Lease, Lessor } from "../../../state/lease/index.ts";
+import type { LogLines, TimePort } from "../ports.ts";
+import type { ProposalWaiter } from "../writes/proposals.ts";
+
+/**
+ * Revokes that are proposed at a time. When half of them are done, the next ones follow: as fast as
+ * the log allows, and with room for other requests.
+ */
+const REVOKES_MAX = 1000;
+
+/** Leases in a checkpoint entry. There is one such entry at a time (etcd: as many). */
+const CHECKPOINTS_MAX = 1000;
+
+export interface LeaseExpiryOptions {
+  readonly lessor: Lessor;
+  readonly time: Pick<TimePort, "now">;
+  readonly lines: LogLines;
+  readonly propose: (field: number, request: Uint8Array, waiter: ProposalWaiter) => void;
+  /** A revoke without a result is proposed again after this time. */
+  readonly requestTimeoutMs: number;
+}
+
+/** On the leader: revokes expired leases, and replicates the remaining time of long ones. */
+export class LeaseExpiry {
+  readonly #options: LeaseExpiryOptions;
+  readonly #lessor: Lessor;
+  #revokes = 0;
+  #isCheckpointing = false;
+  #waiting: { lease: Lease; until: number; done: (gone: boolean) => void }[] = [];
+  /** Number of expired leases that were revoked. */
+  expired = 0;
+
+  constructor(options: LeaseExpiryOptions) {
+    this.#options = options;
+    this.#lessor = options.lessor;
+  }
+
+  check(): void {
+    if (!this.#lessor.isPrimary) return;
+    this.#revokeExpired();
+    this.#proposeCheckpoints();
+  }
+
+  /** Resolves to true when the expired lease is removed, or to false if that takes too long. */
+  revoked(lease: Lease): Promise<boolean> {
+    const { promise, resolve } = deferred<boolean>();
+    const until = this.#options.time.now() + this.#options.requestTimeoutMs;
+    this.#waiting.push({ lease, until, done: resolve });
+    return promise;
+  }
+
+  /**
+   * Answers the callers of `revoked`. To be called after entries were applied, and at intervals.
+   */
+  settle(): void {
+    if (this.#waiting.length === 0) return;
+    const now = this.#options.time.now();
+    this.#waiting = this.#waiting.filter(({ lease, until, done }) => {
+      const gone = this.#lessor.get(lease.id) !== lease;
+      if (!gone && now < until) return true;
+      done(gone);
+      return false;
+    });
+  }
+
+  /**
+   * Removes the remaining time of a renewed lease from all members. Resolves also if that fails.
+   */
+  clearCheckpoint(lease: Lease): Promise<void> {
+    const { promise, resolve } = deferred<void>();
+    this.#checkpoint([{ ID: lease.id, remainingTTL: 0 }], resolve);
+    return promise;
+  }
+
+  #revokeExpired(): void {
+    const { time, propose, requestTimeoutMs: retryMs } = this.#options;
+    let isRefused = false;
+    const fail = (id: bigint, failure: Failure) => {
+      this.#revokes--;
+      isRefused = true;
+      this.#warn(id, failure);
+    };
+    for (const { id } of this.#lessor.takeExpired(
+      time.now(),
+      REVOKES_MAX - this.#revokes,
+      retryMs,
+    )) {
+      this.#revokes++;
+      propose(REQUEST.leaseRevoke, encodeMessage(api.LeaseRevokeRequest, { ID: id }), {
+        settle: ({ error }) => this.#revokeDone(error === undefined),
+        fail: (failure) => fail(id, failure),
+      });
+      // The other leases will be tried again together with this one.
+      if (isRefused) return;
+    }
+  }
+
+  #revokeDone(isGone: boolean): void {
+    this.#revokes--;
+    if (isGone) this.expired++;
+    if (this.#revokes > REVOKES_MAX / 2 || !this.#lessor.isPrimary) return;
+    if (this.#lessor.hasDue(this.#options.time.now())) this.#revokeExpired();
+  }
+
+  #warn(id: bigint, { message }: Failure): void {
+    const hex = BigInt.asUintN(64, id).toString(16).padStart(16, "0");
+    this.#options.lines.warn("failed to revoke lease", { "lease-id": hex, error: message });
+  }
+
+  #proposeCheckpoints(): void {
+    if (this.#isCheckpointing) return;
+    const checkpoints = this.#lessor.takeCheckpoints(this.#options.time.now(), CHECKPOINTS_MAX);
+    if (checkpoints.length === 0) return;
+    this.#isCheckpointing = true;
+    this.#checkpoint(checkpoints, () => {
+      this.#isCheckpointing = false;
+      if (checkpoints.length === CHECKPOINTS_MAX) this.check();
+    });
+  }
+
+  #checkpoint(checkpoints: api.LeaseCheckpoint[], done: () => void): void {
+    const request = encodeMessage(api.LeaseCheckpointRequest, { checkpoints });
+    this.#options.propose(REQUEST.leaseCheckpoint, request, { settle: done, fail: done });
+  }
+}

@@ -1,0 +1,166 @@
+import { keyToBytes } from "../../../common/base/index.ts";
+import { type Failure, fail } from "../../../wire/proto/index.ts";
+import type { State } from "../../../state/apply/index.ts";
+import type { LeaseExpiry } from "./lease-expiry.ts";
+import type { Leadership } from "../leader/leadership.ts";
+import type { NetworkPort, PeerLease, PeerReply, TimePort } from "../ports.ts";
+
+/**
+ * How long another member that asks waits for the applied index of this one (etcd: `applyTimeout`).
+ */
+const APPLY_MS_MAX = 1000;
+
+export interface LeaseRenewalsOptions {
+  readonly state: State;
+  readonly leaseExpiry: LeaseExpiry;
+  readonly leadership: Leadership;
+  readonly network: NetworkPort;
+  readonly time: TimePort;
+  readonly caughtUp: () => Promise<Failure | undefined>;
+  /**
+   * Whether a leader may renew leases without asking a quorum (feature gate FastLeaseKeepAlive).
+   */
+  readonly renewsFast?: boolean;
+}
+
+/**
+ * Renewals and remaining times of leases. Only the leader knows them, because renewals do not go
+ * through the log. Other members ask the leader.
+ */
+export class LeaseRenewals {
+  readonly #options: LeaseRenewalsOptions;
+
+  constructor(options: LeaseRenewalsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Renews a lease at once if this member certainly leads and the lease has not expired. Returns
+   * its TTL in seconds, or undefined: then `renew` is needed.
+   */
+  renewAtOnce(id: bigint): number | undefined {
+    const { state, time, leadership, renewsFast = true } = this.#options;
+    const { lessor } = state;
+    const lease = lessor.get(id);
+    if (!renewsFast || lease === undefined || !lessor.isPrimary || !leadership.isCertain)
+      return undefined;
+    const now = time.now();
+    if (lessor.isExpired(lease, now)) return undefined;
+    // A checkpoint has told the other members how little time the lease has left. A new leader
+    // would go by that time, so a log entry has to clear the checkpoint first.
+    if (lease.remainingSeconds > 0) return undefined;
+    return lessor.renew(lease, now);
+  }
+
+  /**
+   * Renews a lease at the leader, and resolves to its TTL in seconds. 0: there is no such lease.
+   */
+  renew(id: bigint): Promise<number | Failure> {
+    return this.#atLeader(
+      () => this.#renewHere(id),
+      (leader, ms) => this.#options.network.renewLease(leader, id, ms),
+      0,
+    );
+  }
+
+  /** The remaining time of a lease. `ttlSeconds` is -1 if there is no such lease. */
+  timeToLive(id: bigint, keys: boolean): Promise<PeerLease | Failure> {
+    return this.#atLeader(
+      () => this.#timeToLiveHere(id, keys),
+      (leader, ms) => this.#options.network.timeToLive(leader, { lease: id, keys }, ms),
+      GONE,
+    );
+  }
+
+  /** Another member asks. The request is not forwarded again. */
+  answerRenewal(id: bigint): Promise<PeerReply<number>> {
+    return this.#answer(() => this.#renewHere(id), isGoneTtl);
+  }
+
+  answerTimeToLive(id: bigint, keys: boolean): Promise<PeerReply<PeerLease>> {
+    return this.#answer(() => this.#timeToLiveHere(id, keys), isGoneLease);
+  }
+
+  async #answer<T>(
+    here: () => Promise<T | Failure>,
+    isGone: (value: T) => boolean,
+  ): Promise<PeerReply<T>> {
+    const { leadership, time } = this.#options;
+    if (!leadership.isOwn) return { kind: "refused", failure: fail("notPrimaryLessor") };
+    const late = time.sleep(APPLY_MS_MAX).then(() => fail("timeout"));
+    const value = await Promise.race([here(), late]);
+    if (isFailure(value)) {
+      if (value === fail("timeout")) return { kind: "unreached", reason: value.message };
+      return { kind: "refused", failure: value };
+    }
+    return isGone(value)
+      ? { kind: "refused", failure: fail("leaseNotFound") }
+      : { kind: "value", value };
+  }
+
+  #atLeader<T>(
+    here: () => Promise<T | Failure>,
+    there: (leader: bigint, timeoutMs: number) => Promise<PeerReply<T>>,
+    gone: T,
+  ): Promise<T | Failure> {
+    const { leadership } = this.#options;
+    return leadership.reach(async (leader, timeoutMs) => {
+      if (leadership.isOwn) {
+        const value = await here();
+        return value === fail("notPrimaryLessor") ? undefined : value;
+      }
+      const reply = await there(leader, timeoutMs);
+      if (reply.kind === "value") return reply.value;
+      const isGone = reply.kind === "refused" && reply.failure === fail("leaseNotFound");
+      return isGone ? gone : undefined;
+    });
+  }
+
+  /**
+   * First waits for entries that concern the lease: its grant, the revoke of an expired lease, and
+   * the removal of its remaining time from other members.
+   */
+  async #renewHere(id: bigint): Promise<number | Failure> {
+    const { state, leaseExpiry, leadership, time } = this.#options;
+    const { pauses } = leadership;
+    const failure = await this.#options.caughtUp();
+    if (failure !== undefined) return failure;
+    const { lessor } = state;
+    if (!lessor.isPrimary) return fail("notPrimaryLessor");
+    leadership.confirmed(pauses);
+    const lease = lessor.get(id);
+    if (lease === undefined) return 0;
+    if (lessor.isExpired(lease, time.now())) {
+      return (await leaseExpiry.revoked(lease)) ? 0 : fail("timeout");
+    }
+    if (lease.remainingSeconds > 0) await leaseExpiry.clearCheckpoint(lease);
+    if (!lessor.isPrimary) return fail("notPrimaryLessor");
+    const now = time.now();
+    return lessor.get(id) === lease && !lessor.isExpired(lease, now) ? lessor.renew(lease, now) : 0;
+  }
+
+  async #timeToLiveHere(id: bigint, keys: boolean): Promise<PeerLease | Failure> {
+    const failure = await this.#options.caughtUp();
+    if (failure !== undefined) return failure;
+    const { state, time } = this.#options;
+    const { lessor } = state;
+    if (!lessor.isPrimary) return fail("notPrimaryLessor");
+    const lease = lessor.get(id);
+    const now = time.now();
+    if (lease === undefined || lessor.isExpired(lease, now)) return GONE;
+    return {
+      ttlSeconds: lessor.remainingSeconds(lease, now),
+      grantedSeconds: lease.ttlSeconds,
+      keys: keys ? Array.from(lease.keys, keyToBytes) : [],
+    };
+  }
+}
+
+const GONE: PeerLease = { ttlSeconds: -1, grantedSeconds: 0, keys: [] };
+
+const isGoneTtl = (ttlSeconds: number): boolean => ttlSeconds === 0;
+const isGoneLease = ({ ttlSeconds }: PeerLease): boolean => ttlSeconds < 0;
+
+function isFailure(value: unknown): value is Failure {
+  return typeof value === "object" && value !== null && "code" in value;
+}

@@ -1,0 +1,252 @@
+import type { Slices } from "../../common/base/index.ts";
+import {
+  api,
+  encodeMessage,
+  type Failure,
+  fail,
+  type Identity,
+  REQUEST,
+} from "../../wire/proto/index.ts";
+import type { Db } from "../../storage/bolt/index.ts";
+import type { State } from "../../state/apply/index.ts";
+import type { RawNode } from "../raft/index.ts";
+import { assemble, type Parts } from "./assemble.ts";
+import type { HashedImage } from "./storage/image.ts";
+import type { Leadership } from "./leader/leadership.ts";
+import type { LeaseExpiry } from "./leases/lease-expiry.ts";
+import type { Membership } from "./membership/membership.ts";
+import type { MemberMetrics } from "./checks/metrics.ts";
+import type { MemberOptions } from "./options.ts";
+import type { ProposalWaiter } from "./writes/proposals.ts";
+import type { RaftLoop } from "./raft-loop.ts";
+import type { LinearizableReads } from "./reads/linearizable-reads.ts";
+import type { ReadWaiter } from "./reads/read-queue.ts";
+import type { LeaseRenewals } from "./leases/lease-renewals.ts";
+import type { RequestLog } from "./checks/request-log.ts";
+import { startSchedule } from "./schedule.ts";
+import type { Slicer } from "./work/slices.ts";
+import type { QuotaAlarm } from "./storage/quota-alarm.ts";
+import type { StorageLines } from "./storage/storage-lines.ts";
+import type { VersionMonitor } from "./membership/version-monitor.ts";
+
+/** After this time, publishing the attributes of this member is tried again. */
+const PROPOSE_AGAIN_MS = 50;
+
+/**
+ * One member of a cluster: what services and the server call. `RaftLoop` describes the way of a
+ * write, `assemble` creates the parts.
+ */
+export class Member {
+  readonly ids: { readonly clusterId: bigint; readonly memberId: bigint };
+  readonly state: State;
+  readonly db: Db;
+  /** Runs long work of requests. */
+  readonly slicer: Slicer;
+  readonly metrics: MemberMetrics;
+  readonly requestLog: RequestLog;
+  readonly storageLines: StorageLines;
+  readonly leadership: Leadership;
+  readonly membership: Membership;
+  readonly versions: VersionMonitor;
+  readonly leaseExpiry: LeaseExpiry;
+  readonly renewals: LeaseRenewals;
+  readonly quotaAlarm: QuotaAlarm;
+  readonly #loop: RaftLoop;
+  readonly #reads: LinearizableReads;
+  readonly #parts: Parts;
+
+  constructor(options: MemberOptions) {
+    const parts = assemble(options);
+    const { context } = parts;
+    this.ids = options.ids;
+    this.state = options.state;
+    this.db = options.db;
+    this.slicer = context.slicer;
+    this.metrics = context.metrics;
+    this.requestLog = context.requestLog;
+    this.storageLines = parts.storageLines;
+    this.leadership = parts.leadership;
+    this.membership = parts.membership;
+    this.versions = parts.versions;
+    this.leaseExpiry = parts.leaseExpiry;
+    this.renewals = parts.renewals;
+    this.quotaAlarm = parts.quotaAlarm;
+    this.#loop = parts.loop;
+    this.#reads = parts.reads;
+    this.#parts = parts;
+  }
+
+  // ---- requests
+
+  /** Takes a request through the log. The request is copied. The waiter gets the result once. */
+  propose(field: number, request: Uint8Array, waiter: ProposalWaiter, identity?: Identity): void {
+    this.#loop.propose(field, request, waiter, identity);
+  }
+
+  /** Calls the waiter when everything acknowledged before this call has been applied here. */
+  linearizable(waiter: ReadWaiter): void {
+    this.#reads.linearizable(waiter);
+  }
+
+  /** The same as a promise, which resolves to undefined, or to the error. */
+  caughtUp(): Promise<Failure | undefined> {
+    return this.#reads.caughtUp();
+  }
+
+  /** An id for a lease or a request, unique among all members. */
+  nextId(): bigint {
+    return this.#parts.proposals.nextId();
+  }
+
+  /** Moves the lead to another member. Resolves to undefined when that member leads. */
+  moveLeader(to: bigint): Promise<Failure | undefined> {
+    return this.#parts.leaderTransfer.moveTo(to);
+  }
+
+  // ---- the page file
+
+  /** Resolves when everything applied before this call is in the durable page file. */
+  committed(): Promise<void> {
+    return this.#parts.maintenance.committed();
+  }
+
+  /** Resolves when all records that the compaction removes are gone from the durable page file. */
+  compacted(revision: number): Promise<void> {
+    return this.#parts.maintenance.compacted(revision);
+  }
+
+  /** Gives free pages of the file back to the file system. */
+  defragment(): Promise<void> {
+    return this.#parts.maintenance.defragment();
+  }
+
+  /** An image of everything applied before this call. The caller has to close it. */
+  openSnapshot(): Promise<HashedImage> {
+    return this.#parts.maintenance.openSnapshot();
+  }
+
+  // ---- how it is
+
+  get leader(): bigint {
+    return this.leadership.leader;
+  }
+
+  get hasLeader(): boolean {
+    return this.leadership.isKnown;
+  }
+
+  get committedIndex(): number {
+    return this.raftStatus().commit;
+  }
+
+  raftStatus(): ReturnType<RawNode["status"]> {
+    return this.#parts.context.node.status();
+  }
+
+  get pendingProposals(): number {
+    return this.#parts.proposals.pendingCount;
+  }
+
+  get failedProposals(): number {
+    return this.#parts.proposals.failed;
+  }
+
+  get isStopped(): boolean {
+    return this.#parts.tasks.isStopped();
+  }
+
+  // ---- time and work of its own
+
+  now(): number {
+    return this.#parts.context.time.now();
+  }
+
+  /** Runs work in the background. An error in it stops the process. */
+  spawn(work: Promise<unknown>): void {
+    this.#parts.tasks.spawn(work);
+  }
+
+  nextTurn(): Promise<void> {
+    return this.#parts.context.time.nextTurn();
+  }
+
+  /** Repeats work until the member stops. */
+  every(ms: number, work: () => void): void {
+    this.#parts.tasks.every(ms, work);
+  }
+
+  /** Starts sliced work in the next turn. */
+  runSoon(begin: () => Slices<void>): void {
+    this.#parts.context.time.soon(() => this.spawn(this.slicer.run(begin())));
+  }
+
+  // ---- beginning and end
+
+  /**
+   * Compares the data of this member with the others before the start. Returns why the member must
+   * not start, or undefined.
+   */
+  checkInitially(): Promise<string | undefined> {
+    const { peers, corruption } = this.#parts;
+    peers.follow();
+    return corruption.checkInitially();
+  }
+
+  /** Starts the raft loop, and everything that is done at intervals. */
+  start(): void {
+    const { clusterLines, peers, loop } = this.#parts;
+    clusterLines.recovered();
+    peers.follow();
+    startSchedule(this.#parts);
+    loop.start();
+  }
+
+  /** Tells the cluster the name and client URLs of this member. Resolves when that was applied. */
+  async publish(attributes: { name: string; clientUrls: readonly string[] }): Promise<void> {
+    const { context, clusterLines, loop, peerCheck } = this.#parts;
+    const request = encodeMessage(api.ClusterMemberAttrSetRequest, {
+      memberID: context.memberId,
+      memberAttributes: attributes,
+    });
+    const published = { attributes, timeout: context.text.duration(context.requestTimeoutMs) };
+    for (;;) {
+      let failure = peerCheck.isNeeded ? await peerCheck.run() : undefined;
+      failure ??= await loop.proposeOnce(REQUEST.clusterMemberAttrSet, request);
+      if (this.isStopped) return;
+      // While a long log is applied after the start, requests are refused as too many.
+      if (failure !== fail("tooManyRequests")) clusterLines.published(published, failure);
+      if (failure === undefined) return;
+      await context.time.sleep(PROPOSE_AGAIN_MS);
+    }
+  }
+
+  /** Resolves when the cluster has a version, which its first leader sets. */
+  versionKnown(): Promise<void> {
+    return this.versions.known();
+  }
+
+  /** Moves the lead to another voter, if there is one. To be called before `stop`. */
+  handOver(): Promise<void> {
+    return this.#parts.leaderTransfer.beforeStop();
+  }
+
+  /** Stops the loop, commits what was applied, and closes the files. */
+  async stop(): Promise<void> {
+    const { tasks, context, network, loop, applier, proposals, changes } = this.#parts;
+    if (tasks.isStopped()) return;
+    tasks.stop();
+    await loop.stopped();
+    await applier.stop();
+    const failure = fail("stopped");
+    proposals.failAll(failure);
+    changes.failAll(failure);
+    this.#reads.failAll(failure);
+    context.flush();
+    await network.stop();
+    await this.#parts.receivedSnapshots.stop();
+    await this.#parts.logSnapshotter.settled();
+    await this.#parts.pages.flush();
+    await context.log.close();
+    await context.pageFile.close();
+  }
+}

@@ -1,0 +1,102 @@
+import { type Failure, fail, MESSAGE_TYPE, type Message } from "../../../wire/proto/index.ts";
+import { membersToJson, versionForPeers } from "../../../state/cluster/index.ts";
+import type { Parts } from "../assemble.ts";
+import type {
+  PeerHash,
+  PeerInbox,
+  PeerLease,
+  PeerReply,
+  PeerVersion,
+  SnapshotSink,
+} from "../ports.ts";
+
+/** What other members may ask and tell this member. */
+export class Inbox implements PeerInbox {
+  readonly ids: { readonly clusterId: bigint; readonly memberId: bigint };
+  readonly #parts: () => Parts;
+
+  /** The parts are looked up with each call: the links to the other members are made first. */
+  constructor(ids: Inbox["ids"], parts: () => Parts) {
+    this.ids = ids;
+    this.#parts = parts;
+  }
+
+  receive(message: Message): void {
+    // Snapshots arrive by `receiveSnapshot`, together with a page file.
+    if (message.type === MESSAGE_TYPE.snap) return;
+    this.#parts().loop.receive(message);
+  }
+
+  isRemoved(id: bigint): boolean {
+    return this.#parts().context.state.members.isRemoved(id);
+  }
+
+  reportUnreachable(id: bigint): void {
+    const { context, loop } = this.#parts();
+    context.node.reportUnreachable(id);
+    loop.wake();
+  }
+
+  reportGone(id: bigint): void {
+    this.reportUnreachable(id);
+    this.#parts().elections.gone(id);
+  }
+
+  reportSnapshot(id: bigint, isOk: boolean): void {
+    const { context, sentSnapshots, loop } = this.#parts();
+    sentSnapshots.sent(id, isOk);
+    context.node.reportSnapshot(id, isOk ? "finished" : "failed");
+    loop.wake();
+  }
+
+  receiveSnapshot(message: Message): SnapshotSink | Failure {
+    return this.#parts().receivedSnapshots.receive(message);
+  }
+
+  membersJson(): string {
+    return membersToJson(this.#parts().context.state.members.list());
+  }
+
+  version(): PeerVersion {
+    const { state, maxClusterVersion } = this.#parts().context;
+    const { version, storageVersion } = state.members;
+    return {
+      server: versionForPeers(maxClusterVersion),
+      cluster: version === "" ? "not_decided" : version,
+      storage: storageVersion,
+    };
+  }
+
+  /**
+   * A new member of etcd asks this before it serves. Without a quorum, which may need that member,
+   * the answer must not wait for one.
+   */
+  async isDowngradeEnabled(): Promise<PeerReply<boolean>> {
+    const { context, leadership, reads } = this.#parts();
+    const failure = leadership.isBacked ? await reads.caughtUp() : fail("unhealthy");
+    if (failure !== undefined) return { kind: "refused", failure };
+    return { kind: "value", value: context.state.members.downgrade.enabled };
+  }
+
+  async hashKv(revision: number): Promise<PeerReply<PeerHash>> {
+    const { state, slicer } = this.#parts().context;
+    const found = await slicer.run(state.store.comparableHash(revision));
+    if (typeof found === "string") return { kind: "refused", failure: fail(found) };
+    return { kind: "value", value: { ...found, revision: state.store.currentRevision } };
+  }
+
+  async promote(learner: bigint, token?: string): Promise<PeerReply<string>> {
+    const { context, membership } = this.#parts();
+    const failure = await context.refusalOfRoot?.(token);
+    if (failure !== undefined) return { kind: "refused", failure };
+    return membership.answerPromotion(learner);
+  }
+
+  renewLease(lease: bigint): Promise<PeerReply<number>> {
+    return this.#parts().renewals.answerRenewal(lease);
+  }
+
+  timeToLive({ lease, keys }: { lease: bigint; keys: boolean }): Promise<PeerReply<PeerLease>> {
+    return this.#parts().renewals.answerTimeToLive(lease, keys);
+  }
+}

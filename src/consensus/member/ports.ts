@@ -1,0 +1,283 @@
+import type {
+  Entry,
+  Failure,
+  HardState,
+  Message,
+  Snapshot,
+  SnapshotMeta,
+} from "../../wire/proto/index.ts";
+import type { Commit, Db } from "../../storage/bolt/index.ts";
+import type { State } from "../../state/apply/index.ts";
+
+/**
+ * Everything that a member needs from outside: files, network, time, and ids. The rest of this room
+ * only computes, so a test with other ports decides what happens and when.
+ */
+
+export interface LogPort {
+  /**
+   * Appends entries and then the hard state, in one write, which is synced if `mustSync`. Resolves
+   * when they are durable. Calls during a write share the next write, and resolve in order. Rejects
+   * only with a fatal error: the process must stop.
+   */
+  append(batch: {
+    readonly hardState: HardState | undefined;
+    readonly entries: readonly Entry[];
+    readonly mustSync: boolean;
+  }): Promise<void>;
+  /** Writes and syncs a `.snap` file, and then the snapshot record of the log. */
+  saveSnapshot(meta: SnapshotMeta, v2json: Uint8Array): Promise<void>;
+  /**
+   * The same for a received snapshot, whose page file is there already, together with the hard
+   * state that commits it. After a crash, the log has both or neither.
+   */
+  installSnapshot(snapshot: Snapshot, hardState: HardState): Promise<void>;
+  /** Segments with only earlier entries may be removed. */
+  release(index: number): Promise<void>;
+  close(): Promise<void>;
+}
+
+export interface PageFilePort {
+  /** The path of the file, for log lines. */
+  readonly path: string;
+  /** Writes a commit: pages, sync, meta page, sync. Meanwhile the cache already has its pages. */
+  write(commit: Commit): Promise<void>;
+  /** Cuts the file to so many pages, see `Db.readInPages`. Never called during a write. */
+  shrink(sizeInPages: number): Promise<void>;
+  /** Loads a page that the cache did not have. */
+  load(page: number): Promise<void>;
+  /** Opens the file itself, for snapshots. It stays readable after another file has replaced it. */
+  open(): RawFile;
+  close(): Promise<void>;
+}
+
+/** An open page file. */
+export interface RawFile {
+  /** Fills the bytes with those from the offset on. */
+  read(offset: number, bytes: Uint8Array): Promise<void>;
+  close(): void;
+}
+
+/** Page files of received snapshots, until they replace the page file of the member. */
+export interface ReceivedPort {
+  /** Creates a file. Rejects with the error of the disk. */
+  create(): Promise<ReceivedFile>;
+  /**
+   * Opens the finished file of a snapshot, and restores the state in it. Rejects if it is damaged.
+   */
+  open(snapshot: Snapshot): Promise<ReceivedState>;
+  /** Removes the finished file for an index. */
+  discard(index: number): Promise<void>;
+}
+
+/**
+ * A page file that is being received. Calls must not overlap. A call that rejects has removed the
+ * file.
+ */
+export interface ReceivedFile {
+  readonly sizeBytes: number;
+  /** The caller may reuse the bytes after this resolves. */
+  write(bytes: Uint8Array): Promise<void>;
+  /** Syncs the file, and names it after the index of its snapshot. */
+  finish(index: number): Promise<void>;
+  abort(): Promise<void>;
+}
+
+/** The state in a received page file, beside the state that serves. */
+export interface ReceivedState {
+  readonly state: State;
+  readonly db: Db;
+  /**
+   * Renames the file to the page file of the member, durably. Rejects with the error of the disk.
+   */
+  adopt(): Promise<void>;
+  /** `PageFilePort` uses this file from now on. */
+  use(): void;
+  /** Closes the file, which will not be used. */
+  close(): Promise<void>;
+}
+
+/** The result of a call to another member. */
+export type PeerReply<T> =
+  | { readonly kind: "value"; readonly value: T }
+  /** The other member refused. The failure is one of `proto/errors.ts` where etcd has one. */
+  | { readonly kind: "refused"; readonly failure: Failure }
+  /** There was no connection, no answer in time, or no valid answer. */
+  | { readonly kind: "unreached"; readonly reason: string };
+
+/** A lease as the leader knows it. */
+export interface PeerLease {
+  /** -1: the lease is unknown or expired, and the other fields are empty. */
+  readonly ttlSeconds: number;
+  readonly grantedSeconds: number;
+  readonly keys: readonly Uint8Array[];
+}
+
+/** The answer to `GET /members/hashkv`. */
+export interface PeerHash {
+  readonly hash: number;
+  readonly compactRevision: number;
+  readonly hashRevision: number;
+  /** The current revision of that member. */
+  readonly revision: number;
+}
+
+/** The answer to `GET /version`. */
+export interface PeerVersion {
+  readonly server: string;
+  /** The cluster version, or `not_decided`. */
+  readonly cluster: string;
+  readonly storage: string;
+}
+
+/** The page file at one point in time. It may change while this is being read. */
+export interface SnapshotImage {
+  readonly sizeBytes: number;
+  /** Fills the bytes with those from the offset on. */
+  read(offset: number, bytes: Uint8Array): Promise<void>;
+  close(): void;
+}
+
+/** Takes the page file of a snapshot that another member sends. */
+export interface SnapshotSink {
+  /** Resolves when more bytes can follow. The caller may then reuse the bytes. */
+  write(bytes: Uint8Array): Promise<void>;
+  /** All bytes were written. Resolves when the file is durable and raft has the message. */
+  finish(): Promise<void>;
+  /** The connection broke, or bytes are missing. Removes the file. */
+  abort(): Promise<void>;
+}
+
+/**
+ * Links to the other members. Its functions do not block. A message that cannot be queued is
+ * dropped and reported to the inbox, and raft sends it again.
+ */
+export interface NetworkPort {
+  /**
+   * Sends messages. Those to the same member leave in one write. The bytes of entries are valid
+   * only during the call. `snap` messages are not allowed.
+   */
+  send(messages: readonly Message[]): void;
+  /**
+   * Sends a `snap` message and its page file, and closes the image. Then calls
+   * `PeerInbox.reportSnapshot` once.
+   */
+  sendSnapshot(message: Message, image: SnapshotImage): void;
+  /** Adds a peer, or changes its URLs. */
+  setPeer(id: bigint, peerUrls: readonly string[]): void;
+  removePeer(id: bigint): void;
+  /** Since when the peer has been connected, by `TimePort.now`; undefined: it is not connected. */
+  activeSince(id: bigint): number | undefined;
+
+  // HTTP requests to a peer. They try each of its URLs, use etcd's timeouts unless one is given,
+  // and never reject.
+
+  hashKv(peer: bigint, revision: number): Promise<PeerReply<PeerHash>>;
+  /** Asks the leader to promote a learner. The value is the new member list as JSON. */
+  promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>>;
+  /** Renews a lease at the leader. The value is its TTL in seconds. */
+  renewLease(peer: bigint, lease: bigint, timeoutMs: number): Promise<PeerReply<number>>;
+  timeToLive(
+    peer: bigint,
+    query: { readonly lease: bigint; readonly keys: boolean },
+    timeoutMs: number,
+  ): Promise<PeerReply<PeerLease>>;
+  version(peer: bigint): Promise<PeerReply<PeerVersion>>;
+
+  /** Gives queued messages a moment to be sent, then closes all links. */
+  stop(): Promise<void>;
+}
+
+/**
+ * What the links call on the member. Requests from `membersJson` on are answered by this member
+ * alone. They are not forwarded, so they cannot go in circles.
+ */
+export interface PeerInbox {
+  readonly ids: { readonly clusterId: bigint; readonly memberId: bigint };
+  /**
+   * A raft message of another member, which keeps its bytes. If too many are waiting, it is
+   * dropped, and raft sends it again.
+   */
+  receive(message: Message): void;
+  isRemoved(id: bigint): boolean;
+  /** A message to this peer was lost. */
+  reportUnreachable(id: bigint): void;
+  /** The process of the peer has ended: its connections broke, and new ones are refused. */
+  reportGone(id: bigint): void;
+  reportSnapshot(id: bigint, isOk: boolean): void;
+  /** A snapshot begins to arrive. Returns a failure to refuse it. */
+  receiveSnapshot(message: Message): SnapshotSink | Failure;
+
+  /** The body of `GET /members`. */
+  membersJson(): string;
+  version(): PeerVersion;
+  /** Answered after a linearizable read. */
+  isDowngradeEnabled(): Promise<PeerReply<boolean>>;
+  hashKv(revision: number): Promise<PeerReply<PeerHash>>;
+  /** `token`: the token of the client that has asked the other member. */
+  promote(learner: bigint, token?: string): Promise<PeerReply<string>>;
+  renewLease(lease: bigint): Promise<PeerReply<number>>;
+  timeToLive(query: {
+    readonly lease: bigint;
+    readonly keys: boolean;
+  }): Promise<PeerReply<PeerLease>>;
+}
+
+export interface TimePort {
+  /** Monotonic milliseconds. */
+  now(): number;
+  /**
+   * Whether this turn of the event loop has used its time, about 4 ms. With `since`, the time when
+   * the caller continued, also false until the caller has run for 2 ms: a guaranteed share of each
+   * turn.
+   */
+  turnIsSpent(since?: number): boolean;
+  /** Resolves in a later turn, after others that wait. */
+  nextTurn(): Promise<void>;
+  /** Calls `work` in a later turn, after all input that has arrived was read. */
+  soon(work: () => void): void;
+  sleep(ms: number): Promise<void>;
+}
+
+export interface LogLines {
+  info(message: string, fields?: object): void;
+  warn(message: string, fields?: object): void;
+}
+
+export interface ErrorLines extends LogLines {
+  error(message: string, fields?: object): void;
+}
+
+export interface AllLines extends ErrorLines {
+  debug(message: string, fields?: object): void;
+  /** Whether lines of a level are written. Saves building fields for nothing. */
+  isOn(level: "debug"): boolean;
+}
+
+/** Durations (`1m30s`), sizes (`2.1 GB`) and times as text, in the format of Go. */
+export interface TextPort {
+  duration(ms: number): string;
+  bytes(count: number): string;
+  /** The wall-clock time so many milliseconds ago. */
+  timeAgo(ms: number): string;
+}
+
+/** Computes a SHA-256. */
+export interface HashPort {
+  update(bytes: Uint8Array): void;
+  digest(): Uint8Array;
+}
+
+export interface Ports {
+  readonly log: LogPort;
+  readonly pageFile: PageFilePort;
+  readonly received: ReceivedPort;
+  /** Creates the links to the other members. They call this member through the inbox. */
+  readonly connect: (inbox: PeerInbox) => NetworkPort;
+  readonly time: TimePort;
+  readonly lines: AllLines;
+  readonly text: TextPort;
+  readonly sha256: () => HashPort;
+  /** The id for a new member. */
+  readonly newMemberId: (peerUrls: readonly string[]) => bigint;
+}

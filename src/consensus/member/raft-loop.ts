@@ -1,0 +1,330 @@
+import { deferred } from "../../common/base/index.ts";
+import {
+  type ConfChange,
+  type Failure,
+  fail,
+  type Identity,
+  MESSAGE_TYPE,
+  type Message,
+  REQUEST,
+} from "../../wire/proto/index.ts";
+import type { Applied, State } from "../../state/apply/index.ts";
+import type { RawNode, ReadState, Ready, SoftState } from "../raft/index.ts";
+import type { Applier } from "./writes/applier.ts";
+import type { ForwardedProposals } from "./writes/forwarded-proposals.ts";
+import type { Elections } from "./leader/elections.ts";
+import type { Leadership } from "./leader/leadership.ts";
+import type { LogWriter } from "./writes/log-writer.ts";
+import type { ChangeWaiter, MemberChanges } from "./writes/member-changes.ts";
+import type { Outbox } from "./writes/outbox.ts";
+import type { TimePort } from "./ports.ts";
+import type { Proposals, ProposalWaiter } from "./writes/proposals.ts";
+import { ReceivedMessages } from "./writes/received-messages.ts";
+
+/** When more committed entries than this wait to be applied, requests are refused, as in etcd. */
+const APPLY_GAP_MAX = 5000;
+const APPLY_GAP_PRIORITY_MAX = 2 * APPLY_GAP_MAX;
+
+/** What the loop calls in the rest of the member. */
+export interface LoopEvents {
+  /** There is another leader, or this member has another role. */
+  leaderChanged(state: SoftState): void;
+  /** Raft has answered questions for a read index. */
+  readsConfirmed(states: readonly ReadState[]): void;
+  /** Another member asks for a read index. False: raft must answer. */
+  readIndexAsked(message: Message): boolean;
+  /** Sends a `snap` message and the page file that belongs to it. */
+  sendSnapshot(message: Message): void;
+  /** A message of another member was dropped. */
+  messageDropped(message: Message): void;
+  /**
+   * An entry was applied for which there was no space. Resolves when the NOSPACE alarm is raised.
+   */
+  outOfSpace(): Promise<void>;
+}
+
+export interface RaftLoopOptions {
+  readonly memberId: bigint;
+  readonly node: RawNode;
+  readonly state: Pick<State, "appliedIndex" | "alarms" | "auth" | "request">;
+  readonly leadership: Pick<Leadership, "isKnown">;
+  readonly elections: Pick<Elections, "electAlone" | "ticked">;
+  readonly proposals: Proposals;
+  readonly changes: MemberChanges;
+  readonly forwarded: ForwardedProposals;
+  readonly outbox: Outbox;
+  readonly log: LogWriter;
+  readonly applier: Pick<Applier, "push">;
+  readonly events: LoopEvents;
+  readonly time: Pick<TimePort, "now" | "soon">;
+  /** Whether revokes of leases are still accepted when other requests are refused as too many. */
+  readonly prioritizesRevokes: boolean;
+  readonly isStopped: () => boolean;
+  readonly spawn: (work: Promise<unknown>) => void;
+  /** Stops the process because of an error after which this member cannot continue. */
+  readonly stopProcess: (error: unknown) => void;
+}
+
+/**
+ * The way of each write: from the client to the logs of a majority of members, into the state, and
+ * back to the client. The loop runs in turns. A turn does not wait: it starts writes, and later
+ * turns continue when the writes have ended.
+ *
+ * 1. Gather: `propose` stores a request and the client that waits for its reply. Requests that
+ *    arrive while the log is being written gather, and share the next write (group commit).
+ * 2. Propose: a turn gives raft the messages of other members, and then all gathered requests.
+ * 3. Ready: raft returns work: messages to send, entries to write, and entries to apply.
+ * 4. Write: the entries are written to the log and synced, in one write. Meanwhile they are sent to
+ *    the other members, and more turns run. Raft is told when the write is durable.
+ * 5. Apply: an entry is committed when a majority has written it. A later Ready contains it, and
+ *    `apply/state.ts` changes the state.
+ * 6. Reply: the client gets the result. The replies of a batch of entries are sent together.
+ */
+export class RaftLoop {
+  readonly #options: RaftLoopOptions;
+  readonly #node: RawNode;
+  readonly #proposals: Proposals;
+  readonly #changes: MemberChanges;
+  readonly #received = new ReceivedMessages();
+  readonly #outbox: Outbox;
+  readonly #log: LogWriter;
+  readonly #events: LoopEvents;
+  #isStarted = false;
+  /** A turn is scheduled. */
+  #isScheduled = false;
+  #isTurning = false;
+
+  constructor(options: RaftLoopOptions) {
+    this.#options = options;
+    this.#node = options.node;
+    this.#proposals = options.proposals;
+    this.#changes = options.changes;
+    this.#outbox = options.outbox;
+    this.#log = options.log;
+    this.#events = options.events;
+  }
+
+  start(): void {
+    this.#isStarted = true;
+    this.wake();
+  }
+
+  // ---- 1. gather
+
+  /**
+   * Adds a request, which is copied, in the name of `identity`. `inTerm`: the request may only be
+   * proposed by this member as the leader of this term.
+   */
+  propose(
+    field: number,
+    request: Uint8Array,
+    waiter: ProposalWaiter,
+    identity?: Identity,
+    inTerm?: number,
+  ): void {
+    const refusal = this.#refusal(field);
+    const failure =
+      refusal ??
+      this.#proposals.add(field, request, waiter, this.#options.time.now(), inTerm, identity);
+    if (failure === undefined) this.wake();
+    else waiter.fail(failure);
+  }
+
+  /** The same as a promise, which resolves to undefined when the request was applied. */
+  proposeOnce(field: number, request: Uint8Array): Promise<Failure | undefined> {
+    const { promise, resolve } = deferred<Failure | undefined>();
+    this.propose(field, request, {
+      settle: ({ error }) => resolve(error === undefined ? undefined : fail(error)),
+      fail: resolve,
+    });
+    return promise;
+  }
+
+  /** The same for requests that only the leader may make, such as to revoke an expired lease. */
+  proposeAsLeader(field: number, request: Uint8Array, waiter: ProposalWaiter): void {
+    const term = this.#ledTerm();
+    if (term === undefined) waiter.fail(fail("notLeader"));
+    else this.propose(field, request, waiter, this.#options.state.auth.ownIdentity, term);
+  }
+
+  #refusal(field: number): Failure | undefined {
+    const { state, prioritizesRevokes, isStopped } = this.#options;
+    if (isStopped()) return fail("stopped");
+    const isPriority = prioritizesRevokes && field === REQUEST.leaseRevoke;
+    const gap = this.#node.status().commit - state.appliedIndex;
+    const isBehind = gap > (isPriority ? APPLY_GAP_PRIORITY_MAX : APPLY_GAP_MAX);
+    return isBehind ? fail("tooManyRequests") : undefined;
+  }
+
+  /** Adds a change of the members. */
+  changeMembers(change: Omit<ConfChange, "id">, waiter: ChangeWaiter): void {
+    const { time, isStopped } = this.#options;
+    const failure = isStopped()
+      ? fail("stopped")
+      : this.#changes.add({ ...change, id: this.#proposals.nextId() }, waiter, time.now());
+    if (failure === undefined) this.wake();
+    else waiter.fail(failure);
+  }
+
+  /** Adds a message of another member. */
+  receive(m: Message): void {
+    if (this.#options.isStopped()) return;
+    if (this.#received.add(m)) this.wake();
+    else this.#events.messageDropped(m);
+  }
+
+  /** Schedules a turn, which runs after the input that has already arrived was read. */
+  wake(): void {
+    if (this.#isScheduled || !this.#isStarted || this.#options.isStopped()) return;
+    this.#isScheduled = true;
+    this.#options.time.soon(() => {
+      this.#isScheduled = false;
+      this.turn();
+    });
+  }
+
+  // ---- 2. propose
+
+  turn(): void {
+    if (this.#isTurning || this.#options.isStopped()) return;
+    this.#isTurning = true;
+    try {
+      this.#step();
+      this.#propose();
+      while (this.#node.hasReady && !this.#options.isStopped()) {
+        this.#handle(this.#node.ready());
+        this.#propose();
+      }
+      this.#outbox.flush();
+    } catch (error) {
+      this.#options.stopProcess(error);
+    } finally {
+      this.#isTurning = false;
+    }
+  }
+
+  #step(): void {
+    if (this.#received.isEmpty) return;
+    for (const m of this.#received.take()) {
+      if (m.type === MESSAGE_TYPE.prop) this.#options.forwarded.propose(m);
+      else if (m.type !== MESSAGE_TYPE.readIndex || !this.#events.readIndexAsked(m)) {
+        this.#node.step(m);
+      }
+    }
+    if (!this.#received.isEmpty) this.wake();
+  }
+
+  #propose(): void {
+    const { leadership, elections } = this.#options;
+    if (!leadership.isKnown) elections.electAlone();
+    if (!this.#canPropose()) return;
+    this.#changes.offer((change) => this.#node.proposeConfChange(change));
+    if (!this.#proposals.hasGathered || this.#log.isWriting) return;
+    this.#proposals.offer(this.#ledTerm(), (datas) => this.#node.propose(datas));
+  }
+
+  /** Without a leader, requests wait for the next one, or until they time out. */
+  #canPropose(): boolean {
+    if (!this.#proposals.hasGathered && !this.#changes.hasGathered) return false;
+    // Raft is asked because `leadership` does not know of elections since the last Ready.
+    const { softState, leadTransferee } = this.#node.status();
+    return softState.lead !== 0n && leadTransferee === 0n;
+  }
+
+  /** The current term if this member leads, by what raft says at this moment. */
+  #ledTerm(): number | undefined {
+    const { term, softState } = this.#node.status();
+    return softState.role === "leader" ? term : undefined;
+  }
+
+  // ---- 3. ready
+
+  #handle(ready: Ready): void {
+    const { softState, readStates } = ready;
+    let write: Message | undefined;
+    let apply: Message | undefined;
+    for (const m of ready.messages) {
+      if (m.type === MESSAGE_TYPE.storageAppend) write = m;
+      else if (m.type === MESSAGE_TYPE.storageApply) apply = m;
+      else if (m.type === MESSAGE_TYPE.snap) this.#events.sendSnapshot(m);
+      else this.#outbox.add(m);
+    }
+    // The messages are sent first: the other members work on them during the write.
+    if (write !== undefined || apply !== undefined) this.#outbox.flush();
+    if (write !== undefined) this.#write(write, ready);
+    if (softState !== undefined) this.#events.leaderChanged(softState);
+    if (readStates.length > 0) this.#events.readsConfirmed(readStates);
+    if (apply !== undefined) this.#apply(apply);
+  }
+
+  // ---- 4. write
+
+  /** `responses` acknowledge the written entries, so they must wait until the write is durable. */
+  #write({ responses }: Message, ready: Ready): void {
+    this.#log.write(ready, () => {
+      if (this.#options.isStopped()) return;
+      for (const m of responses) {
+        if (m.to === this.#options.memberId) this.#node.step(m);
+        else this.#outbox.add(m);
+      }
+      this.turn();
+    });
+  }
+
+  // ---- 5. apply
+
+  #apply({ entries, responses }: Message): void {
+    this.#options.applier.push(entries, () => {
+      for (const m of responses) this.#node.step(m);
+      this.turn();
+    });
+  }
+
+  // ---- 6. reply
+
+  /**
+   * Sends the result of the entry in `state.request` to its client, if that waits at this member.
+   */
+  reply(applied: Applied): void {
+    const { state, spawn } = this.#options;
+    const { member, sequence, body } = state.request;
+    const { bytes } = body;
+    if (applied.error === "noSpace" && !state.alarms.hasNoSpace) {
+      const settle = () => this.#proposals.settle(member, sequence, applied, bytes);
+      spawn(this.#events.outOfSpace().then(settle));
+    } else {
+      this.#proposals.settle(member, sequence, applied, bytes);
+    }
+  }
+
+  // ---- beside the writes
+
+  /** Whether raft has work, or messages of other members are waiting. */
+  get hasWork(): boolean {
+    return !this.#received.isEmpty || this.#node.hasReady;
+  }
+
+  /** Sends a message that does not come from a Ready. */
+  send(m: Message): void {
+    this.#outbox.add(m);
+    if (!this.#isTurning) this.#outbox.flush();
+  }
+
+  /**
+   * Advances the clock of raft, which counts heartbeats and election timeouts. Also ends requests
+   * that time out.
+   */
+  tick(): void {
+    this.#node.tick();
+    this.#options.elections.ticked();
+    const now = this.#options.time.now();
+    this.#proposals.expire(now);
+    this.#changes.expire(now);
+    if (this.hasWork || this.#canPropose()) this.wake();
+  }
+
+  /** Resolves when no write is under way. Called after the member was stopped. */
+  async stopped(): Promise<void> {
+    await this.#log.settled();
+  }
+}

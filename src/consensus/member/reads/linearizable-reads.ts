@@ -1,0 +1,204 @@
+import { deferred, jsonNumber } from "../../../common/base/index.ts";
+import { type Failure, fail, MESSAGE_TYPE, type Message } from "../../../wire/proto/index.ts";
+import type { State } from "../../../state/apply/index.ts";
+import { message, type RawNode, type ReadState } from "../../raft/index.ts";
+import type { Leadership } from "../leader/leadership.ts";
+import type { MemberMetrics } from "../checks/metrics.ts";
+import type { LogLines, TextPort, TimePort } from "../ports.ts";
+import { ReadQueue, type ReadWaiter } from "./read-queue.ts";
+
+/** After this time raft is asked again (etcd: `readIndexRetryTime`). */
+const RETRY_MS = 500;
+
+export interface LinearizableReadsOptions {
+  readonly memberId: bigint;
+  readonly state: State;
+  readonly node: RawNode;
+  readonly leadership: Leadership;
+  readonly time: TimePort;
+  readonly lines: LogLines;
+  readonly text: TextPort;
+  readonly metrics: MemberMetrics;
+  readonly requestTimeoutMs: number;
+  readonly nextId: () => bigint;
+  readonly send: (message: Message) => void;
+  /** Raft was asked: it may have messages to send. */
+  readonly asked: () => void;
+  /** Sends the replies that were written. */
+  readonly flush: () => void;
+  readonly isStopped: () => boolean;
+}
+
+/**
+ * Linearizable reads (thesis §6.4). Before a read, raft is asked for the read index: the commit
+ * index, confirmed by a quorum of members that still follow the leader. The read waits until this
+ * index is applied here. It then sees every write that was acknowledged before it began. All reads
+ * of a turn share one question.
+ */
+export class LinearizableReads {
+  readonly #options: LinearizableReadsOptions;
+  readonly #reads = new ReadQueue();
+  #isScheduled = false;
+  #askedAt = 0;
+  /** The context of the last question to raft. */
+  #context = 0n;
+
+  constructor(options: LinearizableReadsOptions) {
+    this.#options = options;
+  }
+
+  /** Calls the waiter when everything acknowledged before this call has been applied here. */
+  linearizable(waiter: ReadWaiter): void {
+    const refusal = this.#options.isStopped() ? fail("stopped") : this.#reads.add(waiter);
+    if (refusal === undefined) this.#beginSoon();
+    else waiter.fail(refusal);
+  }
+
+  /** The same as a promise: resolves to undefined, or to the error. */
+  caughtUp(): Promise<Failure | undefined> {
+    const { promise, resolve } = deferred<Failure | undefined>();
+    this.linearizable({ ready: () => resolve(undefined), fail: resolve });
+    return promise;
+  }
+
+  /**
+   * Another member asks for the read index. It gets the answer to the next question of this leader:
+   * one heartbeat confirms the reads of all members. False: raft must answer.
+   */
+  answer({ from, entries }: Message): boolean {
+    const { leadership, node, memberId, send } = this.#options;
+    if (!leadership.isEstablished) return false;
+    this.#reads.addOther((index) => {
+      const { term } = node.status();
+      const type = MESSAGE_TYPE.readIndexResp;
+      send(message({ type, to: from, from: memberId, term, index, entries }));
+    });
+    this.#beginSoon();
+    return true;
+  }
+
+  /** Reads that arrive in the rest of this turn join the batch. */
+  #beginSoon(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#options.time.soon(() => {
+      this.#isScheduled = false;
+      this.#begin();
+    });
+  }
+
+  #begin(): void {
+    const { time, nextId, isStopped } = this.#options;
+    if (!this.#reads.mayBegin || isStopped()) return;
+    const context = nextId();
+    this.#reads.begin(context, time.now());
+    this.#ask(context);
+  }
+
+  /** The first entry of this leader's term is applied, so raft can answer now. */
+  termBegan(): void {
+    if (!this.#reads.isAsking || this.#options.isStopped()) return;
+    this.#options.lines.info("first commit in current term: resending ReadIndex request");
+    this.askAgain();
+  }
+
+  /** Asks again with a new context. Raft drops questions while there is no leader. */
+  askAgain(): void {
+    const { nextId, metrics, isStopped } = this.#options;
+    if (!this.#reads.isAsking || isStopped()) return;
+    const context = nextId();
+    metrics.slowReadIndexes++;
+    this.#reads.askAgain(context);
+    this.#ask(context);
+  }
+
+  /**
+   * A new leader does not know the commit index before the first entry of its own term is
+   * committed. Until then, writes that were acknowledged in earlier terms may be missing here, and
+   * reads wait.
+   */
+  #ask(context: bigint): void {
+    const { leadership, node, time, asked } = this.#options;
+    this.#askedAt = time.now();
+    this.#context = context;
+    if (!leadership.isEstablished && leadership.isOwn) return;
+    node.readIndex(contextBytes(context));
+    // A leader without followers answers at once, also while the log is being written.
+    this.confirm(node.takeReadStates());
+    asked();
+  }
+
+  /** Raft has answered questions. */
+  confirm(states: readonly ReadState[]): void {
+    if (states.length === 0) return;
+    for (const { context, index } of states) {
+      if (!this.#reads.confirm(contextOf(context), index)) this.#ignored(contextOf(context));
+    }
+    this.release();
+    this.#options.flush();
+    this.#begin();
+  }
+
+  /** The answer came too late: the reads have timed out, or an earlier answer released them. */
+  #ignored(context: bigint): void {
+    const { lines, metrics } = this.#options;
+    metrics.slowReadIndexes++;
+    lines.warn(
+      "ignored out-of-date read index response; local node read indexes queueing up and waiting " +
+        "to be in sync with leader",
+      { "received-request-id": jsonNumber(context) },
+    );
+  }
+
+  /** Releases the reads whose index is applied. */
+  release(): void {
+    this.#reads.release(this.#options.state.appliedIndex);
+  }
+
+  tick(): void {
+    const { time, metrics, lines, text, requestTimeoutMs: timeoutMs } = this.#options;
+    const now = time.now();
+    const wasAsking = this.#reads.isAsking;
+    metrics.readIndexesFailed += this.#reads.expire(now, timeoutMs);
+    if (wasAsking && !this.#reads.isAsking)
+      lines.warn(TIMED_OUT, { timeout: text.duration(timeoutMs) });
+    if (now - this.#askedAt >= RETRY_MS) this.#retry();
+    this.#begin();
+  }
+
+  #retry(): void {
+    const { lines, text, isStopped } = this.#options;
+    if (!this.#reads.isAsking || isStopped()) return;
+    lines.warn("waiting for ReadIndex response took too long, retrying", {
+      "sent-request-id": jsonNumber(this.#context),
+      "retry-timeout": text.duration(RETRY_MS),
+    });
+    this.askAgain();
+  }
+
+  /**
+   * There is another leader: the question to the former one may be lost. As in etcd, the reads
+   * fail, and clients try again.
+   */
+  failAsking(): void {
+    if (this.#reads.failAsking(fail("leaderChanged"))) this.#options.metrics.readIndexesFailed++;
+  }
+
+  failAll(failure: Failure): void {
+    this.#reads.failAll(failure);
+  }
+}
+
+const TIMED_OUT = "timed out waiting for read index response (local node might have slow network)";
+
+/** The context is a request id in big-endian order, so no other process of this member used it. */
+function contextBytes(context: bigint): Uint8Array {
+  const bytes = new Uint8Array(8);
+  new DataView(bytes.buffer).setBigUint64(0, context);
+  return bytes;
+}
+
+function contextOf(bytes: Uint8Array): bigint {
+  if (bytes.length !== 8) return 0n;
+  return new DataView(bytes.buffer, bytes.byteOffset, 8).getBigUint64(0);
+}

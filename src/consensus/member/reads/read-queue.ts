@@ -1,0 +1,124 @@
+import { type Failure, fail } from "../../../wire/proto/index.ts";
+
+/** Waits until everything acknowledged before its read has been applied here. */
+export interface ReadWaiter {
+  ready(): void;
+  fail(failure: Failure): void;
+}
+
+/** Receives the read index. Not called if the batch fails. */
+export type IndexWaiter = (index: number) => void;
+
+interface Batch {
+  /** The contexts with which raft was asked. An answer to any of them is good. */
+  readonly contexts: bigint[];
+  readonly since: number;
+  readonly waiters: ReadWaiter[];
+  readonly others: IndexWaiter[];
+  /** The read index; undefined until raft has answered. */
+  index: number | undefined;
+}
+
+/** Reads that may wait. Further ones are refused (too many requests). */
+const WAITING_MAX = 100_000;
+
+/**
+ * Questions of other members that may wait. Further ones are dropped, and those members ask again.
+ */
+const OTHERS_MAX = 1000;
+
+/**
+ * Linearizable reads in batches. All reads that arrive before raft is asked form a batch, and wait
+ * for the same read index. Raft is asked for one batch at a time. Later reads join the next batch:
+ * the index of this one may be too low for them.
+ */
+export class ReadQueue {
+  #arriving: ReadWaiter[] = [];
+  #others: IndexWaiter[] = [];
+  readonly #batches: Batch[] = [];
+
+  /** Whether there are reads for a new batch, and raft has answered for the one before. */
+  get mayBegin(): boolean {
+    const hasArriving = this.#arriving.length > 0 || this.#others.length > 0;
+    return hasArriving && this.#asking === undefined;
+  }
+
+  /** The batch for which raft has not answered. */
+  get #asking(): Batch | undefined {
+    const last = this.#batches.at(-1);
+    return last?.index === undefined ? last : undefined;
+  }
+
+  get isAsking(): boolean {
+    return this.#asking !== undefined;
+  }
+
+  add(waiter: ReadWaiter): Failure | undefined {
+    if (this.#arriving.length >= WAITING_MAX) return fail("tooManyRequests");
+    this.#arriving.push(waiter);
+    return undefined;
+  }
+
+  /** Adds a question of another member. */
+  addOther(waiter: IndexWaiter): void {
+    if (this.#others.length < OTHERS_MAX) this.#others.push(waiter);
+  }
+
+  /** Begins a batch with everything that has arrived. */
+  begin(context: bigint, now: number): void {
+    const waiters = this.#arriving;
+    const others = this.#others;
+    this.#arriving = [];
+    this.#others = [];
+    this.#batches.push({ contexts: [context], since: now, waiters, others, index: undefined });
+  }
+
+  /** Raft is asked again for the unanswered batch, with this context. */
+  askAgain(context: bigint): void {
+    this.#asking?.contexts.push(context);
+  }
+
+  /** Raft has answered. False: no batch waits for this answer. */
+  confirm(context: bigint, index: number): boolean {
+    const batch = this.#asking;
+    if (batch === undefined || !batch.contexts.includes(context)) return false;
+    batch.index = index;
+    for (const waiter of batch.others) waiter(index);
+    return true;
+  }
+
+  /** Releases the reads whose index is applied. */
+  release(appliedIndex: number): void {
+    for (;;) {
+      const batch = this.#batches[0];
+      if (batch?.index === undefined || batch.index > appliedIndex) return;
+      this.#batches.shift();
+      for (const waiter of batch.waiters) waiter.ready();
+    }
+  }
+
+  /** Fails the batches that have waited too long, and returns their number. */
+  expire(now: number, timeoutMs: number): number {
+    for (let count = 0; ; count++) {
+      const batch = this.#batches[0];
+      if (batch === undefined || now - batch.since < timeoutMs) return count;
+      this.#batches.shift();
+      for (const waiter of batch.waiters) waiter.fail(fail("timeout"));
+    }
+  }
+
+  /** Fails the unanswered batch. Returns whether there was one. */
+  failAsking(failure: Failure): boolean {
+    if (this.#asking === undefined) return false;
+    for (const waiter of this.#batches.pop()!.waiters) waiter.fail(failure);
+    return true;
+  }
+
+  failAll(failure: Failure): void {
+    const waiters = [...this.#batches.flatMap((batch) => batch.waiters), ...this.#arriving];
+    this.#batches.length = 0;
+    this.#arriving = [];
+    this.#others = [];
+    for (const waiter of waiters) waiter.fail(failure);
+  }
+}

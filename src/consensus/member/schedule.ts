@@ -1,0 +1,81 @@
+import { api, encodeMessage, REQUEST } from "../../wire/proto/index.ts";
+import { idToHex } from "../../state/cluster/index.ts";
+import type { Parts } from "./assemble.ts";
+import { AutoCompactor } from "./storage/auto-compactor.ts";
+
+/** How often expired leases are revoked (etcd: `lessor.runLoop`). */
+const LEASE_CHECK_MS = 500;
+
+/** How often the NOSPACE alarm is checked, if it is cleared automatically. */
+const QUOTA_CHECK_MS = 1000;
+
+/** Starts everything that a member does at intervals. */
+export function startSchedule(parts: Parts): void {
+  const { context, loop, elections, leaseExpiry, reads, pages, applier, versions, quotaAlarm } =
+    parts;
+  const { every, tickMs, batchIntervalMs, autoDisarmNoSpace } = context;
+  elections.ticked();
+  every(tickMs, () => {
+    loop.tick();
+    leaseExpiry.settle();
+    reads.tick();
+  });
+  every(batchIntervalMs, () => pages.requestCommit() && applier.wake());
+  every(LEASE_CHECK_MS, () => leaseExpiry.check());
+  if (autoDisarmNoSpace) every(QUOTA_CHECK_MS, () => quotaAlarm.check());
+  if (context.autoCompactionRetention > 0) startAutoCompactor(parts);
+  startCorruptionChecks(parts);
+  versions.start();
+  context.spawn(elections.advance());
+}
+
+function startAutoCompactor({ context, leadership }: Parts): void {
+  const { state, time, proposeOnce, isStopped } = context;
+  const compactor = new AutoCompactor({
+    mode: context.autoCompactionMode,
+    retention: context.autoCompactionRetention,
+    now: () => time.now(),
+    sleep: (ms) => time.sleep(ms),
+    revision: () => state.store.currentRevision,
+    state: () => {
+      if (isStopped()) return "stopped";
+      return leadership.isOwn ? "leading" : "following";
+    },
+    compact: (revision) =>
+      proposeOnce(REQUEST.compaction, encodeMessage(api.CompactionRequest, { revision })),
+    lines: context.lines,
+    text: context.text,
+  });
+  context.spawn(compactor.run());
+}
+
+function startCorruptionChecks(parts: Parts): void {
+  const { context, corruption } = parts;
+  const { corruptCheckMs, compactHashCheckMs, checksCompactHashes, lines, text, spawn } = context;
+  if (corruptCheckMs > 0) {
+    lines.info("enabled corruption checking", {
+      "local-member-id": idToHex(context.memberId),
+      interval: text.duration(corruptCheckMs),
+    });
+    spawn(whenLeading(parts, corruptCheckMs, () => corruption.checkNow()));
+  }
+  if (!checksCompactHashes) return;
+  spawn(whenLeading(parts, compactHashCheckMs, () => corruption.checkCompactions()));
+}
+
+/** Repeats work while this member leads, with a pause before each time. */
+async function whenLeading(
+  { context, leadership }: Parts,
+  pauseMs: number,
+  work: () => Promise<void>,
+): Promise<void> {
+  const { time, isStopped } = context;
+  while (!isStopped()) {
+    await time.sleep(pauseMs);
+    if (isStopped() || !leadership.isOwn) continue;
+    await work().catch((error: unknown) => {
+      // After the stop, work fails because files are closed.
+      if (!isStopped()) throw error;
+    });
+  }
+}

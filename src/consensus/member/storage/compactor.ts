@@ -1,0 +1,135 @@
+import { PageMiss } from "../../../common/base/index.ts";
+import type { CompactionResult, Store } from "../../../storage/mvcc/index.ts";
+import type { MemberMetrics } from "../checks/metrics.ts";
+import type { TimePort } from "../ports.ts";
+import type { Slicer } from "../work/slices.ts";
+
+type Job = ReturnType<Store["runCompaction"]>;
+
+/**
+ * Compaction is slower while clients write, as long as no client waits for it: pauses between
+ * batches are longer, and there is a pause after each slice, so that a request waits for one slice
+ * at most. After `maxMs` compaction hurries, to end before the next one is due.
+ */
+const CALM = { pauses: 4, slicePauseMs: 10, maxMs: 120_000 };
+
+/**
+ * Decides when the work of the store's compactions is done: a batch of records, a pause, the next
+ * batch. The applier calls each step between entries. `Compactions` in `mvcc` does the work.
+ */
+export class Compactor {
+  readonly #store: Store;
+  readonly #slicer: Slicer;
+  readonly #time: TimePort;
+  readonly #pauseMs: number;
+  readonly #wake: () => void;
+  readonly #metrics: MemberMetrics;
+  readonly #onDone: (result: CompactionResult, tookMs: number) => void;
+  #begunAt = 0;
+  /** How long the steps of this compaction have taken so far. */
+  #workMs = 0;
+  #job: Job | undefined;
+  #isResting = false;
+  /** The current revision of the store when the last pause, or the compaction, began. */
+  #revision = 0;
+  #waiting: { revision: number; done: () => void }[] = [];
+  /** All compactions up to this revision are finished. */
+  #finishedRevision = -1;
+
+  constructor(options: {
+    store: Store;
+    slicer: Slicer;
+    time: TimePort;
+    compactionPauseMs: number;
+    wake: () => void;
+    metrics: MemberMetrics;
+    onDone: (result: CompactionResult, tookMs: number) => void;
+  }) {
+    this.#store = options.store;
+    this.#slicer = options.slicer;
+    this.#time = options.time;
+    this.#pauseMs = options.compactionPauseMs;
+    this.#wake = options.wake;
+    this.#metrics = options.metrics;
+    this.#onDone = options.onDone;
+  }
+
+  get isDue(): boolean {
+    return !this.#isResting && (this.#job !== undefined || this.#store.compactionsPending > 0);
+  }
+
+  /** Resolves when the compaction to the revision, or a later one, is finished. */
+  finished(revision: number): Promise<void> {
+    if (this.#finishedRevision >= revision) return Promise.resolve();
+    return new Promise((done) => this.#waiting.push({ revision, done }));
+  }
+
+  /** A snapshot of the leader has replaced the store. */
+  restart(): void {
+    this.#job = undefined;
+    if (this.#store.compactionsPending > 0) this.#wake();
+    else this.#finish(this.#store.compactedRevision);
+  }
+
+  /** Runs one slice. Requests are served in the pause after it. */
+  async step(pausing: () => void): Promise<void> {
+    const begun = this.#time.now();
+    if (this.#job === undefined) {
+      this.#begunAt = begun;
+      this.#workMs = 0;
+      this.#revision = this.#store.currentRevision;
+      this.#job = this.#store.runCompaction();
+    }
+    const step = this.#job.next();
+    const stepMs = this.#time.now() - begun;
+    this.#workMs += stepMs;
+    this.#metrics.storage.compactionStepMs.observe(stepMs);
+    if (step.done === true) {
+      this.#job = undefined;
+      this.#measure(step.value);
+      this.#finish(step.value.revision);
+      return;
+    }
+    if (step.value === "indexed") this.#metrics.storage.indexCompactionMs.observe(this.#workMs);
+    const miss = step.value instanceof PageMiss ? step.value : undefined;
+    const mayTakeLong = miss === undefined && this.#mayTakeLong();
+    if (step.value === "batch") this.#rest(this.#pauseMs * (mayTakeLong ? CALM.pauses : 1));
+    else if (mayTakeLong) this.#rest(CALM.slicePauseMs);
+    else await this.#slicer.giveWay(miss, pausing);
+  }
+
+  #measure(result: CompactionResult): void {
+    const now = this.#time.now();
+    this.#metrics.storage.compactionTotalMs.observe(now - this.#begunAt);
+    this.#metrics.storage.compactedKeys += result.deleted;
+    this.#metrics.storage.compactionEndedAt = now;
+    this.#onDone(result, now - this.#begunAt);
+  }
+
+  #rest(pauseMs: number): void {
+    // A timer may fire a little early, so a comparison with the clock could find the pause
+    // unfinished.
+    this.#isResting = true;
+    void this.#time.sleep(pauseMs).then(() => {
+      this.#isResting = false;
+      this.#wake();
+    });
+  }
+
+  /** Whether clients write, and compaction should not hold them up. */
+  #mayTakeLong(): boolean {
+    const { currentRevision } = this.#store;
+    const isBusy = currentRevision !== this.#revision;
+    this.#revision = currentRevision;
+    const isEarly = this.#time.now() - this.#begunAt < CALM.maxMs;
+    return isBusy && isEarly && this.#waiting.length === 0;
+  }
+
+  #finish(revision: number): void {
+    this.#finishedRevision = Math.max(this.#finishedRevision, revision);
+    const done = this.#waiting.filter((waiter) => waiter.revision <= revision);
+    this.#waiting = this.#waiting.filter((waiter) => waiter.revision > revision);
+    for (const waiter of done) waiter.done();
+    if (this.#store.compactionsPending > 0) this.#wake();
+  }
+}

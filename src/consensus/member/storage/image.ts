@@ -1,0 +1,87 @@
+import { allocBytes, assert } from "../../../common/base/index.ts";
+import { type Pin, readMeta, writeMeta } from "../../../storage/bolt/index.ts";
+import type { HashPort, RawFile, SnapshotImage } from "../ports.ts";
+
+/**
+ * A consistent image of the page file while the file goes on changing. Both meta pages are written
+ * anew from the pinned commit, as by bbolt's `WriteTo`. An image can have several holders. After
+ * the last one has closed it, its pages can be reused.
+ */
+export class PinnedImage {
+  readonly #sizeBytes: number;
+  readonly #pin: Pin;
+  readonly #file: RawFile;
+  readonly #metas: Uint8Array;
+  #holders = 0;
+
+  constructor(pin: Pin, file: RawFile) {
+    this.#pin = pin;
+    this.#file = file;
+    const meta = readMeta(pin.meta);
+    assert(typeof meta !== "string", "a durable meta page is valid");
+    this.#sizeBytes = meta.sizeInPages * meta.pageSize;
+    this.#metas = allocBytes(2 * meta.pageSize);
+    writeMeta(this.#metas.subarray(0, meta.pageSize), 0, meta);
+    writeMeta(this.#metas.subarray(meta.pageSize), 1, { ...meta, txid: meta.txid - 1 });
+  }
+
+  /** Adds a holder, which must close what this returns. */
+  hold(): SnapshotImage {
+    let isOpen = true;
+    this.#holders++;
+    return {
+      sizeBytes: this.#sizeBytes,
+      read: (offset, bytes) => this.#read(offset, bytes),
+      close: () => {
+        if (isOpen) this.#letGo();
+        isOpen = false;
+      },
+    };
+  }
+
+  async #read(offset: number, bytes: Uint8Array): Promise<void> {
+    const metas = this.#metas.subarray(offset, offset + bytes.length);
+    bytes.set(metas);
+    if (metas.length === bytes.length) return;
+    await this.#file.read(offset + metas.length, bytes.subarray(metas.length));
+  }
+
+  #letGo(): void {
+    if (--this.#holders > 0) return;
+    this.#pin.release();
+    this.#file.close();
+  }
+}
+
+/**
+ * An image that is read from the beginning to the end, and its hash. Clients get it as a snapshot.
+ */
+export class HashedImage {
+  readonly sizeBytes: number;
+  readonly #image: SnapshotImage;
+  readonly #hash: HashPort;
+  #offset = 0;
+
+  constructor(image: SnapshotImage, hash: HashPort) {
+    this.sizeBytes = image.sizeBytes;
+    this.#image = image;
+    this.#hash = hash;
+  }
+
+  async read(length: number): Promise<Uint8Array> {
+    const bytes = allocBytes(length);
+    await this.#image.read(this.#offset, bytes);
+    this.#offset += length;
+    this.#hash.update(bytes);
+    return bytes;
+  }
+
+  /** SHA-256 of everything read. */
+  digest(): Uint8Array {
+    return this.#hash.digest();
+  }
+
+  close(): void {
+    this.#image.close();
+  }
+}

@@ -1,0 +1,159 @@
+import { assert } from "../../../common/base/index.ts";
+import type { State } from "../../../state/apply/index.ts";
+import { confStateOf, idToHex, type ClusterMember } from "../../../state/cluster/index.ts";
+import type { MemoryStorage } from "../../raft/index.ts";
+import type { LogSize } from "./log-size.ts";
+import type { MemberMetrics } from "../checks/metrics.ts";
+import type { PageCommitter } from "./page-committer.ts";
+import type { AllLines, LogPort, TimePort } from "../ports.ts";
+import type { SentSnapshots } from "./sent-snapshots.ts";
+
+/** The content of a `.snap` file: the members and the version, in the format of etcd's v2 store. */
+export type SnapshotData = (
+  members: readonly ClusterMember[],
+  version: string,
+  removedIds: readonly bigint[],
+) => Uint8Array;
+
+/**
+ * Bytes of entries kept for members that are receiving a snapshot. If there are more, those members
+ * need another snapshot.
+ */
+const HELD_BYTES_MAX = 256 * 1024 * 1024;
+
+export interface LogSnapshotterOptions {
+  readonly state: State;
+  readonly storage: MemoryStorage;
+  readonly log: LogPort;
+  readonly memberId: bigint;
+  readonly lines: AllLines;
+  readonly time: TimePort;
+  readonly metrics: MemberMetrics;
+  readonly logSize: LogSize;
+  /** The index of the newest snapshot record of the log. */
+  readonly snapshotIndex: number;
+  /**
+   * An entry of an old etcd that other members could not apply. The log is cut behind it as soon
+   * as possible, so that they get a snapshot instead.
+   */
+  readonly unsendableIndex?: number;
+  readonly snapshotData: SnapshotData;
+  readonly snapshotEntries: number;
+  readonly snapshotBytes: number;
+  readonly snapshotCatchUpEntries: number;
+  readonly snapshotCatchUpBytes: number;
+  /** Resolves when everything applied before the call is in the durable page file. */
+  readonly committed: () => Promise<void>;
+  readonly pages: Pick<PageCommitter, "durable">;
+  readonly sentSnapshots: Pick<SentSnapshots, "heldIndex">;
+  readonly isStopped: () => boolean;
+  readonly spawn: (work: Promise<unknown>) => void;
+}
+
+/**
+ * Adds a snapshot record to the log after a number of entries or bytes. A restart reads the log
+ * only from the last record. Entries before the record are removed from memory, except some for
+ * members that are a little behind. Requests are served meanwhile.
+ */
+export class LogSnapshotter {
+  readonly #options: LogSnapshotterOptions;
+  readonly #logged: LogSize;
+  #snapshotIndex: number;
+  #saving: Promise<void> | undefined;
+
+  constructor(options: LogSnapshotterOptions) {
+    this.#options = options;
+    this.#logged = options.logSize;
+    this.#snapshotIndex = options.snapshotIndex;
+  }
+
+  get snapshotIndex(): number {
+    return this.#snapshotIndex;
+  }
+
+  /** A snapshot of the leader has replaced all entries up to the index. */
+  restart(index: number): void {
+    assert(this.#saving === undefined, "no snapshot record is being made");
+    this.#snapshotIndex = index;
+    this.#logged.release(index);
+  }
+
+  maybeSave(): void {
+    const { state, snapshotEntries, snapshotBytes, spawn, unsendableIndex = 0 } = this.#options;
+    const { appliedIndex, appliedTerm } = state;
+    if (this.#saving !== undefined || appliedIndex === this.#snapshotIndex) return;
+    // During a replay the members are those of a later entry. etcd 3.5 would start from them.
+    if (appliedIndex < state.storedIndex) return;
+    const isDue =
+      state.wantsSnapshot ||
+      (this.#snapshotIndex < unsendableIndex && unsendableIndex <= appliedIndex) ||
+      appliedIndex - this.#snapshotIndex > snapshotEntries ||
+      this.#logged.bytesAfter(this.#snapshotIndex) > snapshotBytes;
+    if (!isDue) return;
+    this.#options.lines.info("triggering snapshot", {
+      "local-member-id": idToHex(this.#options.memberId),
+      "local-member-applied-index": appliedIndex,
+      "local-member-snapshot-index": this.#snapshotIndex,
+      "local-member-snapshot-count": snapshotEntries,
+      "snapshot-forced": state.wantsSnapshot,
+    });
+    state.wantsSnapshot = false;
+    this.#saving = this.#save(appliedIndex, appliedTerm);
+    spawn(this.#saving);
+  }
+
+  /** Resolves when no snapshot record is being written. */
+  async settled(): Promise<void> {
+    await this.#saving;
+  }
+
+  /**
+   * The record says that the page file contains all entries up to it. So the page file is committed
+   * first.
+   */
+  async #save(index: number, term: number): Promise<void> {
+    const { storage, log, lines, time, metrics, state } = this.#options;
+    const { members } = state;
+    const confState = confStateOf(members.allKnown());
+    const marshalling = time.now();
+    const data = this.#options.snapshotData(
+      members.allKnown(),
+      members.version,
+      members.removedIds(),
+    );
+    metrics.storage.snapshotMarshal.observe((time.now() - marshalling) / 1000);
+    await this.#options.committed();
+    if (this.#options.isStopped()) {
+      this.#saving = undefined;
+      return;
+    }
+    assert(
+      this.#options.pages.durable.index >= index,
+      "the log is released behind the page file only",
+    );
+    const snapshot = storage.createSnapshot(index, confState, data);
+    assert(snapshot !== undefined, "snapshots go forward");
+    const begun = time.now();
+    await log.saveSnapshot({ ...snapshot.meta, index, term }, data);
+    metrics.storage.snapshotSave.observe((time.now() - begun) / 1000);
+    await log.release(index);
+    const from = this.#catchUpFrom(index);
+    storage.compact(Math.max(1, from));
+    lines.debug("compacted Raft logs", { "compact-index": Math.max(1, from) });
+    this.#snapshotIndex = index;
+    this.#logged.release(from);
+    this.#saving = undefined;
+    lines.info("saved snapshot to disk", { "snapshot-index": index });
+  }
+
+  /** The first index that stays in memory. */
+  #catchUpFrom(snapshotIndex: number): number {
+    const { snapshotCatchUpEntries, snapshotCatchUpBytes, sentSnapshots } = this.#options;
+    const within = this.#logged.indexWithin(snapshotCatchUpBytes);
+    const { unsendableIndex = 0 } = this.#options;
+    const wanted = Math.max(snapshotIndex - snapshotCatchUpEntries, within, unsendableIndex);
+    const from = Math.min(snapshotIndex, wanted);
+    const held = sentSnapshots.heldIndex;
+    return this.#logged.bytesAfter(held) > HELD_BYTES_MAX ? from : Math.min(from, held);
+  }
+}

@@ -1,0 +1,184 @@
+import { assert, type Slices } from "../../../common/base/index.ts";
+import type { Commit, Db } from "../../../storage/bolt/index.ts";
+import type { State } from "../../../state/apply/index.ts";
+import type { ClusterMember } from "../../../state/cluster/index.ts";
+import type { MemberMetrics } from "../checks/metrics.ts";
+import type { PageFilePort, TimePort } from "../ports.ts";
+import type { Slicer } from "../work/slices.ts";
+
+/**
+ * A commit is due after so many bytes, if not earlier by the number of operations. Writing them
+ * needs as much memory again.
+ */
+const PENDING_BYTES_MAX = 32 * 1024 * 1024;
+/** Pages that each commit moves away from the end of the file, so that the file can shrink. */
+const MOVED_PAGES_MAX = { calm: 64, defragmenting: 256 };
+
+/** How long it took to make a commit. */
+interface Made {
+  readonly rebalanceMs: number;
+  readonly spillMs: number;
+}
+
+/** What a commit contains: the last applied entry, and the cluster at that time. */
+export interface Position {
+  readonly index: number;
+  readonly term: number;
+  readonly members: readonly ClusterMember[];
+  readonly removedIds: readonly bigint[];
+  /** The version of the cluster; empty before the first leader has set it. */
+  readonly version: string;
+}
+
+export interface PageCommitterOptions {
+  readonly db: Db;
+  readonly state: State;
+  readonly pageFile: PageFilePort;
+  readonly slicer: Slicer;
+  readonly batchOperationsMax: number;
+  readonly metrics: MemberMetrics;
+  readonly time: Pick<TimePort, "now">;
+  readonly stopProcess: (error: unknown) => void;
+}
+
+/**
+ * Commits the page file at intervals. The changes of many entries gather in memory, and one commit
+ * writes them. No request waits for it, since the log has the entries.
+ */
+export class PageCommitter {
+  readonly #options: PageCommitterOptions;
+  readonly #db: Db;
+  readonly #state: State;
+  #writing: Promise<void> | undefined;
+  #due = false;
+  /** What the page file on the disk contains. */
+  #durable: Position;
+
+  constructor(options: PageCommitterOptions) {
+    this.#options = options;
+    this.#db = options.db;
+    this.#state = options.state;
+    this.#durable = this.#position();
+  }
+
+  get durable(): Position {
+    return this.#durable;
+  }
+
+  /** A received page file has replaced this one, and is durable. */
+  restart(): void {
+    assert(this.#writing === undefined, "no commit is on its way");
+    this.#durable = this.#position();
+  }
+
+  #position(): Position {
+    const { storedIndex: index, storedTerm: term, members } = this.#state;
+    return {
+      index,
+      term,
+      members: members.allKnown(),
+      removedIds: members.removedIds(),
+      version: members.version,
+    };
+  }
+
+  /** Whether `maybeCommit` has something to do. */
+  get isDue(): boolean {
+    return this.#due || this.#pending >= 1;
+  }
+
+  /** Asks for a commit, and returns whether anything is pending. */
+  requestCommit(): boolean {
+    const { pendingOperations, canShrink } = this.#db;
+    this.#due = pendingOperations > 0 || canShrink || this.#state.hasUnstoredIndex;
+    return this.#due;
+  }
+
+  /**
+   * Commits if a commit is due. While a commit is being written, the changes of the next one
+   * gather. When they are four times the usual size, this waits for the write, and so do all
+   * further entries.
+   */
+  async maybeCommit(pausing: () => void): Promise<void> {
+    const pending = this.#pending;
+    if (pending >= 1) this.#due = true;
+    if (!this.#due) return;
+    if (this.#writing !== undefined) {
+      if (pending < 4) return;
+      pausing();
+      await this.#writing;
+    }
+    await this.#begin(pausing);
+  }
+
+  /** The pending changes as a share of a usual commit. */
+  get #pending(): number {
+    const { pendingOperations, pendingBytes } = this.#db;
+    const { batchOperationsMax } = this.#options;
+    return Math.max(pendingOperations / batchOperationsMax, pendingBytes / PENDING_BYTES_MAX);
+  }
+
+  /** Resolves when the commit that is being written is durable. */
+  async written(): Promise<void> {
+    await this.#writing;
+  }
+
+  /** Commits everything applied so far, and resolves when it is durable. */
+  async flush(): Promise<void> {
+    await this.#writing;
+    await this.#begin(() => {});
+    await this.#writing;
+  }
+
+  async #begin(pausing: () => void): Promise<void> {
+    assert(this.#writing === undefined, "one commit at a time");
+    this.#due = false;
+    await this.#options.slicer.retry(() => this.#state.beforeCommit());
+    const slices = this.#commit();
+    await this.#options.slicer.resume(slices, slices.next(), pausing);
+  }
+
+  /** Moves some pages from the end of the file into free pages. */
+  *#shrink(): Slices<void> {
+    if (!this.#db.canShrink) return;
+    const { calm, defragmenting } = MOVED_PAGES_MAX;
+    const pagesMax = this.#db.isDefragmenting ? defragmenting : calm;
+    yield* this.#db.shrink(pagesMax);
+  }
+
+  /** The write must begin in this function: reads after it need the new pages from the file. */
+  *#commit(): Slices<void> {
+    const { time, stopProcess } = this.#options;
+    const position = this.#position();
+    const begun = time.now();
+    yield* this.#shrink();
+    const shrunk = time.now();
+    const commit = yield* this.#db.commit();
+    if (commit === undefined) {
+      this.#durable = position;
+      return;
+    }
+    const made = { rebalanceMs: shrunk - begun, spillMs: time.now() - shrunk };
+    const writing = this.#store(commit, position, made);
+    this.#writing = writing.catch(stopProcess);
+  }
+
+  async #store(commit: Commit, position: Position, made: Made): Promise<void> {
+    const { pageFile, time } = this.#options;
+    const begun = time.now();
+    await pageFile.write(commit);
+    this.#measure(made, time.now() - begun);
+    this.#db.committed(commit.txid);
+    this.#durable = position;
+    await pageFile.shrink(this.#db.readInPages);
+    this.#writing = undefined;
+  }
+
+  #measure({ rebalanceMs, spillMs }: Made, writeMs: number): void {
+    const { metrics } = this.#options;
+    metrics.storage.commitRebalance.observe(rebalanceMs / 1000);
+    metrics.storage.commitSpill.observe(spillMs / 1000);
+    metrics.storage.commitWrite.observe(writeMs / 1000);
+    metrics.storage.commit.observe((rebalanceMs + spillMs + writeMs) / 1000);
+  }
+}

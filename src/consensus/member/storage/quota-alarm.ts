@@ -1,0 +1,86 @@
+import { deferred } from "../../../common/base/index.ts";
+import { api, encodeMessage, REQUEST } from "../../../wire/proto/index.ts";
+import type { State } from "../../../state/apply/index.ts";
+import type { LogLines, TextPort } from "../ports.ts";
+import type { ProposalWaiter } from "../writes/proposals.ts";
+
+/** The alarm can be cleared when less than this share of the quota is used. */
+const BACK_SHARE = 0.9;
+
+const { NOSPACE } = api.ALARM_TYPE;
+const { ACTIVATE, DEACTIVATE } = api.ALARM_ACTION;
+
+export interface QuotaAlarmOptions {
+  readonly memberId: bigint;
+  readonly state: State;
+  readonly lines: LogLines;
+  readonly text: TextPort;
+  readonly propose: (field: number, request: Uint8Array, waiter: ProposalWaiter) => void;
+  /** Whether this member clears its own alarm automatically. */
+  readonly autoDisarmNoSpace: boolean;
+}
+
+/** The NOSPACE alarm of this member: raised when its page file reaches the quota. */
+export class QuotaAlarm {
+  readonly #options: QuotaAlarmOptions;
+  #raising: Promise<void> | undefined;
+  #isDisarming = false;
+
+  constructor(options: QuotaAlarmOptions) {
+    this.#options = options;
+  }
+
+  get #isRaised(): boolean {
+    return this.#options.state.alarms.get(this.#options.memberId, NOSPACE) !== undefined;
+  }
+
+  /** Resolves when the alarm is raised, or could not be. Simultaneous calls share one entry. */
+  raise(): Promise<void> {
+    if (this.#isRaised) return Promise.resolve();
+    this.#raising ??= this.#propose(ACTIVATE).then(() => {
+      this.#raising = undefined;
+    });
+    return this.#raising;
+  }
+
+  /** The same, after an entry was applied for which there was no space. */
+  raiseFor(error: string): Promise<void> {
+    const { lines, text, state } = this.#options;
+    if (this.#raising === undefined) {
+      lines.warn("message exceeded backend quota; raising alarm", {
+        "quota-size-bytes": state.quota.bytesMax,
+        "quota-size": text.bytes(state.quota.bytesMax),
+        error,
+      });
+    }
+    return this.raise();
+  }
+
+  /** Clears the alarm if there is space again. To be called about every second. */
+  check(): void {
+    const { autoDisarmNoSpace, lines, state } = this.#options;
+    const { usedBytes, bytesMax } = state.quota;
+    if (!autoDisarmNoSpace || this.#isDisarming || !this.#isRaised) return;
+    if (usedBytes >= BACK_SHARE * bytesMax) return;
+    lines.info("space is back; clearing the NOSPACE alarm", {
+      "db-size-bytes": usedBytes,
+      "quota-size-bytes": bytesMax,
+    });
+    this.#isDisarming = true;
+    void this.#propose(DEACTIVATE).then(() => {
+      this.#isDisarming = false;
+    });
+  }
+
+  #propose(action: number): Promise<void> {
+    const { memberId, propose } = this.#options;
+    const { promise, resolve } = deferred<void>();
+    const request = encodeMessage(api.AlarmRequest, {
+      action,
+      memberID: memberId,
+      alarm: NOSPACE,
+    });
+    propose(REQUEST.alarm, request, { settle: () => resolve(), fail: () => resolve() });
+    return promise;
+  }
+}

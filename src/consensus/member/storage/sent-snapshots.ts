@@ -1,0 +1,99 @@
+import type { Message } from "../../../wire/proto/index.ts";
+import type { Db } from "../../../storage/bolt/index.ts";
+import { confStateOf } from "../../../state/cluster/index.ts";
+import { PinnedImage } from "./image.ts";
+import type { SnapshotData } from "./log-snapshotter.ts";
+import type { Position } from "./page-committer.ts";
+import type { LogLines, NetworkPort, PageFilePort, TimePort } from "../ports.ts";
+
+/**
+ * How long entries are kept for a member after it has received its snapshot (etcd:
+ * `releaseDelayAfterSnapshot`).
+ */
+const HELD_MS = 30_000;
+
+export interface SentSnapshotsOptions {
+  readonly db: Db;
+  readonly pageFile: PageFilePort;
+  readonly network: NetworkPort;
+  readonly time: TimePort;
+  readonly lines: LogLines;
+  readonly snapshotData: SnapshotData;
+  /** Resolves when everything applied before the call is in the durable page file. */
+  readonly committed: () => Promise<void>;
+  /** What the durable page file contains. */
+  readonly durable: () => Position;
+  readonly isStopped: () => boolean;
+  /** Tells raft that the snapshot could not be sent. Raft tries again. */
+  readonly failed: (to: bigint) => void;
+  readonly spawn: (work: Promise<unknown>) => void;
+}
+
+/** A snapshot that is being sent, or was a moment ago. */
+interface Sending {
+  readonly index: number;
+}
+
+/**
+ * Sends the page file to members that need entries which were removed from the log. In this file
+ * "snapshot" means the page file as of its newest commit, and "snapshot record" a record of the log.
+ * The page file is read while requests go on. Each member gets one snapshot at a time.
+ */
+export class SentSnapshots {
+  readonly #options: SentSnapshotsOptions;
+  readonly #held = new Map<bigint, Sending>();
+
+  constructor(options: SentSnapshotsOptions) {
+    this.#options = options;
+  }
+
+  /** Entries after this index will be needed by receivers of snapshots; infinite without any. */
+  get heldIndex(): number {
+    let least = Number.POSITIVE_INFINITY;
+    for (const { index } of this.#held.values()) least = Math.min(least, index);
+    return least;
+  }
+
+  /**
+   * Sends a snapshot to the member for which raft has made this message. The message has the index
+   * of the last snapshot record. The page file contains later entries, too, so the message is sent
+   * with the index of the page file.
+   */
+  send(message: Message): void {
+    // Raft continues after the index of the snapshot record until the receiver reports a later one,
+    // so the log has to keep the entries after that index.
+    const sending = { index: message.snapshot!.meta.index };
+    this.#held.set(message.to, sending);
+    this.#options.spawn(this.#send(message, sending));
+  }
+
+  async #send(message: Message, sending: Sending): Promise<void> {
+    const { db, pageFile, network, snapshotData, committed, isStopped, failed } = this.#options;
+    const { to } = message;
+    await committed();
+    if (isStopped()) return;
+    const { index, term, members, version, removedIds } = this.#options.durable();
+    // A member that is not in the configuration of the snapshot would refuse it.
+    if (!members.some(({ id }) => id === to)) {
+      this.#release(to, sending);
+      failed(to);
+      return;
+    }
+    const image = new PinnedImage(db.pin(), pageFile.open()).hold();
+    const meta = { index, term, confState: confStateOf(members) };
+    const data = snapshotData(members, version, removedIds);
+    network.sendSnapshot({ ...message, snapshot: { meta, data } }, image);
+  }
+
+  /** The snapshot was sent, or failed. */
+  sent(to: bigint, isOk: boolean): void {
+    const sending = this.#held.get(to);
+    if (sending === undefined) return;
+    if (isOk) void this.#options.time.sleep(HELD_MS).then(() => this.#release(to, sending));
+    else this.#release(to, sending);
+  }
+
+  #release(to: bigint, sending: Sending): void {
+    if (this.#held.get(to) === sending) this.#held.delete(to);
+  }
+}

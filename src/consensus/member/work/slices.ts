@@ -1,0 +1,75 @@
+import { PageMiss, retry, type SliceResult, type Slices } from "../../../common/base/index.ts";
+import type { PageFilePort, TimePort } from "../ports.ts";
+import { type Job, OwnTurns, SharedTurns } from "./turns.ts";
+
+interface SlicerPorts {
+  readonly time: TimePort;
+  readonly pageFile: Pick<PageFilePort, "load">;
+}
+
+/**
+ * Runs sliced work: loads missing pages, and lets others run when the turn is spent. To save a
+ * promise, callers run the first slice themselves, with `next()`: most work ends in it.
+ */
+export class Slicer {
+  readonly #time: TimePort;
+  readonly #pageFile: Pick<PageFilePort, "load">;
+  readonly #turns: { begin(): Job };
+
+  private constructor({ time, pageFile }: SlicerPorts, turns: { begin(): Job }) {
+    this.#time = time;
+    this.#pageFile = pageFile;
+    this.#turns = turns;
+  }
+
+  /** For work that must not wait for the work of requests. */
+  static alone(ports: SlicerPorts): Slicer {
+    return new Slicer(ports, new OwnTurns(ports.time));
+  }
+
+  /** For the work of requests, see `SharedTurns`. */
+  static shared(ports: SlicerPorts): Slicer {
+    return new Slicer(ports, new SharedTurns(ports.time));
+  }
+
+  async run<T>(slices: Slices<T>): Promise<T> {
+    return this.resume(slices, slices.next());
+  }
+
+  /** Continues work whose last slice returned `step`. `pausing` is called before each pause. */
+  async resume<T>(slices: Slices<T>, step: SliceResult<T>, pausing?: () => void): Promise<T> {
+    const job = this.#turns.begin();
+    try {
+      while (!step.done) {
+        const miss = step.value;
+        if (miss !== undefined || this.#time.turnIsSpent()) await this.#pause(job, miss, pausing);
+        step = slices.next();
+      }
+      return step.value;
+    } finally {
+      job.end();
+    }
+  }
+
+  /**
+   * Pauses between two slices of background work: loads the missing page, or waits for the next
+   * turn even if this one is not spent. Requests that are being served then get short turns.
+   */
+  async giveWay(miss: PageMiss | undefined, pausing?: () => void): Promise<void> {
+    pausing?.();
+    if (miss === undefined) await this.#time.nextTurn();
+    else await this.#pageFile.load(miss.page);
+  }
+
+  /** Repeats an operation until it misses no page. */
+  async retry<T>(operation: () => T): Promise<T> {
+    return this.run(retry(operation));
+  }
+
+  async #pause(job: Job, miss: PageMiss | undefined, pausing?: () => void): Promise<void> {
+    pausing?.();
+    if (miss !== undefined) await this.#pageFile.load(miss.page);
+    // The pages for many jobs may be loaded in the same turn.
+    if (miss === undefined || this.#time.turnIsSpent()) await job.next();
+  }
+}

@@ -1,0 +1,78 @@
+import type { Message } from "../../../wire/proto/index.ts";
+import type { RawNode } from "../../raft/index.ts";
+import type { TimePort } from "../ports.ts";
+import { sizeOf } from "./received-messages.ts";
+import { requestTimeoutMs } from "../timeouts.ts";
+
+/** Proposals that may wait for a leader. Further ones are dropped, and their clients time out. */
+const WAITING_MAX = 1000;
+const WAITING_BYTES_MAX = 16 * 1024 * 1024;
+
+export interface ForwardedProposalsOptions {
+  readonly node: RawNode;
+  readonly time: Pick<TimePort, "now">;
+  readonly electionMs: number;
+}
+
+/** Proposals that other members forward to this one, as the leader. */
+export class ForwardedProposals {
+  readonly #node: RawNode;
+  readonly #time: Pick<TimePort, "now">;
+  /** How long a proposal may wait for a leader. */
+  readonly #waitMs: number;
+  #waiting: { readonly message: Message; readonly until: number }[] = [];
+  #waitingBytes = 0;
+  /** The log indices of each member's proposals that it does not know to be committed. */
+  readonly #uncommitted = new Map<bigint, { from: number; readonly to: number }>();
+
+  constructor({ node, time, electionMs }: ForwardedProposalsOptions) {
+    this.#node = node;
+    this.#time = time;
+    // A proposal must not be written after its client was told of a timeout: it could overwrite a
+    // later write of that client. It was sent up to an election timeout ago.
+    this.#waitMs = requestTimeoutMs(electionMs) - electionMs;
+  }
+
+  /** Gives a proposal to raft. If there is no leader, the proposal waits. */
+  propose(m: Message): void {
+    const before = this.#node.lastIndex;
+    const refusal = this.#node.step(m);
+    if (refusal !== undefined) this.#wait(m);
+    else if (this.#node.lastIndex > before) {
+      const from = this.#uncommitted.get(m.from)?.from ?? before + 1;
+      this.#uncommitted.set(m.from, { from, to: this.#node.lastIndex });
+    }
+  }
+
+  #wait(m: Message): void {
+    const now = this.#time.now();
+    while (this.#waiting.length > 0 && this.#waiting[0]!.until < now) {
+      this.#waitingBytes -= sizeOf(this.#waiting.shift()!.message);
+    }
+    const bytes = sizeOf(m);
+    const isFull = this.#waiting.length >= WAITING_MAX;
+    if (isFull || this.#waitingBytes + bytes > WAITING_BYTES_MAX) return;
+    this.#waiting.push({ message: m, until: now + this.#waitMs });
+    this.#waitingBytes += bytes;
+  }
+
+  /** There is a leader: gives it the waiting proposals. */
+  retry(): void {
+    const now = this.#time.now();
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    this.#waitingBytes = 0;
+    for (const { message, until } of waiting) if (until >= now) this.propose(message);
+  }
+
+  /**
+   * Whether this commit index, which is about to be sent to the member, commits a proposal of it.
+   */
+  commits(member: bigint, commit: number): boolean {
+    const uncommitted = this.#uncommitted.get(member);
+    if (uncommitted === undefined || commit < uncommitted.from) return false;
+    if (commit >= uncommitted.to) this.#uncommitted.delete(member);
+    else uncommitted.from = commit + 1;
+    return true;
+  }
+}

@@ -1,0 +1,78 @@
+import { assert } from "../../../common/base/index.ts";
+import type { HardState, Snapshot } from "../../../wire/proto/index.ts";
+import type { MemoryStorage, Ready } from "../../raft/index.ts";
+import type { LogSize } from "../storage/log-size.ts";
+import type { LogPort } from "../ports.ts";
+
+export interface LogWriterOptions {
+  readonly storage: MemoryStorage;
+  readonly log: Pick<LogPort, "append">;
+  readonly logSize: LogSize;
+  readonly events: {
+    /** Makes a snapshot of the leader durable, and replaces the state with it. */
+    installSnapshot(snapshot: Snapshot, hardState: HardState): Promise<void>;
+  };
+  readonly stopProcess: (error: unknown) => void;
+}
+
+/**
+ * Writes the log in the order of the Readys. The next write can start before this one has ended.
+ */
+export class LogWriter {
+  readonly #options: LogWriterOptions;
+  /** Writes that are not durable yet. */
+  #writes = 0;
+  #last: Promise<void> = DONE;
+  #installing: Promise<void> | undefined;
+
+  constructor(options: LogWriterOptions) {
+    this.#options = options;
+  }
+
+  get isWriting(): boolean {
+    return this.#writes > 0;
+  }
+
+  /**
+   * Starts to write a Ready. `written` is called when that is durable, in the order of the writes.
+   */
+  write(ready: Ready, written: () => void): void {
+    const { events, stopProcess } = this.#options;
+    const { snapshot, hardState } = ready;
+    this.#writes++;
+    if (snapshot !== undefined) {
+      assert(hardState !== undefined, "a snapshot is committed");
+      // A newer snapshot may follow while one is being installed.
+      this.#installing = this.#last.then(() => events.installSnapshot(snapshot, hardState));
+    }
+    const installing = this.#installing;
+    const writing =
+      installing === undefined ? this.#append(ready) : installing.then(() => this.#append(ready));
+    if (snapshot !== undefined) {
+      void writing.then(() => {
+        if (this.#installing === installing) this.#installing = undefined;
+      }, ignore);
+    }
+    this.#last = writing.then(() => {
+      this.#writes--;
+      written();
+    }, stopProcess);
+  }
+
+  #append({ entries, hardState, mustSync }: Ready): Promise<void> {
+    const { storage, log, logSize } = this.#options;
+    storage.append(entries);
+    logSize.add(entries);
+    if (hardState !== undefined) storage.setHardState(hardState);
+    if (entries.length === 0 && hardState === undefined && this.#writes === 1) return DONE;
+    return log.append({ entries, hardState, mustSync });
+  }
+
+  /** Resolves when no write is under way. */
+  settled(): Promise<void> {
+    return this.#last;
+  }
+}
+
+const DONE = Promise.resolve();
+const ignore = (): void => {};

@@ -1,0 +1,66 @@
+import { MESSAGE_TYPE, type Message } from "../../../wire/proto/index.ts";
+import type { ForwardedProposals } from "./forwarded-proposals.ts";
+import type { HeartbeatMonitor } from "../leader/heartbeat-monitor.ts";
+import { AckFilter, mergeMessages } from "./merge-messages.ts";
+import type { NetworkPort, TimePort } from "../ports.ts";
+
+/** How long a message that only brings a commit index waits for another one to the same member. */
+const COMMIT_WAIT_MS = 1;
+
+export interface OutboxOptions {
+  readonly network: Pick<NetworkPort, "send">;
+  readonly time: Pick<TimePort, "now" | "sleep">;
+  readonly forwarded: Pick<ForwardedProposals, "commits">;
+  readonly heartbeats: Pick<HeartbeatMonitor, "sent">;
+  readonly isStopped: () => boolean;
+}
+
+/** Messages to other members. They gather during a turn and are sent together. */
+export class Outbox {
+  readonly #options: OutboxOptions;
+  readonly #acks: AckFilter;
+  #messages: Message[] = [];
+  #isDelaying = false;
+
+  constructor(options: OutboxOptions) {
+    this.#options = options;
+    this.#acks = new AckFilter(() => options.time.now());
+  }
+
+  add(m: Message): void {
+    this.#messages.push(m);
+    if (m.type === MESSAGE_TYPE.heartbeat) this.#options.heartbeats.sent(m.to);
+  }
+
+  /**
+   * Sends the messages. A message that only brings a commit index waits for a moment, unless the
+   * other member needs the index for a client: most often the next message contains it.
+   */
+  flush(): void {
+    if (this.#messages.length === 0) return;
+    const messages = mergeMessages(this.#messages).filter((m) => this.#acks.shouldSend(m));
+    const urgent = new Set<bigint>();
+    for (const m of messages) if (!this.#canWait(m)) urgent.add(m.to);
+    this.#messages = messages.filter(({ to }) => !urgent.has(to));
+    if (this.#messages.length > 0) this.#flushLater();
+    if (urgent.size === 0) return;
+    this.#options.network.send(messages.filter(({ to }) => urgent.has(to)));
+  }
+
+  #canWait({ type, to, entries, commit }: Message): boolean {
+    if (type !== MESSAGE_TYPE.app) return false;
+    const commitsProposal = this.#options.forwarded.commits(to, commit);
+    return entries.length === 0 && !commitsProposal;
+  }
+
+  #flushLater(): void {
+    if (this.#isDelaying) return;
+    this.#isDelaying = true;
+    void this.#options.time.sleep(COMMIT_WAIT_MS).then(() => {
+      this.#isDelaying = false;
+      const messages = this.#messages;
+      this.#messages = [];
+      if (messages.length > 0 && !this.#options.isStopped()) this.#options.network.send(messages);
+    });
+  }
+}

@@ -1,0 +1,155 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { EMPTY_BYTES, textToBytes } from "../../../common/base/index.ts";
+import { fail, InternalRequest, REQUEST } from "../../../wire/proto/index.ts";
+import type { Applied } from "../../../state/apply/index.ts";
+import type { Refusal } from "../../raft/index.ts";
+import { recorder } from "../testkit.ts";
+import { Proposals } from "./proposals.ts";
+
+const TIMEOUT_MS = 7000;
+
+function newProposals(requestBytesMax = 1000): Proposals {
+  return new Proposals({
+    member: 7,
+    firstSequence: 100,
+    requestBytesMax,
+    timeoutMs: TIMEOUT_MS,
+    slowMs: 100,
+    timeoutOf: () => fail("timeoutDueToLeaderFail"),
+  });
+}
+
+/** What is offered to raft at once, by the leader of a term or by a follower. */
+function take(proposals: Proposals, ledTerm: number | undefined = 2): Uint8Array[] {
+  let taken: Uint8Array[] = [];
+  proposals.offer(ledTerm, (datas) => {
+    taken = datas;
+    return undefined;
+  });
+  return taken;
+}
+
+const APPLIED: Applied = { error: undefined, message: textToBytes("reply") };
+
+test("a proposal is answered by the id in its entry, once", () => {
+  const proposals = newProposals();
+  const waiter = recorder();
+  assert.equal(proposals.add(REQUEST.put, textToBytes("p"), waiter, 0), undefined);
+  const [entry] = take(proposals);
+  const { member, sequence } = new InternalRequest().decode(entry!);
+  assert.ok(proposals.has(member, sequence));
+  proposals.settle(member, sequence, APPLIED, EMPTY_BYTES);
+  proposals.settle(member, sequence, APPLIED, EMPTY_BYTES);
+  assert.deepEqual(waiter.told, ["settled well"]);
+  assert.equal(proposals.pendingCount, 0);
+});
+
+test("of more than one write takes, long requests wait in order and short ones pass them", () => {
+  const proposals = newProposals(4_000_000);
+  for (const size of [1_500_000, 600_000, 3_000_000, 10]) {
+    assert.equal(proposals.add(REQUEST.put, new Uint8Array(size), undefined, 0), undefined);
+  }
+  const taken: number[][] = [];
+  while (proposals.hasGathered) {
+    taken.push(take(proposals).map((data) => Math.round(data.length / 100_000)));
+  }
+  assert.deepEqual(taken, [[15, 0], [6], [30]]);
+});
+
+test("an entry of another member settles nobody here", () => {
+  const proposals = newProposals();
+  const waiter = recorder();
+  proposals.add(REQUEST.put, textToBytes("p"), waiter, 0);
+  const { sequence } = new InternalRequest().decode(take(proposals)[0]!);
+  assert.ok(!proposals.has(8, sequence));
+  proposals.settle(8, sequence, APPLIED, EMPTY_BYTES);
+  assert.deepEqual(waiter.told, []);
+});
+
+test("a request above the size limit is refused before it is proposed", () => {
+  const proposals = newProposals(50);
+  const refusal = proposals.add(REQUEST.put, new Uint8Array(51), recorder(), 0);
+  assert.equal(refusal?.message, "etcdserver: request is too large");
+  assert.ok(!proposals.hasGathered);
+});
+
+test("the 20,001st waiting proposal is refused, and room comes back with answers", () => {
+  const proposals = newProposals();
+  const request = textToBytes("p");
+  for (let i = 0; i < 20_000; i++) proposals.add(REQUEST.put, request, recorder(), 0);
+  const refused = () => proposals.add(REQUEST.put, request, recorder(), 0)?.message;
+  assert.equal(refused(), "etcdserver: too many requests");
+  const { member, sequence } = new InternalRequest().decode(take(proposals)[0]!);
+  proposals.settle(member, sequence, APPLIED, EMPTY_BYTES);
+  assert.equal(refused(), undefined);
+});
+
+test("proposals time out in order of their arrival, and hear why", () => {
+  const proposals = newProposals();
+  const [first, second] = [recorder(), recorder()];
+  proposals.add(REQUEST.put, textToBytes("a"), first, 0);
+  proposals.add(REQUEST.put, textToBytes("b"), second, 1000);
+  take(proposals);
+  proposals.expire(TIMEOUT_MS);
+  assert.deepEqual(first.told, [fail("timeoutDueToLeaderFail").message]);
+  assert.deepEqual(second.told, []);
+  assert.equal(proposals.failed, 1);
+});
+
+test("what waited for a leader in vain fails as etcd's library does, and is never proposed", () => {
+  const proposals = newProposals();
+  const [first, second] = [recorder(), recorder()];
+  proposals.add(REQUEST.put, textToBytes("a"), first, 0);
+  proposals.add(REQUEST.put, textToBytes("b"), second, 1000);
+  proposals.expire(TIMEOUT_MS);
+  assert.deepEqual(first.told, ["context deadline exceeded"]);
+  assert.equal(take(proposals).length, 1);
+  assert.deepEqual(second.told, []);
+});
+
+test("what raft drops has failed", () => {
+  const proposals = newProposals();
+  const waiter = recorder();
+  proposals.add(REQUEST.put, textToBytes("a"), waiter, 0);
+  proposals.offer(2, () => "proposal dropped" as Refusal);
+  assert.deepEqual(waiter.told, ["raft proposal dropped"]);
+  assert.equal(proposals.pendingCount, 0);
+});
+
+test("what a leader proposes by its own knowledge is not handed to another, nor kept for later", () => {
+  for (const ledTerm of [undefined, 4]) {
+    const proposals = newProposals();
+    const [revoke, put] = [recorder(), recorder()];
+    proposals.add(REQUEST.leaseRevoke, textToBytes("r"), revoke, 0, 2);
+    proposals.add(REQUEST.put, textToBytes("p"), put, 0);
+    let taken = 0;
+    proposals.offer(ledTerm, (datas) => {
+      taken = datas.length;
+      return undefined;
+    });
+    assert.equal(taken, 1);
+    assert.deepEqual(revoke.told, [fail("notLeader").message]);
+    assert.deepEqual(put.told, []);
+  }
+});
+
+test("ids are the member's part and a counter (etcd pkg/idutil)", () => {
+  const proposals = newProposals();
+  assert.equal(proposals.nextId(), (7n << 48n) | 101n);
+  assert.equal(proposals.nextId(), (7n << 48n) | 102n);
+});
+
+test("only a proposal that took long is told to have, before its answer", () => {
+  const proposals = newProposals();
+  const { told, ...waiter } = recorder();
+  const wasSlow = (ms: number) => told.push(`slow: ${ms} ms`);
+  for (const now of [0, 50])
+    proposals.add(REQUEST.put, textToBytes("x"), { ...waiter, wasSlow }, now);
+  const ids = take(proposals).map((data) => new InternalRequest().decode(data));
+  proposals.nowMs = 101;
+  for (const { member, sequence } of ids) {
+    proposals.settle(member, sequence, APPLIED, EMPTY_BYTES);
+  }
+  assert.deepEqual(told, ["slow: 101 ms", "settled well", "settled well"]);
+});

@@ -1,0 +1,222 @@
+import { Arena, IdMap } from "../../../common/base/index.ts";
+import {
+  encodeInternalRequest,
+  type Failure,
+  fail,
+  type Identity,
+} from "../../../wire/proto/index.ts";
+import type { Applied } from "../../../state/apply/index.ts";
+import type { Refusal } from "../../raft/index.ts";
+import type { MemberMetrics } from "../checks/metrics.ts";
+
+/** Waits for the result of a proposal. Either `settle` or `fail` is called, once. */
+export interface ProposalWaiter {
+  /** The entry was applied. Its reply is valid only during this call. */
+  settle(applied: Applied): void;
+  /** The request was refused, or its result is unknown: the entry may still be applied later. */
+  fail(failure: Failure): void;
+  /** Called before `settle` or `fail` if the request took longer than `slowMs`. */
+  wasSlow?(ms: number, outcome: Outcome | undefined): void;
+}
+
+/** The result of an entry. */
+export interface Outcome {
+  readonly applied: Applied;
+  /** The entry's data. */
+  readonly data: Uint8Array;
+}
+
+interface Pending {
+  readonly sequence: number;
+  readonly field: number;
+  readonly waiter: ProposalWaiter | undefined;
+  readonly since: number;
+  /**
+   * The request may only be proposed by this member as the leader of this term. A request to revoke
+   * an expired lease is an example: another leader may have renewed the lease.
+   */
+  readonly inTerm: number | undefined;
+  /** The data of the entry; undefined after it was proposed to raft. */
+  data: Uint8Array | undefined;
+}
+
+type Taken = readonly Pending[];
+
+/** Proposals that may wait for their result. Further ones are refused (too many requests). */
+const PENDING_MAX = 20_000;
+const PENDING_BYTES_MAX = 128 * 1024 * 1024;
+
+/** Bytes proposed at a time. More would block the event loop for long. */
+const TAKEN_BYTES_MAX = 2 * 1024 * 1024;
+
+export interface ProposalOptions {
+  /** The low 16 bits of the member id. Every request id begins with them. */
+  readonly member: number;
+  /** The first sequence number: wall-clock milliseconds shifted by 8 bits (etcd: `pkg/idutil`). */
+  readonly firstSequence: number;
+  readonly requestBytesMax: number;
+  readonly timeoutMs: number;
+  /** The error for a request of that time that was proposed and has no result. */
+  readonly timeoutOf: (since: number) => Failure;
+  readonly metrics?: MemberMetrics;
+  readonly slowMs: number;
+}
+
+/**
+ * Requests from their arrival to their reply. They gather until the raft loop proposes them
+ * together. The id in an entry leads to the client that waits for its result.
+ */
+export class Proposals {
+  readonly #options: ProposalOptions;
+  readonly #arena = new Arena();
+  readonly #pending = new IdMap<Pending>();
+  #gathered: Pending[] = [];
+  #gatheredBytes = 0;
+  #sequence: number;
+  /** Counts the requests that raft dropped or that timed out, for metrics. */
+  failed = 0;
+  /** The current time. The applier updates it for each entry, to save calls of the clock. */
+  nowMs = 0;
+
+  constructor(options: ProposalOptions) {
+    this.#options = options;
+    this.#sequence = options.firstSequence;
+  }
+
+  get pendingCount(): number {
+    return this.#pending.size;
+  }
+
+  get hasGathered(): boolean {
+    return this.#gathered.length > 0;
+  }
+
+  /** A new id, unique among all members: the bits of this member, then a sequence number. */
+  nextId(): bigint {
+    return (BigInt(this.#options.member) << 48n) | BigInt(this.#nextSequence());
+  }
+
+  #nextSequence(): number {
+    this.#sequence = (this.#sequence + 1) % 0x1_0000_0000_0000;
+    return this.#sequence;
+  }
+
+  /** Adds a request, which is copied, or returns why it is refused. */
+  add(
+    field: number,
+    request: Uint8Array,
+    waiter: ProposalWaiter | undefined,
+    now: number,
+    inTerm?: number,
+    identity?: Identity,
+  ): Failure | undefined {
+    if (this.#pending.size >= PENDING_MAX || this.#gatheredBytes > PENDING_BYTES_MAX) {
+      return fail("tooManyRequests");
+    }
+    const sequence = this.#nextSequence();
+    const id = { member: this.#options.member, sequence };
+    const data = encodeInternalRequest(this.#arena, field, request, id, identity);
+    if (data.length > this.#options.requestBytesMax) return fail("requestTooLarge");
+    const pending = { sequence, field, waiter, since: now, inTerm, data };
+    this.#pending.add(sequence, pending);
+    this.#gathered.push(pending);
+    this.#gatheredBytes += data.length;
+    return undefined;
+  }
+
+  /**
+   * Proposes the gathered requests in the order of their arrival. If they are too many for one
+   * write, proposes the oldest request and those that fit beside it. Requests that raft refuses
+   * fail. `ledTerm`: the term in which this member leads, if it does.
+   */
+  offer(ledTerm: number | undefined, propose: (datas: Uint8Array[]) => Refusal | undefined): void {
+    const taken = this.#take();
+    const datas: Uint8Array[] = [];
+    for (const pending of taken) {
+      const { inTerm } = pending;
+      if (inTerm !== undefined && inTerm !== ledTerm) this.#fail(pending, fail("notLeader"));
+      else if (pending.data !== undefined) datas.push(pending.data);
+      pending.data = undefined;
+    }
+    if (datas.length === 0 || propose(datas) === undefined) return;
+    for (const pending of taken) this.#fail(pending, fail("proposalDropped"));
+  }
+
+  /** Short requests overtake those that have to wait for the next write. */
+  #take(): Taken {
+    const gathered = this.#gathered;
+    this.#gathered = [];
+    if (this.#gatheredBytes <= TAKEN_BYTES_MAX) {
+      this.#gatheredBytes = 0;
+      return gathered;
+    }
+    const taken: Pending[] = [];
+    let bytes = 0;
+    for (const pending of gathered) {
+      const length = pending.data?.length ?? 0;
+      const fits = taken.length === 0 || bytes + length <= TAKEN_BYTES_MAX;
+      (fits ? taken : this.#gathered).push(pending);
+      if (fits) bytes += length;
+    }
+    this.#gatheredBytes -= bytes;
+    return taken;
+  }
+
+  /** Whether a client waits for the result of the entry with this id. */
+  has(member: number, sequence: number): boolean {
+    return member === this.#options.member && this.#pending.get(sequence)?.waiter !== undefined;
+  }
+
+  /** Gives the result of an entry to its waiter, if this member proposed it. */
+  settle(member: number, sequence: number, applied: Applied, data: Uint8Array): void {
+    if (member !== this.#options.member) return;
+    const pending = this.#pending.get(sequence);
+    if (pending === undefined) return;
+    this.#pending.delete(sequence);
+    const ms = this.#measure(pending, applied.error === undefined);
+    if (ms > this.#options.slowMs) pending.waiter?.wasSlow?.(ms, { applied, data });
+    pending.waiter?.settle(applied);
+  }
+
+  /**
+   * Fails the requests that have waited too long, which are the first ones. A request that waited
+   * only for a leader fails with the error of etcd's client library.
+   */
+  expire(now: number): void {
+    this.nowMs = now;
+    let withdrawn = 0;
+    for (let pending = this.#pending.first; pending !== undefined; pending = this.#pending.first) {
+      const { since, data } = pending;
+      if (now - since < this.#options.timeoutMs) break;
+      if (data !== undefined) {
+        this.#gatheredBytes -= data.length;
+        withdrawn++;
+      }
+      const isProposed = data === undefined;
+      const failure = isProposed ? this.#options.timeoutOf(since) : fail("contextDeadlineExceeded");
+      this.#fail(pending, failure);
+    }
+    // Requests that were not proposed are the first ones here, too.
+    if (withdrawn > 0) this.#gathered.splice(0, withdrawn);
+  }
+
+  #fail(pending: Pending, failure: Failure): void {
+    if (!this.#pending.delete(pending.sequence)) return;
+    this.failed++;
+    const ms = this.#measure(pending, false);
+    if (ms > this.#options.slowMs) pending.waiter?.wasSlow?.(ms, undefined);
+    pending.waiter?.fail(failure);
+  }
+
+  /** Records how long a request took, and returns the milliseconds. */
+  #measure({ field, since }: Pending, isOk: boolean): number {
+    const ms = this.nowMs - since;
+    this.#options.metrics?.requests.observe(field, isOk, ms);
+    return ms;
+  }
+
+  failAll(failure: Failure): void {
+    for (const { waiter } of this.#pending.values()) waiter?.fail(failure);
+    this.#pending.clear();
+  }
+}

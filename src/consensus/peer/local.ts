@@ -1,0 +1,138 @@
+import { networkErrorText } from "../../common/base/index.ts";
+import { tlsText } from "../../wire/tls/index.ts";
+import type { PeerInbox } from "../member/index.ts";
+import type { Identity } from "./dial.ts";
+import type { EntryBlock } from "./encoders.ts";
+import type { PeerMetrics } from "./metrics.ts";
+
+/** The log of the links, in etcd's words. */
+export interface Lines {
+  info(message: string, fields?: object): void;
+  warn(message: string, fields?: object): void;
+  error(message: string, fields?: object): void;
+}
+
+export interface TransportOptions {
+  /** This member's peer URLs. */
+  readonly peerUrls: readonly string[];
+  /**
+   * The version of this server (`major.minor.patch`), and of the oldest cluster that it can join.
+   */
+  readonly version: string;
+  readonly minClusterVersion: string;
+  /** The limit for connecting (etcd: 1 s + the election timeout). */
+  readonly dialTimeoutMs: number;
+  /** The limit for requests without one of their own (etcd: 5 s + 2 election timeouts). */
+  readonly requestTimeoutMs: number;
+  /**
+   * A stream or a request's body that sends nothing for this time is closed (etcd:
+   * `ConnReadTimeout`).
+   */
+  readonly readTimeoutMs: number;
+  /** How long a write may wait for the peer (etcd: `ConnWriteTimeout`). */
+  readonly writeTimeoutMs: number;
+  readonly identity?: Identity | undefined;
+  readonly lines: Lines;
+  /** Called when a peer reports that this member was removed. The member must stop. */
+  readonly onRemoved: (reason: string) => void;
+}
+
+/** The data that all links of a member share. */
+export interface Local extends TransportOptions {
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  readonly inbox: PeerInbox;
+  readonly metrics: PeerMetrics;
+  readonly block: EntryBlock;
+}
+
+/** A peer, as the links to it need to know it. */
+export interface Remote {
+  readonly id: bigint;
+  readonly urls: UrlPicker;
+  readonly status: PeerStatus;
+}
+
+export const REMOVED = "the member has been permanently removed from the cluster";
+
+/** An id as headers and logs print it. */
+export function hex(id: bigint): string {
+  return id.toString(16);
+}
+
+/** Parses an id as etcd's `IDFromString` does; undefined if it is malformed. */
+export function idOf(text: string): bigint | undefined {
+  return /^[0-9a-fA-F]+$/.test(text) && text.replace(/^0+/, "").length <= 16
+    ? BigInt(`0x${text}`)
+    : undefined;
+}
+
+/** The URLs of a member. One of them is used until it fails. */
+export class UrlPicker {
+  #urls: readonly string[];
+  #picked = 0;
+
+  constructor(urls: readonly string[]) {
+    this.#urls = urls;
+  }
+
+  get all(): readonly string[] {
+    return this.#urls;
+  }
+
+  update(urls: readonly string[]): void {
+    this.#urls = urls;
+    this.#picked = 0;
+  }
+
+  pick(): string {
+    return this.#urls[this.#picked]!;
+  }
+
+  /** Chooses the next URL, unless another one is already in use. */
+  failed(url: string): void {
+    if (this.#urls[this.#picked] === url) this.#picked = (this.#picked + 1) % this.#urls.length;
+  }
+}
+
+/** Whether a peer is reachable, by the result of the last attempt. */
+export class PeerStatus {
+  readonly #id: bigint;
+  readonly #local: Local;
+  #activeSince: number | undefined;
+
+  constructor(local: Local, id: bigint) {
+    this.#local = local;
+    this.#id = id;
+  }
+
+  /** Since when the peer is reachable, in monotonic milliseconds; undefined if it is not. */
+  get activeSince(): number | undefined {
+    return this.#activeSince;
+  }
+
+  activate(): void {
+    if (this.#activeSince !== undefined) return;
+    this.#activeSince = performance.now();
+    this.#local.lines.info("peer became active", { "peer-id": hex(this.#id) });
+    this.#local.metrics.activePeers.add(this.#id, 1);
+  }
+
+  /** `source` names the channel (`stream Message`), `action` what failed on it (`dial`). */
+  deactivate(source: string, action: string, reason: string): void {
+    if (this.#activeSince === undefined) return;
+    this.#activeSince = undefined;
+    const { lines, metrics } = this.#local;
+    lines.warn("peer became inactive (message send to peer failed)", {
+      "peer-id": hex(this.#id),
+      error: `failed to ${action} ${hex(this.#id)} on ${source} (${reason})`,
+    });
+    metrics.activePeers.add(this.#id, -1);
+    metrics.disconnectedPeers.add(this.#id, 1);
+  }
+}
+
+/** The text of an error. Network errors have Go's texts. */
+export function reasonOf(error: unknown): string {
+  return error instanceof Error ? (tlsText(error) ?? networkErrorText(error)) : String(error);
+}

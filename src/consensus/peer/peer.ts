@@ -1,0 +1,236 @@
+import type { Agent } from "node:http";
+import type { Socket } from "node:net";
+import { every, type Timer } from "../../common/timers/index.ts";
+import { MESSAGE_TYPE, type Message, messageName } from "../../wire/proto/index.ts";
+import type { SnapshotImage } from "../member/index.ts";
+import { newAgent } from "./http/call.ts";
+import { isLinkHeartbeat } from "./decoders.ts";
+import { MessageEncoder, MsgAppEncoder, STREAM_NAMES, type StreamKind } from "./encoders.ts";
+import { hex, type Local, PeerStatus, type Remote, UrlPicker } from "./local.ts";
+import { Pipeline } from "./pipeline.ts";
+import { Prober } from "./prober.ts";
+import { SnapshotSender } from "./snapshot-sender.ts";
+import { StreamReader } from "./stream-reader.ts";
+import { StreamWriter } from "./stream-writer.ts";
+
+/**
+ * How often the streams' writers are checked. etcd does it after a third of its `ConnReadTimeout`.
+ * The peer's timeout may be shorter than this member's, and 5 s is the shortest possible.
+ */
+const TICK_MS = 5000 / 3;
+
+const KINDS = ["msgapp", "message"] as const;
+
+/**
+ * All links to one peer: two streams in each direction, POSTs while there is no stream, and
+ * snapshots.
+ */
+export class Peer {
+  readonly #local: Local;
+  readonly #remote: Remote;
+  readonly #receive: (m: Message, bytes: number) => void;
+  readonly #writers: Partial<Record<StreamKind, StreamWriter>> = {};
+  readonly #readers: readonly StreamReader[];
+  readonly #pipeline: Pipeline;
+  readonly #snapshots: SnapshotSender;
+  readonly #ticker: Timer;
+  #probers: readonly Prober[] = [];
+  #agent: Agent | undefined;
+  /** Whether it was already reported that the peer's process has ended. */
+  #isGone = false;
+  #refusals = 0;
+  /** Since when the peer was silent, as a reader has found that has not reconnected yet. */
+  #silentSince: number | undefined;
+
+  constructor(
+    local: Local,
+    peer: { readonly id: bigint; readonly urls: readonly string[] },
+    receive: (m: Message) => void,
+  ) {
+    const { id } = peer;
+    local.lines.info("starting remote peer", { "remote-peer-id": hex(id) });
+    this.#local = local;
+    const status = new PeerStatus(local, id);
+    this.#remote = { id, urls: new UrlPicker(peer.urls), status };
+    this.#receive = (m, bytes) => {
+      local.metrics.receivedBytes.add(id, bytes);
+      if (!isLinkHeartbeat(m)) receive(m);
+    };
+    const agent = () => (this.#agent ??= newAgent({ keepsThem: true }));
+    this.#pipeline = new Pipeline(local, this.#remote, agent);
+    this.#snapshots = new SnapshotSender(local, this.#remote, agent);
+    this.#readers = KINDS.map((kind) => this.#newReader(kind));
+    for (const reader of this.#readers) reader.start();
+    this.#ticker = every(TICK_MS, () => this.#tick()).unref();
+    this.#probe();
+    local.lines.info("started remote peer", { "remote-peer-id": hex(id) });
+  }
+
+  get activeSince(): number | undefined {
+    return this.#remote.status.activeSince;
+  }
+
+  get urls(): readonly string[] {
+    return this.#remote.urls.all;
+  }
+
+  /** Changes the peer's URLs for later connections. */
+  update(urls: readonly string[]): void {
+    this.#remote.urls.update(urls);
+    for (const prober of this.#probers) prober.stop();
+    this.#probe();
+  }
+
+  /**
+   * Queues a message, to be sent at the next `flush`. Reports the peer as unreachable if there is
+   * no room.
+   */
+  send(m: Message): void {
+    const { msgapp, message } = this.#writers;
+    const stream = m.type === MESSAGE_TYPE.app ? (msgapp ?? message) : message;
+    if (stream === undefined ? this.#pipeline.send(m) : stream.write(m)) return;
+    const { id, status } = this.#remote;
+    this.#local.inbox.reportUnreachable(id);
+    this.#local.metrics.sendFailures.add(id);
+    this.#local.lines.warn("dropped internal Raft message since sending buffer is full", {
+      "message-type": messageName(m.type),
+      "local-member-id": hex(this.#local.memberId),
+      from: hex(m.from),
+      "remote-peer-id": hex(id),
+      "remote-peer-active": status.activeSince !== undefined,
+    });
+  }
+
+  flush(): void {
+    this.#writers.msgapp?.flush();
+    this.#writers.message?.flush();
+  }
+
+  sendSnapshot(m: Message, image: SnapshotImage): void {
+    void this.#snapshots.send(m, image);
+  }
+
+  /** The peer has opened a stream, and the head of the response was sent. */
+  attach(kind: StreamKind, socket: Socket): void {
+    const { id, status } = this.#remote;
+    this.#drop(kind, "close");
+    const encoder =
+      kind === "message" ? new MessageEncoder() : new MsgAppEncoder(this.#local.block);
+    const timeoutMs = this.#local.writeTimeoutMs;
+    const writer: StreamWriter = new StreamWriter(
+      socket,
+      { encoder, timeoutMs },
+      {
+        sent: (bytes) => this.#local.metrics.sentBytes.add(id, bytes),
+        lost: (reason) => this.#lost(kind, writer, reason),
+      },
+    );
+    this.#writers[kind] = writer;
+    status.activate();
+    this.#log("info", "established TCP streaming connection with remote peer", kind);
+  }
+
+  stop(): void {
+    const id = { "remote-peer-id": hex(this.#remote.id) };
+    this.#local.lines.info("stopping remote peer", id);
+    this.#ticker.stop();
+    for (const kind of KINDS) this.#writers[kind]?.close();
+    for (const reader of this.#readers) reader.stop();
+    for (const prober of this.#probers) prober.stop();
+    this.#pipeline.stop();
+    this.#snapshots.stop();
+    this.#agent?.destroy();
+    this.#local.lines.info("stopped remote peer", id);
+  }
+
+  #newReader(kind: StreamKind): StreamReader {
+    return new StreamReader(this.#local, this.#remote, kind, {
+      message: this.#receive,
+      connected: () => {
+        this.#isGone = false;
+        this.#refusals = 0;
+        this.#renew();
+      },
+      silent: () => {
+        this.#silentSince ??= performance.now() - this.#local.readTimeoutMs;
+      },
+      refused: () => this.#refused(),
+    });
+  }
+
+  /**
+   * One of the peer's URLs has refused a connection. If all have, and no stream is open, the peer's
+   * process has ended.
+   */
+  #refused(): void {
+    this.#refusals++;
+    if (this.#isGone || this.#refusals < this.urls.length) return;
+    if (this.#readers.some((reader) => reader.isConnected)) return;
+    this.#isGone = true;
+    this.#local.inbox.reportGone(this.#remote.id);
+  }
+
+  /**
+   * The peer is reachable again after a silence. What was sent meanwhile waits for TCP to repeat
+   * it, at longer and longer intervals. Closing the streams makes the peer open new ones at once.
+   * It would do so itself after a silence, but members of etcd 3.7 do not, because their streams
+   * have no read timeout.
+   */
+  #renew(): void {
+    const since = this.#silentSince;
+    if (since === undefined) return;
+    this.#silentSince = undefined;
+    for (const kind of KINDS) {
+      const writer = this.#writers[kind];
+      if (writer !== undefined && writer.openedAt < since) this.#drop(kind, "reset");
+    }
+  }
+
+  #probe(): void {
+    const peer = { id: this.#remote.id, urls: this.urls };
+    this.#probers = [
+      new Prober(
+        this.#local,
+        peer,
+        "ROUND_TRIPPER_SNAPSHOT",
+        () => (this.#agent ??= newAgent({ keepsThem: true })),
+      ),
+      new Prober(this.#local, peer, "ROUND_TRIPPER_RAFT_MESSAGE"),
+    ];
+  }
+
+  #tick(): void {
+    const now = performance.now();
+    for (const kind of KINDS) this.#writers[kind]?.tick(now);
+  }
+
+  /** Closes a stream that is replaced. A reset also discards what the socket has not sent yet. */
+  #drop(kind: StreamKind, how: "close" | "reset"): void {
+    const writer = this.#writers[kind];
+    if (writer === undefined) return;
+    delete this.#writers[kind];
+    if (how === "reset" || writer.hasMessages) {
+      this.#local.inbox.reportUnreachable(this.#remote.id);
+    }
+    writer[how]();
+    this.#log("warn", "closed TCP streaming connection with remote peer", kind);
+  }
+
+  #lost(kind: StreamKind, writer: StreamWriter, reason: string): void {
+    if (this.#writers[kind] !== writer) return;
+    delete this.#writers[kind];
+    const { id, status } = this.#remote;
+    status.deactivate(STREAM_NAMES[kind], "write", reason);
+    this.#log("warn", "lost TCP streaming connection with remote peer", kind);
+    this.#local.inbox.reportUnreachable(id);
+    this.#local.metrics.sendFailures.add(id);
+  }
+
+  #log(level: "info" | "warn", message: string, kind: StreamKind): void {
+    this.#local.lines[level](message, {
+      "stream-writer-type": STREAM_NAMES[kind],
+      "local-member-id": hex(this.#local.memberId),
+      "remote-peer-id": hex(this.#remote.id),
+    });
+  }
+}

@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import type { IncomingMessage } from "node:http";
+import { type AddressInfo, connect } from "node:net";
+import { test } from "node:test";
+import { createPeerServer } from "./server.ts";
+import { FakeInbox, transportOptions } from "./testkit.ts";
+import { Transport } from "./transport.ts";
+
+test("a peer that gave up before this member served is not taken for connected", async (t) => {
+  const ready = Promise.withResolvers<Transport>();
+  const server = createPeerServer(ready.promise).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const nowhere = "http://127.0.0.1:1";
+  const transport = new Transport(
+    transportOptions([nowhere]),
+    new FakeInbox({ memberId: 1n, clusterId: 2n }),
+  );
+  t.after(async () => {
+    server.close();
+    server.closeAllConnections();
+    await transport.stop();
+  });
+  for (const id of [3n, 4n]) transport.setPeer(id, [nowhere]);
+  const askForStream = async (id: bigint) => {
+    const peer = connect((server.address() as AddressInfo).port, "127.0.0.1");
+    const fields = ["Host: a", "X-Etcd-Cluster-ID: 2", "X-Raft-To: 1", "X-Server-Version: 3.7.3"];
+    const head = [`GET /raft/stream/message/${id} HTTP/1.1`, ...fields, "", ""];
+    peer.write(head.join("\r\n"));
+    const [{ socket }] = (await once(server, "request")) as [IncomingMessage];
+    return { peer, socket };
+  };
+  const early = await askForStream(3n);
+  early.peer.destroy();
+  await once(early.socket, "close");
+  const { peer } = await askForStream(4n);
+  ready.resolve(transport);
+  await once(peer, "data");
+  const active = [3n, 4n].filter((id) => transport.activeSince(id) !== undefined);
+  assert.deepEqual(active, [4n]);
+});
+
+test("peers may be silent for 600 hours, also between two requests", async (t) => {
+  const warnings: Error[] = [];
+  const listen = (warning: Error) => warnings.push(warning);
+  process.on("warning", listen);
+  const never = new Promise<never>(() => {});
+  const server = createPeerServer(never, Promise.resolve(), 600 * 3_600_000);
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => {
+    process.off("warning", listen);
+    server.close();
+    server.closeAllConnections();
+  });
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/members`;
+  for (const _ of [1, 2]) await (await fetch(url)).text();
+  assert.deepEqual(warnings, []);
+});

@@ -1,0 +1,148 @@
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import { after } from "../../common/timers/index.ts";
+import { escapeHtml, redirection } from "../../wire/http1/index.ts";
+import * as own from "./endpoints.ts";
+import { reasonOf } from "./local.ts";
+import * as raft from "./raft-endpoints.ts";
+import { refuse, respond } from "./http/replies.ts";
+import type { Transport } from "./transport.ts";
+
+/** etcd's default for `--raft-read-timeout`. */
+const READ_TIMEOUT_MS = 5000;
+/** No limit for a whole request (etcd: `ReadTimeout`), because a snapshot may take long. */
+const REQUEST_TIMEOUT_MS = 0;
+/** Node's timers wait at most 24 days. */
+const IDLE_MS_MAX = 24 * 3_600_000;
+const DRAIN_MS = 500;
+const HEAD_BYTES_MAX = 1024 * 1024;
+
+type Handler = (
+  transport: Transport,
+  request: IncomingMessage,
+  response: ServerResponse,
+  path: string,
+) => Promise<void> | void;
+
+const PATHS: ReadonlyMap<string, Handler> = new Map<string, Handler>([
+  ["/raft", raft.pipeline],
+  ["/raft/snapshot", raft.snapshot],
+  ["/raft/probing", raft.probing],
+  ["/members", own.members],
+  ["/members/hashkv", own.hashKv],
+  ["/leases", own.leases],
+  ["/leases/internal", own.leases],
+  ["/downgrade/enabled", own.downgradeEnabled],
+  ["/version", own.version],
+]);
+
+const FOLDERS: readonly (readonly [string, Handler])[] = [
+  ["/raft/stream/", raft.stream],
+  ["/members/promote/", own.promote],
+];
+
+/**
+ * Creates the HTTP server for peers. It does not listen: its connections come from a `Listener`.
+ * Requests wait for `transport`, so the port can be open before the member exists. But founding
+ * members ask each other for the members of a running cluster: when `bootstrapping` resolves, this
+ * member answers that it knows none.
+ */
+export function createPeerServer(
+  transport: Promise<Transport>,
+  bootstrapping: Promise<void> = new Promise(() => {}),
+  readTimeoutMs = READ_TIMEOUT_MS,
+): Server {
+  const { createServer } = process.getBuiltinModule("node:http");
+  const options = { maxHeaderSize: HEAD_BYTES_MAX, noDelay: true };
+  const server = createServer(options, (request, response) => {
+    const first = request.url === "/members" ? Promise.race([transport, bootstrapping]) : transport;
+    void first.then((ready) => {
+      // The sender has disconnected, and may have sent a newer request.
+      if (request.socket.destroyed) return undefined;
+      if (ready !== undefined) return serve(ready, request, response);
+      return respond(response, 503, {}, "the member is not in a cluster yet\n");
+    });
+  });
+  // The limit between two requests of a connection.
+  server.keepAliveTimeout = Math.min(readTimeoutMs, IDLE_MS_MAX);
+  server.requestTimeout = REQUEST_TIMEOUT_MS;
+  return server;
+}
+
+async function serve(
+  transport: Transport,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  response.on("error", () => {});
+  request.on("error", () => {});
+  try {
+    await route(transport, request, response);
+  } catch (error) {
+    // etcd's handler panics here, which closes the connection without an answer.
+    const fields = { path: request.url, error: reasonOf(error) };
+    transport.local.lines.warn("closed the connection of a peer's request", fields);
+    request.socket.destroy();
+  }
+  if (!request.complete) drain(request);
+}
+
+/** Reads on for a while after an early answer, so that the peer can finish writing and read it. */
+function drain(request: IncomingMessage): void {
+  request.removeAllListeners("data");
+  request.resume();
+  const end = (): void => {
+    if (!request.complete) request.socket.destroy();
+  };
+  after(DRAIN_MS, end).unref();
+}
+
+function route(
+  transport: Transport,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> | void {
+  const target = request.url ?? "/";
+  if (target === "*") {
+    if (request.method === "OPTIONS") return respond(response, 200, {}, "");
+    return respond(response, 400, { Connection: "close" }, "");
+  }
+  const [rawPath = "", query] = target.replace(/^https?:\/\/[^/?]*/i, "").split(/\?(.*)/s);
+  const path = decoded(rawPath);
+  if (path === undefined) {
+    const fields = { "Content-Type": "text/plain; charset=utf-8", Connection: "close" };
+    return respond(response, 400, fields, "400 Bad Request");
+  }
+  const folders = FOLDERS.map(([folder]) => folder);
+  const elsewhere = redirection(path, folders);
+  if (elsewhere !== undefined) return redirect(request, response, elsewhere, query);
+  const handler =
+    PATHS.get(path) ?? FOLDERS.find(([folder]) => path.startsWith(folder))?.[1] ?? notFound;
+  return handler(transport, request, response, path);
+}
+
+const notFound: Handler = (_transport, _request, response) =>
+  refuse(response, 404, "404 page not found");
+
+function decoded(path: string): string | undefined {
+  try {
+    return decodeURIComponent(path);
+  } catch {
+    return undefined;
+  }
+}
+
+function redirect(
+  { method }: IncomingMessage,
+  response: ServerResponse,
+  path: string,
+  query: string | undefined,
+): void {
+  const location = encodeURI(path) + (query === undefined ? "" : `?${query}`);
+  const isRead = method === "GET" || method === "HEAD";
+  const fields = {
+    Location: location,
+    ...(isRead ? { "Content-Type": "text/html; charset=utf-8" } : {}),
+  };
+  const body = `<a href="${escapeHtml(location)}">Temporary Redirect</a>.\n\n`;
+  respond(response, 307, fields, method === "GET" ? body : method === "HEAD" ? undefined : "");
+}

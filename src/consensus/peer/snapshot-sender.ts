@@ -1,0 +1,154 @@
+import type { Agent, ClientRequest } from "node:http";
+import { formatBytes } from "../../common/base/index.ts";
+import { after, sleep } from "../../common/timers/index.ts";
+import { type Message, Writer } from "../../wire/proto/index.ts";
+import type { SnapshotImage } from "../member/index.ts";
+import { begin, readReply, type Reply } from "./http/call.ts";
+import { writeFramedMessage } from "./encoders.ts";
+import { identityFields } from "./identity.ts";
+import { hex, type Local, reasonOf, type Remote } from "./local.ts";
+import { checkPosted } from "./post.ts";
+
+/** Bytes of a snapshot that are read and sent in one turn. */
+const PIECE_BYTES = 256 * 1024;
+/** Limit of the rate. A faster transfer would delay the requests of clients. */
+const BYTES_PER_MS_MAX = 128 * 1024;
+/** The limit for reading the answer (etcd: `snapResponseReadTimeout`). */
+const REPLY_TIMEOUT_MS = 5000;
+const REPLY_BYTES_MAX = 64 * 1024;
+
+/** Sends snapshots to a peer: a message, then the page file. */
+export class SnapshotSender {
+  readonly #local: Local;
+  readonly #remote: Remote;
+  readonly #agent: () => Agent;
+  readonly #stop = new AbortController();
+
+  constructor(local: Local, remote: Remote, agent: () => Agent) {
+    this.#local = local;
+    this.#remote = remote;
+    this.#agent = agent;
+  }
+
+  /** Sends a snapshot. Reports the result to the inbox once, and closes the image. */
+  async send(m: Message, image: SnapshotImage): Promise<void> {
+    const { lines, metrics, inbox } = this.#local;
+    const { id, status, urls } = this.#remote;
+    const facts = {
+      "snapshot-index": m.snapshot!.meta.index,
+      "remote-peer-id": hex(id),
+      bytes: image.sizeBytes,
+      size: formatBytes(image.sizeBytes),
+    };
+    lines.info("sending database snapshot", facts);
+    metrics.snapshotsSending.add(id);
+    const begun = performance.now();
+    const url = urls.pick();
+    const failure = await this.#post(url, m, image).catch(reasonOf);
+    image.close();
+    metrics.snapshotsSending.add(id, -1);
+    if (failure === undefined) {
+      status.activate();
+      inbox.reportSnapshot(id, true);
+      lines.info("sent database snapshot", facts);
+      metrics.sentBytes.add(id, image.sizeBytes);
+      metrics.snapshotsSent.add(id);
+      metrics.snapshotSendSeconds.observe(id, (performance.now() - begun) / 1000);
+      return;
+    }
+    lines.warn("failed to send database snapshot", { ...facts, error: failure });
+    urls.failed(url);
+    status.deactivate("sendMsgSnap", "post", failure);
+    inbox.reportUnreachable(id);
+    inbox.reportSnapshot(id, false);
+    metrics.sendFailures.add(id);
+    metrics.snapshotSendFailures.add(id);
+  }
+
+  stop(): void {
+    this.#stop.abort();
+  }
+
+  async #post(url: string, m: Message, image: SnapshotImage): Promise<string | undefined> {
+    const request = begin({
+      url,
+      method: "POST",
+      path: "/raft/snapshot",
+      fields: { "Content-Type": "application/octet-stream", ...identityFields(this.#local) },
+      agent: this.#agent(),
+      identity: this.#local.identity,
+      dialTimeoutMs: this.#local.dialTimeoutMs,
+      signal: this.#stop.signal,
+    });
+    const answer = replyTo(request);
+    try {
+      await upload(request, answer, m, image);
+      return checkPosted(this.#local, this.#remote, await answer);
+    } finally {
+      if (!request.writableEnded) request.destroy();
+    }
+  }
+}
+
+async function upload(
+  request: ClientRequest,
+  answer: Promise<Reply>,
+  m: Message,
+  image: SnapshotImage,
+): Promise<void> {
+  // An early answer is a refusal, so the rest of the file need not be sent.
+  let isAnswered = false;
+  const answered = answer.then(
+    () => (isAnswered = true),
+    () => (isAnswered = true),
+  );
+  const closed = new Promise<void>((resolve) => {
+    request.once("close", resolve);
+  });
+  // Two buffers alternate: while one is sent, the next part is read into the other.
+  const pieces = [new Uint8Array(PIECE_BYTES), new Uint8Array(PIECE_BYTES)];
+  const left: Promise<unknown>[] = [];
+  const head = new Writer(4096);
+  writeFramedMessage(head, m);
+  request.write(head.copy());
+  const begun = performance.now();
+  for (let offset = 0; offset < image.sizeBytes && !isAnswered; offset += PIECE_BYTES) {
+    const which = (offset / PIECE_BYTES) % 2;
+    await Promise.race([left[which], closed, answered]);
+    const piece = pieces[which]!.subarray(0, image.sizeBytes - offset);
+    await image.read(offset, piece);
+    left[which] = written(request, piece);
+    await rest(begun + offset / BYTES_PER_MS_MAX - performance.now());
+  }
+  if (!isAnswered) request.end();
+}
+
+function replyTo(request: ClientRequest): Promise<Reply> {
+  return new Promise((resolve, reject) => {
+    request.on("error", reject);
+    request.on("close", () => reject(new Error("connection closed")));
+    request.on("response", (response) => {
+      const timer = after(REPLY_TIMEOUT_MS, () => response.destroy(new Error("i/o timeout")));
+      readReply(response, REPLY_BYTES_MAX, (reply) => {
+        timer.stop();
+        if (reply instanceof Error) reject(reply);
+        else resolve(reply);
+      });
+    });
+  });
+}
+
+/** Writes a part. Resolves when its buffer can be reused. */
+function written(request: ClientRequest, bytes: Uint8Array): Promise<void> {
+  return new Promise((resolve) => {
+    request.write(bytes, () => resolve());
+  });
+}
+
+/** Waits for `ms`, but at least until the next turn of the event loop. */
+function rest(ms: number): Promise<void> {
+  if (ms >= 1) return sleep(ms);
+  return new Promise((resolve) => {
+    setImmediate(resolve);
+  });
+}

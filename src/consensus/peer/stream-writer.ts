@@ -1,0 +1,183 @@
+import type { Socket } from "node:net";
+import { networkErrorText } from "../../common/base/index.ts";
+import { after } from "../../common/timers/index.ts";
+import { type Message, Writer } from "../../wire/proto/index.ts";
+import { resetConnection } from "../../wire/sockets/index.ts";
+import type { Encoder } from "./encoders.ts";
+
+/** Messages that may wait while the socket is full (etcd: `streamBufSize`). */
+export const STREAM_MESSAGES_MAX = 4096;
+/** Bytes that may wait, including those in Node's socket. */
+export const STREAM_BYTES_MAX = 16 * 1024 * 1024;
+
+/** A chunk of this size is sent before the turn ends. */
+const CHUNK_BYTES = 1024 * 1024;
+/** A larger buffer is not kept. */
+const BUFFER_BYTES = 64 * 1024;
+/** Longest write. On a slow network, shorter writes show in time that the peer still reads. */
+const WRITE_BYTES = 256 * 1024;
+
+/** `00000000\r\n` before a chunk. HTTP allows zeros at the beginning of a length. */
+const CHUNK_HEAD_BYTES = 10;
+const CHUNK_END = Uint8Array.of(13, 10);
+const HEX = new TextEncoder().encode("0123456789abcdef");
+
+/** How long the last bytes of a stream may take. */
+const CLOSE_MS = 500;
+
+export interface StreamWriterOptions {
+  readonly encoder: Encoder;
+  /** How long a write may wait for the peer. */
+  readonly timeoutMs: number;
+}
+
+export interface StreamWriterEvents {
+  /** Bytes that the socket has taken. */
+  sent(bytes: number): void;
+  /** The connection was closed. */
+  lost(reason: string): void;
+}
+
+/**
+ * Writes a stream to a peer, as the endless body of a response. What is written until `flush` is
+ * sent as one chunk in one write.
+ */
+export class StreamWriter {
+  readonly #socket: Socket;
+  readonly #encoder: Encoder;
+  readonly #timeoutMs: number;
+  readonly #events: StreamWriterEvents;
+  /** Monotonic milliseconds. */
+  readonly openedAt = performance.now();
+  /** The current chunk. Its first bytes are free for the chunk's length. */
+  #out = new Writer(BUFFER_BYTES / 8);
+  #messages = 0;
+  /** The rest of a chunk that the socket has not taken yet. */
+  #rest: Uint8Array | undefined;
+  #blockedSince: number | undefined;
+  #isClosed = false;
+
+  /** The head of the response must already be sent. */
+  constructor(
+    socket: Socket,
+    { encoder, timeoutMs }: StreamWriterOptions,
+    events: StreamWriterEvents,
+  ) {
+    this.#socket = socket;
+    this.#encoder = encoder;
+    this.#timeoutMs = timeoutMs;
+    this.#events = events;
+    this.#out.length = CHUNK_HEAD_BYTES;
+    socket.on("drain", this.#onDrain);
+    socket.on("error", this.#onError);
+    socket.on("close", this.#onClose);
+  }
+
+  /** Adds a message to the chunk. Returns false if there is no room: the message is not sent. */
+  write(m: Message): boolean {
+    if (this.#isClosed || this.#isFull()) return false;
+    this.#encoder.encode(this.#out, m);
+    this.#messages++;
+    if (this.#out.length >= CHUNK_BYTES) this.flush();
+    return true;
+  }
+
+  flush(): void {
+    const out = this.#out;
+    if (this.#blockedSince !== undefined || out.length === CHUNK_HEAD_BYTES) return;
+    this.#rest = this.#closeChunk();
+    this.#messages = 0;
+    this.#events.sent(this.#rest.length);
+    this.#pump();
+    // The kernel has all bytes, so the buffer can be reused.
+    const isFree = this.#rest === undefined && this.#socket.writableLength === 0;
+    if (!isFree || out.bytes.length > BUFFER_BYTES) this.#out = new Writer(BUFFER_BYTES / 8);
+    this.#out.length = CHUNK_HEAD_BYTES;
+  }
+
+  /** Keeps the link alive, and closes it if the peer does not read. Call this at intervals. */
+  tick(now: number): void {
+    if (this.#isClosed) return;
+    if (this.#blockedSince === undefined) {
+      this.#encoder.heartbeat(this.#out);
+      this.flush();
+    } else if (now - this.#blockedSince >= this.#timeoutMs) this.#lose("i/o timeout");
+  }
+
+  /** Ends the stream, because another one replaces it or the peer was removed. */
+  close(): void {
+    if (this.#isClosed) return;
+    this.flush();
+    this.#isClosed = true;
+    this.#detach();
+    if (this.#blockedSince !== undefined) this.#socket.destroy();
+    else this.#socket.end("0\r\n\r\n");
+    // A peer that does not read would keep the connection open.
+    after(CLOSE_MS, () => this.#socket.destroy()).unref();
+  }
+
+  /**
+   * Closes the connection with a reset: the peer learns of it at once, even if it has not received
+   * earlier bytes.
+   */
+  reset(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#detach();
+    resetConnection(this.#socket);
+  }
+
+  /** Whether some messages were not sent completely. */
+  get hasMessages(): boolean {
+    return this.#messages > 0 || this.#rest !== undefined;
+  }
+
+  #isFull(): boolean {
+    const queued = (this.#rest?.length ?? 0) + this.#socket.writableLength + this.#out.length;
+    return this.#messages >= STREAM_MESSAGES_MAX || queued >= STREAM_BYTES_MAX;
+  }
+
+  #closeChunk(): Uint8Array {
+    const out = this.#out;
+    let length = out.length - CHUNK_HEAD_BYTES;
+    for (let i = CHUNK_HEAD_BYTES - 3; i >= 0; i--, length >>>= 4) out.bytes[i] = HEX[length & 15]!;
+    out.bytes[CHUNK_HEAD_BYTES - 2] = 13;
+    out.bytes[CHUNK_HEAD_BYTES - 1] = 10;
+    out.raw(CHUNK_END);
+    return out.view();
+  }
+
+  /** Writes as much as the socket takes. */
+  #pump(): void {
+    while (this.#rest !== undefined && this.#blockedSince === undefined) {
+      const rest = this.#rest;
+      this.#rest = rest.length > WRITE_BYTES ? rest.subarray(WRITE_BYTES) : undefined;
+      const takesMore = this.#socket.write(rest.subarray(0, WRITE_BYTES));
+      if (!takesMore) this.#blockedSince = performance.now();
+    }
+  }
+
+  #onDrain = (): void => {
+    this.#blockedSince = undefined;
+    this.#pump();
+    this.flush();
+  };
+
+  #onError = (error: Error): void => this.#lose(networkErrorText(error));
+  #onClose = (): void => this.#lose("connection closed");
+
+  #lose(reason: string): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#detach();
+    this.#socket.destroy();
+    this.#events.lost(reason);
+  }
+
+  #detach(): void {
+    this.#socket.off("drain", this.#onDrain);
+    this.#socket.off("error", this.#onError);
+    this.#socket.off("close", this.#onClose);
+    this.#socket.on("error", () => {});
+  }
+}

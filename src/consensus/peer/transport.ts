@@ -1,0 +1,210 @@
+import type { Agent } from "node:http";
+import type { Socket } from "node:net";
+import { sleep } from "../../common/timers/index.ts";
+import type { Message } from "../../wire/proto/index.ts";
+import type {
+  NetworkPort,
+  PeerHash,
+  PeerInbox,
+  PeerLease,
+  PeerReply,
+  PeerVersion,
+  SnapshotImage,
+} from "../member/index.ts";
+import { newAgent } from "./http/call.ts";
+import * as calls from "./calls.ts";
+import { targetOf } from "./dial.ts";
+import { EntryBlock, type StreamKind } from "./encoders.ts";
+import { hex, type Local, PeerStatus, type TransportOptions, UrlPicker } from "./local.ts";
+import { PeerMetrics } from "./metrics.ts";
+import { Peer } from "./peer.ts";
+import { Pipeline } from "./pipeline.ts";
+
+/** Unknown members whose URLs are remembered. */
+const STRANGERS_MAX = 64;
+/** How long queued messages may take to be sent when the member stops. */
+const STOP_MS = 200;
+
+/** Sends messages to all peers, and gives their requests what they need of this member. */
+export class Transport implements NetworkPort {
+  readonly local: Local;
+  readonly #peers = new Map<bigint, Peer>();
+  /**
+   * Members that have sent messages and are not in the member list yet. A member whose list is
+   * outdated must answer them to catch up.
+   */
+  readonly #strangers = new Map<bigint, Pipeline>();
+  readonly #agent: Agent;
+  #isStopped = false;
+
+  constructor(options: TransportOptions, inbox: PeerInbox) {
+    this.#agent = newAgent({ keepsThem: true });
+    this.local = {
+      ...options,
+      ...inbox.ids,
+      inbox,
+      metrics: new PeerMetrics(),
+      block: new EntryBlock(),
+    };
+  }
+
+  get metrics(): PeerMetrics {
+    return this.local.metrics;
+  }
+
+  send(messages: readonly Message[]): void {
+    const sentTo = new Set<Peer>();
+    for (const m of messages) {
+      const peer = this.#peers.get(m.to);
+      if (peer !== undefined) {
+        peer.send(m);
+        sentTo.add(peer);
+      } else if (this.#strangers.get(m.to)?.send(m) === false) {
+        this.metrics.sendFailures.add(m.to);
+      }
+    }
+    for (const peer of sentTo) peer.flush();
+    this.local.block.forget();
+  }
+
+  sendSnapshot(message: Message, image: SnapshotImage): void {
+    const peer = this.#peers.get(message.to);
+    if (peer !== undefined) {
+      peer.sendSnapshot(message, image);
+      return;
+    }
+    image.close();
+    this.local.inbox.reportSnapshot(message.to, false);
+  }
+
+  setPeer(id: bigint, urls: readonly string[]): void {
+    if (this.#isStopped || id === this.local.memberId) return;
+    const peer = this.#peers.get(id);
+    if (peer !== undefined) {
+      if (urls.join() !== peer.urls.join()) this.#update(id, peer, urls);
+      return;
+    }
+    this.#dropStranger(id);
+    this.#peers.set(id, new Peer(this.local, { id, urls }, (m) => this.deliver(m)));
+    this.#log("added remote peer", { "remote-peer-id": hex(id), "remote-peer-urls": urls });
+  }
+
+  #update(id: bigint, peer: Peer, urls: readonly string[]): void {
+    peer.update(urls);
+    const facts = { "updated-remote-peer-id": hex(id), "updated-remote-peer-urls": urls };
+    this.#log("updated remote peer", facts);
+  }
+
+  removePeer(id: bigint): void {
+    this.#dropStranger(id);
+    const peer = this.#peers.get(id);
+    this.#peers.delete(id);
+    peer?.stop();
+    if (peer !== undefined) this.#log("removed remote peer", { "removed-remote-peer-id": hex(id) });
+  }
+
+  activeSince(id: bigint): number | undefined {
+    return this.#peers.get(id)?.activeSince;
+  }
+
+  /**
+   * Remembers the URLs of an unknown sender. Throws if they are malformed: then the request is not
+   * answered.
+   */
+  meet(id: bigint, urls: readonly string[]): void {
+    if (this.#isStopped || this.#peers.has(id) || this.#strangers.has(id)) return;
+    for (const url of urls) targetOf(url);
+    if (this.#strangers.size >= STRANGERS_MAX) return;
+    const status = new PeerStatus(this.local, id);
+    const remote = { id, urls: new UrlPicker(urls), status };
+    this.#strangers.set(id, new Pipeline(this.local, remote, () => this.#agent));
+    this.#log("added new remote peer", { "remote-peer-id": hex(id), "remote-peer-urls": urls });
+  }
+
+  isPeer(id: bigint): boolean {
+    return this.#peers.has(id);
+  }
+
+  /** Takes a stream that a peer has opened. */
+  attach(id: bigint, kind: StreamKind, socket: Socket): void {
+    const peer = this.#peers.get(id);
+    if (peer === undefined || this.#isStopped) socket.destroy();
+    else peer.attach(kind, socket);
+  }
+
+  /** Gives a message to the member. Returns the reason if the member refuses it. */
+  deliver(m: Message): string | undefined {
+    const refusal = this.refusalOf(m);
+    if (refusal === undefined) this.local.inbox.receive(m);
+    return refusal;
+  }
+
+  /** Why a message is refused: it is for another member, or its sender was removed. */
+  refusalOf(m: Message): string | undefined {
+    const { inbox, memberId, lines } = this.local;
+    const isRemoved = inbox.isRemoved(m.from);
+    if (!isRemoved && m.to === memberId) return undefined;
+    const what = isRemoved ? "from removed member" : "to mismatch member";
+    const facts = { "local-member-id": hex(memberId), from: hex(m.from), to: hex(m.to) };
+    lines.warn(`rejected Raft message ${what}`, facts);
+    return `cannot process message ${what}`;
+  }
+
+  hashKv(peer: bigint, revision: number): Promise<PeerReply<PeerHash>> {
+    return calls.hashKv(this.#way(peer), revision);
+  }
+
+  promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>> {
+    return calls.promote(this.#way(peer), learner, token);
+  }
+
+  renewLease(peer: bigint, lease: bigint, timeoutMs: number): Promise<PeerReply<number>> {
+    return calls.renewLease({ ...this.#way(peer), timeoutMs }, lease);
+  }
+
+  timeToLive(
+    peer: bigint,
+    query: { readonly lease: bigint; readonly keys: boolean },
+    timeoutMs: number,
+  ): Promise<PeerReply<PeerLease>> {
+    return calls.timeToLive({ ...this.#way(peer), timeoutMs }, query);
+  }
+
+  version(peer: bigint): Promise<PeerReply<PeerVersion>> {
+    const failed = calls.notReachedLines(this.local.lines, peer);
+    return calls.version({ ...this.#way(peer), failed });
+  }
+
+  async stop(): Promise<void> {
+    if (this.#isStopped) return;
+    this.#isStopped = true;
+    const peers = [...this.#peers.values()];
+    for (const peer of peers) peer.flush();
+    for (const peer of peers) peer.stop();
+    for (const id of this.#strangers.keys()) this.#dropStranger(id);
+    this.#peers.clear();
+    if (peers.length > 0) await sleep(STOP_MS);
+    this.#agent.destroy();
+  }
+
+  #way(id: bigint) {
+    const { dialTimeoutMs, requestTimeoutMs, clusterId, identity } = this.local;
+    return {
+      identity,
+      urls: this.#peers.get(id)?.urls ?? [],
+      agent: this.#agent,
+      clusterId,
+      dialTimeoutMs,
+      timeoutMs: requestTimeoutMs,
+    };
+  }
+
+  #dropStranger(id: bigint): void {
+    this.#strangers.get(id)?.stop();
+    this.#strangers.delete(id);
+  }
+
+  #log(message: string, facts: object): void {
+    this.local.lines.info(message, { "local-member-id": hex(this.local.memberId), ...facts });
+  }
+}

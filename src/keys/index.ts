@@ -1,2 +1,0 @@
-/** Hashes that member ids and cluster ids are made with. */
-export { clusterId, memberId } from "./identity.ts";

@@ -1,0 +1,121 @@
+import type { Caller } from "../../../wire/grpc/index.ts";
+import type { ErrorName, Failure, Identity, RangeRequest } from "../../../wire/proto/index.ts";
+import { type AuthStore, NOBODY, Rights } from "../../../state/auth/index.ts";
+import type { LogLines, Member } from "../../../consensus/member/index.ts";
+import { FairQueue, type Requester } from "../load/fair-queue.ts";
+import type { CredentialsPort } from "./ports.ts";
+import { VerifiedTokens } from "./verified-tokens.ts";
+
+/** What a method asks of its caller while authentication is on. */
+export type Need =
+  /** The server does not look at the caller's token. */
+  | "nothing"
+  /** No log-in; but if the caller sends a token, the token must be valid. */
+  | "no bad token"
+  /** Permissions for the request's keys. Handlers check reads, and `apply` checks writes. */
+  | "keys"
+  /** Any user. The handler may ask for more, depending on the request. */
+  | "user"
+  /** A user with the role root. */
+  | "root";
+
+const BAD_TOKEN = new Rights([], { admin: "invalidAuthToken", keys: "invalidAuthToken" });
+
+/**
+ * Finds out which user a caller is, and what that user may do. gRPC, JSON, WebSockets, locks and
+ * elections all ask here. Answers come from the member's state at that moment and are never kept.
+ */
+export class Authorizer {
+  readonly #member: Member;
+  readonly #auth: AuthStore;
+  readonly #lines: LogLines;
+  /** Undefined if tokens are simple. */
+  readonly #signed: VerifiedTokens | undefined;
+
+  constructor(member: Member, { tokens }: CredentialsPort, lines: LogLines) {
+    this.#member = member;
+    this.#auth = member.state.auth;
+    this.#lines = lines;
+    if (tokens.kind === "signed") this.#signed = new VerifiedTokens(tokens, new FairQueue(member));
+  }
+
+  /**
+   * Undefined if the other methods can answer for this call now, as is usual. Otherwise a promise
+   * that resolves when they can, or to the failure with which the call must end.
+   */
+  prepare(call: Requester, need: Need): Promise<Failure | undefined> | undefined {
+    if (!this.#auth.isEnabled || need === "nothing") return undefined;
+    const identity = this.identify(call.caller);
+    if (identity === undefined) return this.#learnToken(call, need);
+    return this.#isInDoubt(identity, need) ? this.#catchUp() : undefined;
+  }
+
+  /** The user of the token, or else of the certificate. Undefined if the token is not valid. */
+  identify({ token, commonName }: Caller): Identity | undefined {
+    const { isEnabled, revision: authRevision, tokens } = this.#auth;
+    if (token === undefined || !isEnabled) {
+      return commonName === undefined ? NOBODY : { user: commonName, authRevision };
+    }
+    if (this.#signed !== undefined) return this.#signed.identityOf(token);
+    const user = tokens.use(token);
+    return user === undefined ? undefined : { user, authRevision };
+  }
+
+  rightsOf(caller: Caller): Rights {
+    if (!this.#auth.isEnabled) return Rights.ALL;
+    const identity = this.identify(caller);
+    return identity === undefined ? BAD_TOKEN : this.#auth.rightsOf(identity);
+  }
+
+  /** Why the caller may not read the range; undefined if it may. */
+  refusalToRead(caller: Caller, { key, rangeEnd }: RangeRequest): ErrorName | undefined {
+    if (!this.#auth.isEnabled) return undefined;
+    return this.rightsOf(caller).refusalToRead(key, rangeEnd) ?? this.refusalOfRevision(caller);
+  }
+
+  /** A signed token may read only at the revision of the users and roles that it names. */
+  refusalOfRevision(caller: Caller): ErrorName | undefined {
+    if (this.#signed === undefined) return undefined;
+    const { authRevision } = this.identify(caller) ?? NOBODY;
+    return authRevision === 0 || authRevision === this.#auth.revision
+      ? undefined
+      : "authOldRevision";
+  }
+
+  /** Why the caller does not meet the need; undefined if it does. */
+  refusal(caller: Caller, need: Need): ErrorName | undefined {
+    if (!this.#auth.isEnabled || need === "nothing" || need === "keys") return undefined;
+    const identity = this.identify(caller);
+    return identity === undefined ? "invalidAuthToken" : this.#refusalOf(identity, need);
+  }
+
+  #refusalOf(identity: Identity, need: Need): ErrorName | undefined {
+    if (need === "root") return this.#auth.rightsOf(identity).refusalToAdminister;
+    return need === "user" && identity === NOBODY ? "userEmpty" : undefined;
+  }
+
+  /** Whether a change that another member has acknowledged already could alter the answer. */
+  #isInDoubt(identity: Identity, need: Need): boolean {
+    const isAhead = identity.authRevision > this.#auth.revision;
+    return isAhead || this.#refusalOf(identity, need) !== undefined;
+  }
+
+  async #learnToken(call: Requester, need: Need): Promise<Failure | undefined> {
+    const token = call.caller.token!;
+    let failure: Failure | undefined;
+    if (this.#signed !== undefined) failure = await this.#signed.verify(token, call);
+    else if (this.#auth.tokens.entryOf(token) > this.#member.state.appliedIndex) {
+      failure = await this.#member.caughtUp();
+    }
+    if (failure !== undefined) return failure;
+    if (this.identify(call.caller) !== undefined) return this.prepare(call, need);
+    this.#lines.warn("invalid auth token", { remote: call.caller.address });
+    return undefined;
+  }
+
+  /** A member that cannot reach a leader decides by its own state. */
+  async #catchUp(): Promise<undefined> {
+    if (this.#member.hasLeader) await this.#member.caughtUp();
+    return undefined;
+  }
+}

@@ -1,0 +1,102 @@
+import { bytesToBase64, bytesToText, deferred, textToBytes } from "../../../common/base/index.ts";
+import {
+  api,
+  decodeMessage,
+  encodeMessage,
+  type ErrorName,
+  type Failure,
+  fail,
+  REQUEST,
+} from "../../../wire/proto/index.ts";
+import { errorText, type LogLines, type Member } from "../../../consensus/member/index.ts";
+import { FairQueue, type Requester } from "../load/fair-queue.ts";
+import type { CredentialsPort } from "./ports.ts";
+
+/** bcrypt reads no more of a password. */
+const PASSWORD_BYTES_MAX = 72;
+
+/** Characters of a user's name that the log shows: anybody may send a name of a megabyte. */
+const LOGGED_NAME_MAX = 256;
+
+/** All work with passwords. A password goes from here to `PasswordPort`, and nowhere else. */
+export class Logins {
+  readonly #member: Member;
+  readonly #credentials: CredentialsPort;
+  readonly #lines: LogLines;
+  readonly #hashing: FairQueue;
+  /** Signatures use the threads that also write the log, so only one is made at a time. */
+  readonly #signing: FairQueue;
+
+  constructor(member: Member, credentials: CredentialsPort, lines: LogLines) {
+    this.#member = member;
+    this.#credentials = credentials;
+    this.#lines = lines;
+    this.#hashing = new FairQueue(member);
+    this.#signing = new FairQueue(member);
+  }
+
+  /** The `hashedPassword` of a log entry: the bcrypt text in base64. */
+  async hash(password: string, call: Requester): Promise<string | Failure> {
+    if (textToBytes(password).length > PASSWORD_BYTES_MAX) return fail("passwordTooLong");
+    const hash = await this.#hashing.run(call, () => this.#credentials.passwords.hash(password));
+    return typeof hash === "string" ? bytesToBase64(textToBytes(hash)) : hash;
+  }
+
+  /** Resolves to a new token if the password is right. */
+  logIn({ name, password }: api.AuthenticateRequest, call: Requester): Promise<string | Failure> {
+    // The queue must not keep a password of a megabyte, and a mere slice of the text would.
+    const beginning = bytesToText(textToBytes(password.slice(0, PASSWORD_BYTES_MAX + 1)));
+    return this.#logIn(name, beginning, call);
+  }
+
+  async #logIn(name: string, password: string, call: Requester): Promise<string | Failure> {
+    const { auth } = this.#member.state;
+    const { tokens } = this.#credentials;
+    for (;;) {
+      const hash = (await this.#member.caughtUp()) ?? (await this.#check(name, password, call));
+      if ("code" in hash) return hash;
+      const token = await this.#propose(name, tokens.kind === "simple" ? tokens.letters() : "");
+      if (typeof token !== "string") return token;
+      // If the password was changed meanwhile, nobody learns this token.
+      if (!auth.signsIn(name, hash)) continue;
+      if (tokens.kind === "simple") return token;
+      const identity = { user: name, authRevision: auth.revision };
+      return this.#signing.run(call, () => tokens.sign(identity));
+    }
+  }
+
+  /** Resolves to the hash that the password has matched. */
+  async #check(name: string, password: string, call: Requester): Promise<Uint8Array | Failure> {
+    const { isEnabled, users } = this.#member.state.auth;
+    if (!isEnabled) return fail("authNotEnabled");
+    const user = users.get(name);
+    if (user === undefined) return this.#refuse(name, "authFailed", call);
+    if (user.options?.noPassword) return this.#refuse(name, "passwordNotUsed", call);
+    const matches = await this.#hashing.run(call, () =>
+      this.#credentials.passwords.matches(password, bytesToText(user.password)),
+    );
+    if (matches === false) return this.#refuse(name, "authFailed", call);
+    return matches === true ? user.password : matches;
+  }
+
+  #refuse(name: string, error: ErrorName, { caller }: Requester): Failure {
+    this.#lines.warn("invalid authentication was requested", {
+      user: name.slice(0, LOGGED_NAME_MAX),
+      error: errorText(error),
+      remote: caller.address,
+    });
+    return fail(error);
+  }
+
+  /** Resolves to the simple token that the entry has made; to an empty text without letters. */
+  #propose(name: string, simpleToken: string): Promise<string | Failure> {
+    const { promise, resolve } = deferred<string | Failure>();
+    const request = encodeMessage(api.InternalAuthenticateRequest, { name, simpleToken });
+    this.#member.propose(REQUEST.authenticate, request, {
+      fail: resolve,
+      settle: ({ error, message }) =>
+        resolve(error ? fail(error) : decodeMessage(api.AuthenticateResponse, message!).token),
+    });
+    return promise;
+  }
+}

@@ -1,0 +1,124 @@
+import type { CallHandler } from "../../wire/grpc/index.ts";
+import { type Failure, fail } from "../../wire/proto/index.ts";
+import { type ChangeList, WatchHub } from "../../storage/mvcc/index.ts";
+import type { LogLines, Member } from "../../consensus/member/index.ts";
+import { Authorizer } from "./access/authorizer.ts";
+import { Logins } from "./access/logins.ts";
+import type { CredentialsPort } from "./access/ports.ts";
+import { HandlerContext, type Limits, type MemoryPort } from "./context.ts";
+import { Dispatcher } from "./dispatcher.ts";
+import type { Health } from "./handlers/health.ts";
+import { WatchService } from "./handlers/watch.ts";
+import { Activity } from "./insight/activity.ts";
+import { RevisionTimes } from "./insight/revision-times.ts";
+import { METHODS } from "./methods.ts";
+import type { ClientRequests } from "./stats/client-requests.ts";
+
+export interface ApiServerOptions {
+  readonly member: Member;
+  readonly limits: Limits;
+  readonly memory: MemoryPort;
+  readonly credentials: CredentialsPort;
+  readonly lines: LogLines;
+  /** A random number in [0, 1). */
+  readonly random: () => number;
+  readonly electionMs: number;
+  /** See `WatchPorts`. */
+  readonly progressIntervalMs: number;
+  readonly fragmentBytes: number;
+}
+
+/** How often the server samples its revision, and looks for notices and reports that are due. */
+const TICK_MS = 100;
+
+/** Memory that a watch may need. It makes a watch a heavy request, which is refused first. */
+const WATCH_BYTES = 128 * 1024;
+
+const SERVICE_NAMES = [...new Set([...METHODS.keys()].map((path) => path.split("/")[1]!))].sort();
+
+/**
+ * The API of one member: the watch hub, the handlers and the dispatcher in front of them. All
+ * servers are put together here, in production, in the simulation and in tests. Time, disk and
+ * peers come with the member; calls come from any transport through `serve`.
+ */
+export class ApiServer {
+  /** Serves a call whose headers have arrived. */
+  readonly serve: CallHandler;
+  readonly hub: WatchHub;
+  readonly health: Health;
+  readonly requests: ClientRequests;
+  readonly #context: HandlerContext;
+
+  constructor(options: ApiServerOptions) {
+    const { member, memory, credentials, lines, electionMs } = options;
+    const authorizer = new Authorizer(member, credentials, lines);
+    this.hub = new WatchHub(member.state.store, () => member.runSoon(() => this.hub.catchUp()));
+    const watches = new WatchService({
+      hub: this.hub,
+      ...member.ids,
+      raftTerm: () => member.state.appliedTerm,
+      permit: (caller, key, rangeEnd) => {
+        const denial = authorizer.rightsOf(caller).refusalToRead(key, rangeEnd);
+        if (denial !== undefined) return fail(denial);
+        return memory.admits(WATCH_BYTES) ? undefined : fail("tooManyRequests");
+      },
+      random: options.random,
+      progressIntervalMs: options.progressIntervalMs,
+      fragmentBytes: options.fragmentBytes,
+    });
+    const activity = new Activity(member, this.hub, () => this.requests.total);
+    const revisionTimes = new RevisionTimes(member, () => member.state.store.currentRevision);
+    this.#context = new HandlerContext({
+      ...options,
+      authorizer,
+      logins: new Logins(member, credentials, lines),
+      watches,
+      activity,
+      revisionTimes,
+      serviceNames: SERVICE_NAMES,
+    });
+    this.health = this.#context.health;
+    const dispatcher = new Dispatcher(this.#context);
+    this.requests = dispatcher.requests;
+    this.serve = (call) => dispatcher.serve(call);
+    member.every(TICK_MS, () => {
+      watches.tick(member.now());
+      activity.tick();
+      revisionTimes.tick();
+    });
+    member.every(electionMs, () => dispatcher.lookForLeader());
+    member.every(electionMs, () => member.state.auth.tokens.expire());
+  }
+
+  /** Why the token, which another member has forwarded, is not root's; undefined if it is. */
+  async refusalOfRoot(token: string | undefined): Promise<Failure | undefined> {
+    const { authorizer } = this.#context;
+    const caller = { address: "peer", token };
+    const failure = await authorizer.prepare({ caller, isOpen: true }, "root");
+    const refusal = authorizer.refusal(caller, "root");
+    return failure ?? (refusal && fail(refusal));
+  }
+
+  /** Call when the member has applied a request of its own, and so all earlier writes. */
+  started(): void {
+    this.#context.revisionTimes.caughtUp();
+  }
+
+  /** Tells the watches what a write has changed. */
+  publish(changes: ChangeList): void {
+    this.hub.publish(changes);
+    this.#context.activity.wrote(changes);
+  }
+
+  /** Call when a snapshot has replaced the store: the watches continue from its history. */
+  restored(): void {
+    this.hub.restored(this.#context.state.store);
+    this.#context.revisionTimes.fellBehind();
+  }
+
+  /** Ends calls that wait for a lock, an election or a report. Watches end with their connections. */
+  endWaiting(): void {
+    this.#context.recipeCalls.end(fail("stopped"));
+    this.#context.activity.end(fail("stopped"));
+  }
+}

@@ -1,0 +1,199 @@
+import { concatBytes, copyBytes, deferred } from "../../../common/base/index.ts";
+import type { ServerCall } from "../../../wire/grpc/index.ts";
+import {
+  api,
+  CODE,
+  decodeMessage,
+  encodeMessage,
+  type Failure,
+  fail,
+  type Init,
+  type Schema,
+} from "../../../wire/proto/index.ts";
+import type { WatchSink } from "../../../storage/mvcc/index.ts";
+import type { HandlerContext } from "../context.ts";
+import { deleteRange } from "../handlers/kv.ts";
+import * as lease from "../handlers/lease.ts";
+import { range } from "../handlers/range.ts";
+import { txn } from "../handlers/txn.ts";
+import { watchSpan } from "../stats/spans.ts";
+import { whileOpen } from "../streams.ts";
+import { settle, type UnaryCall, whole } from "../unary-call.ts";
+
+/** Time to live of a lease that the server grants to a client without one. Nobody renews it. */
+const TTL_SECONDS = 60;
+
+/** Ends the work for a call; the client gets the failure. */
+export class Refused extends Error {
+  readonly failure: Failure;
+
+  constructor(failure: Failure) {
+    super(failure.message);
+    this.failure = failure;
+  }
+}
+
+/** Failures that keep their status code in replies of locks and elections. */
+const KEPT: ReadonlySet<Failure> = new Set([
+  fail("contextDeadlineExceeded"),
+  fail("contextCanceled"),
+]);
+
+/**
+ * As with etcd, other refusals of locks and elections have the code Unknown, whatever the reason.
+ */
+export function refused(message: string): Refused {
+  return new Refused({ code: CODE.unknown, message });
+}
+
+/**
+ * Serves one call of a lock or an election as etcd's client library would: with ranges,
+ * transactions, leases and watches. They go to the handlers of this server, in the name of the
+ * caller, and reject with `Refused`.
+ */
+export class LocalClient {
+  readonly #call: ServerCall;
+  readonly #context: HandlerContext;
+  #resume = () => {};
+  #hasRoom = true;
+
+  constructor(context: HandlerContext, call: ServerCall) {
+    this.#context = context;
+    this.#call = call;
+    call.onDrain = () => {
+      this.#hasRoom = true;
+      this.#resume();
+    };
+  }
+
+  /** Whether the caller has stopped waiting. From then on the server only cleans up. */
+  get isAbandoned(): boolean {
+    return !this.#call.isOpen;
+  }
+
+  /** The header of a reply that reports an event of a watch. */
+  header(revision: number): api.ResponseHeader {
+    return this.#context.header(revision);
+  }
+
+  end(failure: Failure): void {
+    this.#call.end(failure);
+  }
+
+  /** Sends one of many messages. The watch pauses while the caller does not read. */
+  send<T>(schema: Schema<T>, message: Init<T>): void {
+    this.#hasRoom = this.#call.send(encodeMessage(schema, message));
+  }
+
+  /** Returns the lease that the caller named; grants one if the caller named none. */
+  async lease(given: bigint): Promise<bigint> {
+    if (given !== 0n) return given;
+    const denial = this.#context.authorizer.refusal(this.#call.caller, "user");
+    if (denial !== undefined) throw refused(fail(denial).message);
+    const request = { TTL: TTL_SECONDS };
+    const schemas = [api.LeaseGrantRequest, api.LeaseGrantResponse] as const;
+    const { ID } = await this.#ask(lease.grant, ...schemas, request);
+    this.#assertWaiting();
+    return ID;
+  }
+
+  txn(request: Init<api.TxnRequest>): Promise<api.TxnResponse> {
+    return this.#ask(txn, api.TxnRequest, api.TxnResponse, request);
+  }
+
+  range(request: Init<api.RangeRequest>): Promise<api.RangeResponse> {
+    this.#assertWaiting();
+    return this.#ask(range, api.RangeRequest, api.RangeResponse, request);
+  }
+
+  delete(key: Uint8Array): Promise<api.DeleteRangeResponse> {
+    const schemas = [api.DeleteRangeRequest, api.DeleteRangeResponse] as const;
+    return this.#ask(deleteRange, ...schemas, { key });
+  }
+
+  /** Watches a key or a range until `take` returns a value for an event. */
+  async watch<T>(
+    watched: { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array; startRevision: number },
+    take: (event: api.Event, revision: number) => T | undefined,
+  ): Promise<T> {
+    this.#assertWaiting();
+    const { hub, permit } = this.#context.watches.ports;
+    const { key, rangeEnd = NO_END, startRevision } = watched;
+    const failure = permit(this.#call.caller, key, rangeEnd);
+    if (failure !== undefined) throw refused(failure.message);
+    const { promise, resolve, reject } = deferred<T>();
+    const sink: WatchSink = {
+      events: (_, revision, { fields }) => {
+        const { events } = decodeMessage(api.WatchResponse, concatBytes(fields));
+        for (const event of events) {
+          const taken = take(event, revision);
+          if (taken === undefined) continue;
+          resolve(taken);
+          stream.close();
+          break;
+        }
+        return this.#hasRoom;
+      },
+      compacted: () => {
+        reject(refused(fail("compacted").message));
+        return true;
+      },
+      progress: () => true,
+    };
+    const stream = hub.open(sink);
+    this.#resume = () => stream.drained();
+    const request = { ...PLAIN_WATCH, key, rangeEnd, startRevision };
+    const span = this.#call.span && watchSpan(this.#call.span, request);
+    stream.create(request);
+    try {
+      const taken = await whileOpen(this.#call, promise);
+      if (taken === undefined) throw new Refused(fail("contextCanceled"));
+      return taken;
+    } finally {
+      this.#resume = () => {};
+      stream.close();
+      span?.end();
+    }
+  }
+
+  #assertWaiting(): void {
+    if (this.isAbandoned) throw new Refused(fail("contextCanceled"));
+  }
+
+  /** Sends a request to a handler, which checks it like a request from outside. */
+  async #ask<Q, R>(
+    handler: (context: HandlerContext, request: Uint8Array, call: UnaryCall) => void,
+    request: Schema<Q>,
+    response: Schema<R>,
+    message: Init<Q>,
+  ): Promise<R> {
+    const { promise, resolve, reject } = deferred<Uint8Array>();
+    const call: UnaryCall = {
+      caller: this.#call.caller,
+      span: this.#call.span,
+      // Clean-up goes on after the caller has gone.
+      isOpen: true,
+      whenRoom: (work) => work(),
+      reply: (reply) => resolve(copyBytes(whole(reply))),
+      fail: (failure) =>
+        reject(KEPT.has(failure) ? new Refused(failure) : refused(failure.message)),
+      settle: (applied) => settle(call, applied),
+    };
+    handler(this.#context, encodeMessage(request, message), call);
+    try {
+      return decodeMessage(response, await promise);
+    } finally {
+      if (call.span !== this.#call.span) call.span?.end();
+    }
+  }
+}
+
+const NO_END = new Uint8Array(0);
+const PLAIN_WATCH = {
+  watchId: 0n,
+  noPut: false,
+  noDelete: false,
+  prevKv: false,
+  fragment: false,
+  progressNotify: false,
+} as const;

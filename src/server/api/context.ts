@@ -1,0 +1,183 @@
+import { Arena, type SliceResult, type Slices } from "../../common/base/index.ts";
+import type { Caller } from "../../wire/grpc/index.ts";
+import { encodeMessage, fail, type Init, type Schema } from "../../wire/proto/index.ts";
+import { PermissionCheck, Replies, type State } from "../../state/apply/index.ts";
+import type { LogLines, Member, Slicer } from "../../consensus/member/index.ts";
+import type { Authorizer } from "./access/authorizer.ts";
+import type { Logins } from "./access/logins.ts";
+import { RecipeCalls } from "./concurrency/recipe-calls.ts";
+import { Health } from "./handlers/health.ts";
+import type { WatchService } from "./handlers/watch.ts";
+import type { Activity } from "./insight/activity.ts";
+import type { RevisionTimes } from "./insight/revision-times.ts";
+import { ClientSlots } from "./load/client-slots.ts";
+import { LongChecks } from "./load/long-checks.ts";
+import { SharedWork } from "./load/shared-work.ts";
+import { notingResult, type TracedWaiter } from "./stats/spans.ts";
+import type { UnaryCall } from "./unary-call.ts";
+
+export interface Limits {
+  readonly txnOpsMax: number;
+  readonly requestBytesMax: number;
+  /** `--quota-backend-bytes` as the operator gave it; 0 stands for the default. */
+  readonly quotaBytes: number;
+  /** Whether the health service reports "not serving" while the server defragments. */
+  readonly stopsOnDefragment: boolean;
+}
+
+/** How much memory the process may still use. */
+export interface MemoryPort {
+  /** Whether a request that needs about so many more bytes may begin, or go on if it `hasBegun`. */
+  admits(bytes: number, hasBegun?: boolean): boolean;
+  /** The same for a request that can wait a moment: true at once, or a promise of whether it may. */
+  waitFor(bytes: number): true | Promise<boolean>;
+}
+
+export interface ContextOptions {
+  readonly member: Member;
+  readonly authorizer: Authorizer;
+  readonly logins: Logins;
+  readonly watches: WatchService;
+  readonly activity: Activity;
+  readonly revisionTimes: RevisionTimes;
+  readonly limits: Limits;
+  readonly memory: MemoryPort;
+  readonly lines: LogLines;
+  /** Names of all gRPC services, for reflection. */
+  readonly serviceNames: readonly string[];
+}
+
+/** What all handlers share: the member, its state, and the ways to read, propose and reply. */
+export class HandlerContext {
+  readonly member: Member;
+  readonly state: State;
+  readonly authorizer: Authorizer;
+  readonly logins: Logins;
+  readonly slicer: Slicer;
+  readonly replies: Replies;
+  readonly limits: Limits;
+  readonly watches: WatchService;
+  readonly memory: MemoryPort;
+  readonly lines: LogLines;
+  readonly health: Health;
+  readonly activity: Activity;
+  readonly revisionTimes: RevisionTimes;
+  readonly serviceNames: readonly string[];
+  readonly sharedWork = new SharedWork();
+  readonly slots = new ClientSlots();
+  readonly recipeCalls = new RecipeCalls();
+  /** Keeps parts of requests that have to wait: the buffer that a request came in is used again. */
+  readonly arena = new Arena();
+  readonly longChecks = new LongChecks();
+
+  constructor(options: ContextOptions) {
+    const { member } = options;
+    this.member = member;
+    this.state = member.state;
+    this.authorizer = options.authorizer;
+    this.logins = options.logins;
+    this.slicer = member.slicer;
+    this.replies = new Replies(member.ids);
+    this.limits = options.limits;
+    this.watches = options.watches;
+    this.activity = options.activity;
+    this.revisionTimes = options.revisionTimes;
+    this.memory = options.memory;
+    this.lines = options.lines;
+    this.health = new Health(options.lines);
+    this.serviceNames = options.serviceNames;
+  }
+
+  /** Whether this member is a learner: it has no vote, and its store may be far behind. */
+  get isLearner(): boolean {
+    return this.state.members.get(this.member.ids.memberId)?.isLearner === true;
+  }
+
+  get raftTerm(): number {
+    return this.state.appliedTerm;
+  }
+
+  get revision(): number {
+    return this.state.store.currentRevision;
+  }
+
+  /** The header of a reply. Puts, ranges and transactions write theirs with `replies`. */
+  header(revision = this.revision) {
+    return { ...this.member.ids, revision, raftTerm: this.raftTerm };
+  }
+
+  reply<T>(call: UnaryCall, schema: Schema<T>, message: Init<T>): void {
+    call.reply(encodeMessage(schema, message));
+  }
+
+  /**
+   * Refuses a request whose cost exceeds the quota, and returns whether it did. The client gets the
+   * refusal after the alarm is raised, so that it finds the alarm when it looks.
+   */
+  refuseForQuota(cost: number, call: UnaryCall): boolean {
+    if (this.state.quota.hasRoom(cost)) return false;
+    const { quotaAlarm } = this.member;
+    this.member.spawn(quotaAlarm.raise().then(() => call.fail(fail("noSpace"))));
+    return true;
+  }
+
+  /** Proposes a request, unless memory is scarce: the request is kept until it is applied. */
+  propose(field: number, request: Uint8Array, call: UnaryCall): void {
+    if (this.memory.admits(request.length)) this.proposeAs(call.caller, field, request, call);
+    else call.fail(fail("tooManyRequests"));
+  }
+
+  /** Proposes a request in the name of the caller. `apply` checks the caller's permissions. */
+  proposeAs(caller: Caller, field: number, request: Uint8Array, waiter: TracedWaiter): void {
+    const identity = this.authorizer.identify(caller);
+    if (identity === undefined) return waiter.fail(fail("invalidAuthToken"));
+    const { span } = waiter;
+    this.member.propose(field, request, span ? notingResult(span, waiter) : waiter, identity);
+    span?.event("Send raft proposal");
+  }
+
+  /** Checks requests that do not go through the log, by the rights that the caller has now. */
+  check(caller: Caller): PermissionCheck {
+    return new PermissionCheck(this.authorizer.rightsOf(caller), this.state.lessor);
+  }
+
+  /** Runs `read` once all writes that were acknowledged before this call are applied here. */
+  linearizable(call: Pick<UnaryCall, "fail" | "whenRoom">, read: () => void): void {
+    this.member.linearizable({
+      ready: () => call.whenRoom(read),
+      fail: (failure) => call.fail(failure),
+    });
+  }
+
+  /**
+   * Runs sliced work for a call and passes the result to `done`; at once if the first slice is the
+   * last. The work ends early, without a result, when the client stops waiting.
+   */
+  run<T>(call: UnaryCall, slices: Slices<T>, done: (result: T) => void): void {
+    const step = slices.next();
+    if (step.done === true) return done(step.value);
+    const rest = whileOpen(call, slices, step);
+    this.member.spawn(
+      this.slicer.run(rest).then((result) => {
+        if (result !== undefined) done(result.value);
+      }),
+    );
+  }
+}
+
+function* whileOpen<T>(
+  call: UnaryCall,
+  slices: Slices<T>,
+  first: SliceResult<T>,
+): Slices<{ readonly value: T } | undefined> {
+  let step = first;
+  try {
+    for (; step.done !== true; step = slices.next()) {
+      yield step.value;
+      if (!call.isOpen) return undefined;
+    }
+    return { value: step.value };
+  } finally {
+    slices.return(undefined as T);
+  }
+}

@@ -1,0 +1,143 @@
+import type { ServerCall } from "../../wire/grpc/index.ts";
+import { CODE, fail } from "../../wire/proto/index.ts";
+import { HeldCalls } from "./access/held-calls.ts";
+import type { HandlerContext } from "./context.ts";
+import { malformed } from "./malformed.ts";
+import {
+  METHODS,
+  type Method,
+  type StreamMethod,
+  type UnaryMethod,
+  type WaitingMethod,
+} from "./methods.ts";
+import { ClientRequests } from "./stats/client-requests.ts";
+import { RemoteCall, TimedCall } from "./unary-call.ts";
+
+/** Streams that need a leader end after so many checks found none (etcd: `maxNoLeaderCnt`). */
+const LEADERLESS_MAX = 3;
+
+/** Takes each call to the handler of its method, and refuses calls that cannot be served. */
+export class Dispatcher {
+  readonly #context: HandlerContext;
+  /** Streams that end when the cluster has no leader. Ended streams stay until the next look. */
+  readonly #needLeader = new Set<ServerCall>();
+  readonly #held = new HeldCalls(() => this.#context.member.nextTurn());
+  #leaderlessLooks = 0;
+  readonly requests = new ClientRequests();
+  /** One function for all unary calls; `call.context` holds the method. */
+  readonly #onUnaryMessage = (request: Uint8Array, call: ServerCall) => {
+    call.onMessage = call.onHalfClose = nothing;
+    const method = call.context as UnaryMethod;
+    if (this.#refuses(method, call)) return;
+    const { member } = this.#context;
+    const unary = method.isMeasured ? new RemoteCall(call, member) : new TimedCall(call, member);
+    try {
+      method.handler(this.#context, request, unary);
+    } catch (error) {
+      unary.fail(malformed(error));
+    }
+  };
+
+  constructor(context: HandlerContext) {
+    this.#context = context;
+  }
+
+  /** Serves a call whose headers have arrived. The transport has refused unknown paths. */
+  serve(call: ServerCall): void {
+    const method = METHODS.get(call.path)!;
+    const { isLearner, member, authorizer } = this.#context;
+    if (isLearner && !("learner" in method)) return call.end(fail("notSupportedForLearner"));
+    this.requests.count(method.kind === "stream" ? "stream" : "unary", call.metadata);
+    const needsLeader = call.metadata.get("hasleader") === "true";
+    if (needsLeader && !member.hasLeader) return call.end(fail("noLeader"));
+    if (needsLeader && method.kind === "stream") this.#needLeader.add(call);
+    const prepared = authorizer.prepare(call, method.needs);
+    const served = isLearner && method.kind === "unary" ? forLearners(method) : method;
+    if (prepared === undefined) this.#route(served, call);
+    else member.spawn(this.#held.hold(call, prepared, () => this.#route(served, call)));
+  }
+
+  /**
+   * Ends the call if its caller lacks what the method needs. The check comes with the message and
+   * not with the headers, because a client may wait between the two until it has lost its rights.
+   */
+  #refuses({ needs }: Method, call: ServerCall): boolean {
+    const refusal = this.#context.authorizer.refusal(call.caller, needs);
+    if (refusal !== undefined) call.end(fail(refusal));
+    return refusal !== undefined;
+  }
+
+  #route(method: Method, call: ServerCall): void {
+    switch (method.kind) {
+      case "unary":
+        call.context = method;
+        call.onMessage = this.#onUnaryMessage;
+        call.onHalfClose = noRequest;
+        return;
+      case "waiting":
+        this.#serveWaiting(method, call);
+        return;
+      case "stream":
+        this.#serveStream(method, call);
+    }
+  }
+
+  /**
+   * Ends streams that need a leader when there has been none for a while. Call once in each
+   * election timeout. An election alone ends no stream: all clients would come back at once.
+   */
+  lookForLeader(): void {
+    this.#leaderlessLooks = this.#context.member.hasLeader ? 0 : this.#leaderlessLooks + 1;
+    for (const call of this.#needLeader) {
+      if (call.isOpen && this.#leaderlessLooks < LEADERLESS_MAX) continue;
+      this.#needLeader.delete(call);
+      call.end(fail("noLeader"));
+    }
+  }
+
+  #serveWaiting(method: WaitingMethod, call: ServerCall): void {
+    call.onHalfClose = noRequest;
+    call.onMessage = (request) => {
+      call.onMessage = call.onHalfClose = nothing;
+      if (this.#refuses(method, call)) return;
+      try {
+        method.handler(this.#context, request, call);
+      } catch (error) {
+        call.end(malformed(error));
+      }
+    };
+  }
+
+  /** The handler sets `onMessage`, which is wrapped here to answer malformed messages. */
+  #serveStream(method: StreamMethod, call: ServerCall): void {
+    method.handler(this.#context, call);
+    const { onMessage } = call;
+    call.onMessage = (request) => {
+      if (this.#refuses(method, call)) return;
+      try {
+        onMessage(request, call);
+      } catch (error) {
+        call.end(malformed(error, "failed to unmarshal the received message"));
+      }
+    };
+  }
+}
+
+/** The method on a learner, which serves only some of the requests. */
+function forLearners({ needs, handler, learner }: UnaryMethod): UnaryMethod {
+  return {
+    kind: "unary",
+    needs,
+    handler: (context, request, call) => {
+      if (learner?.(request) === true) handler(context, request, call);
+      else call.fail(fail("notSupportedForLearner"));
+    },
+  };
+}
+
+const nothing = (): void => {};
+
+/** Ends a unary call whose client sent no request. */
+function noRequest(call: ServerCall): void {
+  call.end({ code: CODE.unknown, message: "EOF" });
+}

@@ -1,0 +1,152 @@
+import {
+  api,
+  decodeMessage,
+  encodeMessage,
+  type ErrorName,
+  fail,
+  type Init,
+  REQUEST,
+  type Schema,
+} from "../../../wire/proto/index.ts";
+import { NAME_BYTES_MAX } from "../../../state/auth/index.ts";
+import type { HandlerContext } from "../context.ts";
+import type { UnaryCall } from "../unary-call.ts";
+
+export function authenticate(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const request = decodeMessage(api.AuthenticateRequest, bytes);
+  const answered = context.logins.logIn(request, call).then((token) => {
+    if (typeof token !== "string") call.fail(token);
+    else context.reply(call, api.AuthenticateResponse, { header: context.header(), token });
+  });
+  context.member.spawn(answered);
+}
+
+// ---- changes; `auth/changes.ts` has their rules
+
+/** The handler of a request that goes into the log as it is. */
+function change<T>(field: number, schema: Schema<T>) {
+  return (context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void => {
+    decodeMessage(schema, bytes);
+    context.proposeAs(call.caller, field, bytes, call);
+  };
+}
+
+export const enable = change(REQUEST.authEnable, api.AuthEnableRequest);
+export const disable = change(REQUEST.authDisable, api.AuthDisableRequest);
+export const userDelete = change(REQUEST.authUserDelete, api.AuthUserDeleteRequest);
+export const grantRole = change(REQUEST.authUserGrantRole, api.AuthUserGrantRoleRequest);
+export const revokeRole = change(REQUEST.authUserRevokeRole, api.AuthUserRevokeRoleRequest);
+export const roleAdd = change(REQUEST.authRoleAdd, api.AuthRoleAddRequest);
+export const roleDelete = change(REQUEST.authRoleDelete, api.AuthRoleDeleteRequest);
+export const grantPermission = change(
+  REQUEST.authRoleGrantPermission,
+  api.AuthRoleGrantPermissionRequest,
+);
+export const revokePermission = change(
+  REQUEST.authRoleRevokePermission,
+  api.AuthRoleRevokePermissionRequest,
+);
+
+/** As in etcd, `password` counts even if it is empty, and the client's `hashedPassword` does not. */
+export function userAdd(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { name, password, options } = decodeMessage(api.AuthUserAddRequest, bytes);
+  const propose = (hashedPassword: string): void => {
+    const request = encodeMessage(api.AuthUserAddRequest, { name, options, hashedPassword });
+    context.proposeAs(call.caller, REQUEST.authUserAdd, request, call);
+  };
+  if (options?.noPassword) propose("");
+  else withHash(context, call, { name, password }, propose);
+}
+
+/** Without `password`, the client's `hashedPassword` is stored. */
+export function changePassword(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const schema = api.AuthUserChangePasswordRequest;
+  const { name, password, hashedPassword: given } = decodeMessage(schema, bytes);
+  const propose = (hashedPassword: string): void => {
+    const request = encodeMessage(schema, { name, hashedPassword });
+    context.proposeAs(call.caller, REQUEST.authUserChangePassword, request, call);
+  };
+  if (password === "") propose(given);
+  else withHash(context, call, { name, password }, propose);
+}
+
+function withHash(
+  { logins, member }: HandlerContext,
+  call: UnaryCall,
+  { name, password }: api.AuthenticateRequest,
+  use: (hash: string) => void,
+): void {
+  // The name waits in the queue with the password.
+  if (name.length > NAME_BYTES_MAX) return call.fail(fail("nameTooLong"));
+  const hashed = logins.hash(password, call);
+  member.spawn(hashed.then((hash) => (typeof hash === "string" ? use(hash) : call.fail(hash))));
+}
+
+// ---- reads
+
+export function status(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  decodeMessage(api.AuthStatusRequest, bytes);
+  const { auth } = context.state;
+  show(context, call, api.AuthStatusResponse, {
+    isOwn: () => true,
+    read: () => ({ enabled: auth.isEnabled, authRevision: auth.revision }),
+  });
+}
+
+export function userGet(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { name } = decodeMessage(api.AuthUserGetRequest, bytes);
+  show(context, call, api.AuthUserGetResponse, {
+    isOwn: (user) => user === name,
+    read: () => {
+      const roles = context.state.auth.users.get(name)?.roles;
+      return roles === undefined ? "userNotFound" : { roles };
+    },
+  });
+}
+
+export function roleGet(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { role } = decodeMessage(api.AuthRoleGetRequest, bytes);
+  const { auth } = context.state;
+  show(context, call, api.AuthRoleGetResponse, {
+    isOwn: (user) => auth.users.get(user)?.roles.includes(role) === true,
+    read: () => {
+      const perm = auth.permissionsOf(role);
+      return perm === undefined ? "roleNotFound" : { perm };
+    },
+  });
+}
+
+export function userList(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  decodeMessage(api.AuthUserListRequest, bytes);
+  const read = () => ({ users: context.state.auth.users.names() });
+  show(context, call, api.AuthUserListResponse, { read });
+}
+
+export function roleList(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  decodeMessage(api.AuthRoleListRequest, bytes);
+  const read = () => ({ roles: context.state.auth.roles.names() });
+  show(context, call, api.AuthRoleListResponse, { read });
+}
+
+interface Shown<T> {
+  /** Whether this user may see the answer without being root. */
+  readonly isOwn?: (user: string) => boolean;
+  readonly read: () => (Init<T> & object) | ErrorName;
+}
+
+/** Answers by a linearizable read. */
+function show<T>(
+  context: HandlerContext,
+  call: UnaryCall,
+  schema: Schema<T>,
+  { isOwn, read }: Shown<NoInfer<T>>,
+): void {
+  const { authorizer } = context;
+  context.linearizable(call, () => {
+    const identity = authorizer.identify(call.caller);
+    const need = identity !== undefined && isOwn?.(identity.user) ? "nothing" : "root";
+    const answer = authorizer.refusal(call.caller, need) ?? read();
+    if (typeof answer === "string") call.fail(fail(answer));
+    else context.reply(call, schema, { ...answer, header: context.header() });
+  });
+}

@@ -1,0 +1,159 @@
+import { copyBytes, equalBytes } from "../../../common/base/index.ts";
+import type { ServerCall } from "../../../wire/grpc/index.ts";
+import { api, CODE, decodeMessage, type Init } from "../../../wire/proto/index.ts";
+import { type LocalClient, Refused, refused } from "../concurrency/local-client.ts";
+import {
+  allUnder,
+  clientKey,
+  createdAt,
+  firstUnder,
+  prefixOf,
+  waitForEarlier,
+} from "../concurrency/queue.ts";
+import { serveRecipe } from "../concurrency/recipe-calls.ts";
+import type { HandlerContext } from "../context.ts";
+
+type Header = api.ResponseHeader;
+
+const { PUT } = api.EVENT_TYPE;
+const NOT_LEADER = "election: not leader";
+const NO_LEADER = "election: no leader";
+const NO_LEADER_KEY = '"leader" field must be provided';
+
+/**
+ * v3electionpb.Election. Works like a lock: the candidate whose key was created first is the
+ * leader, and the value of that key is what the leader proclaims. Source: etcd
+ * `server/etcdserver/api/v3election`, `client/v3/concurrency/election.go`.
+ */
+export function campaign(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  const request = decodeMessage(api.CampaignRequest, copyBytes(bytes));
+  serveRecipe(context, call, api.CampaignResponse, (client) => runFor(client, request));
+}
+
+async function runFor(
+  client: LocalClient,
+  { name, value, lease: given }: api.CampaignRequest,
+): Promise<Init<api.CampaignResponse>> {
+  const lease = await client.lease(given);
+  const prefix = prefixOf(name);
+  const key = clientKey(prefix, lease);
+  const { header, succeeded, responses } = await client.txn({
+    compare: [createdAt(key, 0)],
+    success: [{ requestPut: { key, value, lease } }],
+    failure: [{ requestRange: { key } }],
+  });
+  const before = responses[0]!.responseRange?.kvs[0];
+  const rev = before?.createRevision ?? header!.revision;
+  const leader: api.LeaderKey = { name, key, rev, lease };
+  if (before !== undefined && !equalBytes(before.value, value)) await renew(client, leader, value);
+  try {
+    await waitForEarlier(client, prefix, rev - 1);
+  } catch (error) {
+    if (client.isAbandoned) await tryToResign(client, leader);
+    throw error;
+  }
+  if (client.isAbandoned && succeeded && given === 0n) await tryToResign(client, leader);
+  return { header, leader };
+}
+
+/** Replaces the value of a candidate that campaigns again. */
+async function renew(client: LocalClient, leader: api.LeaderKey, value: Uint8Array): Promise<void> {
+  try {
+    await say(client, leader, value);
+  } catch (error) {
+    await tryToResign(client, leader);
+    throw error;
+  }
+}
+
+export function proclaim(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  const { leader, value } = decodeMessage(api.ProclaimRequest, copyBytes(bytes));
+  serveRecipe(context, call, api.ProclaimResponse, async (client) => {
+    if (leader === undefined) throw refused(NO_LEADER_KEY);
+    const lease = await client.lease(leader.lease);
+    return { header: await say(client, { ...leader, lease }, value) };
+  });
+}
+
+async function say(client: LocalClient, { key, rev, lease }: api.LeaderKey, value: Uint8Array) {
+  const { header, succeeded } = await client.txn({
+    compare: [createdAt(key, rev)],
+    success: [{ requestPut: { key, value, lease } }],
+  });
+  if (!succeeded) throw refused(NOT_LEADER);
+  return header;
+}
+
+export function resign(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  const { leader } = decodeMessage(api.ResignRequest, copyBytes(bytes));
+  serveRecipe(context, call, api.ResignResponse, async (client) => {
+    if (leader === undefined) throw refused(NO_LEADER_KEY);
+    // Resigning needs no lease, but etcd grants a lease here, and both stores should be equal.
+    await client.lease(leader.lease);
+    return { header: await giveUp(client, leader) };
+  });
+}
+
+/** Deletes the leader's key. A client that does not lead any more gets the same reply. */
+async function giveUp(client: LocalClient, { key, rev }: api.LeaderKey) {
+  const { header } = await client.txn({
+    compare: [createdAt(key, rev)],
+    success: [{ requestDeleteRange: { key } }],
+  });
+  return header;
+}
+
+/** Gives up without an error. If that fails, the key ends with its lease. */
+async function tryToResign(client: LocalClient, leader: api.LeaderKey): Promise<void> {
+  await giveUp(client, leader).catch(() => {});
+}
+
+export function leader(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  const { name } = decodeMessage(api.LeaderRequest, copyBytes(bytes));
+  serveRecipe(context, call, api.LeaderResponse, async (client) => {
+    const { header, kvs } = await client.range(firstUnder(prefixOf(name)));
+    if (kvs.length === 0) throw refused(NO_LEADER);
+    return { header, kv: kvs[0] };
+  });
+}
+
+/** Sends the leader's key and value now, at each proclamation and for each new leader. */
+export function observe(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  const { name } = decodeMessage(api.LeaderRequest, copyBytes(bytes));
+  const prefix = prefixOf(name);
+  context.recipeCalls.serve(context, call, async (client) => {
+    try {
+      for (;;) await follow(client, await nextLeader(client, prefix));
+    } catch (error) {
+      // As with etcd, the stream ends without an error when the server cannot watch any more.
+      if (!(error instanceof Refused)) throw error;
+      call.end({ code: CODE.ok, message: "" });
+    }
+  });
+}
+
+/** The current leader; if there is none, waits for the first one. */
+async function nextLeader(
+  client: LocalClient,
+  prefix: Uint8Array,
+): Promise<{ header: Header; kv: api.KeyValue }> {
+  const { header, kvs } = await client.range(firstUnder(prefix));
+  if (kvs.length > 0) return { header: header!, kv: kvs[0]! };
+  const range = { ...allUnder(prefix), startRevision: header!.revision };
+  const kv = await client.watch(range, (event) => (event.type === PUT ? event.kv : undefined));
+  return { header: client.header(kv.modRevision), kv };
+}
+
+/** Sends each value of a leader until the leader's key is deleted. */
+async function follow(
+  client: LocalClient,
+  { header, kv }: { readonly header: Header; readonly kv: api.KeyValue },
+): Promise<void> {
+  client.send(api.LeaderResponse, { header, kv });
+  const range = { key: kv.key, startRevision: header.revision + 1 };
+  await client.watch(range, (event, revision) => {
+    if (event.type !== PUT) return true;
+    client.send(api.LeaderResponse, { header: client.header(revision), kv: event.kv });
+    return undefined;
+  });
+}

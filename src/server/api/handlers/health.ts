@@ -1,0 +1,73 @@
+import type { ServerCall } from "../../../wire/grpc/index.ts";
+import { api, CODE, decodeMessage, encodeMessage } from "../../../wire/proto/index.ts";
+import type { LogLines } from "../../../consensus/member/index.ts";
+import type { UnaryCall } from "../unary-call.ts";
+import type { HandlerContext } from "../context.ts";
+
+const { SERVING, NOT_SERVING, SERVICE_UNKNOWN } = api.SERVING_STATUS;
+const UNKNOWN_SERVICE = { code: CODE.notFound, message: "unknown service" };
+
+/**
+ * Whether the server is serving. Clients ask with an empty service name; other names are unknown.
+ */
+export class Health {
+  readonly #lines: LogLines;
+  readonly #watchers = new Set<() => void>();
+  #reason: string | undefined;
+
+  constructor(lines: LogLines) {
+    this.#lines = lines;
+  }
+
+  get status(): number {
+    return this.#reason === undefined ? SERVING : NOT_SERVING;
+  }
+
+  startServing(): void {
+    this.#change(undefined);
+  }
+
+  /** `reason`: for the log. */
+  stopServing(reason: string): void {
+    this.#change(reason);
+  }
+
+  /** Calls `tell` at each change. The returned function ends that. */
+  watch(tell: () => void): () => void {
+    this.#watchers.add(tell);
+    return () => this.#watchers.delete(tell);
+  }
+
+  #change(reason: string | undefined): void {
+    this.#reason = reason;
+    const fields = { service: "", status: reason === undefined ? "SERVING" : "NOT_SERVING" };
+    if (reason === undefined) this.#lines.info("grpc service status changed", fields);
+    else this.#lines.warn("grpc service status changed", { ...fields, reason });
+    for (const tell of this.#watchers) tell();
+  }
+}
+
+export function check(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { service: name } = decodeMessage(api.HealthCheckRequest, bytes);
+  const { status } = context.health;
+  if (name === "") context.reply(call, api.HealthCheckResponse, { status });
+  else call.fail(UNKNOWN_SERVICE);
+}
+
+export function list(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  decodeMessage(api.HealthListRequest, bytes);
+  const { status } = context.health;
+  const statuses = [{ key: "", value: { status } }];
+  context.reply(call, api.HealthListResponse, { statuses });
+}
+
+/** Sends the state now and at each change. The stream stays open until the client ends it. */
+export function watch(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  const { service: name } = decodeMessage(api.HealthCheckRequest, bytes);
+  const tell = () => {
+    const status = name === "" ? context.health.status : SERVICE_UNKNOWN;
+    call.send(encodeMessage(api.HealthCheckResponse, { status }));
+  };
+  call.onClose = context.health.watch(tell);
+  tell();
+}

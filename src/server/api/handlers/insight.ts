@@ -1,0 +1,32 @@
+import type { ServerCall } from "../../../wire/grpc/index.ts";
+import { api, CODE, decodeMessage, encodeMessage, fail } from "../../../wire/proto/index.ts";
+import type { HandlerContext } from "../context.ts";
+import type { UnaryCall } from "../unary-call.ts";
+
+const DURATION_MS_DEFAULT = 1000;
+const DEPTH_DEFAULT = 2;
+
+/** Counts the member's work for the requested time, then answers. */
+export function activity(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  const request = decodeMessage(api.ActivityRequest, bytes);
+  request.durationMs ||= DURATION_MS_DEFAULT;
+  request.depth ||= DEPTH_DEFAULT;
+  if (request.durationMs > api.ACTIVITY_LIMITS.durationMs) {
+    const message = `duration_ms must be at most ${api.ACTIVITY_LIMITS.durationMs}`;
+    return call.end({ code: CODE.invalidArgument, message });
+  }
+  context.activity.record(call, request, (report) => {
+    // The caller may have lost the role while the member counted.
+    const refusal = context.authorizer.refusal(call.caller, "root");
+    if (refusal !== undefined) call.end(fail(refusal));
+    else call.reply(encodeMessage(api.ActivityResponse, { header: context.header(), ...report }));
+  });
+}
+
+/** Every user may ask: the answer names no key, and the header of any reply shows the revision. */
+export function revisionAges(context: HandlerContext, _: Uint8Array, call: UnaryCall): void {
+  call.whenRoom(() => {
+    const spans = context.revisionTimes.ages();
+    context.reply(call, api.RevisionAgesResponse, { header: context.header(), spans });
+  });
+}

@@ -1,0 +1,225 @@
+import { keyToBytes, type Slices } from "../../../common/base/index.ts";
+import type { Caller, ServerCall } from "../../../wire/grpc/index.ts";
+import {
+  api,
+  CODE,
+  decodeMessage,
+  encodeMessage,
+  type ErrorName,
+  fail,
+  Reader,
+  REQUEST,
+  VARINT,
+  Writer,
+} from "../../../wire/proto/index.ts";
+import { LEASE_COST, type PermissionCheck } from "../../../state/apply/index.ts";
+import type { Lease, Lessor } from "../../../state/lease/index.ts";
+import type { UnaryCall } from "../unary-call.ts";
+import type { HandlerContext } from "../context.ts";
+
+/** Clears the top bit of a request id, which becomes a lease id: lease ids are positive. */
+const POSITIVE = 0x7fff_ffff_ffff_ffffn;
+
+export function grant(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const request = decodeMessage(api.LeaseGrantRequest, bytes);
+  if (context.refuseForQuota(LEASE_COST, call)) return;
+  const { TTL } = request;
+  const ID = request.ID || context.member.nextId() & POSITIVE;
+  call.span &&= call.span.child("lease_grant", { id: ID, ttl: TTL });
+  const withId = ID === request.ID ? bytes : encodeMessage(api.LeaseGrantRequest, { TTL, ID });
+  context.propose(REQUEST.leaseGrant, withId, call);
+}
+
+export function revoke(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { ID } = decodeMessage(api.LeaseRevokeRequest, bytes);
+  call.span &&= call.span.child("lease_revoke", { id: ID });
+  context.proposeAs(call.caller, REQUEST.leaseRevoke, bytes, call);
+}
+
+export function timeToLive(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { ID, keys } = decodeMessage(api.LeaseTimeToLiveRequest, bytes);
+  const { member } = context;
+  if (!member.leadership.isOwn) {
+    const asked = member.renewals.timeToLive(ID, keys).then((lease) => {
+      if ("code" in lease) call.fail(lease);
+      else replyTimeToLive(context, call, ID, lease);
+    });
+    member.spawn(asked);
+    return;
+  }
+  context.linearizable(call, () => {
+    const { lessor } = context.state;
+    const now = member.now();
+    const lease = lessor.get(ID);
+    const gone = lease === undefined || lessor.isExpired(lease, now);
+    replyTimeToLive(context, call, ID, {
+      ttlSeconds: gone ? -1 : lessor.remainingSeconds(lease, now),
+      grantedSeconds: gone ? 0 : lease.ttlSeconds,
+      keys: gone || !keys ? [] : keysOf(lease),
+    });
+  });
+}
+
+function* keysOf({ keys }: Lease): Iterable<Uint8Array> {
+  for (const key of keys) yield keyToBytes(key);
+}
+
+function replyTimeToLive(
+  context: HandlerContext,
+  call: UnaryCall,
+  ID: bigint,
+  lease: { ttlSeconds: number; grantedSeconds: number; keys: Iterable<Uint8Array> },
+): void {
+  const head = encodeMessage(api.LeaseTimeToLiveResponse, {
+    header: context.header(),
+    ID,
+    TTL: lease.ttlSeconds,
+    grantedTTL: lease.grantedSeconds,
+  });
+  replyInParts(context, call, head, encodeKeys(lease.keys, context.check(call.caller)));
+}
+
+function replyInParts(
+  context: HandlerContext,
+  call: UnaryCall,
+  head: Uint8Array,
+  rest: Slices<Uint8Array[] | ErrorName>,
+): void {
+  context.run(call, rest, (parts) => {
+    if (typeof parts === "string") call.fail(fail(parts));
+    else call.reply([head, ...parts]);
+  });
+}
+
+/** Elements that are encoded in one slice. Each slice makes one part of the reply. */
+const ELEMENTS_PER_SLICE = 2000;
+
+/** LeaseTimeToLiveResponse: 5 keys. */
+function* encodeKeys(
+  keys: Iterable<Uint8Array>,
+  check: PermissionCheck,
+): Slices<Uint8Array[] | ErrorName> {
+  // The lease may get more keys between two slices, so the check looks at the keys of the reply.
+  const shown: Uint8Array[] = [];
+  const parts = yield* encodeInSlices(keys, (w, key) => {
+    shown.push(key);
+    w.messageField(5, key);
+  });
+  return (yield* check.showKeys(shown)) ?? parts;
+}
+
+function* encodeInSlices<T>(
+  elements: Iterable<T>,
+  write: (w: Writer, element: T) => void,
+): Slices<Uint8Array[]> {
+  const chunks: Uint8Array[] = [];
+  const w = new Writer(4096);
+  let count = 0;
+  for (const element of elements) {
+    write(w, element);
+    if (++count % ELEMENTS_PER_SLICE !== 0) continue;
+    chunks.push(w.copy());
+    w.reset();
+    yield undefined;
+  }
+  chunks.push(w.copy());
+  return chunks;
+}
+
+export function leases(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  decodeMessage(api.LeaseLeasesRequest, bytes);
+  const head = encodeMessage(api.LeaseLeasesResponse, { header: context.header() });
+  replyInParts(context, call, head, encodeIds(context.state.lessor, context.check(call.caller)));
+}
+
+/** LeaseLeasesResponse: 2 leases, each a LeaseStatus: 1 ID. */
+function* encodeIds(lessor: Lessor, check: PermissionCheck): Slices<Uint8Array[] | ErrorName> {
+  const denial = yield* check.listLeases();
+  if (denial !== undefined) return denial;
+  return yield* encodeInSlices(yield* lessor.ids(), (w, id) => {
+    const status = w.open(2);
+    w.bigField(1, id);
+    w.close(status);
+  });
+}
+
+/** Renewals of one stream that wait for the leader. The next ends it: "too many requests". */
+const WAITING_RENEWALS_MAX = 200_000;
+
+/**
+ * Renews leases, and answers in the order of the requests. The answer for a lease that is gone has
+ * TTL 0. A renewal that has to ask the leader holds up the next ones, which wait as ids.
+ */
+export function keepAlive(context: HandlerContext, call: ServerCall): void {
+  const { member } = context;
+  const waiting: bigint[] = [];
+  let renewing: Promise<void> | undefined;
+  const send = (id: bigint, ttlSeconds: number) =>
+    call.send(encodeRenewal(context, id, ttlSeconds));
+  const renewAll = async () => {
+    while (waiting.length > 0) {
+      for (const id of waiting.splice(0)) {
+        if (!call.isOpen) return;
+        const span = call.span?.child("lease_renew", { id });
+        const denial = await context.slicer.run(refusalToRenew(context, call.caller, id));
+        if (denial !== undefined) return call.end(fail(denial));
+        const renewed = await member.renewals.renew(id);
+        if (typeof renewed !== "number") return call.end(renewed);
+        span?.end();
+        send(id, renewed);
+      }
+    }
+    renewing = undefined;
+  };
+  call.onMessage = (bytes) => {
+    const id = decodeKeepAlive(bytes);
+    const isAtOnce = renewing === undefined && mayRenewAtOnce(context, call.caller, id);
+    const ttlSeconds = isAtOnce ? member.renewals.renewAtOnce(id) : undefined;
+    if (ttlSeconds !== undefined) {
+      call.span?.child("lease_renew", { id }).end();
+      send(id, ttlSeconds);
+      return;
+    }
+    if (waiting.push(id) > WAITING_RENEWALS_MAX) return call.end(fail("tooManyRequests"));
+    if (renewing !== undefined) return;
+    renewing = renewAll();
+    member.spawn(renewing);
+  };
+  call.onHalfClose = () => {
+    const end = () => call.end({ code: CODE.ok, message: "" });
+    if (renewing === undefined) end();
+    else member.spawn(renewing.then(end));
+  };
+}
+
+function* refusalToRenew(
+  context: HandlerContext,
+  caller: Caller,
+  id: bigint,
+): Slices<ErrorName | undefined> {
+  return context.authorizer.refusal(caller, "user") ?? (yield* context.check(caller).useLease(id));
+}
+
+/** False also if the lease has too many keys to check them in one slice. */
+function mayRenewAtOnce(context: HandlerContext, caller: Caller, id: bigint): boolean {
+  if (!context.state.auth.isEnabled) return true;
+  const { done, value } = refusalToRenew(context, caller, id).next();
+  return done === true && value === undefined;
+}
+
+function decodeKeepAlive(bytes: Uint8Array): bigint {
+  let id = 0n;
+  const r = new Reader(bytes);
+  while (r.next()) {
+    if (r.tag === 8 + VARINT) id = r.signedBig();
+    else r.skip();
+  }
+  return id;
+}
+
+function encodeRenewal(context: HandlerContext, id: bigint, ttlSeconds: number): Uint8Array {
+  const w = context.replies.start(context.revision, context.raftTerm);
+  w.bigField(2, id);
+  w.intField(3, ttlSeconds);
+  return w.view();
+}

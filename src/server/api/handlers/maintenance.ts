@@ -1,0 +1,191 @@
+import type { ServerCall } from "../../../wire/grpc/index.ts";
+import {
+  api,
+  CODE,
+  decodeMessage,
+  encodeMessage,
+  type Failure,
+  fail,
+  REQUEST,
+} from "../../../wire/proto/index.ts";
+import { hashAll } from "../../../storage/mvcc/index.ts";
+import { QUOTA_BYTES_DEFAULT } from "../../../state/apply/index.ts";
+import { SERVER_VERSION, shortVersion } from "../../../state/cluster/index.ts";
+import type { UnaryCall } from "../unary-call.ts";
+import type { HandlerContext } from "../context.ts";
+import { sendPaced } from "../streams.ts";
+
+export function status(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  decodeMessage(api.StatusRequest, bytes);
+  const { member, state } = context;
+  const { enabled, target } = state.members.downgrade;
+  const { db } = member;
+  const sizeBytes = db.sizeInPages * db.pageSize;
+  const leader = member.leader;
+  context.reply(call, api.StatusResponse, {
+    header: context.header(),
+    version: SERVER_VERSION,
+    dbSize: sizeBytes,
+    dbSizeInUse: sizeBytes - db.freePages * db.pageSize,
+    dbSizeQuota: context.limits.quotaBytes || QUOTA_BYTES_DEFAULT,
+    leader,
+    raftIndex: member.committedIndex,
+    raftTerm: context.raftTerm,
+    raftAppliedIndex: state.appliedIndex,
+    errors: statusErrors(context),
+    isLearner: state.members.get(member.ids.memberId)?.isLearner ?? false,
+    storageVersion: state.members.storageVersion,
+    downgradeInfo: enabled ? { enabled, targetVersion: target } : {},
+  });
+}
+
+function statusErrors({ member, state }: HandlerContext): string[] {
+  const alarms = state.alarms.list().map(alarmText);
+  return member.leader === 0n ? [fail("noLeader").message, ...alarms] : alarms;
+}
+
+export function hashKv(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { revision } = decodeMessage(api.HashKVRequest, bytes);
+  const { member, slicer, state } = context;
+  const work = async () => {
+    const begun = member.now();
+    const result = await slicer.run(state.store.hashKv(revision));
+    member.metrics.hashRevision.observe((member.now() - begun) / 1000);
+    return (each: UnaryCall) => {
+      if (typeof result === "string") each.fail(fail(result));
+      else context.reply(each, api.HashKVResponse, { header: context.header(), ...result });
+    };
+  };
+  member.spawn(context.sharedWork.ask(`revision ${revision}`, call, work));
+}
+
+/** Hashes the whole page file. Two members can be compared while no client writes. */
+export function hash(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  decodeMessage(api.HashRequest, bytes);
+  const { member, slicer } = context;
+  const work = async () => {
+    await member.committed();
+    const begun = member.now();
+    const value = await slicer.run(hashAll(member.db));
+    member.metrics.hash.observe((member.now() - begun) / 1000);
+    return (each: UnaryCall) =>
+      context.reply(each, api.HashResponse, { header: context.header(), hash: value });
+  };
+  member.spawn(context.sharedWork.ask("file", call, work));
+}
+
+export function alarm(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { action, alarm: type } = decodeMessage(api.AlarmRequest, bytes);
+  const isListing = action === api.ALARM_ACTION.GET;
+  const denial = isListing ? undefined : context.authorizer.refusal(call.caller, "root");
+  if (denial !== undefined) call.fail(fail(denial));
+  else if (isListing) {
+    context.linearizable(call, () => {
+      const alarms = [...context.state.alarms.list(type)];
+      context.reply(call, api.AlarmResponse, { header: context.header(), alarms });
+    });
+  } else if (action === api.ALARM_ACTION.ACTIVATE || action === api.ALARM_ACTION.DEACTIVATE) {
+    context.proposeAs(call.caller, REQUEST.alarm, bytes, call);
+  } else {
+    call.fail({ code: CODE.unimplemented, message: `unknown alarm action ${action}` });
+  }
+}
+
+/** The text of an alarm in a status reply: protobuf's text form, which leaves out zeros. */
+function alarmText({ memberID, alarm }: api.AlarmMember): string {
+  const name = Object.entries(api.ALARM_TYPE).find(([, type]) => type === alarm)?.[0];
+  const fields: string[] = [];
+  if (memberID !== 0n) fields.push(`memberID:${memberID}`);
+  if (alarm !== api.ALARM_TYPE.NONE) fields.push(`alarm:${name ?? alarm}`);
+  return fields.join(" ");
+}
+
+/** Returns free pages of the page file to the file system. Other requests are served meanwhile. */
+export function defragment(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  decodeMessage(api.DefragmentRequest, bytes);
+  const { member, lines, health, limits } = context;
+  const run = async () => {
+    lines.info("starting defragment");
+    if (limits.stopsOnDefragment) health.stopServing("defrag is active");
+    await member.defragment();
+    health.startServing();
+    lines.info("finished defragment");
+    context.reply(call, api.DefragmentResponse, {});
+  };
+  member.spawn(run());
+}
+
+export function downgrade(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { action, version } = decodeMessage(api.DowngradeRequest, bytes);
+  const { member, state } = context;
+  const { versions } = member;
+  const act = async (): Promise<Failure | undefined> => {
+    switch (action) {
+      case api.DOWNGRADE_ACTION.VALIDATE:
+        return versions.refusalToDowngrade(version);
+      case api.DOWNGRADE_ACTION.ENABLE:
+        return versions.enableDowngrade(version);
+      case api.DOWNGRADE_ACTION.CANCEL:
+        await versions.cancelDowngrade();
+        return undefined;
+      default:
+        return fail("unknownMethod");
+    }
+  };
+  const done = act().then((failure) => {
+    if (failure !== undefined) call.fail(failure);
+    else {
+      context.reply(call, api.DowngradeResponse, {
+        header: context.header(),
+        version: shortVersion(state.members.version),
+      });
+    }
+  });
+  member.spawn(done);
+}
+
+/** Makes another member the leader. Only the current leader accepts the request. */
+export function moveLeader(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { targetID } = decodeMessage(api.MoveLeaderRequest, bytes);
+  const { member } = context;
+  if (!member.leadership.isOwn) {
+    call.fail(fail("notLeader"));
+    return;
+  }
+  const moved = member.moveLeader(targetID).then((failure) => {
+    if (failure !== undefined) call.fail(failure);
+    else context.reply(call, api.MoveLeaderResponse, {});
+  });
+  member.spawn(moved);
+}
+
+/** Streams the page file as of now, then its SHA-256. */
+export function snapshot(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  decodeMessage(api.SnapshotRequest, bytes);
+  context.member.spawn(context.slots.serve(call, () => sendSnapshot(context, call)));
+}
+
+const BLOB_BYTES = 32 * 1024;
+
+async function sendSnapshot(context: HandlerContext, call: ServerCall): Promise<void> {
+  const version = context.state.members.storageVersion;
+  const image = await context.member.openSnapshot();
+  const begun = context.member.now();
+  const sending = context.member.storageLines.sending(image.sizeBytes, version);
+  try {
+    for (let sent = 0; sent < image.sizeBytes && call.isOpen; ) {
+      const blob = await image.read(Math.min(BLOB_BYTES, image.sizeBytes - sent));
+      sent += blob.length;
+      const remainingBytes = image.sizeBytes - sent;
+      await sendPaced(call, encodeMessage(api.SnapshotResponse, { remainingBytes, blob, version }));
+    }
+    if (!call.isOpen) return;
+    call.send(encodeMessage(api.SnapshotResponse, { blob: image.digest(), version }));
+    context.member.metrics.storage.snapshotSend.observe((context.member.now() - begun) / 1000);
+    call.end({ code: CODE.ok, message: "" });
+    sending.sent();
+  } finally {
+    sending.over();
+    image.close();
+  }
+}

@@ -1,0 +1,143 @@
+import type { SliceResult, Slices } from "../../../common/base/index.ts";
+import { messageLength } from "../../../wire/grpc/index.ts";
+import {
+  decodeRangeRequest,
+  type ErrorName,
+  type Failure,
+  fail,
+  type RangeRequest,
+  Reader,
+} from "../../../wire/proto/index.ts";
+import type { RangeResult, RevisionRefusal } from "../../../storage/mvcc/index.ts";
+import { checkRange } from "../../../state/apply/index.ts";
+import { errorText, OPERATION } from "../../../consensus/member/index.ts";
+import type { HandlerContext } from "../context.ts";
+import { mayRead, shedding } from "../load/shedding.ts";
+import { type RangeReply, rangeDetails } from "../stats/slow-requests.ts";
+import { rangeSpan } from "../stats/spans.ts";
+import type { UnaryCall } from "../unary-call.ts";
+
+export function range(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const request = decodeRangeRequest(new Reader(bytes));
+  const refusal = checkRange(request);
+  if (refusal !== undefined) {
+    call.fail(fail(refusal));
+    return;
+  }
+  call.span &&= rangeSpan(call.span, request);
+  // The read may have to wait, and the buffer behind `bytes` is used again after this function.
+  request.key = context.arena.copy(request.key);
+  if (request.rangeEnd.length > 0) request.rangeEnd = context.arena.copy(request.rangeEnd);
+  const read = new RangeRead(context, request, call);
+  if (request.serializable) call.whenRoom(() => read.run());
+  else context.member.linearizable(read);
+}
+
+export function isSerializableRange(bytes: Uint8Array): boolean {
+  return decodeRangeRequest(new Reader(bytes)).serializable;
+}
+
+/** One Range. The member calls `ready` when a linearizable read may run, or else `fail`. */
+class RangeRead {
+  readonly #context: HandlerContext;
+  readonly #request: RangeRequest;
+  readonly #call: UnaryCall;
+  #arrived: number;
+  #begun: number;
+
+  constructor(context: HandlerContext, request: RangeRequest, call: UnaryCall) {
+    this.#context = context;
+    this.#arrived = this.#begun = context.member.now();
+    this.#request = request;
+    this.#call = call;
+  }
+
+  ready(): void {
+    const { member } = this.#context;
+    const readyAt = member.now();
+    this.#call.whenRoom(() => {
+      this.#begun = member.now();
+      // Time in which the client did not fetch earlier replies does not count as slowness.
+      this.#arrived += this.#begun - readyAt;
+      this.run();
+    });
+  }
+
+  run(): void {
+    const { member, memory } = this.#context;
+    const mayBegin = mayRead(this.#request, memory);
+    if (mayBegin === true) return this.#read();
+    const begin = (fits: boolean) => (fits ? this.#read() : this.#done("tooManyRequests"));
+    member.spawn(mayBegin.then(begin));
+  }
+
+  #read(): void {
+    const denial = this.#context.authorizer.refusalToRead(this.#call.caller, this.#request);
+    if (denial !== undefined) return this.#done(denial);
+    const slices = this.#context.state.store.range(this.#request);
+    const step = slices.next();
+    if (step.done === true) this.#done(step.value);
+    else this.#runRest(slices, step);
+  }
+
+  #runRest(slices: Slices<RangeResult | RevisionRefusal>, step: SliceResult<never>) {
+    const { member, slicer, memory } = this.#context;
+    const rest = shedding(slices, memory, this.#call);
+    member.spawn(slicer.resume(rest, step).then((result) => this.#done(result)));
+  }
+
+  #done(result: RangeResult | ErrorName): void {
+    const isOk = typeof result !== "string";
+    const ms = this.#measure(isOk, this.#begun);
+    const isSlow = this.#context.member.requestLog.shouldLogRead(ms);
+    if (isOk) this.#reply(result, isSlow ? ms : undefined);
+    else {
+      if (isSlow) this.#logSlow(ms, errorText(result));
+      this.#call.fail(fail(result));
+    }
+  }
+
+  /** `slowMs`: how long the read took, if it was slow. */
+  #reply(result: RangeResult, slowMs: number | undefined): void {
+    const { kvs } = result;
+    const message = this.#context.replies.range(result, this.#context.raftTerm);
+    if (slowMs !== undefined) this.#logSlow(slowMs, undefined, { result, message });
+    const { activity } = this.#context;
+    if (activity.isRecording) activity.read(this.#request.key, messageLength(message));
+    // The next reply reuses a lent buffer, so what cannot be sent now is copied.
+    this.#call.reply(message, kvs.isLent ? "copy" : undefined);
+    kvs.release();
+  }
+
+  fail(failure: Failure): void {
+    const ms = this.#measure(false, undefined);
+    if (this.#context.member.requestLog.shouldLogRead(ms)) this.#logSlow(ms, failure.message);
+    this.#call.fail(failure);
+  }
+
+  /** Returns the time since the request arrived. `begun`: when the read ran, if it did. */
+  #measure(isOk: boolean, begun: number | undefined): number {
+    const { member } = this.#context;
+    const now = member.now();
+    const ms = now - this.#arrived;
+    if (begun !== undefined) member.metrics.ranges.observe(OPERATION.range, isOk, now - begun);
+    member.metrics.requests.observe(OPERATION.range, isOk, ms);
+    return ms;
+  }
+
+  #logSlow(ms: number, error: string | undefined, reply?: RangeReply): void {
+    const { requestLog } = this.#context.member;
+    const range = rangeDetails(this.#request, reply);
+    requestLog.read({ kind: "range", ms, request: range.request.text, found: range.found, error });
+    requestLog.trace({
+      operation: "range",
+      ms,
+      details: range.details,
+      steps: [
+        ["agreement among raft nodes before linearized reading", this.#begun - this.#arrived],
+        ["range keys from bolt db", ms - (this.#begun - this.#arrived)],
+      ],
+    });
+    this.#call.logSlow?.(ms, range);
+  }
+}

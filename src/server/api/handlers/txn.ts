@@ -1,0 +1,166 @@
+import type { Slices } from "../../../common/base/index.ts";
+import {
+  api,
+  decodeForLog,
+  decodeTxnRequest,
+  type ErrorName,
+  fail,
+  Reader,
+  REQUEST,
+  type TxnRequest,
+  txnText,
+} from "../../../wire/proto/index.ts";
+import {
+  type Applied,
+  checkTxn,
+  costOfTxn,
+  isReadOnly,
+  isSerializable,
+  Transaction,
+  TxnReply,
+} from "../../../state/apply/index.ts";
+import { errorText, OPERATION } from "../../../consensus/member/index.ts";
+import type { HandlerContext } from "../context.ts";
+import { shedding } from "../load/shedding.ts";
+import { malformed } from "../malformed.ts";
+import { countsOfTxn, foundByTxn, UNCOUNTED } from "../stats/slow-requests.ts";
+import { txnSpan } from "../stats/spans.ts";
+import type { UnaryCall } from "../unary-call.ts";
+
+/** Transactions that write go through the log; the others read the store as a Range does. */
+export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCall): void {
+  const kept = context.arena.copy(request);
+  const proceed = (decoded: TxnRequest | undefined): void => {
+    if (decoded !== undefined) route(context, kept, decoded, call);
+  };
+  const step = checked(context, kept, call).next();
+  if (step.done === true) return proceed(step.value);
+  // The check begins again in its turn, so that only the bytes of the request wait.
+  const checking = context.longChecks.add(kept.length, async () => {
+    if (!call.isOpen) return;
+    const decoded = await context.slicer.run(checked(context, kept, call));
+    if (call.isOpen) proceed(decoded);
+  });
+  if (checking === undefined) call.fail(fail("tooManyRequests"));
+  else context.member.spawn(checking);
+}
+
+/** Decodes and checks a request. Undefined if it has refused the call. */
+function* checked(
+  context: HandlerContext,
+  request: Uint8Array,
+  call: UnaryCall,
+): Slices<TxnRequest | undefined> {
+  try {
+    const decoded = yield* decodeTxnRequest(new Reader(request));
+    if (context.refuseForQuota(costOfTxn(decoded), call)) return undefined;
+    const refusal = yield* checkTxn(decoded, context.limits.txnOpsMax);
+    if (refusal === undefined) return decoded;
+    call.fail(fail(refusal));
+  } catch (error) {
+    call.fail(malformed(error));
+  }
+  return undefined;
+}
+
+function route(
+  context: HandlerContext,
+  request: Uint8Array,
+  decoded: TxnRequest,
+  call: UnaryCall,
+): void {
+  call.span &&= txnSpan(call.span, decoded);
+  if (!isReadOnly(decoded)) {
+    context.activity.readByTxn(decoded, 0);
+    context.propose(REQUEST.txn, request, call);
+    return;
+  }
+  const arrived = context.member.now();
+  const read = () =>
+    context.member.spawn(readTxn(context, decoded, { bytes: request, arrived }, call));
+  if (isSerializable(decoded)) call.whenRoom(read);
+  else context.linearizable(call, read);
+}
+
+/**
+ * Runs a transaction that only reads. All its reads must see one revision: if that revision is
+ * compacted meanwhile, the transaction runs again.
+ */
+async function readTxn(
+  context: HandlerContext,
+  request: TxnRequest,
+  { bytes, arrived }: { readonly bytes: Uint8Array; readonly arrived: number },
+  call: UnaryCall,
+): Promise<void> {
+  const { store, lessor } = context.state;
+  const transaction = new Transaction(store, lessor);
+  const begun = context.member.now();
+  for (;;) {
+    const reading = runReadTxn(context, transaction, request, call);
+    const step = reading.next();
+    const result = step.done
+      ? step.value
+      : await context.slicer.resume(shedding(reading, context.memory, call), step);
+    if (result === "again") continue;
+    const ms = context.member.now() - begun;
+    context.member.metrics.requests.observe(OPERATION.readonlyTxn, typeof result !== "string", ms);
+    const applied = typeof result === "string" ? { error: result, message: undefined } : result;
+    const { error, message } = applied;
+    const waitedMs = begun - arrived;
+    if (context.member.requestLog.shouldLogRead(waitedMs + ms, ms)) {
+      logSlow(context, call, { bytes, ms, waitedMs, message, error });
+    }
+    context.activity.readByTxn(request, message?.length ?? 0);
+    call.settle(applied);
+    return;
+  }
+}
+
+function* runReadTxn(
+  context: HandlerContext,
+  transaction: Transaction,
+  request: TxnRequest,
+  { caller }: UnaryCall,
+): Slices<Applied | ErrorName | "again"> {
+  const { authorizer, revision } = context;
+  const denial =
+    authorizer.refusal(caller, "no bad token") ??
+    (yield* context.check(caller).txn(request)) ??
+    authorizer.refusalOfRevision(caller);
+  if (denial !== undefined) return denial;
+  const reply = new TxnReply(context.state.quota.usedBytes);
+  const refusal = yield* transaction.read(request, revision, reply);
+  return (
+    refusal ?? reply.finish(context.replies.message(revision, context.raftTerm)) ?? "replyTooLarge"
+  );
+}
+
+interface SlowTxn {
+  readonly bytes: Uint8Array;
+  /** Time that the reads took. */
+  readonly ms: number;
+  /** Time before the reads could run. */
+  readonly waitedMs: number;
+  readonly message: Uint8Array | undefined;
+  readonly error: ErrorName | undefined;
+}
+
+function logSlow(context: HandlerContext, call: UnaryCall, slow: SlowTxn): void {
+  const { ms, waitedMs, message } = slow;
+  const { requestLog } = context.member;
+  const request = decodeForLog(api.TxnRequest, slow.bytes);
+  const found = message && foundByTxn(message);
+  const error = slow.error && errorText(slow.error);
+  const text = request === undefined ? `size:${slow.bytes.length}` : txnText(request);
+  requestLog.read({ kind: "txn", ms, request: text, found, error });
+  requestLog.trace({
+    operation: "transaction",
+    ms: ms + waitedMs,
+    details: { read_only: true },
+    steps: [
+      ["agreement among raft nodes before linearized reading", waitedMs],
+      ["range keys from bolt db", ms],
+    ],
+  });
+  call.logSlow?.(ms + waitedMs, request === undefined ? UNCOUNTED : countsOfTxn(request, message));
+}

@@ -1,0 +1,171 @@
+import { textToBytes } from "../../../common/base/index.ts";
+import { codeName, type ServerCall, type Span } from "../../../wire/grpc/index.ts";
+import {
+  decodeWatchRequest,
+  fail,
+  FRAGMENT_FIELD,
+  type WatchControl,
+  type WatchCreateRequest,
+} from "../../../wire/proto/index.ts";
+import type {
+  EventBatch,
+  Watcher,
+  WatchHub,
+  WatchRefusal,
+  WatchSink,
+  WatchStream,
+} from "../../../storage/mvcc/index.ts";
+import { watchSpan } from "../stats/spans.ts";
+import type { WatchService } from "./watch.ts";
+
+/** A client that sends requests and reads no replies is cut off when so many bytes wait for it. */
+const UNREAD_BYTES_MAX = 4 * 1024 * 1024;
+/** The lowest possible key. An empty key in a request stands for it. */
+const FIRST_KEY = Uint8Array.of(0);
+/** The watch id in responses that are about no watch. */
+const NO_WATCH_ID = -1n;
+
+/** etcd's reasons for refusing a watch. */
+export const WATCH_REFUSALS: Record<WatchRefusal, string> = {
+  "empty range": "mvcc: watcher range is empty",
+  "duplicate id": "mvcc: duplicate watch ID provided on the WatchStream",
+};
+
+/** One call of `Watch`, with any number of watches. The hub calls it as a `WatchSink`. */
+export class WatchCall implements WatchSink {
+  readonly #call: ServerCall;
+  readonly #service: WatchService;
+  readonly #hub: WatchHub;
+  readonly #stream: WatchStream;
+  readonly #periodMs: number;
+  #noticeAtMs: number | undefined;
+  /** The spans of the watches by their ids, if the call is traced. */
+  #spans: Map<bigint, Span> | undefined;
+
+  constructor(service: WatchService, call: ServerCall, onClose: () => void) {
+    this.#call = call;
+    this.#service = service;
+    this.#hub = service.ports.hub;
+    this.#stream = this.#hub.open(this);
+    this.#periodMs = service.progressPeriodMs();
+    // `onHalfClose` stays unset: watches go on after the client has sent its last request.
+    call.onMessage = (message) => this.#receive(message);
+    call.onDrain = () => this.#stream.drained();
+    call.onClose = () => {
+      this.#stream.close();
+      onClose();
+    };
+  }
+
+  tick(nowMs: number): void {
+    this.#noticeAtMs ??= nowMs + this.#periodMs;
+    if (nowMs < this.#noticeAtMs) return;
+    this.#noticeAtMs = nowMs + this.#periodMs;
+    this.#stream.noticeIdle();
+  }
+
+  // --- WatchSink -------------------------------------------------------------------------------
+
+  events(watcher: Watcher, revision: number, batch: EventBatch): boolean {
+    const header = this.#service.header(revision);
+    const byteLength = header.length + watcher.idField.length + batch.byteLength;
+    const { fields } = batch;
+    const isSplit = watcher.fragment && byteLength >= this.#service.ports.fragmentBytes;
+    if (isSplit && fields.length > 1) return this.#sendFragments(header, watcher, fields);
+    return this.#sendParts([header, watcher.idField, ...fields], byteLength);
+  }
+
+  compacted(watcher: Watcher, compactRevision: number): boolean {
+    this.#endSpan(watcher.id);
+    return this.#sendControl(0, { watchId: watcher.id, canceled: true, compactRevision });
+  }
+
+  progress(watcher: Watcher | undefined, revision: number): boolean {
+    return this.#sendControl(revision, { watchId: watcher?.id ?? NO_WATCH_ID });
+  }
+
+  // --- Requests --------------------------------------------------------------------------------
+
+  #receive(message: Uint8Array): void {
+    const request = decodeWatchRequest(message);
+    switch (request.kind) {
+      case "create":
+        return this.#create(request.create);
+      case "cancel":
+        if (this.#stream.cancel(request.watchId)) {
+          this.#endSpan(request.watchId);
+          this.#reply({ watchId: request.watchId, canceled: true });
+        }
+        return;
+      case "progress":
+        return this.#stream.requestProgress();
+      case "none":
+    }
+  }
+
+  #create(asked: WatchCreateRequest): void {
+    const request = asked.key.length === 0 ? { ...asked, key: FIRST_KEY } : asked;
+    const failure = this.#refuse(request);
+    if (failure !== undefined) return this.#replyRefused(failure);
+    const made = this.#stream.create(request);
+    if (typeof made === "string") return this.#replyRefused(WATCH_REFUSALS[made]);
+    const { span } = this.#call;
+    if (span !== undefined) (this.#spans ??= new Map()).set(made.id, watchSpan(span, request));
+    this.#reply({ watchId: made.id, created: true });
+  }
+
+  #endSpan(watchId: bigint): void {
+    this.#spans?.get(watchId)?.end();
+    this.#spans?.delete(watchId);
+  }
+
+  #refuse({ startRevision, key, rangeEnd }: WatchCreateRequest): string | undefined {
+    // etcd #20707: a watch from a negative revision would never reach its start.
+    if (startRevision < 0) return fail("compacted").message;
+    const failure = this.#service.ports.permit(this.#call.caller, key, rangeEnd);
+    if (failure === undefined) return undefined;
+    return `rpc error: code = ${codeName(failure.code)} desc = ${failure.message}`;
+  }
+
+  #replyRefused(reason: string): void {
+    const cancelReason = textToBytes(reason);
+    this.#reply({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
+  }
+
+  /** Replies even if the client has no room: only its own requests add replies. */
+  #reply(control: WatchControl): void {
+    this.#sendControl(this.#hub.revision, control);
+    if (this.#call.bufferedBytes > UNREAD_BYTES_MAX) this.#call.end(fail("tooManyRequests"));
+  }
+
+  // --- Responses -------------------------------------------------------------------------------
+
+  #sendControl(revision: number, control: WatchControl): boolean {
+    return this.#call.send(this.#service.control(revision, control));
+  }
+
+  #sendParts(parts: readonly Uint8Array[], byteLength: number): boolean {
+    return this.#service.send(this.#call, parts, byteLength);
+  }
+
+  /** Fills each fragment up to the limit, but puts at least one event into it. */
+  #sendFragments(header: Uint8Array, watcher: Watcher, fields: readonly Uint8Array[]): boolean {
+    const head = [header, watcher.idField, FRAGMENT_FIELD];
+    const headBytes = head.reduce((sum, part) => sum + part.length, 0);
+    const limit = this.#service.ports.fragmentBytes;
+    let parts = [...head];
+    let bytes = headBytes;
+    for (const field of fields) {
+      if (parts.length > head.length && bytes + field.length >= limit) {
+        this.#sendParts(parts, bytes);
+        parts = [...head];
+        bytes = headBytes;
+      }
+      parts.push(field);
+      bytes += field.length;
+    }
+    // The last fragment has no mark: the client knows by that that the event is complete.
+    parts.splice(head.indexOf(FRAGMENT_FIELD), 1);
+    return this.#sendParts(parts, bytes - FRAGMENT_FIELD.length);
+  }
+}

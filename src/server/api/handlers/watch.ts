@@ -1,0 +1,102 @@
+import { allocBytes } from "../../../common/base/index.ts";
+import type { Caller, ServerCall } from "../../../wire/grpc/index.ts";
+import {
+  type Failure,
+  HeaderWriter,
+  type WatchControl,
+  Writer,
+  writeWatchControl,
+} from "../../../wire/proto/index.ts";
+import type { WatchHub } from "../../../storage/mvcc/index.ts";
+import { WatchCall } from "./watch-call.ts";
+
+/** What the service needs from the server. */
+export interface WatchPorts {
+  readonly hub: WatchHub;
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  readonly raftTerm: () => number;
+  /** Returns why the caller may not watch the range, or undefined. Called once for each watch. */
+  readonly permit: (caller: Caller, key: Uint8Array, rangeEnd: Uint8Array) => Failure | undefined;
+  /** A random number in [0, 1). */
+  readonly random: () => number;
+  /** Time between two progress notices to an idle watch. */
+  readonly progressIntervalMs: number;
+  /** Size at which responses to watches with `fragment` are split. */
+  readonly fragmentBytes: number;
+}
+
+/** Random part of the progress interval. It spreads the notices of watches that began together. */
+const PROGRESS_JITTER = 0.1;
+/** Responses up to this size are assembled in one reused buffer. */
+const SCRATCH_BYTES = 64 * 1024;
+
+/**
+ * etcdserverpb.Watch. The hub finds the watches of each event; a `WatchCall` writes to its client.
+ */
+export class WatchService {
+  readonly ports: WatchPorts;
+  readonly #calls = new Set<WatchCall>();
+  readonly #writer = new Writer();
+  readonly #headers: HeaderWriter;
+  readonly #scratch = allocBytes(SCRATCH_BYTES);
+  /** The latest header, which all watches of an event share. */
+  #header = { revision: -1, raftTerm: -1, bytes: allocBytes(0) };
+
+  constructor(ports: WatchPorts) {
+    this.ports = ports;
+    this.#headers = new HeaderWriter(ports.clusterId, ports.memberId, this.#writer);
+  }
+
+  serve(call: ServerCall): void {
+    const watching = new WatchCall(this, call, () => this.#calls.delete(watching));
+    this.#calls.add(watching);
+  }
+
+  /** Sends the progress notices that are due. Call several times within an interval. */
+  tick(nowMs: number): void {
+    for (const call of this.#calls) call.tick(nowMs);
+  }
+
+  /** Time between two progress notices of a call. */
+  progressPeriodMs(): number {
+    return this.ports.progressIntervalMs * (1 + PROGRESS_JITTER * this.ports.random());
+  }
+
+  /** The header field of a response. Valid until the next call. */
+  header(revision: number): Uint8Array {
+    const raftTerm = this.ports.raftTerm();
+    const last = this.#header;
+    if (last.revision === revision && last.raftTerm === raftTerm) return last.bytes;
+    this.#writer.reset();
+    this.#headers.write(this.#writer, revision, raftTerm);
+    this.#header = { revision, raftTerm, bytes: this.#writer.copy() };
+    return this.#header.bytes;
+  }
+
+  /** A response without events. Valid until the next call. */
+  control(revision: number, control: WatchControl): Uint8Array {
+    const w = this.#writer;
+    w.reset();
+    this.#headers.write(w, revision, this.ports.raftTerm());
+    writeWatchControl(w, control);
+    return w.view();
+  }
+
+  /** Sends the parts as one message. Returns false when the call has no room for another. */
+  send(call: ServerCall, parts: readonly Uint8Array[], byteLength: number): boolean {
+    const isSmall = byteLength <= SCRATCH_BYTES;
+    const message = isSmall ? this.#scratch : allocBytes(byteLength);
+    let at = 0;
+    for (const part of parts) {
+      message.set(part, at);
+      at += part.length;
+    }
+    return isSmall ? call.send(message.subarray(0, at)) : call.send(message, "owned");
+  }
+}
+
+/** The handler in the table of methods. */
+export function watch(context: { readonly watches: WatchService }, call: ServerCall): void {
+  context.watches.serve(call);
+}

@@ -1,0 +1,74 @@
+import { bytesToKey, keyToBytes } from "../../../common/base/index.ts";
+
+const SLASH = 0x2f;
+/** Longer prefixes are cut. */
+const PREFIX_BYTES_MAX = 128;
+/** A table with this many rows adds its lighter half to the rest. */
+const ROWS_MAX = 512;
+/** Rows of a report, beside the rest. */
+const REPORTED_ROWS = 100;
+
+/**
+ * The first `depth` segments of a key, with the slash behind them: `/a/b/` for `/a/b/c/d` at depth
+ * 2. The last segment is a name and no part of a prefix, unless the key has no other segment.
+ */
+export function prefixOf(key: Uint8Array, depth: number): Uint8Array {
+  const length = Math.min(key.length, PREFIX_BYTES_MAX);
+  let end = length;
+  for (let at = 1, segments = 0; at < length && segments < depth; at++) {
+    if (key[at] !== SLASH) continue;
+    end = at + 1;
+    segments++;
+  }
+  return key.subarray(0, end);
+}
+
+type Counters<Name extends string> = Record<Name, number>;
+
+/**
+ * Counters for each prefix, in bounded memory. Sums over all rows are exact. A prefix that was
+ * evicted while it was light has left that part of its counts in the rest.
+ */
+export class PrefixTable<Name extends string> {
+  readonly #depth: number;
+  readonly #zero: Counters<Name>;
+  readonly #weigh: (row: Counters<Name>) => number;
+  readonly #rest: Counters<Name>;
+  #rows = new Map<string, Counters<Name>>();
+
+  constructor(depth: number, zero: Counters<Name>, weigh: (row: Counters<Name>) => number) {
+    this.#depth = depth;
+    this.#zero = zero;
+    this.#weigh = weigh;
+    this.#rest = { ...zero };
+  }
+
+  /** The counters of a key's prefix, to be raised before the next call. */
+  rowOf(key: Uint8Array): Counters<Name> {
+    // An empty key stands for the lowest one, and the empty prefix is taken by the rest.
+    const prefix = bytesToKey(prefixOf(key, this.#depth)) || "\0";
+    let row = this.#rows.get(prefix);
+    if (row === undefined) {
+      if (this.#rows.size === ROWS_MAX) this.#keepHeaviest(ROWS_MAX / 2);
+      row = { ...this.#zero };
+      this.#rows.set(prefix, row);
+    }
+    return row;
+  }
+
+  /** The heaviest rows in descending order, then the rest under an empty prefix. */
+  report(): (Counters<Name> & { prefix: Uint8Array })[] {
+    this.#keepHeaviest(REPORTED_ROWS);
+    const rows = [...this.#rows];
+    if (this.#weigh(this.#rest) > 0) rows.push(["", this.#rest]);
+    return rows.map(([prefix, row]) => Object.assign({ prefix: keyToBytes(prefix) }, row));
+  }
+
+  #keepHeaviest(count: number): void {
+    const rows = [...this.#rows].sort((a, b) => this.#weigh(b[1]) - this.#weigh(a[1]));
+    for (const [, row] of rows.splice(count)) {
+      for (const name in row) this.#rest[name] += row[name];
+    }
+    this.#rows = new Map(rows);
+  }
+}

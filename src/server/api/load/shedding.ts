@@ -1,0 +1,36 @@
+import type { Slices } from "../../../common/base/index.ts";
+import type { RangeRequest } from "../../../wire/proto/index.ts";
+import type { MemoryPort } from "../context.ts";
+import type { UnaryCall } from "../unary-call.ts";
+
+/** Memory that one slice of a read may need. */
+const SLICE_BYTES = 1024 * 1024;
+
+/** Whether a read may begin, see `MemoryPort.waitFor`. Single keys and counts need little memory. */
+export function mayRead(
+  { rangeEnd, countOnly }: RangeRequest,
+  memory: MemoryPort,
+): true | Promise<boolean> {
+  return rangeEnd.length === 0 || countOnly || memory.waitFor(SLICE_BYTES);
+}
+
+/**
+ * The slices of a read after the first. The read stops when memory is scarce, and when the client
+ * does not wait any more; then nobody receives the refusal.
+ */
+export function* shedding<T>(
+  slices: Slices<T>,
+  memory: MemoryPort,
+  call: UnaryCall,
+): Slices<T | "tooManyRequests"> {
+  try {
+    for (;;) {
+      if (!call.isOpen || !memory.admits(SLICE_BYTES, true)) return "tooManyRequests";
+      const step = slices.next();
+      if (step.done === true) return step.value;
+      yield step.value;
+    }
+  } finally {
+    slices.return(undefined as T);
+  }
+}

@@ -1,0 +1,125 @@
+import { bytesToText } from "../../../common/base/index.ts";
+import { type Message, messageLength } from "../../../wire/grpc/index.ts";
+import {
+  api,
+  decodeForLog,
+  decodeMessage,
+  encodeMessage,
+  messageText,
+  putText,
+  type RangeRequest,
+  type Schema,
+  txnText,
+} from "../../../wire/proto/index.ts";
+import type { RangeResult } from "../../../storage/mvcc/index.ts";
+import {
+  type CallStats,
+  type Outcome,
+  ownBytes,
+  type Trace,
+} from "../../../consensus/member/index.ts";
+
+/**
+ * Size of a request and its response, as etcd's log counts them. Decoding them again takes time, so
+ * that these functions are called for slow requests only.
+ */
+export type Counts = Pick<CallStats, "request" | "response">;
+
+/** The log counts nothing for requests that are not about keys. */
+export const UNCOUNTED: Counts = {
+  request: { count: -1, bytes: -1, text: "" },
+  response: { count: -1, bytes: -1 },
+};
+
+/** Counts a request that went through the log, from its entry. */
+export function countsOf({ data, applied }: Outcome): Counts {
+  const { put, deleteRange, txn } = decodeForLog(api.InternalRaftRequest, data) ?? {};
+  const { message } = applied;
+  const response = { count: 0, bytes: message?.length ?? 0 };
+  if (put !== undefined) {
+    const bytes = sizeOf(api.PutRequest, put);
+    return { request: { count: 1, bytes, text: putText(put) }, response };
+  }
+  if (deleteRange !== undefined) {
+    const bytes = sizeOf(api.DeleteRangeRequest, deleteRange);
+    const text = messageText(api.DeleteRangeRequest, deleteRange);
+    const count = message && decodeMessage(api.DeleteRangeResponse, message).deleted;
+    return { request: { count: 0, bytes, text }, response: { ...response, count: count ?? 0 } };
+  }
+  return txn === undefined ? UNCOUNTED : countsOfTxn(txn, message);
+}
+
+/** Counts the operations of the branch that ran. */
+export function countsOfTxn(txn: api.TxnRequest, message: Uint8Array | undefined): Counts {
+  const response = { count: 0, bytes: message?.length ?? 0 };
+  if (message === undefined) return { request: { count: 0, bytes: 0, text: "" }, response };
+  const { succeeded } = decodeMessage(api.TxnResponse, message);
+  const done = succeeded ? txn.success : txn.failure;
+  const bytes = done.reduce((sum, operation) => sum + sizeOf(api.RequestOp, operation), 0);
+  return { request: { count: done.length, bytes, text: txnText(txn) }, response };
+}
+
+/** What the ranges of a transaction found, in the form of etcd's log. */
+export function foundByTxn(message: Uint8Array): string {
+  const { responses } = decodeMessage(api.TxnResponse, message);
+  const counts = responses.flatMap(({ responseRange: range }) =>
+    range === undefined ? [] : [`range_response_count:${range.kvs.length}`],
+  );
+  return `responses:<${counts.join(" ")}> size:${ownBytes(message)}`;
+}
+
+export interface RangeReply {
+  readonly result: RangeResult;
+  readonly message: Message;
+}
+
+/** All that the log says about a range; without `reply` the range has failed. */
+export function rangeDetails(
+  range: RangeRequest,
+  reply: RangeReply | undefined,
+): Counts & {
+  readonly found: string | undefined;
+  readonly details: Readonly<Record<string, unknown>>;
+} {
+  const request = {
+    count: 0,
+    bytes: sizeOf(api.RangeRequest, range),
+    text: messageText(api.RangeRequest, range),
+  };
+  const [range_begin, range_end] = [range.key, range.rangeEnd].map(bytesToText);
+  const details = { range_begin, range_end };
+  const { result, message } = reply ?? {};
+  if (result === undefined || message === undefined) {
+    return { request, response: { count: 0, bytes: 0 }, found: undefined, details };
+  }
+  const bytes = messageLength(message);
+  const first = message instanceof Uint8Array ? message : message[0]!;
+  const { length } = result.kvs;
+  return {
+    request,
+    response: { count: result.count, bytes },
+    found: `range_response_count:${length} size:${ownBytes(first, bytes)}`,
+    details: { ...details, response_count: length, response_revision: result.revision },
+  };
+}
+
+/** The trace of a put or a transaction. As with etcd, other requests have none. */
+export function traceOf({ data, applied }: Outcome, ms: number): Trace | undefined {
+  const { put, txn } = decodeForLog(api.InternalRaftRequest, data) ?? {};
+  const { message } = applied;
+  if (message === undefined) return undefined;
+  const steps = [["process raft request", ms]] as const;
+  if (put !== undefined) {
+    const [key, req_size] = [bytesToText(put.key), sizeOf(api.PutRequest, put)];
+    const response_revision = decodeMessage(api.PutResponse, message).header?.revision;
+    return { operation: "put", ms, details: { key, req_size, response_revision }, steps };
+  }
+  if (txn === undefined) return undefined;
+  const { header, responses } = decodeMessage(api.TxnResponse, message);
+  const found = { response_revision: header?.revision, number_of_response: responses.length };
+  return { operation: "transaction", ms, details: { read_only: false, ...found }, steps };
+}
+
+export function sizeOf<T>(schema: Schema<T>, message: T): number {
+  return encodeMessage(schema, message as never).length;
+}

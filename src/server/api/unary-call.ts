@@ -1,0 +1,116 @@
+import { concatBytes } from "../../common/base/index.ts";
+import type { Caller, Message, ServerCall, Span } from "../../wire/grpc/index.ts";
+import { type Failure, fail } from "../../wire/proto/index.ts";
+import type { Applied } from "../../state/apply/index.ts";
+import type { Member, Outcome, ProposalWaiter } from "../../consensus/member/index.ts";
+import { type Counts, countsOf, traceOf, UNCOUNTED } from "./stats/slow-requests.ts";
+
+/**
+ * A unary call, as its handler sees it. The handler calls `reply`, `fail` or `settle` once, now or
+ * later. A reply to a call that has ended is dropped.
+ */
+export interface UnaryCall extends ProposalWaiter {
+  readonly caller: Caller;
+  /** The innermost span of a traced call. A handler replaces it with the span of its operation. */
+  span?: Span | undefined;
+  /** False when the client does not wait for the reply any more. */
+  readonly isOpen: boolean;
+  /**
+   * Runs `work`, which makes the reply, once the client has room; never if the call ends before.
+   */
+  whenRoom(work: () => void): void;
+  /**
+   * `ownership`: "copy" if the handler will reuse the bytes, "owned" if not. Without it, a message
+   * in one piece is copied and a message in parts is not.
+   */
+  reply(message: Message, ownership?: "copy" | "owned"): void;
+  fail(failure: Failure): void;
+  /** Writes a slow request to the log. */
+  logSlow?(ms: number, counts: Counts): void;
+}
+
+/**
+ * A unary call of a client, by gRPC or as JSON. The handler measures how long the request takes.
+ */
+export class RemoteCall implements UnaryCall {
+  readonly #call: ServerCall;
+  protected readonly member: Member;
+  span: Span | undefined;
+
+  constructor(call: ServerCall, member: Member) {
+    this.#call = call;
+    this.member = member;
+    this.span = call.span;
+  }
+
+  get caller(): Caller {
+    return this.#call.caller;
+  }
+
+  get isOpen(): boolean {
+    return this.#call.isOpen;
+  }
+
+  whenRoom(work: () => void): void {
+    if (this.#call.whenRoom === undefined) work();
+    else this.#call.whenRoom(work);
+  }
+
+  reply(message: Message, ownership?: "copy" | "owned"): void {
+    this.#call.reply(message, ownership ?? (message instanceof Uint8Array ? "copy" : "owned"));
+  }
+
+  fail(failure: Failure): void {
+    this.#call.end(failure);
+  }
+
+  settle(applied: Applied): void {
+    settle(this, applied);
+  }
+
+  wasSlow(ms: number, outcome: Outcome | undefined): void {
+    if (!this.member.requestLog.shouldLog(ms)) return;
+    this.logSlow(ms, outcome === undefined ? UNCOUNTED : countsOf(outcome));
+    const trace = outcome && traceOf(outcome, ms);
+    if (trace !== undefined) this.member.requestLog.trace(trace);
+  }
+
+  logSlow(ms: number, counts: Counts): void {
+    const { path, caller } = this.#call;
+    this.member.requestLog.answered({ path, remote: caller.address, ms, ...counts });
+  }
+}
+
+/** A call of a client whose handler does not measure the time: it is measured here. */
+export class TimedCall extends RemoteCall {
+  readonly #begun = this.member.now();
+
+  override reply(message: Message, ownership?: "copy" | "owned"): void {
+    super.reply(message, ownership);
+    this.#ended();
+  }
+
+  override fail(failure: Failure): void {
+    super.fail(failure);
+    this.#ended();
+  }
+
+  override wasSlow(): void {}
+
+  #ended(): void {
+    const ms = this.member.now() - this.#begun;
+    if (this.member.requestLog.shouldLog(ms)) this.logSlow(ms, UNCOUNTED);
+  }
+}
+
+/** Replies with what an entry of the log came to. */
+export function settle(call: Pick<UnaryCall, "reply" | "fail">, applied: Applied): void {
+  const { error, message, isOwned } = applied;
+  if (error !== undefined) call.fail(fail(error));
+  else if (message !== undefined) call.reply(message, isOwned ? "owned" : "copy");
+}
+
+/** The message in one piece. */
+export function whole(message: Message): Uint8Array {
+  return message instanceof Uint8Array ? message : concatBytes(message);
+}

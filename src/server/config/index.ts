@@ -1,0 +1,29 @@
+/**
+ * What the operator asked for: flags, variables and the configuration file become a checked
+ * `Config`. `flag-table.ts` lists all flags.
+ */
+export { checkTlsVersions, flagWarnings, UNADVERTISED } from "./config-checks.ts";
+export {
+  type Config,
+  type Discovery,
+  type DiscoverySecurity,
+  GRPC_OVERHEAD_BYTES,
+  makeConfig,
+  tlsVersions,
+} from "./config.ts";
+export { GATES } from "./features.ts";
+export { type FileFlags, readConfigFile } from "./file/config-file.ts";
+export {
+  checkAtStart,
+  configFileOf,
+  FlagError,
+  HelpRequest,
+  type Note,
+  type ParsedFlags,
+  parseFlags,
+  RefusedFlags,
+  startError,
+} from "./flags.ts";
+export { hint, usage } from "./help.ts";
+export { keepAlive } from "./intervals.ts";
+export { logOptions } from "./log-options.ts";

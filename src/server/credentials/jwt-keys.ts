@@ -1,0 +1,96 @@
+import type { KeyObject } from "node:crypto";
+import { readFile, readPem } from "../../wire/tls/index.ts";
+import { crypto } from "../../wire/x509/index.ts";
+
+/** The key that a signing method needs. */
+interface KeyKind {
+  /** The name in error texts. */
+  readonly name: string;
+  readonly type: string;
+  readonly curve?: string;
+}
+
+const SECRET: KeyKind = { name: "HMAC", type: "secret" };
+const RSA: KeyKind = { name: "RSA", type: "rsa" };
+const ecdsa = (curve: string): KeyKind => ({ name: "ECDSA", type: "ec", curve });
+
+/** The signing methods of etcd (RFC 7518 section 3.1, RFC 8037). */
+export const JWT_METHODS: ReadonlyMap<string, KeyKind> = new Map([
+  ["HS256", SECRET],
+  ["HS384", SECRET],
+  ["HS512", SECRET],
+  ["RS256", RSA],
+  ["RS384", RSA],
+  ["RS512", RSA],
+  ["PS256", RSA],
+  ["PS384", RSA],
+  ["PS512", RSA],
+  ["ES256", ecdsa("prime256v1")],
+  ["ES384", ecdsa("secp384r1")],
+  ["ES512", ecdsa("secp521r1")],
+  ["EdDSA", { name: "Ed25519", type: "ed25519" }],
+]);
+
+/** RFC 7518 section 3.3. */
+const RSA_BITS_MIN = 2048;
+
+const MISSING = "auth: missing key data";
+
+/** An empty text stands for no file. */
+export interface JwtKeyFiles {
+  /** A name in `JWT_METHODS`. */
+  readonly method: string;
+  /** A public key or a certificate, in PEM. */
+  readonly publicKeyFile: string;
+  /** A private key in PEM. For HMAC, all bytes of the file are the secret. */
+  readonly privateKeyFile: string;
+}
+
+export interface JwtKeys {
+  readonly verifying: KeyObject;
+  /** Undefined if another service signs the tokens. */
+  readonly signing: KeyObject | undefined;
+}
+
+/** Reads and checks the keys. Throws the system's error, or an Error with etcd's text. */
+export function readJwtKeys({ method, publicKeyFile, privateKeyFile }: JwtKeyFiles): JwtKeys {
+  if (JWT_METHODS.get(method) === SECRET) return readSecret(privateKeyFile);
+  const signing = readKey(privateKeyFile, "private", method);
+  const given = readKey(publicKeyFile, "public", method);
+  const verifying = signing === undefined ? given : crypto().createPublicKey(signing);
+  if (verifying === undefined) throw new Error(MISSING);
+  if (given?.equals(verifying) === false) {
+    throw new Error("auth: public and private keys don't match");
+  }
+  return { verifying, signing };
+}
+
+function readSecret(file: string): JwtKeys {
+  const secret = file === "" ? undefined : readFile(file);
+  if (!secret?.length) throw new Error(MISSING);
+  const key = crypto().createSecretKey(secret);
+  return { verifying: key, signing: key };
+}
+
+function readKey(file: string, half: "private" | "public", method: string): KeyObject | undefined {
+  if (file === "") return undefined;
+  const key = parseKey(readPem(file), half);
+  const { name, type, curve } = JWT_METHODS.get(method)!;
+  if (key.asymmetricKeyType !== type) throw new Error(`key is not a valid ${name} ${half} key`);
+  const { namedCurve, modulusLength: bits = RSA_BITS_MIN } = key.asymmetricKeyDetails!;
+  if (namedCurve !== curve) {
+    throw new Error(`${method} needs a key on the curve ${curve}, and ${file} has ${namedCurve}`);
+  }
+  if (bits < RSA_BITS_MIN) {
+    throw new Error(`${method} needs a key of at least ${RSA_BITS_MIN} bits; ${file} has ${bits}`);
+  }
+  return key;
+}
+
+function parseKey(pem: Buffer, half: "private" | "public"): KeyObject {
+  try {
+    return half === "private" ? crypto().createPrivateKey(pem) : crypto().createPublicKey(pem);
+  } catch (cause) {
+    throw new Error("invalid key: Key must be a PEM encoded PKCS1 or PKCS8 key", { cause });
+  }
+}

@@ -1,0 +1,19 @@
+import { fail } from "../../wire/proto/index.ts";
+import { crypto } from "../../wire/x509/index.ts";
+import type { SignedTokenPort, SimpleTokenPort } from "../api/index.ts";
+
+const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+
+/** `--auth-token=simple`. Sixteen letters, as in etcd, are 91 random bits. */
+export const SIMPLE_TOKENS: SimpleTokenPort = {
+  kind: "simple",
+  letters: () =>
+    Array.from({ length: 16 }, () => LETTERS[crypto().randomInt(LETTERS.length)]).join(""),
+};
+
+/** `--auth-token=""`: only certificates name users. */
+export const NO_TOKENS: SignedTokenPort = {
+  kind: "signed",
+  sign: async () => fail("authFailed"),
+  verify: async () => undefined,
+};

@@ -1,0 +1,220 @@
+import { formatBytes, formatDuration } from "../../common/base/index.ts";
+import { type Logger, timestamp } from "../../common/observe/index.ts";
+import {
+  createWal,
+  type DataDir,
+  DurableLog,
+  type OpenedWal,
+  openWal,
+  PageFiles,
+  removeUnfinished,
+  SnapshotFiles,
+  type WalFiles,
+  type WalOptions,
+} from "../../storage/disk/index.ts";
+import type { ChangeList, Store } from "../../storage/mvcc/index.ts";
+import { v2StoreJson } from "../../storage/wal/index.ts";
+import { memberId } from "../../state/member-ids/index.ts";
+import {
+  Member,
+  type MemberConfig,
+  MemberMetrics,
+  type MemberOptions,
+  type Ports,
+} from "../../consensus/member/index.ts";
+import { type Bootstrap, foundByConfig, writeFounders } from "../bootstrap/index.ts";
+import type { Config } from "../config/index.ts";
+import { type Host, NO_NETWORK } from "../process/index.ts";
+import { logQuota, logRequestLimit, logStart, logStore, logSync } from "./log-lines.ts";
+import { type Examined, type ExamineOptions, examine } from "./examine.ts";
+import { newNode, restoreLog } from "./raft-node.ts";
+import { LeaderSnapshots } from "./leader-snapshots.ts";
+import { maybeDefragment } from "./state.ts";
+
+export interface BootOptions
+  extends Pick<MemberOptions, "refusalOfRoot">,
+    Pick<ExamineOptions, "checkPeers"> {
+  readonly config: Config;
+  readonly logger: Logger;
+  /** Finds the cluster of a new member; by default `--initial-cluster` names it. */
+  readonly bootstrap?: () => Promise<Bootstrap>;
+  readonly onRevision: (changes: ChangeList) => void;
+  /** A leader's snapshot has replaced the state, so `onRevision` missed some revisions. */
+  readonly onRestored?: () => void;
+  readonly flush: () => void;
+  /** Connects to the other members; not needed for a cluster of one. */
+  readonly connect?: Ports["connect"];
+  /** The cluster has removed this member, which must stop. */
+  readonly onRemoved?: () => void;
+  readonly onFatal: (error: unknown) => void;
+}
+
+export interface Booted {
+  readonly member: Member;
+  readonly store: Store;
+  /** Whether this start founds the cluster. */
+  readonly isNew: boolean;
+}
+
+/**
+ * Entries stay in memory from one snapshot record of the log to the next, and some longer, for slow
+ * followers. etcd bounds their number alone, which for large entries means gigabytes.
+ */
+const SNAPSHOT_BYTES = 64 * 1024 * 1024;
+const SNAPSHOT_CATCH_UP_BYTES = 16 * 1024 * 1024;
+
+/** How often old `.snap` files are removed (etcd: `purgeFileInterval`). */
+const TRIM_MS = 30_000;
+
+/** Opens or creates the data directory, and makes the member from it. */
+export async function bootIn(dir: DataDir, options: BootOptions, host: Host): Promise<Booted> {
+  const { config, logger, onRevision } = options;
+  logRequestLimit(logger, config.requestBytesMax);
+  const snapshots = snapshotFiles(dir.snap, options, host);
+  const found = await examine(dir, {
+    parts: { config, logger, time: host.time, onRevision },
+    host,
+    snapshots,
+    bootstrap: options.bootstrap ?? (async () => foundByConfig(config)),
+    checkPeers: options.checkPeers,
+  });
+  // From here on files are changed: what has to be refused, `examine` has refused.
+  const { parts, bootstrap, pageFile, db, state } = found;
+  const { ids } = parts;
+  logQuota(logger, state.quota, config.quotaBytes);
+  await removeUnfinished(dir, host.io);
+  const metrics = new MemberMetrics();
+  const { wal, opened } = await openLog(found, walOptionsFor(dir, options, host, metrics));
+  await settlePageFile(found, snapshots);
+  await maybeDefragment(pageFile, db, parts);
+  logStore(logger, db, state.store);
+  const restored = await restoreLog(state, opened, options);
+  await snapshots.removeDatabases();
+  const node = newNode(ids.memberId, restored, options, host);
+  const { storage, snapshotIndex } = restored;
+  if (bootstrap !== undefined) state.members.expect(bootstrap.members);
+  if (bootstrap?.isFounder && storage.lastIndex === 0) writeFounders(node, bootstrap);
+  const files = new PageFiles(pageFile, (text) => logger.warn(text));
+  const ports = portsOf(options, host, {
+    log: new DurableLog(wal, snapshots),
+    pageFile: files,
+    received: new LeaderSnapshots({ parts, host, snapshots, files, onFatal: options.onFatal }),
+  });
+  const member = new Member({
+    ids,
+    config: memberConfig(config),
+    node,
+    storage,
+    state,
+    db,
+    ports,
+    firstSequence: (Math.floor(host.wallMs()) % 2 ** 40) * 256,
+    snapshotIndex,
+    unsendableIndex: found.unsendableIndex,
+    snapshotData: v2StoreJson,
+    flush: options.flush,
+    refusalOfRoot: options.refusalOfRoot,
+    ...(options.onRestored !== undefined && { onRestored: options.onRestored }),
+    onFatal: options.onFatal,
+    ...(options.onRemoved === undefined ? {} : { onRemoved: options.onRemoved }),
+    metrics,
+  });
+  member.every(TRIM_MS, () => member.spawn(snapshots.trim()));
+  logStart(logger, ids, { isNew: opened === undefined, commit: opened?.hardState?.commit ?? 0 });
+  return { member, store: state.store, isNew: bootstrap?.isFounder === true };
+}
+
+/** Opens the log and cuts off a torn write; creates the log of a new directory. */
+async function openLog(
+  { log, parts: { ids, logger } }: Examined,
+  options: WalOptions,
+): Promise<{ readonly wal: WalFiles; readonly opened: OpenedWal | undefined }> {
+  if (log === undefined) {
+    const metadata = { nodeId: ids.memberId, clusterId: ids.clusterId };
+    return { wal: await createWal(options, metadata), opened: undefined };
+  }
+  const opened = await openWal(options, log);
+  if (opened.repaired !== undefined)
+    logger.warn("cut an incomplete record off the end of the log", opened.repaired);
+  return { wal: opened.wal, opened };
+}
+
+/** Replaces the member's page file by a newer one that a leader sent, and syncs what is in use. */
+async function settlePageFile(
+  { pageFile, outdated, log }: Examined,
+  snapshots: SnapshotFiles,
+): Promise<void> {
+  const index = log?.snapshot.index ?? 0;
+  if (pageFile.path === snapshots.databasePath(index)) {
+    pageFile.path = await snapshots.adoptDatabase(index);
+    await outdated?.close();
+  }
+  await pageFile.secure();
+}
+
+function portsOf(
+  { connect, logger }: BootOptions,
+  { time, wallMs }: Host,
+  disk: Pick<Ports, "log" | "pageFile" | "received">,
+): Ports {
+  return {
+    ...disk,
+    connect: connect ?? (() => NO_NETWORK),
+    time,
+    lines: logger,
+    text: {
+      duration: formatDuration,
+      bytes: formatBytes,
+      timeAgo: (ms) => timestamp(wallMs() - ms),
+    },
+    newMemberId: (urls) => memberId(urls, String(Math.floor(wallMs() / 1000))),
+    sha256: () => process.getBuiltinModule("node:crypto").createHash("sha256"),
+  };
+}
+
+function memberConfig(config: Config): MemberConfig {
+  const { memoryScale = 1 } = config;
+  return {
+    ...config,
+    compactionPauseMs: config.compactionPauseMs,
+    snapshotBytes: SNAPSHOT_BYTES * memoryScale,
+    snapshotCatchUpBytes: SNAPSHOT_CATCH_UP_BYTES * memoryScale,
+    prioritizesRevokes: config.features.priorityRequest,
+    renewsFast: config.features.fastLeaseKeepAlive,
+    checksCompactHashes: config.features.compactHashCheck,
+  };
+}
+
+function walOptionsFor(
+  dir: DataDir,
+  { config, logger }: BootOptions,
+  host: Host,
+  metrics: MemberMetrics,
+): WalOptions {
+  return {
+    directory: dir.wal,
+    segmentsKept: config.walsMax,
+    segmentBytes: host.segmentBytes,
+    io: host.io,
+    time: host.time,
+    warn: (text) => logger.warn(text),
+    wrote: (bytes, seconds) => {
+      logSync(logger, seconds);
+      metrics.storage.logSync.observe(seconds);
+      metrics.storage.logBytes += bytes;
+    },
+  };
+}
+
+function snapshotFiles(
+  directory: string,
+  { config, logger }: BootOptions,
+  { io }: Host,
+): SnapshotFiles {
+  return new SnapshotFiles({
+    directory,
+    io,
+    kept: config.snapshotsMax,
+    warn: (text) => logger.warn(text),
+  });
+}

@@ -1,0 +1,181 @@
+import { join } from "node:path";
+import type { Db } from "../../storage/bolt/index.ts";
+import {
+  type DataDir,
+  type PageFile,
+  readWal,
+  type SnapshotFiles,
+  type WalContent,
+  walExists,
+  withPages,
+} from "../../storage/disk/index.ts";
+import { type State, storedIndexOf } from "../../state/apply/index.ts";
+import {
+  type ClusterMember,
+  idToHex,
+  isBelow,
+  MIN_PEER_VERSION,
+} from "../../state/cluster/index.ts";
+import type { Bootstrap } from "../bootstrap/index.ts";
+import type { Host } from "../process/index.ts";
+import { auditDirectory, correctMembers } from "./older-release.ts";
+import { openPageFile } from "./page-file.ts";
+import { BootError, missingData, refuseGap, refuseMember, refuseVersions } from "./refusals.ts";
+import { newState, restoreState, type StateParts } from "./state.ts";
+
+type Ids = Bootstrap["ids"];
+
+export interface ExamineOptions {
+  readonly parts: Omit<StateParts, "ids">;
+  readonly host: Host;
+  readonly snapshots: SnapshotFiles;
+  /** Finds the cluster of a member whose log does not name it. */
+  readonly bootstrap: () => Promise<Bootstrap>;
+  /** Asks the other members of a cluster below 3.5, and rejects if an old etcd still runs. */
+  readonly checkPeers?: ((others: readonly ClusterMember[]) => Promise<void>) | undefined;
+}
+
+/** The contents of a data directory, read and checked. */
+export interface Examined extends Opened {
+  /** Undefined in a new directory. */
+  readonly log: WalContent | undefined;
+  /** Set where the log does not name the cluster. */
+  readonly bootstrap: Bootstrap | undefined;
+  /** The member's own page file, where `pageFile` is a newer one that a leader sent. */
+  readonly outdated: PageFile | undefined;
+}
+
+interface Opened {
+  readonly parts: StateParts;
+  /** Locked against other processes. */
+  readonly pageFile: PageFile;
+  readonly db: Db;
+  readonly state: State;
+  /** See `Audit`. */
+  readonly unsendableIndex: number;
+}
+
+/**
+ * Locks a data directory, reads all of it, and refuses what cannot be served. No file of a refused
+ * directory is changed; only a directory without any data may have got an empty page file.
+ */
+export async function examine(dir: DataDir, options: ExamineOptions): Promise<Examined> {
+  const { host, bootstrap } = options;
+  const { config } = options.parts;
+  const isNew = !(await walExists(host.io, dir.wal));
+  const path = await pageFilePath(dir, options, { isNew });
+  let begun: Promise<Bootstrap> | undefined;
+  const own = await openPageFile(path, { config, host }, () => {
+    if (isNew) begun = bootstrap();
+    begun?.catch(() => {});
+  });
+  return closingOnRefusal(own, async () => {
+    const log = isNew ? undefined : await readWal(host.io, dir.wal);
+    const isAgain = log !== undefined && isEmpty(log);
+    const cluster = isAgain ? await bootstrapAgain(idsOf(log), bootstrap) : await begun;
+    const ids = cluster?.ids ?? idsOf(log!);
+    const received = await openNewerSnapshot(own, log?.snapshot.index ?? 0, options);
+    const common = { log, bootstrap: cluster };
+    const read = (file: PageFile) => readState(file, { dir, log, ids }, options);
+    if (received === undefined) return { ...common, ...(await read(own)), outdated: undefined };
+    const opened = await closingOnRefusal(received, () => read(received));
+    return { ...common, ...opened, outdated: own };
+  });
+}
+
+/** A process that goes on after a refusal must not keep the lock. */
+async function closingOnRefusal<T>(file: PageFile, work: () => Promise<T>): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    await file.close();
+    throw error;
+  }
+}
+
+async function readState(
+  pageFile: PageFile,
+  {
+    dir,
+    log,
+    ids,
+  }: { readonly dir: DataDir; readonly log: WalContent | undefined; readonly ids: Ids },
+  options: ExamineOptions,
+): Promise<Opened> {
+  const { host, snapshots, checkPeers } = options;
+  const parts = { ...options.parts, ids };
+  const { config, logger } = parts;
+  const db = await pageFile.openDb();
+  const state = newState(db, parts);
+  await restoreState(state, pageFile, db, parts);
+  refuseVersions(state, config);
+  refuseGap(state, log);
+  const files = log && { io: host.io, walDir: dir.wal, log, snapshots };
+  const audit = files && (await auditDirectory(state, files, config));
+  if (audit !== undefined) await correctMembers(audit, { state, pageFile, logger });
+  refuseMember(ids.memberId, state.members.roster(), config);
+  if (audit !== undefined && isBelow(state.members.version, MIN_PEER_VERSION)) {
+    const others = audit.latest.members.filter(({ id }) => id !== ids.memberId);
+    if (!config.forceNewCluster) await checkPeers?.(others);
+  }
+  return { parts, pageFile, db, state, unsendableIndex: audit?.unsendableIndex ?? 0 };
+}
+
+/**
+ * The path of the page file. Opening creates a missing file, which is right only when the log holds
+ * all entries; otherwise a leader may have sent a page file with the entries before the log.
+ */
+async function pageFilePath(
+  dir: DataDir,
+  { host: { io }, snapshots }: ExamineOptions,
+  { isNew }: { readonly isNew: boolean },
+): Promise<string> {
+  const path = join(dir.snap, "db");
+  if (isNew || (await io.readdir(dir.snap)).includes("db")) return path;
+  const { index } = (await readWal(io, dir.wal)).snapshot;
+  if (index === 0) return path;
+  if (await snapshots.hasDatabase(index)) return snapshots.databasePath(index);
+  throw missingData(0, index);
+}
+
+/**
+ * Opens the page file that a leader sent, if the log continues that file instead of the member's
+ * own: a crash came after the log had recorded the snapshot and before the file was renamed.
+ */
+async function openNewerSnapshot(
+  own: PageFile,
+  snapshotIndex: number,
+  { parts: { config }, host, snapshots }: ExamineOptions,
+): Promise<PageFile | undefined> {
+  if (snapshotIndex === 0 || own.path === snapshots.databasePath(snapshotIndex)) return undefined;
+  const isBlank = await own.isBlank();
+  const stored = isBlank ? 0 : await storedIndexIn(own);
+  if (stored >= snapshotIndex) return undefined;
+  if (await snapshots.hasDatabase(snapshotIndex)) {
+    return openPageFile(snapshots.databasePath(snapshotIndex), { config, host });
+  }
+  throw missingData(stored, snapshotIndex);
+}
+
+async function storedIndexIn(file: PageFile): Promise<number> {
+  const db = await file.openDb();
+  return withPages(file, () => storedIndexOf(db));
+}
+
+/** Whether a crash has left a log without its first entries, which name the founders. */
+function isEmpty({ snapshot, hardState }: WalContent): boolean {
+  return snapshot.index === 0 && (hardState?.commit ?? 0) === 0;
+}
+
+async function bootstrapAgain(ids: Ids, bootstrap: () => Promise<Bootstrap>): Promise<Bootstrap> {
+  const again = await bootstrap();
+  if (again.ids.memberId === ids.memberId && again.ids.clusterId === ids.clusterId) return again;
+  const names = (of: Ids) => `member ${idToHex(of.memberId)} of cluster ${idToHex(of.clusterId)}`;
+  throw new BootError(
+    `the log is empty and was begun by ${names(ids)}, but the settings are of ${names(again.ids)}`,
+  );
+}
+
+function idsOf({ metadata }: WalContent): Ids {
+  return { memberId: metadata.nodeId, clusterId: metadata.clusterId };
+}

@@ -1,0 +1,88 @@
+import { textToBytes } from "../../common/base/index.ts";
+import {
+  CONF_CHANGE_TYPE,
+  decodeConfChange,
+  encodeConfChange,
+  ENTRY_TYPE,
+  type Entry,
+  type HardState,
+} from "../../wire/proto/index.ts";
+import type { OpenedWal } from "../../storage/disk/index.ts";
+import type { State } from "../../state/apply/index.ts";
+import { idToHex, memberToJson } from "../../state/cluster/index.ts";
+import type { LogLines } from "../../consensus/member/index.ts";
+import type { MemoryStorage } from "../../consensus/raft/index.ts";
+
+/** etcd assumes this URL for a member that its own log does not name. */
+const PEER_URLS = ["http://localhost:2380"];
+
+const NO_STATE: HardState = { term: 0, vote: 0n, commit: 0 };
+
+/**
+ * Makes a member the only one of its cluster (`--force-new-cluster`): appends entries that remove
+ * all others, and commits them without a quorum. For clusters whose other members are lost for
+ * good: if one of them came back, there would be two clusters. Fills raft's memory of the log, and
+ * resolves when the log is durable (etcd: `bootstrapWALFromSnapshot`).
+ *
+ * etcd drops entries beyond the commit index in the log. But the log often records a commit only
+ * with the next write, so acknowledged writes would be lost. quord keeps all entries of the log: no
+ * other member is left that could have a different one.
+ */
+export async function forceNewCluster(
+  opened: OpenedWal,
+  storage: MemoryStorage,
+  { state, lines }: { readonly state: State; readonly lines: LogLines },
+): Promise<void> {
+  const { metadata, hardState: before = NO_STATE, wal } = opened;
+  const members = new Set(state.members.allKnown().map(({ id }) => id));
+  for await (const entries of opened.entries()) {
+    storage.append(entries);
+    for (const entry of entries) if (entry.index > state.storedIndex) follow(members, entry);
+  }
+  const after = storage.lastIndex;
+  const forced = removals(members, metadata.nodeId, { term: before.term, after });
+  const hardState = { ...before, commit: after + forced.length };
+  await wal.append({ hardState, entries: forced, mustSync: true });
+  storage.append(forced);
+  storage.setHardState(hardState);
+  lines.info("forcing restart member", {
+    "cluster-id": idToHex(metadata.clusterId),
+    "local-member-id": idToHex(metadata.nodeId),
+    "wal-commit-index": before.commit,
+    "commit-index": hardState.commit,
+  });
+}
+
+/** Applies an entry that changes the members. */
+function follow(members: Set<bigint>, { type, data }: Entry): void {
+  if (type !== ENTRY_TYPE.confChange) return;
+  const change = decodeConfChange(data);
+  if (change.type === CONF_CHANGE_TYPE.removeNode) members.delete(change.nodeId);
+  else members.add(change.nodeId);
+}
+
+/** If the member itself has to be added, that comes first: there must always be a voter. */
+function removals(
+  members: ReadonlySet<bigint>,
+  self: bigint,
+  { term, after }: { readonly term: number; readonly after: number },
+): Entry[] {
+  const named = { id: self, peerUrls: PEER_URLS, isLearner: false, name: "", clientUrls: [] };
+  const add = {
+    type: CONF_CHANGE_TYPE.addNode,
+    nodeId: self,
+    context: textToBytes(memberToJson(named, { withId: true })),
+  };
+  const others = [...members].filter((id) => id !== self).sort((a, b) => (a < b ? -1 : 1));
+  const changes = others.map((nodeId) => ({
+    type: CONF_CHANGE_TYPE.removeNode,
+    nodeId,
+    context: new Uint8Array(0),
+  }));
+  return (members.has(self) ? changes : [add, ...changes]).map((change, i) => ({
+    term,
+    index: after + 1 + i,
+    type: ENTRY_TYPE.confChange,
+    data: encodeConfChange({ id: 0n, ...change }),
+  }));
+}

@@ -1,0 +1,6 @@
+/**
+ * The start from a data directory: `examine.ts` reads the directory and refuses what cannot be
+ * served, and `boot.ts` repairs the rest and makes a member of it.
+ */
+export { type Booted, bootIn, type BootOptions } from "./boot.ts";
+export { inspectDirectory, type Inspection } from "./inspect.ts";

@@ -1,0 +1,107 @@
+import { constants } from "node:fs";
+import { join } from "node:path";
+import { systemErrorText } from "../../common/base/index.ts";
+import { Logger } from "../../common/observe/index.ts";
+import {
+  dataDirPaths,
+  type FileIo,
+  nodeFileIo,
+  PageFile,
+  readWal,
+  runSlices,
+  SnapshotFiles,
+  walExists,
+  withPages,
+} from "../../storage/disk/index.ts";
+import type { State } from "../../state/apply/index.ts";
+import type { ClusterMember } from "../../state/cluster/index.ts";
+import type { Config } from "../config/index.ts";
+import { machine } from "../process/index.ts";
+import { auditDirectory } from "./older-release.ts";
+import { BootError, refuseGap, refuseMember, refuseVersions } from "./refusals.ts";
+import { newState } from "./state.ts";
+
+/** The findings about a data directory. Fields that could not be read are 0 or empty. */
+export interface Inspection {
+  readonly memberId: bigint;
+  readonly clusterId: bigint;
+  /** The cluster version, such as `3.5.0`. */
+  readonly version: string;
+  /** The members by raft's configuration; those of the page file if the directory is refused. */
+  readonly members: readonly ClusterMember[];
+  /** The faults of the page file's members that a start mends, as sentences. */
+  readonly corrections: readonly string[];
+  /** The reason for which a start would fail, with the way out; empty if there is none. */
+  readonly refusals: readonly string[];
+}
+
+/**
+ * Files that change while they are read look damaged, each time at another place. So a refusal
+ * counts when it repeats, and after `strict` different ones the log is read as one that grows.
+ */
+const ATTEMPTS = { strict: 2, max: 6 };
+
+const NO_IDS = { memberId: 0n, clusterId: 0n };
+
+const io: FileIo = { ...nodeFileIo, open: (path) => nodeFileIo.open(path, constants.O_RDONLY, 0) };
+
+/**
+ * Judges a data directory as a start does, except that it does not read keys and leases. Takes no
+ * lock and writes nothing, so a member may be running there. Undefined if there is no log.
+ */
+export async function inspectDirectory(config: Config): Promise<Inspection | undefined> {
+  let before: string | undefined;
+  for (let attempt = 1; ; attempt++) {
+    const found = await inspect(config, { isGrowing: attempt > ATTEMPTS.strict });
+    const refusal = found?.refusals[0];
+    if (refusal === undefined || refusal === before || attempt === ATTEMPTS.max) return found;
+    before = refusal;
+  }
+}
+
+async function inspect(
+  config: Config,
+  { isGrowing }: { readonly isGrowing: boolean },
+): Promise<Inspection | undefined> {
+  const dir = dataDirPaths(config);
+  let found: Inspection = { ...NO_IDS, version: "", members: [], corrections: [], refusals: [] };
+  try {
+    if (!(await walExists(io, dir.wal))) return undefined;
+    const snapshots = new SnapshotFiles({ directory: dir.snap, io, kept: 0, warn: () => {} });
+    // The page file comes first: a running member keeps its log ahead of it.
+    let state = await readPageFile(join(dir.snap, "db"), config);
+    const log = await readWal(io, dir.wal, { isGrowing });
+    const { index } = log.snapshot;
+    if (state.storedIndex < index && (await snapshots.hasDatabase(index))) {
+      state = await readPageFile(snapshots.databasePath(index), config);
+    }
+    const { nodeId: memberId, clusterId } = log.metadata;
+    const stored = state.members.roster();
+    const { version } = state.members;
+    found = { ...found, memberId, clusterId, version, members: stored.members };
+    refuseVersions(state, config);
+    if (!isGrowing) refuseGap(state, log);
+    const audit = await auditDirectory(state, { io, walDir: dir.wal, log, snapshots }, config);
+    refuseMember(memberId, audit?.correction.roster ?? stored, config);
+    return audit ? { ...found, members: audit.latest.members, corrections: audit.faults } : found;
+  } catch (error) {
+    return { ...found, refusals: [systemErrorText(error as Error)] };
+  }
+}
+
+/** A state with the members, the users and the position of a page file. */
+async function readPageFile(path: string, config: Config): Promise<State> {
+  const file = await PageFile.open(path, { io });
+  try {
+    if (await file.isBlank()) throw new BootError(`the page file ${path} is empty`);
+    const logger = new Logger({ level: "fatal" });
+    const parts = { config, logger, ids: NO_IDS, time: machine().time, onRevision: () => {} };
+    const state = newState(await file.openDb(), parts);
+    await withPages(file, () => state.members.restore());
+    await runSlices(file, state.auth.restore());
+    await withPages(file, () => state.restore());
+    return state;
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,67 @@
+import type { Snapshot } from "../../wire/proto/index.ts";
+import type { PageFiles, SnapshotFiles } from "../../storage/disk/index.ts";
+import { Audit, isOfOlderRelease, Unsupported } from "../../state/apply/index.ts";
+import type { ReceivedFile, ReceivedPort, ReceivedState } from "../../consensus/member/index.ts";
+import type { Host } from "../process/index.ts";
+import { correctMembers } from "./older-release.ts";
+import { openPageFile } from "./page-file.ts";
+import { newState, restoreState, type StateParts } from "./state.ts";
+
+export interface LeaderSnapshotsOptions {
+  readonly parts: StateParts;
+  readonly host: Host;
+  readonly snapshots: SnapshotFiles;
+  /** The page file in use. */
+  readonly files: PageFiles;
+  readonly onFatal: (error: unknown) => void;
+}
+
+/** Snapshots that a leader sends: whole page files, which replace the member's own. */
+export class LeaderSnapshots implements ReceivedPort {
+  readonly #options: LeaderSnapshotsOptions;
+
+  constructor(options: LeaderSnapshotsOptions) {
+    this.#options = options;
+  }
+
+  create(): Promise<ReceivedFile> {
+    return this.#options.snapshots.createDatabase();
+  }
+
+  async open(snapshot: Snapshot): Promise<ReceivedState> {
+    const { parts, snapshots, files, host, onFatal } = this.#options;
+    const { config, logger } = parts;
+    const { index } = snapshot.meta;
+    const file = await openPageFile(snapshots.databasePath(index), { config, host });
+    try {
+      const db = await file.openDb();
+      const state = newState(db, parts);
+      await restoreState(state, file, db, parts);
+      // The caller refuses a page file that ends before its snapshot.
+      if (state.storedIndex >= index && isOfOlderRelease(state.members)) {
+        await correctMembers(new Audit(state, snapshot, config), { state, pageFile: file, logger });
+      }
+      return {
+        state,
+        db,
+        adopt: async () => {
+          file.path = await snapshots.adoptDatabase(index);
+        },
+        use: () => files.exchange(file),
+        close: () => file.close(),
+      };
+    } catch (error) {
+      await file.close();
+      if (error instanceof Unsupported) {
+        // The leader would send the same content again and again.
+        await this.discard(index);
+        onFatal(error);
+      }
+      throw error;
+    }
+  }
+
+  discard(index: number): Promise<void> {
+    return this.#options.snapshots.removeDatabase(index);
+  }
+}

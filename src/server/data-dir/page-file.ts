@@ -1,0 +1,24 @@
+import { PageFile } from "../../storage/disk/index.ts";
+import type { Config } from "../config/index.ts";
+import type { Host } from "../process/index.ts";
+
+/**
+ * Opens a page file, and creates it when it is missing. A lock keeps other processes out; taking it
+ * needs a child process, and `meanwhile` runs in that time.
+ */
+export function openPageFile(
+  path: string,
+  { config, host }: { readonly config: Config; readonly host: Host },
+  meanwhile = (): void => {},
+): Promise<PageFile> {
+  return PageFile.open(path, {
+    io: host.io,
+    cacheBytes: config.pageCacheBytes,
+    growthBytes: host.pageGrowthBytes,
+    lock: (fd) => {
+      const locked = host.lock(fd, config.dataDir);
+      meanwhile();
+      return locked;
+    },
+  });
+}

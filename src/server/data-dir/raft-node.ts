@@ -1,0 +1,68 @@
+import type { Logger } from "../../common/observe/index.ts";
+import type { OpenedWal } from "../../storage/disk/index.ts";
+import type { State } from "../../state/apply/index.ts";
+import { confStateOf } from "../../state/cluster/index.ts";
+import { MemoryStorage, RawNode } from "../../consensus/raft/index.ts";
+import type { Config } from "../config/index.ts";
+import type { Host } from "../process/index.ts";
+import { raftLog } from "./raft-log.ts";
+
+/** Bounds of raft (etcd: `maxSizePerMsg`, `maxInflightMsgs`). */
+const MESSAGE_BYTES_MAX = 1024 * 1024;
+const INFLIGHT_MESSAGES_MAX = 512;
+/** Bytes on their way to one follower: a slow follower must not take the memory of the others. */
+const INFLIGHT_BYTES_MAX = 8 * 1024 * 1024;
+
+/** The log as raft has it in memory, and the index up to which the page file replaces it. */
+export interface RestoredLog {
+  readonly storage: MemoryStorage;
+  readonly snapshotIndex: number;
+}
+
+/** Fills raft's memory of the log from the files. */
+export async function restoreLog(
+  state: State,
+  opened: OpenedWal | undefined,
+  { config, logger }: { readonly config: Config; readonly logger: Logger },
+): Promise<RestoredLog> {
+  const storage = new MemoryStorage();
+  if (opened === undefined) return { storage, snapshotIndex: 0 };
+  const { index, term } = opened.snapshot;
+  const confState = confStateOf(state.members.allKnown());
+  storage.applySnapshot({ meta: { index, term, confState }, data: new Uint8Array(0) });
+  state.appliedIndex = index;
+  // The first write of this log was torn: nothing was promised, and founders may be missing.
+  if (opened.hardState === undefined && index === 0) return { storage, snapshotIndex: 0 };
+  if (config.forceNewCluster) {
+    const { forceNewCluster } = await import("./force-new-cluster.ts");
+    await forceNewCluster(opened, storage, { state, lines: logger });
+    return { storage, snapshotIndex: index };
+  }
+  if (opened.hardState !== undefined) storage.setHardState(opened.hardState);
+  for await (const entries of opened.entries()) storage.append(entries);
+  return { storage, snapshotIndex: index };
+}
+
+export function newNode(
+  id: bigint,
+  { storage, snapshotIndex }: RestoredLog,
+  { config, logger }: { readonly config: Config; readonly logger: Logger },
+  { random }: Host,
+): RawNode {
+  return new RawNode({
+    id,
+    electionTicks: Math.floor(config.electionMs / config.tickMs),
+    heartbeatTicks: 1,
+    storage,
+    applied: snapshotIndex,
+    random,
+    messageBytesMax: MESSAGE_BYTES_MAX,
+    inflightMessagesMax: INFLIGHT_MESSAGES_MAX,
+    inflightBytesMax: INFLIGHT_BYTES_MAX,
+    asyncStorageWrites: true,
+    stepDownOnRemoval: true,
+    checkQuorum: true,
+    preVote: config.preVote,
+    logger: raftLog(logger),
+  });
+}

@@ -1,0 +1,59 @@
+import type { WalContent } from "../../storage/disk/index.ts";
+import type { State } from "../../state/apply/index.ts";
+import {
+  refusalOfClusterVersion,
+  refusalOfHold,
+  type Roster,
+  refusalOfStorageVersion,
+} from "../../state/cluster/index.ts";
+import { type Config, startError } from "../config/index.ts";
+
+/** A reason not to start that the operator can do something about. */
+export class BootError extends Error {}
+
+/**
+ * Refuses a data directory with a version that cannot be served. Throws the FlagError that
+ * `startError` makes for a storage version that does not fit, and BootError for all other reasons.
+ */
+export function refuseVersions({ members }: State, config: Config): void {
+  const storageVersion = refusalOfStorageVersion(members.storageVersion);
+  if (storageVersion !== undefined) throw startError(storageVersion);
+  const clusterVersion = refusalOfClusterVersion(members.version);
+  if (clusterVersion !== undefined) throw new BootError(`${clusterVersion}: ${members.version}`);
+  const hold = refusalOfHold(members.version, config.maxClusterVersion);
+  if (hold !== undefined) throw new BootError(hold);
+}
+
+/** Refuses a log that does not continue the page file. Throws BootError. */
+export function refuseGap({ storedIndex }: State, log: WalContent | undefined): void {
+  const snapshotIndex = log?.snapshot.index ?? 0;
+  if (storedIndex < snapshotIndex) throw missingData(storedIndex, snapshotIndex);
+  const lastIndex = Math.max(log?.lastIndex ?? 0, snapshotIndex);
+  if (storedIndex > lastIndex) throw missingEntries(storedIndex, lastIndex);
+}
+
+/** Refuses a member that cannot start among these members. Throws BootError. */
+export function refuseMember(id: bigint, { members, removedIds }: Roster, config: Config): void {
+  if (removedIds.includes(id)) throw new BootError("this member was removed from its cluster");
+  if (config.forceNewCluster && members.some((member) => member.id === id && member.isLearner)) {
+    throw new BootError("a learner cannot become the only member of its cluster: it has no vote");
+  }
+}
+
+/** The log continues a snapshot, and the page file ends before that. */
+export function missingData(storedIndex: number, snapshotIndex: number): BootError {
+  return new BootError(
+    `the page file (member/snap/db) ends at entry ${storedIndex}, before the log's ` +
+      `snapshot at ${snapshotIndex}: the data between them is missing: ` +
+      // Runbooks search for etcd's words.
+      "failed to find database snapshot file (snap: snapshot file doesn't exist)",
+  );
+}
+
+function missingEntries(storedIndex: number, lastIndex: number): BootError {
+  return new BootError(
+    `the page file (member/snap/db) is ahead of the log: it holds entry ${storedIndex}, ` +
+      `the log ends at ${lastIndex}. The log has lost entries, and a member without them would ` +
+      "ignore as many new writes; restore a snapshot instead",
+  );
+}

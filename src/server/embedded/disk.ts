@@ -1,0 +1,23 @@
+import { constants } from "node:fs";
+import { dirname } from "node:path";
+import { type DataDir, MemoryFiles } from "../../storage/disk/index.ts";
+
+export const DIR: DataDir = { path: "/data", snap: "/data/member/snap", wal: "/data/member/wal" };
+
+/** Far less than on a disk, so that a new member has little memory to fill. */
+export const SEGMENT_BYTES = 256 * 1024;
+export const PAGE_GROWTH_BYTES = 1024 * 1024;
+
+/** A data directory in memory. Its power never fails, so it keeps no copy of the synced bytes. */
+export class MemoryDisk extends MemoryFiles {
+  constructor() {
+    super();
+    for (const path of [DIR.path, dirname(DIR.snap), DIR.snap]) this.addDirectory(path);
+  }
+
+  override open(path: string, flags: number): Promise<number> {
+    return super.open(path, flags & ~constants.O_DSYNC);
+  }
+
+  override async sync(): Promise<void> {}
+}

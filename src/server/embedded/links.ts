@@ -1,0 +1,160 @@
+import {
+  type Message,
+  Reader,
+  readRaftMessage,
+  Writer,
+  writeRaftMessage,
+} from "../../wire/proto/index.ts";
+import type {
+  NetworkPort,
+  PeerHash,
+  PeerInbox,
+  PeerLease,
+  PeerReply,
+  PeerVersion,
+  SnapshotImage,
+} from "../../consensus/member/index.ts";
+import type { MemberClock } from "./clock.ts";
+
+/** The links of the running members of one cluster, by member id. */
+export type Network = Map<bigint, MemoryLinks>;
+
+interface LinksOptions {
+  readonly network: Network;
+  /** Members reach each other if they are on the same side. */
+  readonly side: () => number;
+  readonly time: MemberClock;
+  /** Called when another member says that this one was removed from the cluster. */
+  readonly onRemoved: () => void;
+}
+
+const UNREACHED = { kind: "unreached", reason: "the member cannot be reached" } as const;
+
+/** So many messages wait for a paused member. Further ones are dropped, and raft sends again. */
+const WAITING_MAX = 4096;
+
+/** Connects a member with the others in this process. Each message takes a turn of the loop. */
+export class MemoryLinks implements NetworkPort {
+  readonly #inbox: PeerInbox;
+  readonly #options: LinksOptions;
+  /** Functions that fail the requests which this member has yet to answer. */
+  readonly #unanswered = new Set<() => void>();
+
+  constructor(inbox: PeerInbox, options: LinksOptions) {
+    this.#inbox = inbox;
+    this.#options = options;
+  }
+
+  /** Makes this member reachable. */
+  start(): void {
+    this.#options.network.set(this.#inbox.ids.memberId, this);
+  }
+
+  async stop(): Promise<void> {
+    const { network } = this.#options;
+    const { memberId } = this.#inbox.ids;
+    network.delete(memberId);
+    this.failUnanswered();
+    for (const id of network.keys()) {
+      const peer = this.#reach(id);
+      if (peer !== undefined) peer.#options.time.soon(() => peer.#inbox.reportGone(memberId));
+    }
+  }
+
+  /** Requests between members have no time limit here, so they must not wait for a silent one. */
+  failUnanswered(): void {
+    for (const fail of this.#unanswered) fail();
+  }
+
+  // Members find each other by id, so their URLs do not matter.
+  setPeer(): void {}
+  removePeer(): void {}
+
+  /** A link counts as old from the start: members could not be changed in its first 5 seconds. */
+  activeSince(id: bigint): number | undefined {
+    const isPeer = id !== this.#inbox.ids.memberId && this.#reach(id) !== undefined;
+    return isPeer ? Number.NEGATIVE_INFINITY : undefined;
+  }
+
+  send(messages: readonly Message[]): void {
+    for (const message of messages.map(copyOf)) {
+      this.#options.time.soon(() => this.#deliver(message));
+    }
+  }
+
+  sendSnapshot(message: Message, image: SnapshotImage): void {
+    const copy = copyOf(message);
+    void this.#ask(copy.to, (inbox) => upload(copy, image, inbox)).then(({ kind }) => {
+      image.close();
+      this.#inbox.reportSnapshot(copy.to, kind === "value");
+    });
+  }
+
+  hashKv(peer: bigint, revision: number): Promise<PeerReply<PeerHash>> {
+    return this.#ask(peer, (inbox) => inbox.hashKv(revision));
+  }
+
+  promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>> {
+    return this.#ask(peer, (inbox) => inbox.promote(learner, token));
+  }
+
+  renewLease(peer: bigint, lease: bigint): Promise<PeerReply<number>> {
+    return this.#ask(peer, (inbox) => inbox.renewLease(lease));
+  }
+
+  timeToLive(peer: bigint, query: { lease: bigint; keys: boolean }): Promise<PeerReply<PeerLease>> {
+    return this.#ask(peer, (inbox) => inbox.timeToLive(query));
+  }
+
+  version(peer: bigint): Promise<PeerReply<PeerVersion>> {
+    return this.#ask(peer, async (inbox) => ({ kind: "value", value: inbox.version() }));
+  }
+
+  #reach(id: bigint): MemoryLinks | undefined {
+    const peer = this.#options.network.get(id);
+    return peer !== undefined && peer.#options.side() === this.#options.side() ? peer : undefined;
+  }
+
+  #deliver(message: Message): void {
+    const peer = this.#reach(message.to);
+    if (peer === undefined || peer.#options.time.gate.size >= WAITING_MAX) {
+      return this.#inbox.reportUnreachable(message.to);
+    }
+    if (peer.#inbox.isRemoved(this.#inbox.ids.memberId)) return this.#options.onRemoved();
+    peer.#options.time.gate.pass(() => peer.#inbox.receive(message));
+  }
+
+  async #ask<T>(
+    id: bigint,
+    ask: (inbox: PeerInbox) => Promise<PeerReply<T>>,
+  ): Promise<PeerReply<T>> {
+    await this.#options.time.nextTurn();
+    const peer = this.#reach(id);
+    if (peer === undefined || peer.#options.time.gate.isClosed) return UNREACHED;
+    const { promise, resolve } = Promise.withResolvers<PeerReply<T>>();
+    const fail = (): void => resolve(UNREACHED);
+    peer.#unanswered.add(fail);
+    ask(peer.#inbox).then(resolve, fail);
+    return promise.finally(() => peer.#unanswered.delete(fail));
+  }
+}
+
+async function upload(
+  message: Message,
+  image: SnapshotImage,
+  to: PeerInbox,
+): Promise<PeerReply<void>> {
+  const bytes = new Uint8Array(image.sizeBytes);
+  await image.read(0, bytes);
+  const sink = to.receiveSnapshot(message);
+  if ("code" in sink) return { kind: "refused", failure: sink };
+  await sink.write(bytes);
+  return { kind: "value", value: await sink.finish() };
+}
+
+/** The bytes of a message are valid only while it is being sent. */
+function copyOf(message: Message): Message {
+  const writer = new Writer(128);
+  writeRaftMessage(writer, message);
+  return readRaftMessage(new Reader(writer.copy()));
+}

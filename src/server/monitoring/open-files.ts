@@ -1,0 +1,19 @@
+import type { Logger } from "../../common/observe/index.ts";
+import { every } from "../../common/timers/index.ts";
+import { fileLimit, openFiles } from "../process/index.ts";
+
+const EVERY_MS = 600_000;
+const SHARE_MAX = 0.8;
+
+/**
+ * Warns while the process is close to its limit of open files. Returns a function that stops it.
+ */
+export function watchOpenFiles(logger: Logger): () => void {
+  const look = async () => {
+    const [used = 0, limit = Infinity] = await Promise.all([openFiles(), fileLimit()]);
+    if (used >= SHARE_MAX * limit) logger.warn("80% of file descriptors are used", { used, limit });
+  };
+  void look();
+  const timer = every(EVERY_MS, () => void look()).unref();
+  return () => timer.stop();
+}

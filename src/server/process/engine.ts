@@ -1,0 +1,56 @@
+import { flushCompileCache } from "node:module";
+import { setFlagsFromString } from "node:v8";
+import { Script } from "node:vm";
+import { after, every } from "../../common/timers/index.ts";
+
+/** The compiled code is kept for the next start when this one has settled: a stop may be a kill. */
+const COMPILE_CACHE_MS = 2000;
+
+/**
+ * V8's other thread frees what compiling took when it has compiled all that waits. In a new member
+ * that is busy at once 20 MB gather until then, and much of that never goes back to the system.
+ */
+const FREEING = {
+  atOnce: "--no-maglev-destroy-on-background",
+  late: "--maglev-destroy-on-background",
+};
+
+/** New buffers of this size together make V8 collect garbage. */
+const OUTSIDE_BYTES = 65 * 1024 * 1024;
+
+/** How often V8 is shown that the process is at rest, see `showRest`. */
+const REST_MS = 4000;
+
+/**
+ * Sets V8 up for a long life, once the program is loaded: V8 takes compiled code from a file only
+ * under the settings that it was written under, and these must be the usual ones.
+ */
+export function settleEngine(): void {
+  setFlagsFromString(FREEING.atOnce);
+  after(COMPILE_CACHE_MS, () => {
+    setFlagsFromString(FREEING.late);
+    flushCompileCache();
+    setFlagsFromString(FREEING.atOnce);
+  }).unref();
+  // Node writes then, too, what it has not written before.
+  process.on("exit", () => setFlagsFromString(FREEING.late));
+  every(REST_MS, showRest).unref();
+}
+
+/**
+ * An idle process gives free memory back only after V8 has seen each of its heaps allocate slowly.
+ * A heap that never allocates does not count as slow, and the one of Node's own objects never does
+ * while the server is idle. So one small object is made there now and then. Without it an empty
+ * member grows by 4 MB within a minute.
+ */
+function showRest(): void {
+  void new Script("0");
+}
+
+/**
+ * Makes V8 collect garbage in small steps between the requests. V8 has no call for that, but it
+ * begins by itself when large buffers were made. This buffer costs no memory: nothing writes to it.
+ */
+export function collectGarbage(): void {
+  void new ArrayBuffer(OUTSIDE_BYTES);
+}

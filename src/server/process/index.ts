@@ -1,0 +1,15 @@
+/**
+ * What a server has from the operating system: time, memory, open files, its address, signals, and
+ * systemd. When memory is scarce, `memory.ts` has requests refused.
+ */
+export { defaultHost } from "./default-host.ts";
+export { collectGarbage, settleEngine } from "./engine.ts";
+export { type Host, machine } from "./host.ts";
+export { commandPath, serverArguments } from "./installation.ts";
+export { checkMachine } from "./machine-checks.ts";
+export { cgroupLimitBytes, MemoryGauge } from "./memory.ts";
+export { NO_NETWORK } from "./no-network.ts";
+export { notifySystemd } from "./notify.ts";
+export { fileLimit, memoryUsage, openFiles } from "./process-usage.ts";
+export { stopInTime, stopOnSignals } from "./signals.ts";
+export { loopTime } from "./time.ts";

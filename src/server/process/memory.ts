@@ -1,0 +1,209 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { sleep } from "../../common/timers/index.ts";
+import type { MemoryPort } from "../api/index.ts";
+
+/** Requests that need more than this are the heavy ones: they are the first to be refused. */
+const LIGHT_BYTES = 64 * 1024;
+/** Shares of the limit that heavy and light requests may fill. */
+const HEAVY_SHARE = 0.75;
+const LIGHT_SHARE = 0.85;
+/** The share for a read that has waited in vain: the allocator may hold free memory for good. */
+const WAITED_SHARE = 0.8;
+/** Garbage is collected when memory has grown by this share of the limit since the last collection. */
+const GROWTH_SHARE = 1 / 16;
+/** Time between two collections while heavy requests are refused. */
+const COLLECT_MS = 1000;
+/** How old a measurement may be, and how old one may be that makes a request be refused. */
+const SAMPLE_MS = 100;
+const SAMPLE_AGAIN_MS = 5;
+/** How long a heavy request waits for memory before it is refused, and how many may wait. */
+const WAIT_MS = 2000;
+const WAIT_STEP_MS = 20;
+const WAITING_MAX = 1000;
+/** Time between two lines of the log about refusals. */
+const REPORT_MS = 10_000;
+/** Share of the limit that the page cache may take. */
+const CACHE_SHARE = 1 / 32;
+/** With less memory than this, fewer entries of the log are kept in memory. */
+const AMPLE_BYTES = 1024 * 1024 * 1024;
+
+export interface MemoryGaugeOptions {
+  /** Bytes; infinite when there is no limit. */
+  readonly limitBytes: number;
+  readonly heldBytes?: () => number;
+  readonly now?: () => number;
+  /** Starts a collection of garbage. */
+  readonly collect?: () => void;
+  /** Called at most every `REPORT_MS` while requests are refused, with fields for the log. */
+  readonly onScarce?: (fields: object) => void;
+}
+
+/** Compares the memory that the process holds with its limit, and refuses requests that do not fit. */
+export class MemoryGauge implements MemoryPort {
+  readonly limitBytes: number;
+  readonly #heldBytes: () => number;
+  readonly #now: () => number;
+  readonly #collect: () => void;
+  readonly #onScarce: (fields: object) => void;
+  #sampledAt = Number.NEGATIVE_INFINITY;
+  #reportedAt = Number.NEGATIVE_INFINITY;
+  #collectedAt = Number.NEGATIVE_INFINITY;
+  #used = 0;
+  /** Bytes that were admitted since the last measurement. */
+  #promised = 0;
+  /** Requests that wait for memory. */
+  #waiting = 0;
+  /** Least memory used since the last collection. */
+  #least = Number.POSITIVE_INFINITY;
+  /** Requests refused so far. */
+  shed = 0;
+
+  constructor(options: MemoryGaugeOptions) {
+    this.limitBytes = options.limitBytes;
+    this.#heldBytes = options.heldBytes ?? heldBytes;
+    this.#now = options.now ?? (() => performance.now());
+    this.#collect = options.collect ?? (() => {});
+    this.#onScarce = options.onScarce ?? (() => {});
+  }
+
+  /** The page cache that fits the limit, and the factor for the log entries kept in memory. */
+  fit({ pageCacheBytes }: { readonly pageCacheBytes: number }) {
+    return {
+      pageCacheBytes: Math.min(pageCacheBytes, Math.floor(this.limitBytes * CACHE_SHARE)),
+      memoryScale: Math.min(1, this.limitBytes / AMPLE_BYTES),
+    };
+  }
+
+  /** Measures at intervals too: compactions make garbage while no request asks for memory. */
+  watch(every: (ms: number, work: () => void) => void): void {
+    if (Number.isFinite(this.limitBytes)) every(SAMPLE_MS, () => this.#measure(SAMPLE_AGAIN_MS));
+  }
+
+  admits(bytes: number, hasBegun = false): boolean {
+    // The measurement shows what the earlier slices of a read really took, which is usually far
+    // less than they were promised.
+    if (hasBegun && this.#promised > 0 && !this.#hasRoom(bytes, LIGHT_SHARE)) this.#measure(0);
+    const share = hasBegun || bytes <= LIGHT_BYTES ? LIGHT_SHARE : HEAVY_SHARE;
+    return this.#fits(bytes, share) || this.#refuse();
+  }
+
+  waitFor(bytes: number): true | Promise<boolean> {
+    if (this.#fits(bytes, HEAVY_SHARE)) return true;
+    return this.#waiting < WAITING_MAX ? this.#wait(bytes) : Promise.resolve(this.#refuse());
+  }
+
+  async #wait(bytes: number): Promise<boolean> {
+    const until = this.#now() + WAIT_MS;
+    this.#waiting++;
+    let fits = false;
+    while (!fits && this.#now() < until) {
+      await sleep(WAIT_STEP_MS);
+      fits = this.#fits(bytes, HEAVY_SHARE);
+    }
+    this.#waiting--;
+    return fits || this.#fits(bytes, WAITED_SHARE) || this.#refuse();
+  }
+
+  #fits(bytes: number, share: number): boolean {
+    if (this.limitBytes === Number.POSITIVE_INFINITY) return true;
+    this.#measure(SAMPLE_MS);
+    if (!this.#hasRoom(bytes, share)) this.#measure(SAMPLE_AGAIN_MS);
+    if (!this.#hasRoom(bytes, share)) return false;
+    this.#promised += bytes;
+    return true;
+  }
+
+  #hasRoom(bytes: number, share: number): boolean {
+    return this.#used + this.#promised + bytes <= share * this.limitBytes;
+  }
+
+  #refuse(): false {
+    this.shed++;
+    this.#report();
+    return false;
+  }
+
+  #report(): void {
+    const now = this.#now();
+    if (now - this.#reportedAt < REPORT_MS) return;
+    this.#reportedAt = now;
+    const { limitBytes, shed } = this;
+    this.#onScarce({ "resident-bytes": this.#used, "limit-bytes": limitBytes, refused: shed });
+  }
+
+  /** Measures anew, unless the last measurement is younger than `ageMs`. */
+  #measure(ageMs: number): void {
+    const now = this.#now();
+    if (now - this.#sampledAt < ageMs) return;
+    this.#sampledAt = now;
+    this.#used = this.#heldBytes();
+    this.#promised = 0;
+    this.#maybeCollect(now);
+  }
+
+  #maybeCollect(now: number): void {
+    this.#least = Math.min(this.#least, this.#used);
+    const hasGrown = this.#used > this.#least + GROWTH_SHARE * this.limitBytes;
+    const isScarce = this.#used > HEAVY_SHARE * this.limitBytes;
+    if (!hasGrown && !(isScarce && now - this.#collectedAt >= COLLECT_MS)) return;
+    this.#collectedAt = now;
+    this.#least = this.#used;
+    this.#collect();
+  }
+}
+
+/**
+ * Bytes of this process that the system cannot reclaim. Pages of files do not count (Node.js's own
+ * program is the largest): the system drops them when memory is short and reads them again.
+ */
+export function heldBytes(): number {
+  const status = read("/proc/self/status");
+  let bytes = 0;
+  for (const [, kib] of status.matchAll(/^Rss(?:Anon|Shmem):\s+(\d+) kB$/gm)) {
+    bytes += Number(kib) * 1024;
+  }
+  return bytes || process.memoryUsage.rss();
+}
+
+/** Above this a limit of version 1 means that there is none. */
+const LIMIT_BYTES_MAX = 2 ** 60;
+
+/**
+ * The memory that the control groups of this process let it have, in bytes: the least limit on the
+ * way from its own group to the root, under either version of the interface; infinite without one.
+ */
+export function cgroupLimitBytes(root = "/"): number {
+  const lines = read(join(root, "proc/self/cgroup")).split("\n");
+  let least = Number.POSITIVE_INFINITY;
+  for (const line of lines) {
+    const [, controllers, path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
+    if (path === undefined) continue;
+    const isV2 = controllers === "";
+    if (!isV2 && !controllers!.split(",").includes("memory")) continue;
+    const base = join(root, isV2 ? "sys/fs/cgroup" : "sys/fs/cgroup/memory");
+    const file = isV2 ? "memory.max" : "memory.limit_in_bytes";
+    least = Math.min(least, leastLimit(base, path, file));
+  }
+  return least;
+}
+
+/** In a container the path may be one of the host, of which only the root can be seen. */
+function leastLimit(base: string, path: string, file: string): number {
+  let least = Number.POSITIVE_INFINITY;
+  const names = path.split("/").filter((name) => name !== "");
+  for (let depth = names.length; depth >= 0; depth--) {
+    const text = read(join(base, ...names.slice(0, depth), file)).trim();
+    if (/^\d+$/.test(text) && Number(text) < LIMIT_BYTES_MAX) least = Math.min(least, Number(text));
+  }
+  return least;
+}
+
+/** The file, or nothing where there is none. */
+function read(path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
+}

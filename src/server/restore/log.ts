@@ -1,0 +1,7 @@
+type Fields = Readonly<Record<string, unknown>>;
+
+/** The log of a restore. `caller` is the place in etcdutl that writes the same line. */
+export interface RestoreLog {
+  log(caller: string, message: string, fields?: Fields): void;
+  warn(caller: string, message: string, fields?: Fields): void;
+}

@@ -1,0 +1,150 @@
+/** A call that ends at any point where its handler waits gives back all that it holds. */
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, before, mock, test } from "node:test";
+import { setImmediate as turn } from "node:timers/promises";
+import { textToBytes } from "../../common/base/index.ts";
+import { api, encodeMessage, fail } from "../../wire/proto/index.ts";
+import { METHODS } from "../api/index.ts";
+import { FakeCall } from "../api/testkit.ts";
+import { TestServer } from "./testkit.ts";
+
+const SNAPSHOT = "/etcdserverpb.Maintenance/Snapshot";
+const keys = { key: textToBytes("k"), rangeEnd: textToBytes("l") };
+const name = textToBytes("taken");
+const EMPTY = new Uint8Array();
+
+const REQUESTS: Readonly<Record<string, Uint8Array>> = {
+  [SNAPSHOT]: EMPTY,
+  "/etcdserverpb.KV/RangeStream": encodeMessage(api.RangeRequest, keys),
+  "/etcdserverpb.Watch/Watch": encodeMessage(api.WatchRequest, {
+    createRequest: { ...keys, startRevision: 1 },
+  }),
+  "/etcdserverpb.Lease/LeaseKeepAlive": encodeMessage(api.LeaseKeepAliveRequest, { ID: 1n }),
+  "/v3lockpb.Lock/Lock": encodeMessage(api.LockRequest, { name }),
+  "/v3electionpb.Election/Campaign": encodeMessage(api.CampaignRequest, { name }),
+  "/v3electionpb.Election/Observe": encodeMessage(api.LeaderRequest, { name }),
+  "/grpc.health.v1.Health/Watch": EMPTY,
+};
+
+const ENDINGS: Readonly<Record<string, (call: FakeCall) => void>> = {
+  "a cancel": (call) => call.end(fail("contextCanceled")),
+  "a malformed second request": (call) => {
+    if (call.isOpen) call.onMessage(Uint8Array.of(0x0a, 9), call);
+    call.end(fail("contextCanceled"));
+  },
+};
+
+const folder = mkdtempSync(join(tmpdir(), "cancelled-streams-"));
+let server: TestServer;
+const tasks: Promise<unknown>[] = [];
+let openImages = 0;
+
+before(async () => {
+  server = await TestServer.start(folder);
+  await Promise.all(Array.from({ length: 40 }, (_, i) => server.put(`k${i}`, 2000)));
+  await server.put("taken/1");
+  const { member } = server;
+  const openSnapshot = member.openSnapshot.bind(member);
+  mock.method(member, "spawn", (task: Promise<unknown>) => void tasks.push(task));
+  mock.method(member, "openSnapshot", async () => {
+    const image = await openSnapshot();
+    const close = image.close.bind(image);
+    openImages++;
+    image.close = () => {
+      openImages--;
+      close();
+    };
+    return image;
+  });
+});
+
+after(async () => {
+  await server.stop();
+  rmSync(folder, { recursive: true });
+});
+
+/** Begins a call whose client has no room after each message. */
+function begin(path: string): FakeCall {
+  const call = new FakeCall(path);
+  call.bytesMax = 0;
+  server.api.serve(call);
+  call.onMessage(REQUESTS[path]!, call);
+  return call;
+}
+
+/** Never resolves if a handler still waits. */
+async function assertAllGivenBack(): Promise<void> {
+  // The answer to a linearizable read comes after earlier reads have started their tasks.
+  await server.list();
+  while (tasks.length > 0) await tasks.pop();
+  const { streams, watchers } = server.api.hub.counters;
+  assert.deepEqual({ streams, watchers, openImages }, { streams: 0, watchers: 0, openImages: 0 });
+}
+
+/** Moves a call from one wait to the next: for the store, for the client, for the store, ... */
+async function* waits(call: FakeCall): AsyncGenerator<void> {
+  for (let drains = 0; drains < 6; drains++) {
+    yield;
+    yield await turn();
+    yield void (await server.put("a write that the disk answers after the handler's work"));
+    if (call.isOpen) call.onDrain(call);
+  }
+}
+
+const HANG = { timeout: 120_000 };
+
+test("the table has every stream that can wait", () => {
+  const streams = [...METHODS].filter(([, { kind }]) => kind === "stream").map(([path]) => path);
+  assert.deepEqual(
+    streams.filter((path) => !(path in REQUESTS) && !path.includes("reflection")),
+    [],
+  );
+});
+
+for (const path of Object.keys(REQUESTS)) {
+  for (const [ending, end] of Object.entries(ENDINGS)) {
+    test(`${path} holds nothing after ${ending} at any of its waits`, HANG, async () => {
+      for (let last = 0, isDone = false; !isDone; last++) {
+        const call = begin(path);
+        const steps = waits(call);
+        for (let step = 0; step < last; step++) isDone = (await steps.next()).done === true;
+        end(call);
+        await assertAllGivenBack();
+      }
+    });
+  }
+}
+
+test("a snapshot that is cancelled while it waits for a slot leaves the queue", HANG, async () => {
+  const served = Array.from({ length: 8 }, () => begin(SNAPSHOT));
+  begin(SNAPSHOT).end(fail("contextCanceled"));
+  await tasks.pop();
+  const next = begin(SNAPSHOT);
+  next.bytesMax = Number.POSITIVE_INFINITY;
+  for (const call of served) call.end(fail("contextCanceled"));
+  assert.equal((await next.over).code, 0);
+  await assertAllGivenBack();
+});
+
+test("a stream of answers takes exactly one request", HANG, async () => {
+  const twice = begin(SNAPSHOT);
+  twice.onMessage(EMPTY, twice);
+  assert.match(twice.ended!.message, /cardinality violation: received multiple request/);
+  const never = new FakeCall(SNAPSHOT);
+  server.api.serve(never);
+  never.onHalfClose(never);
+  assert.match(never.ended!.message, /cardinality violation: received no request/);
+  await assertAllGivenBack();
+});
+
+test("a unary call with two requests writes once", async () => {
+  const { store } = server.member.state;
+  const revision = store.currentRevision;
+  const call = server.begin("/etcdserverpb.KV/Put", [api.PutRequest, { key: name }]);
+  call.onMessage(encodeMessage(api.PutRequest, { key: name }), call);
+  await server.put("after");
+  assert.equal(store.currentRevision, revision + 2);
+});

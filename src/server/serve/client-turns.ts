@@ -1,0 +1,40 @@
+import { after } from "../../common/timers/index.ts";
+import type { Member } from "../../consensus/member/index.ts";
+import { loopTime } from "../process/index.ts";
+import type { Turns } from "../transport/index.ts";
+
+/** When more proposals wait, requests of busy clients are read only every `BEHIND_MS`. */
+const PROPOSALS_AHEAD_MAX = 1000;
+const BEHIND_MS = 5;
+/** Time for requests of busy clients in one turn, without and with writes that wait. */
+const TURN_MS = 4;
+const TURN_MS_BESIDE_WRITES = 1;
+
+interface Clock {
+  turnHasLasted(ms: number): boolean;
+  soon(work: () => void): void;
+  later(ms: number, work: () => void): void;
+}
+
+const CLOCK: Clock = {
+  turnHasLasted: (ms) => loopTime.turnHasLasted(ms),
+  soon: (work) => loopTime.soon(work),
+  later: after,
+};
+
+/**
+ * Decides how much time of each turn goes to clients that send many requests at once. `Intake` in
+ * `transport` divides this time among the connections. Proposals that wait come first: the more there
+ * are, the less time is left for new requests.
+ */
+export function clientTurns(member: Pick<Member, "pendingProposals">, clock = CLOCK): Turns {
+  const isBehind = () => member.pendingProposals > PROPOSALS_AHEAD_MAX;
+  const turnMs = () => (member.pendingProposals > 0 ? TURN_MS_BESIDE_WRITES : TURN_MS);
+  return {
+    turnIsSpent: () => isBehind() || clock.turnHasLasted(turnMs()),
+    soon: (work) => {
+      if (isBehind()) clock.later(BEHIND_MS, work);
+      else clock.soon(work);
+    },
+  };
+}

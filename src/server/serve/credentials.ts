@@ -1,0 +1,98 @@
+import { systemErrorText } from "../../common/base/index.ts";
+import { parseDurationMs } from "../../common/command-line/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
+import { fail } from "../../wire/proto/index.ts";
+import { readFile, Reloaded } from "../../wire/tls/index.ts";
+import type { CredentialsPort } from "../api/index.ts";
+import { type Config, startError } from "../config/index.ts";
+import {
+  JWT_METHODS,
+  JwtTokens,
+  NO_TOKENS,
+  Passwords,
+  readJwtKeys,
+  SIMPLE_TOKENS,
+} from "../credentials/index.ts";
+
+const COST = { min: 4, max: 31, default: 10 };
+const JWT_OPTIONS = new Set(["sign-method", "pub-key", "priv-key", "ttl"]);
+/** Time between two looks at the files of the keys. */
+const KEYS_CHECK_MS = 1000;
+const INVALID = fail("invalidAuthOptions").message;
+
+/** Makes passwords and tokens as `--bcrypt-cost` and `--auth-token` ask. Throws FlagError. */
+export function openCredentials({ auth }: Config, logger: Logger): CredentialsPort {
+  try {
+    const tokens = tokensFor(auth.token, logger);
+    return { tokens, passwords: new Passwords(validCost(auth.bcryptCost, logger)) };
+  } catch (error) {
+    const { message } = error as Error;
+    logger.warn("failed to create token provider", { error: message });
+    throw startError(message);
+  }
+}
+
+function validCost(cost: number, logger: Logger): number {
+  if (cost >= COST.min && cost <= COST.max) return cost;
+  logger.warn("use default bcrypt cost instead of the invalid given cost", {
+    "min-cost": COST.min,
+    "max-cost": COST.max,
+    "default-cost": COST.default,
+    "given-cost": cost,
+  });
+  return COST.default;
+}
+
+/** `flag` is a type, then options: `jwt,sign-method=RS256,priv-key=jwt.pem`. */
+function tokensFor(flag: string, logger: Logger): CredentialsPort["tokens"] {
+  const [type, ...pairs] = flag.split(",");
+  const options = new Map<string, string>();
+  for (const pair of pairs) {
+    const [name = "", value, ...more] = pair.split("=");
+    if (value === undefined || more.length > 0 || options.has(name)) {
+      const repeated = options.has(name) && { "duplicate-parameter": name };
+      logger.error("invalid token option", { option: flag, ...repeated });
+      throw new Error(INVALID);
+    }
+    options.set(name, value);
+  }
+  if (type === "simple") return SIMPLE_TOKENS;
+  if (type === "jwt") return jwtTokens(options, logger);
+  if (type === "") return NO_TOKENS;
+  logger.warn("unknown token type", { type, error: INVALID });
+  throw new Error(INVALID);
+}
+
+function jwtTokens(options: ReadonlyMap<string, string>, logger: Logger): JwtTokens {
+  const method = options.get("sign-method") ?? "";
+  const publicKeyFile = options.get("pub-key") ?? "";
+  const privateKeyFile = options.get("priv-key") ?? "";
+  const files = [publicKeyFile, privateKeyFile].filter((file) => file !== "");
+  let ttlMs: number;
+  try {
+    ttlMs = parseDurationMs(options.get("ttl") || "5m");
+    // etcd reports a file that it cannot read as a wrong option, and a wrong key otherwise.
+    for (const file of files) readFile(file);
+    if (!JWT_METHODS.has(method)) throw new Error("auth: invalid auth signature method");
+  } catch (cause) {
+    logger.error("problem loading JWT options", { error: systemErrorText(cause as Error) });
+    throw new Error(INVALID, { cause });
+  }
+  const unknown = [...options.keys()].filter((name) => !JWT_OPTIONS.has(name));
+  if (unknown.length > 0) logger.warn("unknown JWT options", { keys: unknown });
+  const keys = new Reloaded({
+    files,
+    load: () => readJwtKeys({ method, publicKeyFile, privateKeyFile }),
+    lines: logger,
+    checkEveryMs: KEYS_CHECK_MS,
+  });
+  // Wrong keys must end the start, not the first log-in.
+  keys.current();
+  return new JwtTokens({
+    method,
+    keys: () => keys.current(),
+    ttlMs,
+    wallMs: Date.now,
+    onRefused: (error) => logger.warn("failed to parse a JWT token", { error }),
+  });
+}

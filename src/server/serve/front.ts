@@ -1,0 +1,64 @@
+import { LoopMeter } from "../../common/observe/index.ts";
+import { type CallHandler, MethodStats } from "../../wire/grpc/index.ts";
+import type { Member } from "../../consensus/member/index.ts";
+import { METHODS } from "../api/index.ts";
+import { type Config, GRPC_OVERHEAD_BYTES } from "../config/index.ts";
+import type { Sources } from "../monitoring/index.ts";
+import { callType, GrpcServer, Intake } from "../transport/index.ts";
+import { ClientPorts, type PortsOptions } from "./client-ports.ts";
+import { clientTurns } from "./client-turns.ts";
+import type { KvServer } from "./kv-server.ts";
+import { newWebs } from "./web.ts";
+
+export interface FrontOptions
+  extends Pick<PortsOptions, "openPorts" | "tls" | "logger" | "onError">,
+    Pick<Sources, "config" | "memory" | "network"> {
+  readonly onCall: CallHandler;
+  /** Takes the place of `onCall` for calls that arrive as gRPC. */
+  readonly onGrpcCall?: CallHandler;
+}
+
+/** The parts between the clients and a server. The caller starts and stops them. */
+export interface Front {
+  readonly grpc: GrpcServer;
+  readonly ports: ClientPorts;
+  readonly loop: LoopMeter;
+}
+
+/** Puts gRPC, the JSON gateway and the pages in front of a server. */
+export function newFront({ member, api }: KvServer, options: FrontOptions): Front {
+  const { config, memory, network, logger, onCall, onGrpcCall = onCall, onError } = options;
+  const stats = methodStats(config);
+  const grpc = new GrpcServer({
+    ...grpcOptions(config, member),
+    stats,
+    onCall: onGrpcCall,
+    onError,
+  });
+  const loop = new LoopMeter();
+  const { hub, requests } = api;
+  const sources = { member, network, grpc, hub, stats, requests, config, loop, memory };
+  const webs = newWebs({ sources, onCall, logger, onError });
+  const ports = new ClientPorts({ ...options, grpc, web: webs.client, metricsWeb: webs.metrics });
+  return { grpc, ports, loop };
+}
+
+function grpcOptions(config: Config, member: Member) {
+  const { requestBytesMax, concurrentStreamsMax, keepAlive } = config;
+  return {
+    intake: new Intake(clientTurns(member)),
+    methods: new Set(METHODS.keys()),
+    messageBytesMax: requestBytesMax + GRPC_OVERHEAD_BYTES,
+    streamsMax: concurrentStreamsMax,
+    keepalive: { ...keepAlive, withoutStreams: true },
+    pingPolicy: { intervalMsMin: keepAlive.minMs, withoutStreams: false },
+  };
+}
+
+/** Counters for the calls of each method; `--metrics=extensive` adds their times. */
+function methodStats({ metrics }: Config): Map<string, MethodStats> {
+  const clock = metrics === "extensive" ? () => performance.now() : undefined;
+  return new Map(
+    [...METHODS.keys()].map((path) => [path, new MethodStats(path, callType(path), clock)]),
+  );
+}

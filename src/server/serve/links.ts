@@ -1,0 +1,113 @@
+import type { Logger } from "../../common/observe/index.ts";
+import { parseAddress, placeOf } from "../../wire/sockets/index.ts";
+import { TlsIdentity } from "../../wire/tls/index.ts";
+import { MIN_PEER_VERSION, SERVER_VERSION } from "../../state/cluster/index.ts";
+import { dialTimeoutMs, type PeerInbox, requestTimeoutMs } from "../../consensus/member/index.ts";
+import { type PeerMetrics, Transport } from "../../consensus/peer/index.ts";
+import { checkAtStart, type Config, startError } from "../config/index.ts";
+import { tlsFields } from "../monitoring/index.ts";
+import { PeerPort } from "./peer-port.ts";
+
+/** Connections between this member and the others: its peer ports, and the links that it opens. */
+export class Links {
+  readonly #config: Config;
+  readonly #logger: Logger;
+  readonly #identity: TlsIdentity;
+  readonly #port: PeerPort;
+  readonly #removal = Promise.withResolvers<void>();
+  #transport: Transport | undefined;
+
+  constructor(config: Config, logger: Logger) {
+    this.#config = config;
+    this.#logger = logger;
+    this.#identity = new TlsIdentity(config.peerTls, logger);
+    const { readTimeoutMs } = config.peerTimes;
+    const options = {
+      identity: this.#identity,
+      readTimeoutMs,
+      reusePort: config.sockets.reusePort,
+    };
+    this.#port = new PeerPort(config.listenPeerUrls, logger, options);
+  }
+
+  /**
+   * Opens the peer ports. Requests wait there until `serve`. Rejects if a port cannot be opened.
+   */
+  async listen(): Promise<void> {
+    const { peerTls, listenPeerUrls, sockets } = this.#config;
+    if (sockets.reusePort || sockets.reuseAddress) {
+      const fields = { "reuse-address": sockets.reuseAddress, "reuse-port": sockets.reusePort };
+      this.#logger.info("configuring socket options", fields);
+    }
+    this.#logger.info("configuring peer listeners", { "listen-peer-urls": listenPeerUrls });
+    checkAtStart(() => this.#identity.checkCiphers());
+    if (this.#identity.hasCertificate) {
+      this.#logger.info("starting with peer TLS", tlsFields(peerTls));
+    }
+    const secure = listenPeerUrls.map(parseAddress).find((address) => address.secure);
+    if (secure !== undefined && !this.#identity.hasCertificate) {
+      throw startError(
+        `cannot listen on TLS for ${placeOf(secure)}: KeyFile and CertFile are not presented`,
+      );
+    }
+    this.#port.warnOfPlainUrls();
+    checkAtStart(() => this.#identity.check());
+    try {
+      await this.#port.listen();
+    } catch (error) {
+      const why = (error as Error).message;
+      this.#logger.error("creating peer listener failed", { error: why });
+      throw startError(why);
+    }
+  }
+
+  /** This member looks for its cluster: until it serves, it tells others that it knows none. */
+  beginBootstrap(): void {
+    this.#port.beginBootstrap();
+  }
+
+  /** Makes the links of the member that receives messages in `inbox`. */
+  readonly connect = (inbox: PeerInbox): Transport => {
+    const { advertisePeerUrls, electionMs, peerTimes, localAddress } = this.#config;
+    const options = {
+      peerUrls: advertisePeerUrls,
+      version: SERVER_VERSION,
+      // Both ends of a link check this, so no message reaches an older member that starts later.
+      minClusterVersion: MIN_PEER_VERSION,
+      dialTimeoutMs: dialTimeoutMs(electionMs),
+      requestTimeoutMs: requestTimeoutMs(electionMs),
+      ...peerTimes,
+      identity: { client: () => this.#identity.client(), localAddress },
+      lines: this.#logger,
+      onRemoved: this.remove,
+    };
+    this.#transport = new Transport(options, inbox);
+    return this.#transport;
+  };
+
+  get metrics(): PeerMetrics {
+    return this.#transport!.metrics;
+  }
+
+  /** Resolves when this member learns that it was removed: from the log or from another member. */
+  get removed(): Promise<void> {
+    return this.#removal.promise;
+  }
+
+  readonly remove = (): void => this.#removal.resolve();
+
+  /** Starts to answer other members. */
+  serve(): void {
+    this.#port.serve(this.#transport!);
+  }
+
+  /** Accepts no new connections. */
+  stop(): void {
+    this.#port.stop();
+  }
+
+  /** Ends the connections that other members opened. Stopping the member ends its own. */
+  close(): void {
+    this.#port.close();
+  }
+}

@@ -1,0 +1,118 @@
+import type { Server as HttpServer } from "node:http";
+import type { Logger } from "../../common/observe/index.ts";
+import {
+  Listener,
+  parseAddress,
+  placeOf,
+  type Secure,
+  toNodeServer,
+} from "../../wire/sockets/index.ts";
+import { type TlsIdentity, tlsServer } from "../../wire/tls/index.ts";
+import { createPeerServer, type Transport } from "../../consensus/peer/index.ts";
+
+export interface PeerPortOptions {
+  /** Certificates for `https` URLs. */
+  readonly identity?: TlsIdentity;
+  /** Time to wait for the head of a request on a connection (etcd: `ConnReadTimeout`). */
+  readonly readTimeoutMs?: number;
+  /** See `PortOptions`. */
+  readonly reusePort?: boolean;
+}
+
+const READ_TIMEOUT_MS = 5000;
+
+const PLAIN = "scheme is HTTP while key and cert files are present; ignoring key and cert files";
+
+/** The answer of Go's server to HTTP/2, which peers do not use. */
+const NO_HTTP2 = "HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 0\r\n\r\n";
+
+/**
+ * The ports for other members. They open before the member starts: an address in use is an early
+ * error, and peers that connect meanwhile wait instead of being refused.
+ */
+export class PeerPort {
+  readonly #logger: Logger;
+  readonly #identity: TlsIdentity | undefined;
+  readonly #readTimeoutMs: number;
+  readonly #reusePort: boolean | undefined;
+  readonly #urls: readonly string[];
+  readonly #listeners: Listener[] = [];
+  readonly #transport = Promise.withResolvers<Transport>();
+  readonly #bootstrapping = Promise.withResolvers<void>();
+  #server: HttpServer | undefined;
+  readonly #serveHttp1 = toNodeServer(() => (this.#server = this.#newServer()));
+
+  constructor(urls: readonly string[], logger: Logger, options: PeerPortOptions = {}) {
+    this.#urls = urls;
+    this.#logger = logger;
+    this.#identity = options.identity;
+    this.#reusePort = options.reusePort;
+    this.#readTimeoutMs = options.readTimeoutMs ?? READ_TIMEOUT_MS;
+  }
+
+  /** Warns of `http` URLs for which the given certificate has no use. */
+  warnOfPlainUrls(): void {
+    if (this.#identity?.hasCertificate !== true) return;
+    for (const url of this.#urls) {
+      if (!parseAddress(url).secure) this.#logger.warn(PLAIN, { "peer-url": url });
+    }
+  }
+
+  /** Rejects when an address cannot be opened. */
+  async listen(): Promise<void> {
+    for (const url of this.#urls) {
+      const address = parseAddress(url);
+      const secure = address.secure ? this.#secure(url) : undefined;
+      const listener = new Listener({
+        onHttp2: (socket) => socket.end(NO_HTTP2),
+        onHttp1: this.#serveHttp1,
+        headTimeoutMs: this.#readTimeoutMs,
+        secure,
+        reusePort: this.#reusePort,
+        onError: (error) => this.#logger.warn("accepting a connection of a peer failed", { error }),
+      });
+      await listener.listen(address);
+      this.#listeners.push(listener);
+    }
+  }
+
+  #newServer(): HttpServer {
+    const { promise: bootstrapping } = this.#bootstrapping;
+    return createPeerServer(this.#transport.promise, bootstrapping, this.#readTimeoutMs);
+  }
+
+  /** Until this member serves, it answers others that it knows of no cluster. */
+  beginBootstrap(): void {
+    this.#bootstrapping.resolve();
+  }
+
+  #secure(url: string): Secure {
+    if (this.#identity === undefined) throw new Error(`no certificate for ${url}`);
+    return tlsServer({
+      identity: this.#identity,
+      endpoint: "peer",
+      checksAddresses: !this.#identity.settings.skipsClientHosts,
+      lines: this.#logger,
+      timeoutMs: this.#readTimeoutMs,
+    });
+  }
+
+  /** Answers the waiting requests, and all that follow. */
+  serve(transport: Transport): void {
+    this.#transport.resolve(transport);
+    for (const url of this.#urls) {
+      this.#logger.info("serving peer traffic", { address: placeOf(parseAddress(url)) });
+    }
+  }
+
+  /** Stops accepting connections; open ones go on. */
+  stop(): void {
+    for (const listener of this.#listeners) listener.stop();
+  }
+
+  /** Ends every connection. */
+  close(): void {
+    for (const listener of this.#listeners) listener.close();
+    this.#server?.closeAllConnections();
+  }
+}

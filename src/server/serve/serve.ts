@@ -1,0 +1,157 @@
+import { Descriptor } from "../../common/command-line/index.ts";
+import type { Logger, LoopMeter } from "../../common/observe/index.ts";
+import { prepareDataDir } from "../../storage/disk/index.ts";
+import { idToHex } from "../../state/cluster/index.ts";
+import { askVersions, bootstrap, checkVersions } from "../bootstrap/index.ts";
+import type { Config } from "../config/index.ts";
+import {
+  nameFields,
+  urlFields,
+  versionFields,
+  watchOpenFiles,
+  withHeaderLog,
+} from "../monitoring/index.ts";
+import { cgroupLimitBytes, collectGarbage, machine, MemoryGauge } from "../process/index.ts";
+import { openCredentials } from "./credentials.ts";
+import { type Front, newFront } from "./front.ts";
+import { type ClientPorts, openClientPorts } from "./client-ports.ts";
+import { Links } from "./links.ts";
+import { KvServer, type KvServerOptions } from "./kv-server.ts";
+import { tlsOf } from "./auto-tls.ts";
+import { prepareClientTls } from "./client-tls.ts";
+import { openTracer } from "./traces.ts";
+
+/**
+ * Time after which the server begins to measure its event loop, so that the start does not count.
+ */
+const LOOP_METER_MS = 250;
+
+/** How long a stopping server waits for open calls. */
+const DRAIN_MS = 500;
+
+export interface Running {
+  /** Resolves when clients are served, or when the member stops before that. */
+  readonly ready: Promise<void>;
+  /** Resolves when the member was removed from its cluster, and has to stop. */
+  readonly removed: Promise<void>;
+  stop(): Promise<void>;
+}
+
+/**
+ * Runs a member as a process: opens the ports, starts the server behind them, and serves metrics.
+ * Resolves when the server is there; `ready` may take longer, as a new cluster waits for its
+ * members. `beforeReady` is called before the log says that clients are served.
+ */
+export async function serve(
+  settings: Config,
+  logger: Logger,
+  onFatal: (error: unknown) => void,
+  beforeReady = (): void => {},
+): Promise<Running> {
+  const config = { ...settings, peerTls: tlsOf("peer", settings, logger) };
+  const memory = newMemoryGauge(config, logger);
+  const links = new Links(config, logger);
+  await links.listen();
+  const tls = prepareClientTls(config, logger);
+  const openPorts = await openClientPorts(config, logger);
+  const tracer = config.tracing && (await openTracer(config.tracing, logger));
+  // The member flushes replies, and needs this function before there is a gRPC server.
+  let front: Front | undefined = undefined;
+  const server = await openServer(config, {
+    logger,
+    memory,
+    credentials: openCredentials(config, logger),
+    bootstrap: () => bootstrap(config, logger, () => links.beginBootstrap()),
+    checkPeers: async (others) => checkVersions(await askVersions(others, config), config),
+    flush: () => front?.grpc.flushAll(),
+    connect: links.connect,
+    onRemoved: links.remove,
+    onFatal,
+  });
+  const { member, api } = server;
+  memory.watch((ms, work) => member.every(ms, work));
+  const traced = tracer?.around(api.serve) ?? api.serve;
+  const stderr = new Descriptor(2);
+  front = newFront(server, {
+    config,
+    logger,
+    memory,
+    network: links.metrics,
+    openPorts,
+    tls,
+    onCall: traced,
+    onGrpcCall: withHeaderLog(traced, process.env["GODEBUG"], (text) => stderr.write(text)),
+    onError: onFatal,
+  });
+  const { grpc, ports, loop } = front;
+  await ports.listenForMetrics(config);
+  const unwatchFiles = watchOpenFiles(logger);
+  const endCalls = async () => {
+    loop.stop();
+    unwatchFiles();
+    ports.stop();
+    links.stop();
+    await grpc.drain(DRAIN_MS);
+    ports.close();
+  };
+  return {
+    ready: beReady(server, config, { ports, links, loop, logger, beforeReady }),
+    removed: links.removed,
+    stop: async () => {
+      logger.info("closing etcd server", nameFields(config));
+      await server.stop(endCalls);
+      links.close();
+      await tracer?.close();
+      logger.info("closed etcd server", nameFields(config));
+    },
+  };
+}
+
+async function openServer(
+  config: Config,
+  options: Omit<KvServerOptions, "config"> & { readonly memory: MemoryGauge },
+): Promise<KvServer> {
+  const { logger, memory } = options;
+  const { dataDir, walDir } = config;
+  const dir = await prepareDataDir({ dataDir, walDir, warn: (text) => logger.warn(text) });
+  const fitting = { ...config, ...memory.fit(config) };
+  return KvServer.open(dir, { ...options, config: fitting }, machine());
+}
+
+/** Starts the member, and serves clients once the cluster knows the member. */
+async function beReady(
+  server: KvServer,
+  config: Config,
+  parts: {
+    ports: ClientPorts;
+    links: Links;
+    loop: LoopMeter;
+    logger: Logger;
+    beforeReady: () => void;
+  },
+): Promise<void> {
+  const { ports, links, loop, logger } = parts;
+  const { member, api } = server;
+  await server.checkStore();
+  logger.info("starting etcd server", versionFields(member));
+  const started = server.start();
+  const own = { "local-member-id": idToHex(member.ids.memberId) };
+  logger.info("now serving peer/client/metrics", { ...own, ...urlFields(config) });
+  links.serve();
+  await started;
+  if (member.isStopped) return;
+  parts.beforeReady();
+  ports.serveClients(config);
+  loop.start(LOOP_METER_MS);
+  logger.info("ready to serve client requests");
+  api.health.startServing();
+}
+
+/** The lower of two limits counts: the one of the settings and the one of the machine. */
+function newMemoryGauge({ memoryLimitBytes }: Config, logger: Logger): MemoryGauge {
+  return new MemoryGauge({
+    limitBytes: Math.min(memoryLimitBytes || Number.POSITIVE_INFINITY, cgroupLimitBytes()),
+    collect: collectGarbage,
+    onScarce: (fields) => logger.warn("memory is scarce; refusing requests", fields),
+  });
+}

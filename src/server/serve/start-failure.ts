@@ -1,0 +1,47 @@
+import { systemErrorText } from "../../common/base/index.ts";
+import { calledName, Descriptor } from "../../common/command-line/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
+import { FlagError, hint, UNADVERTISED } from "../config/index.ts";
+
+/** etcd's message for most failures to start, with or without discovery. */
+const NOT_STARTED = "discovery failed";
+
+/**
+ * Reports why the start failed, and returns the exit status. As in etcd, errors in the command line
+ * are plain text, and all others are lines of the log.
+ */
+export function reportFailure(error: unknown, logger: Logger, argv: readonly string[]): number {
+  if (!(error instanceof FlagError)) {
+    const isOfSystem = (error as NodeJS.ErrnoException).syscall !== undefined;
+    logger.fatal(NOT_STARTED, { error: isOfSystem ? systemErrorText(error as Error) : error });
+    return 1;
+  }
+  const { manner, message, fields } = error;
+  const say = (text: string) => new Descriptor(2).write(`${text}\n`);
+  if (manner === "usage") say(`${message}\n${hint(ownName()).trimEnd()}`);
+  else if (manner === "panic") say(`panic: ${message}`);
+  else if (manner === "text") say(message);
+  else if (manner === "fatal") logger.fatal(message, fields);
+  else if (manner === "start") logger.fatal(NOT_STARTED, { error: message });
+  else if (manner === "discovery") {
+    logger.warn("failed to bootstrap; discovery token was already used", {
+      ...fields,
+      error: message,
+    });
+    logger.warn("do not reuse discovery token; generate a new one to bootstrap a cluster");
+  } else {
+    logRunning(logger, argv);
+    logger.warn("failed to verify flags", { error: message });
+    if (message === UNADVERTISED) {
+      logger.warn("advertise client URLs are not set", { error: message });
+    }
+  }
+  return error.exitCode;
+}
+
+export function logRunning(logger: Logger, argv: readonly string[]): void {
+  logger.info("Running: ", { args: [ownName(), ...argv] });
+}
+
+/** The name by which the program was called: `quord`, or `etcd` through a shim. */
+export const ownName = (): string => calledName(process.env, "quord");

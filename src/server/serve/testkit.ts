@@ -1,0 +1,133 @@
+import assert from "node:assert/strict";
+import { concatBytes, textToBytes } from "../../common/base/index.ts";
+import { Logger } from "../../common/observe/index.ts";
+import {
+  api,
+  decodeMessage,
+  encodeMessage,
+  type Init,
+  type Schema,
+} from "../../wire/proto/index.ts";
+import { nodeFileIo, prepareDataDir } from "../../storage/disk/index.ts";
+import { FakeCall } from "../api/testkit.ts";
+import { makeConfig } from "../config/config.ts";
+import { parseFlags } from "../config/flags.ts";
+import { type Host, machine } from "../process/host.ts";
+import { openCredentials } from "./credentials.ts";
+import { KvServer } from "./kv-server.ts";
+
+/** The machine of this process, without file locks: a test may open a directory twice. */
+export const HOST: Host = { ...machine(), io: nodeFileIo, lock: async () => {} };
+const QUIET = new Logger({ level: "fatal" });
+
+/** Bytes that a request may need at most. */
+class Memory {
+  bytes = Number.POSITIVE_INFINITY;
+
+  admits(bytes: number): boolean {
+    return bytes <= this.bytes;
+  }
+
+  waitFor(bytes: number): true | Promise<boolean> {
+    return this.admits(bytes) || Promise.resolve(false);
+  }
+}
+
+/** A server in the process of the test, called without a network. */
+export class TestServer {
+  readonly member: KvServer["member"];
+  readonly api: KvServer["api"];
+  readonly memory: Memory;
+  readonly #server: KvServer;
+
+  private constructor(server: KvServer, memory: Memory) {
+    this.#server = server;
+    this.member = server.member;
+    this.api = server.api;
+    this.memory = memory;
+  }
+
+  static async start(dataDir: string, flags: readonly string[] = [], host = HOST) {
+    const config = makeConfig(parseFlags([`--data-dir=${dataDir}`, ...flags], {}));
+    const dir = await prepareDataDir({ dataDir, walDir: "", warn: () => {} });
+    const onFatal = (error: unknown) => assert.fail(error as Error);
+    const memory = new Memory();
+    const credentials = openCredentials(config, QUIET);
+    const options = { config, logger: QUIET, memory, credentials, flush: () => {}, onFatal };
+    const server = await KvServer.open(dir, options, host);
+    await server.start();
+    return new TestServer(server, memory);
+  }
+
+  /** Begins a call and sends its first message. */
+  begin<Q>(path: string, [schema, request]: [Schema<Q>, Init<Q>]): FakeCall {
+    const call = new FakeCall(path);
+    this.#server.api.serve(call);
+    call.onMessage(encodeMessage(schema, request), call);
+    return call;
+  }
+
+  /** The reply, or the text of the refusal. */
+  async call<Q, R>(
+    path: string,
+    request: [Schema<Q>, Init<Q>],
+    reply: Schema<R>,
+  ): Promise<R | string> {
+    const call = this.begin(`/etcdserverpb.${path}`, request);
+    const { code, message } = await call.over;
+    return code === 0 ? decodeMessage(reply, concatBytes(call.sent)) : message;
+  }
+
+  /** Lists all keys for a client that resets the call before its turn. */
+  async listForNobody(): Promise<void> {
+    const call = this.begin("/etcdserverpb.KV/Range", [api.RangeRequest, ALL]);
+    call.end({ code: 1, message: "reset" });
+    await this.list();
+    assert.equal(call.sent.length, 0);
+  }
+
+  async put(key: string, bytes = 1): Promise<string> {
+    const value = new Uint8Array(bytes);
+    const request = { key: textToBytes(key), value };
+    return outcome(await this.call("KV/Put", [api.PutRequest, request], api.PutResponse));
+  }
+
+  async delete(key: string): Promise<string> {
+    const request = { key: textToBytes(key) };
+    const schema = api.DeleteRangeRequest;
+    return outcome(await this.call("KV/DeleteRange", [schema, request], api.DeleteRangeResponse));
+  }
+
+  async list(): Promise<string> {
+    return outcome(await this.call("KV/Range", [api.RangeRequest, ALL], api.RangeResponse));
+  }
+
+  async alarm(action: number, alarm: number): Promise<string> {
+    const { memberId: memberID } = this.member.ids;
+    const request = { action, alarm, memberID };
+    const reply = await this.call(
+      "Maintenance/Alarm",
+      [api.AlarmRequest, request],
+      api.AlarmResponse,
+    );
+    return typeof reply === "string" ? reply : reply.alarms.map((each) => each.alarm).join();
+  }
+
+  async status(): Promise<api.StatusResponse> {
+    const reply = await this.call(
+      "Maintenance/Status",
+      [api.StatusRequest, {}],
+      api.StatusResponse,
+    );
+    assert.ok(typeof reply !== "string");
+    return reply;
+  }
+
+  stop(): Promise<void> {
+    return this.#server.stop(async () => {});
+  }
+}
+
+const ALL = { key: textToBytes("a"), rangeEnd: textToBytes("z") };
+
+const outcome = (reply: unknown): string => (typeof reply === "string" ? reply : "done");

@@ -1,0 +1,299 @@
+import { ByteCollector, bytesToText, textToBytes } from "../../common/base/index.ts";
+import type { PlainCall } from "../../wire/grpc/index.ts";
+import type { Fields, Http1Request } from "../../wire/http1/index.ts";
+import { plainAddress } from "../../wire/sockets/index.ts";
+import type { TlsClient } from "../../wire/tls/index.ts";
+
+export type { Fields } from "../../wire/http1/index.ts";
+
+/** The head of a request. */
+export interface RequestHead {
+  readonly method: string;
+  /** The path with its escapes decoded; undefined if they are malformed. */
+  readonly path: string | undefined;
+  readonly query: URLSearchParams;
+  /** The path as the client sent it. */
+  readonly rawPath: string;
+  readonly rawQuery: string;
+  /** Address of the client, empty for unix sockets. */
+  readonly peer: string;
+  /** Undefined if the connection has no TLS. */
+  readonly tls?: TlsClient | undefined;
+  /** The value of a field. `name` is in lower case. Several values are joined. */
+  field(name: string): string | undefined;
+  /** All fields. Their names are in lower case. */
+  fields(): Iterable<readonly [string, string]>;
+}
+
+/** One HTTP request and its response, over any version of HTTP. */
+export interface Exchange extends RequestHead {
+  /** Bytes of the response that were not sent yet. */
+  readonly bufferedBytes: number;
+  /** Called once if the client disconnects before the response has ended. */
+  onGone: () => void;
+  /** The response's bytes that waited have been sent. */
+  onDrain: () => void;
+  /** The client has ended its half of the connection: it waits for the answer, or it is gone. */
+  onHalfClosed: () => void;
+  /**
+   * Collects the body. `done` is called with the body, or with a text that says why there is none,
+   * for example that it is longer than `bytesMax`.
+   */
+  readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void;
+  /**
+   * Calls `feed` with each part of the body, and `end` after the last one. Over HTTP/2 the response
+   * may begin before the request has ended; over HTTP/1.1 `feed` is called once, with all of the
+   * body. A part is valid during the call. `problem` says why the body is incomplete.
+   */
+  readStream(
+    bytesMax: number,
+    feed: (bytes: Uint8Array) => void,
+    end: (problem?: string) => void,
+  ): void;
+  /** See `ServerCall`. */
+  whenRoom(work: () => void): void;
+  /** The whole response. */
+  respond(status: number, fields: Fields, body: string): void;
+  /**
+   * Begins a response in parts. Call `write` for each part, then `end`. The bytes of a part must
+   * not change any more.
+   */
+  begin(status: number, fields: Fields): void;
+  write(part: string | Uint8Array): void;
+  end(): void;
+}
+
+function bytesOf(part: string | Uint8Array): Uint8Array {
+  return typeof part === "string" ? textToBytes(part) : part;
+}
+
+/** Collects a body, up to a limit. */
+class Body {
+  readonly #chunks = new ByteCollector();
+  readonly #bytesMax: number;
+  #length = 0;
+
+  constructor(bytesMax: number) {
+    this.#bytesMax = bytesMax;
+  }
+
+  add(chunk: Uint8Array): void {
+    this.#length += chunk.length;
+    if (this.#length <= this.#bytesMax) this.#chunks.add(chunk);
+  }
+
+  whole(): Uint8Array | string {
+    if (this.#length <= this.#bytesMax) return this.#chunks.take();
+    return `http: request body too large (limit ${this.#bytesMax})`;
+  }
+}
+
+/** The parts of a request's target. */
+export class Target {
+  /** The host, if the target is a whole URL. Proxies send those. */
+  readonly host: string | undefined;
+  readonly rawPath: string;
+  readonly rawQuery: string;
+  readonly path: string | undefined;
+
+  constructor(url: string) {
+    const [origin = "", host] = /^https?:\/\/([^/?]*)/i.exec(url) ?? [];
+    this.host = host;
+    const target = url.slice(origin.length) || "/";
+    const mark = target.indexOf("?");
+    this.rawPath = mark < 0 ? target : target.slice(0, mark);
+    this.rawQuery = mark < 0 ? "" : target.slice(mark + 1);
+    this.path = unescape(this.rawPath);
+  }
+
+  get query(): URLSearchParams {
+    return new URLSearchParams(this.rawQuery);
+  }
+}
+
+/** Bytes that are not UTF-8 become U+FFFD, which no known path contains. */
+function unescape(text: string): string | undefined {
+  if (!text.includes("%")) return text;
+  if (/%(?![0-9a-f]{2})/i.test(text)) return undefined;
+  const bytes = text.replaceAll(/%(..)/g, (_, hex) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  );
+  return bytesToText(Buffer.from(bytes, "latin1"));
+}
+
+export class Http1Head implements RequestHead {
+  readonly method: string;
+  readonly path: string | undefined;
+  readonly rawPath: string;
+  readonly rawQuery: string;
+  readonly peer: string;
+  readonly request: Http1Request;
+  readonly #host: string | undefined;
+
+  /** `method` replaces the method that the client sent. */
+  constructor(request: Http1Request, peer: string, method = request.head.method) {
+    this.method = method;
+    this.request = request;
+    this.peer = plainAddress(peer);
+    const { target: url } = request.head;
+    // The target of CONNECT is a host, which has no path.
+    const target = new Target(method === "CONNECT" && !url.startsWith("/") ? "/" : url);
+    ({ path: this.path, rawPath: this.rawPath, rawQuery: this.rawQuery } = target);
+    this.#host = target.host;
+  }
+
+  get query(): URLSearchParams {
+    return new URLSearchParams(this.rawQuery);
+  }
+
+  field(name: string): string | undefined {
+    if (name === "host" && this.#host !== undefined) return this.#host;
+    const values = this.request.head.fields.filter(([other]) => other === name);
+    return values.length === 0 ? undefined : values.map(([, value]) => value).join(", ");
+  }
+
+  fields(): Iterable<readonly [string, string]> {
+    return this.request.head.fields;
+  }
+}
+
+export class Http1Exchange extends Http1Head implements Exchange {
+  onGone = (): void => {};
+  onDrain = (): void => {};
+  onHalfClosed = (): void => {};
+
+  readonly tls: TlsClient | undefined;
+  readonly whenRoom: Exchange["whenRoom"];
+
+  constructor(request: Http1Request, options: Pick<Exchange, "peer" | "tls" | "whenRoom">) {
+    super(request, options.peer);
+    this.tls = options.tls;
+    this.whenRoom = options.whenRoom;
+    request.onGone = () => this.onGone();
+    request.onDrain = () => this.onDrain();
+    request.onHalfClosed = () => this.onHalfClosed();
+  }
+
+  get bufferedBytes(): number {
+    return this.request.bufferedBytes;
+  }
+
+  readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void {
+    const body = new Body(bytesMax);
+    this.request.onData = (bytes) => body.add(bytes);
+    this.request.onEnd = (problem) => done(problem ?? body.whole());
+    this.request.read();
+  }
+
+  readStream(
+    bytesMax: number,
+    feed: (bytes: Uint8Array) => void,
+    end: (problem?: string) => void,
+  ): void {
+    this.readBody(bytesMax, (body) => {
+      if (typeof body === "string") return end(body);
+      feed(body);
+      end();
+    });
+  }
+
+  respond(status: number, fields: Fields, body: string): void {
+    this.request.respond(status, fields, Buffer.from(body));
+  }
+
+  begin(status: number, fields: Fields): void {
+    this.request.begin(status, fields);
+  }
+
+  write(part: string | Uint8Array): void {
+    this.request.write(bytesOf(part));
+  }
+
+  end(): void {
+    this.request.end();
+  }
+}
+
+export class Http2Exchange implements Exchange {
+  readonly method: string;
+  readonly path: string | undefined;
+  readonly rawPath: string;
+  readonly rawQuery: string;
+  onGone = (): void => {};
+  onDrain = (): void => {};
+  onHalfClosed = (): void => {};
+  readonly tls: TlsClient | undefined;
+  readonly #call: PlainCall;
+
+  constructor(call: PlainCall, tls?: TlsClient) {
+    this.tls = tls;
+    this.method = call.method;
+    ({ path: this.path, rawPath: this.rawPath, rawQuery: this.rawQuery } = new Target(call.path));
+    this.#call = call;
+    call.onCancel = () => this.onGone();
+    call.onDrain = () => this.onDrain();
+  }
+
+  get query(): URLSearchParams {
+    return new URLSearchParams(this.rawQuery);
+  }
+
+  get peer(): string {
+    const { remote } = this.#call;
+    return remote === "@" ? "" : remote.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
+  }
+
+  get bufferedBytes(): number {
+    return this.#call.bufferedBytes;
+  }
+
+  field(name: string): string | undefined {
+    const wanted = name === "host" ? ":authority" : name;
+    return this.#call.fields.find((field) => field.name === wanted)?.value;
+  }
+
+  *fields(): Iterable<readonly [string, string]> {
+    for (const { name, value } of this.#call.fields) if (name[0] !== ":") yield [name, value];
+  }
+
+  readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void {
+    const body = new Body(bytesMax);
+    this.#call.onData = (bytes) => body.add(bytes);
+    this.#call.onEnd = () => done(body.whole());
+  }
+
+  readStream(
+    _bytesMax: number,
+    feed: (bytes: Uint8Array) => void,
+    end: (problem?: string) => void,
+  ): void {
+    this.#call.onData = feed;
+    this.#call.onEnd = () => end();
+  }
+
+  whenRoom(work: () => void): void {
+    this.#call.whenRoom(work);
+  }
+
+  respond(status: number, fields: Fields, body: string): void {
+    const bytes = Buffer.from(body);
+    this.begin(status, { ...fields, "Content-Length": String(bytes.length) });
+    if (this.method !== "HEAD") this.#call.write(bytes, "owned");
+    this.end();
+  }
+
+  begin(status: number, fields: Fields): void {
+    const lower = Object.entries(fields).map(
+      ([name, value]) => [name.toLowerCase(), value] as const,
+    );
+    this.#call.respond(status, lower);
+  }
+
+  write(part: string | Uint8Array): void {
+    this.#call.write(bytesOf(part), "owned");
+  }
+
+  end(): void {
+    this.#call.end();
+  }
+}

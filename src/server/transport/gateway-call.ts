@@ -1,0 +1,189 @@
+import { copyBytes } from "../../common/base/index.ts";
+import { after, type Timer } from "../../common/timers/index.ts";
+import {
+  type Caller,
+  callerOf,
+  CANCELED,
+  Code,
+  DEADLINE_EXCEEDED,
+  type GrpcStatus,
+  type Message,
+  messageLength,
+  type Metadata,
+  type MethodStats,
+  OK,
+  type ServerCall,
+  type Span,
+} from "../../wire/grpc/index.ts";
+import { METHODS } from "../api/index.ts";
+import type { Route } from "./gateway-routes.ts";
+import { jsonParts } from "./json-parts.ts";
+import { errorLine, type JsonReply } from "./json-reply.ts";
+import { PartWriter } from "./part-writer.ts";
+
+/** Longer messages are converted to JSON in slices. */
+const AT_ONCE_BYTES = 64 * 1024;
+
+/**
+ * How long a client that has ended its half of the connection may wait for a reply. It may also
+ * have disconnected: so a client that waits for a lock or an election gets less time, because it
+ * holds up those behind it.
+ */
+const HALF_CLOSED_MS = 5000;
+const HALF_CLOSED_IN_QUEUE_MS = 50;
+
+export interface GatewayCallOptions {
+  readonly route: Route;
+  readonly reply: JsonReply;
+  readonly metadata: Metadata;
+  readonly timeoutMs: number | undefined;
+  readonly stats: MethodStats | undefined;
+}
+
+/**
+ * A request to the JSON gateway as a call. The answer of a unary call is a JSON object. A stream
+ * sends a line `{"result":…}` for each message.
+ */
+export class GatewayCall implements ServerCall {
+  readonly path: string;
+  readonly metadata: Metadata;
+  readonly deadlineMs: number | undefined;
+  context: unknown;
+  span: Span | undefined;
+  onMessage: ServerCall["onMessage"] = () => {};
+  onHalfClose: ServerCall["onHalfClose"] = () => {};
+  onClose: ServerCall["onClose"] = () => {};
+  onDrain: ServerCall["onDrain"] = () => {};
+  readonly #route: Route;
+  readonly #reply: JsonReply;
+  readonly #writer: PartWriter;
+  readonly #stats: MethodStats | undefined;
+  readonly #timer: Timer | undefined;
+  readonly #begunAt: number;
+  #isOpen = true;
+  #hasBegun = false;
+
+  constructor({ route, reply, metadata, timeoutMs, stats }: GatewayCallOptions) {
+    this.path = route.method;
+    this.metadata = metadata;
+    this.#route = route;
+    this.#reply = reply;
+    this.#stats = stats;
+    this.#begunAt = stats === undefined ? 0 : stats.begun();
+    this.#writer = new PartWriter(reply.exchange, () => {
+      if (this.#isOpen) this.onDrain(this);
+    });
+    reply.exchange.onGone = () => this.#gone();
+    reply.exchange.onHalfClosed = () => this.#halfClosed();
+    if (timeoutMs !== undefined) {
+      this.deadlineMs = performance.now() + timeoutMs;
+      this.#timer = after(timeoutMs, () => this.end(DEADLINE_EXCEEDED));
+    }
+  }
+
+  get caller(): Caller {
+    return callerOf(this.#reply.exchange.peer || "@", this.metadata);
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  get bufferedBytes(): number {
+    return this.#reply.exchange.bufferedBytes;
+  }
+
+  receive(message: Uint8Array): void {
+    this.#stats?.received(message.length);
+    this.onMessage(message, this);
+  }
+
+  whenRoom(work: () => void): void {
+    if (this.#isOpen) this.#reply.exchange.whenRoom(work);
+  }
+
+  /** Sends the answer of a unary call. */
+  reply(message: Message, ownership?: "copy" | "owned"): void {
+    if (!this.#isOpen) return;
+    this.#close(OK);
+    this.#stats?.sent(messageLength(message));
+    const { response } = this.#route;
+    if (message instanceof Uint8Array && message.length <= AT_ONCE_BYTES) {
+      this.#reply.succeed(whole(jsonParts(response, message)));
+      return;
+    }
+    this.#reply.begin();
+    this.#writer.write(jsonParts(response, kept(message, ownership)));
+    this.#end();
+  }
+
+  send(message: Message, ownership?: "copy" | "owned"): boolean {
+    if (!this.#isOpen) return false;
+    this.#stats?.sent(messageLength(message));
+    if (!this.#hasBegun) this.#reply.begin();
+    this.#hasBegun = true;
+    const { response } = this.#route;
+    if (this.#writer.isIdle && message instanceof Uint8Array && message.length <= AT_ONCE_BYTES) {
+      this.#reply.exchange.write(`{"result":${whole(jsonParts(response, message))}}\n`);
+    } else this.#writer.write(line(jsonParts(response, kept(message, ownership))));
+    return this.#writer.hasRoom;
+  }
+
+  /**
+   * A stream that fails ends with a line that says why. Before the first message, the HTTP status
+   * says so, too.
+   */
+  end(status: GrpcStatus): void {
+    if (!this.#isOpen) return;
+    this.#close(status);
+    if (this.#route.type === "unary") return this.#reply.fail(status);
+    if (!this.#hasBegun) {
+      if (status.code === Code.ok) this.#reply.endEmpty();
+      else this.#reply.failStream(status);
+      return;
+    }
+    if (status.code !== Code.ok) this.#writer.write([errorLine(status)].values());
+    this.#end();
+  }
+
+  #end(): void {
+    this.#writer.finish(() => this.#reply.exchange.end());
+  }
+
+  /** A stream has no end by itself, so it is cancelled at once. */
+  #halfClosed(): void {
+    const { type, method } = this.#route;
+    const isInQueue = METHODS.get(method)?.kind === "waiting";
+    const unaryMs = isInQueue ? HALF_CLOSED_IN_QUEUE_MS : HALF_CLOSED_MS;
+    after(type === "unary" ? unaryMs : 0, () => this.end(CANCELED)).unref();
+  }
+
+  #gone(): void {
+    this.#writer.stop();
+    if (this.#isOpen) this.#close(CANCELED);
+  }
+
+  #close(status: GrpcStatus): void {
+    this.#isOpen = false;
+    this.#timer?.stop();
+    this.#stats?.ended(status.code, this.#begunAt);
+    this.span?.end(status);
+    this.onClose(status);
+  }
+}
+
+function* line(parts: Generator<string, void>): Generator<string, void> {
+  yield '{"result":';
+  yield* parts;
+  yield "}\n";
+}
+
+function whole(parts: Iterable<string>): string {
+  return [...parts].join("");
+}
+
+/** Copies a message that is converted later if its buffer is going to be reused. */
+function kept(message: Message, ownership: "copy" | "owned" | undefined): Message {
+  if (ownership === "owned") return message;
+  return message instanceof Uint8Array ? copyBytes(message) : message.map(copyBytes);
+}

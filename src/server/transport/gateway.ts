@@ -1,0 +1,151 @@
+import { EMPTY_BYTES, type Slices } from "../../common/base/index.ts";
+import {
+  type CallHandler,
+  DEADLINE_EXCEEDED,
+  INSTANT_MS,
+  type MethodStats,
+} from "../../wire/grpc/index.ts";
+import { CODE, fail, jsonToProtobuf } from "../../wire/proto/index.ts";
+import type { Exchange, Fields } from "./exchange.ts";
+import { GatewayCall } from "./gateway-call.ts";
+import { gatewayMetadata, gatewayTimeoutMs } from "./gateway-metadata.ts";
+import { type Route, ROUTES } from "./gateway-routes.ts";
+import { Intake } from "./intake.ts";
+import { JsonReply } from "./json-reply.ts";
+import { RequestStream } from "./request-stream.ts";
+
+/** Reading a longer body takes milliseconds, so it waits until the event loop has time. */
+const AT_ONCE_BYTES = 64 * 1024;
+
+export interface GatewayOptions {
+  readonly onCall: CallHandler;
+  /** The longest request message of gRPC. */
+  readonly messageBytesMax: number;
+  readonly stats?: ReadonlyMap<string, MethodStats>;
+}
+
+/** Serves the JSON API under /v3/: each request becomes a call. */
+export class Gateway {
+  readonly #onCall: CallHandler;
+  readonly #messageBytesMax: number;
+  readonly #bodyBytesMax: number;
+  readonly #stats: ReadonlyMap<string, MethodStats> | undefined;
+  /** Requests that take more than one slice to read share one slice of each turn. */
+  readonly #reading = new Intake({ turnIsSpent: () => true, soon: setImmediate });
+
+  constructor(options: GatewayOptions) {
+    this.#onCall = options.onCall;
+    this.#stats = options.stats;
+    this.#messageBytesMax = options.messageBytesMax;
+    // A request is longer as JSON with base64. etcd reads bodies of any length.
+    this.#bodyBytesMax = 2 * options.messageBytesMax;
+  }
+
+  /** `fields` are sent with every response. */
+  serve(exchange: Exchange, path: string, fields: Fields): void {
+    const reply = new JsonReply(exchange, fields);
+    const route = ROUTES.get(path);
+    if (route === undefined || exchange.method !== "POST") {
+      exchange.readBody(0, () => {
+        if (route === undefined) reply.fail({ code: CODE.notFound, message: "Not Found" });
+        else reply.fail({ code: CODE.unimplemented, message: "Method Not Allowed" });
+      });
+    } else if (route.type === "bidi_stream") this.#serveStream(route, exchange, reply);
+    else this.#serveOne(route, exchange, reply);
+  }
+
+  /** Serves a method that takes one request: the first JSON value of the body. */
+  #serveOne(route: Route, exchange: Exchange, reply: JsonReply): void {
+    exchange.readBody(this.#bodyBytesMax, (body) => {
+      if (typeof body === "string") return refuseBody(reply, body);
+      const slices = this.#serveBody(route, exchange, reply, body);
+      let isGone = false;
+      exchange.onGone = () => (isGone = true);
+      const goOn = () => !isGone && slices.next().done !== true;
+      const serve = () => this.#reading.wake({ goOn, pause: () => {} });
+      if (body.length > AT_ONCE_BYTES) exchange.whenRoom(serve);
+      else serve();
+    });
+  }
+
+  *#serveBody(route: Route, exchange: Exchange, reply: JsonReply, body: Uint8Array): Slices<void> {
+    const timeoutMs = gatewayTimeoutMs(exchange);
+    if (timeoutMs === null) return refuseTimeout(exchange, reply);
+    let isHalfClosed = false;
+    exchange.onHalfClosed = () => (isHalfClosed = true);
+    const read = yield* jsonToProtobuf(route.request, body);
+    if (read.kind === "error") {
+      return reply.fail({ code: CODE.invalidArgument, message: read.text });
+    }
+    const call = this.#begin(route, exchange, reply, timeoutMs);
+    const message = read.kind === "message" ? read.message : EMPTY_BYTES;
+    if (call.isOpen) this.#receive(call, message);
+    if (call.isOpen) call.onHalfClose(call);
+    // The call listens only now.
+    if (isHalfClosed) exchange.onHalfClosed();
+  }
+
+  /** Serves a method that takes many requests. The call begins with the first bytes of the body. */
+  #serveStream(route: Route, exchange: Exchange, reply: JsonReply): void {
+    const timeoutMs = gatewayTimeoutMs(exchange);
+    let requests: RequestStream | undefined;
+    const begun = () =>
+      (requests ??= this.#requestsOf(
+        route,
+        this.#begin(route, exchange, reply, timeoutMs ?? undefined),
+      ));
+    exchange.readStream(
+      this.#bodyBytesMax,
+      (bytes) => {
+        if (timeoutMs !== null) begun().push(bytes);
+      },
+      (problem) => {
+        if (problem !== undefined) return refuseBody(reply, problem);
+        if (timeoutMs === null) return refuseTimeout(exchange, reply);
+        begun().end();
+      },
+    );
+  }
+
+  #requestsOf(route: Route, call: GatewayCall): RequestStream {
+    const options = { schema: route.request, bytesMax: this.#bodyBytesMax, intake: this.#reading };
+    return new RequestStream(options, {
+      isOpen: () => call.isOpen,
+      unreadBytes: () => call.bufferedBytes,
+      message: (message) => this.#receive(call, message),
+      end: () => call.onHalfClose(call),
+      overflow: () => call.end(fail("tooManyRequests")),
+    });
+  }
+
+  #begin(
+    route: Route,
+    exchange: Exchange,
+    reply: JsonReply,
+    timeoutMs: number | undefined,
+  ): GatewayCall {
+    const metadata = gatewayMetadata(exchange);
+    const stats = this.#stats?.get(route.method);
+    const call = new GatewayCall({ route, reply, metadata, timeoutMs, stats });
+    if (timeoutMs !== undefined && timeoutMs < INSTANT_MS) call.end(DEADLINE_EXCEEDED);
+    else this.#onCall(call);
+    return call;
+  }
+
+  /** Refuses a message that is too long in the same way as gRPC. */
+  #receive(call: GatewayCall, message: Uint8Array): void {
+    const max = this.#messageBytesMax;
+    if (message.length <= max) return call.receive(message);
+    const text = `grpc: received message larger than max (${message.length} vs. ${max})`;
+    call.end({ code: CODE.resourceExhausted, message: text });
+  }
+}
+
+function refuseBody(reply: JsonReply, message: string): void {
+  reply.fail({ code: CODE.invalidArgument, message });
+}
+
+function refuseTimeout(exchange: Exchange, reply: JsonReply): void {
+  const message = `invalid grpc-timeout: ${exchange.field("grpc-timeout")}`;
+  reply.fail({ code: CODE.invalidArgument, message });
+}

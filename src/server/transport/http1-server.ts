@@ -1,0 +1,222 @@
+import type { Socket } from "node:net";
+import { after, every, type Timer } from "../../common/timers/index.ts";
+import { Http1Connection, type Http1Request } from "../../wire/http1/index.ts";
+import { destroyAfter, plainAddress, writeOutput } from "../../wire/sockets/index.ts";
+import { tlsClientOf } from "../../wire/tls/index.ts";
+import { Http1Exchange } from "./exchange.ts";
+import type { Intake, Worker } from "./intake.ts";
+import type { Web } from "./web.ts";
+import { WebSocketExchange } from "./web-socket.ts";
+
+/** A client must send a request completely within this time. */
+const REQUEST_MS_MAX = 300_000;
+/** How often late requests are checked for. */
+const LOOK_MS = 10_000;
+/** How long a client may take to read the last bytes of a closed connection. */
+const LINGER_MS = 1000;
+
+export interface Http1ServerOptions {
+  readonly web: Web;
+  readonly intake: Intake;
+  readonly onError: (error: unknown) => void;
+}
+
+/** Serves HTTP/1.1 on sockets that are known to speak it. */
+export class Http1Server {
+  readonly options: Http1ServerOptions;
+  readonly #connections = new Set<SocketConnection>();
+  readonly #ticker: Timer;
+  #date = "";
+  #dateExpiry: Timer | undefined;
+
+  constructor(options: Http1ServerOptions) {
+    this.options = options;
+    this.#ticker = every(LOOK_MS, () => this.#look()).unref();
+  }
+
+  /** `head` is what the socket has received so far. `ready` is called at the first request. */
+  accept(socket: Socket, head: Uint8Array, ready: () => void): void {
+    const connection = new SocketConnection(socket, this, ready);
+    this.#connections.add(connection);
+    socket.on("close", () => this.#connections.delete(connection));
+    connection.start(head);
+  }
+
+  /** Stops the timers. Connections stay open. */
+  close(): void {
+    this.#ticker.stop();
+    this.#dateExpiry?.stop();
+  }
+
+  /** The value of the `Date` field, which changes once a second. */
+  date(): string {
+    if (this.#date === "") {
+      this.#date = new Date().toUTCString();
+      this.#dateExpiry = after(1000 - (Date.now() % 1000), () => (this.#date = "")).unref();
+    }
+    return this.#date;
+  }
+
+  #look(): void {
+    const now = performance.now();
+    for (const connection of this.#connections) connection.look(now);
+  }
+}
+
+/** Joins a socket and a connection of the room `http1`. */
+class SocketConnection implements Worker {
+  readonly #socket: Socket;
+  readonly #server: Http1Server;
+  readonly #http: Http1Connection;
+  #ready: (() => void) | undefined;
+  /** When a request was first seen incomplete, or -1. */
+  #expectingSince = -1;
+  /** The socket belongs to a WebSocket now. */
+  #isGivenAway = false;
+  #isEnded = false;
+  #isFlushing = false;
+  /** Work that waits for a turn with time for it. */
+  #work: (() => void) | undefined;
+
+  constructor(socket: Socket, server: Http1Server, ready: () => void) {
+    this.#socket = socket;
+    this.#server = server;
+    this.#ready = ready;
+    this.#http = new Http1Connection({
+      onRequest: (request) => this.#serve(request),
+      wantsFlush: () => this.#flushSoon(),
+      date: () => server.date(),
+      unsentBytes: () => socket.writableLength,
+    });
+  }
+
+  start(head: Uint8Array): void {
+    this.#socket.on("data", this.#onData);
+    this.#socket.on("drain", this.#onDrain);
+    this.#socket.on("end", this.#onEnd);
+    this.#socket.on("close", this.#onClose);
+    this.#onData(head);
+  }
+
+  // --- Worker ------------------------------------------------------------------------------------
+
+  goOn(): boolean {
+    if (this.#isGivenAway) return false;
+    const work = this.#work;
+    this.#work = undefined;
+    try {
+      if (work === undefined) this.#http.goOn();
+      else work();
+    } catch (error) {
+      this.#server.options.onError(error);
+      this.#socket.destroy();
+    }
+    // The next request is read after this answer was sent.
+    if (!this.#http.canGoOn) this.pause();
+    return this.#http.canGoOn;
+  }
+
+  pause(): void {
+    this.#flush();
+    if (this.#isGivenAway) return;
+    if (this.#http.isFull) this.#socket.pause();
+    else if (this.#socket.isPaused()) this.#socket.resume();
+  }
+
+  /** Disconnects a client that takes too long to send a request. */
+  look(nowMs: number): void {
+    if (!this.#http.isExpecting) this.#expectingSince = -1;
+    else if (this.#expectingSince < 0) this.#expectingSince = nowMs;
+    else if (nowMs - this.#expectingSince >= REQUEST_MS_MAX) this.#socket.destroy();
+  }
+
+  // --- Socket ------------------------------------------------------------------------------------
+
+  readonly #onData = (bytes: Uint8Array): void => {
+    this.#http.receive(bytes);
+    this.#server.options.intake.wake(this, bytes.length);
+  };
+
+  readonly #onDrain = (): void => this.#server.options.intake.wake(this);
+
+  readonly #onEnd = (): void => {
+    const { intake } = this.#server.options;
+    this.#http.end();
+    intake.whenTime(() => intake.wake(this));
+  };
+
+  readonly #onClose = (): void => {
+    this.#work = undefined;
+    this.#http.abort();
+  };
+
+  /** There is one request at a time, so at most one piece of work waits. */
+  readonly #whenRoom = (work: () => void): void => {
+    const { intake } = this.#server.options;
+    if (intake.hasTime) return work();
+    this.#work = work;
+    intake.wait(this);
+  };
+
+  #flushSoon(): void {
+    if (this.#isFlushing) return;
+    this.#isFlushing = true;
+    queueMicrotask(() => this.#server.options.intake.wake(this));
+  }
+
+  /** Writes the output. When the socket has sent all of it, the next request may begin. */
+  #flush(): void {
+    this.#isFlushing = false;
+    if (this.#isGivenAway) return;
+    const socket = this.#socket;
+    writeOutput(socket, this.#http);
+    if (this.#http.hasOutput || socket.writableNeedDrain) return;
+    this.#http.left();
+    if (this.#http.isOver) this.#end();
+  }
+
+  #end(): void {
+    if (this.#isEnded) return;
+    this.#isEnded = true;
+    this.#socket.end();
+    // Reads on, because closing a socket with unread input would discard the answer.
+    this.#socket.resume();
+    destroyAfter(this.#socket, LINGER_MS);
+  }
+
+  // --- Requests ----------------------------------------------------------------------------------
+
+  #serve(request: Http1Request): void {
+    this.#ready?.();
+    this.#ready = undefined;
+    const { web, intake } = this.#server.options;
+    if (request.head.target === "*") return answerStar(request);
+    const exchange = new Http1Exchange(request, {
+      peer: plainAddress(this.#socket.remoteAddress ?? ""),
+      tls: tlsClientOf(this.#socket),
+      whenRoom: this.#whenRoom,
+    });
+    const handshake = web.upgrade(exchange);
+    if (handshake === undefined) return web.serve(exchange);
+    const first = request.takeOver();
+    this.#giveAway();
+    const socket = new WebSocketExchange(exchange, this.#socket, handshake);
+    web.serveSocket(socket);
+    socket.start(first, intake);
+  }
+
+  #giveAway(): void {
+    this.#isGivenAway = true;
+    this.#socket.off("data", this.#onData);
+    this.#socket.off("drain", this.#onDrain);
+    this.#socket.off("end", this.#onEnd);
+    this.#socket.off("close", this.#onClose);
+  }
+}
+
+/** Answers a request with the target `*` as Go's server does. */
+function answerStar(request: Http1Request): void {
+  const isAsked = request.head.method === "OPTIONS";
+  if (!isAsked) request.closeAfter();
+  request.respond(isAsked ? 200 : 400, {}, new Uint8Array(0));
+}

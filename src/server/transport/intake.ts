@@ -1,0 +1,95 @@
+/** Bytes of a connection that are read at once. They hold some dozen small requests. */
+export const SHORT_BYTES = 4096;
+
+/**
+ * A connection whose work is done piece by piece. A piece is, for example, some requests or an
+ * answer.
+ */
+export interface Worker {
+  /** Does one piece of work. Returns whether there is more to do now. */
+  goOn(): boolean;
+  /** The rest waits for a later turn. Sends the output so far, and stops reading the socket. */
+  pause(): void;
+}
+
+/** Tells `Intake` when to end a turn of the event loop: see `serve/client-turns.ts`. */
+export interface Turns {
+  /** Whether this turn should end. */
+  turnIsSpent(): boolean;
+  /** Calls `work` in the next turn. */
+  soon(work: () => void): void;
+}
+
+/**
+ * Divides each turn of the event loop fairly among the connections. Requests are served at once
+ * while the turn has time. The rest waits in a queue, from which each connection gets one piece of
+ * work at a time. So a client that sends much waits for itself, and other clients do not wait for
+ * it. `member/work/turns.ts` divides the turns among long jobs, such as big ranges.
+ */
+export class Intake {
+  readonly #turns: Turns;
+  readonly #line = new Set<Worker>();
+  #isScheduled = false;
+
+  constructor(turns: Turns) {
+    this.#turns = turns;
+  }
+
+  /** Whether this turn has time for work that can wait. */
+  get hasTime(): boolean {
+    return !this.#turns.turnIsSpent();
+  }
+
+  /**
+   * Serves a connection that has work. `bytes` says how much it has just received. The first piece
+   * is done now, unless the connection received much and the turn is spent. More pieces follow
+   * while there is time.
+   */
+  wake(worker: Worker, bytes = 0): void {
+    const mustWait = bytes > SHORT_BYTES && !this.hasTime;
+    if (mustWait) this.wait(worker);
+    if (this.#line.has(worker)) return worker.pause();
+    while (worker.goOn()) {
+      if (this.hasTime) continue;
+      this.wait(worker);
+      return worker.pause();
+    }
+  }
+
+  /**
+   * Does the last work for a connection whose client has gone: now, or when a turn has time.
+   * Closing a thousand connections with TLS in one turn would delay the heartbeats.
+   */
+  whenTime(work: () => void): void {
+    if (this.hasTime) return work();
+    const goOn = (): boolean => {
+      work();
+      return false;
+    };
+    this.wait({ goOn, pause: () => {} });
+  }
+
+  /** Queues a connection for a later turn. */
+  wait(worker: Worker): void {
+    this.#line.add(worker);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#turns.soon(() => this.#serveLine());
+  }
+
+  /** Does one piece of work for each waiting connection, until the time is spent. */
+  #serveLine(): void {
+    this.#isScheduled = false;
+    const served = new Set<Worker>();
+    // A connection that is queued again during the loop comes last.
+    for (const worker of this.#line) {
+      this.#line.delete(worker);
+      served.add(worker);
+      if (worker.goOn()) this.#line.add(worker);
+      if (!this.hasTime) break;
+    }
+    for (const worker of served) worker.pause();
+    const [first] = this.#line;
+    if (first !== undefined) this.wait(first);
+  }
+}

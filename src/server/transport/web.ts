@@ -1,0 +1,180 @@
+import { escapeHtml, redirection } from "../../wire/http1/index.ts";
+import type { Access } from "./access.ts";
+import type { Exchange, Fields, RequestHead } from "./exchange.ts";
+import type { Gateway } from "./gateway.ts";
+import { type Parts, PartWriter } from "./part-writer.ts";
+import { handshake, type Handshake, isWebSocket } from "./web-socket.ts";
+
+/** A response that does not come from the API. */
+export interface Page {
+  readonly status: number;
+  readonly fields: Fields;
+  /** The whole text, or parts that are made while they are sent. */
+  readonly body: string | Parts;
+}
+
+/** Makes a page for each request. */
+export interface PageMaker {
+  /** Other methods than GET are refused. */
+  readonly isGetOnly: boolean;
+  make(head: RequestHead): Promise<Page>;
+}
+
+export interface Pages {
+  /**
+   * Paths that have pages below them, for example `/debug/pprof/`. Without the slash they redirect
+   * there.
+   */
+  readonly folders: readonly string[];
+  find(path: string): PageMaker | undefined;
+}
+
+/** Requests for pages need no body: what a client sends is discarded. */
+const NO_BODY_BYTES = 0;
+
+export interface WebOptions {
+  readonly pages: Pages;
+  readonly gateway?: Gateway | undefined;
+  /** Without it all hosts are allowed, and responses have no CORS fields. */
+  readonly access?: Access | undefined;
+  readonly onError: (error: unknown) => void;
+  /** Whether authentication is on now. */
+  readonly isAuthEnabled?: () => boolean;
+  /** Called with each refused host. */
+  readonly onRefused?: (host: string) => void;
+}
+
+/** Serves requests that are not gRPC: the JSON gateway and plain pages. */
+export class Web {
+  readonly #options: WebOptions;
+  readonly #folders: readonly string[];
+
+  constructor(options: WebOptions) {
+    this.#options = options;
+    const { pages, gateway } = options;
+    this.#folders = gateway === undefined ? pages.folders : ["/v3/", ...pages.folders];
+  }
+
+  serve(exchange: Exchange): void {
+    const path = apiPath(exchange.path);
+    if (path === undefined) return this.#answer(exchange, BAD_REQUEST, {});
+    const { access, gateway } = this.#options;
+    const refusal = access?.refuse(exchange);
+    if (refusal !== undefined) {
+      this.#options.onRefused?.(exchange.field("host") ?? "");
+      return this.#answer(exchange, errorPage(421, refusal), {});
+    }
+    if (this.#hasIgnoredName(exchange, path)) return this.#answer(exchange, IGNORED_NAME, {});
+    const fields = access?.corsFields(exchange) ?? {};
+    if (access !== undefined && exchange.method === "OPTIONS") {
+      return this.#answer(exchange, EMPTY, fields);
+    }
+    const elsewhere = redirection(path, this.#folders);
+    if (elsewhere !== undefined) this.#answer(exchange, redirect(exchange, elsewhere), fields);
+    else if (gateway === undefined || !path.startsWith("/v3/")) {
+      exchange.readBody(NO_BODY_BYTES, () =>
+        exchange.whenRoom(() => this.#servePage(exchange, path, fields)),
+      );
+    } else if (isWebSocket(exchange)) {
+      if (access?.allowsSocket(exchange) === false) return this.#answer(exchange, OTHER_ORIGIN, {});
+      // A valid handshake was already handled by `upgrade`, so this one has failed.
+      const failed = handshake(exchange) as { status: number };
+      const page = errorPage(failed.status, failed.status === 405 ? NOT_ALLOWED : "Bad Request");
+      this.#answer(exchange, page, { ...fields, "Sec-WebSocket-Version": "13" });
+    } else gateway.serve(exchange, path, fields);
+  }
+
+  /** The answer to a valid request for a WebSocket; undefined for other requests. */
+  upgrade(head: RequestHead): Handshake | undefined {
+    if (!isWebSocket(head) || this.#options.gateway === undefined) return undefined;
+    const path = apiPath(head.path) ?? "";
+    if (!path.startsWith("/v3/") || this.#hasIgnoredName(head, path)) return undefined;
+    if (this.#options.access?.refuse(head) !== undefined) return undefined;
+    if (this.#options.access?.allowsSocket(head) === false) return undefined;
+    const result = handshake(head);
+    return "status" in result ? undefined : result;
+  }
+
+  /** Serves the JSON gateway over a WebSocket. */
+  serveSocket(exchange: Exchange): void {
+    this.#options.gateway!.serve(exchange, apiPath(exchange.path)!, {});
+  }
+
+  /**
+   * The gateway never takes a certificate's common name as the user (CVE-2018-16886). As by etcd, a
+   * client that may expect otherwise is refused.
+   */
+  #hasIgnoredName({ tls }: RequestHead, path: string): boolean {
+    if ((tls?.commonName ?? "") === "") return false;
+    const { gateway, isAuthEnabled } = this.#options;
+    return gateway !== undefined && path.startsWith("/v3/") && isAuthEnabled?.() === true;
+  }
+
+  #servePage(exchange: Exchange, path: string, fields: Fields): void {
+    const page = this.#options.pages.find(path);
+    if (page === undefined) send(exchange, /^\/v2(\/|$)/.test(path) ? NO_V2 : NOT_FOUND, fields);
+    else if (page.isGetOnly && exchange.method !== "GET") {
+      send(exchange, errorPage(405, NOT_ALLOWED), { ...fields, Allow: "GET" });
+    } else {
+      // Many clients may get the same page at once, so that each answer waits for its turn.
+      const answer = (made: Page) => exchange.whenRoom(() => send(exchange, made, fields));
+      page.make(exchange).then(answer, this.#options.onError);
+    }
+  }
+
+  #answer(exchange: Exchange, page: Page, fields: Fields): void {
+    exchange.readBody(NO_BODY_BYTES, () => send(exchange, page, fields));
+  }
+}
+
+/** `/v3alpha/` and `/v3beta/` are older names of `/v3/`. */
+function apiPath(path: string | undefined): string | undefined {
+  return path?.replace(/^\/v3(alpha|beta)\//, "/v3/");
+}
+
+function send(exchange: Exchange, { status, fields, body }: Page, more: Fields): void {
+  const all = { ...more, ...fields };
+  if (typeof body === "string") {
+    exchange.respond(status, all, body);
+    return;
+  }
+  exchange.begin(status, all);
+  const writer = new PartWriter(exchange);
+  exchange.onGone = () => writer.stop();
+  if (exchange.method !== "HEAD") writer.write(body);
+  writer.finish(() => exchange.end());
+}
+
+/** A page of plain text as Go's `http.Error` writes it. */
+export function errorPage(status: number, text: string): Page {
+  const fields = {
+    "Content-Type": "text/plain; charset=utf-8",
+    "X-Content-Type-Options": "nosniff",
+  };
+  return { status, fields, body: `${text}\n` };
+}
+
+const NOT_ALLOWED = "Method Not Allowed";
+const NOT_FOUND = errorPage(404, "404 page not found");
+const NO_V2 = errorPage(
+  404,
+  "404 page not found\nquord does not serve the v2 API, which etcd removed in 3.6. Set the client " +
+    "to the v3 API (gRPC, or JSON under /v3/; for etcdctl, ETCDCTL_API=3). See docs/moving.md.",
+);
+const OTHER_ORIGIN = errorPage(403, "websocket: request origin not allowed by --cors");
+const IGNORED_NAME = errorPage(
+  400,
+  "CommonName of client sending a request against gateway will be ignored and not used as expected",
+);
+const EMPTY: Page = { status: 200, fields: {}, body: "" };
+/** The answer to a malformed path over HTTP/2. Over HTTP/1 the room `http1` refuses it. */
+const BAD_REQUEST = errorPage(400, "400 Bad Request");
+
+function redirect({ method, rawQuery }: RequestHead, path: string): Page {
+  // Go's server escapes the path twice.
+  const location = encodeURI(encodeURI(path)) + (rawQuery === "" ? "" : `?${rawQuery}`);
+  const hasBody = method === "GET";
+  const type = hasBody || method === "HEAD" ? { "Content-Type": "text/html; charset=utf-8" } : {};
+  const body = `<a href="${escapeHtml(location)}">Temporary Redirect</a>.\n\n`;
+  return { status: 307, fields: { ...type, Location: location }, body: hasBody ? body : "" };
+}

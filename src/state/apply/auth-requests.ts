@@ -1,0 +1,104 @@
+import { type Slices, textToBytes } from "../../common/base/index.ts";
+import {
+  api,
+  decodeMessage,
+  type ErrorName,
+  type InternalRequest,
+  REQUEST,
+  type Writer,
+} from "../../wire/proto/index.ts";
+import { AuthChanges, type AuthStore, type ChangeLines } from "../auth/index.ts";
+import { type Applied, NOTHING, refuse } from "./applied.ts";
+import { clearPasswordIn, refuseClearPassword } from "./unsupported.ts";
+
+/** Makes a reply with a header; `fill` writes the other fields. */
+type Reply = (fill?: (w: Writer) => void) => Applied;
+
+/** Members of etcd take these reads through the log. Members of quord read without an entry. */
+const READS: ReadonlySet<number> = new Set([
+  REQUEST.authStatus,
+  REQUEST.authUserGet,
+  REQUEST.authUserList,
+  REQUEST.authRoleGet,
+  REQUEST.authRoleList,
+]);
+
+/** Applies the log entries about users, roles and log-ins. */
+export class AuthRequests {
+  readonly #store: AuthStore;
+  readonly #changes: AuthChanges;
+
+  constructor(store: AuthStore, lines: ChangeLines) {
+    this.#store = store;
+    this.#changes = new AuthChanges(store, lines);
+  }
+
+  /** `index` is the index of the entry. Returns undefined for a request of any other kind. */
+  apply(
+    request: InternalRequest,
+    index: number,
+    reply: Reply,
+  ): Applied | Slices<Applied> | undefined {
+    if (READS.has(request.field)) return NOTHING;
+    const body = request.body.rest();
+    if (request.field === REQUEST.authenticate) return this.#authenticate(body, index, reply);
+    const isUser = (name: string) => this.#store.users.get(name) !== undefined;
+    const clear = clearPasswordIn(request.field, body);
+    if (clear !== undefined) refuseClearPassword(clear, index, isUser);
+    const change = this.#changeOf(request.field, body);
+    return change && this.#asRoot(request, change, reply);
+  }
+
+  /** The member that proposed the entry has checked the password. */
+  #authenticate(body: Uint8Array, index: number, reply: Reply): Applied {
+    const { name, simpleToken } = decodeMessage(api.InternalAuthenticateRequest, body);
+    const { isEnabled, users, tokens } = this.#store;
+    if (!isEnabled) return refuse("authNotEnabled");
+    const user = users.get(name);
+    if (user === undefined || user.options?.noPassword) return refuse("authFailed");
+    // A member that signs JWTs sends no letters. Anybody could guess a token without them.
+    if (simpleToken === "") return reply();
+    const token = tokens.assign(name, simpleToken, index);
+    return reply((w) => w.bytesField(2, textToBytes(token)));
+  }
+
+  *#asRoot(
+    request: InternalRequest,
+    change: Slices<ErrorName | undefined>,
+    reply: Reply,
+  ): Slices<Applied> {
+    const refusal = this.#store.rightsOf(request).refusalToAdminister ?? (yield* change);
+    return refusal === undefined ? reply() : refuse(refusal);
+  }
+
+  /** The change does not begin before its first slice is run. */
+  #changeOf(field: number, body: Uint8Array): Slices<ErrorName | undefined> | undefined {
+    const changes = this.#changes;
+    switch (field) {
+      case REQUEST.authEnable:
+        return changes.enable();
+      case REQUEST.authDisable:
+        return changes.disable();
+      case REQUEST.authUserAdd:
+        return changes.addUser(decodeMessage(api.AuthUserAddRequest, body));
+      case REQUEST.authUserDelete:
+        return changes.deleteUser(decodeMessage(api.AuthUserDeleteRequest, body));
+      case REQUEST.authUserChangePassword:
+        return changes.changePassword(decodeMessage(api.AuthUserChangePasswordRequest, body));
+      case REQUEST.authUserGrantRole:
+        return changes.grantRole(decodeMessage(api.AuthUserGrantRoleRequest, body));
+      case REQUEST.authUserRevokeRole:
+        return changes.revokeRole(decodeMessage(api.AuthUserRevokeRoleRequest, body));
+      case REQUEST.authRoleAdd:
+        return changes.addRole(decodeMessage(api.AuthRoleAddRequest, body));
+      case REQUEST.authRoleDelete:
+        return changes.deleteRole(decodeMessage(api.AuthRoleDeleteRequest, body));
+      case REQUEST.authRoleGrantPermission:
+        return changes.grantPermission(decodeMessage(api.AuthRoleGrantPermissionRequest, body));
+      case REQUEST.authRoleRevokePermission:
+        return changes.revokePermission(decodeMessage(api.AuthRoleRevokePermissionRequest, body));
+      default:
+        return undefined;
+    }
+  }
+}

@@ -1,0 +1,73 @@
+import type { Slices } from "../../common/base/index.ts";
+import {
+  type DeleteRangeRequest,
+  type ErrorName,
+  type PutRequest,
+  type RangeRequest,
+  type RequestOp,
+  SORT_ORDER,
+  SORT_TARGET,
+  type TxnRequest,
+} from "../../wire/proto/index.ts";
+import { hasOverlaps } from "./overlaps.ts";
+
+/**
+ * What a check returns: the name of the error, or undefined. The handlers in `api` check a request
+ * before they read the store or propose the request. Source: etcd
+ * `server/etcdserver/api/v3rpc/key.go`.
+ */
+type Refusal = ErrorName | undefined;
+
+export function checkRange(request: RangeRequest): Refusal {
+  if (request.key.length === 0) return "emptyKey";
+  const { sortOrder, sortTarget } = request;
+  if (sortOrder < 0 || sortOrder > SORT_ORDER.descend) return "invalidSortOption";
+  if (sortTarget < 0 || sortTarget > SORT_TARGET.value) return "invalidSortOption";
+  return undefined;
+}
+
+export function checkPut(request: PutRequest): Refusal {
+  if (request.key.length === 0) return "emptyKey";
+  if (request.ignoreValue && request.value.length !== 0) return "valueProvided";
+  if (request.ignoreLease && request.lease !== 0n) return "leaseProvided";
+  return undefined;
+}
+
+export function checkDeleteRange(request: DeleteRangeRequest): Refusal {
+  return request.key.length === 0 ? "emptyKey" : undefined;
+}
+
+export function* checkTxn(request: TxnRequest, opsMax: number): Slices<Refusal> {
+  return (
+    checkTxnForm(request, opsMax) ?? ((yield* hasOverlaps(request)) ? "duplicateKey" : undefined)
+  );
+}
+
+/** Checks the sizes and operations of this level, then nested txns with the rest of the limit. */
+function checkTxnForm(request: TxnRequest, opsMax: number): Refusal {
+  const { compare, success, failure } = request;
+  const ops = Math.max(compare.length, success.length, failure.length);
+  if (ops > opsMax) return "tooManyOps";
+  if (compare.some(({ key }) => key.length === 0)) return "emptyKey";
+  for (const op of [...success, ...failure]) {
+    const refusal = checkOp(op, opsMax - ops);
+    if (refusal !== undefined) return refusal;
+  }
+  return undefined;
+}
+
+function checkOp(op: RequestOp, opsLeft: number): Refusal {
+  switch (op.kind) {
+    case "range":
+      return checkRange(op.range);
+    case "put":
+      return checkPut(op.put);
+    case "delete":
+      return checkDeleteRange(op.delete);
+    case "txn":
+      return checkTxnForm(op.txn, opsLeft);
+    case "none":
+      // The key is not missing, but etcd answers so.
+      return "keyNotFound";
+  }
+}

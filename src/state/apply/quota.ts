@@ -1,0 +1,56 @@
+import type { PutRequest, RequestOp, TxnRequest } from "../../wire/proto/index.ts";
+import type { Db } from "../../storage/bolt/index.ts";
+
+/**
+ * The default, which also applies for 0, and the highest advisable quota (etcd:
+ * `storage/quota.go`).
+ */
+export const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3;
+export const QUOTA_BYTES_ADVISED_MAX = 8 * 1024 ** 3;
+
+/** Estimates of etcd: the bytes of a lease, and those of a pair besides its key and value. */
+export const LEASE_COST = 64;
+const KEY_VALUE_OVERHEAD = 256;
+
+/**
+ * Tells whether a request fits into the quota of the page file. If not, `refuseForQuota` in
+ * `api/context.ts` refuses the request, and `member/storage/quota-alarm.ts` raises the alarm.
+ */
+export class Quota {
+  readonly #db: Pick<Db, "sizeInPages" | "pageSize">;
+  /** Infinite without a limit. */
+  readonly bytesMax: number;
+
+  /** `bytes` is the configured value: 0 means the default, a negative number no limit. */
+  constructor(db: Pick<Db, "sizeInPages" | "pageSize">, bytes: number) {
+    this.#db = db;
+    this.bytesMax = bytes < 0 ? Number.POSITIVE_INFINITY : bytes || QUOTA_BYTES_DEFAULT;
+  }
+
+  get usedBytes(): number {
+    return this.#db.sizeInPages * this.#db.pageSize;
+  }
+
+  /** Whether a request of this cost fits. A request of cost 0 always fits. */
+  hasRoom(cost: number): boolean {
+    return cost === 0 || this.usedBytes + cost < this.bytesMax;
+  }
+}
+
+export function costOfPut({ key, value }: PutRequest): number {
+  return KEY_VALUE_OVERHEAD + key.length + value.length;
+}
+
+/** The cost of the more expensive branch, whichever will run. */
+export function costOfTxn({ success, failure }: TxnRequest): number {
+  return Math.max(costOfBranch(success), costOfBranch(failure));
+}
+
+function costOfBranch(ops: readonly RequestOp[]): number {
+  let cost = 0;
+  for (const op of ops) {
+    if (op.kind === "put") cost += costOfPut(op.put);
+    else if (op.kind === "txn") cost += costOfTxn(op.txn);
+  }
+  return cost;
+}

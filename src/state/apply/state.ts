@@ -1,0 +1,444 @@
+import { assert, pageMissed, retryIfMissed, type Slices } from "../../common/base/index.ts";
+import {
+  api,
+  type ConfState,
+  decodeConfChange,
+  decodeDeleteRangeRequest,
+  decodeMessage,
+  decodePutRequest,
+  decodeTxnRequest,
+  encodeMessage,
+  type ConfChange,
+  type DeleteRangeRequest,
+  ENTRY_TYPE,
+  type Entry,
+  InternalRequest,
+  type PutRequest,
+  REQUEST,
+  type Reader,
+  type TxnRequest,
+  Writer,
+} from "../../wire/proto/index.ts";
+import type { Db } from "../../storage/bolt/index.ts";
+import { type ChangeList, type Store, type WriteTxn } from "../../storage/mvcc/index.ts";
+import type { AuthStore, ChangeLines } from "../auth/index.ts";
+import { type Members, versionOf } from "../cluster/index.ts";
+import type { Lessor } from "../lease/index.ts";
+import { Alarms } from "./alarms.ts";
+import { type Applied, NO_SPACE, NOTHING, outOfRoom, outOfRoomLater, refuse } from "./applied.ts";
+import { AuthRequests } from "./auth-requests.ts";
+import { applyClusterRequest } from "./cluster-requests.ts";
+import { changeMembers, type MemberChange } from "./member-change.ts";
+import type { Correction } from "./audit.ts";
+import { PermissionCheck } from "./permissions.ts";
+import { costOfPut, costOfTxn, LEASE_COST, Quota } from "./quota.ts";
+import { Replies, writeFrames } from "./replies.ts";
+import { StoredPosition } from "./stored-position.ts";
+import { Transaction } from "./txn.ts";
+import { TxnReply } from "./txn-reply.ts";
+import { Unsupported } from "./unsupported.ts";
+
+/** The requests of this member whose clients wait for an answer. */
+export interface WaitingClients {
+  has(member: number, sequence: number): boolean;
+}
+
+/** Monotonic milliseconds. Only lease expiry uses them, which is not replicated. */
+export type Clock = () => number;
+
+export interface StateOptions {
+  readonly db: Db;
+  readonly store: Store;
+  readonly lessor: Lessor;
+  readonly members: Members;
+  readonly auth: AuthStore;
+  readonly lines: ChangeLines;
+  readonly ids: { readonly clusterId: bigint; readonly memberId: bigint };
+  readonly clock: Clock;
+  /**
+   * The configured size limit of the page file, see `Quota`. It only affects answers, never the
+   * state.
+   */
+  readonly quotaBytes: number;
+  /** Whether lease checkpoints are stored even below cluster version 3.6. */
+  readonly persistCheckpoints: boolean;
+  /**
+   * How many learners are allowed. It decides about membership changes, so all members need the
+   * same value.
+   */
+  readonly learnersMax: number;
+  /** Called for every finished revision. The list is only valid during the call. */
+  readonly onRevision: (changes: ChangeList) => void;
+}
+
+/** From this cluster version on, all members store lease checkpoints. */
+const CHECKPOINTS_PERSIST_VERSION = "3.6.0";
+
+/**
+ * Requests that are refused while the CORRUPT alarm is raised (etcd: `corrupt.go`). The services
+ * refuse others before.
+ */
+const CORRUPT_REFUSES: ReadonlySet<number> = new Set([
+  REQUEST.range,
+  REQUEST.put,
+  REQUEST.deleteRange,
+  REQUEST.txn,
+  REQUEST.compaction,
+  REQUEST.leaseGrant,
+  REQUEST.leaseRevoke,
+]);
+
+/**
+ * The replicated state machine. `apply` takes the committed entries in order and skips what the
+ * page file already has. The position of the last applied entry is stored in the same commit as its
+ * data.
+ */
+export class State {
+  readonly store: Store;
+  readonly lessor: Lessor;
+  readonly members: Members;
+  readonly auth: AuthStore;
+  readonly alarms: Alarms;
+  readonly quota: Quota;
+  /** The request that is being applied, or was applied last. */
+  readonly request = new InternalRequest();
+  /** Index and term of the last completely applied entry. */
+  appliedIndex = 0;
+  appliedTerm = 0;
+  /** Whether the log needs a snapshot soon, because the cluster version went down. */
+  wantsSnapshot = false;
+  readonly #stored: StoredPosition;
+  readonly #clock: Clock;
+  readonly #onRevision: (changes: ChangeList) => void;
+  readonly #replies: Replies;
+  readonly #transaction: Transaction;
+  readonly #authRequests: AuthRequests;
+  readonly #persistCheckpoints: boolean;
+  readonly #learnersMax: number;
+
+  constructor(options: StateOptions) {
+    this.store = options.store;
+    this.lessor = options.lessor;
+    this.members = options.members;
+    this.auth = options.auth;
+    this.#authRequests = new AuthRequests(options.auth, options.lines);
+    this.alarms = new Alarms(options.db.bucket("alarm"));
+    this.quota = new Quota(options.db, options.quotaBytes);
+    this.#persistCheckpoints = options.persistCheckpoints;
+    this.#learnersMax = options.learnersMax;
+    this.#stored = new StoredPosition(options.db.bucket("meta"));
+    this.#clock = options.clock;
+    this.#onRevision = options.onRevision;
+    this.#replies = new Replies(options.ids);
+    this.#transaction = new Transaction(this.store, this.lessor);
+  }
+
+  /** Reads the alarms and the position from the page file. The caller restores the other parts. */
+  restore(): void {
+    this.alarms.restore();
+    this.#stored.restore();
+    this.appliedTerm = this.#stored.term;
+  }
+
+  /** Replaces the members of an older release, after `restore`. Repeat the call after PageMiss. */
+  correct(correction: Correction): void {
+    this.members.setRoster(correction.roster);
+    this.#stored.correct(correction);
+  }
+
+  /**
+   * Replaces the content by that of `other`, which must not be used afterwards. The page file of
+   * `other` must hold all entries up to `position`. The caller must call `Db.replaceWith`, too. The
+   * returned function says whether unfinished reads still use the old store.
+   */
+  replaceWith(
+    other: State,
+    position: { readonly index: number; readonly term: number },
+  ): () => boolean {
+    assert(position.index > this.appliedIndex, "the state goes forward");
+    assert(other.#stored.index >= position.index, "the page file holds the state");
+    const isRead = this.store.replaceWith(other.store);
+    this.lessor.replaceWith(other.lessor);
+    this.members.replaceWith(other.members);
+    this.auth.replaceWith(other.auth);
+    this.alarms.replaceWith(other.alarms);
+    this.#stored.replaceWith(other.#stored);
+    this.appliedIndex = position.index;
+    this.appliedTerm = position.term;
+    return isRead;
+  }
+
+  /** Index of the last entry that the page file holds. */
+  get storedIndex(): number {
+    return this.#stored.index;
+  }
+
+  get storedTerm(): number {
+    return this.#stored.term;
+  }
+
+  /** Whether entries were applied that the page file does not hold yet. */
+  get hasUnstoredIndex(): boolean {
+    return this.appliedIndex > this.#stored.index;
+  }
+
+  /**
+   * Applies a committed normal entry: at once or, when it takes long or misses a page, in slices. A
+   * txn skips its reads when no client of this member waits for the answer. `request` has the id of
+   * the entry's proposer until the next call.
+   */
+  apply(entry: Entry, waiting: WaitingClients): Applied | Slices<Applied> {
+    assert(entry.type === ENTRY_TYPE.normal, "a normal entry");
+    assert(entry.index > this.appliedIndex, "entries are applied once, in order");
+    const { request } = this;
+    if (entry.data.length === 0) {
+      request.sequence = 0;
+      return this.#finish(entry, NOTHING);
+    }
+    request.decode(entry.data);
+    const isNew = entry.index > this.#stored.index;
+    switch (request.field) {
+      case REQUEST.v2:
+      case REQUEST.clusterVersionSet:
+      case REQUEST.clusterMemberAttrSet:
+      case REQUEST.downgradeInfoSet:
+        return this.#finishWhenDone(entry, this.#applyCluster(request, isNew));
+    }
+    if (!isNew) return this.#finish(entry, NOTHING);
+    return this.#finishWhenDone(entry, this.#applyRequest(entry, waiting));
+  }
+
+  #finishWhenDone(entry: Entry, applied: Applied | Slices<Applied>): Applied | Slices<Applied> {
+    return "next" in applied ? this.#finishLater(entry, applied) : this.#finish(entry, applied);
+  }
+
+  #finish(entry: Entry, applied: Applied): Applied {
+    this.appliedIndex = entry.index;
+    this.appliedTerm = entry.term;
+    return applied;
+  }
+
+  *#finishLater(entry: Entry, applying: Slices<Applied>): Slices<Applied> {
+    return this.#finish(entry, yield* applying);
+  }
+
+  #applyRequest({ index, term }: Entry, waiting: WaitingClients): Applied | Slices<Applied> {
+    const { field, body } = this.request;
+    if (this.alarms.hasCorrupt && CORRUPT_REFUSES.has(field)) return refuse("corrupt");
+    switch (field) {
+      case REQUEST.put: {
+        const put = decodePutRequest(body);
+        return this.#charged(costOfPut(put), () => this.#put(put, term));
+      }
+      case REQUEST.deleteRange:
+        return this.#deleteRange(decodeDeleteRangeRequest(body), term);
+      case REQUEST.txn:
+        return this.#chargedTxn(body, term, waiting);
+      case REQUEST.compaction:
+        return this.#compact(body, term);
+      case REQUEST.leaseGrant:
+        return this.#charged(LEASE_COST, () => this.#leaseGrant(body, term));
+      case REQUEST.leaseRevoke:
+        return this.#leaseRevoke(body, term);
+      case REQUEST.leaseCheckpoint:
+        return this.#leaseCheckpoint(body, term);
+      case REQUEST.alarm:
+        return this.#alarm(body, term);
+    }
+    const applied = this.#authRequests.apply(this.request, index, (fill) =>
+      this.#reply(term, fill),
+    );
+    if (applied !== undefined) return applied;
+    throw new Unsupported(
+      `log entry ${index} holds a request (field ${field}) that this version of quord ` +
+        "cannot apply; start etcd on this directory, stop it cleanly, and try again",
+    );
+  }
+
+  /** Checks the permissions of the user that the entry names. */
+  #check(): PermissionCheck {
+    return new PermissionCheck(this.auth.rightsOf(this.request), this.lessor);
+  }
+
+  /**
+   * Refuses a request that needs room while the NOSPACE alarm is raised. Otherwise the request is
+   * applied, as on all other members. When that exceeds this member's own quota, the client still
+   * gets the error, and the member that answers the client raises the alarm.
+   */
+  #charged(cost: number, carryOut: () => Applied | Slices<Applied>): Applied | Slices<Applied> {
+    if (this.alarms.hasNoSpace && cost > 0) return NO_SPACE;
+    const hasRoom = this.quota.hasRoom(cost);
+    const applied = carryOut();
+    if (hasRoom) return applied;
+    return "next" in applied ? outOfRoomLater(applied) : outOfRoom(applied);
+  }
+
+  #put(put: PutRequest, term: number): Applied | Slices<Applied> {
+    if (put.ignoreValue || put.ignoreLease || put.prevKv) return this.#putLooking(put, term);
+    const rights = this.auth.rightsOf(this.request);
+    if (put.lease !== 0n && !rights.isRoot) return this.#putLooking(put, term);
+    const denial = rights.refusalToWrite(put.key);
+    if (denial !== undefined) return refuse(denial);
+    if (put.lease !== 0n && this.lessor.get(put.lease) === undefined)
+      return refuse("leaseNotFound");
+    const txn = this.store.begin();
+    try {
+      txn.put(put.key, put.value, put.lease);
+    } catch (error) {
+      pageMissed(error);
+      return this.#putLooking(put, term, txn);
+    }
+    this.lessor.attach(put.lease, put.key);
+    this.#end(txn);
+    return this.#reply(term);
+  }
+
+  /** A put that needs the previous pair, the keys of its lease, or a page that is not in memory. */
+  *#putLooking(put: PutRequest, term: number, begun?: WriteTxn): Slices<Applied> {
+    const refusal = (yield* this.#check().put(put)) ?? (yield* this.#transaction.checkPut(put));
+    if (refusal !== undefined) return refuse(refusal);
+    const txn = begun ?? this.store.begin();
+    const previous = yield* this.#transaction.write(put, txn);
+    this.#end(txn);
+    return this.#reply(term, (w) => {
+      if (put.prevKv && previous !== undefined) w.messageField(2, previous);
+    });
+  }
+
+  *#deleteRange(request: DeleteRangeRequest, term: number): Slices<Applied> {
+    const denial = this.#check().deleteRange(request);
+    if (denial !== undefined) return refuse(denial);
+    const txn = this.store.begin();
+    const previous = yield* this.#transaction.previous(request, txn);
+    const deleted = yield* this.#transaction.remove(request, txn);
+    this.#end(txn);
+    return this.#reply(term, (w) => {
+      w.intField(2, deleted);
+      if (previous !== undefined) writeFrames(w, previous.kvs);
+    });
+  }
+
+  *#chargedTxn(body: Reader, term: number, waiting: WaitingClients): Slices<Applied> {
+    const txn = yield* decodeTxnRequest(body);
+    const applied = this.#charged(costOfTxn(txn), () => this.#txn(txn, term, waiting));
+    return "next" in applied ? yield* applied : applied;
+  }
+
+  *#txn(request: TxnRequest, term: number, waiting: WaitingClients): Slices<Applied> {
+    const denial = yield* this.#check().txn(request);
+    if (denial !== undefined) return refuse(denial);
+    const plan = yield* this.#transaction.plan(request);
+    const refusal = yield* this.#transaction.check(plan);
+    if (refusal !== undefined) return refuse(refusal);
+    const txn = this.store.begin();
+    const isWanted = () => waiting.has(this.request.member, this.request.sequence);
+    const reply = new TxnReply(this.quota.usedBytes, isWanted);
+    yield* this.#transaction.execute(plan, txn, reply);
+    this.#end(txn);
+    const header = this.#reply(term);
+    return reply.finish(header.message!) ?? (isWanted() ? refuse("appliedWithoutReply") : header);
+  }
+
+  #compact(body: Reader, term: number): Applied | Slices<Applied> {
+    const { revision } = decodeMessage(api.CompactionRequest, body.rest());
+    return retryIfMissed(() => {
+      const refusal = this.store.compact(revision);
+      if (refusal !== undefined) return refuse(refusal);
+      return this.#reply(term);
+    });
+  }
+
+  #leaseGrant(body: Reader, term: number): Applied | Slices<Applied> {
+    const { ID, TTL } = decodeMessage(api.LeaseGrantRequest, body.rest());
+    return retryIfMissed(() => {
+      const lease = this.lessor.grant(ID, TTL, this.#clock());
+      if (typeof lease === "string") return refuse(lease);
+      return this.#reply(term, (w) => {
+        w.bigField(2, lease.id);
+        w.intField(3, lease.ttlSeconds);
+      });
+    });
+  }
+
+  *#leaseRevoke(body: Reader, term: number): Slices<Applied> {
+    const { ID } = decodeMessage(api.LeaseRevokeRequest, body.rest());
+    const lease = this.lessor.get(ID);
+    if (lease === undefined) return refuse("leaseNotFound");
+    const denial = yield* this.#check().useLease(ID);
+    if (denial !== undefined) return refuse(denial);
+    if (lease.keys.size > 0) {
+      const txn = this.store.begin();
+      yield* this.#transaction.removeKeysOf(lease, txn);
+      this.#end(txn);
+    }
+    yield* this.lessor.remove(ID);
+    return this.#reply(term);
+  }
+
+  #leaseCheckpoint(body: Reader, term: number): Applied | Slices<Applied> {
+    const { checkpoints } = decodeMessage(api.LeaseCheckpointRequest, body.rest());
+    const version = versionOf(this.members.version) ?? 0;
+    const persist = this.#persistCheckpoints || version >= versionOf(CHECKPOINTS_PERSIST_VERSION)!;
+    return retryIfMissed(() => {
+      const now = this.#clock();
+      for (const checkpoint of checkpoints) this.lessor.checkpoint(checkpoint, now, { persist });
+      return this.#reply(term);
+    });
+  }
+
+  #alarm(body: Reader, term: number): Applied | Slices<Applied> {
+    const request = decodeMessage(api.AlarmRequest, body.rest());
+    return retryIfMissed(() => {
+      const alarms = this.alarms.apply(request);
+      return this.#reply(term, (w) => {
+        for (const alarm of alarms) w.messageField(2, encodeMessage(api.AlarmMember, alarm));
+      });
+    });
+  }
+
+  #end(txn: WriteTxn): void {
+    const { changes } = txn.end();
+    if (changes.length > 0) this.#onRevision(changes);
+  }
+
+  #reply(term: number, fill?: (w: Writer) => void): Applied {
+    const message = this.#replies.message(this.store.currentRevision, term, fill);
+    return { error: undefined, message };
+  }
+
+  /**
+   * Replay applies these requests again, in memory only: the page file may not have all of them.
+   */
+  #applyCluster(request: InternalRequest, isNew: boolean): Applied | Slices<Applied> {
+    const body = request.body.rest();
+    const { field } = request;
+    return retryIfMissed(() => {
+      const isLower = applyClusterRequest(this.members, { field, body, store: isNew });
+      if (isLower) this.wantsSnapshot = true;
+      return NOTHING;
+    });
+  }
+
+  /** Applies a committed configuration change, see `changeMembers`. */
+  applyConfChange(
+    entry: Entry,
+    toRaft: (change: ConfChange) => ConfState,
+  ): MemberChange | Slices<MemberChange> {
+    assert(entry.type === ENTRY_TYPE.confChange, "a configuration change");
+    assert(entry.index > this.appliedIndex, "entries are applied once, in order");
+    const isReplayed = entry.index <= this.#stored.membersIndex;
+    const { members } = this;
+    const rules = { members, isReplayed, learnersMax: this.#learnersMax, toRaft };
+    return retryIfMissed(() => {
+      const { changed, confState } = changeMembers(decodeConfChange(entry.data), rules);
+      if (confState !== undefined) this.#stored.confState = confState;
+      this.#finish(entry, NOTHING);
+      return changed;
+    });
+  }
+
+  /** Call this right before a commit: it stores how much of the log the page file will hold. */
+  beforeCommit(): void {
+    this.#stored.store({ index: this.appliedIndex, term: this.appliedTerm });
+  }
+}

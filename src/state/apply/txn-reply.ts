@@ -1,0 +1,47 @@
+import { Writer } from "../../wire/proto/index.ts";
+import type { Applied } from "./applied.ts";
+
+/** More than the longest ResponseHeader. */
+const HEADER_ROOM_BYTES = 64;
+/** A reply may be so much longer than the page file. Only a txn that repeats pairs gets there. */
+const EXCESS_BYTES_MAX = 128 * 1024 * 1024;
+/** The longest message of gRPC. */
+const BYTES_MAX = 2 ** 31 - 1;
+
+/**
+ * The reply to a txn, in a buffer of its own, because other replies are made between its slices.
+ * The header is known last and goes into room before the fields: a reply can have a hundred
+ * megabytes, and a copy of those would hold the event loop.
+ */
+export class TxnReply {
+  readonly #bytesMax: number;
+  readonly #isWanted: () => boolean;
+  #fields: Writer | undefined;
+
+  /** `fileBytes` is the size of the page file. `isWanted` tells whether the client still waits. */
+  constructor(fileBytes: number, isWanted: () => boolean = () => true) {
+    this.#bytesMax = Math.min(fileBytes + EXCESS_BYTES_MAX, BYTES_MAX);
+    this.#isWanted = isWanted;
+    if (!isWanted()) return;
+    this.#fields = new Writer(512);
+    this.#fields.length = HEADER_ROOM_BYTES;
+  }
+
+  /** Takes the fields after the header. Undefined once the reply is dropped. */
+  get fields(): Writer | undefined {
+    return this.#fields;
+  }
+
+  /** Drops the reply if it is too long or not wanted any more. Call this after each operation. */
+  review(): void {
+    if (this.#fields === undefined) return;
+    if (this.#fields.length > this.#bytesMax || !this.#isWanted()) this.#fields = undefined;
+  }
+
+  /** Undefined if the reply was dropped. */
+  finish(header: Uint8Array): Applied | undefined {
+    const message = this.#fields?.view().subarray(HEADER_ROOM_BYTES - header.length);
+    message?.set(header);
+    return message && { error: undefined, message, isOwned: true };
+  }
+}

@@ -1,0 +1,114 @@
+import { equalBytes, retry, type Slices, textToBytes } from "../../common/base/index.ts";
+import { api, type Identity } from "../../wire/proto/index.ts";
+import type { Bucket, Db } from "../../storage/bolt/index.ts";
+import { Records } from "./records.ts";
+import { EVERYTHING, Rights } from "./rights.ts";
+import { SimpleTokens, type TokenOptions } from "./simple-tokens.ts";
+
+/** The name of the user, and of the role, that may do everything. */
+export const ROOT = "root";
+
+/** A client with neither a token nor a certificate. */
+export const NOBODY: Identity = { user: "", authRevision: 0 };
+
+/** Keys of the bucket `auth`. The values are one byte, and a u64 in big-endian order. */
+const ENABLED = textToBytes("authEnabled");
+const REVISION = textToBytes("authRevision");
+
+/** Users, roles and tokens, and whether they count. `AuthChanges` has the rules for changes. */
+export class AuthStore {
+  isEnabled = false;
+  /** Counts the changes of users and roles; 1 in a new cluster. */
+  revision = 1;
+  users: Records<api.User>;
+  roles: Records<api.Role>;
+  readonly tokens: SimpleTokens;
+  #bucket: Bucket;
+  /** The rights of the users that have made a request since the last change. */
+  readonly #rights = new Map<string, Rights>();
+
+  constructor(db: Db, options: TokenOptions) {
+    this.#bucket = db.bucket("auth");
+    this.users = new Records(db.bucket("authUsers"), api.User);
+    this.roles = new Records(db.bucket("authRoles"), api.Role);
+    this.tokens = new SimpleTokens(options);
+  }
+
+  /** Reads the page file. A new file gets its first revision. */
+  *restore(): Slices<void> {
+    this.isEnabled = yield* retry(() => this.#bucket.get(ENABLED)?.[0] === 1);
+    const stored = yield* retry(() => this.#bucket.get(REVISION));
+    if (stored === undefined) yield* this.#setRevision(1);
+    else this.revision = Number(new DataView(stored.buffer, stored.byteOffset, 8).getBigUint64(0));
+    yield* this.users.restore();
+    yield* this.roles.restore();
+  }
+
+  /** Replaces users and roles by those of `other`, which must not be used afterwards. */
+  replaceWith(other: AuthStore): void {
+    // A snapshot skips entries, and these may have deleted a user or changed a password.
+    this.tokens.revoke((user) => !other.signsIn(user, this.users.get(user)!.password));
+    this.#bucket = other.#bucket;
+    this.isEnabled = other.isEnabled;
+    this.revision = other.revision;
+    this.users = other.users;
+    this.roles = other.roles;
+    this.#rights.clear();
+  }
+
+  /** The identity with which a member revokes expired leases. */
+  get ownIdentity(): Identity {
+    return { user: ROOT, authRevision: this.revision };
+  }
+
+  /** Whether authentication is on, and the user's password has this hash. */
+  signsIn(name: string, hash: Uint8Array): boolean {
+    const user = this.users.get(name);
+    return this.isEnabled && user !== undefined && equalBytes(user.password, hash);
+  }
+
+  /** An identity from before the last change gets no keys, but may still administer, as in etcd. */
+  rightsOf({ user, authRevision }: Identity): Rights {
+    if (!this.isEnabled) return Rights.ALL;
+    const rights = this.#rights.get(user) ?? this.#mergeRights(user);
+    if (authRevision >= this.revision) return rights;
+    const keys = authRevision === 0 ? "userEmpty" : "authOldRevision";
+    return new Rights([], { admin: rights.refusalToAdminister, keys });
+  }
+
+  /** Undefined if there is no such role. */
+  permissionsOf(name: string): readonly api.Permission[] | undefined {
+    const role = this.roles.get(name);
+    return role !== undefined && name === ROOT ? [EVERYTHING] : role?.keyPermission;
+  }
+
+  *setEnabled(isEnabled: boolean): Slices<void> {
+    yield* retry(() => this.#bucket.put(ENABLED, Uint8Array.of(Number(isEnabled))));
+    this.isEnabled = isEnabled;
+  }
+
+  /** Call after each change of users or roles. */
+  changed(): Slices<void> {
+    return this.#setRevision(this.revision + 1);
+  }
+
+  *#setRevision(revision: number): Slices<void> {
+    const stored = new Uint8Array(8);
+    new DataView(stored.buffer).setBigUint64(0, BigInt(revision));
+    yield* retry(() => this.#bucket.put(REVISION, stored));
+    this.revision = revision;
+    this.#rights.clear();
+  }
+
+  #mergeRights(name: string): Rights {
+    const user = this.users.get(name);
+    if (user === undefined) {
+      return new Rights([], { admin: name === "" ? "userEmpty" : "userNotFound" });
+    }
+    const permissions = user.roles.flatMap((role) => this.permissionsOf(role) ?? []);
+    const isRoot = user.roles.includes(ROOT);
+    const rights = isRoot ? Rights.ALL : new Rights(permissions, { admin: "permissionDenied" });
+    this.#rights.set(name, rights);
+    return rights;
+  }
+}

@@ -1,0 +1,78 @@
+import { Reader, VARINT, Writer } from "../../wire/proto/index.ts";
+import type { Timed } from "./deadline-queue.ts";
+
+/** The expiry of every lease on a member that is not the leader. */
+export const FOREVER = Number.POSITIVE_INFINITY;
+
+/**
+ * Shared by all leases without keys. There may be very many leases, and most have no key or one.
+ */
+export const NO_KEYS: Set<string> = new Set();
+
+/** A lease, which is also an item in the queue of expiries. A renewal does not move it there. */
+export interface Lease extends Timed {
+  readonly id: bigint;
+  readonly ttlSeconds: number;
+  /** The time to live at the last checkpoint; 0 without one. */
+  remainingSeconds: number;
+  /** Attached keys, as `bytesToKey` strings. */
+  keys: Set<string>;
+  /** Monotonic milliseconds; infinite when this member is not the leader. */
+  expiresAt: number;
+  /** The item in the queue of checkpoints, if the lease has one. */
+  checkpoint: CheckpointDue | undefined;
+}
+
+export interface CheckpointDue extends Timed {
+  readonly lease: Lease;
+}
+
+export function newLease(id: bigint, ttlSeconds: number, remainingSeconds: number): Lease {
+  return {
+    id,
+    ttlSeconds,
+    remainingSeconds,
+    keys: NO_KEYS,
+    expiresAt: FOREVER,
+    checkpoint: undefined,
+    at: FOREVER,
+    place: -1,
+  };
+}
+
+/** How long the lease lives without a renewal, from the moment when a member becomes the leader. */
+export function secondsToLive({ ttlSeconds, remainingSeconds }: Lease): number {
+  return remainingSeconds > 0 ? remainingSeconds : ttlSeconds;
+}
+
+const scratch = new Writer(64);
+
+/** leasepb.Lease: 1 ID, 2 TTL, 3 RemainingTTL. A view until the next call. */
+export function encodeLease(lease: Lease): Uint8Array {
+  scratch.reset();
+  scratch.bigField(1, lease.id);
+  scratch.intField(2, lease.ttlSeconds);
+  scratch.intField(3, lease.remainingSeconds);
+  return scratch.view();
+}
+
+export function decodeLease(bytes: Uint8Array, ttlSecondsMin: number): Lease {
+  let id = 0n;
+  let ttlSeconds = 0;
+  let remainingSeconds = 0;
+  const r = new Reader(bytes);
+  while (r.next()) {
+    if (r.tag === 8 + VARINT) id = r.signedBig();
+    else if (r.tag === 16 + VARINT) ttlSeconds = r.int();
+    else if (r.tag === 24 + VARINT) remainingSeconds = r.int();
+    else r.skip();
+  }
+  return newLease(id, Math.max(ttlSeconds, ttlSecondsMin), remainingSeconds);
+}
+
+/** Bucket key: the id as u64, big endian. */
+export function encodeLeaseKey(id: bigint): Uint8Array {
+  const key = new Uint8Array(8);
+  new DataView(key.buffer).setBigInt64(0, id);
+  return key;
+}

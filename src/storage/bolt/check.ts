@@ -1,0 +1,96 @@
+import { PageMiss, retry, SliceBudget, type Slices } from "../../common/base/index.ts";
+import { BoltError } from "./errors.ts";
+import { bitOf } from "./freelist.ts";
+import { type Meta, NO_FREELIST } from "./meta.ts";
+import {
+  damaged,
+  FREELIST_PAGE,
+  PAGE_HEADER_BYTES,
+  pageCount,
+  pageFlags,
+  pageOverflow,
+  u64,
+} from "./page.ts";
+import { type Pager } from "./pager.ts";
+import { ROW_COST } from "./costs.ts";
+import { Walk } from "./walk.ts";
+
+/** Further problems are not reported. */
+const PROBLEMS_MAX = 1000;
+/**
+ * Stands in the header when the count does not fit: then the first number of the body is the count.
+ */
+const COUNT_IN_BODY = 0xffff;
+
+/**
+ * Verifies the last committed state of a file as `bbolt check` does: every page is used once or
+ * free, has the right type, and holds its keys in order and within the bounds that its branch
+ * gives.
+ */
+export class Check {
+  /** A sentence for each problem. Empty after `run`: the file is sound. */
+  readonly problems: string[] = [];
+  readonly #pager: Pager;
+  readonly #meta: Meta;
+  readonly #walk: Walk;
+
+  constructor(pager: Pager, meta: Meta) {
+    this.#pager = pager;
+    this.#meta = meta;
+    this.#walk = new Walk(pager, {
+      root: meta.root,
+      checksKeys: true,
+      report: (problem) => this.#add(problem.message),
+    });
+  }
+
+  *run(): Slices<void> {
+    yield* this.#walk.run();
+    if (this.#meta.freelist !== NO_FREELIST) yield* this.#checkFreelist(this.#meta.freelist);
+  }
+
+  #add(problem: string): void {
+    if (this.problems.length < PROBLEMS_MAX) this.problems.push(problem);
+  }
+
+  *#checkFreelist(id: number): Slices<void> {
+    const list = yield* retry(() => readFreelist(this.#pager, id));
+    const free = new Uint32Array(this.#walk.used.length);
+    const budget = new SliceBudget();
+    this.#walk.mark(id, 1 + pageOverflow(list));
+    for (const page of freelistPages(list)) {
+      if (page < 2 || page >= this.#meta.sizeInPages) this.#add(`free page ${page} does not exist`);
+      else if (bitOf(free, page)) this.#add(`page ${page} is freed twice`);
+      else if (bitOf(this.#walk.used, page)) this.#add(`page ${page} is free and in use`);
+      else free[page >>> 5]! |= 1 << (page & 31);
+      budget.spend(ROW_COST);
+      if (budget.isSpent()) yield;
+    }
+    for (let page = 2; page < this.#meta.sizeInPages; page++) {
+      if (!bitOf(this.#walk.used, page) && !bitOf(free, page)) {
+        this.#add(`page ${page} is neither in use nor free`);
+      }
+      budget.spend(ROW_COST);
+      if (budget.isSpent()) yield;
+    }
+  }
+}
+
+/** The page of a stored free list with all its overflow. Throws PageMiss. */
+export function readFreelist(pager: Pager, id: number): Uint8Array {
+  const page = pager.source.read(id);
+  if (page === undefined) throw new PageMiss(id);
+  if (page.length < pager.pageSize || u64(page, 0) !== id || pageFlags(page) !== FREELIST_PAGE) {
+    throw new BoltError(`page ${id} at offset ${id * pager.pageSize} is not the free list`);
+  }
+  return page;
+}
+
+/** The page numbers in a stored free list. */
+export function* freelistPages(list: Uint8Array): Generator<number> {
+  const isLong = pageCount(list) === COUNT_IN_BODY;
+  const count = isLong ? u64(list, PAGE_HEADER_BYTES) : pageCount(list);
+  const first = PAGE_HEADER_BYTES + (isLong ? 8 : 0);
+  if (first + count * 8 > list.length) throw damaged(list, `${count} free pages do not fit`);
+  for (let i = 0; i < count; i++) yield u64(list, first + i * 8);
+}

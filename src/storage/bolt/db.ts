@@ -1,0 +1,373 @@
+import {
+  allocBytes,
+  assert,
+  bytesToText,
+  retry,
+  SliceBudget,
+  type Slices,
+  textToBytes,
+} from "../../common/base/index.ts";
+import { Bucket, EMPTY_BUCKET, FILL_PERCENT } from "./bucket.ts";
+import { Check, readFreelist } from "./check.ts";
+import { Cursor } from "./cursor.ts";
+import { BoltError } from "./errors.ts";
+import { Freelist, FreePages } from "./freelist.ts";
+import { type Meta, NO_FREELIST, readMeta, writeMeta } from "./meta.ts";
+import { Node } from "./node.ts";
+import { pageOverflow } from "./page.ts";
+import { Pager, type PageSource } from "./pager.ts";
+import { rebalance } from "./rebalance.ts";
+import { Shrinker } from "./shrink.ts";
+import { type PageWrite, Spill } from "./spill.ts";
+import { Tree } from "./tree.ts";
+import { Walk } from "./walk.ts";
+
+/**
+ * The pages of a transaction. To make it durable: write the pages, sync, write the meta page, sync.
+ */
+export interface Commit {
+  /** In ascending order, without overlaps. */
+  readonly pages: readonly PageWrite[];
+  readonly meta: PageWrite;
+  /** The file must be at least so many pages long. */
+  readonly sizeInPages: number;
+  readonly txid: number;
+}
+
+/** Keeps the pages of a durable commit from being reused. */
+export interface Pin {
+  /** The commit's meta page. */
+  readonly meta: Uint8Array;
+  readonly sizeInPages: number;
+  release(): void;
+}
+
+/** The first pages of a file are two metas. */
+const META_PAGES = 2;
+
+/**
+ * A bbolt file as a state machine. The Db always has one open write transaction: reads see every
+ * put and delete at once. `commit` turns the changes into pages, which the caller writes to the
+ * file.
+ */
+export class Db {
+  #pager: Pager;
+  /** The tree of buckets: from names to headers. */
+  #buckets: Tree;
+  #handles = new Map<string, Bucket>();
+  #freelist: Freelist | undefined;
+  #shrinker: Shrinker | undefined;
+  /**
+   * The meta of the newest commit, durable or not. Undefined in a file that was never committed.
+   */
+  #meta: Meta | undefined;
+  /** The newest durable commit. */
+  #durable: { meta: Meta; page: Uint8Array } | undefined;
+  /** The commit that is being written. */
+  #inFlight: { meta: Meta; page: Uint8Array } | undefined;
+  /** The sizes of pinned commits, in pages. */
+  #pinnedSizes: number[] = [];
+
+  private constructor(options: { source: PageSource; pageSize: number; meta: Meta | undefined }) {
+    const { source, pageSize, meta } = options;
+    this.#pager = new Pager({ source, pageSize, limit: meta?.sizeInPages ?? META_PAGES });
+    this.#buckets = new Tree(this.#pager, meta?.root ?? new Node({ isLeaf: true }));
+    this.#meta = meta;
+  }
+
+  /**
+   * Opens a file by its two meta pages. The newer valid one counts. Throws BoltError when neither
+   * is valid, or when the file is shorter than its meta says.
+   */
+  static open(options: {
+    source: PageSource;
+    meta0: Uint8Array;
+    meta1: Uint8Array;
+    fileSizeBytes: number;
+  }): Db {
+    const { meta, page } = newerMeta(options.meta0, options.meta1);
+    const sizeBytes = meta.sizeInPages * meta.pageSize;
+    if (sizeBytes > options.fileSizeBytes) {
+      throw new BoltError(
+        `the file is cut short: it has ${options.fileSizeBytes} bytes of ${sizeBytes}`,
+      );
+    }
+    const db = new Db({ source: options.source, pageSize: meta.pageSize, meta });
+    db.#durable = { meta, page };
+    return db;
+  }
+
+  /** An empty file. Its first commit writes the whole file, even without changes. */
+  static create(options: { pageSize: number; source: PageSource }): Db {
+    const db = new Db({ ...options, meta: undefined });
+    db.#begin(new Freelist());
+    db.#buckets.changed = true;
+    return db;
+  }
+
+  /** Finds the free pages of an opened file by walking its trees. Must run before the first commit. */
+  *recoverFreePages(): Slices<void> {
+    if (this.#freelist !== undefined) return;
+    const meta = this.#meta!;
+    const walk = new Walk(this.#pager, {
+      root: meta.root,
+      checksKeys: false,
+      report: (problem) => {
+        throw problem;
+      },
+    });
+    yield* walk.run();
+    if (meta.freelist !== NO_FREELIST) yield* this.#dropStoredFreelist(walk, meta.freelist);
+    this.#begin(new Freelist(new FreePages(unused(walk.used, meta.sizeInPages))));
+  }
+
+  #begin(freelist: Freelist): void {
+    this.#freelist = freelist;
+    this.#shrinker = new Shrinker(this.#pager, freelist);
+  }
+
+  /** Frees a stored free list with the next commit, which does not write a new one. */
+  *#dropStoredFreelist(walk: Walk, id: number): Slices<void> {
+    const pages = 1 + pageOverflow(yield* retry(() => readFreelist(this.#pager, id)));
+    walk.mark(id, pages);
+    this.#pager.free(id, pages);
+  }
+
+  /**
+   * Replaces the content by that of `other`, which must not be used afterwards. Buckets and pins
+   * from before keep the old content.
+   */
+  replaceWith(other: Db): void {
+    assert(this.#inFlight === undefined, "no commit is on its way");
+    assert(!this.#pager.isCommitting, "no commit is being made");
+    this.#pager = other.#pager;
+    this.#buckets = other.#buckets;
+    this.#handles = other.#handles;
+    this.#freelist = other.#freelist;
+    this.#shrinker = other.#shrinker;
+    this.#meta = other.#meta;
+    this.#durable = other.#durable;
+    this.#pinnedSizes = other.#pinnedSizes;
+  }
+
+  get pageSize(): number {
+    return this.#pager.pageSize;
+  }
+
+  /** A bucket, created when missing. Its handle is valid until `replaceWith`. */
+  bucket(name: string, options: { fillPercent?: number } = {}): Bucket {
+    const bucket = this.#handles.get(name) ?? this.#openBucket(name);
+    bucket.fillPercent = options.fillPercent ?? bucket.fillPercent;
+    return bucket;
+  }
+
+  #openBucket(name: string): Bucket {
+    const key = textToBytes(name);
+    let value = this.#buckets.get(key);
+    if (value === undefined) {
+      assert(!this.#pager.isCommitting, "no bucket is made during a commit");
+      this.#buckets.reserve(key, EMPTY_BUCKET.length, { isBucket: true }).set(EMPTY_BUCKET);
+      value = EMPTY_BUCKET;
+    }
+    const bucket = new Bucket(this.#pager, key, value);
+    this.#handles.set(name, bucket);
+    return bucket;
+  }
+
+  /** In ascending order of their bytes. */
+  bucketNames(): string[] {
+    const names: string[] = [];
+    const cursor = new Cursor(this.#buckets);
+    for (let found = cursor.first(); found; found = cursor.next()) {
+      names.push(bytesToText(cursor.key));
+    }
+    return names;
+  }
+
+  /** Puts, deletes and new buckets since the last commit. */
+  get pendingOperations(): number {
+    return this.#pager.operations;
+  }
+
+  /** Memory that pending changes take, and that the next commit will take. */
+  get pendingBytes(): number {
+    return this.#pager.sourceBytes;
+  }
+
+  /** All pages from this one on are free. */
+  get sizeInPages(): number {
+    return this.#pager.limit;
+  }
+
+  /** Once a commit is durable, nobody reads the file from this page on. */
+  get readInPages(): number {
+    return Math.max(this.#pager.limit, this.#durable?.meta.sizeInPages ?? 0, ...this.#pinnedSizes);
+  }
+
+  /** Pages that can be reused now. */
+  get freePages(): number {
+    return this.#freelist?.count ?? 0;
+  }
+
+  /** Whether `shrink` and a commit can make the file smaller. Several rounds may be needed. */
+  get canShrink(): boolean {
+    return this.#shrinker?.isDue ?? false;
+  }
+
+  /**
+   * Prepares the next commit to move about `pagesMax` pages from the end of the file into free ones
+   * before them. Does nothing while few pages are free.
+   */
+  *shrink(pagesMax: number): Slices<void> {
+    assert(!this.#pager.isCommitting, "nothing is moved during a commit");
+    const trees = [...this.#handles.values()].map((bucket) => bucket.tree);
+    yield* this.#shrinker!.run([this.#buckets, ...trees], pagesMax);
+  }
+
+  /** Makes `canShrink` true until the file cannot become smaller by moving pages. */
+  defragment(): void {
+    assert(this.#shrinker !== undefined, "free pages are recovered");
+    this.#shrinker.defragment();
+  }
+
+  get isDefragmenting(): boolean {
+    return this.#shrinker?.isDefragmenting ?? false;
+  }
+
+  /**
+   * Turns all changes into pages. Reads are allowed between the slices, writes are not. The caller
+   * must give the result to the page source before the next read. Undefined when nothing changed.
+   */
+  *commit(): Slices<Commit | undefined> {
+    assert(this.#inFlight === undefined, "one commit at a time is on its way");
+    assert(!this.#pager.isCommitting, "one commit at a time is made");
+    this.#pager.isCommitting = true;
+    try {
+      return yield* this.#makeCommit();
+    } finally {
+      this.#pager.isCommitting = false;
+    }
+  }
+
+  *#makeCommit(): Slices<Commit | undefined> {
+    const budget = new SliceBudget();
+    const freelist = this.#freelist;
+    assert(freelist !== undefined, "free pages are recovered before the first commit");
+    const changed = [...this.#handles.values()].filter((bucket) => bucket.tree.changed);
+    const spill = new Spill(this.#pager, freelist, budget);
+    if (changed.length === 0 && !this.#buckets.changed) {
+      const isOwnCommit = this.#meta !== undefined && this.#shrinker!.wantsTrim;
+      return isOwnCommit ? this.#finish(spill, this.#meta!.root, freelist) : undefined;
+    }
+    yield* this.#prepare(changed, budget);
+    const roots: (number | Uint8Array)[] = [];
+    for (const bucket of changed) roots.push(yield* bucket.spill(spill, this.#buckets));
+    assert(this.#buckets.root instanceof Node, "the tree of buckets has changed");
+    const root = yield* spill.tree(this.#buckets.root, FILL_PERCENT);
+    changed.forEach((bucket, i) => bucket.tree.committed(roots[i]!));
+    this.#buckets.committed(root);
+    return this.#finish(spill, root, freelist);
+  }
+
+  /** The part of a commit that reads pages. After it, no page can be missing. */
+  *#prepare(changed: readonly Bucket[], budget: SliceBudget): Slices<void> {
+    for (const bucket of changed) {
+      yield* rebalance(bucket.tree, bucket.fillPercent, budget);
+      yield* retry(() => this.#buckets.open(bucket.name));
+    }
+  }
+
+  #finish(spill: Spill, root: number, freelist: Freelist): Commit {
+    const sizeInPages = freelist.trim(spill.limit);
+    this.#shrinker!.committed();
+    const meta: Meta = {
+      pageSize: this.pageSize,
+      root,
+      freelist: NO_FREELIST,
+      sizeInPages,
+      // A new file gets two metas: this transaction's, and one with the number before it.
+      txid: (this.#meta?.txid ?? 1) + 1,
+    };
+    freelist.wait(meta.txid, this.#pager.finish(sizeInPages));
+    const write = this.#meta === undefined ? bothMetas(meta) : oneMeta(meta);
+    this.#meta = meta;
+    this.#inFlight = { meta, page: write.bytes.subarray(0, this.pageSize) };
+    const pages = spill.pages.toSorted((a, b) => a.page - b.page);
+    return { pages, meta: write, sizeInPages: meta.sizeInPages, txid: meta.txid };
+  }
+
+  /** The caller reports that a commit is durable: the pages that it replaced can be reused. */
+  committed(txid: number): void {
+    assert(this.#inFlight?.meta.txid === txid, `transaction ${txid} was on its way`);
+    this.#durable = this.#inFlight;
+    this.#inFlight = undefined;
+    this.#freelist!.durable(txid);
+  }
+
+  /** Protects the pages of the newest durable commit until the pin is released. */
+  pin(): Pin {
+    assert(this.#durable !== undefined, "a commit is durable");
+    const { meta, page } = this.#durable;
+    const freelist = this.#freelist;
+    assert(freelist !== undefined, "free pages are recovered");
+    const { txid, sizeInPages } = meta;
+    freelist.pin(txid);
+    const pinnedSizes = this.#pinnedSizes;
+    pinnedSizes.push(sizeInPages);
+    let isHeld = true;
+    const release = () => {
+      if (!isHeld) return;
+      isHeld = false;
+      freelist.unpin(txid);
+      pinnedSizes.splice(pinnedSizes.indexOf(sizeInPages), 1);
+    };
+    return { meta: page, sizeInPages, release };
+  }
+
+  /** How many pins are held. */
+  get pins(): number {
+    return this.#pinnedSizes.length;
+  }
+
+  /** Checks the newest commit. No commit may be made while the check runs. */
+  check(): Check {
+    assert(this.#meta !== undefined, "something was committed");
+    return new Check(this.#pager, this.#meta);
+  }
+}
+
+function newerMeta(page0: Uint8Array, page1: Uint8Array): { meta: Meta; page: Uint8Array } {
+  const [meta0, meta1] = [readMeta(page0), readMeta(page1)];
+  if (typeof meta0 === "string") {
+    if (typeof meta1 !== "string") return { meta: meta1, page: page1 };
+    throw new BoltError(`no valid meta page: page 0: ${meta0}; page 1: ${meta1}`);
+  }
+  if (typeof meta1 === "string" || meta0.txid > meta1.txid) return { meta: meta0, page: page0 };
+  return { meta: meta1, page: page1 };
+}
+
+function oneMeta(meta: Meta): PageWrite {
+  const bytes = allocBytes(meta.pageSize);
+  const id = meta.txid % 2 === 0 ? 0 : 1;
+  writeMeta(bytes, id, meta);
+  return { page: id, bytes };
+}
+
+/** Page 0 with this meta, and page 1 with the same meta for the transaction before. */
+function bothMetas(meta: Meta): PageWrite {
+  const { pageSize } = meta;
+  const bytes = allocBytes(2 * pageSize);
+  writeMeta(bytes.subarray(0, pageSize), 0, meta);
+  writeMeta(bytes.subarray(pageSize), 1, { ...meta, txid: meta.txid - 1 });
+  return { page: 0, bytes };
+}
+
+/** Turns a set of used pages into a set of free pages, in place. */
+function unused(bits: Uint32Array, sizeInPages: number): Uint32Array {
+  for (let word = 0; word < bits.length; word++) {
+    const pages = Math.min(32, Math.max(0, sizeInPages - word * 32));
+    const existing = pages === 32 ? 0xffff_ffff : (1 << pages) - 1;
+    bits[word] = ~bits[word]! & existing;
+  }
+  return bits;
+}

@@ -1,0 +1,187 @@
+import { allocBytes, EMPTY_BYTES, PageMiss } from "../../common/base/index.ts";
+import { BoltError } from "./errors.ts";
+import {
+  BRANCH_PAGE,
+  damaged,
+  ELEMENT_BYTES,
+  LEAF_PAGE,
+  PAGE_HEADER_BYTES,
+  pageCount,
+  pageFlags,
+  pageId,
+  pageOverflow,
+} from "./page.ts";
+import { PageMemory } from "./page-memory.ts";
+
+/** A cache over the file. */
+export interface PageSource {
+  /**
+   * The bytes of the `1 + overflow` pages from page `id` on; undefined when they are not in memory.
+   * The source must not change the returned bytes.
+   */
+  read(id: number): Uint8Array | undefined;
+  /**
+   * The first page alone, for walks that need no more of a large value. The result is valid as long
+   * as that of `readBriefly`.
+   */
+  readFirst?(id: number): Uint8Array | undefined;
+  /**
+   * As `read`, but the result is valid only until the next call of `readFirst` or `readBriefly`.
+   */
+  readBriefly?(id: number): Uint8Array | undefined;
+}
+
+/** Memory for new keys and values, allocated at a time. */
+const CHUNK_BYTES = 256 * 1024;
+/** Larger values get memory of their own, so that the rest of the chunk is not wasted. */
+const LARGE_BYTES = CHUNK_BYTES / 4;
+
+/**
+ * What all trees of a file share: the committed pages, and the memory and the freed pages of the
+ * open transaction.
+ */
+export class Pager {
+  readonly source: PageSource;
+  readonly pageSize: number;
+  /** Pages from this one on have no content yet. */
+  limit: number;
+  /** Puts, deletes and new buckets since the last commit. */
+  operations = 0;
+  /** Length of all `sources` together. */
+  sourceBytes = 0;
+  /** Whether a commit is being made. Then nothing may be written. */
+  isCommitting = false;
+  /**
+   * The memory to which rows refer: pages that were opened for change, and chunks with new values.
+   */
+  sources: Uint8Array[] = [];
+  /** Pages that the open transaction replaces, as pairs: first page, length. */
+  #freed: number[] = [];
+  /** The result of `takeRoom`: the index of the source, and the position in it. */
+  roomSource = 0;
+  roomStart = 0;
+
+  /** Memory for the pages of commits. */
+  readonly pageMemory: PageMemory;
+
+  /** Counts brief reads. Each one invalidates the results of those before. */
+  briefReads = 0;
+
+  /** Memory for `takeRoom`. The next transaction uses the rest of it. */
+  #chunk: Uint8Array = EMPTY_BYTES;
+  #used = 0;
+  /** The index of the chunk in `sources`, or -1. */
+  #chunkSource = -1;
+
+  constructor(options: { source: PageSource; pageSize: number; limit: number }) {
+    this.source = options.source;
+    this.pageSize = options.pageSize;
+    this.limit = options.limit;
+    this.pageMemory = new PageMemory(options.pageSize);
+  }
+
+  /**
+   * A branch or leaf page with its overflow. Throws PageMiss, or BoltError when the page is
+   * damaged.
+   */
+  read(id: number): Uint8Array {
+    this.checkReference(id);
+    return this.#checked(this.source.read(id), id);
+  }
+
+  /** As `read`, but the result is valid only until the next brief read. */
+  readBriefly(id: number): Uint8Array {
+    this.briefReads++;
+    if (this.source.readBriefly === undefined) return this.read(id);
+    this.checkReference(id);
+    return this.#checked(this.source.readBriefly(id), id);
+  }
+
+  #checked(page: Uint8Array | undefined, id: number): Uint8Array {
+    if (page === undefined) throw new PageMiss(id);
+    this.#checkHeader(page, id);
+    if (page.length !== (1 + pageOverflow(page)) * this.pageSize) {
+      throw damaged(page, `overflow ${pageOverflow(page)} does not fit ${page.length} bytes`);
+    }
+    if (PAGE_HEADER_BYTES + pageCount(page) * ELEMENT_BYTES > page.length) {
+      throw damaged(page, `${pageCount(page)} elements do not fit the page`);
+    }
+    return page;
+  }
+
+  /** As `readBriefly`, but may return only the first page of a run. */
+  readFirst(id: number): Uint8Array {
+    this.briefReads++;
+    if (this.source.readFirst === undefined) return this.read(id);
+    this.checkReference(id);
+    const page = this.source.readFirst(id);
+    if (page === undefined) throw new PageMiss(id);
+    this.#checkHeader(page, id);
+    return page;
+  }
+
+  checkReference(id: number): void {
+    if (id >= 2 && id < this.limit) return;
+    throw new BoltError(
+      `page ${id} at offset ${id * this.pageSize} is referred to, but pages end at ${this.limit}`,
+    );
+  }
+
+  #checkHeader(page: Uint8Array, id: number): void {
+    const offset = id * this.pageSize;
+    if (page.length < this.pageSize) {
+      throw new BoltError(`page ${id} at offset ${offset} is cut short: ${page.length} bytes`);
+    }
+    if (pageId(page) !== id) {
+      throw new BoltError(`page ${id} at offset ${offset} says it is page ${pageId(page)}`);
+    }
+    const flags = pageFlags(page);
+    if (flags !== LEAF_PAGE && flags !== BRANCH_PAGE) {
+      throw new BoltError(
+        `page ${id} at offset ${offset} is neither branch nor leaf: flags 0x${flags.toString(16)}`,
+      );
+    }
+  }
+
+  /** Adds memory to which rows can refer. Returns its index in `sources`. */
+  addSource(bytes: Uint8Array): number {
+    this.sourceBytes += bytes.length;
+    return this.sources.push(bytes) - 1;
+  }
+
+  free(page: number, count: number): void {
+    this.#freed.push(page, count);
+  }
+
+  /**
+   * Reserves `length` bytes for a key and its value. The place is in `roomSource` and `roomStart`.
+   */
+  takeRoom(length: number): void {
+    if (length > LARGE_BYTES) {
+      this.roomSource = this.addSource(allocBytes(length));
+      this.roomStart = 0;
+      return;
+    }
+    if (this.#used + length > this.#chunk.length) {
+      this.#chunk = allocBytes(CHUNK_BYTES);
+      this.#used = 0;
+      this.#chunkSource = -1;
+    }
+    if (this.#chunkSource < 0) this.#chunkSource = this.addSource(this.#chunk);
+    this.roomSource = this.#chunkSource;
+    this.roomStart = this.#used;
+    this.#used += length;
+  }
+
+  /** Ends the transaction, whose changes are pages now. Returns the pages that it replaced. */
+  finish(limit: number): number[] {
+    const freed = this.#freed;
+    this.limit = limit;
+    this.#freed = [];
+    this.sources = [];
+    this.sourceBytes = 0;
+    this.operations = 0;
+    this.#chunkSource = -1;
+    return freed;
+  }
+}

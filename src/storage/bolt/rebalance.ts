@@ -1,0 +1,86 @@
+import { retry, type SliceBudget, type Slices } from "../../common/base/index.ts";
+import { BoltError } from "./errors.ts";
+import { childOf, isLeaf, Node, openPage } from "./node.ts";
+import { type Pager } from "./pager.ts";
+import { PAGE_COST, ROW_COST } from "./costs.ts";
+import { type Tree } from "./tree.ts";
+
+/**
+ * Merges pages that deletes left too small, drops empty ones, and lowers a root with a single
+ * child. Readers may read between its slices: each merge leaves a whole tree behind.
+ */
+export function* rebalance(tree: Tree, fillPercent: number, budget: SliceBudget): Slices<void> {
+  if (!(tree.root instanceof Node)) return;
+  const smallBytes = (tree.pager.pageSize * fillPercent) / 2;
+  yield* mergeBelow(tree, tree.root, smallBytes, budget);
+  lowerRoot(tree);
+}
+
+function* mergeBelow(
+  tree: Tree,
+  branch: Node,
+  smallBytes: number,
+  budget: SliceBudget,
+): Slices<void> {
+  for (let i = branch.children.length - 1; i >= 0; i--) {
+    const child = branch.children[i];
+    if (child === undefined) continue;
+    yield* mergeBelow(tree, child, smallBytes, budget);
+    if (!child.thinned) continue;
+    const cost = PAGE_COST + child.rows.count * ROW_COST;
+    yield* retry(() => mergeChild(tree, branch, i, smallBytes));
+    budget.spend(cost);
+    // Readers cannot pass through an emptied branch: its parent must remove it in the same slice.
+    if (branch.rows.count > 0 && budget.isSpent()) yield;
+  }
+}
+
+function isSmall(node: Node, smallBytes: number): boolean {
+  const rowsMin = node.isLeaf ? 1 : 2;
+  return node.rows.count <= rowsMin || node.bytes <= smallBytes;
+}
+
+function mergeChild(tree: Tree, branch: Node, index: number, smallBytes: number): void {
+  const child = branch.children[index]!;
+  if (child.rows.count === 0) {
+    branch.remove(index);
+    tree.reshaped();
+    return;
+  }
+  if (branch.rows.count === 1 || !isSmall(child, smallBytes)) {
+    child.thinned = false;
+    return;
+  }
+  const leftIndex = index === 0 ? 0 : index - 1;
+  const left = openChild(tree.pager, branch, leftIndex, child);
+  const right = openChild(tree.pager, branch, leftIndex + 1, child);
+  // The first key of a branch page is never compared and may be too high. Between other rows it
+  // must be the true lower bound, which is the key in the parent.
+  if (!right.isLeaf) right.rows.setKey(0, branch.rows, leftIndex + 1);
+  left.append(right);
+  left.thinned = true;
+  branch.remove(leftIndex + 1);
+  tree.reshaped();
+}
+
+function openChild(pager: Pager, branch: Node, index: number, beside: Node): Node {
+  const opened = branch.children[index];
+  if (opened !== undefined) return opened;
+  const page = childOf(pager, branch, index);
+  if (isLeaf(page) !== beside.isLeaf) {
+    throw new BoltError(`page ${branch.rows.page(index)} is on a level with pages of another kind`);
+  }
+  const node = page instanceof Node ? page : openPage(pager, page);
+  branch.children[index] = node;
+  return node;
+}
+
+function lowerRoot(tree: Tree): void {
+  let { root } = tree;
+  while (root instanceof Node && !root.isLeaf && root.rows.count <= 1) {
+    if (root.rows.count === 0) root = new Node({ isLeaf: true });
+    else root = root.children[0] ?? root.rows.page(0);
+    tree.root = root;
+    tree.reshaped();
+  }
+}

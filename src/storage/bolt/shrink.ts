@@ -1,0 +1,231 @@
+import {
+  copyBytes,
+  EMPTY_BYTES,
+  retry,
+  SliceBudget,
+  type Slices,
+} from "../../common/base/index.ts";
+import { type Freelist } from "./freelist.ts";
+import {
+  childId,
+  countOf,
+  find,
+  isLeaf,
+  keyOf,
+  type Level,
+  Node,
+  openedChild,
+  openPage,
+} from "./node.ts";
+import { childIndex, pageId, pageOverflow } from "./page.ts";
+import { type Pager } from "./pager.ts";
+import { PAGE_COST, ROW_COST } from "./costs.ts";
+import { DEPTH_MAX, tooDeep, type Tree } from "./tree.ts";
+
+/** A smaller gain is not worth the work. */
+const GAIN_BYTES_MIN = 1024 * 1024;
+/** The file is left alone while a smaller part of it is free. */
+const FREE_SHARE_MIN = 1 / 10;
+/** Free pages that a pass leaves, so that the next changes find room. */
+const SLACK_SHARE = 1 / 16;
+const SLACK_PAGES = 16;
+/** Branches visited between two commits. So a pass that finds little to move costs little. */
+const BRANCHES_MAX = 64;
+/** A defragmentation ends after so many passes, however much is written during it. */
+const PASSES_MAX = 8;
+
+/** The way from the root down to a branch above leaves, or to a root that is a leaf. */
+interface Path {
+  readonly levels: Level[];
+  readonly indexes: number[];
+  /** The first key after everything below the branch; undefined at the end of the tree. */
+  next: Uint8Array | undefined;
+}
+
+/**
+ * Moves pages from the end of the file into free ones before them. Free pages then gather at the
+ * end, where a commit cuts them off. A pass visits all trees once, in the order of keys, and opens
+ * the pages to be moved for change; the next commit writes them to a lower place, as it does with
+ * all changed pages. Each commit moves only a few.
+ */
+export class Shrinker {
+  readonly #pager: Pager;
+  readonly #freelist: Freelist;
+  /** The trees that the pass still has to visit. Empty: no pass is under way. */
+  #trees: Tree[] = [];
+  /** The key in the first of these trees at which the pass continues. */
+  #from: Uint8Array = EMPTY_BYTES;
+  /** The pass moves pages from this one on. */
+  #goal = 0;
+  /** Pages moved by the pass, and by the open transaction. */
+  #moved = 0;
+  #movedNow = 0;
+  /** Passes left of a defragmentation. 0: none is under way. */
+  #passesLeft = 0;
+  /** After a pass with little gain, the next one waits until more than so many pages are free. */
+  #patience = 0;
+  /** Whether the next commit cuts off the free pages at the end even if they are few. */
+  #trimsAll = false;
+
+  constructor(pager: Pager, freelist: Freelist) {
+    this.#pager = pager;
+    this.#freelist = freelist;
+  }
+
+  /** Repeats passes until they gain nothing more. */
+  defragment(): void {
+    this.#passesLeft = PASSES_MAX;
+  }
+
+  get isDefragmenting(): boolean {
+    return this.#passesLeft > 0 || this.#trimsAll;
+  }
+
+  /** Whether `run` or a commit can make the file smaller. */
+  get isDue(): boolean {
+    return this.#trees.length > 0 || this.wantsTrim || this.#wantsPass();
+  }
+
+  /** Whether the free pages at the end are worth a commit that changes nothing else. */
+  get wantsTrim(): boolean {
+    const { limit, pageSize } = this.#pager;
+    const tail = this.#freelist.tail(limit);
+    if (this.#trimsAll) return tail > 0;
+    return tail * pageSize >= GAIN_BYTES_MIN && tail >= limit * FREE_SHARE_MIN;
+  }
+
+  /** A commit has written the opened pages, and cut off the free ones at the end. */
+  committed(): void {
+    this.#trimsAll = false;
+    this.#movedNow = 0;
+  }
+
+  #wantsPass(): boolean {
+    const { size, free } = this.#sizes();
+    if (this.#passesLeft > 0) return true;
+    this.#patience = Math.min(this.#patience, free + size * SLACK_SHARE);
+    const isMuch = free * this.#pager.pageSize >= GAIN_BYTES_MIN && free >= size * FREE_SHARE_MIN;
+    return isMuch && free >= this.#patience;
+  }
+
+  /** Pages of the file, and how many of them are free. Both without the free pages at its end. */
+  #sizes(): { size: number; free: number } {
+    const tail = this.#freelist.tail(this.#pager.limit);
+    return { size: this.#pager.limit - tail, free: this.#freelist.count - tail };
+  }
+
+  /** Opens about `pagesMax` pages that the next commit is to move. */
+  *run(trees: Iterable<Tree>, pagesMax: number): Slices<void> {
+    if (this.#trees.length === 0) {
+      if (!this.#wantsPass()) return;
+      this.#begin(trees);
+    }
+    const budget = new SliceBudget();
+    for (let branches = 0; branches < BRANCHES_MAX && this.#trees.length > 0; branches++) {
+      if (this.#movedNow >= pagesMax) return;
+      budget.spend(yield* retry(() => this.#moveNext(pagesMax)));
+      if (budget.isSpent()) yield;
+    }
+  }
+
+  /** Visits the next branch. Returns the cost in nanoseconds. */
+  #moveNext(pagesMax: number): number {
+    const before = this.#movedNow;
+    const tree = this.#trees[0]!;
+    const path = pathTo(tree, this.#from);
+    this.#moveBelow(tree, path, pagesMax);
+    this.#goOnFrom(path.next);
+    const cost = PAGE_COST + countOf(path.levels.at(-1)!) * ROW_COST;
+    return cost + (this.#movedNow - before) * 2 * PAGE_COST;
+  }
+
+  #begin(trees: Iterable<Tree>): void {
+    const { size, free } = this.#sizes();
+    const used = size - free;
+    const slack = this.#passesLeft > 0 ? 0 : used * SLACK_SHARE;
+    this.#goal = Math.ceil(used + slack) + SLACK_PAGES;
+    this.#trees = [...trees];
+    this.#from = EMPTY_BYTES;
+    this.#moved = 0;
+  }
+
+  #goOnFrom(next: Uint8Array | undefined): void {
+    this.#from = next === undefined ? EMPTY_BYTES : copyBytes(next);
+    if (next !== undefined) return;
+    this.#trees.shift();
+    if (this.#trees.length === 0) this.#end();
+  }
+
+  #end(): void {
+    const { size, free } = this.#sizes();
+    const gainedLittle = this.#moved < (size * SLACK_SHARE) / 4;
+    this.#patience = gainedLittle ? free + size * SLACK_SHARE : 0;
+    if (this.#passesLeft === 0) return;
+    this.#passesLeft = this.#moved === 0 ? 0 : this.#passesLeft - 1;
+    this.#trimsAll = this.#freelist.tail(this.#pager.limit) > 0;
+  }
+
+  /** Opens the pages to be moved on the path, and below its last branch. */
+  #moveBelow(tree: Tree, path: Path, pagesMax: number): void {
+    const { levels, indexes } = path;
+    if (levels.some((level) => this.#isHigh(level))) this.#open(tree, path);
+    const branch = levels.at(-1)!;
+    if (isLeaf(branch)) return;
+    for (let i = indexes.at(-1)!; i < countOf(branch); i++) {
+      if (this.#movedNow >= pagesMax) {
+        path.next = keyOf(this.#pager, levels.at(-1)!, i);
+        return;
+      }
+      this.#moveLeaf(tree, path, i);
+    }
+  }
+
+  #isHigh(level: Level): boolean {
+    return !(level instanceof Node) && pageId(level) >= this.#goal;
+  }
+
+  #open(tree: Tree, path: Path): Node {
+    this.#count(path.levels.filter((level) => this.#isHigh(level)).length);
+    tree.changed = true;
+    return tree.openLevels(path.levels, path.indexes);
+  }
+
+  /**
+   * Moves a leaf only if a lower place is reserved for it. Otherwise it could move up and down for
+   * ever.
+   */
+  #moveLeaf(tree: Tree, path: Path, index: number): void {
+    const branch = path.levels.at(-1)!;
+    const id = childId(branch, index);
+    if (openedChild(branch, index) !== undefined || id < this.#goal) return;
+    const page = this.#pager.readBriefly(id);
+    const pages = 1 + pageOverflow(page);
+    const home = this.#freelist.reserve(pages, id);
+    if (home === undefined) return;
+    const leaf = openPage(this.#pager, copyBytes(page));
+    leaf.home = home;
+    this.#open(tree, path).children[index] = leaf;
+    this.#count(pages);
+  }
+
+  #count(pages: number): void {
+    this.#moved += pages;
+    this.#movedNow += pages;
+  }
+}
+
+function pathTo(tree: Tree, key: Uint8Array): Path {
+  const { pager } = tree;
+  const path: Path = { levels: [], indexes: [], next: undefined };
+  let level = tree.rootLevel();
+  while (path.levels.push(level) <= DEPTH_MAX) {
+    if (isLeaf(level)) return path;
+    const index = childIndex(find(pager, level, key));
+    path.indexes.push(index);
+    const child = openedChild(level, index) ?? pager.readFirst(childId(level, index));
+    if (isLeaf(child)) return path;
+    if (index + 1 < countOf(level)) path.next = keyOf(pager, level, index + 1);
+    level = child instanceof Node ? child : pager.read(pageId(child));
+  }
+  throw tooDeep(tree.root);
+}

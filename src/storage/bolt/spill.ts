@@ -1,0 +1,205 @@
+import { assert, type SliceBudget, type Slices } from "../../common/base/index.ts";
+import { type Freelist } from "./freelist.ts";
+import { setU64 } from "./meta.ts";
+import { type Node, nodeBytes } from "./node.ts";
+import {
+  BRANCH_PAGE,
+  BUCKET_ELEMENT,
+  ELEMENT_BYTES,
+  LEAF_PAGE,
+  PAGE_HEADER_BYTES,
+} from "./page.ts";
+import { type Pager } from "./pager.ts";
+import { Rows } from "./rows.ts";
+import { PAGE_COST, ROW_COST } from "./costs.ts";
+
+/**
+ * A page with its overflow, to be written. The bytes share memory with other pages of the commit:
+ * copy them to keep them for long.
+ */
+export interface PageWrite {
+  readonly page: number;
+  readonly bytes: Uint8Array;
+}
+
+const FILL_MIN = 0.1;
+/** Entries of a page at least. So every level has at most half as many pages as the level below. */
+const ROWS_MIN = 2;
+
+/**
+ * Turns changed trees into pages. The trees themselves do not change, so they can be read
+ * meanwhile.
+ */
+export class Spill {
+  readonly pages: PageWrite[] = [];
+  /** The number of pages in the file, with those added at the end. */
+  limit: number;
+  readonly #pager: Pager;
+  readonly #freelist: Freelist;
+  readonly #budget: SliceBudget;
+
+  constructor(pager: Pager, freelist: Freelist, budget: SliceBudget) {
+    this.#pager = pager;
+    this.#freelist = freelist;
+    this.#budget = budget;
+    this.limit = pager.limit;
+    pager.pageMemory.begin();
+  }
+
+  /** Returns the page of the root. */
+  *tree(root: Node, fillPercent: number): Slices<number> {
+    const fillBytes = this.#pager.pageSize * Math.min(1, Math.max(FILL_MIN, fillPercent));
+    let rows = yield* this.#node(root, fillBytes);
+    while (rows.count > 1) rows = yield* this.#level(rows, false, fillBytes);
+    return rows.page(0);
+  }
+
+  /** Writes the children first. Returns a branch row for every new page. */
+  *#node(node: Node, fillBytes: number): Slices<Rows> {
+    if (node.isLeaf) return yield* this.#level(node.rows, true, fillBytes, node.home);
+    const rows = new Rows(node.rows.count);
+    for (let i = 0; i < node.rows.count; i++) {
+      const child = node.children[i];
+      if (child === undefined) rows.append(node.rows, i, i + 1);
+      else rows.append(yield* this.#node(child, fillBytes));
+    }
+    return yield* this.#level(rows, false, fillBytes);
+  }
+
+  /** Divides rows into pages. The first page goes to `home`. Returns a branch row for each page. */
+  *#level(rows: Rows, isLeaf: boolean, fillBytes: number, home = 0): Slices<Rows> {
+    const above = new Rows();
+    const { pageSize } = this.#pager;
+    let remaining = nodeBytes(rows, isLeaf, 0, rows.count);
+    let from = 0;
+    do {
+      const isLast = rows.count - from <= 2 * ROWS_MIN || remaining < pageSize;
+      const to = isLast ? rows.count : cutAt(rows, isLeaf, from, fillBytes);
+      const bytes = isLast ? remaining : nodeBytes(rows, isLeaf, from, to);
+      const page = this.#place(Math.ceil(bytes / pageSize), from === 0 ? home : 0);
+      this.#write(page, { rows, isLeaf, from, to }, Math.ceil(bytes / pageSize));
+      if (rows.count > 0) {
+        above.push(rows.source(from), rows.keyStart(from), rows.keyBytes(from), page);
+      } else above.push(0, 0, 0, page);
+      remaining -= bytes - PAGE_HEADER_BYTES;
+      from = to;
+      this.#budget.spend(PAGE_COST + (to - from) * ROW_COST + bytes / 4);
+      if (this.#budget.isSpent()) yield;
+    } while (from < rows.count);
+    return above;
+  }
+
+  /** Where to write so many pages: at `home` if it is reserved, else at the lowest free place. */
+  #place(pages: number, home: number): number {
+    if (home !== 0 && this.#freelist.takeReserved(home, pages)) return home;
+    const page = this.#freelist.take(pages) ?? this.limit;
+    if (page === this.limit) this.limit += pages;
+    return page;
+  }
+
+  #write(page: number, part: PagePart, pages: number): void {
+    const bytes = this.#pager.pageMemory.take(pages);
+    fillPage(bytes, { id: page, overflow: pages - 1 }, part, this.#pager.sources);
+    this.pages.push({ page, bytes });
+  }
+}
+
+/**
+ * Divides pages where bbolt does: the first page takes what the fill percentage allows, and leaves
+ * enough rows for a second page.
+ */
+function cutAt(rows: Rows, isLeaf: boolean, from: number, fillBytes: number): number {
+  const end = rows.count - ROWS_MIN;
+  let bytes = PAGE_HEADER_BYTES;
+  for (let row = from; row < end; row++) {
+    const size = ELEMENT_BYTES + rows.keyBytes(row) + (isLeaf ? rows.valueBytes(row) : 0);
+    if (row - from >= ROWS_MIN && bytes + size > fillBytes) return row;
+    bytes += size;
+  }
+  return end - 1;
+}
+
+/** Rows `[from, to)`, to be written as one page. */
+export interface PagePart {
+  readonly rows: Rows;
+  readonly isLeaf: boolean;
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Writes header, elements, keys and values into a page with its overflow. */
+export function fillPage(
+  page: Uint8Array,
+  header: { id: number; overflow: number },
+  part: PagePart,
+  sources: readonly Uint8Array[],
+): void {
+  const { rows, isLeaf, from, to } = part;
+  assert(to - from < 0xffff, "a page has fewer than 65535 elements");
+  const view = new DataView(page.buffer, page.byteOffset, page.byteLength);
+  setU64(view, 0, header.id);
+  view.setUint16(8, isLeaf ? LEAF_PAGE : BRANCH_PAGE, true);
+  view.setUint16(10, to - from, true);
+  view.setUint32(12, header.overflow, true);
+  let element = PAGE_HEADER_BYTES;
+  let data = element + (to - from) * ELEMENT_BYTES;
+  const copy = new Copier(page, data, sources);
+  for (let row = from; row < to; row++) {
+    const length = rows.keyBytes(row) + (isLeaf ? rows.valueBytes(row) : 0);
+    if (isLeaf) setLeafElement(view, element, data, rows, row);
+    else setBranchElement(view, element, data, rows, row);
+    copy.add(rows.source(row), rows.keyStart(row), length);
+    element += ELEMENT_BYTES;
+    data += length;
+  }
+  copy.flush();
+  // The rest may hold old memory, which must not reach the file.
+  page.fill(0, data);
+}
+
+function setLeafElement(view: DataView, at: number, data: number, rows: Rows, row: number): void {
+  view.setUint32(at, rows.isBucket(row) ? BUCKET_ELEMENT : 0, true);
+  view.setUint32(at + 4, data - at, true);
+  view.setUint32(at + 8, rows.keyBytes(row), true);
+  view.setUint32(at + 12, rows.valueBytes(row), true);
+}
+
+function setBranchElement(view: DataView, at: number, data: number, rows: Rows, row: number): void {
+  view.setUint32(at, data - at, true);
+  view.setUint32(at + 4, rows.keyBytes(row), true);
+  setU64(view, at + 8, rows.page(row));
+}
+
+/** Copies parts of the sources to one place. Adjacent parts are copied together. */
+class Copier {
+  readonly #target: Uint8Array;
+  readonly #sources: readonly Uint8Array[];
+  #at: number;
+  #source = 0;
+  #start = 0;
+  #end = 0;
+
+  constructor(target: Uint8Array, at: number, sources: readonly Uint8Array[]) {
+    this.#target = target;
+    this.#at = at;
+    this.#sources = sources;
+  }
+
+  add(source: number, start: number, length: number): void {
+    if (source !== this.#source || start !== this.#end) {
+      this.flush();
+      this.#source = source;
+      this.#start = start;
+    }
+    this.#end = start + length;
+  }
+
+  flush(): void {
+    const length = this.#end - this.#start;
+    if (length === 0) return;
+    const source = this.#sources[this.#source]!;
+    this.#target.set(source.subarray(this.#start, this.#end), this.#at);
+    this.#at += length;
+    this.#start = this.#end;
+  }
+}

@@ -1,0 +1,37 @@
+/**
+ * The files of a member: the write-ahead log, the page file, snapshots, the data directory and its
+ * lock. This room reads and writes; what the content means is decided in `wal` and `bolt`.
+ */
+export { v2StoreJson } from "../wal/index.ts";
+export {
+  checkDataDir,
+  type DataDir,
+  dataDirPaths,
+  prepareDataDir,
+  removeUnfinished,
+} from "./data-dir.ts";
+export { defragment } from "./defragment.ts";
+export { DurableLog } from "./durable-log.ts";
+export { DiskError, type FileIo, nodeFileIo } from "./file-io.ts";
+export { LockError, lockFile } from "./lock.ts";
+export { makeDirectories } from "../../common/files/index.ts";
+export { MemoryFiles } from "./memory-files.ts";
+export { PageFiles } from "./page-files.ts";
+export { SnapshotFiles, type SnapshotFilesOptions } from "./snapshot-files.ts";
+export {
+  createWal,
+  type LogBatch,
+  type OpenedWal,
+  openWal,
+  WalFiles,
+  type WalOptions,
+} from "./wal-files.ts";
+export { readEntries, readWal, type WalContent, walExists } from "./wal-reader.ts";
+export {
+  commitTo,
+  PAGE_GROWTH_BYTES,
+  PageFile,
+  type PageFileOptions,
+  runSlices,
+  withPages,
+} from "./page-file.ts";

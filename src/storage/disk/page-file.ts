@@ -1,0 +1,353 @@
+import { constants } from "node:fs";
+import { dirname } from "node:path";
+import { allocBytes, assert, retry, type Slices } from "../../common/base/index.ts";
+import {
+  BoltError,
+  type Commit,
+  Db,
+  type PageSource,
+  type PageWrite,
+  readMeta,
+} from "../bolt/index.ts";
+import {
+  type FileIo,
+  nodeFileIo,
+  orDiskError,
+  readFully,
+  syncDirectory,
+  writeFully,
+} from "./file-io.ts";
+import { PageReader } from "./page-reader.ts";
+
+const PAGE_BYTES = 4096;
+const CACHE_BYTES = 128 * 1024 * 1024;
+export const PAGE_GROWTH_BYTES = 16 * 1024 * 1024;
+/**
+ * When to cut unused space off the end of the file, counted in growths: `less` when the database
+ * needs less than before, `always` in any case. `goal` stays, so that the file does not have to
+ * grow again soon.
+ */
+const LEFT_OVER = { less: 1 / 2, always: 3 / 2, goal: 1 / 4 };
+/** Bytes cut off between two commits at most. */
+const CUT_BYTES_MAX = 64 * 1024 * 1024;
+/** Bytes cut off in one call: writes of the log wait for that call, about 0.3 ms for each MiB. */
+const CUT_PIECE_BYTES = 4 * 1024 * 1024;
+/** Pages of a new file: two metas, an empty tree of buckets and, if bbolt made it, a free list. */
+const NEW_PAGES_MAX = 4;
+
+export interface PageFileOptions {
+  readonly io?: FileIo;
+  /** Limit of the page cache, 128 MiB by default. Pages of an unfinished commit are not counted. */
+  readonly cacheBytes?: number;
+  /**
+   * The file grows by this much at a time, so that few commits change its size. 16 MiB by default,
+   * as in etcd.
+   */
+  readonly growthBytes?: number;
+  /** False: pages that are not cached are missed, and must be loaded with `load`. */
+  readonly synchronous?: boolean;
+  /** Locks the file by its open descriptor, before anything is read. */
+  readonly lock?: (fd: number) => Promise<void>;
+}
+
+/**
+ * The page file. Commits are written so that a crash at any moment leaves the previous commit or
+ * this one. After a failed write or sync the content is uncertain, so every later call fails, too.
+ */
+export class PageFile {
+  /** Changes when the file is renamed. */
+  path: string;
+  readonly fd: number;
+  readonly #io: FileIo;
+  readonly #reader: PageReader;
+  readonly #growthBytes: number;
+  #pageSize = PAGE_BYTES;
+  #sizeBytes = 0;
+  /** The size that the database needed at the last call of `shrink`. */
+  #neededBytes = 0;
+  /** Whether this process has created the file. Then no other process left unsynced data in it. */
+  #isSecure = false;
+  #failure: unknown;
+
+  private constructor(path: string, fd: number, options: PageFileOptions) {
+    this.path = path;
+    this.fd = fd;
+    this.#io = options.io ?? nodeFileIo;
+    this.#growthBytes = options.growthBytes ?? PAGE_GROWTH_BYTES;
+    this.#reader = new PageReader(this, {
+      io: this.#io,
+      cacheBytes: options.cacheBytes ?? CACHE_BYTES,
+      isSynchronous: options.synchronous ?? true,
+    });
+  }
+
+  /** Opens the file, and creates an empty one when it is missing. */
+  static async open(path: string, options: PageFileOptions = {}): Promise<PageFile> {
+    const io = options.io ?? nodeFileIo;
+    const fd = await io.open(path, constants.O_RDWR | constants.O_CREAT, 0o600);
+    const file = new PageFile(path, fd, options);
+    try {
+      await options.lock?.(fd);
+      await file.#measure();
+    } catch (error) {
+      await io.close(fd);
+      throw error;
+    }
+    return file;
+  }
+
+  get source(): PageSource {
+    return this.#reader;
+  }
+
+  get sizeBytes(): number {
+    return this.#sizeBytes;
+  }
+
+  get pageSize(): number {
+    return this.#pageSize;
+  }
+
+  /** Whether `openDb` would create a database in the file. */
+  async isBlank(): Promise<boolean> {
+    const { pageSize } = this;
+    const meta0 = await this.#reader.readPart(0, pageSize);
+    return this.#isUnfinished(meta0, await this.#reader.readPart(pageSize, pageSize));
+  }
+
+  /** Opens the database. In an empty file, creates a database first. Throws BoltError. */
+  async openDb(): Promise<Db> {
+    const { source, pageSize } = this;
+    const meta0 = await this.#reader.readPart(0, pageSize);
+    const meta1 = await this.#reader.readPart(pageSize, pageSize);
+    if (this.#isUnfinished(meta0, meta1)) return this.#format();
+    try {
+      return Db.open({ source, meta0, meta1, fileSizeBytes: this.#sizeBytes });
+    } catch (error) {
+      throw error instanceof BoltError ? new BoltError(`${this.path}: ${error.message}`) : error;
+    }
+  }
+
+  /**
+   * Whether a crash interrupted `#format`. Then the file has a few pages without a meta, and no
+   * data.
+   */
+  #isUnfinished(meta0: Uint8Array, meta1: Uint8Array): boolean {
+    const isBlank = meta0.every((byte) => byte === 0) && meta1.every((byte) => byte === 0);
+    return isBlank && this.#sizeBytes <= NEW_PAGES_MAX * this.#pageSize;
+  }
+
+  async #format(): Promise<Db> {
+    const db = Db.create({ pageSize: this.#pageSize, source: this.source });
+    const making = db.commit();
+    let step = making.next();
+    while (step.done !== true) step = making.next();
+    const commit = step.value;
+    assert(commit !== undefined, "the first commit is written though empty");
+    await this.#resize(0);
+    // Counts as grown already: a file that is interrupted here must stay small, so that it is
+    // recognised.
+    this.#sizeBytes = commit.sizeInPages * this.#pageSize;
+    await this.write(commit);
+    await syncDirectory(this.#io, dirname(this.path));
+    db.committed(commit.txid);
+    this.#isSecure = true;
+    return db;
+  }
+
+  /**
+   * Makes sure that the content is on the disk. A process that died may have left its last commit
+   * only in the system's memory, and after a failed sync a meta or the length of the file may stay
+   * there for good. So both are written and synced again before anything relies on them. Throws
+   * DiskError.
+   */
+  async secure(): Promise<void> {
+    if (this.#isSecure) return;
+    const { sizeBytes } = this;
+    // Two changes of the length make the system write it.
+    await this.#resize(sizeBytes + this.#pageSize);
+    await this.#resize(sizeBytes);
+    const metas = await this.readRaw(0, 2 * this.#pageSize);
+    await this.#writeAt(metas, 0);
+    await this.#sync();
+    await syncDirectory(this.#io, dirname(this.path));
+  }
+
+  /**
+   * Writes a commit and makes it durable. From this call on, its pages can be read through
+   * `source`. One commit at a time. Rejects with DiskError.
+   */
+  async write(commit: Commit): Promise<void> {
+    this.#checkAlive();
+    assert(!this.#reader.isCommitting, "one commit is written at a time");
+    this.#reader.commitBegins(commit.pages);
+    try {
+      await this.#grow(commit.sizeInPages * this.#pageSize);
+      await this.#writePages(commit.pages);
+      await this.#sync();
+      await this.#writeAt(commit.meta.bytes, commit.meta.page * this.#pageSize);
+      await this.#sync();
+    } catch (error) {
+      this.#failure = error;
+      throw error;
+    }
+    this.#reader.commitEnds(commit.pages);
+  }
+
+  /**
+   * Cuts unused space off the end of the file, if there is enough of it. The database needs
+   * `sizeInPages` pages, and nobody may read beyond them: see `Db.readInPages`. No commit may be
+   * written at the same time. Rejects with DiskError.
+   */
+  async shrink(sizeInPages: number): Promise<void> {
+    this.#checkAlive();
+    assert(!this.#reader.isCommitting, "the file is not cut while a commit is written");
+    const neededBytes = sizeInPages * this.#pageSize;
+    const isLess = neededBytes < this.#neededBytes;
+    this.#neededBytes = neededBytes;
+    const left = (this.#sizeBytes - neededBytes) / this.#growthBytes;
+    if (left < (isLess ? LEFT_OVER.less : LEFT_OVER.always)) return;
+    const goal = neededBytes + this.#pageSize + LEFT_OVER.goal * this.#growthBytes;
+    await this.#cut(Math.max(goal, this.#sizeBytes - CUT_BYTES_MAX));
+  }
+
+  async #cut(goal: number): Promise<void> {
+    this.#reader.fileChanges();
+    try {
+      while (this.#sizeBytes > goal) {
+        await this.#resize(Math.max(goal, this.#sizeBytes - CUT_PIECE_BYTES));
+      }
+    } catch (error) {
+      this.#failure = error;
+      throw error;
+    }
+  }
+
+  /** Loads a page that `source` does not have in memory. Rejects with DiskError. */
+  async load(page: number): Promise<void> {
+    this.#checkAlive();
+    await this.#reader.load(page);
+  }
+
+  /** Bytes of the file itself, without the cache. */
+  async readRaw(offset: number, length: number): Promise<Uint8Array> {
+    const bytes = allocBytes(length);
+    await this.fill(offset, bytes);
+    return bytes;
+  }
+
+  /** As `readRaw`, into existing memory. */
+  async fill(offset: number, bytes: Uint8Array): Promise<void> {
+    this.#checkAlive();
+    await readFully(this.#io, this, bytes, offset);
+  }
+
+  async close(): Promise<void> {
+    this.#reader.close();
+    this.#failure ??= new Error(`${this.path} is closed`);
+    await this.#io.close(this.fd);
+  }
+
+  #checkAlive(): void {
+    if (this.#failure !== undefined) throw this.#failure;
+  }
+
+  /**
+   * Determines the sizes of file and pages. The second meta lies at the page size, which may be any
+   * of several.
+   */
+  async #measure(): Promise<void> {
+    this.#sizeBytes = await this.#io.size(this.fd);
+    for (let offset = 0; offset <= 65536; offset = offset === 0 ? 1024 : offset * 2) {
+      const meta = readMeta(await this.#reader.readPart(offset, PAGE_BYTES));
+      if (typeof meta === "string" || (offset !== 0 && meta.pageSize !== offset)) continue;
+      this.#pageSize = meta.pageSize;
+      return;
+    }
+  }
+
+  async #grow(neededBytes: number): Promise<void> {
+    if (neededBytes <= this.#sizeBytes) return;
+    await this.#resize(neededBytes + this.#pageSize + this.#growthBytes);
+  }
+
+  async #resize(sizeBytes: number): Promise<void> {
+    const what = { path: this.path, doing: "resize" };
+    // Reads ahead must not reach into the part that is being cut off or added.
+    this.#sizeBytes = Math.min(sizeBytes, this.#sizeBytes);
+    await orDiskError(this.#io.truncate(this.fd, sizeBytes), what);
+    this.#sizeBytes = sizeBytes;
+  }
+
+  async #writePages(pages: readonly PageWrite[]): Promise<void> {
+    for (let from = 0; from < pages.length; ) {
+      const to = this.#runEnd(pages, from);
+      const { page, bytes } = pages[from]!;
+      const { bytes: last } = pages[to - 1]!;
+      const length = last.byteOffset + last.length - bytes.byteOffset;
+      const run = new Uint8Array(bytes.buffer, bytes.byteOffset, length);
+      await this.#writeAt(run, page * this.#pageSize);
+      from = to;
+    }
+  }
+
+  /** The end of the pages from `from` on that are adjacent both in the file and in memory. */
+  #runEnd(pages: readonly PageWrite[], from: number): number {
+    let to = from + 1;
+    for (; to < pages.length; to++) {
+      const { page, bytes } = pages[to - 1]!;
+      const next = pages[to]!;
+      if (next.page !== page + bytes.length / this.#pageSize) break;
+      if (next.bytes.buffer !== bytes.buffer) break;
+      if (next.bytes.byteOffset !== bytes.byteOffset + bytes.length) break;
+    }
+    return to;
+  }
+
+  #writeAt(bytes: Uint8Array, offset: number): Promise<void> {
+    return writeFully(this.#io, this, bytes, offset);
+  }
+
+  #sync(): Promise<void> {
+    return orDiskError(this.#io.sync(this.fd), { path: this.path, doing: "sync" });
+  }
+}
+
+/** Runs an operation that reads pages: again each time a page had to be loaded for it. */
+export function withPages<T>(file: PageFile, operation: () => T): Promise<T> {
+  return runSlices(file, retry(operation));
+}
+
+/**
+ * Runs sliced work to its end: loads the pages that it misses, and lets others run between slices.
+ */
+export async function runSlices<T>(file: PageFile, slices: Slices<T>): Promise<T> {
+  for (;;) {
+    const { done, value } = slices.next();
+    if (done === true) return value;
+    if (value === undefined) await new Promise((resolve) => setImmediate(resolve));
+    else await file.load(value.page);
+  }
+}
+
+/** Commits all changes, and waits until they are durable. Returns whether there were any. */
+export async function commitTo(file: PageFile, db: Db): Promise<boolean> {
+  const written = await runSlices(file, writeCommit(file, db));
+  if (written === undefined) return false;
+  await written.durable;
+  db.committed(written.commit.txid);
+  await file.shrink(db.readInPages);
+  return true;
+}
+
+/**
+ * Makes a commit and begins to write it in the same slice: after `commit`, only the file has the
+ * new pages.
+ */
+export function* writeCommit(
+  file: PageFile,
+  db: Db,
+): Slices<{ commit: Commit; durable: Promise<void> } | undefined> {
+  const commit = yield* db.commit();
+  return commit === undefined ? undefined : { commit, durable: file.write(commit) };
+}

@@ -1,0 +1,184 @@
+import { allocBytes, copyBytes } from "../../common/base/index.ts";
+import {
+  BoltError,
+  isLeafPage,
+  pageOverflow,
+  type PageSource,
+  type PageWrite,
+} from "../bolt/index.ts";
+import { DiskError, type FileIo, readFully } from "./file-io.ts";
+import { PageCache } from "./page-cache.ts";
+import { ReadAhead } from "./read-ahead.ts";
+
+/** Entries that remember briefly read pages. Pages that share an entry displace each other. */
+const SEEN_PAGES = 65_536;
+
+/** The file to read. Path and sizes may change. */
+export interface ReadableFile {
+  readonly fd: number;
+  readonly path: string;
+  readonly pageSize: number;
+  readonly sizeBytes: number;
+}
+
+/**
+ * Reads pages through a bounded cache. While a commit is written, its pages are read from memory.
+ * A synchronous reader reads missing pages at once; any other one leaves that to `load`.
+ */
+export class PageReader implements PageSource {
+  readonly #file: ReadableFile;
+  readonly #io: FileIo;
+  readonly #cache: PageCache;
+  readonly #isSynchronous: boolean;
+  /** Pages of the commit that is being written: the file does not have them for certain. */
+  #inFlight: ReadonlyMap<number, Uint8Array> | undefined;
+  /** Counts changes of the file. What `load` reads during a change may be outdated. */
+  #changes = 0;
+  #isClosed = false;
+  readonly #ahead = new ReadAhead((bytes, offset) => this.#readNow(bytes, offset));
+  /** Pages that were read briefly. When such a page is needed again, the cache takes it. */
+  readonly #seen = new Uint32Array(SEEN_PAGES);
+
+  constructor(
+    file: ReadableFile,
+    options: { readonly io: FileIo; readonly cacheBytes: number; readonly isSynchronous: boolean },
+  ) {
+    this.#file = file;
+    this.#io = options.io;
+    this.#cache = new PageCache(options.cacheBytes);
+    this.#isSynchronous = options.isSynchronous;
+  }
+
+  read(id: number): Uint8Array | undefined {
+    const held = this.#inFlight?.get(id) ?? this.#cache.get(id);
+    if (held !== undefined || !this.#isSynchronous) return held;
+    const bytes = this.#readRun(id, allocBytes(this.#file.pageSize));
+    this.#cache.set(id, bytes);
+    return bytes;
+  }
+
+  /** Does not fill the cache: a walk over all pages would evict everything else. */
+  readFirst(id: number): Uint8Array | undefined {
+    const held = this.#inFlight?.get(id) ?? this.#cache.glance(id);
+    if (held !== undefined || !this.#isSynchronous) return held;
+    return this.#readAhead(id, this.#file.pageSize);
+  }
+
+  /** Puts a page into the cache only when it was read briefly before. */
+  readBriefly(id: number): Uint8Array | undefined {
+    const held = this.#inFlight?.get(id) ?? this.#cache.glance(id);
+    if (held !== undefined || !this.#isSynchronous) return held;
+    const seen = id % SEEN_PAGES;
+    if (this.#seen[seen] === id) return this.#keepBriefly(id);
+    this.#seen[seen] = id;
+    const first = this.#readAhead(id, this.#file.pageSize);
+    const length = this.#runBytes(id, first);
+    return length === first.length ? first : this.#readAhead(id, length);
+  }
+
+  /**
+   * Reads a page with its overflow into the cache. When the file changes meanwhile, the result is
+   * dropped: the caller will ask again for the page that it needs then. Rejects with DiskError.
+   */
+  async load(page: number): Promise<void> {
+    const begun = this.#changes;
+    const offset = page * this.#file.pageSize;
+    const first = await this.readPart(offset, this.#file.pageSize);
+    if (begun !== this.#changes) return;
+    const length = this.#runBytes(page, first);
+    const bytes = length === first.length ? first : await this.readPart(offset, length);
+    if (begun === this.#changes) this.#cache.set(page, bytes);
+  }
+
+  /** Reads bytes of the file, fewer where it ends. Rejects with DiskError. */
+  async readPart(offset: number, length: number): Promise<Uint8Array> {
+    const bytes = allocBytes(Math.max(0, Math.min(length, this.#file.sizeBytes - offset)));
+    await readFully(this.#io, this.#file, bytes, offset);
+    return bytes;
+  }
+
+  /** The file is about to be changed by a commit, or cut. */
+  fileChanges(): void {
+    this.#changes++;
+  }
+
+  commitBegins(pages: readonly PageWrite[]): void {
+    this.#inFlight = new Map(pages.map(({ page, bytes }) => [page, bytes]));
+    this.#changes++;
+    this.#ahead.forget();
+  }
+
+  get isCommitting(): boolean {
+    return this.#inFlight !== undefined;
+  }
+
+  /**
+   * The commit is in the file. Its branches go into the cache, because they will be needed soon.
+   * Its leaves do not: many writes would evict the pages that are in use.
+   */
+  commitEnds(pages: readonly PageWrite[]): void {
+    for (const { page, bytes } of pages) {
+      if (isLeafPage(bytes)) this.#cache.delete(page);
+      else this.#cache.set(page, copyBytes(bytes));
+    }
+    this.#ahead.forget();
+    this.#inFlight = undefined;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  #readAhead(id: number, length: number): Uint8Array {
+    return this.#ahead.read(id * this.#file.pageSize, length, this.#file.sizeBytes);
+  }
+
+  /** Overwrites an evicted page: lists that exceed the cache would otherwise leave much garbage. */
+  #keepBriefly(id: number): Uint8Array {
+    const { pageSize } = this.#file;
+    const memory = this.#cache.makeRoom(pageSize) ?? allocBytes(pageSize);
+    const bytes = this.#readRun(id, memory);
+    this.#cache.set(id, bytes, { isLent: false });
+    return bytes;
+  }
+
+  /** Reads a page with its overflow. Uses `first`, of the size of a page, if there is none. */
+  #readRun(id: number, first: Uint8Array): Uint8Array {
+    this.#readNow(first, id * this.#file.pageSize);
+    const length = this.#runBytes(id, first);
+    if (length === first.length) return first;
+    const bytes = allocBytes(length);
+    this.#readNow(bytes, id * this.#file.pageSize);
+    return bytes;
+  }
+
+  /** Fills `bytes` from an offset of the file on. */
+  #readNow(bytes: Uint8Array, offset: number): void {
+    const { fd, path } = this.#file;
+    const { length } = bytes;
+    let done = 0;
+    try {
+      // The system may have given the descriptor to another file.
+      if (this.#isClosed) throw new Error("the file is closed");
+      while (done < length) {
+        const rest = done === 0 ? bytes : bytes.subarray(done);
+        const count = this.#io.readSync(fd, rest, offset + done);
+        if (count === 0) throw new Error("the file ends here");
+        done += count;
+      }
+    } catch (cause) {
+      throw new DiskError({ path, offset: offset + done, doing: "read", cause });
+    }
+  }
+
+  /** Length of a page with its overflow, by its first page. */
+  #runBytes(id: number, first: Uint8Array): number {
+    const { pageSize, sizeBytes, path } = this.#file;
+    const length = (1 + pageOverflow(first)) * pageSize;
+    const offset = id * pageSize;
+    if (offset + length <= sizeBytes) return length;
+    throw new BoltError(
+      `page ${id} at offset ${offset} of ${path} claims ${length} bytes, beyond the file`,
+    );
+  }
+}

@@ -1,0 +1,479 @@
+import { dirname, join } from "node:path";
+import { assert, type Deferred, deferred, systemErrorText } from "../../common/base/index.ts";
+import { after } from "../../common/timers/index.ts";
+import {
+  EMPTY_CONF_STATE,
+  encodeLogMetadata,
+  type Entry,
+  type HardState,
+  type LogMetadata,
+  type SnapshotMeta,
+} from "../../wire/proto/index.ts";
+import {
+  RecordEncoder,
+  SEGMENT_BYTES,
+  type SegmentName,
+  segmentName,
+  segmentsToPurge,
+} from "../wal/index.ts";
+import {
+  DiskError,
+  type FileIo,
+  nodeFileIo,
+  renameFile,
+  syncDirectory,
+  writeNewFile,
+} from "./file-io.ts";
+import { SegmentFile, type SegmentPort, type SegmentTime } from "./segment-file.ts";
+import { SegmentReader } from "./segment-reader.ts";
+import { readEntries, readWal, type WalContent, walExists } from "./wal-reader.ts";
+
+/** Prepared space after the records of the last segment. */
+const AHEAD_BYTES = 8 * 1024 * 1024;
+/** At least so much of an opened log is written again. */
+const REWRITTEN_BYTES = 1024 * 1024;
+
+/** The arguments of `append`. */
+export interface LogBatch {
+  readonly hardState: HardState | undefined;
+  readonly entries: readonly Entry[];
+  /** False when a crash may lose the batch: a hard state in which only `commit` is new. */
+  readonly mustSync: boolean;
+}
+
+export interface WalOptions {
+  /** The log's directory, `member/wal` or `--wal-dir`. */
+  readonly directory: string;
+  /** Segments to keep when old ones are removed (`--max-wals`); 0 keeps all. */
+  readonly segmentsKept?: number;
+  /** A segment is complete after so many bytes. Only tests use fewer than etcd. */
+  readonly segmentBytes?: number;
+  readonly io?: FileIo;
+  readonly time?: SegmentTime;
+  /** Called for problems that an operator should know and that do not stop the log. */
+  readonly warn?: (text: string) => void;
+  /** Called after each synced write. */
+  readonly wrote?: (bytes: number, seconds: number) => void;
+}
+
+/** An opened log and its content. */
+export interface OpenedWal {
+  readonly wal: WalFiles;
+  readonly metadata: LogMetadata;
+  /** The last committed snapshot position; index 0 when there was none. */
+  readonly snapshot: SnapshotMeta;
+  readonly hardState: HardState | undefined;
+  readonly lastIndex: number;
+  /** A torn write that was cut off: the file, the offset, and a copy of the file as it was. */
+  readonly repaired: { file: string; offset: number; copy: string } | undefined;
+  /**
+   * The entries after the snapshot, in parts. Their data are views that the next part overwrites.
+   */
+  entries(): AsyncGenerator<readonly Entry[], void, undefined>;
+}
+
+interface Job {
+  readonly batch: LogBatch;
+  readonly snapshot: SnapshotMeta | undefined;
+  readonly done: Deferred<void>;
+}
+
+/**
+ * Creates a log. Its first segment has the metadata and the snapshot position 0, and gets its name
+ * when it is complete: so a directory has a complete log or none. There must be no log yet. Throws
+ * DiskError.
+ */
+export async function createWal(options: WalOptions, metadata: LogMetadata): Promise<WalFiles> {
+  const { directory } = options;
+  const io = options.io ?? nodeFileIo;
+  await makeDirectory(io, directory);
+  assert(!(await walExists(io, directory)), `${directory} holds a log already`);
+  const tail = await openTemporary(options);
+  const metadataBytes = encodeLogMetadata(metadata);
+  const encoder = new RecordEncoder(0);
+  encoder.checksum();
+  encoder.metadata(metadataBytes);
+  encoder.snapshot(POSITION_0);
+  await tail.write(encoder.view());
+  encoder.reset();
+  const name = segmentName(0, 0);
+  await nameSegment(io, directory, tail, name);
+  await syncDirectory(io, dirname(directory));
+  tail.prepare(AHEAD_BYTES);
+  return new WalFiles(options, {
+    tail,
+    encoder,
+    metadataBytes,
+    segments: [name],
+    lastIndex: 0,
+    hardState: undefined,
+  });
+}
+
+/**
+ * Opens a log for appending, and cuts off a torn write at its end. `found`: the result of
+ * `readWal`, if the caller has it. Throws WalError for any other damage, and DiskError when a file
+ * operation fails.
+ */
+export async function openWal(options: WalOptions, found?: WalContent): Promise<OpenedWal> {
+  const { directory } = options;
+  const port = segmentPort(options);
+  const { io } = port;
+  const content = found ?? (await readWal(io, directory));
+  const { tail, segments, lastIndex, hardState } = content;
+  const path = join(directory, segments.at(-1)!.file);
+  const repaired = tail.torn ? await cutTornWrite(port, path, content) : undefined;
+  const file = await openTail(options, path, content);
+  file.prepare(AHEAD_BYTES);
+  const wal = new WalFiles(options, {
+    tail: file,
+    encoder: new RecordEncoder(tail.crc),
+    metadataBytes: content.metadataBytes,
+    segments,
+    lastIndex,
+    hardState,
+  });
+  return {
+    wal,
+    metadata: content.metadata,
+    snapshot: content.snapshot,
+    hardState,
+    lastIndex,
+    repaired,
+    entries: () => readEntries(io, directory, content),
+  };
+}
+
+/**
+ * Opens the last segment for appending. A process that died may have left its last writes only in
+ * the system's memory, where they stay for good after a failed sync. So the end of the log is
+ * written again before anything relies on it: at least everything that is not committed.
+ */
+async function openTail(
+  options: WalOptions,
+  path: string,
+  { tail, read, hardState, placeOf }: WalContent,
+): Promise<SegmentFile> {
+  const port = segmentPort(options);
+  const { io } = port;
+  const { directory, segmentBytes = SEGMENT_BYTES } = options;
+  const uncommitted = placeOf((hardState?.commit ?? 0) + 1);
+  const isLater = uncommitted === undefined || uncommitted.segment === read.length - 1;
+  const place = isLater ? (uncommitted?.offset ?? tail.offset) : 0;
+  const position = Math.max(0, Math.min(place, tail.offset - REWRITTEN_BYTES));
+  const reader = await SegmentReader.open(io, path);
+  const bytes = await reader.readRange(position, tail.offset);
+  await reader.close();
+  const file = await SegmentFile.open(port, { path, position, create: false, segmentBytes });
+  await file.write(bytes);
+  await syncDirectory(io, directory);
+  await syncDirectory(io, dirname(directory));
+  return file;
+}
+
+/**
+ * Appends to a log. Batches that arrive during a write go into the next one together. After a
+ * failed write the content of the disk is uncertain, so every later call fails, too.
+ */
+export class WalFiles {
+  readonly #options: WalOptions;
+  readonly #io: FileIo;
+  readonly #encoder: RecordEncoder;
+  readonly #metadata: Uint8Array;
+  readonly #segmentBytes: number;
+  readonly #segments: SegmentName[];
+  #tail: SegmentFile;
+  /** The next segment while its space is being prepared. Resolves to undefined when that failed. */
+  #next: Promise<SegmentFile | undefined> | undefined;
+  /** The highest index in the log, of an entry or a snapshot position. */
+  #lastIndex: number;
+  #hardState: HardState | undefined;
+  /** Whether the log still lacks the hard state. */
+  #isStateDue = false;
+  /** The commit index in the log. */
+  #writtenCommit: number;
+  /** The lowest entry that is encoded and not written yet. */
+  #firstIndex = Infinity;
+  #queue: Job[] = [];
+  #running: Promise<void> | undefined;
+  #failure: Error | undefined;
+
+  constructor(
+    options: WalOptions,
+    state: {
+      tail: SegmentFile;
+      encoder: RecordEncoder;
+      metadataBytes: Uint8Array;
+      segments: readonly SegmentName[];
+      lastIndex: number;
+      hardState: HardState | undefined;
+    },
+  ) {
+    this.#options = options;
+    this.#io = options.io ?? nodeFileIo;
+    this.#encoder = state.encoder;
+    this.#metadata = state.metadataBytes;
+    this.#segmentBytes = options.segmentBytes ?? SEGMENT_BYTES;
+    this.#segments = [...state.segments];
+    this.#tail = state.tail;
+    this.#lastIndex = state.lastIndex;
+    this.#hardState = state.hardState;
+    this.#writtenCommit = state.hardState?.commit ?? 0;
+  }
+
+  /**
+   * Appends entries, then the hard state. Resolves when they are on the disk; without `mustSync` at
+   * once, and the next synced write takes them along. Rejects with DiskError.
+   */
+  append(batch: LogBatch): Promise<void> {
+    return this.#submit(batch, undefined);
+  }
+
+  /** Appends a snapshot position, synced. Rejects with DiskError. */
+  saveSnapshot(meta: SnapshotMeta): Promise<void> {
+    return this.#submit(SYNC_ONLY, meta);
+  }
+
+  /**
+   * Appends the position of a snapshot that the leader sent, and commits it. Rejects with
+   * DiskError.
+   */
+  installSnapshot(meta: SnapshotMeta, hardState: HardState): Promise<void> {
+    assert(hardState.commit >= meta.index, "the hard state commits the snapshot");
+    return this.#submit({ ...SYNC_ONLY, hardState }, meta);
+  }
+
+  /** Removes old segments without entries above `index`. When this fails, it only warns. */
+  async release(index: number): Promise<void> {
+    const { directory, segmentsKept = 5 } = this.#options;
+    const purged = segmentsToPurge(this.#segments, { index, keep: segmentsKept });
+    this.#segments.splice(0, purged.length);
+    try {
+      for (const { file } of purged) await this.#io.unlink(join(directory, file));
+      if (purged.length > 0) await syncDirectory(this.#io, directory);
+    } catch (error) {
+      this.#warn(`cannot remove an old log segment: ${systemErrorText(error as Error)}`);
+    }
+  }
+
+  /** Writes the rest and closes the files. Rejects with DiskError. */
+  async close(): Promise<void> {
+    try {
+      if (this.#failure === undefined) await this.#submit(SYNC_ONLY, undefined);
+      await this.#running;
+    } finally {
+      this.#failure ??= new Error("the log is closed");
+      await this.#tail.close();
+      await this.#discardNext();
+    }
+  }
+
+  async #discardNext(): Promise<void> {
+    const next = await this.#next;
+    if (next === undefined) return;
+    await next.close();
+    await this.#io.unlink(next.path);
+  }
+
+  #submit(batch: LogBatch, snapshot: SnapshotMeta | undefined): Promise<void> {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+    const done = deferred<void>();
+    this.#queue.push({ batch, snapshot, done });
+    this.#running ??= this.#run();
+    return done.promise;
+  }
+
+  async #run(): Promise<void> {
+    while (this.#queue.length > 0) {
+      const jobs = this.#queue;
+      this.#queue = [];
+      try {
+        await this.#save(jobs);
+        for (const job of jobs) job.done.resolve();
+        if (this.#tail.position >= this.#segmentBytes) await this.#cut();
+      } catch (error) {
+        this.#fail(error as Error, jobs);
+      }
+    }
+    this.#running = undefined;
+  }
+
+  async #save(jobs: readonly Job[]): Promise<void> {
+    let mustSync = false;
+    for (const job of jobs) {
+      this.#encode(job);
+      mustSync ||= job.batch.mustSync;
+      // Entries after a leader's snapshot leave a gap in the log, which is valid only if the
+      // snapshot is committed before.
+      if (job.snapshot !== undefined && job.batch.hardState !== undefined) {
+        await this.#writeTail();
+        assert(this.#writtenCommit >= job.snapshot.index, "the snapshot is committed");
+      }
+    }
+    if (mustSync) await this.#writeTail();
+    if (this.#tail.position >= this.#segmentBytes / 2) this.#next ??= this.#prepareNext();
+  }
+
+  #encode({ batch, snapshot }: Job): void {
+    const { entries, hardState } = batch;
+    const encoder = this.#encoder;
+    if (snapshot !== undefined) {
+      encoder.snapshot(snapshot);
+      this.#lastIndex = Math.max(this.#lastIndex, snapshot.index);
+    }
+    for (const entry of entries) encoder.entry(entry);
+    this.#firstIndex = Math.min(this.#firstIndex, entries[0]?.index ?? Infinity);
+    this.#lastIndex = entries.at(-1)?.index ?? this.#lastIndex;
+    if (hardState === undefined) return;
+    this.#hardState = hardState;
+    this.#isStateDue = true;
+  }
+
+  /**
+   * A write ends with one hard state, which commits no entry of the same write. This tells a
+   * torn write from other damage: see `wal/repair.ts`. Other members may have committed such an
+   * entry already; then the next write says so. The first hard state of a new member keeps its
+   * commit index, which came from the cluster.
+   */
+  #encodeState(): void {
+    const state = this.#hardState;
+    if (state === undefined || !this.#isStateDue) return;
+    const isFirst = this.#writtenCommit === 0;
+    const commit = isFirst ? state.commit : Math.min(state.commit, this.#firstIndex - 1);
+    this.#encoder.state({ ...state, commit });
+    this.#writtenCommit = commit;
+    this.#isStateDue = commit < state.commit;
+  }
+
+  async #writeTail(): Promise<void> {
+    this.#encodeState();
+    if (this.#encoder.length > 0) await this.#write(this.#tail);
+  }
+
+  async #write(file: SegmentFile): Promise<void> {
+    const start = performance.now();
+    const bytes = this.#encoder.length;
+    await file.write(this.#encoder.view());
+    this.#encoder.reset();
+    this.#firstIndex = Infinity;
+    this.#options.wrote?.(bytes, (performance.now() - start) / 1000);
+  }
+
+  /**
+   * Completes the segment and continues in the next one. After a crash at any moment the log is
+   * complete.
+   */
+  async #cut(): Promise<void> {
+    // Unsynced batches belong to this segment: the next one begins with the checksum up to here.
+    await this.#writeTail();
+    await this.#tail.truncate();
+    this.#next ??= this.#prepareNext();
+    const next = (await this.#next) ?? (await openTemporary(this.#options));
+    this.#next = undefined;
+    const encoder = this.#encoder;
+    encoder.checksum();
+    encoder.metadata(this.#metadata);
+    if (this.#hardState !== undefined) {
+      encoder.state(this.#hardState);
+      this.#writtenCommit = this.#hardState.commit;
+      this.#isStateDue = false;
+    }
+    await this.#write(next);
+    const name = segmentName(this.#segments.at(-1)!.sequence + 1, this.#lastIndex + 1);
+    await nameSegment(this.#io, this.#options.directory, next, name);
+    this.#segments.push(name);
+    await this.#tail.close();
+    this.#tail = next;
+    this.#tail.prepare(AHEAD_BYTES);
+  }
+
+  async #prepareNext(): Promise<SegmentFile | undefined> {
+    try {
+      const next = await openTemporary(this.#options);
+      next.prepare(this.#segmentBytes);
+      return next;
+    } catch (error) {
+      this.#warn(`cannot prepare the next log segment: ${systemErrorText(error as Error)}`);
+      return undefined;
+    }
+  }
+
+  #fail(error: Error, jobs: readonly Job[]): void {
+    this.#failure = error;
+    for (const job of [...jobs, ...this.#queue]) job.done.reject(error);
+    this.#queue = [];
+  }
+
+  #warn(text: string): void {
+    this.#options.warn?.(text);
+  }
+}
+
+const SYNC_ONLY: LogBatch = { hardState: undefined, entries: [], mustSync: true };
+
+const POSITION_0: SnapshotMeta = {
+  index: 0,
+  term: 0,
+  confState: EMPTY_CONF_STATE,
+};
+
+/** The name of a segment that is not complete. */
+const TEMPORARY = "0.tmp";
+
+function segmentPort(options: WalOptions): SegmentPort {
+  const { io = nodeFileIo, warn = () => {}, time = REAL_TIME } = options;
+  return { io, warn, time };
+}
+
+const REAL_TIME: SegmentTime = {
+  now: () => performance.now(),
+  sleep: (ms) =>
+    new Promise((resolve) => {
+      after(ms, resolve).unref();
+    }),
+};
+
+function openTemporary(options: WalOptions): Promise<SegmentFile> {
+  const { directory, segmentBytes = SEGMENT_BYTES } = options;
+  const at = { path: join(directory, TEMPORARY), position: 0, create: true, segmentBytes };
+  return SegmentFile.open(segmentPort(options), at);
+}
+
+/** Gives a temporary segment its name, and makes that durable. */
+async function nameSegment(
+  io: FileIo,
+  directory: string,
+  file: SegmentFile,
+  name: SegmentName,
+): Promise<void> {
+  await renameFile(io, { directory, from: TEMPORARY, to: name.file });
+  file.path = join(directory, name.file);
+}
+
+async function makeDirectory(io: FileIo, path: string): Promise<void> {
+  try {
+    await io.mkdir(path, 0o700);
+  } catch (cause) {
+    if ((cause as NodeJS.ErrnoException).code === "EEXIST") return;
+    throw new DiskError({ path, doing: "mkdir", cause });
+  }
+}
+
+/** Copies the damaged segment, then cuts the damage off. */
+async function cutTornWrite(
+  port: SegmentPort,
+  path: string,
+  { tail }: WalContent,
+): Promise<{ file: string; offset: number; copy: string }> {
+  const { io } = port;
+  const copy = `${path}.broken`;
+  const damaged = await SegmentReader.open(io, path);
+  await writeNewFile(io, copy, [await damaged.readRange(0)]);
+  await damaged.close();
+  await syncDirectory(io, dirname(path));
+  const at = { path, position: tail.offset, create: false, segmentBytes: 0 };
+  const file = await SegmentFile.open(port, at);
+  await file.truncate();
+  await file.close();
+  return { file: path, offset: tail.offset, copy };
+}

@@ -1,0 +1,280 @@
+import {
+  copyBytes,
+  inSlices,
+  type PageMiss,
+  retry,
+  SliceBudget,
+  type Slices,
+  textToBytes,
+} from "../../../common/base/index.ts";
+import { NO_SLOT } from "../key-index/key-table.ts";
+import { KeyWalk } from "../key-index/key-walk.ts";
+import { KvHasher, type KvHash, recreatedAt } from "./kv-hash.ts";
+import { packRows } from "./pack-rows.ts";
+import { RecordScan } from "../records/record-scan.ts";
+import { checkRevision, readMain, revisionKey } from "../records/revision.ts";
+import { NO_ROW } from "../key-index/row-slab.ts";
+import { KEY_COST, RECORD_COST } from "../costs.ts";
+import type { RevisionRefusal, StoreState } from "../store-state.ts";
+
+/** Records read between two commits, unless configured. */
+const BATCH_RECORDS_DEFAULT = 1000;
+/** Hashes kept, those of the highest revisions. */
+const HASHES_MAX = 10;
+
+const NONE: ReadonlySet<string> = new Set();
+
+const SCHEDULED = textToBytes("scheduledCompactRev");
+const FINISHED = textToBytes("finishedCompactRev");
+
+export interface CompactionResult {
+  readonly revision: number;
+  /** Records removed. */
+  readonly deleted: number;
+  /**
+   * Undefined when the previous compaction was interrupted: then the hash would not be comparable.
+   */
+  readonly hash: KvHash | undefined;
+}
+
+/** A hash that a compaction made. */
+interface MadeHash {
+  readonly hash: KvHash;
+  /**
+   * Whether a member that has not compacted yet computes the same hash. It does not when no key
+   * exists: then a new hash covers all records, and that of a compaction only the deletions at its
+   * revision. etcd does the same, and its checks take such a difference for corruption.
+   */
+  readonly isComparable: boolean;
+}
+
+interface Job {
+  readonly revision: number;
+  readonly previousRevision: number;
+  readonly isHashed: boolean;
+}
+
+/**
+ * The compactions of a store, one after the other. A scheduled compaction takes effect at once:
+ * older revisions can no longer be read. Their records are removed later, in steps, also after a
+ * restart. `Compactor` in `member` decides when a step runs.
+ */
+export class Compactions {
+  readonly #state: StoreState;
+  readonly #jobs: Job[] = [];
+  /** Whether the last compaction ended, by the marks in the page file. */
+  #isFinished = true;
+  #hashes: MadeHash[] = [];
+
+  readonly #batchRecords: number;
+
+  constructor(state: StoreState, batchRecords = BATCH_RECORDS_DEFAULT) {
+    this.#state = state;
+    this.#batchRecords = batchRecords;
+  }
+
+  /** Compactions that are scheduled and not finished. */
+  get pending(): number {
+    return this.#jobs.length;
+  }
+
+  /** Hashes made by compactions, ascending by revision. */
+  get hashes(): readonly MadeHash[] {
+    return this.#hashes;
+  }
+
+  /** Schedules a compaction. Throws PageMiss. */
+  schedule(revision: number): RevisionRefusal | undefined {
+    const { compactedRevision, currentRevision, meta } = this.#state;
+    if (revision <= compactedRevision) return "compacted";
+    if (revision > currentRevision) return "futureRev";
+    meta.put(SCHEDULED, revisionKey(revision, 0));
+    this.#add(revision, { isHashed: this.#isFinished && this.#jobs.length === 0 });
+    return undefined;
+  }
+
+  /** Reads the marks of earlier compactions. Call this before records are read. */
+  *restore(): Slices<{ scheduled: number }> {
+    const scheduled = yield* this.#readMark(SCHEDULED);
+    const finished = yield* this.#readMark(FINISHED);
+    this.#state.compactedRevision = finished ?? -1;
+    this.#isFinished = scheduled === finished;
+    return { scheduled: scheduled ?? 0 };
+  }
+
+  /** Schedules again what an earlier process did not finish. */
+  resume(scheduled: number): void {
+    if (scheduled > Math.max(0, this.#state.compactedRevision)) {
+      this.#add(scheduled, { isHashed: false });
+    }
+  }
+
+  /**
+   * Runs the oldest compaction. Yields "indexed" when the index is done, and "batch" when the page
+   * file should be committed, followed by a pause. First waits for reads that need what it would
+   * remove.
+   */
+  *run(): Generator<PageMiss | "indexed" | "batch" | undefined, CompactionResult> {
+    const job = this.#jobs[0]!;
+    while (this.#state.isPinnedBefore(job.revision)) yield undefined;
+    const recreated = job.isHashed ? yield* recreatedAt(this.#state, job.revision) : NONE;
+    const index = new IndexCompaction(this.#state, job.revision);
+    yield* inSlices(() => index.step());
+    if (this.#state.index.rows.isSparse(index.allRows)) yield* packRows(this.#state);
+    yield "indexed";
+    const records = new RecordCompaction(this.#state, job, {
+      keepsAny: index.keptRows > 0,
+      batchRecords: this.#batchRecords,
+    });
+    for (;;) {
+      yield* inSlices(() => records.step());
+      if (records.isDone) break;
+      yield "batch";
+    }
+    yield* retry(() => this.#state.meta.put(FINISHED, revisionKey(job.revision, 0)));
+    this.#jobs.shift();
+    this.#isFinished = this.#jobs.length === 0;
+    const hash = job.isHashed ? records.hash : undefined;
+    const isComparable = index.liveRows > recreated.size;
+    if (hash !== undefined) this.#remember({ hash, isComparable });
+    return { revision: job.revision, deleted: records.deleted, hash };
+  }
+
+  #add(revision: number, options: { isHashed: boolean }): void {
+    const previousRevision = this.#state.compactedRevision;
+    this.#state.compactedRevision = revision;
+    this.#jobs.push({ revision, previousRevision, ...options });
+  }
+
+  #remember(made: MadeHash): void {
+    const hashes = [...this.#hashes, made];
+    hashes.sort((a, b) => a.hash.hashRevision - b.hash.hashRevision);
+    this.#hashes = hashes.slice(-HASHES_MAX);
+  }
+
+  *#readMark(name: Uint8Array): Slices<number | undefined> {
+    const mark = yield* retry(() => this.#state.meta.get(name));
+    if (mark === undefined) return undefined;
+    checkRevision(mark);
+    return readMain(mark);
+  }
+}
+
+/** Removes from the index what a compaction drops. */
+class IndexCompaction {
+  readonly #state: StoreState;
+  readonly #revision: number;
+  readonly #walk: KeyWalk;
+  readonly #budget = new SliceBudget();
+  /** Rows up to the revision that stay, with their records. */
+  keptRows = 0;
+  /** Those of them that are not tombstones. */
+  liveRows = 0;
+  /** Rows that stay, also those after the revision. */
+  allRows = 0;
+
+  constructor(state: StoreState, revision: number) {
+    this.#state = state;
+    this.#revision = revision;
+    this.#walk = new KeyWalk(state.index, { from: new Uint8Array(0), to: undefined });
+  }
+
+  step(): boolean {
+    const { index } = this.#state;
+    while (this.#walk.slot !== NO_SLOT) {
+      if (this.#budget.isSpent()) {
+        this.#walk.park();
+        return false;
+      }
+      this.#budget.spend(KEY_COST);
+      const row = index.cut(this.#walk.slot, this.#revision);
+      if (row !== NO_ROW) {
+        this.keptRows++;
+        if (!index.rows.isTombstone(row)) this.liveRows++;
+      }
+      if (index.hasRows(this.#walk.slot)) {
+        this.allRows += index.countRows(this.#walk.slot);
+        this.#walk.advance();
+      } else {
+        this.#walk.park();
+        index.forget(this.#walk.cursor);
+        this.#budget.spend(RECORD_COST);
+      }
+    }
+    return true;
+  }
+}
+
+/** Removes the records that the index no longer has, batch by batch, and computes the hash. */
+class RecordCompaction {
+  readonly #state: StoreState;
+  readonly #job: Job;
+  readonly #records: RecordScan;
+  readonly #hasher: KvHasher;
+  readonly #budget = new SliceBudget();
+  /** Keys of records to be removed. */
+  readonly #obsolete: Uint8Array[] = [];
+  readonly #batchRecords: number;
+  #batch = 0;
+  deleted = 0;
+  isDone = false;
+
+  constructor(state: StoreState, job: Job, options: { keepsAny: boolean; batchRecords: number }) {
+    const { index } = state;
+    this.#batchRecords = options.batchRecords;
+    this.#state = state;
+    this.#job = job;
+    this.#records = new RecordScan(state, 0, job.revision);
+    this.#hasher = new KvHasher(
+      job.previousRevision,
+      options.keepsAny ? ({ key, main, sub }) => index.isOldest(key, main, sub) : undefined,
+    );
+  }
+
+  get hash(): KvHash {
+    const { revision, previousRevision } = this.#job;
+    return {
+      hash: this.#hasher.hash,
+      compactRevision: previousRevision,
+      hashRevision: revision,
+    };
+  }
+
+  /** Returns true at the end of a batch, and at the end of all records. */
+  step(): boolean {
+    while (this.#batch < this.#batchRecords) {
+      if (this.#budget.isSpent()) {
+        this.#removeObsolete();
+        return false;
+      }
+      if (!this.#records.next()) {
+        this.#removeObsolete();
+        this.isDone = true;
+        return true;
+      }
+      this.#batch++;
+      this.#budget.spend(this.#look(this.#records));
+    }
+    this.#removeObsolete();
+    this.#batch = 0;
+    return true;
+  }
+
+  /** Returns the cost in nanoseconds. */
+  #look(record: RecordScan): number {
+    const { key, main, sub } = record;
+    const isKept = this.#state.index.isOldest(key, main, sub);
+    if (!isKept) this.#obsolete.push(copyBytes(record.recordKey));
+    if (this.#job.isHashed) this.#hasher.add(record);
+    return RECORD_COST + record.keyValue.length;
+  }
+
+  /** Called at the end of a slice, because the scan has to find its place again after a removal. */
+  #removeObsolete(): void {
+    for (let key = this.#obsolete.at(-1); key !== undefined; key = this.#obsolete.at(-1)) {
+      this.#state.records.delete(key);
+      this.#obsolete.pop();
+      this.deleted++;
+    }
+  }
+}

@@ -1,0 +1,60 @@
+import { inSlices, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { type KeyRange, KeyWalk } from "../key-index/key-walk.ts";
+import { NO_SLOT } from "../key-index/key-table.ts";
+import { NO_ROW } from "../key-index/row-slab.ts";
+import { KEY_COST } from "../costs.ts";
+import type { StoreState } from "../store-state.ts";
+
+/**
+ * How many keys the range had at `revision`. The index knows the present count. For the past, the
+ * latest creations and deletions are taken back; when they do not reach back so far, the keys are
+ * counted one by one.
+ */
+export function* countAt(state: StoreState, range: KeyRange, revision: number): Slices<number> {
+  const { index } = state;
+  const live = index.countLive(range);
+  if (revision >= index.newestMain) return live;
+  const changes = index.log.entriesSince(revision);
+  if (changes !== undefined && changes < live * 4 + 1000) {
+    const count = yield* undo(state, range, { live, changes });
+    if (count !== undefined) return count;
+  }
+  return yield* walk(state, range, revision);
+}
+
+/** Returns undefined when the log overwrites an entry that is still needed. */
+function* undo(
+  { index }: StoreState,
+  range: KeyRange,
+  present: { live: number; changes: number },
+): Slices<number | undefined> {
+  const { log } = index;
+  const budget = new SliceBudget();
+  const end = log.end;
+  let count = present.live;
+  for (let i = end - present.changes; i < end; i++) {
+    if (!log.has(i)) return undefined;
+    if (index.contains(range, log.slot(i))) count -= log.change(i);
+    budget.spend(KEY_COST);
+    if (budget.isSpent()) yield undefined;
+  }
+  return count;
+}
+
+function* walk({ index }: StoreState, range: KeyRange, revision: number): Slices<number> {
+  const keys = new KeyWalk(index, range, { revision });
+  const budget = new SliceBudget();
+  let count = 0;
+  yield* inSlices(() => {
+    for (; keys.slot !== NO_SLOT; keys.advance()) {
+      if (budget.isSpent()) {
+        keys.park();
+        return false;
+      }
+      budget.spend(KEY_COST);
+      if (index.rowAt(keys.slot, revision) !== NO_ROW) count++;
+    }
+    return true;
+  });
+  return count;
+}

@@ -1,0 +1,76 @@
+import { EMPTY_BYTES } from "../../../common/base/index.ts";
+import { SORT_TARGET } from "../../../wire/proto/index.ts";
+import {
+  decodeKeyValue,
+  type KeyValue,
+  keyValueBytes,
+  writeKeyValue,
+} from "../records/key-value.ts";
+import { KeyValueList } from "./key-value-list.ts";
+import { KEY_COST, RECORD_COST } from "../costs.ts";
+import type { StoreState } from "../store-state.ts";
+
+const BYTES_PER_NANOSECOND = 8;
+
+/**
+ * Writes the pairs of a range into its result, with or without their values. When no values are
+ * read (keys only, and not sorted by value), the leases are missing, too, as in etcd.
+ */
+export class PairWriter {
+  readonly #state: StoreState;
+  readonly #keysOnly: boolean;
+  readonly #needsRecords: boolean;
+  readonly kvs: KeyValueList;
+
+  constructor(
+    state: StoreState,
+    request: { keysOnly?: boolean; sortTarget?: number; tag?: number },
+  ) {
+    this.#state = state;
+    this.#keysOnly = request.keysOnly === true;
+    this.#needsRecords = !this.#keysOnly || request.sortTarget === SORT_TARGET.value;
+    this.kvs = new KeyValueList(state.replies, request.tag);
+  }
+
+  /** Returns the cost in nanoseconds. Throws PageMiss, and has changed nothing then. */
+  write(slot: number, row: number): number {
+    if (!this.#needsRecords) {
+      this.#push(this.#withoutRecord(slot, row));
+      return KEY_COST;
+    }
+    const record = this.#state.recordBriefly(row);
+    this.writeRecord(record);
+    return this.cost(record.length);
+  }
+
+  /** Cost of finding and copying a record, in nanoseconds. */
+  cost(recordBytes: number): number {
+    return RECORD_COST + recordBytes / BYTES_PER_NANOSECOND;
+  }
+
+  /** Whether records are copied unchanged. */
+  get isPlain(): boolean {
+    return !this.#keysOnly;
+  }
+
+  writeRecord(record: Uint8Array): void {
+    if (this.#keysOnly) this.#push({ ...decodeKeyValue(record), value: EMPTY_BYTES });
+    else this.kvs.push(record);
+  }
+
+  #withoutRecord(slot: number, row: number): KeyValue {
+    const { keys, rows } = this.#state.index;
+    return {
+      key: keys.key(slot),
+      createRevision: rows.createRevision(row),
+      modRevision: rows.main(row),
+      version: rows.version(row),
+      value: EMPTY_BYTES,
+      lease: 0n,
+    };
+  }
+
+  #push(pair: KeyValue): void {
+    writeKeyValue(this.kvs.reserve(keyValueBytes(pair)), pair);
+  }
+}

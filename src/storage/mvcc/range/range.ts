@@ -1,0 +1,194 @@
+import { inSlices, retry, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { BulkPairs } from "./bulk-pairs.ts";
+import { countAt } from "./count.ts";
+import { NO_SLOT } from "../key-index/key-table.ts";
+import { KeyValueList } from "./key-value-list.ts";
+import { isSingleKey, type KeyRange, KeyWalk, keyRange } from "../key-index/key-walk.ts";
+import { PairWriter } from "./pair-writer.ts";
+import { isSorted, SortedPairs, StreamedPairs, walksBackward } from "./range-order.ts";
+import { NO_ROW } from "../key-index/row-slab.ts";
+import { KEY_COST } from "../costs.ts";
+import type { RevisionRefusal, StoreState } from "../store-state.ts";
+
+/** From so many pairs on, `BulkPairs` reads them: it finds neighbours in the file together. */
+const BULK_PAIRS_MIN = 256;
+
+/** What to read. Only the key is required. A `RangeRequest` of `proto` fits. */
+export interface RangeQuery {
+  readonly key: Uint8Array;
+  /** Empty: only `key`. "\0": all keys from `key` on. */
+  readonly rangeEnd?: Uint8Array;
+  /** 0 or less: no limit. */
+  readonly limit?: number;
+  /** 0 or less: the current revision. */
+  readonly revision?: number;
+  readonly sortOrder?: number;
+  readonly sortTarget?: number;
+  readonly keysOnly?: boolean;
+  readonly countOnly?: boolean;
+  /** Bounds, each inclusive; 0: no bound. */
+  readonly minModRevision?: number;
+  readonly maxModRevision?: number;
+  readonly minCreateRevision?: number;
+  readonly maxCreateRevision?: number;
+  /** Leaves the count 0: for parts of a stream. */
+  readonly withoutCount?: boolean;
+  /** Protobuf tag before each pair; by default that of RangeResponse.kvs. */
+  readonly tag?: number;
+}
+
+export interface RangeResult {
+  readonly kvs: KeyValueList;
+  /** Whether the limit left out pairs. */
+  readonly more: boolean;
+  /** All keys of the range, without regard to limit and bounds. */
+  readonly count: number;
+  /** The current revision, for the header. The range may have been read at an older one. */
+  readonly revision: number;
+}
+
+/** Reads a range. `current` is the current revision. Compaction waits until the range is read. */
+export function* readRange(
+  state: StoreState,
+  request: RangeQuery,
+  current: number,
+): Slices<RangeResult | RevisionRefusal> {
+  const revision = state.revisionFor(request.revision ?? 0, current);
+  if (typeof revision === "string") return revision;
+  const pin = state.pin(revision);
+  try {
+    if (isSingleKey(request.rangeEnd)) {
+      const found = yield* retry(() => readOne(state, request, revision));
+      return { ...found, more: false, revision: current };
+    }
+    const range = keyRange(request.key, request.rangeEnd);
+    if (request.countOnly === true) {
+      const count = yield* countAt(state, range, revision);
+      return { kvs: new KeyValueList(state.replies), more: false, count, revision: current };
+    }
+    const read = new RangeReader(state, request, range, revision);
+    yield* inSlices(() => read.step());
+    const { kvs, more } = read;
+    if (request.withoutCount === true) return { kvs, more, count: 0, revision: current };
+    const count = read.count ?? (yield* countAt(state, range, revision));
+    return { kvs, more, count, revision: current };
+  } finally {
+    state.unpin(pin);
+  }
+}
+
+/** Reads a single key, without a walk. Throws PageMiss, and has changed nothing then. */
+function readOne(
+  state: StoreState,
+  request: RangeQuery,
+  revision: number,
+): { kvs: KeyValueList; count: number } {
+  const { index } = state;
+  const writer = new PairWriter(state, request);
+  const slot = index.find(request.key);
+  const row = slot === NO_SLOT ? NO_ROW : index.rowAt(slot, revision);
+  if (row === NO_ROW) return { kvs: writer.kvs, count: 0 };
+  if (request.countOnly === true) return { kvs: writer.kvs, count: 1 };
+  if (isWithinBounds(state, request, row)) writer.write(slot, row);
+  return { kvs: writer.kvs, count: request.withoutCount === true ? 0 : 1 };
+}
+
+/**
+ * Reads one range: walks over the keys, and gives those that match to `pairs` until it is full or
+ * the keys end.
+ */
+class RangeReader {
+  readonly #state: StoreState;
+  readonly #request: RangeQuery;
+  readonly #revision: number;
+  readonly #walk: KeyWalk;
+  readonly #budget = new SliceBudget();
+  readonly #pairs: StreamedPairs | SortedPairs | BulkPairs;
+  readonly #writer: PairWriter;
+  /** Keys so far that existed at the revision. */
+  #found = 0;
+  #isWalked = false;
+  /** Known when the walk has reached the last key. */
+  count: number | undefined;
+
+  constructor(state: StoreState, request: RangeQuery, range: KeyRange, revision: number) {
+    this.#state = state;
+    this.#request = request;
+    this.#revision = revision;
+    this.#walk = new KeyWalk(state.index, range, {
+      revision,
+      backward: walksBackward(request),
+    });
+    this.#writer = new PairWriter(state, request);
+    const limit = limitOf(request);
+    const live = this.#writer.isPlain ? state.index.countLive(range) : 0;
+    if (isSorted(request)) {
+      const options = { ...request, limit, hasBounds: hasBounds(request) };
+      this.#pairs = new SortedPairs(state, this.#writer, options);
+    } else if (limit >= BULK_PAIRS_MIN && live >= BULK_PAIRS_MIN) {
+      this.#pairs = new BulkPairs(state, this.#writer, limit, live);
+    } else {
+      this.#pairs = new StreamedPairs(this.#writer, limit);
+    }
+  }
+
+  get kvs(): KeyValueList {
+    return this.#writer.kvs;
+  }
+
+  get more(): boolean {
+    return this.#pairs.more;
+  }
+
+  step(): boolean {
+    if ((this.#isWalked || this.#pairs.isBatchFull) && !this.#pairs.finish()) return false;
+    if (this.#isWalked) return true;
+    try {
+      this.#isWalked = this.#walkOn();
+    } finally {
+      this.#walk.park();
+    }
+    return this.#isWalked && this.#pairs.finish();
+  }
+
+  /** Returns true at the end of the walk. */
+  #walkOn(): boolean {
+    for (; this.#walk.slot !== NO_SLOT; this.#walk.advance()) {
+      if (this.#budget.isSpent() || this.#pairs.isBatchFull) return false;
+      this.#budget.spend(KEY_COST);
+      const row = this.#state.index.rowAt(this.#walk.slot, this.#revision);
+      if (row === NO_ROW) continue;
+      if (isWithinBounds(this.#state, this.#request, row)) {
+        if (this.#pairs.isFull()) return true;
+        this.#budget.spend(this.#pairs.take(this.#walk.slot, row));
+      }
+      this.#found++;
+    }
+    this.count = this.#found;
+    return true;
+  }
+}
+
+function isWithinBounds({ index }: StoreState, request: RangeQuery, row: number): boolean {
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
+  return (
+    isWithin(index.rows.main(row), minModRevision, maxModRevision) &&
+    isWithin(index.rows.createRevision(row), minCreateRevision, maxCreateRevision)
+  );
+}
+
+function isWithin(revision: number, min = 0, max = 0): boolean {
+  return (min === 0 || revision >= min) && (max === 0 || revision <= max);
+}
+
+function hasBounds(request: RangeQuery): boolean {
+  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
+  return [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision].some(
+    (bound) => (bound ?? 0) !== 0,
+  );
+}
+
+function limitOf(request: RangeQuery): number {
+  const limit = request.limit ?? 0;
+  return limit <= 0 ? Number.POSITIVE_INFINITY : limit;
+}

@@ -1,0 +1,110 @@
+import { EMPTY_BYTES } from "../../../common/base/index.ts";
+import type { Cursor } from "../../bolt/index.ts";
+import { KeyValueReader } from "./key-value.ts";
+import {
+  checkRevision,
+  isTombstone,
+  REVISION_BYTES,
+  readMain,
+  readSub,
+  writeRevision,
+} from "./revision.ts";
+import type { StoreState } from "../store-state.ts";
+
+/**
+ * Reads the finished history record by record, in the order of revisions. Between two calls other
+ * records may be written or compacted: the scan goes on after the revision that it read last.
+ */
+export class RecordScan {
+  readonly #state: StoreState;
+  readonly #cursor: Cursor;
+  readonly #seekKey = new Uint8Array(REVISION_BYTES);
+  readonly #reader = new KeyValueReader();
+  /** The version of the bucket for which the cursor is valid. */
+  #placedAt = -1;
+  /** The revision at which the scan goes on when the cursor is placed again. */
+  #nextMain: number;
+  #nextSub = 0;
+  #recordKey: Uint8Array = EMPTY_BYTES;
+  #record: Uint8Array = EMPTY_BYTES;
+
+  readonly #last: number | undefined;
+
+  /**
+   * Ends with the main revision `last`; without it, with the current one. With `passing`, a record
+   * is valid only until anything else is read: see `Cursor`.
+   */
+  constructor(state: StoreState, fromMain: number, last?: number, options = { passing: false }) {
+    this.#state = state;
+    this.#last = last;
+    this.#cursor = state.records.cursor(options);
+    this.#nextMain = fromMain;
+  }
+
+  /**
+   * Moves to the next record. False at the end of the finished history; later there may be more.
+   * Throws PageMiss, and then has not moved; RevisionError or ProtoError when the page file is
+   * damaged.
+   */
+  next(): boolean {
+    const isThere = this.#move();
+    const key = isThere ? this.#cursor.key : EMPTY_BYTES;
+    if (isThere) checkRevision(key);
+    if (!isThere || readMain(key) > (this.#last ?? this.#state.currentRevision)) {
+      this.#placedAt = -1;
+      return false;
+    }
+    this.#recordKey = key;
+    this.#record = this.#cursor.value;
+    this.#reader.read(this.#record);
+    this.#nextMain = readMain(key);
+    this.#nextSub = readSub(key) + 1;
+    return true;
+  }
+
+  get main(): number {
+    return this.#nextMain;
+  }
+
+  get sub(): number {
+    return this.#nextSub - 1;
+  }
+
+  get tombstone(): boolean {
+    return isTombstone(this.#recordKey);
+  }
+
+  /** Whether this is a put of a key that did not exist. */
+  get isCreate(): boolean {
+    return !this.tombstone && this.#reader.createRevision === this.#nextMain;
+  }
+
+  /** The revision key under which the record is stored: a view until the next write. */
+  get recordKey(): Uint8Array {
+    return this.#recordKey;
+  }
+
+  /** The record (of a tombstone: only its key): a view until the next write. */
+  get keyValue(): Uint8Array {
+    return this.#record;
+  }
+
+  /** The client's key: a view until the next write. */
+  get key(): Uint8Array {
+    return this.#reader.key;
+  }
+
+  /** The fields of the record. */
+  get pair(): KeyValueReader {
+    return this.#reader;
+  }
+
+  #move(): boolean {
+    const { version } = this.#state.records.tree;
+    if (this.#placedAt === version) return this.#cursor.next();
+    writeRevision(this.#seekKey, this.#nextMain, this.#nextSub);
+    const isThere = this.#cursor.seek(this.#seekKey);
+    this.#placedAt = version;
+    return isThere;
+  }
+}

@@ -1,0 +1,169 @@
+import { assert, type PageMiss, type Slices } from "../../common/base/index.ts";
+import type { Compare } from "../../wire/proto/index.ts";
+import type { Bucket } from "../bolt/index.ts";
+import { ChangeList } from "./change-list.ts";
+import type { StoreCounters } from "./counters.ts";
+import { type CompactionResult, Compactions } from "./compaction/compaction.ts";
+import { compareHolds } from "./range/compare.ts";
+import { NO_SLOT } from "./key-index/key-table.ts";
+import { hashAt, type KvHash } from "./compaction/kv-hash.ts";
+import { type RangeQuery, type RangeResult, readRange } from "./range/range.ts";
+import { RecordScan } from "./records/record-scan.ts";
+import { restore } from "./restore.ts";
+import { NO_ROW } from "./key-index/row-slab.ts";
+import { type RevisionRefusal, StoreState } from "./store-state.ts";
+import { WriteTxn } from "./txn.ts";
+
+/**
+ * The multi-version store. Every change of a key is a record of its own, stored under the revision
+ * of the change until compaction removes it. Reads see the last finished transaction, even while
+ * the next one is open. A method that throws PageMiss has changed nothing and can be called again.
+ */
+export class Store {
+  #state: StoreState;
+  readonly #changes = new ChangeList();
+  #compactions: Compactions;
+  #open: WriteTxn | undefined;
+
+  /** Call `restore` before anything else. `compactionBatch`: records of one batch. */
+  constructor(options: { key: Bucket; meta: Bucket; compactionBatch?: number }) {
+    this.#state = new StoreState(options);
+    this.#compactions = new Compactions(this.#state, options.compactionBatch);
+  }
+
+  /**
+   * Builds the index from the records. Then calls `attach` for each key that has a lease; the
+   * leases must exist by then. The key is a view.
+   */
+  restore(attach: (key: Uint8Array, lease: bigint) => void): Slices<void> {
+    return restore(this.#state, this.#compactions, attach);
+  }
+
+  /**
+   * Replaces the content by that of `other`, which must not be used afterwards. Unfinished reads
+   * continue in the old records. The returned function says whether there still are any.
+   */
+  replaceWith(other: Store): () => boolean {
+    assert(this.#open === undefined, "no transaction is open");
+    const old = this.#state;
+    this.#state = other.#state;
+    this.#state.counters = old.counters;
+    this.#compactions = other.#compactions;
+    return () => old.isPinned;
+  }
+
+  /** Main revision of the last finished transaction; 1 when there was none. */
+  get currentRevision(): number {
+    return this.#state.currentRevision;
+  }
+
+  /** The history is complete from this revision on. -1: never compacted. */
+  get compactedRevision(): number {
+    return this.#state.compactedRevision;
+  }
+
+  /** Existing keys, with the changes of an open transaction. */
+  get keyCount(): number {
+    return this.#state.index.tree.live;
+  }
+
+  get counters(): StoreCounters {
+    return this.#state.counters;
+  }
+
+  /** Begins a transaction. The previous one must have ended. */
+  begin(): WriteTxn {
+    assert(this.#open === undefined, "one write transaction at a time");
+    this.#open = new WriteTxn(this.#state, this.#changes, () => {
+      this.#open = undefined;
+    });
+    return this.#open;
+  }
+
+  /** The encoded pair of `key`: a view until the next write. Throws PageMiss. */
+  get(key: Uint8Array): Uint8Array | undefined {
+    return this.#recordAt(key, this.#state.currentRevision);
+  }
+
+  range(request: RangeQuery): Slices<RangeResult | RevisionRefusal> {
+    this.#state.counters.ranges++;
+    return readRange(this.#state, request, this.#state.currentRevision);
+  }
+
+  /** Whether a txn's compare holds for every key of its range. `revision` must not be compacted. */
+  holds(compare: Compare, revision = this.currentRevision): Slices<boolean> {
+    this.#state.counters.ranges++;
+    return compareHolds(this.#state, compare, revision);
+  }
+
+  /**
+   * Reads the finished history from `fromMain` on. Compaction does not wait for a scan: the reader
+   * must compare its position with `compactedRevision` in each slice.
+   */
+  scan(fromMain: number): RecordScan {
+    return new RecordScan(this.#state, fromMain);
+  }
+
+  /**
+   * The encoded pair of `key` just before `revision`: a view until the next write. Undefined when
+   * there was none, or when that revision is compacted. Throws PageMiss.
+   */
+  previousOf(key: Uint8Array, revision: number): Uint8Array | undefined {
+    if (revision - 1 < this.#state.compactedRevision) return undefined;
+    return this.#recordAt(key, revision - 1);
+  }
+
+  /**
+   * Schedules a compaction: from now on the history before `revision` cannot be read, and
+   * `runCompaction` removes it. The page file must be committed before the request is answered.
+   * Throws PageMiss.
+   */
+  compact(revision: number): RevisionRefusal | undefined {
+    return this.#compactions.schedule(revision);
+  }
+
+  /**
+   * Compactions that are scheduled and not finished, those from before the last restart included.
+   */
+  get compactionsPending(): number {
+    return this.#compactions.pending;
+  }
+
+  /**
+   * Runs the oldest scheduled compaction. After each "batch", commit the page file and pause for 10
+   * ms.
+   */
+  runCompaction(): Generator<PageMiss | "indexed" | "batch" | undefined, CompactionResult> {
+    assert(this.#compactions.pending > 0, "a compaction is pending");
+    return this.#compactions.run();
+  }
+
+  /**
+   * The hash of the history up to `revision`; 0 means the current one. If one of the last
+   * compactions was at this revision, the hash that it made.
+   */
+  *hashKv(revision: number): Slices<KvHash | RevisionRefusal> {
+    const made = this.#compactions.hashes.find(({ hash }) => hash.hashRevision === revision);
+    return made?.hash ?? (yield* hashAt(this.#state, revision));
+  }
+
+  /** As `hashKv`, but only with hashes that are equal on all members that have compacted as far. */
+  *comparableHash(revision: number): Slices<KvHash | RevisionRefusal> {
+    const made = this.compactionHashes().find((hash) => hash.hashRevision === revision);
+    return made ?? (yield* hashAt(this.#state, revision));
+  }
+
+  /** The comparable hashes of the last ten compactions, ascending by revision. */
+  compactionHashes(): readonly KvHash[] {
+    return this.#compactions.hashes
+      .filter(({ isComparable }) => isComparable)
+      .map(({ hash }) => hash);
+  }
+
+  #recordAt(key: Uint8Array, revision: number): Uint8Array | undefined {
+    const { index } = this.#state;
+    const slot = index.find(key);
+    const row = slot === NO_SLOT ? NO_ROW : index.rowAt(slot, revision);
+    return row === NO_ROW ? undefined : this.#state.record(row);
+  }
+}

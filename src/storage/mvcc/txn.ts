@@ -1,0 +1,141 @@
+import { assert, inSlices, SliceBudget, type Slices } from "../../common/base/index.ts";
+import type { ChangeList } from "./change-list.ts";
+import { NO_SLOT } from "./key-index/key-table.ts";
+import { bareKeyBytes, keyValueBytes, writeBareKey, writeKeyValue } from "./records/key-value.ts";
+import { KeyWalk, keyRange } from "./key-index/key-walk.ts";
+import { type RangeQuery, type RangeResult, readRange } from "./range/range.ts";
+import {
+  REVISION_BYTES,
+  TOMBSTONE_BYTES,
+  writeRevision,
+  writeTombstone,
+} from "./records/revision.ts";
+import { NO_ROW } from "./key-index/row-slab.ts";
+import { KEY_COST } from "./costs.ts";
+import type { RevisionRefusal, StoreState } from "./store-state.ts";
+
+/** Cost of writing a tombstone and changing the index. */
+const DELETE_COST = KEY_COST + 1000;
+
+/** Memory for the keys of records. The bucket copies them. */
+const PUT_KEY = new Uint8Array(REVISION_BYTES);
+const DELETE_KEY = new Uint8Array(TOMBSTONE_BYTES);
+
+/**
+ * A write transaction: its changes get one main revision. Readers of the store do not see them
+ * before `end`. A method that throws PageMiss has changed nothing and can be called again.
+ */
+export class WriteTxn {
+  readonly #state: StoreState;
+  readonly #finish: () => void;
+  readonly #main: number;
+  #operations = 0;
+  /** The changes so far. */
+  readonly changes: ChangeList;
+
+  constructor(state: StoreState, changes: ChangeList, finish: () => void) {
+    this.#state = state;
+    this.#finish = finish;
+    this.#main = state.currentRevision + 1;
+    this.changes = changes;
+    changes.clear(this.#main);
+  }
+
+  /** The revision before this transaction. */
+  get beginRevision(): number {
+    return this.#main - 1;
+  }
+
+  /** The revision at which the transaction reads: the previous one until something has changed. */
+  get revision(): number {
+    return this.changes.length === 0 ? this.#main - 1 : this.#main;
+  }
+
+  /** The encoded pair of `key`, with this transaction's changes. A view until the next change. */
+  get(key: Uint8Array): Uint8Array | undefined {
+    const { index } = this.#state;
+    const slot = index.find(key);
+    const row = slot === NO_SLOT ? NO_ROW : index.rowAt(slot, this.revision);
+    return row === NO_ROW ? undefined : this.#state.record(row);
+  }
+
+  /** Reads a range with this transaction's changes. */
+  range(request: RangeQuery): Slices<RangeResult | RevisionRefusal> {
+    this.#operations++;
+    this.#state.counters.ranges++;
+    return readRange(this.#state, request, this.revision);
+  }
+
+  /** Copies key and value. `value` must not be a view that `get` returned. */
+  put(key: Uint8Array, value: Uint8Array, lease: bigint): { created: boolean } {
+    const { index, records } = this.#state;
+    const sub = this.changes.length;
+    const slot = index.find(key);
+    const last = index.liveRow(slot);
+    const created = last === NO_ROW;
+    const pair = {
+      key,
+      createRevision: created ? this.#main : index.rows.createRevision(last),
+      modRevision: this.#main,
+      version: created ? 1 : index.rows.version(last) + 1,
+      value,
+      lease,
+    };
+    writeRevision(PUT_KEY, this.#main, sub);
+    const record = records.reserve(PUT_KEY, keyValueBytes(pair));
+    writeKeyValue(record, pair);
+    index.put(slot, key, { main: this.#main, sub, recordBytes: record.length });
+    this.#operations++;
+    this.#state.counters.puts++;
+    this.#state.counters.putBytes += key.length + value.length;
+    this.changes.addPut(record, { isCreate: pair.createRevision === this.#main });
+    return { created };
+  }
+
+  /** Deletes the existing keys of the range, in order. Returns how many. */
+  *deleteRange(key: Uint8Array, rangeEnd: Uint8Array): Slices<number> {
+    this.#operations++;
+    this.#state.counters.deletes++;
+    const before = this.changes.length;
+    const range = keyRange(key, rangeEnd);
+    const walk = new KeyWalk(this.#state.index, range, { revision: this.#main });
+    const budget = new SliceBudget();
+    yield* inSlices(() => {
+      try {
+        return this.#deleteOn(walk, budget);
+      } finally {
+        walk.park();
+      }
+    });
+    return this.changes.length - before;
+  }
+
+  #deleteOn(walk: KeyWalk, budget: SliceBudget): boolean {
+    for (; walk.slot !== NO_SLOT; walk.advance()) {
+      if (budget.isSpent()) return false;
+      budget.spend(DELETE_COST);
+      this.#delete(walk);
+    }
+    return true;
+  }
+
+  #delete(walk: KeyWalk): void {
+    const { index, records } = this.#state;
+    const key = index.keys.key(walk.slot);
+    const sub = this.changes.length;
+    writeTombstone(DELETE_KEY, this.#main, sub);
+    const record = records.reserve(DELETE_KEY, bareKeyBytes(key.length));
+    writeBareKey(record, key);
+    index.tombstone(walk.cursor, this.#main, sub);
+    this.changes.addDelete(record);
+  }
+
+  /** Makes the changes visible. They can be read until the next transaction begins. */
+  end(): { revision: number; changes: ChangeList } {
+    assert(this.#state.currentRevision === this.#main - 1, "a transaction ends once");
+    this.#state.currentRevision = this.revision;
+    if (this.#operations > 1) this.#state.counters.txns++;
+    this.#finish();
+    return { revision: this.revision, changes: this.changes };
+  }
+}

@@ -1,0 +1,177 @@
+import { copyBytes, inSlices, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { RECORD_COST, SCAN_COST } from "../costs.ts";
+import { Batches, type EventBatch, WatchEvent } from "./events.ts";
+import type { History, HistoryScan } from "./history.ts";
+import { type WatcherGroup, WatcherIndex } from "./watcher-index.ts";
+import type { Watcher } from "./watcher.ts";
+
+/** Revisions in one response at most. */
+const BATCH_REVISIONS_MAX = 1000;
+/**
+ * A pass ends at the first revision after so many records, so that other watchers get their turn.
+ */
+export const PASS_RECORDS_MAX = 10_000;
+/** A pass also ends after so many bytes of events. So its responses are hardly larger. */
+const PASS_BYTES_MAX = 512 * 1024;
+
+/** What a pass reads. History and revision may change between two slices. */
+export interface PassSource {
+  readonly history: History;
+  /** Grows when the history is replaced by a later one. */
+  readonly generation: number;
+  /** The published revision. Later ones reach synced watchers by `publish`. */
+  readonly revision: number;
+}
+
+/** Events for one group of watchers, in order of their revisions. */
+export class EventBuffer {
+  readonly #events: WatchEvent[] = [];
+  /** By the index of the first event: watchers that start at the same event share their batches. */
+  readonly #batches = new Map<number, Batches>();
+  #revisions = 0;
+  /** The buffer has all events below this revision. */
+  end = Number.POSITIVE_INFINITY;
+
+  get isOpen(): boolean {
+    return this.end === Number.POSITIVE_INFINITY;
+  }
+
+  /** Whether an open buffer takes events of this revision. If not, it is full, and closed now. */
+  takes(revision: number): boolean {
+    if (this.#events.at(-1)?.revision === revision) return true;
+    if (++this.#revisions <= BATCH_REVISIONS_MAX) return true;
+    this.end = revision;
+    return false;
+  }
+
+  add(event: WatchEvent): void {
+    if (this.#batches.size > 0) this.#batches.clear();
+    this.#events.push(event);
+  }
+
+  /** The pass is over: it has read all revisions below `end`. */
+  close(end: number): void {
+    if (this.end > end) this.end = end;
+    while ((this.#events.at(-1)?.revision ?? 0) >= end) this.#events.pop();
+  }
+
+  /** The events that the watcher does not have yet; null when there are none. */
+  batchOf(watcher: Watcher): EventBatch | null {
+    const first = this.#firstFrom(watcher.next);
+    let batches = this.#batches.get(first);
+    if (batches === undefined) {
+      batches = new Batches(this.#events.slice(first));
+      this.#batches.set(first, batches);
+    }
+    return batches.of(watcher.filter);
+  }
+
+  #firstFrom(revision: number): number {
+    let low = 0;
+    let high = this.#events.length;
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#events[middle]!.revision < revision) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+/**
+ * Reads a part of the history once for many watchers that are behind. Each watcher joins at its own
+ * position. A pass ends between two revisions, when it reaches one of the bounds above.
+ */
+export class HistoryPass {
+  readonly #index = new WatcherIndex();
+  readonly buffers = new Map<WatcherGroup, EventBuffer>();
+  /** Events whose previous pairs are still to be read. */
+  readonly #lookups: { event: WatchEvent; key: Uint8Array }[] = [];
+  /** The revision being read. After `read`: the first revision that was not read completely. */
+  #at: number;
+  #records = 0;
+  #bytes = 0;
+  /** Buffers that take more events. */
+  #open: number;
+  readonly #budget = new SliceBudget();
+
+  constructor(watchers: readonly Watcher[]) {
+    this.#at = Math.min(...watchers.map((watcher) => watcher.next));
+    for (const watcher of watchers) {
+      const group = this.#index.add(watcher);
+      if (!this.buffers.has(group)) this.buffers.set(group, new EventBuffer());
+    }
+    this.#open = this.buffers.size;
+  }
+
+  /** Fills the buffers. Ends early when the history is replaced, or compacted behind the pass. */
+  *read(source: PassSource): Slices<void> {
+    const { history, generation } = source;
+    const scan = history.scan(this.#at);
+    const isGone = () => source.generation !== generation || history.compactedRevision > this.#at;
+    yield* inSlices(() => isGone() || this.#readSome(scan, source.revision));
+    yield* inSlices(() => this.#lookUpSome(source.history));
+    for (const buffer of this.buffers.values()) buffer.close(this.#at);
+  }
+
+  /** Returns true at the end of the pass. */
+  #readSome(scan: HistoryScan, published: number): boolean {
+    while (!this.#budget.isSpent()) {
+      if (!scan.next() || scan.main > published) {
+        this.#at = published + 1;
+        return true;
+      }
+      const isNewRevision = scan.main !== this.#at;
+      this.#at = scan.main;
+      if (isNewRevision && this.#isFull()) return true;
+      this.#take(scan);
+      this.#budget.spend(2 * SCAN_COST);
+    }
+    return false;
+  }
+
+  #isFull(): boolean {
+    return this.#records >= PASS_RECORDS_MAX || this.#bytes >= PASS_BYTES_MAX || this.#open === 0;
+  }
+
+  #take(scan: HistoryScan): void {
+    this.#records++;
+    let event: WatchEvent | undefined;
+    let wantsPrevious = false;
+    for (const group of this.#index.match(scan.key)) {
+      const buffer = this.buffers.get(group)!;
+      if (!buffer.isOpen) continue;
+      if (!buffer.takes(scan.main)) {
+        this.#open--;
+        continue;
+      }
+      event ??= this.#encode(scan);
+      buffer.add(event);
+      wantsPrevious ||= group.wantingPrevious > 0;
+    }
+    if (event === undefined || !wantsPrevious || scan.isCreate) return;
+    this.#lookups.push({ event, key: copyBytes(scan.key) });
+    this.#bytes += event.plain.length;
+  }
+
+  #encode({ keyValue: record, tombstone: isDelete, main: revision }: HistoryScan): WatchEvent {
+    const event = new WatchEvent({ record, isDelete, revision });
+    this.#bytes += event.plain.length;
+    return event;
+  }
+
+  /**
+   * Reads previous pairs; returns true when all are read. This is not part of the scan, because the
+   * scan could not go back to an event after a page miss.
+   */
+  #lookUpSome(history: History): boolean {
+    while (!this.#budget.isSpent()) {
+      const next = this.#lookups.at(-1);
+      if (next === undefined) return true;
+      next.event.addPrevious(history.previousOf(next.key, next.event.revision));
+      this.#lookups.pop();
+      this.#budget.spend(RECORD_COST);
+    }
+    return false;
+  }
+}

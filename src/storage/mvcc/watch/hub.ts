@@ -1,0 +1,365 @@
+import { assert, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { Backlog } from "./backlog.ts";
+import { type EventBuffer, HistoryPass, PASS_RECORDS_MAX } from "./catch-up.ts";
+import { Batches } from "./events.ts";
+import { gatherEvents } from "./gather-events.ts";
+import type { Changes, History } from "./history.ts";
+import { type WatcherGroup, WatcherIndex } from "./watcher-index.ts";
+import { type WatchSink, WatchStream } from "./stream.ts";
+import type { Watcher } from "./watcher.ts";
+
+/** Watchers that one pass over the history serves. */
+const PASS_WATCHERS_MAX = 512;
+/** Watchers that get a new revision at once. Larger groups get it later, in slices. */
+const SENT_AT_ONCE_MAX = 256;
+/** Watchers of a revision with more changes read it from the history, in slices. */
+const PUBLISH_CHANGES_MAX = 4096;
+/** Cost of serving a watcher and of copying a byte of its events, in nanoseconds. */
+const WATCHER_COST = 2000;
+const BYTE_COST = 1;
+
+export interface WatchCounters {
+  streams: number;
+  watchers: number;
+  /** Watchers that are behind. */
+  slowWatchers: number;
+  /** Events handed to streams since the start. */
+  events: number;
+}
+
+/**
+ * Sends changes to watchers. `publish` sends a new revision to watchers that have everything before
+ * it. A watcher that starts in the past, or whose client does not read, is behind: `catchUp` reads
+ * the history for it until it has the published revision, too.
+ *
+ * A watcher that is behind keeps only its position, so a client that never reads costs no more than
+ * the buffer of its own stream. When very many clients watch the same keys, their events are kept
+ * once for all of them, in a backlog that is sent in slices.
+ */
+export class WatchHub {
+  #history: History;
+  #generation = 0;
+  readonly #wake: () => void;
+  readonly #sentAtOnceMax: number;
+  readonly #streams = new Set<WatchStream>();
+  readonly #synced = new WatcherIndex();
+  /** Watchers that are behind and whose stream has room, the longest waiting first. */
+  readonly #ready = new Set<Watcher>();
+  /** Groups with a backlog to be sent. */
+  readonly #waiting = new Set<WatcherGroup>();
+  #isAwake = false;
+  #revision: number;
+  readonly counters: WatchCounters = { streams: 0, watchers: 0, slowWatchers: 0, events: 0 };
+
+  /**
+   * The hub calls `wake` when `catchUp` has work. `wake` must return at once and have `catchUp()`
+   * run to its end soon after.
+   */
+  constructor(history: History, wake: () => void, sentAtOnceMax = SENT_AT_ONCE_MAX) {
+    this.#sentAtOnceMax = sentAtOnceMax;
+    this.#history = history;
+    this.#wake = wake;
+    this.#revision = history.currentRevision;
+  }
+
+  /** The last published revision. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  get history(): History {
+    return this.#history;
+  }
+
+  /** See `PassSource`. */
+  get generation(): number {
+    return this.#generation;
+  }
+
+  open(sink: WatchSink): WatchStream {
+    this.counters.streams++;
+    const stream = new WatchStream(this, sink);
+    this.#streams.add(stream);
+    return stream;
+  }
+
+  /** All watchers. Watchers may come and go between the steps of the iteration. */
+  *watchers(): Iterable<Watcher> {
+    for (const stream of this.#streams) yield* stream.watchers();
+  }
+
+  /** Events in backlogs, counted once for each watcher that is to get them. */
+  get pendingEvents(): number {
+    let count = 0;
+    for (const { watchers, sending, gathering } of this.#waiting) {
+      for (const backlog of [sending, gathering]) {
+        if (backlog === undefined) continue;
+        for (const { next } of watchers) if (next < backlog.end) count += backlog.eventCount;
+      }
+    }
+    return count;
+  }
+
+  /**
+   * Sends a finished revision to its watchers. Call it for every revision, in order, right after
+   * the transaction ends.
+   */
+  publish(changes: Changes): void {
+    const { revision } = changes;
+    assert(revision > this.#revision, "a revision is published twice or out of order");
+    this.#revision = revision;
+    if (this.#synced.size === 0) return;
+    if (changes.length > PUBLISH_CHANGES_MAX) return this.#allFallBehind(revision);
+    const { events, missed } = gatherEvents(changes, this.#synced, this.#history);
+    let atOnce = this.#sentAtOnceMax;
+    for (const [group, found] of events) {
+      atOnce -= group.watchers.size;
+      if (atOnce >= 0 && group.unsentFrom === undefined) {
+        this.#sendToGroup(group, new Batches(found), missed);
+      } else {
+        group.gathering ??= new Backlog(changes.revision);
+        group.gathering.add(changes.revision, found, { missed });
+        this.#waiting.add(group);
+        this.#wakeUp();
+      }
+    }
+  }
+
+  /**
+   * Replaces the history by a later one whose revisions were not published. It may be the same
+   * object with new content.
+   */
+  restored(history: History): void {
+    const published = this.#revision;
+    this.#history = history;
+    this.#generation++;
+    assert(history.currentRevision >= published, "the restored store is older than what was told");
+    this.#revision = history.currentRevision;
+    this.#allFallBehind(published + 1);
+  }
+
+  /**
+   * Sends the backlogs, and reads the history for watchers that are behind. Ends when no more can
+   * be sent.
+   */
+  *catchUp(): Slices<void> {
+    try {
+      for (let passes = this.#readPasses(); ; ) {
+        // New events first: a pass can take long.
+        if (this.#waiting.size > 0) yield* this.#sendBacklogs();
+        const { done, value } = passes.next();
+        if (done !== true) yield value;
+        else if (this.#waiting.size === 0) return;
+        else passes = this.#readPasses();
+      }
+    } finally {
+      this.#isAwake = false;
+    }
+  }
+
+  /** For streams: sends a watcher what is in its backlogs. */
+  sendNow(watcher: Watcher): void {
+    if (this.#waiting.size === 0 || watcher.state !== "synced") return;
+    const group = this.#synced.groupOf(watcher);
+    for (const backlog of [group.sending, group.gathering]) {
+      if (backlog === undefined || watcher.state !== "synced") continue;
+      this.#sendBacklogTo(watcher, backlog);
+    }
+  }
+
+  /** For streams. */
+  addWatcher(watcher: Watcher): void {
+    this.counters.watchers++;
+    if (watcher.state === "synced") this.#synced.add(watcher);
+    else this.#startBehind(watcher);
+  }
+
+  /** For streams. */
+  removeWatcher(watcher: Watcher): void {
+    if (watcher.state === "cancelled") return;
+    this.counters.watchers--;
+    if (watcher.state === "synced") this.#synced.remove(watcher);
+    else this.#endBehind(watcher);
+    watcher.state = "cancelled";
+  }
+
+  /** For streams: a watcher that is behind waits for the next pass, or for room in its stream. */
+  queue(watcher: Watcher): void {
+    if (!watcher.stream.hasRoom) {
+      watcher.stream.parked.add(watcher);
+      return;
+    }
+    this.#ready.add(watcher);
+    this.#wakeUp();
+  }
+
+  /** For streams. */
+  streamClosed(stream: WatchStream): void {
+    this.#streams.delete(stream);
+    this.counters.streams--;
+  }
+
+  /** Sends the events of the published revision to all watchers of a group. */
+  #sendToGroup(group: WatcherGroup, batches: Batches, missed: boolean): void {
+    const revision = this.#revision;
+    for (const watcher of group.watchers) {
+      if (watcher.next > revision) continue;
+      const batch = batches.of(watcher.filter);
+      if (batch === null) continue;
+      if (!watcher.stream.hasRoom || (missed && watcher.wantsPrevious)) {
+        this.#fallBehind(watcher, revision);
+        continue;
+      }
+      this.counters.events += batch.fields.length;
+      watcher.stream.deliver(watcher, revision, batch);
+    }
+  }
+
+  #wakeUp(): void {
+    if (this.#isAwake) return;
+    this.#isAwake = true;
+    this.#wake();
+  }
+
+  *#sendBacklogs(): Slices<void> {
+    const budget = new SliceBudget();
+    // A copy: groups that are added meanwhile wait until the next step of a pass is done.
+    const waiting = [...this.#waiting];
+    for (const group of waiting) {
+      const backlog = (group.sending = group.gathering);
+      group.gathering = undefined;
+      if (backlog !== undefined) yield* this.#sendBacklog(group, backlog, budget);
+      group.sending = undefined;
+      this.#waiting.delete(group);
+      // Events that were published meanwhile: the group waits behind the others.
+      if (group.gathering !== undefined) this.#waiting.add(group);
+    }
+  }
+
+  *#sendBacklog(group: WatcherGroup, backlog: Backlog, budget: SliceBudget): Slices<void> {
+    for (const watcher of group.watchers) {
+      budget.spend(this.#sendBacklogTo(watcher, backlog));
+      if (budget.isSpent()) yield;
+    }
+  }
+
+  /** Sends a backlog to one watcher that does not have it yet. Returns the cost. */
+  #sendBacklogTo(watcher: Watcher, backlog: Backlog): number {
+    if (watcher.next >= backlog.end) return 0;
+    const isAway = !backlog.isWhole || (backlog.missed && watcher.wantsPrevious);
+    if (isAway || !watcher.stream.hasRoom) {
+      this.#fallBehind(watcher, Math.max(watcher.next, backlog.first));
+      return WATCHER_COST;
+    }
+    const batch = backlog.batchOf(watcher);
+    watcher.next = backlog.end;
+    if (batch === null) return WATCHER_COST;
+    this.counters.events += batch.fields.length;
+    watcher.stream.deliver(watcher, this.#revision, batch);
+    return WATCHER_COST + batch.byteLength * BYTE_COST;
+  }
+
+  /** Synced watchers were not sent the revisions from `first` on: all of them fall behind. */
+  #allFallBehind(first: number): void {
+    for (const group of this.#synced.groups()) {
+      const owed = group.unsentFrom ?? first;
+      for (const watcher of group.watchers) {
+        // A watcher that starts at a future revision has missed nothing.
+        const next = Math.max(watcher.next, owed);
+        if (next <= this.#revision) this.#fallBehind(watcher, next);
+      }
+    }
+  }
+
+  /**
+   * The watchers of the next pass: the longest waiting one, and those that start in the part of the
+   * history that its pass reads. Cancels watchers whose next revision is compacted.
+   */
+  #choose(): Watcher[] {
+    const chosen: Watcher[] = [];
+    let from = 0;
+    for (const watcher of this.#ready) {
+      if (!watcher.stream.hasRoom) this.#requeue(watcher);
+      else if (watcher.next < this.#history.compactedRevision) this.#endCompacted(watcher);
+      else {
+        if (chosen.length === 0) from = watcher.next;
+        if (watcher.next < from || watcher.next >= from + PASS_RECORDS_MAX) continue;
+        if (chosen.push(watcher) === PASS_WATCHERS_MAX) break;
+      }
+    }
+    return chosen;
+  }
+
+  /** Reads the history, pass by pass, until no watcher that is behind has room. */
+  *#readPasses(): Slices<void> {
+    for (let chosen = this.#choose(); chosen.length > 0; chosen = this.#choose()) {
+      yield;
+      const pass = new HistoryPass(chosen);
+      yield* pass.read(this);
+      yield* this.#sendBuffers(pass);
+    }
+  }
+
+  *#sendBuffers(pass: HistoryPass): Slices<void> {
+    const budget = new SliceBudget();
+    for (const [group, buffer] of pass.buffers) {
+      for (const watcher of group.watchers) {
+        // The watcher may have been cancelled since the pass began.
+        if (watcher.state === "behind") budget.spend(this.#sendBufferTo(watcher, buffer));
+        if (budget.isSpent()) yield;
+      }
+    }
+  }
+
+  /** Returns the cost. */
+  #sendBufferTo(watcher: Watcher, buffer: EventBuffer): number {
+    if (!watcher.stream.hasRoom) {
+      this.#requeue(watcher);
+      return WATCHER_COST;
+    }
+    const batch = buffer.batchOf(watcher);
+    watcher.next = Math.max(watcher.next, buffer.end);
+    if (watcher.next > this.#revision) this.#becomeSynced(watcher);
+    if (batch !== null) {
+      this.counters.events += batch.fields.length;
+      watcher.stream.deliver(watcher, this.#revision, batch);
+    }
+    if (watcher.state === "behind") this.#requeue(watcher);
+    return WATCHER_COST + (batch?.byteLength ?? 0) * BYTE_COST;
+  }
+
+  #fallBehind(watcher: Watcher, next: number): void {
+    this.#synced.remove(watcher);
+    watcher.state = "behind";
+    watcher.next = next;
+    this.#startBehind(watcher);
+  }
+
+  #becomeSynced(watcher: Watcher): void {
+    this.#endBehind(watcher);
+    watcher.state = "synced";
+    this.#synced.add(watcher);
+  }
+
+  #startBehind(watcher: Watcher): void {
+    this.counters.slowWatchers++;
+    watcher.stream.behind++;
+    this.queue(watcher);
+  }
+
+  #endBehind(watcher: Watcher): void {
+    this.counters.slowWatchers--;
+    watcher.stream.behind--;
+    this.#ready.delete(watcher);
+    watcher.stream.parked.delete(watcher);
+  }
+
+  #requeue(watcher: Watcher): void {
+    this.#ready.delete(watcher);
+    this.queue(watcher);
+  }
+
+  #endCompacted(watcher: Watcher): void {
+    watcher.stream.endCompacted(watcher, this.#history.compactedRevision);
+  }
+}

@@ -1,0 +1,89 @@
+import type { Ownership } from "../http2/index.ts";
+import type { Caller } from "./caller.ts";
+import type { Metadata } from "./metadata.ts";
+import type { Span } from "./span.ts";
+import type { GrpcStatus } from "./status.ts";
+
+/** An encoded message, whole or in consecutive parts. */
+export type Message = Uint8Array | readonly Uint8Array[];
+
+/**
+ * One call, as the application serves it. The application sets the callbacks in its `CallHandler`.
+ * Callbacks for requests get the call as an argument, so that one function can serve all calls.
+ */
+export interface ServerCall {
+  readonly path: string;
+  readonly metadata: Metadata;
+  readonly caller: Caller;
+  /** Address and port at which the server got the call, if the transport knows them. */
+  readonly localAddress?: string;
+  /** The deadline, in the clock of the connection's `nowMs`; undefined without one. */
+  readonly deadlineMs: number | undefined;
+  /** False after the call has ended in any way. */
+  readonly isOpen: boolean;
+  /** Bytes of the answer that were not sent yet. */
+  readonly bufferedBytes: number;
+  /** The same for all calls of the connection, if calls share one. */
+  readonly connectionBufferedBytes?: number;
+  /** For the application's own use. */
+  context: unknown;
+  /** The application sets this if it traces the call. The span ends with the call. */
+  span?: Span | undefined;
+
+  /** Called with each request message. The bytes are valid during the callback. */
+  onMessage: (message: Uint8Array, call: ServerCall) => void;
+  /** The client has sent all its messages. */
+  onHalfClose: (call: ServerCall) => void;
+  /** Called once when the call has ended in any way, also from within `reply` and `end`. */
+  onClose: (status: GrpcStatus) => void;
+  /** Called when there is room again after `send` has returned false. */
+  onDrain: (call: ServerCall) => void;
+
+  /**
+   * Calls `work`, which makes an answer, when the client has read most of its earlier answers and
+   * the turn has time. Does not call it if the call ends before. Calls without this function always
+   * have room.
+   */
+  whenRoom?(work: () => void): void;
+  /** Answers a unary call with one message and the status OK. */
+  reply(message: Message, ownership?: Ownership): void;
+  /** Sends a message of a stream. If it returns false, wait for `onDrain` before the next one. */
+  send(message: Message, ownership?: Ownership): boolean;
+  /** Ends the call. */
+  end(status: GrpcStatus, trailers?: Iterable<readonly [string, string]>): void;
+}
+
+/** Called when a request's header list was received and is valid. */
+export type CallHandler = (call: ServerCall) => void;
+
+/** A request over HTTP/2 that is not a gRPC call. */
+export interface PlainCall {
+  readonly method: string;
+  readonly path: string;
+  /** Address and port of the client; "@" for a client on a unix socket. */
+  readonly remote: string;
+  /** All fields, with the pseudo-fields. Values are byte strings. */
+  readonly fields: readonly { readonly name: string; readonly value: string }[];
+  readonly isOpen: boolean;
+  readonly bufferedBytes: number;
+
+  /** Called with each part of the body. The bytes are valid during the callback. */
+  onData: (bytes: Uint8Array) => void;
+  onEnd: () => void;
+  onCancel: () => void;
+  onDrain: () => void;
+
+  /** See `ServerCall`. */
+  whenRoom(work: () => void): void;
+  /** Sends the head of the answer. With `last` the answer has no body. */
+  respond(
+    status: number,
+    fields: Iterable<readonly [string, string]>,
+    options?: { last: boolean },
+  ): void;
+  /** Sends a part of the body. If it returns false, wait for `onDrain` before the next one. */
+  write(bytes: Uint8Array, ownership?: Ownership): boolean;
+  end(): void;
+}
+
+export type PlainHandler = (call: PlainCall) => void;

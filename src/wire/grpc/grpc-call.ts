@@ -1,0 +1,295 @@
+import { concatBytes, EMPTY_BYTES } from "../../common/base/index.ts";
+import { type Connection, EncodedField, type Ownership, type Stream } from "../http2/index.ts";
+import { fail } from "../proto/index.ts";
+import type { Message, ServerCall } from "./call.ts";
+import { type Caller, callerOf } from "./caller.ts";
+import { Expiring } from "./deadlines.ts";
+import { type StreamHandler, ignore } from "./stream-handler.ts";
+import {
+  isOneMessage,
+  MessageReader,
+  type MessageSink,
+  messagePrefix,
+  PREFIX_BYTES,
+} from "./message-reader.ts";
+import { encodeMetadata, type Metadata } from "./metadata.ts";
+import type { MethodStats } from "./method-stats.ts";
+import { CONTENT_TYPE_GRPC, type RequestHead } from "./request-head.ts";
+import type { GrpcServerConnection } from "./server.ts";
+import type { Span } from "./span.ts";
+import { CANCELED, Code, encodeMessage, type GrpcStatus, OK } from "./status.ts";
+
+/** Longer replies are not compressed: that would block the event loop. */
+const GZIP_BYTES_MAX = 1024 * 1024;
+/**
+ * Incomplete request messages that one connection may hold. Ordinary clients stay far below this.
+ */
+const PARTIAL_BYTES_MAX = 64 * 1024 * 1024;
+
+const STATUS_200 = new EncodedField(":status", "200");
+const GRPC_STATUS_OK = new EncodedField("grpc-status", "0", { recurring: true });
+const ENCODING_GZIP = new EncodedField("grpc-encoding", "gzip", { recurring: true });
+
+const HEAD = [STATUS_200, CONTENT_TYPE_GRPC];
+const OK_TRAILERS = [GRPC_STATUS_OK];
+
+/** The trailers with a call's status. */
+export function statusFields(status: GrpcStatus): EncodedField[] {
+  const fields = [
+    status.code === Code.ok
+      ? GRPC_STATUS_OK
+      : new EncodedField("grpc-status", status.code.toString()),
+  ];
+  if (status.message !== "") {
+    fields.push(new EncodedField("grpc-message", encodeMessage(status.message)));
+  }
+  return fields;
+}
+
+export const DEADLINE_EXCEEDED: GrpcStatus = {
+  code: Code.deadlineExceeded,
+  message: "context deadline exceeded",
+};
+
+/** A gRPC call on an HTTP/2 stream. */
+export class GrpcCall extends Expiring implements ServerCall, StreamHandler, MessageSink {
+  readonly #connection: GrpcServerConnection;
+  readonly #http: Connection<StreamHandler>;
+  readonly #stream: Stream<StreamHandler>;
+  readonly #head: RequestHead;
+  #reader: MessageReader | undefined = undefined;
+  /** Bytes of an incomplete message, as counted in the connection's total. */
+  #partialBytes = 0;
+  /**
+   * What the compressed messages of the latest frame have expanded to. They share the limit of one
+   * message, because a frame is served in one turn and could hold eight of the longest.
+   */
+  #expandedBytes = 0;
+  readonly #stats: MethodStats | undefined;
+  readonly #begunAt: number;
+  #headSent = false;
+  #open = true;
+  context: unknown = undefined;
+  span: Span | undefined = undefined;
+  onMessage: (message: Uint8Array, call: ServerCall) => void = ignore;
+  onHalfClose: (call: ServerCall) => void = ignore;
+  onClose: (status: GrpcStatus) => void = ignore;
+  onDrain: (call: ServerCall) => void = ignore;
+
+  constructor(connection: GrpcServerConnection, stream: Stream<StreamHandler>, head: RequestHead) {
+    super();
+    this.#connection = connection;
+    this.#http = connection.http;
+    this.#stream = stream;
+    this.#head = head;
+    this.#stats = head.stats ??= connection.service.options.stats?.get(head.path);
+    this.#begunAt = this.#stats === undefined ? 0 : this.#stats.begun();
+  }
+
+  get path(): string {
+    return this.#head.path;
+  }
+
+  get caller(): Caller {
+    const head = this.#head;
+    head.caller ??= callerOf(this.#connection.remote, head.metadata, this.#connection.commonName);
+    return head.caller;
+  }
+
+  get localAddress(): string {
+    return this.#connection.local;
+  }
+
+  get metadata(): Metadata {
+    return this.#head.metadata;
+  }
+
+  get isOpen(): boolean {
+    return this.#open;
+  }
+
+  get bufferedBytes(): number {
+    return this.#stream.queuedBytes;
+  }
+
+  get connectionBufferedBytes(): number {
+    return this.#http.queuedBytes;
+  }
+
+  whenRoom(work: () => void): void {
+    if (!this.#open) return;
+    const { answers } = this.#connection;
+    if (answers.isFull) this.end(fail("tooManyRequests"));
+    else answers.add(this, work);
+  }
+
+  reply(message: Message, ownership: Ownership = "copy"): void {
+    if (!this.#open) return;
+    this.#sendMessage(message, ownership);
+    this.#finish(OK);
+    this.#http.sendTrailers(this.#stream, OK_TRAILERS);
+  }
+
+  send(message: Message, ownership: Ownership = "copy"): boolean {
+    if (!this.#open) return false;
+    this.#sendMessage(message, ownership);
+    return this.#http.canSend(this.#stream);
+  }
+
+  end(status: GrpcStatus, trailers?: Iterable<readonly [string, string]>): void {
+    if (!this.#open) return;
+    this.#finish(status);
+    const fields = statusFields(status);
+    if (trailers !== undefined) fields.push(...encodeMetadata(trailers));
+    if (this.#headSent) this.#http.sendTrailers(this.#stream, fields);
+    else this.#http.sendHead(this.#stream, [STATUS_200, this.#head.contentType, ...fields], true);
+  }
+
+  // --- StreamHandler ----------------------------------------------------------------------------
+
+  data(bytes: Uint8Array, start: number, end: number, last: boolean): void {
+    if (!this.#open) return;
+    this.#expandedBytes = 0;
+    if (start < end) this.#read(bytes, start, end);
+    // A client that does not read its answers may not send more requests either.
+    if (this.#stream.queuedBytes > 0 && !this.#http.canSend(this.#stream)) {
+      this.#http.pause(this.#stream);
+    }
+    if (last && this.#open) this.#halfClose();
+  }
+
+  reset(): void {
+    if (this.#open) this.#finish(CANCELED);
+  }
+
+  writable(): void {
+    if (!this.#open) return;
+    this.#http.resume(this.#stream);
+    this.onDrain(this);
+  }
+
+  override expired(): void {
+    this.end(DEADLINE_EXCEEDED);
+  }
+
+  // --- Messages --------------------------------------------------------------------------------
+
+  announced(length: number): boolean {
+    const max = this.#connection.service.options.messageBytesMax;
+    if (length <= max) return true;
+    const message = `grpc: received message larger than max (${length} vs. ${max})`;
+    this.end({ code: Code.resourceExhausted, message });
+    return false;
+  }
+
+  message(flag: number, bytes: Uint8Array): void {
+    if (!this.#open) return;
+    if (flag === 0) this.#deliver(bytes);
+    else this.#compressedMessage(flag, bytes);
+  }
+
+  #deliver(message: Uint8Array): void {
+    this.#stats?.received(message.length);
+    this.onMessage(message, this);
+  }
+
+  #read(bytes: Uint8Array, start: number, end: number): void {
+    if (this.#reader === undefined && isOneMessage(bytes, start, end)) {
+      if (!this.announced(end - start - PREFIX_BYTES)) return;
+      this.message(bytes[start]!, bytes.subarray(start + PREFIX_BYTES, end));
+      return;
+    }
+    this.#reader ??= new MessageReader();
+    this.#reader.feed(bytes, start, end, this);
+    this.#account(this.#reader.bufferedBytes);
+    if (this.#open && this.#connection.partialBytes > PARTIAL_BYTES_MAX) {
+      this.end({ code: Code.resourceExhausted, message: "grpc: too many unfinished messages" });
+    }
+  }
+
+  #account(partialBytes: number): void {
+    this.#connection.partialBytes += partialBytes - this.#partialBytes;
+    this.#partialBytes = partialBytes;
+  }
+
+  #halfClose(): void {
+    // As in grpc-go, a body may end within the five bytes before a message.
+    if (this.#partialBytes >= PREFIX_BYTES) {
+      this.end({ code: Code.unknown, message: "unexpected EOF" });
+    } else this.onHalfClose(this);
+  }
+
+  #compressedMessage(flag: number, bytes: Uint8Array): void {
+    const expanded = this.#expand(flag, bytes);
+    if (expanded instanceof Uint8Array) return this.#deliver(expanded);
+    this.end(expanded);
+  }
+
+  #expand(flag: number, bytes: Uint8Array): Uint8Array | GrpcStatus {
+    if (flag !== 1) return internal(`grpc: received unexpected payload format ${flag}`);
+    if (this.#head.encoding === "") {
+      return internal("grpc: compressed flag set with identity or empty encoding");
+    }
+    const { gzip, messageBytesMax } = this.#connection.service.options;
+    const result = gzip.expand(bytes, messageBytesMax);
+    if (result instanceof Uint8Array) {
+      this.#expandedBytes += result.length;
+      if (this.#expandedBytes <= messageBytesMax) return result;
+    } else if (result.error !== "too large") {
+      return internal(`grpc: failed to decompress the message: ${result.error}`);
+    }
+    const message = `grpc: received message after decompression larger than max ${messageBytesMax}`;
+    return { code: Code.resourceExhausted, message };
+  }
+
+  #sendMessage(message: Message, ownership: Ownership): void {
+    if (!this.#headSent) this.#sendHead();
+    const length = messageLength(message);
+    this.#stats?.sent(length);
+    if (this.#head.encoding !== "" && length > 0 && length <= GZIP_BYTES_MAX) {
+      const whole = message instanceof Uint8Array ? message : concatBytes(message);
+      const small = this.#connection.service.options.gzip.compress(whole);
+      this.#http.sendData(this.#stream, messagePrefix(1, small.length), small, "owned");
+    } else if (message instanceof Uint8Array) {
+      this.#http.sendData(this.#stream, messagePrefix(0, length), message, ownership);
+    } else {
+      this.#http.sendData(this.#stream, messagePrefix(0, length), EMPTY_BYTES);
+      for (const part of message) {
+        // Peers take many empty frames for an attack.
+        if (part.length > 0) this.#http.sendData(this.#stream, EMPTY_BYTES, part, ownership);
+      }
+    }
+  }
+
+  #sendHead(): void {
+    this.#headSent = true;
+    const { encoding, contentType } = this.#head;
+    if (encoding === "" && contentType === CONTENT_TYPE_GRPC) {
+      this.#http.sendHead(this.#stream, HEAD, false);
+      return;
+    }
+    const fields = [STATUS_200, contentType];
+    if (encoding !== "") fields.push(ENCODING_GZIP);
+    this.#http.sendHead(this.#stream, fields, false);
+  }
+
+  #finish(status: GrpcStatus): void {
+    this.#open = false;
+    this.#stats?.ended(status.code, this.#begunAt);
+    this.span?.end(status);
+    this.#connection.service.deadlines.remove(this);
+    this.#connection.answers.forget(this);
+    this.#reader?.stop();
+    this.#account(0);
+    this.onClose(status);
+  }
+}
+
+export function messageLength(message: Message): number {
+  if (message instanceof Uint8Array) return message.length;
+  return message.reduce((length, part) => length + part.length, 0);
+}
+
+function internal(message: string): GrpcStatus {
+  return { code: Code.internal, message };
+}

@@ -1,0 +1,401 @@
+import { assert } from "../../common/base/index.ts";
+import { ControlFrames } from "./control-frames.ts";
+import { Floods } from "./floods.ts";
+import { FlowWindows, INITIAL_WINDOW_BYTES } from "./flow.ts";
+import { FrameHandler } from "./frame-handler.ts";
+import { ConnectionError, ErrorCode, PREFACE, Setting } from "./frames.ts";
+import type { CloseReason, ConnectionHandler, ConnectionOptions } from "./handler.ts";
+import type { EncodedField } from "./hpack/hpack.ts";
+import { GracefulShutdown } from "./graceful-shutdown.ts";
+import { Keepalive, PingLimiter, StallWatch } from "./keepalive.ts";
+import {
+  CONNECTION_WINDOW_BYTES,
+  HEADER_LIST_BYTES,
+  OUTPUT_BYTES_MAX,
+  STREAM_WINDOW_BYTES,
+} from "./limits.ts";
+import { OutputBuffer } from "./output.ts";
+import { type Ownership, Sender } from "./sender.ts";
+import type { Stream } from "./stream.ts";
+import { type Role, StreamTable } from "./stream-table.ts";
+
+const KEEPALIVE_PING = new Uint8Array(8);
+
+const STREAM_ID_MAX = 0x7fff_ffff;
+
+const WINDOWS = { sendBytes: INITIAL_WINDOW_BYTES, receiveBytes: CONNECTION_WINDOW_BYTES };
+
+/**
+ * One end of an HTTP/2 connection (RFC 9113) as a state machine over bytes. `receive` takes what
+ * the socket received and calls the handler. Output is kept until `takeOutput`. Time is an
+ * argument. All buffers are limited, see limits.ts.
+ */
+export class Connection<Owner> {
+  readonly #role: Role;
+  readonly #handler: ConnectionHandler<Owner>;
+  readonly #out: OutputBuffer;
+  readonly #control: ControlFrames;
+  readonly #frames: FrameHandler<Owner>;
+  readonly #sender: Sender<Owner>;
+  readonly floods = new Floods();
+  readonly #keepalive: Keepalive;
+  readonly #stall = new StallWatch();
+  readonly #pings: PingLimiter | undefined;
+  readonly #streams: StreamTable<Owner>;
+  /** The time that was given to the latest `receive` or `tick`. */
+  nowMs: number;
+  readonly #shutdown: GracefulShutdown;
+  /** Set when no new stream can be opened, because the peer is shutting down. */
+  goingAway: CloseReason | undefined = undefined;
+  /** Set when the connection is over. Send the rest of the output, then close the socket. */
+  closeReason: CloseReason | undefined = undefined;
+  #flushAsked = false;
+
+  constructor(options: ConnectionOptions<Owner>) {
+    const { role, handler, nowMs, pingPolicy, streamsMax = Number.POSITIVE_INFINITY } = options;
+    this.#role = role;
+    this.#handler = handler;
+    this.#out = new OutputBuffer(options.pool);
+    this.#control = new ControlFrames(this.#out);
+    this.#shutdown = new GracefulShutdown(this.#control);
+    this.#streams = new StreamTable(role);
+    this.nowMs = nowMs;
+    this.#keepalive = new Keepalive(options.keepalive, nowMs);
+    this.#pings = pingPolicy && new PingLimiter(pingPolicy);
+    const windows = new FlowWindows(WINDOWS);
+    this.#sender = new Sender(this.#out, windows, { handler, events: this });
+    this.#frames = new FrameHandler({
+      role,
+      handler,
+      streams: this.#streams,
+      streamsMax,
+      windows,
+      connection: this,
+      sender: this.#sender,
+      control: this.#control,
+      shutdown: this.#shutdown,
+      pings: this.#pings,
+    });
+    greet(this.#out, this.#control, { role, streamsMax });
+  }
+
+  // --- State -------------------------------------------------------------------------------------
+
+  get isOpen(): boolean {
+    return this.closeReason === undefined;
+  }
+
+  /** Whether the peer's first SETTINGS frame was received. */
+  get isSettled(): boolean {
+    return this.#frames.isSettled;
+  }
+
+  get openStreams(): number {
+    return this.#streams.size;
+  }
+
+  /** Bytes that wait in the streams' queues until the peer reads. */
+  get queuedBytes(): number {
+    return this.#sender.queuedBytes;
+  }
+
+  /** For servers: whether the peer has read enough answers that another may be made for it. */
+  get hasRoomForAnswer(): boolean {
+    return this.#sender.hasRoomForAnswer;
+  }
+
+  /** For clients: whether `open` may be called now. */
+  get canOpen(): boolean {
+    return (
+      this.isOpen &&
+      this.goingAway === undefined &&
+      this.#streams.size < this.#frames.peerStreamsMax &&
+      this.#streams.lastId + 2 <= STREAM_ID_MAX
+    );
+  }
+
+  // --- In ----------------------------------------------------------------------------------------
+
+  /** Takes bytes from the socket. No input makes this throw. */
+  receive(bytes: Uint8Array, nowMs: number): void {
+    if (this.closeReason !== undefined) return;
+    this.nowMs = nowMs;
+    this.#keepalive.heard(nowMs);
+    try {
+      this.#frames.receive(bytes);
+    } catch (error) {
+      if (!(error instanceof ConnectionError)) throw error;
+      this.close(error.code, error.message);
+    }
+    this.#flushSoon();
+  }
+
+  /** Checks keepalive and shutdown. Call this about once a second. */
+  tick(nowMs: number): void {
+    if (this.closeReason !== undefined) return;
+    this.nowMs = nowMs;
+    const verdict = this.#keepalive.check(nowMs, this.#streams.size);
+    if (verdict === "ping") this.#control.ping(KEEPALIVE_PING, 0);
+    if (verdict === "dead") {
+      this.#finish({ code: ErrorCode.noError, text: "keepalive ping not acked", byPeer: false });
+    }
+    if (this.#stall.isOver(nowMs, this.queuedBytes)) {
+      this.close(ErrorCode.enhanceYourCalm, "output is not read");
+    }
+    if (this.#shutdown.isLate(nowMs)) this.nameLastStream();
+    this.#flushSoon();
+  }
+
+  /** Asks for a sign of life: the peer must acknowledge even empty settings (§6.5.3). */
+  probe(): void {
+    if (this.isOpen) this.#control.settings([]);
+    this.#flushSoon();
+  }
+
+  /** The socket is closed. The handler is called for each open stream. */
+  abort(text: string): void {
+    this.#finish({ code: ErrorCode.noError, text, byPeer: true });
+  }
+
+  // --- Out ---------------------------------------------------------------------------------------
+
+  get hasOutput(): boolean {
+    return this.#out.length > 0 || this.#sender.canPump;
+  }
+
+  /** Whether all output is answers to pings, which can wait for other output. */
+  get canWait(): boolean {
+    return this.#out.length === this.#control.pongBytes && !this.#sender.canPump;
+  }
+
+  /** Takes all output that can be sent now. It may be empty. */
+  takeOutput(): Uint8Array {
+    this.#sender.pump();
+    this.#flushAsked = false;
+    this.#control.pongBytes = 0;
+    return this.#out.take();
+  }
+
+  /** The socket has sent what `takeOutput` returned last, so the buffer can be reused. */
+  reuseOutput(): void {
+    this.#out.reuse();
+  }
+
+  /** For clients: opens a stream and sends its header list. Call this only if `canOpen`. */
+  open(fields: readonly EncodedField[], last: boolean): Stream<Owner> {
+    assert(this.#role === "client" && this.canOpen, "stream opened out of turn");
+    this.#streams.lastId += 2;
+    const stream = this.#streams.add(this.#streams.lastId, this.#sender.initialWindowBytes);
+    this.sendHead(stream, fields, last);
+    return stream;
+  }
+
+  sendHead(stream: Stream<Owner>, fields: readonly EncodedField[], last: boolean): void {
+    if (stream.localEnded || stream.closed) return;
+    stream.localEnded = last;
+    stream.headSent = true;
+    this.#sender.headers(stream, fields, last);
+    this.#pings?.entitle();
+    this.#flushSoon();
+  }
+
+  sendTrailers(stream: Stream<Owner>, fields: readonly EncodedField[]): void {
+    if (stream.localEnded || stream.closed) return;
+    stream.localEnded = true;
+    this.#sender.trailers(stream, fields);
+    this.#pings?.entitle();
+    this.#flushSoon();
+  }
+
+  /**
+   * Sends `head` and `body` as a part of the stream's body. They are separate so that the caller
+   * need not join them. Bytes that flow control does not permit yet are queued: as a copy, or as
+   * `body` itself if that is "owned".
+   */
+  sendData(
+    stream: Stream<Owner>,
+    head: Uint8Array,
+    body: Uint8Array,
+    ownership: Ownership = "copy",
+  ): void {
+    if (stream.localEnded || stream.closed) return;
+    this.#sender.data(stream, head, body, ownership);
+    this.#flushSoon();
+  }
+
+  /** Sends the last part of the body, which may be empty, and no trailers. */
+  sendLastData(
+    stream: Stream<Owner>,
+    head: Uint8Array,
+    body: Uint8Array,
+    ownership: Ownership = "copy",
+  ): void {
+    if (stream.localEnded || stream.closed) return;
+    stream.localEnded = true;
+    this.#sender.lastData(stream, head, body, ownership);
+    this.#flushSoon();
+  }
+
+  /** Whether the stream has room. If not, wait for `writable`. */
+  canSend(stream: Stream<Owner>): boolean {
+    return !stream.closed && !this.#sender.isFull(stream);
+  }
+
+  /** Grants the peer no more bytes for this stream, because its consumer cannot keep up. */
+  pause(stream: Stream<Owner>): void {
+    stream.paused = true;
+  }
+
+  resume(stream: Stream<Owner>): void {
+    if (!stream.paused) return;
+    stream.paused = false;
+    if (stream.closed || stream.remoteEnded) return;
+    this.#control.grant(stream.id, stream.windows.repay(STREAM_WINDOW_BYTES));
+    this.#flushSoon();
+  }
+
+  /** Resets a stream. The handler is not called. */
+  reset(stream: Stream<Owner>, code: number): void {
+    if (stream.closed) return;
+    this.#control.rstStream(stream.id, code);
+    this.#remove(stream, { resetByUs: true });
+    this.#flushSoon();
+  }
+
+  /** For servers: refuses new streams, and closes when the open ones have ended. */
+  drain(): void {
+    if (!this.isOpen) return;
+    this.#shutdown.begin(this.nowMs);
+    this.#flushSoon();
+  }
+
+  /** Sends GOAWAY with the reason, and closes the connection. */
+  close(code: number, text: string): void {
+    if (this.closeReason !== undefined) return;
+    this.#control.goaway(this.#streams.lastPeerId, code, text);
+    this.#finish({ code, text, byPeer: false });
+    this.#flushSoon();
+  }
+
+  // --- For the frame handler, the receiver and the sender ----------------------------------------
+
+  /** Called by the sender when END_STREAM is in the output. */
+  sentEnd(stream: Stream<Owner>): void {
+    if (stream.remoteEnded) this.#remove(stream, { resetByUs: false });
+    // The answer is complete, so the rest of the request is not needed (§8.1).
+    else if (this.#role === "server") this.reset(stream, ErrorCode.noError);
+  }
+
+  peerEnded(stream: Stream<Owner>): void {
+    if (stream.closed) return;
+    if (stream.localEnded && stream.queuedBytes === 0) this.#remove(stream, { resetByUs: false });
+    else if (this.#role === "client") this.reset(stream, ErrorCode.noError);
+  }
+
+  peerReset(stream: Stream<Owner>, code: number): void {
+    this.#remove(stream, { resetByUs: false });
+    this.#handler.reset(stream, code, "peer");
+  }
+
+  /** The peer has sent GOAWAY. It does not serve streams above `lastId`. */
+  peerGoesAway(reason: CloseReason, lastId: number): void {
+    this.goingAway = reason;
+    if (this.#role === "client") {
+      for (const stream of this.#streams.snapshot()) {
+        if (stream.id > lastId) this.#dropStream(stream, ErrorCode.refusedStream);
+      }
+    }
+    this.#handler.peerChanged();
+    this.#closeWhenDone();
+  }
+
+  sentData(bytes: number): void {
+    this.#stall.sent(bytes);
+    this.floods.sentData();
+    this.#pings?.entitle();
+  }
+
+  /** Resets a stream on which the peer has broken a rule. */
+  fault(stream: Stream<Owner>, code: number): void {
+    this.refuse(stream.id, code);
+    this.#remove(stream, { resetByUs: true });
+    this.#handler.reset(stream, code, "us");
+  }
+
+  /** Resets a stream after an error of the peer, which counts like a reset by the peer. */
+  refuse(id: number, code: number): void {
+    this.floods.resets.count(this.nowMs);
+    if (this.#streams.get(id) === undefined) this.#streams.closed.add(id, { resetByUs: true });
+    this.#control.rstStream(id, code);
+  }
+
+  // --- Ends --------------------------------------------------------------------------------------
+
+  #remove(stream: Stream<Owner>, how: { resetByUs: boolean }): void {
+    this.#streams.remove(stream, how);
+    this.#sender.forget(stream);
+    this.#closeWhenDone();
+  }
+
+  /** The peer has seen that this side is shutting down, so it opens no more streams. */
+  nameLastStream(): void {
+    this.#streams.serveNoMore();
+    this.#shutdown.end(this.#streams.lastPeerId);
+    this.#closeWhenDone();
+  }
+
+  #closeWhenDone(): void {
+    if (this.#streams.size > 0 || this.closeReason !== undefined) return;
+    if (this.#shutdown.isFinal) {
+      this.#finish({ code: ErrorCode.noError, text: "drained", byPeer: false });
+    } else if (this.goingAway !== undefined) this.#finish(this.goingAway);
+  }
+
+  #finish(reason: CloseReason): void {
+    if (this.closeReason !== undefined) return;
+    this.closeReason = reason;
+    for (const stream of this.#streams.snapshot()) this.#dropStream(stream, reason.code);
+    this.#askFlush();
+  }
+
+  #dropStream(stream: Stream<Owner>, code: number): void {
+    this.#streams.remove(stream, { resetByUs: true });
+    this.#sender.forget(stream);
+    this.#handler.reset(stream, code, "connection");
+  }
+
+  // --- Writing -----------------------------------------------------------------------------------
+
+  #flushSoon(): void {
+    if (this.#out.length > OUTPUT_BYTES_MAX && this.closeReason === undefined) {
+      this.close(ErrorCode.enhanceYourCalm, "output is not read");
+    }
+    if (this.#out.length > 0) this.#askFlush();
+  }
+
+  #askFlush(): void {
+    if (this.#flushAsked) return;
+    // If the output can wait, `wantsFlush` is called again with the next output.
+    this.#flushAsked = !this.canWait;
+    this.#handler.wantsFlush();
+  }
+}
+
+/** Writes the first frames of a connection. */
+function greet(
+  out: OutputBuffer,
+  control: ControlFrames,
+  { role, streamsMax }: { readonly role: Role; readonly streamsMax: number },
+): void {
+  const settings: [number, number][] = [
+    [Setting.initialWindowSize, STREAM_WINDOW_BYTES],
+    [Setting.maxHeaderListSize, HEADER_LIST_BYTES],
+  ];
+  if (role === "client") {
+    settings.push([Setting.enablePush, 0]);
+    out.append(PREFACE);
+  }
+  if (streamsMax < 0xffff_ffff) settings.push([Setting.maxConcurrentStreams, streamsMax]);
+  control.settings(settings);
+  control.grant(0, CONNECTION_WINDOW_BYTES - INITIAL_WINDOW_BYTES);
+}

@@ -1,0 +1,290 @@
+import { copyBytes } from "../../common/base/index.ts";
+import { type FlowWindows, INITIAL_WINDOW_BYTES } from "./flow.ts";
+import {
+  ConnectionError,
+  ErrorCode,
+  FRAME_HEADER_BYTES,
+  FRAME_PAYLOAD_BYTES,
+  Flag,
+  FrameType,
+  violation,
+} from "./frames.ts";
+import type { ConnectionHandler } from "./handler.ts";
+import { type EncodedField, HpackEncoder } from "./hpack/hpack.ts";
+import {
+  ANSWER_BYTES,
+  ANSWERS_MIN,
+  CONNECTION_QUEUE_BYTES,
+  OUTPUT_BYTES_SOFT,
+  STREAM_QUEUE_BYTES,
+} from "./limits.ts";
+import { type OutputBuffer, writeFrameHeader } from "./output.ts";
+import { PIECE_BYTES } from "./send-queue.ts";
+import type { Stream } from "./stream.ts";
+
+/** Whether bytes that cannot be sent at once are copied, or belong to the queue. */
+export type Ownership = "copy" | "owned";
+
+export interface SenderEvents<Owner> {
+  /** END_STREAM was written into the output. */
+  sentEnd(stream: Stream<Owner>): void;
+  sentData(bytes: number): void;
+}
+
+/**
+ * The sending half of a connection. It writes frames into the output as far as flow control and the
+ * output's limit permit, and keeps the rest in the streams' queues. Streams that can send take
+ * turns, with one frame each.
+ */
+export class Sender<Owner> {
+  readonly #out: OutputBuffer;
+  readonly #windows: FlowWindows;
+  readonly #handler: Pick<ConnectionHandler<Owner>, "writable">;
+  readonly #events: SenderEvents<Owner>;
+  readonly #encoder = new HpackEncoder();
+  readonly #waiting = new Set<Stream<Owner>>();
+  #line: Stream<Owner>[] = [];
+  /** Bytes in the queues of all streams. */
+  queuedBytes = 0;
+  /** Complete answers in the queues: how many, and their bytes. */
+  #answers = 0;
+  #answerBytes = 0;
+  /** The peer's SETTINGS_INITIAL_WINDOW_SIZE. */
+  initialWindowBytes = INITIAL_WINDOW_BYTES;
+
+  constructor(
+    out: OutputBuffer,
+    windows: FlowWindows,
+    to: {
+      readonly handler: Pick<ConnectionHandler<Owner>, "writable">;
+      readonly events: SenderEvents<Owner>;
+    },
+  ) {
+    this.#out = out;
+    this.#windows = windows;
+    this.#handler = to.handler;
+    this.#events = to.events;
+  }
+
+  limitHeaderTable(bytesMax: number): void {
+    this.#encoder.limitTable(bytesMax);
+  }
+
+  /** Whether `pump` would put something into an empty output. */
+  get canPump(): boolean {
+    return this.#line.length > 0 && this.#windows.sendBytes > 0;
+  }
+
+  headers(stream: Stream<Owner>, fields: readonly EncodedField[], last: boolean): void {
+    const out = this.#out;
+    const at = out.extend(FRAME_HEADER_BYTES);
+    this.#encoder.encode(out, fields);
+    const length = out.length - at - FRAME_HEADER_BYTES;
+    const end = last ? Flag.endStream : 0;
+    if (length > FRAME_PAYLOAD_BYTES) this.#splitHeaders(at, stream.id, end);
+    else {
+      writeFrameHeader(out.bytes, at, length, FrameType.headers, end | Flag.endHeaders, stream.id);
+    }
+    if (last) this.#events.sentEnd(stream);
+  }
+
+  /** Whether the peer has read enough answers that another may be made for it. */
+  get hasRoomForAnswer(): boolean {
+    return this.#answers < ANSWERS_MIN || this.#answerBytes < ANSWER_BYTES;
+  }
+
+  /** Sends trailers after the queued bytes. */
+  trailers(stream: Stream<Owner>, fields: readonly EncodedField[]): void {
+    if (stream.queuedBytes === 0) this.headers(stream, fields, true);
+    else this.#complete(stream, fields);
+  }
+
+  /** Ends the stream's output: after the queued bytes come `trailers`. */
+  #complete(stream: Stream<Owner>, trailers: readonly EncodedField[]): void {
+    stream.trailers = trailers;
+    this.#answers++;
+    this.#answerBytes += stream.queuedBytes;
+  }
+
+  /** Sends `head`, then `body`. `head` is always copied. */
+  data(stream: Stream<Owner>, head: Uint8Array, body: Uint8Array, ownership: Ownership): void {
+    const length = head.length + body.length;
+    if (this.#mayWrite(stream, length)) {
+      this.#writeData(stream, length, 0);
+      this.#out.append(head);
+      this.#out.append(body);
+      return;
+    }
+    const queue = stream.ensureQueue();
+    queue.push(head);
+    if (ownership === "owned") queue.pushUncopied(body, "given");
+    else if (body.length <= PIECE_BYTES) queue.push(body);
+    else queue.pushUncopied(body, "lent");
+    this.queuedBytes += length;
+    this.#standInLine(stream);
+    this.#move();
+    // Most bytes of a long message are sent at once. Only the rest is copied.
+    queue.returnLent();
+    this.#wake();
+  }
+
+  /** Sends the last part of a body without trailers. It may be empty. */
+  lastData(stream: Stream<Owner>, head: Uint8Array, body: Uint8Array, ownership: Ownership): void {
+    const length = head.length + body.length;
+    if (this.#mayWrite(stream, length)) {
+      this.#writeData(stream, length, Flag.endStream);
+      this.#out.append(head);
+      this.#out.append(body);
+      this.#events.sentEnd(stream);
+      return;
+    }
+    this.#complete(stream, NO_FIELDS);
+    this.#answerBytes += length;
+    this.data(stream, head, body, ownership);
+  }
+
+  /** Moves queued bytes into the output, and calls the handlers that wait for room. */
+  pump(): void {
+    this.#move();
+    this.#wake();
+  }
+
+  /** Applies a WINDOW_UPDATE of a stream. Returns false if the window becomes too large. */
+  grow(stream: Stream<Owner>, bytes: number): boolean {
+    if (!stream.windows.grow(bytes)) return false;
+    this.#standInLine(stream);
+    this.pump();
+    return true;
+  }
+
+  growConnection(bytes: number): void {
+    if (bytes === 0) violation("WINDOW_UPDATE of 0");
+    if (!this.#windows.grow(bytes)) tooLarge();
+    this.pump();
+  }
+
+  /** Applies the peer's SETTINGS_INITIAL_WINDOW_SIZE to all streams (§6.9.2). */
+  resize(streams: readonly Stream<Owner>[], initialBytes: number): void {
+    const change = initialBytes - this.initialWindowBytes;
+    this.initialWindowBytes = initialBytes;
+    for (const stream of streams) {
+      if (!stream.windows.grow(change)) tooLarge();
+      this.#standInLine(stream);
+    }
+  }
+
+  /** Whether a handler should wait. If so, `writable` is called later. */
+  isFull(stream: Stream<Owner>): boolean {
+    if (!this.#above(stream)) return false;
+    this.#waiting.add(stream);
+    return true;
+  }
+
+  forget(stream: Stream<Owner>): void {
+    this.queuedBytes -= stream.queuedBytes;
+    if (stream.trailers !== undefined && stream.queuedBytes > 0) {
+      this.#answers--;
+      this.#answerBytes -= stream.queuedBytes;
+    }
+    stream.queue = undefined;
+    stream.trailers = undefined;
+    this.#waiting.delete(stream);
+    if (stream.inLine) this.#line = this.#line.filter((other) => other !== stream);
+    stream.inLine = false;
+  }
+
+  /** Writes frames, one of each stream in turn. */
+  #move(): void {
+    if (this.canPump) {
+      const bytes = Math.min(this.queuedBytes, this.#windows.sendBytes, OUTPUT_BYTES_SOFT);
+      this.#out.reserve(bytes);
+    }
+    while (this.canPump && this.#out.length < OUTPUT_BYTES_SOFT) {
+      const stream = this.#line.shift()!;
+      stream.inLine = false;
+      if (stream.closed) continue;
+      const count = this.#sendable(stream);
+      if (count > 0) this.#sendQueued(stream, count);
+      this.#standInLine(stream);
+    }
+  }
+
+  #above(stream: Stream<Owner>): boolean {
+    if (stream.queuedBytes > STREAM_QUEUE_BYTES) return true;
+    return stream.queuedBytes > 0 && this.queuedBytes > CONNECTION_QUEUE_BYTES;
+  }
+
+  #wake(): void {
+    if (this.#waiting.size === 0) return;
+    for (const stream of this.#waiting) {
+      if (this.#above(stream)) continue;
+      this.#waiting.delete(stream);
+      this.#handler.writable(stream);
+    }
+  }
+
+  #mayWrite(stream: Stream<Owner>, length: number): boolean {
+    return (
+      stream.queuedBytes === 0 &&
+      length <= FRAME_PAYLOAD_BYTES &&
+      (length === 0 || length <= this.#windows.sendBytes) &&
+      (length === 0 || length <= stream.windows.sendBytes) &&
+      (length === 0 || this.#out.length < OUTPUT_BYTES_SOFT)
+    );
+  }
+
+  #sendable(stream: Stream<Owner>): number {
+    const window = Math.min(stream.windows.sendBytes, this.#windows.sendBytes);
+    return Math.min(stream.queuedBytes, window, FRAME_PAYLOAD_BYTES);
+  }
+
+  #sendQueued(stream: Stream<Owner>, count: number): void {
+    const queue = stream.ensureQueue();
+    const trailers = stream.trailers;
+    const endsHere = trailers === NO_FIELDS && queue.bytes === count;
+    this.#writeData(stream, count, endsHere ? Flag.endStream : 0);
+    queue.moveTo(this.#out, count);
+    this.queuedBytes -= count;
+    if (trailers !== undefined) this.#answerBytes -= count;
+    if (queue.bytes > 0) return;
+    if (trailers !== undefined) this.#answers--;
+    if (endsHere) this.#events.sentEnd(stream);
+    else if (trailers !== undefined) this.headers(stream, trailers, true);
+  }
+
+  /** Writes the header of a DATA frame. The caller must append the payload at once. */
+  #writeData(stream: Stream<Owner>, length: number, flags: number): void {
+    this.#out.frameHeader(length, FrameType.data, flags, stream.id);
+    stream.windows.sendBytes -= length;
+    this.#windows.sendBytes -= length;
+    this.#events.sentData(length);
+  }
+
+  #standInLine(stream: Stream<Owner>): void {
+    if (stream.inLine || stream.closed) return;
+    if (stream.queuedBytes === 0 || stream.windows.sendBytes <= 0) return;
+    stream.inLine = true;
+    this.#line.push(stream);
+  }
+
+  /** Rewrites a header block that is too long for one frame as HEADERS and CONTINUATIONs. */
+  #splitHeaders(at: number, streamId: number, end: number): void {
+    const out = this.#out;
+    const block = copyBytes(out.bytes.subarray(at + FRAME_HEADER_BYTES, out.length));
+    out.length = at;
+    for (let start = 0; start < block.length; start += FRAME_PAYLOAD_BYTES) {
+      const stop = Math.min(block.length, start + FRAME_PAYLOAD_BYTES);
+      const type = start === 0 ? FrameType.headers : FrameType.continuation;
+      const last = stop === block.length ? Flag.endHeaders : 0;
+      out.frameHeader(stop - start, type, (start === 0 ? end : 0) | last, streamId);
+      out.appendRegion(block, start, stop);
+    }
+  }
+}
+
+/** Marks a stream that ends without trailers. */
+const NO_FIELDS: readonly EncodedField[] = [];
+
+function tooLarge(): never {
+  throw new ConnectionError(ErrorCode.flowControlError, "window too large");
+}

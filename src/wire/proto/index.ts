@@ -1,0 +1,96 @@
+/**
+ * The messages of etcd's API, of raft and of the log, as protobuf, JSON and text, and the errors
+ * that clients get. `api/` describes most messages as tables; the hot ones have codecs of their own.
+ */
+export {
+  COMPARE_RESULT,
+  COMPARE_TARGET,
+  type Compare,
+  type DeleteRangeRequest,
+  decodeDeleteRangeRequest,
+  decodePutRequest,
+  decodeRangeRequest,
+  decodeTxnRequest,
+  HeaderWriter,
+  type PutRequest,
+  type RangeRequest,
+  type RequestOp,
+  type ResponseHeader,
+  SORT_ORDER,
+  SORT_TARGET,
+  type TxnRequest,
+} from "./kv-codec.ts";
+export {
+  BYTES,
+  FIXED32,
+  FIXED64,
+  ProtoError,
+  Reader,
+  Utf8Error,
+  VARINT,
+  varintBytes,
+  Writer,
+} from "./wire.ts";
+export {
+  encodeInternalRequest,
+  type Identity,
+  InternalRequest,
+  REQUEST,
+  type RequestId,
+  V2Request,
+} from "./internal-codec.ts";
+/** The tables and types of all messages of the API, for example `api.RangeResponse`. */
+export * as api from "./api/index.ts";
+export {
+  CODE,
+  codeName,
+  type ErrorName,
+  errorNames,
+  type Failure,
+  fail,
+} from "./errors.ts";
+export { FILE_DESCRIPTORS, type FileDescriptor } from "./gen/descriptors.ts";
+export { messageToJson } from "./json.ts";
+export { jsonToProtobuf } from "./json-read.ts";
+export { decodeForLog, entryText, messageText, putText, txnText } from "./text.ts";
+export {
+  decodeMessage,
+  encodeMessage,
+  hasMoreFields,
+  exactly,
+  type FieldInfo,
+  type Init,
+  type MessageOf,
+  type Schema,
+} from "./schema.ts";
+export {
+  decodeLogMetadata,
+  encodeLogMetadata,
+  encodeSnapshot,
+  entryBytes,
+  type LogMetadata,
+  readConfState,
+  readEntry,
+  readHardState,
+  readSnapshot,
+  readWalSnapshot,
+  writeConfState,
+  writeEntry,
+  writeHardState,
+  writeWalSnapshot,
+} from "./raftpb.ts";
+export { readRaftMessage, writeRaftMessage } from "./raft-message.ts";
+export * from "./raft-types.ts";
+export {
+  type Alloc,
+  decodeWatchRequest,
+  encodeEventField,
+  encodeWatchIdField,
+  FRAGMENT_FIELD,
+  type StoredEvent,
+  type WatchControl,
+  type WatchCreateRequest,
+  type WatchRequest,
+  withPreviousPair,
+  writeWatchControl,
+} from "./watch-codec.ts";

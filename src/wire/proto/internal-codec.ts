@@ -1,0 +1,225 @@
+import {
+  type Arena,
+  bytesToText,
+  EMPTY_BYTES,
+  equalBytes,
+  textToBytes,
+} from "../../common/base/index.ts";
+import { message, string } from "./schema.ts";
+import { BYTES, Reader, VARINT, varintBytes, Writer } from "./wire.ts";
+
+/**
+ * The content of a normal log entry, etcdserverpb.InternalRaftRequest: one request, with the bytes
+ * that the client has sent, and a header with an id and the user. This codec is written by hand,
+ * because each write needs it.
+ */
+
+/** Field numbers of the requests inside (etcdserverpb/raft_internal.proto). */
+export const REQUEST = {
+  /** Not a field: the whole entry is a request of the v2 API, whose field 2 is its method. */
+  v2: 2,
+  range: 3,
+  put: 4,
+  deleteRange: 5,
+  txn: 6,
+  compaction: 7,
+  leaseGrant: 8,
+  leaseRevoke: 9,
+  alarm: 10,
+  leaseCheckpoint: 11,
+  header: 100,
+  authEnable: 1000,
+  authDisable: 1011,
+  authenticate: 1012,
+  authStatus: 1013,
+  authUserAdd: 1100,
+  authUserDelete: 1101,
+  authUserGet: 1102,
+  authUserChangePassword: 1103,
+  authUserGrantRole: 1104,
+  authUserRevokeRole: 1105,
+  authUserList: 1106,
+  authRoleList: 1107,
+  authRoleAdd: 1200,
+  authRoleDelete: 1201,
+  authRoleGet: 1202,
+  authRoleGrantPermission: 1203,
+  authRoleRevokePermission: 1204,
+  clusterVersionSet: 1300,
+  clusterMemberAttrSet: 1301,
+  downgradeInfoSet: 1302,
+} as const;
+
+/** The fields of a request of the v2 API that matter in the log of etcd 3.5. */
+export const V2Request = message("etcdserverpb.Request", {
+  method: string(2),
+  path: string(3),
+  value: string(4),
+});
+
+const HEADER_FIELD = REQUEST.header * 8 + BYTES;
+
+/**
+ * A request id of 64 bits. The upper 16 identify the member that has created it, the lower 48 are a
+ * counter (etcd: `pkg/idutil`).
+ */
+export interface RequestId {
+  readonly member: number;
+  readonly sequence: number;
+}
+
+/** The user that makes a request. */
+export interface Identity {
+  readonly user: string;
+  /** The revision of the users and roles at which the user was recognized; 0 without a user. */
+  readonly authRevision: number;
+}
+
+const scratch = new Writer(64);
+
+/** The name that was converted last. Most entries have the user of the entry before. */
+let lastName = { text: "", bytes: EMPTY_BYTES };
+
+function nameToBytes(text: string): Uint8Array {
+  if (text === lastName.text) return lastName.bytes;
+  const bytes = textToBytes(text);
+  // A lone surrogate does not survive UTF-8, and all members must decode the same name.
+  lastName = { text: bytesToText(bytes), bytes };
+  return bytes;
+}
+
+function nameOf(bytes: Uint8Array): string {
+  if (!equalBytes(bytes, lastName.bytes)) nameToBytes(bytesToText(bytes));
+  return lastName.text;
+}
+
+/** The fields of a RequestHeader after its id. A view until the next call. */
+function encodeIdentity(identity: Identity | undefined): Uint8Array {
+  if (identity === undefined || (identity.user === "" && identity.authRevision === 0)) {
+    return EMPTY_BYTES;
+  }
+  scratch.reset();
+  scratch.bytesField(2, nameToBytes(identity.user));
+  scratch.intField(3, identity.authRevision);
+  return scratch.view();
+}
+
+/** Encodes an entry's data into the arena. `request` is the encoded request message. */
+export function encodeInternalRequest(
+  arena: Arena,
+  field: number,
+  request: Uint8Array,
+  id: RequestId,
+  identity?: Identity,
+): Uint8Array {
+  const length = request.length;
+  const low = id.sequence % 0x1_0000_0000;
+  const high = id.member * 0x1_0000 + Math.floor(id.sequence / 0x1_0000_0000);
+  const idBytes = varint64Bytes(low, high);
+  const tag = field * 8 + BYTES;
+  const user = encodeIdentity(identity);
+  const headerBytes = 1 + idBytes + user.length;
+  const out = arena.alloc(fieldBytes(tag, length) + fieldBytes(HEADER_FIELD, headerBytes));
+  // The fields are in ascending order, as in etcd: the header (100) comes after the old requests
+  // and before the newer ones.
+  let at = 0;
+  if (field > REQUEST.header) at = writeHeader(out, at, idBytes, low, high, user);
+  at = writeVarint(out, at, tag);
+  at = writeVarint(out, at, length);
+  out.set(request, at);
+  at += length;
+  if (field < REQUEST.header) writeHeader(out, at, idBytes, low, high, user);
+  return out;
+}
+
+function fieldBytes(tag: number, length: number): number {
+  return varintBytes(tag) + varintBytes(length) + length;
+}
+
+function writeHeader(
+  out: Uint8Array,
+  start: number,
+  idBytes: number,
+  low: number,
+  high: number,
+  user: Uint8Array,
+): number {
+  let at = writeVarint(out, start, HEADER_FIELD);
+  at = writeVarint(out, at, 1 + idBytes + user.length);
+  out[at++] = 8 + VARINT;
+  for (let i = 1; i < idBytes; i++) {
+    out[at++] = (low & 0x7f) | 0x80;
+    low = ((low >>> 7) | (high << 25)) >>> 0;
+    high >>>= 7;
+  }
+  out[at++] = low & 0x7f;
+  if (user.length > 0) out.set(user, at);
+  return at + user.length;
+}
+
+/** Bytes that the varint of `high · 2^32 + low` takes. */
+function varint64Bytes(low: number, high: number): number {
+  if (high === 0) return varintBytes(low);
+  const bits = 64 - Math.clz32(high);
+  return Math.ceil(bits / 7);
+}
+
+function writeVarint(out: Uint8Array, at: number, value: number): number {
+  while (value >= 0x80) {
+    out[at++] = (value & 0x7f) | 0x80;
+    value >>>= 7;
+  }
+  out[at++] = value;
+  return at;
+}
+
+/** A decoded entry. The object is reused: read its fields before the next `decode`. */
+export class InternalRequest implements Identity {
+  /** Number of the request's field; 0 when the entry has none. */
+  field = 0;
+  /** Reads the request's bytes. */
+  body = new Reader(EMPTY_BYTES);
+  /** Parts of the id, see `RequestId`. */
+  member = 0;
+  sequence = 0;
+  user = "";
+  authRevision = 0;
+
+  /** Decodes an entry. Throws ProtoError if it is malformed. */
+  decode(data: Uint8Array): this {
+    const r = new Reader(data);
+    this.field = 0;
+    this.member = 0;
+    this.sequence = 0;
+    this.user = "";
+    this.authRevision = 0;
+    let hasHeader = false;
+    while (r.next()) {
+      if (r.tag === HEADER_FIELD) {
+        hasHeader = true;
+        this.#header(r.nested());
+      } else if (r.tag === REQUEST.v2 * 8 + BYTES) {
+        this.field = REQUEST.v2;
+        this.body = new Reader(data);
+        return this;
+      } else if (r.tag % 8 === BYTES) {
+        this.field = Math.floor(r.tag / 8);
+        this.body = r.nested();
+      } else r.skip();
+    }
+    if (!hasHeader || this.field === 0) r.fail("a log entry holds no request");
+    return this;
+  }
+
+  #header(r: Reader): void {
+    while (r.next()) {
+      if (r.tag === 8 + VARINT) {
+        r.uint64();
+        this.member = r.high >>> 16;
+        this.sequence = (r.high & 0xffff) * 0x1_0000_0000 + r.low;
+      } else if (r.tag === 16 + BYTES) this.user = nameOf(r.view());
+      else if (r.tag === 24 + VARINT) this.authRevision = r.uint();
+      else r.skip();
+    }
+  }
+}

@@ -1,0 +1,103 @@
+import { existsSync, rmdirSync, lstatSync, unlinkSync } from "node:fs";
+import { isIP, type ListenOptions, type Server } from "node:net";
+import { dirname } from "node:path";
+import { errnoWord, systemErrorText } from "../../common/base/index.ts";
+import { type Address, joinHostPort, plainAddress, PORT_MAX } from "./addresses.ts";
+import { ipv4First, type LookUp, systemLookUp } from "./look-up.ts";
+
+/** Connections that may wait to be accepted. */
+const BACKLOG = 1024;
+
+/** All addresses of the machine. "::" also accepts IPv4. */
+const EVERYWHERE = ["::", "0.0.0.0"];
+const WILDCARDS = new Set(["", ...EVERYWHERE]);
+
+/** Errors of a machine that does not have the address, or its family. */
+const ABSENT = new Set(["EADDRNOTAVAIL", "EAFNOSUPPORT"]);
+
+interface BindOptions {
+  readonly lookUp?: LookUp | undefined;
+  readonly reusePort?: boolean | undefined;
+}
+
+/**
+ * Resolves when `server` listens. If a name has several addresses, the first IPv4 address is used,
+ * as by Go's `net.Listen`. A socket file of an earlier run is replaced. Rejects with Go's text and
+ * Node's code.
+ */
+export async function listenOn(
+  server: Server,
+  address: Address,
+  { lookUp = systemLookUp, reusePort = false }: BindOptions = {},
+): Promise<void> {
+  if (address.kind === "unix") {
+    removeSocketFile(address.path);
+    return attempt(server, { path: address.path }, `unix ${address.path}`);
+  }
+  const { host, port } = address;
+  if (port > PORT_MAX) throw new Error(`listen tcp: address ${port}: invalid port`);
+  const isEverywhere = WILDCARDS.has(plainAddress(host));
+  const hosts = isEverywhere ? EVERYWHERE : await addressesOf(host, lookUp);
+  let problem: unknown;
+  for (const one of hosts) {
+    const place = `tcp ${joinHostPort(isEverywhere ? host : one, port)}`;
+    try {
+      return await attempt(server, { host: one, port, reusePort }, place);
+    } catch (error) {
+      problem ??= error;
+      if (!ABSENT.has((error as NodeJS.ErrnoException).code ?? "")) throw error;
+    }
+  }
+  throw problem;
+}
+
+/** The addresses of a host, IPv4 first. */
+async function addressesOf(host: string, lookUp: LookUp): Promise<string[]> {
+  if (isIP(host) !== 0) return [plainAddress(host)];
+  try {
+    return ipv4First(await lookUp(host)).map(({ address }) => address);
+  } catch (error) {
+    throw new Error(`listen tcp: lookup ${host}: no such host`, { cause: error });
+  }
+}
+
+function attempt(server: Server, where: ListenOptions, place: string): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const fail = (error: NodeJS.ErrnoException): void => {
+      const code = codeOf(error, where);
+      const call = code === "EAFNOSUPPORT" ? "socket" : "bind";
+      const why = errnoWord(code) === undefined ? error.message : `${call}: ${errnoWord(code)}`;
+      const hint = isTooLong(where) ? TOO_LONG : "";
+      reject(Object.assign(new Error(`listen ${place}: ${why}${hint}`), { code }));
+    };
+    server.once("error", fail);
+    server.listen({ ...where, backlog: BACKLOG }, () => {
+      server.removeListener("error", fail);
+      resolve();
+    });
+  });
+}
+
+/** Longest path of a unix socket (`sun_path`). */
+const PATH_BYTES_MAX = process.platform === "linux" ? 107 : 103;
+const TOO_LONG = ` (the path of a socket has at most ${PATH_BYTES_MAX} bytes)`;
+
+const isTooLong = ({ path = "" }: ListenOptions): boolean =>
+  Buffer.byteLength(path) > PATH_BYTES_MAX;
+
+/** Node reports EACCES for a socket in a missing folder. */
+function codeOf({ code }: NodeJS.ErrnoException, { path }: ListenOptions): string | undefined {
+  return path !== undefined && !existsSync(dirname(path)) ? "ENOENT" : code;
+}
+
+/** Removes a socket file, or an empty folder as Go's `os.Remove` does. */
+function removeSocketFile(path: string): void {
+  const isFolder = lstatSync(path, { throwIfNoEntry: false })?.isDirectory();
+  try {
+    if (isFolder === true) rmdirSync(path);
+    else unlinkSync(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return;
+    throw new Error(systemErrorText(error as NodeJS.ErrnoException), { cause: error });
+  }
+}

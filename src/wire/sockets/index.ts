@@ -1,0 +1,34 @@
+/**
+ * Ports and connections, over TCP and Unix sockets: addresses, listening, dialling, and telling
+ * HTTP/2 from HTTP/1 on one port. The room `tls` secures these connections.
+ */
+export {
+  type Address,
+  endText,
+  joinHostPort,
+  parseAddress,
+  parseTcpAddress,
+  placeOf,
+  plainAddress,
+  shortAddress,
+} from "./addresses.ts";
+export { DeadlineWatch } from "./deadline-watch.ts";
+export { dial, type Place } from "./dial.ts";
+export { dialInProcess, listenInProcess } from "./in-process.ts";
+export { keepAlive } from "./keep-alive.ts";
+export type { Lines } from "./lines.ts";
+export { destroyAfter } from "./linger.ts";
+export {
+  Listener,
+  type ListenerOptions,
+  type Protocol,
+  type Secure,
+  type Takeover,
+} from "./listener.ts";
+export { ipv4First, type LookUp, systemLookUp } from "./look-up.ts";
+export { toNodeServer } from "./node-server.ts";
+export { type Acceptor, Port } from "./port.ts";
+export { type Proxy, proxyFor } from "./proxy.ts";
+export { carriedBy, resetConnection } from "./reset.ts";
+export { whyUrlsDiffer } from "./same-urls.ts";
+export { writeOutput } from "./write-output.ts";

@@ -1,0 +1,102 @@
+import { networkErrorText, quoteText } from "../../common/base/index.ts";
+import { sleep } from "../../common/timers/index.ts";
+import { joinHostPort, parseAddress, placeOf, shortAddress, urlOf } from "./addresses.ts";
+import type { Lines } from "./lines.ts";
+import { ipv4First, type LookUp, systemLookUp } from "./look-up.ts";
+
+/** Names are looked up again for this long, with a pause between, as by etcd. */
+const RESOLVE_MS_MAX = 30_000;
+const RETRY_MS = 1000;
+
+interface Options {
+  readonly lines: Pick<Lines, "info" | "warn">;
+  readonly lookUp?: LookUp;
+}
+
+/**
+ * Why two lists of URLs have different addresses, in etcd's words; undefined if they are the same.
+ * Names are looked up only if the texts differ (etcd: `netutil.URLStringsEqual`). If a host has
+ * several addresses, one that matches is enough; etcd compares only the first.
+ */
+export async function whyUrlsDiffer(
+  a: readonly string[],
+  b: readonly string[],
+  options: Options,
+): Promise<string | undefined> {
+  if (a.length !== b.length) return `len(${quoteList(a)}) != len(${quoteList(b)})`;
+  if (firstDifference(a, b) === undefined) return undefined;
+  const until = performance.now() + RESOLVE_MS_MAX;
+  try {
+    const resolved = async (urls: readonly string[]) => {
+      const found: string[][] = [];
+      for (const url of urls) found.push(await resolveUrl(url, options, until));
+      return found;
+    };
+    const [as, bs] = [await resolved(a), await resolved(b)];
+    if (areSame(as, bs)) return undefined;
+    const [here, there] = firstDifference(as.map(first), bs.map(first))!;
+    return `resolved urls: ${quoteText(here)} != ${quoteText(there)}`;
+  } catch (error) {
+    return (error as Error).message;
+  }
+}
+
+const first = (urls: readonly string[]): string => urls[0]!;
+
+function firstDifference(
+  a: readonly string[],
+  b: readonly string[],
+): readonly [string, string] | undefined {
+  const [as, bs] = [a.toSorted(), b.toSorted()];
+  const at = as.findIndex((url, i) => normal(url) !== normal(bs[i]!));
+  return at < 0 ? undefined : [as[at]!, bs[at]!];
+}
+
+/** Whether each URL here has an address that one of the URLs there has. */
+function areSame(here: readonly string[][], there: readonly string[][]): boolean {
+  const left = new Set(there);
+  return here.every((urls) => {
+    const other = [...left].find((one) => one.some((url) => urls.includes(url)));
+    return other !== undefined && left.delete(other);
+  });
+}
+
+/** The normal form of a URL, because an address can be written in many ways. */
+function normal(url: string): string {
+  const address = parseAddress(url);
+  if (address.kind === "unix") return url;
+  return urlOf({ ...address, host: shortAddress(address.host).toLowerCase() });
+}
+
+/** The URL with its host replaced by each of the host's addresses. */
+async function resolveUrl(
+  url: string,
+  { lines, lookUp = systemLookUp }: Options,
+  until: number,
+): Promise<string[]> {
+  const address = parseAddress(url);
+  if (address.kind === "unix" || address.host === "localhost") return [url];
+  const fields = { url, host: placeOf(address) };
+  for (;;) {
+    try {
+      const found = ipv4First(await lookUp(address.host)).map((one) => shortAddress(one.address));
+      const { secure, port } = address;
+      lines.info("resolved URL Host", {
+        ...fields,
+        "resolved-addr": joinHostPort(found[0]!, port),
+      });
+      return found.map((host) => urlOf({ secure, host, port }));
+    } catch (error) {
+      const why = networkErrorText(error as Error).replace(/^dial tcp: /, "");
+      const warning = { ...fields, "retry-interval": "1s", error: why };
+      lines.warn("failed to resolve URL Host", warning);
+      if (performance.now() + RETRY_MS > until) {
+        lines.warn("failed to resolve URL Host; returning", warning);
+        throw new Error(`failed to resolve ${quoteText(url)} (${why})`, { cause: error });
+      }
+      await sleep(RETRY_MS);
+    }
+  }
+}
+
+const quoteList = (texts: readonly string[]): string => `[${texts.map(quoteText).join(" ")}]`;

@@ -1,0 +1,163 @@
+/** Reads the files of TLS, and reads them again after each change. */
+import { readFileSync } from "node:fs";
+import { systemErrorText } from "../../common/base/index.ts";
+import type { Lines } from "../sockets/index.ts";
+import {
+  chainProblem,
+  checkComplete,
+  decodePem,
+  type KeyPair,
+  parseAuthorities,
+  parseCertificate,
+  parseKeyPair,
+  pemBlocks,
+  pemText,
+  type Pool,
+  type Purpose,
+  revokedSerials,
+} from "../x509/index.ts";
+import { Reloaded } from "./reloaded.ts";
+import { systemAuthorities } from "./system-authorities.ts";
+import { newContext } from "./context.ts";
+
+/** Paths. An empty text means no file. */
+interface PairFiles {
+  readonly certFile: string;
+  readonly keyFile: string;
+}
+
+interface TlsFiles extends PairFiles {
+  readonly caFile: string;
+}
+
+/** Contents of PEM files. */
+export interface TlsTexts {
+  readonly certificate?: string | undefined;
+  readonly key?: string | undefined;
+  /** Undefined means the system's authorities; an empty list trusts no server. */
+  readonly authorities?: string | readonly string[] | undefined;
+}
+
+/** A reload also refuses files that look half written, since it has older contents to keep. */
+interface Occasion {
+  readonly isReload: boolean;
+}
+
+const FIRST: Occasion = { isReload: false };
+
+/** Reads the files of a client that is not a member. Throws with etcd's texts if one is invalid. */
+export function readTlsFiles(files: TlsFiles, occasion = FIRST): TlsTexts {
+  const { certFile, keyFile, caFile } = files;
+  const pair = certFile + keyFile === "" ? undefined : readKeyPair(files, occasion);
+  const roots = caFile === "" ? undefined : readAuthorities(caFile, occasion);
+  return {
+    ...(pair && { certificate: pair.cert, key: pair.key }),
+    ...(roots && { authorities: roots.certificates.map(({ der }) => pemText(der)) }),
+  };
+}
+
+/**
+ * The same for a client that may outlive its certificate. `complete` turns each version of the
+ * files into the client's settings, and may refuse a version by throwing.
+ */
+export function followTlsFiles<T extends object>(
+  files: TlsFiles,
+  complete: (texts: TlsTexts) => T,
+  lines?: Lines,
+): Reloaded<T> {
+  const followed = new Reloaded({
+    files: [files.certFile, files.keyFile, files.caFile].filter(Boolean),
+    load: (occasion) => complete(readTlsFiles(files, occasion)),
+    lines,
+  });
+  followed.current();
+  return followed;
+}
+
+/**
+ * Why the files cannot be used, or why the authorities in `caFile` (or else the system's) would not
+ * accept the certificate now; undefined if they would.
+ */
+export function tlsFilesProblem(files: TlsFiles, purpose: Purpose): string | undefined {
+  try {
+    const pair = readKeyPair(files, FIRST);
+    const roots = files.caFile === "" ? systemAuthorities() : readAuthorities(files.caFile, FIRST);
+    const sent = pemBlocks(pair.cert).map(({ der }) => parseCertificate(der));
+    const problem = chainProblem(sent, { ...purpose, roots, nowMs: Date.now() });
+    if (problem === undefined) checkWithOpenSsl(pair);
+    return problem;
+  } catch (error) {
+    return systemErrorText(error as Error);
+  }
+}
+
+/** A certificate with its key; undefined if both paths are empty. */
+export function keyPairIn(
+  pair: PairFiles,
+  lines: Lines | undefined,
+): Reloaded<KeyPair> | undefined {
+  if (pair.certFile + pair.keyFile === "") return undefined;
+  const files = [pair.certFile, pair.keyFile];
+  return new Reloaded({ files, lines, load: (occasion) => readKeyPair(pair, occasion) });
+}
+
+/** The certificates of trusted authorities; undefined if the path is empty. */
+export function authoritiesIn(file: string, lines: Lines | undefined): Reloaded<Pool> | undefined {
+  if (file === "") return undefined;
+  return new Reloaded({
+    files: [file],
+    lines,
+    load: (occasion) => readAuthorities(file, occasion),
+  });
+}
+
+/** The serial numbers on the revocation lists of a file; undefined if the path is empty. */
+export function revocationsIn(
+  file: string,
+  lines: Lines | undefined,
+): Reloaded<Set<string>> | undefined {
+  if (file === "") return undefined;
+  return new Reloaded({ files: [file], lines, load: () => revokedSerials(readFile(file)) });
+}
+
+function readKeyPair({ certFile, keyFile }: PairFiles, { isReload }: Occasion): KeyPair {
+  if (certFile === "" || keyFile === "") {
+    throw new Error(
+      `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`,
+    );
+  }
+  const [cert, key] = [readText(certFile), readText(keyFile)];
+  const pair = parseKeyPair({ cert, key });
+  if (isReload) {
+    checkComplete(cert);
+    checkWithOpenSsl(pair);
+  }
+  return pair;
+}
+
+/** OpenSSL has rules of its own on the certificates that it shows, such as the size of keys. */
+function checkWithOpenSsl(pair: KeyPair): void {
+  newContext({ side: "client", pair });
+}
+
+function readAuthorities(file: string, { isReload }: Occasion): Pool {
+  const pem = readText(file);
+  if (isReload) checkComplete(pem);
+  return parseAuthorities(pem);
+}
+
+const readText = (file: string): string => decodePem(readFile(file));
+
+/** Reads a PEM file, however an editor has saved it. Throws the system's error with the path. */
+export function readPem(file: string): Buffer {
+  return Buffer.from(readText(file));
+}
+
+/** Reads a file. Throws the system's error with the path. */
+export function readFile(file: string): Buffer {
+  try {
+    return readFileSync(file);
+  } catch (error) {
+    throw Object.assign(error as Error, { path: file });
+  }
+}

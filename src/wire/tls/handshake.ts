@@ -1,0 +1,91 @@
+import { isIP, type Socket } from "node:net";
+import type { SecureContext, TLSSocket } from "node:tls";
+import { after } from "../../common/timers/index.ts";
+import { parseAuthorities, parseKeyPair } from "../x509/index.ts";
+import { tls } from "./late-modules.ts";
+import { systemAuthorities } from "./system-authorities.ts";
+import { ALERT, prepareAlert } from "./alert.ts";
+import { newContext } from "./context.ts";
+import type { TlsTexts } from "./files.ts";
+import { type Trust, verdictOn } from "./verdict.ts";
+
+/** The certificate that a client shows, and the servers that it accepts. */
+export interface ClientSide {
+  readonly secureContext: SecureContext;
+  readonly trust: Trust | "anybody";
+}
+
+/** Prepares any number of handshakes. Throws with Go's texts if one of the texts is invalid. */
+export function clientSide(
+  texts: TlsTexts & { readonly unverified?: boolean | undefined },
+): ClientSide {
+  const { certificate = "", key = "" } = texts;
+  const pair = certificate + key === "" ? undefined : parseKeyPair({ cert: certificate, key });
+  const authorities =
+    texts.authorities === undefined
+      ? undefined
+      : parseAuthorities([texts.authorities].flat().join("\n"));
+  return {
+    secureContext: newContext({ side: "client", pair, authorities }),
+    trust: texts.unverified ? "anybody" : { roots: authorities ?? systemAuthorities() },
+  };
+}
+
+interface HandshakeOptions {
+  /** The server's certificate must be valid for this name or address; "" is "localhost". */
+  readonly host: string;
+  /** Offered by ALPN. */
+  readonly protocol?: string;
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Runs the TLS handshake on a connection to a server, and judges the server's certificates. Rejects
+ * with Go's text for those, with Node's error, or after the timeout or the signal. The connection
+ * is closed then.
+ */
+export function handshake(
+  raw: Socket,
+  { secureContext, trust }: ClientSide,
+  options: HandshakeOptions,
+): Promise<TLSSocket> {
+  const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>();
+  const { protocol, timeoutMs, signal } = options;
+  const host = options.host || "localhost";
+  const socket = tls().connect({
+    socket: raw,
+    secureContext,
+    // A server with several certificates chooses one by this name, which has no final dot.
+    ...(isIP(host) === 0 && { servername: host.replace(/\.$/, "") }),
+    ...(protocol !== undefined && { ALPNProtocols: [protocol] }),
+    // The verdict below takes the place of Node's. No caller has the socket before it.
+    rejectUnauthorized: false,
+    checkServerIdentity: () => undefined,
+  });
+  const sendAlert = prepareAlert(raw, socket, "client");
+  const fail = (error: Error): void => {
+    socket.destroy();
+    reject(error);
+  };
+  socket.once("secureConnect", () => {
+    if (trust === "anybody") return resolve(socket);
+    const verdict = verdictOn(socket, trust, { usage: "server", host });
+    if (verdict.kind === "accepted") return resolve(socket);
+    sendAlert(ALERT.badCertificate);
+    fail(new Error(verdict.reason));
+  });
+  const timer = after(timeoutMs, () => fail(new Error("i/o timeout")));
+  const abort = (): void => fail(signal?.reason);
+  const closed = (): void => fail(new Error("EOF"));
+  signal?.addEventListener("abort", abort);
+  if (signal?.aborted === true) abort();
+  socket.on("error", fail);
+  socket.on("close", closed);
+  return promise.finally(() => {
+    timer.stop();
+    signal?.removeEventListener("abort", abort);
+    socket.off("close", closed);
+    if (!socket.destroyed) socket.off("error", fail);
+  });
+}

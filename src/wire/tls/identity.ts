@@ -1,0 +1,214 @@
+import type { SecureContext, SecureVersion, TLSSocketOptions } from "node:tls";
+import { systemErrorText } from "../../common/base/index.ts";
+import type { Lines } from "../sockets/index.ts";
+import {
+  type Certificate,
+  hostProblem,
+  type KeyPair,
+  type Pool,
+  type Roots,
+} from "../x509/index.ts";
+import { ciphersOf } from "./cipher-suites.ts";
+import type { ClientSide } from "./handshake.ts";
+import type { Reloaded } from "./reloaded.ts";
+import { systemAuthorities } from "./system-authorities.ts";
+import { type ContextOptions, newContext } from "./context.ts";
+import { authoritiesIn, keyPairIn, revocationsIn } from "./files.ts";
+import type { Trust } from "./verdict.ts";
+
+/**
+ * Files and rules for TLS with clients, or with other members (etcd: `transport.TLSInfo`). An empty
+ * text means no file.
+ */
+export interface TlsSettings {
+  readonly certFile: string;
+  readonly keyFile: string;
+  /** The certificate of this side as a client. Without it `certFile` is used. */
+  readonly clientCertFile: string;
+  readonly clientKeyFile: string;
+  readonly trustedCaFile: string;
+  /** Clients must send a certificate. This is also so with `trustedCaFile`. */
+  readonly clientCertAuth: boolean;
+  /** Revocation lists, in DER or PEM. */
+  readonly crlFile: string;
+  /** Common names and hosts. The other side's certificate must have one of them. */
+  readonly allowedNames: readonly string[];
+  readonly allowedHosts: readonly string[];
+  /**
+   * Accepts any certificate of a server. The connection is encrypted, but the server may be anyone.
+   */
+  readonly trustsAnybody: boolean;
+  /** Does not compare clients' addresses with their certificates. */
+  readonly skipsClientHosts: boolean;
+  /** Suites of TLS 1.2, by Go's names. An empty list means the default ones. */
+  readonly cipherSuites: readonly string[];
+  readonly minVersion: SecureVersion;
+  readonly maxVersion: SecureVersion | undefined;
+}
+
+/**
+ * What a member shows and whom it trusts, as a server and as a client. The files are checked for
+ * changes at each handshake. Open connections are not affected by a change.
+ */
+export class TlsIdentity {
+  readonly settings: TlsSettings;
+  readonly #served: Context;
+  readonly #shown: Context;
+  readonly #authorities: Reloaded<Pool> | undefined;
+  readonly #revoked: Reloaded<Set<string>> | undefined;
+
+  /** Reads no file yet. `lines` hears of files that have changed. */
+  constructor(settings: TlsSettings, lines?: Lines) {
+    this.settings = settings;
+    const { clientCertFile: certFile, clientKeyFile: keyFile } = settings;
+    const authorities = authoritiesIn(settings.trustedCaFile, lines);
+    const served = keyPairIn(settings, lines);
+    const shown = certFile === "" ? served : keyPairIn({ certFile, keyFile }, lines);
+    this.#served = new Context({ side: "server", settings, pair: served, authorities });
+    this.#shown = new Context({ side: "client", settings, pair: shown, authorities });
+    this.#authorities = authorities;
+    this.#revoked = revocationsIn(settings.crlFile, lines);
+  }
+
+  /** Whether each client must send a certificate. */
+  get demandsCertificates(): boolean {
+    return this.settings.trustedCaFile !== "" || this.settings.clientCertAuth;
+  }
+
+  get hasCertificate(): boolean {
+    return this.settings.certFile !== "" || this.settings.keyFile !== "";
+  }
+
+  /** Throws with etcd's text if a cipher suite is unknown. */
+  checkCiphers(): void {
+    ciphersOf(this.settings.cipherSuites);
+  }
+
+  /**
+   * Reads all files. Throws with etcd's texts if one is invalid. As in etcd, an invalid revocation
+   * list is no error here: all certificates are refused until the list is valid.
+   */
+  check(): void {
+    this.#served.check();
+    if (this.hasCertificate) this.#checkSettings();
+    this.#shown.check();
+    // Loads the list now, so that there is a good one to keep if the file is damaged later.
+    this.#revocation([]);
+    // Reading the system's authorities takes too long for a member that serves.
+    if (this.hasCertificate && this.demandsCertificates) this.#roots();
+  }
+
+  #checkSettings(): void {
+    const { clientCertFile, clientKeyFile, allowedNames, allowedHosts } = this.settings;
+    if ((clientCertFile === "") !== (clientKeyFile === "")) {
+      throw new Error(
+        "ClientKeyFile and ClientCertFile must both be present or both absent: " +
+          `key: ${clientKeyFile}, cert: ${clientCertFile}]`,
+      );
+    }
+    if (allowedNames.length > 0 && allowedHosts.length > 0) {
+      const quoted = (texts: readonly string[]) =>
+        `[${texts.map((text) => JSON.stringify(text)).join(" ")}]`;
+      throw new Error(
+        "AllowedCNs and AllowedHostnames are mutually exclusive " +
+          `(cns=${quoted(allowedNames)}, hostnames=${quoted(allowedHosts)})`,
+      );
+    }
+  }
+
+  /** The options for the `TLSSocket` of an accepted connection. Throws if `check` would. */
+  server(): TLSSocketOptions {
+    return {
+      isServer: true,
+      secureContext: this.#served.current(),
+      requestCert: this.demandsCertificates,
+      // Outside of `tls.Server`, this refuses only a client that sends no certificate.
+      rejectUnauthorized: this.demandsCertificates,
+    };
+  }
+
+  /** The rules for the certificates of clients. Throws if `check` would. */
+  trustInClients(): Trust {
+    return {
+      roots: this.#roots(),
+      leafProblem: (leaf) => this.#leafProblem(leaf),
+      sentProblem: this.#revoked && ((sent) => this.#revocation(sent)),
+    };
+  }
+
+  /** This side of a connection to a server. Throws if `check` would. */
+  client(): ClientSide {
+    const secureContext = this.#shown.current();
+    if (this.settings.trustsAnybody) return { secureContext, trust: "anybody" };
+    return {
+      secureContext,
+      trust: { roots: this.#roots(), leafProblem: (leaf) => this.#leafProblem(leaf) },
+    };
+  }
+
+  #roots(): Roots {
+    return this.#authorities?.current() ?? systemAuthorities();
+  }
+
+  #leafProblem(leaf: Certificate): string | undefined {
+    return this.#isAllowed(leaf)
+      ? this.#revocation([leaf])
+      : "client certificate authentication failed";
+  }
+
+  #revocation(certificates: readonly Certificate[]): string | undefined {
+    try {
+      const revoked = this.#revoked?.current();
+      const found = certificates.find(({ serial }) => revoked?.has(serial));
+      return found && `transport: certificate serial ${found.serial} revoked`;
+    } catch (error) {
+      return systemErrorText(error as Error);
+    }
+  }
+
+  #isAllowed(leaf: Certificate): boolean {
+    const { allowedNames, allowedHosts } = this.settings;
+    if (allowedHosts.length > 0) {
+      return allowedHosts.some((host) => hostProblem(leaf, host) === undefined);
+    }
+    return allowedNames.length === 0 || allowedNames.includes(leaf.subject.commonName);
+  }
+}
+
+interface Sources extends Pick<ContextOptions, "side"> {
+  readonly settings: TlsSettings;
+  readonly pair: Reloaded<KeyPair> | undefined;
+  readonly authorities: Reloaded<Pool> | undefined;
+}
+
+/** One context of OpenSSL for all connections until a file changes. */
+class Context {
+  readonly #sources: Sources;
+  #made: (ContextOptions & { readonly context: SecureContext }) | undefined;
+
+  constructor(sources: Sources) {
+    this.#sources = sources;
+  }
+
+  /** Throws if a file is invalid. Without files it does not load Node's TLS. */
+  check(): void {
+    if ((this.#sources.pair ?? this.#sources.authorities) !== undefined) this.current();
+  }
+
+  current(): SecureContext {
+    const { side, settings } = this.#sources;
+    const pair = this.#sources.pair?.current();
+    const authorities = this.#sources.authorities?.current();
+    if (
+      this.#made === undefined ||
+      this.#made.pair !== pair ||
+      this.#made.authorities !== authorities
+    ) {
+      const { minVersion, maxVersion } = settings;
+      const ciphers = ciphersOf(settings.cipherSuites);
+      const options = { side, pair, authorities, ciphers, minVersion, maxVersion };
+      this.#made = { ...options, context: newContext(options) };
+    }
+    return this.#made.context;
+  }
+}

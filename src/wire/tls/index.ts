@@ -1,0 +1,18 @@
+/**
+ * TLS for servers, peers and clients: the files of certificates, which are read again when they
+ * change, and the handshakes, which take turns. The room `x509` judges the certificates.
+ */
+export {
+  followTlsFiles,
+  readFile,
+  readPem,
+  readTlsFiles,
+  tlsFilesProblem,
+  type TlsTexts,
+} from "./files.ts";
+export { clientSide, type ClientSide, handshake } from "./handshake.ts";
+export { TlsIdentity, type TlsSettings } from "./identity.ts";
+export { setReading } from "./node-internals.ts";
+export { Reloaded } from "./reloaded.ts";
+export { type TlsClient, tlsClientOf, tlsServer } from "./server.ts";
+export { tlsText } from "./text.ts";

@@ -1,0 +1,120 @@
+/** TLS of a listener: runs the handshakes, judges the clients' certificates, and logs refusals. */
+import type { Socket } from "node:net";
+import type { TLSSocket, TLSSocketOptions } from "node:tls";
+import {
+  carriedBy,
+  endText,
+  type Lines,
+  plainAddress,
+  type Protocol,
+  type Secure,
+} from "../sockets/index.ts";
+import { type Certificate, ipText } from "../x509/index.ts";
+import { addressProblem } from "./client-address.ts";
+import { HandshakeLine } from "./handshake-line.ts";
+import { ServerHandshake } from "./server-handshake.ts";
+import type { SendAlert } from "./alert.ts";
+import type { TlsIdentity } from "./identity.ts";
+import { verdictOn } from "./verdict.ts";
+
+/** Limit of a handshake (etcd: `tlsHandshakeTimeout`). */
+const HANDSHAKE_MS = 10_000;
+
+export interface TlsServerOptions {
+  readonly identity: TlsIdentity;
+  /** Names the listener in the log. Only listeners for clients negotiate a protocol (ALPN). */
+  readonly endpoint: "client" | "peer";
+  /** Refuses a certificate whose names and addresses do not include the client's address. */
+  readonly checksAddresses: boolean;
+  readonly lines: Lines;
+  /** Shortens the limit of a handshake. */
+  readonly timeoutMs?: number;
+}
+
+/** What the handshake has shown about a client. */
+export interface TlsClient {
+  /**
+   * The common name of the verified certificate, or "" if it has none. Undefined without the
+   * setting `clientCertAuth`, since certificates do not name users then.
+   */
+  readonly commonName: string | undefined;
+}
+
+interface Refusal {
+  /** In Go's words. "EOF" means that the client has left without a word, as port scanners do. */
+  readonly reason: string;
+  /** The client's certificate, if an authority vouches for it. */
+  readonly leaf?: Certificate;
+}
+
+const clients = new WeakMap<Socket, TlsClient>();
+
+/** The client of a connection that a listener has admitted; undefined without TLS. */
+export function tlsClientOf(socket: Socket): TlsClient | undefined {
+  return clients.get(socket);
+}
+
+/** Makes the function `secure` of a `Listener`. Listeners that share it share a line of handshakes. */
+export function tlsServer(options: TlsServerOptions): Secure {
+  const { identity, endpoint, lines } = options;
+  const line = new HandshakeLine();
+  const timeoutMs = Math.min(options.timeoutMs ?? HANDSHAKE_MS, HANDSHAKE_MS);
+  const alpn = endpoint === "client" ? { ALPNProtocols: ["h2", "http/1.1"] } : {};
+  const socketOptions = (): TLSSocketOptions => ({ ...identity.server(), ...alpn });
+  return (raw, head, admit) => {
+    const { remoteAddress, remotePort } = raw;
+    const refuse = ({ reason, leaf }: Refusal, socket: TLSSocket | undefined): void => {
+      socket?.destroy();
+      lines[reason === "EOF" ? "debug" : "warn"](`rejected connection on ${endpoint} endpoint`, {
+        "remote-addr": endText(remoteAddress, remotePort),
+        "server-name": socket?.servername || "",
+        ...(leaf && {
+          "ip-addresses": leaf.names?.addresses.map(ipText) ?? [],
+          "dns-names": leaf.names?.dns ?? [],
+        }),
+        error: reason,
+      });
+    };
+    const onSecure = async (socket: TLSSocket, endWithAlert: SendAlert): Promise<void> => {
+      const verdict = await judge(
+        socket,
+        endWithAlert,
+        plainAddress(remoteAddress ?? ""),
+        options,
+      ).catch((error: Error): Refusal => ({ reason: error.message }));
+      if ("reason" in verdict) return refuse(verdict, socket);
+      carriedBy(socket, raw);
+      clients.set(socket, verdict);
+      admit(socket, (socket.alpnProtocol || "unknown") as Protocol);
+    };
+    new ServerHandshake(raw, {
+      line,
+      timeoutMs,
+      socketOptions,
+      onSecure: (socket, endWithAlert) => void onSecure(socket, endWithAlert),
+      onFailed: (reason, socket) => refuse({ reason }, socket),
+    }).start(head);
+  };
+}
+
+/**
+ * Decides on the client at `address`, whose handshake is complete. A client at a wrong address gets
+ * no alert, as with etcd: that check waits for DNS.
+ */
+async function judge(
+  socket: TLSSocket,
+  endWithAlert: SendAlert,
+  address: string,
+  { identity, checksAddresses }: TlsServerOptions,
+): Promise<TlsClient | Refusal> {
+  if (!identity.demandsCertificates) return { commonName: undefined };
+  const verdict = verdictOn(socket, identity.trustInClients(), { usage: "client" });
+  if (verdict.kind === "refused") {
+    endWithAlert(verdict.alert);
+    return verdict;
+  }
+  const { leaf } = verdict;
+  const reason = checksAddresses ? await addressProblem(leaf, address) : undefined;
+  if (reason !== undefined) return { reason, leaf };
+  return { commonName: identity.settings.clientCertAuth ? leaf.subject.commonName : undefined };
+}

@@ -1,0 +1,98 @@
+/**
+ * Judges the certificates of a finished handshake, for servers and for clients. OpenSSL has checked
+ * that the other side holds the key of the leaf. OpenSSL's verdict on the chain is ignored.
+ */
+import type { TLSSocket } from "node:tls";
+import { isDeepStrictEqual } from "node:util";
+import {
+  type Certificate,
+  chainProblem,
+  parseCertificate,
+  type Purpose,
+  type Roots,
+} from "../x509/index.ts";
+import { allCertificates, LeakLedger, linkedCertificates } from "./sent-certificates.ts";
+import { ALERT } from "./alert.ts";
+
+/** The certificates that one side accepts of the other. */
+export interface Trust {
+  readonly roots: Roots;
+  /** Why a trusted leaf is refused all the same. */
+  readonly leafProblem?: (leaf: Certificate) => string | undefined;
+  /** The same for all certificates that were sent, also those that the chain does not need. */
+  readonly sentProblem?: ((sent: readonly Certificate[]) => string | undefined) | undefined;
+}
+
+export type Verdict =
+  | { readonly kind: "accepted"; readonly leaf: Certificate }
+  | {
+      readonly kind: "refused";
+      /** In Go's words. */
+      readonly reason: string;
+      /** The alert that a server in Go sends. */
+      readonly alert: number;
+      /** Set if an authority vouches for the leaf. */
+      readonly leaf?: Certificate;
+    };
+
+/** More are refused unread. The 100 kB that OpenSSL takes from a stranger can hold hundreds. */
+const CERTIFICATES_MAX = 32;
+
+const ledger = new LeakLedger();
+
+/** Call this once, when the handshake ends, and before any application data is read or written. */
+export function verdictOn(socket: TLSSocket, trust: Trust, purpose: Purpose): Verdict {
+  const linked = linkedCertificates(socket);
+  // OpenSSL may have added the trusted ones. The other side has sent all others.
+  const sentProblem = (chain: readonly Certificate[]): string | undefined =>
+    trust.sentProblem?.(chain.filter((each) => !trust.roots.has(each)));
+  const first = judge(linked, { ...trust, sentProblem }, purpose);
+  const isFinal =
+    first.kind === "accepted"
+      ? trust.sentProblem === undefined
+      : first.leaf !== undefined || linked.length > CERTIFICATES_MAX;
+  if (isFinal) return first;
+
+  const known = ledger.substituteFor(linked);
+  const second = known && judge(known, trust, purpose);
+  if (second?.kind === "accepted") return second;
+  if (first.kind === "refused" && !ledger.affordsStrangers) return second ?? first;
+
+  const all = allCertificates(socket);
+  const isRefusedAgain = first.kind === "refused" && isDeepStrictEqual(all, linked);
+  const verdict = isRefusedAgain ? first : judge(all, trust, purpose);
+  // A server reads the leaf of its client without a leak.
+  const leaked = purpose.usage === "client" ? all.slice(1) : all;
+  ledger.record(verdict.kind, { linked, all, leaked });
+  return verdict;
+}
+
+function judge(ders: readonly Buffer[], trust: Trust, purpose: Purpose): Verdict {
+  if (ders.length > CERTIFICATES_MAX) {
+    const reason = `tls: a chain has more than ${CERTIFICATES_MAX} certificates`;
+    return { kind: "refused", reason, alert: ALERT.badCertificate };
+  }
+  let sent: Certificate[];
+  try {
+    sent = ders.map(parseCertificate);
+  } catch (error) {
+    const whose = purpose.usage === "client" ? "client certificate" : "certificate from server";
+    const reason = `tls: failed to parse ${whose}: ${(error as Error).message}`;
+    return { kind: "refused", reason, alert: ALERT.decodeError };
+  }
+  const problem = chainProblem(sent, { ...purpose, roots: trust.roots, nowMs: Date.now() });
+  if (problem !== undefined) {
+    const reason = `tls: failed to verify certificate: ${problem}`;
+    return { kind: "refused", reason, alert: alertFor(problem) };
+  }
+  const leaf = sent[0]!;
+  const reason = trust.leafProblem?.(leaf) ?? trust.sentProblem?.(sent);
+  if (reason === undefined) return { kind: "accepted", leaf };
+  return { kind: "refused", reason, alert: ALERT.badCertificate, leaf };
+}
+
+function alertFor(problem: string): number {
+  if (problem.startsWith("x509: certificate signed by unknown authority")) return ALERT.unknownCa;
+  if (problem.startsWith("x509: certificate has expired")) return ALERT.certificateExpired;
+  return ALERT.badCertificate;
+}
