@@ -9,11 +9,11 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
-import { readArguments } from "../test/cluster/command.ts";
+import { readArguments } from "../test/lib/cluster/command.ts";
 import { median } from "../test/lib/figures.ts";
 import { endWithUs, startMember } from "../test/lib/processes.ts";
 import type { Order } from "./client-load.ts";
-import { writeSection } from "./sections.ts";
+import { writeSection } from "./lib/sections.ts";
 
 const ORDERS: readonly Order[] = [
   { call: "put", atOnce: 100, total: 10_000 },

@@ -10,10 +10,10 @@ import { availableParallelism } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import { connect, discover, op, register, watchConfig } from "../src/client/sdk/index.ts";
-import { readArguments } from "../test/cluster/command.ts";
-import { metrics } from "../test/cluster/metrics.ts";
+import { readArguments } from "../test/lib/cluster/command.ts";
+import { metrics } from "../test/lib/cluster/metrics.ts";
 import { startMember } from "../test/lib/processes.ts";
-import { writeSection } from "./sections.ts";
+import { writeSection } from "./lib/sections.ts";
 
 const { isQuick } = readArguments([]);
 const REST_SECONDS = isQuick ? 2 : 20;

@@ -12,8 +12,8 @@ import type { Kind } from "../test/lib/binaries.ts";
 import { memoryMib } from "../test/lib/memory.ts";
 import { inMemoryGroup } from "../test/lib/memory-group.ts";
 import { startMember } from "../test/lib/processes.ts";
-import { fill, PUT, putRequest, RANGE, rangeRequest, shuffled, WATCH } from "./data.ts";
-import { Wire } from "./wire.ts";
+import { fill, PUT, putRequest, RANGE, rangeRequest, shuffled, WATCH } from "./lib/data.ts";
+import { Wire } from "./lib/wire.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

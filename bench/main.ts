@@ -14,7 +14,7 @@ import { needPeer, type Kind } from "../test/lib/binaries.ts";
 import { cpuSeconds } from "../test/lib/cpu.ts";
 import { memoryMib } from "../test/lib/memory.ts";
 import { dropDir, freshDir, run, startMember, type Member } from "../test/lib/processes.ts";
-import { measure, progressLine } from "./generate.ts";
+import { measure, progressLine } from "./lib/generate.ts";
 import {
   LOADS,
   READ_KEY,
@@ -23,10 +23,10 @@ import {
   type Round,
   type Sample,
   type Start,
-} from "./loads.ts";
+} from "./lib/loads.ts";
 import { runMembers } from "./members.ts";
-import { writeReport } from "./report.ts";
-import { PAGE, replaceIntroduction } from "./sections.ts";
+import { writeReport } from "./lib/report.ts";
+import { PAGE, replaceIntroduction } from "./lib/sections.ts";
 
 /** Number of starts on an empty directory in each round. */
 const STARTS = 5;

@@ -4,11 +4,11 @@ import { needPeer, type Kind } from "../test/lib/binaries.ts";
 import { median } from "../test/lib/figures.ts";
 import { memoryMib } from "../test/lib/memory.ts";
 import { run } from "../test/lib/processes.ts";
-import { Cluster } from "../test/cluster/cluster.ts";
-import { measure, progressLine } from "./generate.ts";
-import { type Load, LOADS, READ_KEY, type Sample } from "./loads.ts";
-import { comparisonTable } from "./report.ts";
-import { writeSection } from "./sections.ts";
+import { Cluster } from "../test/lib/cluster/cluster.ts";
+import { measure, progressLine } from "./lib/generate.ts";
+import { type Load, LOADS, READ_KEY, type Sample } from "./lib/loads.ts";
+import { comparisonTable } from "./lib/report.ts";
+import { writeSection } from "./lib/sections.ts";
 
 interface Options {
   readonly members: number;

@@ -10,10 +10,10 @@ import type { Kind } from "../test/lib/binaries.ts";
 import { median } from "../test/lib/figures.ts";
 import { type Memory, memoryMib } from "../test/lib/memory.ts";
 import { startMember } from "../test/lib/processes.ts";
-import { keyOf, PUT, putRequest } from "./data.ts";
-import { Wire } from "./wire.ts";
-import { table } from "./report.ts";
-import { writeSection } from "./sections.ts";
+import { keyOf, PUT, putRequest } from "./lib/data.ts";
+import { Wire } from "./lib/wire.ts";
+import { table } from "./lib/report.ts";
+import { writeSection } from "./lib/sections.ts";
 
 const KINDS: readonly Kind[] = ["quord", "etcd"];
 const MOMENTS = ["empty", "after the puts", "at rest again"] as const;

@@ -6,14 +6,14 @@
  * The full run writes its section of docs/benchmarks.md. --quick is one round that writes nothing.
  */
 import { availableParallelism } from "node:os";
-import { readArguments } from "../test/cluster/command.ts";
+import { readArguments } from "../test/lib/cluster/command.ts";
 import { ctlProgram } from "../test/lib/binaries.ts";
 import { run, startMember } from "../test/lib/processes.ts";
 import { startProxy } from "../test/lib/proxy.ts";
-import { LOADS, READ_KEY } from "./loads.ts";
-import { comparisonTable } from "./report.ts";
-import { writeSection } from "./sections.ts";
-import { measure, samplesIn, type Series, warmUp } from "./series.ts";
+import { LOADS, READ_KEY } from "./lib/loads.ts";
+import { comparisonTable } from "./lib/report.ts";
+import { writeSection } from "./lib/sections.ts";
+import { measure, samplesIn, type Series, warmUp } from "./lib/series.ts";
 
 const SECONDS = 2;
 const loads = LOADS.filter(({ name }) => /^(put|\w+ get), 100 clients/.test(name));

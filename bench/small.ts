@@ -24,8 +24,8 @@ import {
   RANGE,
   rangeRequest,
   WATCH,
-} from "./data.ts";
-import { Wire } from "./wire.ts";
+} from "./lib/data.ts";
+import { Wire } from "./lib/wire.ts";
 
 const { values } = parseArgs({
   options: {

@@ -13,12 +13,12 @@ import type { Kind } from "../test/lib/binaries.ts";
 import { cpuSeconds } from "../test/lib/cpu.ts";
 import { quantile } from "../test/lib/figures.ts";
 import { memoryMib } from "../test/lib/memory.ts";
-import { Cluster } from "../test/cluster/cluster.ts";
-import { metric, metrics } from "../test/cluster/metrics.ts";
-import type { Seat } from "../test/cluster/seat.ts";
-import { equalHashes } from "../test/cluster/verdict.ts";
-import { table } from "./report.ts";
-import { writeSection } from "./sections.ts";
+import { Cluster } from "../test/lib/cluster/cluster.ts";
+import { metric, metrics } from "../test/lib/cluster/metrics.ts";
+import type { Seat } from "../test/lib/cluster/seat.ts";
+import { equalHashes } from "../test/lib/cluster/verdict.ts";
+import { table } from "./lib/report.ts";
+import { writeSection } from "./lib/sections.ts";
 
 const FLAGS = ["--snapshot-count", "500", "--snapshot-catchup-entries", "100"];
 const WRITERS = 16;

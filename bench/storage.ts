@@ -17,10 +17,10 @@ import { cpuSeconds } from "../test/lib/cpu.ts";
 import { quantile } from "../test/lib/figures.ts";
 import { memoryMib } from "../test/lib/memory.ts";
 import { freshDir, type Member, startMember } from "../test/lib/processes.ts";
-import { ALL, COMPACT, keyOf, PUT, RANGE_STREAM, rangeRequest, SNAPSHOT, TXN } from "./data.ts";
-import { Wire } from "./wire.ts";
-import { table } from "./report.ts";
-import { writeSection } from "./sections.ts";
+import { ALL, COMPACT, keyOf, PUT, RANGE_STREAM, rangeRequest, SNAPSHOT, TXN } from "./lib/data.ts";
+import { Wire } from "./lib/wire.ts";
+import { table } from "./lib/report.ts";
+import { writeSection } from "./lib/sections.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,

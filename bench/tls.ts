@@ -6,16 +6,16 @@
  * The full run writes its section of docs/benchmarks.md. --quick is one round that writes nothing.
  */
 import { availableParallelism } from "node:os";
-import { readArguments } from "../test/cluster/command.ts";
+import { readArguments } from "../test/lib/cluster/command.ts";
 import { type Kind, needPeer } from "../test/lib/binaries.ts";
 import { median } from "../test/lib/figures.ts";
 import { Pki } from "../test/lib/pki.ts";
 import { freePort, type Member, run, startMember } from "../test/lib/processes.ts";
-import type { Target } from "./generate.ts";
-import { type Load, LOADS, READ_KEY } from "./loads.ts";
-import { comparisonTable, times } from "./report.ts";
-import { writeSection } from "./sections.ts";
-import { measure, samplesIn, type Series, warmUp } from "./series.ts";
+import type { Target } from "./lib/generate.ts";
+import { type Load, LOADS, READ_KEY } from "./lib/loads.ts";
+import { comparisonTable, times } from "./lib/report.ts";
+import { writeSection } from "./lib/sections.ts";
+import { measure, samplesIn, type Series, warmUp } from "./lib/series.ts";
 
 const PUT = LOADS.find(({ name }) => name === "put, 100 clients")!;
 const GET = LOADS.find(({ name }) => name === "linearizable get, 100 clients")!;

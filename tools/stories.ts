@@ -1,5 +1,5 @@
 /**
- * `npm run stories`: plays the stories of `test/story/` with etcd's own raft library. Fails where the
+ * `npm run stories`: plays the stories of `test/compatibility/story/` with etcd's own raft library. Fails where the
  * library's answer is another one.
  *
  *   npm run stories -- --write    writes the library's answers into the stories
@@ -10,6 +10,10 @@ import { parseArgs } from "node:util";
 import { needPeer, ROOT } from "../test/lib/binaries.ts";
 
 const { values } = parseArgs({ options: { write: { type: "boolean", default: false } } });
-const args = ["-stories", join(ROOT, "test", "story"), ...(values.write ? ["-rewrite"] : [])];
+const args = [
+  "-stories",
+  join(ROOT, "test/compatibility/story"),
+  ...(values.write ? ["-rewrite"] : []),
+];
 const { status } = spawnSync(needPeer("raft-stories"), args, { stdio: "inherit" });
 process.exit(status ?? 1);

@@ -166,7 +166,7 @@ function memberFlags(dir: string, ports: Ports, options: MemberOptions): string[
 /** A test that runs with a planted bug starts quord from its sources, with the same bug. */
 function commandOf(kind: Kind): string[] {
   if (kind === "etcd" || process.env["QUORD_SIM_PLANT"] === undefined) return [serverProgram(kind)];
-  const hook = join(ROOT, "test/sim/cluster/plant-hook.ts");
+  const hook = join(ROOT, "test/reliability/sim/planted/plant-hook.ts");
   return [process.execPath, "--import", hook, join(ROOT, "src/commands/quord/main.ts")];
 }
 

@@ -11,7 +11,7 @@ import { ServerCredentials } from "@grpc/grpc-js";
 import { serveDns } from "../../../test/lib/dns.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
-import { Collector } from "../../../test/traces/collector.ts";
+import { Collector } from "../../../test/compatibility/traces/collector.ts";
 import { Code, OK, type ServerCall } from "../../wire/grpc/index.ts";
 import { CERTIFICATES } from "../../wire/tls/testkit.ts";
 import { FakeCall } from "../api/testkit.ts";

@@ -1,4 +1,4 @@
-// Judges chains with crypto/x509, for test/tls/chains.ts. Standard input is a JSON list of
+// Judges chains with crypto/x509, for test/compatibility/tls/chains.ts. Standard input is a JSON list of
 // questions. Standard output is the list of their errors, with "" for an accepted chain.
 package main
 

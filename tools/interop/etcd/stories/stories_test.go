@@ -1,4 +1,4 @@
-// Package stories plays the stories of test/story with etcd's own raft library, so that the
+// Package stories plays the stories of test/compatibility/story with etcd's own raft library, so that the
 // answers written in them are the library's. `npm run stories` runs this test.
 package stories
 

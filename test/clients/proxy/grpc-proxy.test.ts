@@ -1,0 +1,353 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:http2";
+import { after, test, type TestContext } from "node:test";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import {
+  Auth,
+  Cluster,
+  KV,
+  Lease,
+  LeaseKeepAliveRequestSchema,
+  LeaseKeepAliveResponseSchema,
+  WatchRequestSchema,
+  WatchResponseSchema,
+} from "../../lib/api.ts";
+import { ctlProgram, peer, serverProgram } from "../../lib/binaries.ts";
+import { connect as connectClient } from "../../../src/client/sdk/index.ts";
+import { pathOf } from "../../lib/grpc.ts";
+import { Pki } from "../../lib/pki.ts";
+import { freePort, freshDir, type Member, run, startMember } from "../../lib/processes.ts";
+import { startProxy } from "../../lib/proxy.ts";
+import { metric, until } from "../../lib/until.ts";
+import { App, bytes, text, watchersAt, WatchStream } from "./app.ts";
+
+const member = await startMember("quord");
+const proxy = await startProxy("grpc-proxy", [member.endpoint]);
+const [direct, app] = [new App(member.endpoint), new App(proxy.endpoint)];
+after(async () => {
+  for (const client of [direct, app]) client.close();
+  await Promise.all([proxy.kill(), member.kill()]);
+});
+
+const CACHED = { serializable: true };
+
+/** A client of a process. Both end with the test. */
+async function using(t: TestContext, starting: Promise<Member> | Member): Promise<[App, Member]> {
+  const started = await starting;
+  const client = new App(started.endpoint);
+  t.after(() => started.kill().then(() => client.close()));
+  return [client, started];
+}
+
+const proxyWith = (t: TestContext, ...flags: string[]) =>
+  using(t, startProxy("grpc-proxy", [member.endpoint], { flags }));
+
+test("1,000 watchers of a key cost the member one watch, and none after they have gone", async () => {
+  const streams = Array.from({ length: 10 }, () => new WatchStream(app));
+  await Promise.all(
+    streams.map((each, i) => each.create({ key: bytes("many"), prevKv: i < 5 }, 100)),
+  );
+  const revision = await direct.put("many", "1");
+  await until(() => streams.every(({ revisions }) => revisions.length === 100));
+  assert.deepEqual(new Set(streams.flatMap(({ revisions }) => revisions)), new Set([revision]));
+  assert.equal(await watchersAt(member), 1);
+  assert.equal(await metric(`${proxy.endpoint}/proxy/metrics`, /watchers_coalescing_total/), 999);
+  for (const stream of streams) stream.close();
+  await until(async () => (await watchersAt(member)) === 0);
+});
+
+test("many streams of one connection come and go, and no side takes them for a flood", async () => {
+  const streams = () => metric(`${proxy.endpoint}/proxy/metrics`, /started_total.*"Watch"/);
+  const before = await streams();
+  await using client = connectClient({ endpoints: proxy.endpoint });
+  const watchers = Array.from({ length: 300 }, (_, i) => client.watch(`stream/${i}`));
+  await Promise.all(watchers.map(({ ready }) => ready));
+  assert.equal((await streams()) - before, 300);
+});
+
+test("a watcher from the past gets its history, and then shares the watch of the others", async () => {
+  const key = bytes("past");
+  const revisions = [await app.put("past", "1"), await app.put("past", "2")];
+  await app.put("other", "1");
+  const [present, past] = [new WatchStream(app), new WatchStream(app)];
+  await present.create({ key });
+  await past.create({ key, startRevision: BigInt(revisions[0]!) });
+  await until(async () => past.revisions.length === 2 && (await watchersAt(member)) === 1);
+  revisions.push(await app.put("past", "3"));
+  await until(() => past.revisions.length >= 3 && present.revisions.length >= 1);
+  assert.deepEqual([past.revisions, present.revisions], [revisions, revisions.slice(2)]);
+  for (const stream of [present, past]) stream.close();
+});
+
+test("a request for progress is answered with the revision of the store", async () => {
+  const stream = new WatchStream(app);
+  await stream.create({ key: bytes("quiet") });
+  const revision = BigInt(await direct.put("elsewhere", "1"));
+  await until(() => {
+    stream.send({ requestUnion: { case: "progressRequest", value: {} } });
+    return stream.responses.at(-1)!.header!.revision === revision;
+  });
+  assert.equal(stream.responses.at(-1)!.watchId, -1n);
+  stream.close();
+});
+
+test("a client that does not read holds up no other watcher, and later gets every event", async (t) => {
+  const session = connect(`http://${proxy.endpoint}`);
+  t.after(() => session.destroy());
+  const deaf = session.request({
+    ":method": "POST",
+    ":path": "/etcdserverpb.Watch/Watch",
+    "content-type": "application/grpc",
+  });
+  const value = { key: bytes("big") };
+  const request = toBinary(
+    WatchRequestSchema,
+    create(WatchRequestSchema, { requestUnion: { case: "createRequest", value } }),
+  );
+  deaf.write(Buffer.concat([Buffer.of(0, 0, 0, 0, request.length), request]));
+  await once(deaf, "response");
+  const reader = new WatchStream(app);
+  await reader.create(value);
+  for (let i = 0; i < 16; i++) await direct.put("big", "x".repeat(500_000));
+  await until(() => reader.revisions.length === 16);
+  assert.equal(await metric(`${proxy.endpoint}/proxy/metrics`, /watchers_coalescing_total/), 0);
+  const revisions: number[] = [];
+  let rest = Buffer.alloc(0);
+  for await (const chunk of deaf) {
+    rest = Buffer.concat([rest, chunk]);
+    for (
+      let end;
+      rest.length >= 5 && rest.length >= (end = 5 + rest.readUInt32BE(1));
+      rest = rest.subarray(end)
+    ) {
+      const { events } = fromBinary(WatchResponseSchema, rest.subarray(5, end));
+      revisions.push(...events.map(({ kv }) => Number(kv!.modRevision)));
+    }
+    if (revisions.length >= 16) break;
+  }
+  assert.deepEqual(revisions, reader.revisions);
+  reader.close();
+});
+
+test("renewals of one lease at the same time reach the member as few", async () => {
+  const { ID } = await app.call(Lease.method.leaseGrant, { TTL: 60n });
+  const ttls: bigint[] = [];
+  const streams = Array.from({ length: 100 }, () =>
+    app.duplex(pathOf(Lease.method.leaseKeepAlive), (answer) =>
+      ttls.push(fromBinary(LeaseKeepAliveResponseSchema, answer).TTL),
+    ),
+  );
+  const received = /^grpc_server_msg_received_total.*LeaseKeepAlive/;
+  process.kill(member.pid, "SIGSTOP");
+  for (const each of streams)
+    each.send(toBinary(LeaseKeepAliveRequestSchema, create(LeaseKeepAliveRequestSchema, { ID })));
+  await until(async () => (await metric(`${proxy.endpoint}/proxy/metrics`, received)) === 100);
+  process.kill(member.pid, "SIGCONT");
+  await until(() => ttls.length === 100);
+  assert.deepEqual(new Set(ttls), new Set([60n]));
+  assert.ok((await metric(`${member.endpoint}/metrics`, received)) < 10);
+  for (const stream of streams) stream.cancel();
+});
+
+test("serializable ranges are cached, and follow writes through the proxy and around it", async () => {
+  for (const value of ["1", "2"]) {
+    await app.put("cached", value);
+    for (let i = 0; i < 10; i++) assert.equal(await app.get("cached", CACHED), value);
+  }
+  assert.ok((await metric(`${proxy.endpoint}/proxy/metrics`, /cache_hits_total/)) > 0);
+  await direct.put("cached", "3");
+  assert.deepEqual([await app.get("cached"), await app.get("cached", CACHED)], ["3", "3"]);
+  await direct.put("cached", "4");
+  await until(async () => (await app.get("cached", CACHED)) === "4");
+});
+
+test("a namespace prefixes keys, and hides the other keys of a lease", async (t) => {
+  const [inside] = await proxyWith(t, "--namespace=ns/");
+  const { ID } = await inside.call(Lease.method.leaseGrant, { TTL: 60n });
+  const all = new WatchStream(inside);
+  await all.create({ rangeEnd: bytes("\0") });
+  for (const key of ["a", "z"]) await direct.put(key, "outside", ID);
+  await inside.put("k", "1", ID);
+  assert.equal(await direct.get("ns/k"), "1");
+  const { keys } = await inside.call(Lease.method.leaseTimeToLive, { ID, keys: true });
+  assert.deepEqual(keys.map(text), ["k"]);
+  await until(() => all.revisions.length > 0);
+  assert.equal(text(all.responses[1]!.events[0]!.kv!.key), "k");
+  const everything = { key: bytes("\0"), rangeEnd: bytes("\0") };
+  assert.equal((await inside.call(KV.method.deleteRange, everything)).deleted, 1n);
+});
+
+test("proxies register, list each other as the members, and withdraw when they stop", async (t) => {
+  const flags = ["--resolver-prefix=proxies", "--resolver-ttl=60"];
+  const [[client, one], [, two]] = [await proxyWith(t, ...flags), await proxyWith(t, ...flags)];
+  const listed = async () =>
+    (await client.call(Cluster.method.memberList, {})).members.flatMap(
+      ({ clientURLs }) => clientURLs,
+    );
+  await until(async () => (await listed()).length === 2);
+  assert.equal(JSON.parse((await direct.get(`proxies/${two.endpoint}`))!).Addr, two.endpoint);
+  assert.equal((await two.stop()).signal, "SIGTERM");
+  assert.deepEqual(await listed(), [one.endpoint]);
+});
+
+test("a leased key is read without a member, until another proxy writes it", async (t) => {
+  const flag = "--experimental-leasing-prefix=owners/";
+  const [reader] = await proxyWith(t, flag);
+  const other = { kind: peer("etcd") ? "etcd" : "quord", flags: [flag] } as const;
+  const [writer] = await using(t, startProxy("grpc-proxy", [member.endpoint], other));
+  await writer.put("leased", "1");
+  await until(
+    async () => (await reader.get("leased")) && (await direct.get("owners/leased")) === "",
+  );
+  process.kill(member.pid, "SIGSTOP");
+  assert.equal(await reader.get("leased").finally(() => process.kill(member.pid, "SIGCONT")), "1");
+  const later = BigInt(await direct.put("unrelated", ""));
+  const header = async () => (await reader.call(KV.method.range, { key: bytes("leased") })).header!;
+  await until(async () => (await header()).revision >= later, 20_000);
+  await writer.put("leased", "2");
+  assert.deepEqual([await writer.get("leased"), await reader.get("leased")], ["2", "2"]);
+  await reader.put("leased", "3");
+  assert.equal(await writer.get("leased"), "3");
+});
+
+test("with ordering, no read comes from a member that is behind", async (t) => {
+  await direct.put("ordered", "new");
+  const [, empty] = await using(t, startMember("quord"));
+  const [client] = await proxyWith(
+    t,
+    `--endpoints=${empty.endpoint}`,
+    "--experimental-serializable-ordering",
+  );
+  await until(async () => (await client.get("ordered")) === "new");
+  for (let i = 0; i < 10; i++)
+    assert.equal(await client.get("ordered", { serializable: i > 5 }), "new");
+});
+
+test("watches and cached answers are not shared with a caller who lacks the right", async (t) => {
+  const [admin, own] = await using(t, startMember("quord", { flags: ["--bcrypt-cost=4"] }));
+  const flags = ["--experimental-enable-grpc-logging"];
+  const [client, front] = await using(t, startProxy("grpc-proxy", [own.endpoint], { flags }));
+  const [key, password] = [bytes("secret"), "a password"];
+  for (const name of ["root", "alice", "bob"]) {
+    await client.call(Auth.method.userAdd, { name, password });
+    await admin.call(Auth.method.roleAdd, { name });
+    await admin.call(Auth.method.userGrantRole, { user: name, role: name });
+  }
+  await admin.call(Auth.method.roleGrantPermission, { name: "alice", perm: { key } });
+  await admin.put("secret", "1");
+  await admin.call(Auth.method.authEnable, {});
+  const signIn = async (name: string) =>
+    (await client.call(Auth.method.authenticate, { name, password })).token;
+  const [alice, bob] = [await signIn("alice"), await signIn("bob")];
+  admin.token = await signIn("root");
+  const watch = async () => (await new WatchStream(client).create({ key })).cancelReason;
+  client.token = alice;
+  assert.deepEqual([await watch(), await client.get("secret", CACHED)], ["", "1"]);
+  for (const [token, refusal] of [
+    [bob, /permission denied/],
+    [undefined, /user name is empty/],
+  ] as const) {
+    client.token = token;
+    await assert.rejects(client.get("secret", CACHED), refusal);
+    assert.match(await watch(), refusal);
+  }
+  await admin.call(Auth.method.roleRevokePermission, { role: "alice", key });
+  client.token = alice;
+  assert.match(await watch(), /permission denied/);
+  assert.equal((await fetch(`http://${front.endpoint}/health`)).status, 200);
+  assert.match(front.log(), /"grpc.method":"Authenticate"/);
+  assert.ok(!front.log().includes(password) && !front.log().includes(alice));
+});
+
+test("a proxy without members says so, and its watchers go on when one is back", async (t) => {
+  const [, own] = await using(t, startMember("quord"));
+  const [client, front] = await using(t, startProxy("grpc-proxy", [own.endpoint]));
+  const stream = new WatchStream(client);
+  await stream.create({ key: bytes("k") });
+  const first = await client.put("k", "1");
+  await own.kill();
+  await until(() => front.log().includes("no member is reachable"));
+  const health = fetch(`http://${front.endpoint}/health`);
+  await assert.rejects(client.put("k", "lost"), /UNAVAILABLE: no member is reachable.*refused/);
+  assert.equal((await health).status, 503);
+  const [back] = await using(t, startMember("quord", { dir: own.dir, ports: own.ports }));
+  const second = await back.put("k", "2");
+  await until(() => stream.revisions.length >= 2);
+  assert.deepEqual([stream.revisions, await client.get("k")], [[first, second], "2"]);
+});
+
+test("when the cluster goes back to an earlier revision, watches end and new ones work", async (t) => {
+  const [, own] = await using(t, startMember("quord"));
+  const [client] = await using(t, startProxy("grpc-proxy", [own.endpoint]));
+  const stream = new WatchStream(client);
+  await stream.create({ key: bytes("k") });
+  for (let i = 0; i < 3; i++) await client.put("k", "old");
+  await until(() => stream.revisions.length === 3);
+  await own.kill();
+  await using(t, startMember("quord", { ports: own.ports }));
+  await until(() => stream.responses.at(-1)!.compactRevision > 0n, 20_000);
+  await stream.create({ key: bytes("k") });
+  await client.put("k", "new");
+  await until(() => stream.revisions.length === 4);
+  assert.deepEqual(stream.revisions, [2, 3, 4, 2]);
+});
+
+test("TLS works on both sides, and the proxy's certificate may name no user", async (t) => {
+  const pki = new Pki();
+  pki.issue("server");
+  pki.issue("nobody", { subject: "/O=proxies" });
+  const [url, metrics] = [`https://localhost:${await freePort()}`, `127.0.0.1:${await freePort()}`];
+  const ports = { client: await freePort(), peer: await freePort() };
+  const listen = `--listen-client-urls=http://127.0.0.1:${ports.client},${url}`;
+  await using(t, startMember("quord", { ports, flags: [listen, ...pki.serverFlags("server")] }));
+  const shown = (name: string) => [
+    `--cert=${pki.path(name)}.crt`,
+    `--key=${pki.path(name)}.key`,
+    `--cacert=${pki.path("ca.crt")}`,
+  ];
+  await assert.rejects(
+    startProxy("grpc-proxy", [url], { flags: shown("server") }),
+    /cert has non empty Common Name \(server\)/,
+  );
+  // Without a listener for TLS, Node's modules load in another order.
+  const [sidecar] = await using(t, startProxy("grpc-proxy", [url], { flags: shown("nobody") }));
+  assert.equal(await sidecar.put("k", "v"), 2);
+  const served = pki.serverFlags("server").filter((flag) => flag.includes("-file="));
+  const flags = [...shown("nobody"), ...served, `--metrics-addr=http://${metrics}`];
+  const [plain, front] = await using(t, startProxy("grpc-proxy", [url], { flags }));
+  const save = ["snapshot", "save", `${freshDir()}/db`, `--endpoints=https://${front.endpoint}`];
+  assert.equal((await run(ctlProgram("quord"), [...save, ...shown("server")])).code, 0);
+  await assert.rejects(plain.get("k"));
+  assert.equal(await metric(`${metrics}/metrics`, /^etcd_server_has_leader/), 1);
+});
+
+test("both proxies have the flags of etcd's", { skip: !peer("etcd") }, async () => {
+  for (const command of ["gateway", "grpc-proxy"]) {
+    const [ours, theirs] = await Promise.all(
+      (["quord", "etcd"] as const).map(async (kind) => {
+        const { stdout } = await run(serverProgram(kind), [command, "start", "--help"]);
+        return stdout.match(/(?<=^ {6})--[\w-]+/gm)!.sort();
+      }),
+    );
+    assert.deepEqual(ours, theirs);
+  }
+});
+
+test("wrong flags end the proxy with status 1 and the cause", async () => {
+  const address = `127.0.0.1:${await freePort()}`;
+  for (const [flag, cause] of [
+    ["--resolver-prefix=p", "invalid resolver-ttl 0"],
+    ["--tls-min-version=1", 'tls-min-version is invalid: unexpected TLS version "1"'],
+    [`--endpoints=${address}`, "is the proxy itself"],
+    [`--listen-addr=${member.endpoint}`, "bind: address already in use"],
+  ] as const) {
+    const { code, stderr } = await run(serverProgram("quord"), [
+      "grpc-proxy",
+      "start",
+      `--listen-addr=${address}`,
+      flag,
+    ]);
+    assert.deepEqual([code, stderr.includes(cause)], [1, true], stderr);
+  }
+});

@@ -1,0 +1,189 @@
+/** Caches, configurations and services through outages, restores and a full database. */
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import { z } from "zod";
+import { lease, Client as Rpc } from "../../../src/client/core/index.ts";
+import {
+  connect,
+  discover,
+  op,
+  register,
+  UnavailableError,
+  watchCache,
+  watchConfig,
+} from "../../../src/client/sdk/index.ts";
+import { startTestServer } from "../../../src/server/embedded/index.ts";
+import { startProxy } from "../../lib/proxy.ts";
+import { until } from "../../lib/until.ts";
+
+async function start(t: TestContext) {
+  const server = await startTestServer();
+  const client = connect({ endpoints: server.endpoints });
+  t.after(() => client.close().then(() => server.close()));
+  return { server, client };
+}
+
+test("a cache follows its keys, and keeps binary keys apart", async (t) => {
+  const { client } = await start(t);
+  const [a, b] = [Uint8Array.of(0xfe), Uint8Array.of(0xff)];
+  await client.put(a, "old");
+  const told: string[][] = [];
+  const cache = await watchCache(
+    client,
+    { prefix: "" },
+    {
+      onChange: (changes) =>
+        told.push(changes.map(({ previous, entry }) => `${previous?.text} ${entry?.text}`)),
+    },
+  );
+  const { revision } = await client.txn().do(op.put(a, "a"), op.put(b, "b")).commit();
+  await cache.sync();
+  assert.deepEqual([cache.size, cache.get(a)?.text, cache.revision], [2, "a", revision]);
+  await client.delete(a);
+  await cache.sync();
+  assert.deepEqual(
+    Array.from(cache, ({ text }) => text),
+    ["b"],
+  );
+  assert.deepEqual(told, [["old a", "undefined b"], ["a undefined"]]);
+});
+
+for (const options of [{}, { catchUp: true }, { bumpRevision: 1_000 }]) {
+  test(`copies report the differences after a restore with ${JSON.stringify(options)}`, async (t) => {
+    const { server, client } = await start(t);
+    for (const name of ["changed", "deleted", "same"]) await client.put(`app/${name}`, "1");
+    const snapshot = await server.snapshot();
+    await client
+      .txn()
+      .do(op.put("app/changed", "2"), op.delete("app/deleted"), op.put("app/new", "2"))
+      .commit();
+    await client.put("api/lost", '{"Addr":"lost:1"}');
+    await register(client, "api", "living:1", { ttl: 2 });
+    const told: string[] = [];
+    await watchCache(
+      client,
+      { prefix: "app/" },
+      {
+        onChange: (changes) => told.push(...changes.map(({ type, key }) => `${type} ${key}`)),
+      },
+    );
+    const config = await watchConfig(client, "app/", z.unknown());
+    const service = await discover(client, "api");
+    await server.restore(snapshot, options);
+    await until(() => service.instances.map(({ address }) => address).join() === "living:1");
+    await Promise.all([config.sync(), until(() => told.length > 0)]);
+    assert.deepEqual(config.value, { changed: 1, deleted: 1, same: 1 });
+    assert.deepEqual(told, ["put app/changed", "put app/deleted", "delete app/new"]);
+  });
+}
+
+test("copies are stale in an outage, report it, and see no change in its end", async (t) => {
+  const { server, client } = await start(t);
+  await client.put("api/a", '{"Addr":"a:1"}');
+  const errors = new Map<string, Error>();
+  const options = (name: string) => ({
+    timeoutMs: 1_500,
+    onError: (error: Error) => errors.set(name, error),
+    onChange: () => assert.fail(name),
+  });
+  const copies = await Promise.all([
+    watchCache(client, "api/a", options("cache")),
+    watchConfig(client, "api/", z.unknown(), options("config")),
+    discover(client, "api", options("service")),
+  ]);
+  const stale = () => copies.filter(({ isStale }) => isStale).length;
+  assert.equal(stale(), 0);
+  await server.kill();
+  await until(() => errors.size === 3);
+  assert.ok([...errors.values()].every((error) => error instanceof UnavailableError));
+  assert.equal(stale(), 3);
+  await server.restart();
+  await Promise.all(copies.map((copy) => copy.sync()));
+  assert.equal(stale(), 0);
+});
+
+test("an instance keeps its lease through a long outage of a full database", async (t) => {
+  const { server, client } = await start(t);
+  const registration = await register(client, "api", "a:1", {
+    ttl: 4,
+    onError: (error) => assert.ok(error instanceof UnavailableError, error),
+  });
+  const before = await client.get("api/a:1");
+  await server.fillDatabase();
+  await server.kill();
+  await until(() => !registration.isRegistered);
+  await server.restart();
+  await until(() => registration.isRegistered);
+  assert.deepEqual(await client.get("api/a:1"), before);
+});
+
+test("records have no term, which older consumers would poll for, but may have one", async (t) => {
+  const { client } = await start(t);
+  await register(client, "api", "b:1");
+  assert.equal((await client.get("api/b:1"))?.text, '{"Op":0,"Addr":"b:1","Metadata":null}');
+  await client.put("api/older", '{"Op":0,"Addr":"a:1","Metadata":9007199254740993,"Term":2}');
+  assert.deepEqual((await discover(client, "api", { checkLeases: true })).instances, [
+    { address: "a:1", metadata: "9007199254740993" },
+    { address: "b:1", metadata: undefined },
+  ]);
+});
+
+test("wrong arguments are refused before anything is stored", async (t) => {
+  const { client } = await start(t);
+  const service = await discover(client, "api");
+  for (const call of [
+    () => watchCache(client, { prefix: "a", to: "b" } as never),
+    () => watchConfig(client, Uint8Array.of(1) as never, z.unknown()),
+    () => watchConfig(client, "a", z.unknown(), { values: "txt" as never }),
+    () => watchConfig(client, "a", z.unknown(), { cacheFile: 1 as never }),
+    () => discover(client, "api", { onChange: 1 as never }),
+    () => service.sync({ timeout: 1 } as never),
+    () => service.wait(1 as never),
+    () => register(client, "api", "a:1", { metadata: () => {} }),
+    () => register(client, "api", "a:1", { metadata: { zone: Promise.resolve("a") } }),
+    () => register(client, "api", "a:1", { skydns: { name: "a", pth: "/" } as never }),
+  ])
+    await assert.rejects(call, TypeError, String(call));
+  assert.equal(await client.count({ prefix: "" }), 0);
+});
+
+test("behind a grpc-proxy, locks and copies notice a restore that has caught up", async (t) => {
+  const { server } = await start(t);
+  const proxy = await startProxy("grpc-proxy", server.endpoints);
+  const far = connect({ endpoints: [proxy.endpoint] });
+  t.after(() => far.close().then(() => proxy.kill()));
+  const client = far.namespace("team/");
+  const session = await client.session({ ttl: 3 });
+  const released = await session.lock("released");
+  const snapshot = await server.snapshot();
+  await released.release();
+  const undone = await client.lock("undone", { ttl: 600 });
+  const cache = await watchCache(client, "a");
+  await client.put("a", "1");
+  await cache.sync();
+  await server.restore(snapshot, { catchUp: true });
+  await until(() => !undone.isHeld && cache.size === 0);
+  await client.lock("released", { timeoutMs: 60_000 });
+  await far.close();
+});
+
+test("an instance takes up a lease that has less than a second left", async (t) => {
+  const { server, client } = await start(t);
+  // Members round the time down, so they report 0 for this lease.
+  const { call } = Rpc.prototype;
+  t.mock.method(
+    Rpc.prototype,
+    "call",
+    async function (this: Rpc, ...args: Parameters<typeof call>) {
+      const answer = await call.apply(this, args);
+      return args[0].path === lease.timeToLive.path ? { ...answer!, TTL: 0 } : answer;
+    },
+  );
+  const registration = await register(client, "api", "a:1", { ttl: 3, onError: () => {} });
+  await server.fillDatabase();
+  await server.kill();
+  await until(() => !registration.isRegistered);
+  await server.restart();
+  await until(() => registration.isRegistered);
+  assert.ok(await client.get("api/a:1"));
+});

@@ -1,0 +1,50 @@
+/**
+ * The tests of `quord/client`, and those with failing clusters, against quord and each etcd.
+ *
+ *   npm run client -- [--quick] [--programs quord,etcd,etcd-3.6,etcd-3.5] [--kills 100] [--seed N]
+ *
+ * --quick has few kills, and runs the programs side by side: most tests wait for timeouts.
+ */
+import { globSync } from "node:fs";
+import { join } from "node:path";
+import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
+import { run } from "../../lib/processes.ts";
+
+const args = readArguments(["programs", "kills"]);
+const programs = (args.text("programs") ?? "quord,etcd,etcd-3.6,etcd-3.5").split(",");
+const files = globSync(join(import.meta.dirname, "{*.test,faults}.ts"));
+const firstPort = Number(process.env["QUORD_TEST_PORT_FIRST"] ?? 23_000);
+
+async function problemsOf(program: string, i: number): Promise<string[]> {
+  const variables = [
+    `QUORD_CLIENT_PROGRAM=${program}`,
+    `QUORD_CLIENT_KILLS=${args.number("kills", { full: 100, quick: 4 })}`,
+    `QUORD_CLIENT_SEED=${args.seed}`,
+    `QUORD_TEST_PORT_FIRST=${firstPort - 1_000 * i}`,
+  ];
+  const tests = [
+    process.execPath,
+    "--test",
+    "--test-concurrency=1",
+    "--test-reporter=spec",
+    ...files,
+  ];
+  const { code, stdout } = await run("env", [...variables, ...tests], {
+    timeoutMs: (args.isQuick ? 10 : 60) * 60_000,
+  });
+  const report = Buffer.from(stdout, "latin1").toString();
+  for (const [, line] of report.matchAll(/^ℹ ((?:pass|fail|TTL|\d).*)/gm))
+    say(`${program}: ${line}`);
+  return code === 0
+    ? []
+    : [`${program}, seed ${args.seed}: ${report.split("failing tests:").at(-1)}`];
+}
+
+await runCommand("client", async () => {
+  const problems: Promise<string[]>[] = [];
+  for (const [i, program] of programs.entries()) {
+    if (!args.isQuick) await problems.at(-1);
+    problems.push(problemsOf(program, i));
+  }
+  return (await Promise.all(problems)).flat();
+});

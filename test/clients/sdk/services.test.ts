@@ -1,0 +1,93 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { discover, register, TimeoutError } from "../../../src/client/sdk/index.ts";
+import { Cluster, Lease } from "../../lib/api.ts";
+import { peer } from "../../lib/binaries.ts";
+import { Client } from "../../lib/grpc.ts";
+import { startProxy } from "../../lib/proxy.ts";
+import { until } from "../../lib/until.ts";
+import { clientOf, Line, oneMember } from "./stage.ts";
+
+const member = await oneMember();
+
+test("a consumer follows the instances, and picks them in turn", async (t) => {
+  const client = clientOf(t, member);
+  const told: string[] = [];
+  const service = await discover(client, "api", {
+    onChange: (instances) => told.push(instances.map(({ address }) => address).join()),
+    onError: ({ name }) => told.push(name),
+  });
+  assert.equal(service.pick(), undefined);
+  await assert.rejects(service.wait({ timeoutMs: 1 }), TimeoutError);
+  const [found, b] = await Promise.all([
+    service.wait(),
+    register(client, "api", "b:1", { metadata: { zone: 2 } }),
+  ]);
+  assert.deepEqual(found, { address: "b:1", metadata: { zone: 2 } });
+  await register(client, "api2", "elsewhere:1");
+  await client.put("api/junk", "?");
+  await client.put("api/by-go", '{"Op":0,"Addr":"a:1","Metadata":null}');
+  await until(() => service.instances.length === 2);
+  assert.notEqual(service.pick(), service.pick());
+  await b.close();
+  await service.sync();
+  assert.deepEqual(told, ["b:1", "ValidationError", "a:1,b:1", "a:1"]);
+});
+
+test("an instance is withdrawn while its check fails, throws or hangs", async (t) => {
+  const client = clientOf(t, member);
+  let check: () => boolean | Promise<boolean> = () => false;
+  const registration = await register(client, "checked", "a:1", { ttl: 2, check: () => check() });
+  assert.equal(registration.isRegistered, false);
+  for (const ill of [() => false, () => assert.fail(), () => new Promise<boolean>(() => {})]) {
+    check = () => true;
+    await until(async () => registration.isRegistered && (await client.get("checked/a:1")));
+    check = ill;
+    await until(async () => !registration.isRegistered && !(await client.get("checked/a:1")));
+  }
+});
+
+test("an instance comes back after its key was deleted, its lease revoked, or its line cut", async (t) => {
+  const [client, line] = [clientOf(t, member), await Line.to(t, member)];
+  const far = clientOf(t, line);
+  await register(far, "back", "a:1", { ttl: 2, onError: () => {} });
+  const stored = () => client.get("back/a:1");
+  await client.delete("back/a:1");
+  await until(stored);
+  await member.client.call(Lease.method.leaseRevoke, { ID: (await stored())!.lease! });
+  await until(stored);
+  const service = await discover(far, "back");
+  line.cut();
+  await until(async () => !(await stored()));
+  assert.equal(service.instances.length, 1, "a consumer that is cut off keeps its list");
+  line.heal();
+  await until(stored);
+});
+
+test("the record for CoreDNS is on the lease of the instance", async (t) => {
+  const client = clientOf(t, member);
+  await register(client, "web", "[::1]:80", { skydns: { name: "Web.example.test." } });
+  const [record] = await client.range({ prefix: "/skydns/test/example/web/" }).toArray();
+  assert.deepEqual(await record?.json(), { host: "::1", port: 80, ttl: 10 });
+  assert.equal(record?.lease, (await client.get("web/[::1]:80"))?.lease);
+});
+
+// etcd's proxy registers, and lists its peers, with the package `naming/endpoints`.
+test("Go's resolver and this client read each other's instances", {
+  skip: !peer("etcd"),
+}, async (t) => {
+  const client = clientOf(t, member);
+  await register(client, "go", "ours:1", { metadata: '{"name":"node"}' });
+  const flags = ["--resolver-prefix=go", "--resolver-ttl=60"];
+  const proxy = await startProxy("grpc-proxy", [member.endpoint], { kind: "etcd", flags });
+  const go = new Client(proxy.endpoint);
+  t.after(() => proxy.kill().then(() => go.close()));
+  const service = await discover(client, "go");
+  const listed = async () =>
+    (await go.call(Cluster.method.memberList, {})).members.flatMap(({ clientURLs }) => clientURLs);
+  await until(async () => service.instances.length === 2 && (await listed()).length === 2);
+  assert.deepEqual(
+    (await listed()).sort(),
+    service.instances.map(({ address }) => address),
+  );
+});

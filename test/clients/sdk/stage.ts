@@ -1,0 +1,89 @@
+/** Real members for the tests of the client. `npm run client` sets the program. */
+import { connect as dial, createServer, type Socket } from "node:net";
+import { after, type TestContext } from "node:test";
+import { type Client, type ClientOptions, connect } from "../../../src/client/sdk/index.ts";
+import { Cluster } from "../../lib/cluster/cluster.ts";
+import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import { freePort } from "../../lib/processes.ts";
+
+export const PROGRAM = (process.env["QUORD_CLIENT_PROGRAM"] ?? "quord") as Program;
+
+/** A member for the tests of one file. */
+export async function oneMember(flags: readonly string[] = []): Promise<Seat> {
+  const cluster = await Cluster.start({ programs: [PROGRAM], flags });
+  after(() => cluster.stop());
+  return cluster.seats[0]!;
+}
+
+/** A client that is closed after the test. */
+export function clientOf(
+  t: TestContext,
+  to: { readonly endpoint: string } | Cluster,
+  options: Partial<ClientOptions> = {},
+): Client {
+  const endpoints = (to instanceof Cluster ? to.seats : [to]).map(({ endpoint }) => endpoint);
+  const client = connect({ endpoints, ...options });
+  t.after(() => client.close());
+  return client;
+}
+
+/** The way from a client to a member. While it is cut, bytes vanish without a word. */
+export class Line {
+  endpoint = "";
+  /** New connections go to this member. */
+  member: Seat;
+  /** Chunks of bytes that have come from the member. */
+  answers = 0;
+  #isCut = false;
+  readonly #sockets = new Set<Socket>();
+
+  private constructor(member: Seat) {
+    this.member = member;
+  }
+
+  static async to(
+    t: TestContext,
+    member: Seat,
+    at?: { host: string; port: number },
+  ): Promise<Line> {
+    const line = new Line(member);
+    const server = createServer((socket) => {
+      const onward = dial(line.member.clientPort, line.member.address);
+      onward.on("data", () => line.answers++);
+      line.#pass(socket, onward);
+      line.#pass(onward, socket);
+    });
+    const { host, port } = at ?? { host: "127.0.0.1", port: await freePort() };
+    await new Promise<void>((resolve) => server.listen(port, host, resolve).unref());
+    t.after(() => server.close());
+    line.endpoint = `${host}:${port}`;
+    return line;
+  }
+
+  get connections(): number {
+    return this.#sockets.size / 2;
+  }
+
+  cut(): void {
+    this.#isCut = true;
+  }
+
+  /** Connections that have lost bytes end. */
+  heal(): void {
+    this.#isCut = false;
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  #pass(from: Socket, to: Socket): void {
+    this.#sockets.add(from.setNoDelay());
+    from.on("data", (bytes) => this.#isCut || to.write(bytes));
+    from.on("error", () => {}).on("close", () => to.destroy());
+  }
+}
+
+/** The next items of a loop, which ends then. */
+export async function take<T>(items: AsyncIterable<T>, count: number): Promise<T[]> {
+  const taken: T[] = [];
+  for await (const item of items) if (taken.push(item) === count) break;
+  return taken;
+}

@@ -1,0 +1,54 @@
+/**
+ * A machine of its own for what this process starts: a network of its own, and files for names
+ * that can be written anew. Needs root, and util-linux and iproute2.
+ */
+import { execFileSync, spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { freshDir } from "../../lib/processes.ts";
+
+const WITHIN = "QUORD_TEST_MACHINE";
+const FILES = { hosts: "/etc/hosts", resolver: "/etc/resolv.conf" } as const;
+
+/** Whether this process is on a machine of its own. */
+export const isWithin = (): boolean => process.env[WITHIN] === "yes";
+
+/** Runs this program again, on such a machine; its status, or undefined where there can be none. */
+export function runWithin(): number | undefined {
+  if (spawnSync("unshare", ["-m", "-n", "ip", "link"], { stdio: "ignore" }).status !== 0)
+    return undefined;
+  const command = ["-m", "-n", process.execPath, ...process.argv.slice(1)];
+  const env = { ...process.env, [WITHIN]: "yes" };
+  return spawnSync("unshare", command, { stdio: "inherit", env }).status ?? 1;
+}
+
+/** Runs the words of a command. Throws what it says when it fails. */
+export function must(command: string): string {
+  const [program = "", ...args] = command.split(" ");
+  return execFileSync(program, args, { encoding: "utf8" });
+}
+
+export class Machine {
+  readonly #files: Readonly<Record<keyof typeof FILES, string>>;
+
+  constructor() {
+    const dir = freshDir();
+    this.#files = { hosts: join(dir, "hosts"), resolver: join(dir, "resolver") };
+    for (const [name, path] of Object.entries(FILES)) {
+      const own = this.#files[name as keyof typeof FILES];
+      writeFileSync(own, "");
+      must(`mount --bind ${own} ${path}`);
+    }
+    must("ip link set dev lo up");
+  }
+
+  /** Lines of `/etc/hosts`. */
+  set hosts(lines: readonly string[]) {
+    writeFileSync(this.#files.hosts, lines.map((line) => `${line}\n`).join(""));
+  }
+
+  /** Lines of `/etc/resolv.conf`. */
+  set resolver(lines: readonly string[]) {
+    writeFileSync(this.#files.resolver, lines.map((line) => `${line}\n`).join(""));
+  }
+}

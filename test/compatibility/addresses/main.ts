@@ -1,0 +1,40 @@
+/**
+ * Addresses as machines have them, for etcd and for quord: names with two of them, one family
+ * alone, zones, ports in use, search domains, proxies. What users see must be the same. It runs in
+ * a network of its own, and needs root for that.
+ *
+ *   npm run addresses -- [--only REGEXP]
+ */
+import { parseArgs } from "node:util";
+import { EXIT_SKIPPED, needPeer } from "../../lib/binaries.ts";
+import { addLink, prepare, SCENES } from "./scenes.ts";
+import { Side } from "./side.ts";
+import { isWithin, Machine, runWithin } from "./machine.ts";
+
+async function main(): Promise<number> {
+  const { values } = parseArgs({ options: { only: { type: "string", default: "" } } });
+  needPeer("etcd");
+  if (!isWithin()) {
+    const status = runWithin();
+    if (status === undefined) console.log("skipped: this user can make no networks");
+    return status ?? EXIT_SKIPPED;
+  }
+  const machine = new Machine();
+  addLink();
+  const scenes = SCENES.filter(({ name }) => new RegExp(values.only).test(name));
+  let wrong = 0;
+  for (const { name, see, quord: expected } of scenes) {
+    prepare(machine);
+    const etcd = expected ?? (await see(new Side("etcd"), machine));
+    const quord = await see(new Side("quord"), machine);
+    if (quord === etcd) continue;
+    wrong++;
+    console.log(
+      `${name}\n  ${expected === undefined ? "etcd" : "wanted"}: ${etcd}\n  quord: ${quord}`,
+    );
+  }
+  console.log(`addresses: ${scenes.length} scenes, ${wrong} differ`);
+  return wrong === 0 ? 0 : 1;
+}
+
+process.exit(await main());

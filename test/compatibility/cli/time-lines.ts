@@ -1,0 +1,32 @@
+/** Durations at their ends: nothing, less than that, a moment, and more than a timer of Node's takes. */
+import type { Line, Scene } from "./side.ts";
+
+const FLAGS = ["dial-timeout", "command-timeout", "keepalive-time", "keepalive-timeout"];
+const DURATIONS = ["0s", "-1s", "1ns", "600h", "2562047h", "2562048h", "5", "5y"];
+
+const LEASES: readonly (string | Line)[] = [0, 1, 8_000_000, 9_000_000_000].flatMap((ttl) => [
+  `lease grant ${ttl}`,
+  { line: "lease keep-alive {lease}", until: "keepalived" },
+  { line: "lease keep-alive {lease} --dial-timeout=0s", until: "keepalived" },
+  { line: "lease keep-alive {lease} --dial-timeout=-5s", until: "keepalived" },
+  { line: "lease keep-alive {lease} --dial-timeout=600h", until: "keepalived" },
+]);
+
+const TIMES: Scene = {
+  name: "durations",
+  lines: [
+    ...FLAGS.flatMap((flag) => DURATIONS.map((duration) => `put k v --${flag}=${duration}`)),
+    "endpoint health --command-timeout=0s",
+    "endpoint status --command-timeout=0s",
+    "defrag --command-timeout=0s",
+    "put k v --user u:p --dial-timeout=0s",
+    "put k v --user u:p --dial-timeout=1ns",
+    "put k v --user u:p --dial-timeout=600h",
+    ...[0, -5, 8_000_000, 9_000_000_000, 9_000_000_001].map((ttl) => `lock l --ttl=${ttl} echo in`),
+    "lock l --dial-timeout=0s --command-timeout=0s echo in",
+    ...LEASES,
+    "lease grant 9000000001",
+  ],
+};
+
+export const TIME_SCENES: readonly Scene[] = [TIMES];

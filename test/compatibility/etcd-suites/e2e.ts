@@ -1,0 +1,55 @@
+/**
+ * etcd's suite `e2e` on quord's commands. Each test runs in its own process, so that a test that
+ * hangs does not end the others. Tests that need etcd's failpoints skip themselves.
+ *
+ *   npm run e2e -- [--program quord|etcd] [--only REGEXP] [--skip REGEXP]
+ */
+import { execFileSync } from "node:child_process";
+import { parseArgs } from "node:util";
+import { type Kind, needPeer } from "../../lib/binaries.ts";
+import { folderOf, runSuite } from "./run.ts";
+
+const TEST_MS_MAX = 180_000;
+const SHOWN_CHARACTERS = 200_000;
+
+/** Tests that are never run, and why. */
+const LEFT_OUT: Readonly<Record<string, string>> = {
+  TestNoMetricsMissing: "demands the metrics of Go's runtime",
+  TestEtcdPeerLocalAddr: "dials a public address",
+  TestCtlV3MemberAddAsLearnerWithOneMemberDown: "makes members dial another machine",
+};
+
+const { values } = parseArgs({
+  options: {
+    program: { type: "string", default: "quord" },
+    only: { type: "string", default: "." },
+    skip: { type: "string", default: "^$" },
+  },
+});
+
+const suite = needPeer("e2e.test");
+const lastRelease = needPeer("etcd-3.6");
+const programs = folderOf(values.program as Kind);
+const counts = { passed: 0, failed: 0, skipped: 0 };
+
+async function runTest(name: string): Promise<keyof typeof counts> {
+  if (name in LEFT_OUT) return "skipped";
+  const run = { suite, programs, lastRelease, only: `^${name}$`, timeoutMs: TEST_MS_MAX };
+  const { output } = await runSuite(run);
+  // The exit status does not count: it is 1 after each test that leaves a server stopping.
+  if (/^PASS$/m.test(output)) return /^--- SKIP/m.test(output) ? "skipped" : "passed";
+  console.log(output.slice(-SHOWN_CHARACTERS));
+  return "failed";
+}
+
+const listed = execFileSync(suite, ["-test.list", values.only], { encoding: "utf8" });
+for (const name of listed.match(/^Test\w+/gm) ?? []) {
+  if (new RegExp(values.skip).test(name)) continue;
+  const begun = performance.now();
+  const outcome = await runTest(name);
+  counts[outcome]++;
+  const seconds = ((performance.now() - begun) / 1000).toFixed(1);
+  console.log(`${outcome}: ${name} (${LEFT_OUT[name] ?? `${seconds} s`})`);
+}
+console.log(`e2e: ${counts.passed} passed, ${counts.failed} failed, ${counts.skipped} skipped`);
+process.exit(counts.failed === 0 ? 0 : 1);

@@ -1,0 +1,101 @@
+/**
+ * How soon a cluster serves when a member comes: the first one, the last of a quorum, one that was
+ * away. Members of etcd, of quord, and of both go through the same; quord may not be slower.
+ *
+ *   npm run joining -- [--quick] [--rounds 3] [--only REGEXP]
+ */
+import { setTimeout as sleep } from "node:timers/promises";
+import { quantile } from "../../lib/figures.ts";
+import { Cluster } from "../../lib/cluster/cluster.ts";
+import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
+import type { Program } from "../../lib/cluster/seat.ts";
+
+/** Longer than a leader that lost its quorum goes on, and than it takes to notice. */
+const AWAY_MS = 4_000;
+/** Members are added to those that have been connected for so long (etcd: `HealthInterval`). */
+const CALM_MS = 5_500;
+/** Node.js needs longer to start than Go, and several at once on few cores far longer. */
+const GRACE_MS = 2_000;
+
+const args = readArguments(["rounds", "only"]);
+const rounds = args.number("rounds", { full: 3, quick: 1 });
+const only = new RegExp(args.text("only") ?? "");
+
+/** The programs of the members, in the order in which they come. */
+type Programs = readonly [Program, Program, Program];
+
+const CONTENDERS: Readonly<Record<string, Programs>> = {
+  etcd: ["etcd", "etcd", "etcd"],
+  quord: ["quord", "quord", "quord"],
+  "etcd after quord": ["quord", "etcd", "etcd"],
+  "quord after etcd": ["etcd", "quord", "quord"],
+};
+
+/** Brings a cluster to where its last members have just been started. */
+type Scene = (programs: Programs) => Promise<Cluster>;
+
+function joins(count: 1 | 2, options: { isLearner?: boolean; pauseMs?: number } = {}): Scene {
+  return async (programs) => {
+    const cluster = await Cluster.start({ programs: programs.slice(0, count) });
+    if (count > 1) await sleep(CALM_MS);
+    const seat = await cluster.add(programs[count], { name: "late", ...options });
+    if (options.isLearner === true) await cluster.promote(seat);
+    return cluster;
+  };
+}
+
+/** The last members of a cluster are killed and start again after a while. */
+function returns(size: 2 | 3, count: number): Scene {
+  return async (programs) => {
+    const cluster = await Cluster.start({ programs: programs.slice(0, size) });
+    const away = cluster.seats.slice(-count);
+    await Promise.all(away.map((seat) => seat.kill()));
+    await sleep(AWAY_MS);
+    for (const seat of away) seat.start(seat.program);
+    return cluster;
+  };
+}
+
+const SCENES: Readonly<Record<string, Scene>> = {
+  "three found a cluster": (programs) => Cluster.start({ programs }),
+  "one becomes two": joins(1),
+  "one becomes two, whose second is started late": joins(1, { pauseMs: AWAY_MS }),
+  "one becomes two through a learner": joins(1, { isLearner: true }),
+  "two become three": joins(2),
+  "one of two comes back": returns(2, 1),
+  "one of three comes back": returns(3, 1),
+  "two of three come back": returns(3, 2),
+  "all of three come back": returns(3, 3),
+};
+
+/** Milliseconds from the last start of a member until all of them serve. */
+async function measure(scene: Scene, programs: Programs): Promise<number> {
+  const cluster = await scene(programs);
+  await cluster.serving();
+  const took = performance.now() - Math.max(...cluster.seats.map(({ startedAt }) => startedAt));
+  await cluster.stop();
+  return took;
+}
+
+async function main(): Promise<string[]> {
+  const problems: string[] = [];
+  for (const [name, scene] of Object.entries(SCENES)) {
+    if (!only.test(name)) continue;
+    const times = new Map<string, number[]>();
+    for (let round = 0; round < rounds; round++) {
+      for (const [who, programs] of Object.entries(CONTENDERS)) {
+        const took = await measure(scene, programs);
+        times.set(who, [...(times.get(who) ?? []), took]);
+      }
+    }
+    const medians = [...times].map(([who, all]) => [who, Math.round(quantile(all, 0.5))] as const);
+    say(`${name}: ${medians.map(([who, ms]) => `${who} ${ms} ms`).join(", ")}`);
+    const limit = medians[0]![1] + GRACE_MS;
+    for (const [who, ms] of medians) {
+      if (ms > limit) problems.push(`${name}: ${who} after ${ms} ms, later than ${limit}`);
+    }
+  }
+  return problems;
+}
+
+await runCommand("joining", main);

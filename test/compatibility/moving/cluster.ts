@@ -1,0 +1,188 @@
+import assert from "node:assert/strict";
+import { json } from "node:stream/consumers";
+import { freePort } from "../../lib/processes.ts";
+import { httpsTo, type Send } from "./certificates.ts";
+import { BY_NEW_MEMBERS, IN_PLACE } from "./guide.ts";
+import { eventually, type Service, type Shell, type Variables } from "./shell.ts";
+
+/** The ports that stand for one machine. */
+type Machine = Readonly<Record<"client" | "peer" | "metrics", number>>;
+
+export interface Member {
+  readonly name: string;
+  readonly machine: Machine;
+  readonly flags: string;
+  readonly send: Send;
+  service: Service;
+}
+
+/** Three members, and the one that replaces one of them. */
+const MACHINES = 4;
+const SNAPSHOT_COUNT = 10_000;
+
+const url = (port: number): string => `https://127.0.0.1:${port}`;
+
+/** The store of a Kubernetes control plane, and an operator's steps on it. */
+export class Cluster {
+  /** The oldest comes first. */
+  readonly members: Member[] = [];
+  readonly #machines: Machine[] = [];
+  readonly #shell: Shell;
+  #named = 0;
+
+  constructor(shell: Shell) {
+    this.#shell = shell;
+  }
+
+  /** The client URLs of present and future members. */
+  get endpoints(): string[] {
+    return this.#machines.map(({ client }) => url(client));
+  }
+
+  /** Grows as with kubeadm: one member of etcd begins, and two join as learners. */
+  async found(): Promise<void> {
+    while (this.#machines.length < MACHINES) {
+      this.#machines.push({
+        client: await freePort(),
+        peer: await freePort(),
+        metrics: await freePort(),
+      });
+    }
+    const [name, machine] = this.#next();
+    this.#start(name, machine, {
+      command: IN_PLACE.etcd,
+      more: `--initial-cluster=${name}=${url(machine.peer)}`,
+    });
+    while (this.members.length < 3) await this.add(BY_NEW_MEMBERS.etcd);
+  }
+
+  /** Writes until the members cut their logs, so that a new member needs a snapshot. */
+  async age(): Promise<void> {
+    let left = SNAPSHOT_COUNT;
+    const write = async (): Promise<void> => {
+      while (left-- > 0)
+        await eventually(() => call(this.members[0]!, "kv/put", { key: btoa("age") }));
+    };
+    await Promise.all(Array.from({ length: 100 }, write));
+  }
+
+  /** Runs a command whose quordctl calls this member. */
+  run(command: string, member: Member, variables: Variables = {}): Promise<string> {
+    return this.#shell.run(command, {
+      ETCDCTL_ENDPOINTS: url(member.machine.client),
+      ETCDCTL_CACERT: "ca.pem",
+      ETCDCTL_CERT: "client.pem",
+      ETCDCTL_KEY: "client-key.pem",
+      FLAGS: member.flags,
+      ...variables,
+    });
+  }
+
+  async restart(member: Member, command: string): Promise<void> {
+    await member.service.stop();
+    member.service = this.#shell.start(member.name, command, { FLAGS: member.flags });
+    await eventually(() => this.run(IN_PLACE.wait, member));
+  }
+
+  /** Adds a learner, starts it with the command, and promotes it. */
+  async add(command: string): Promise<Member> {
+    const [name, machine] = this.#next();
+    const via = this.members.at(-1)!;
+    const printed = await eventually(() =>
+      this.run(BY_NEW_MEMBERS.add, via, { NAME: name, PEER_URL: url(machine.peer) }),
+    );
+    const all = /ETCD_INITIAL_CLUSTER="(.*)"/.exec(printed)![1];
+    const member = this.#start(name, machine, {
+      command,
+      more: `--initial-cluster=${all} --initial-cluster-state=existing`,
+    });
+    const NEW_ID = await eventually(() => idOf(member));
+    await eventually(() => this.run(BY_NEW_MEMBERS.promote, via, { NEW_ID }));
+    return member;
+  }
+
+  async removeOldest(): Promise<void> {
+    const old = this.members.shift()!;
+    const OLD_ID = await idOf(old);
+    await eventually(() => this.run(BY_NEW_MEMBERS.remove, this.members[0]!, { OLD_ID }));
+    await old.service.stop();
+  }
+
+  /** Each member lists three voters, and its raft counts three, too. */
+  async assertVoters(): Promise<void> {
+    const ids = (await Promise.all(this.members.map(idOf))).toSorted();
+    assert.equal(ids.length, 3);
+    for (const member of this.members) {
+      const { members } = await call<{ members: { ID: string; isLearner?: true }[] }>(
+        member,
+        "cluster/member/list",
+      );
+      assert.deepEqual(
+        members.map(({ ID, isLearner }) => (isLearner ? "learner" : hex(ID))).toSorted(),
+        ids,
+        `the members of ${member.name}`,
+      );
+      const switches = [
+        ...member.service.log().matchAll(/switched to configuration voters=\(([\w ]*)\)/g),
+      ];
+      assert.equal(switches.at(-1)?.[1]!.split(" ").length, 3, `the voters of ${member.name}`);
+    }
+  }
+
+  async assertEqualHashes(): Promise<void> {
+    const { revision } = await headerOf(this.members[0]!);
+    const printed = await this.run(
+      `quordctl endpoint hashkv --cluster --rev ${revision}`,
+      this.members[0]!,
+    );
+    const hashes = printed
+      .trim()
+      .split("\n")
+      .map((line) => line.split(", ")[1]);
+    assert.deepEqual(
+      hashes,
+      this.members.map(() => hashes[0]),
+      printed,
+    );
+  }
+
+  #next(): [name: string, machine: Machine] {
+    const machine = this.#machines[this.#named++ % MACHINES]!;
+    return [`m${this.#named}`, machine];
+  }
+
+  #start(
+    name: string,
+    machine: Machine,
+    { command, more }: { command: string; more: string },
+  ): Member {
+    const flags = `${kubeadmFlags(name, machine)} ${more}`;
+    const service = this.#shell.start(name, command, { FLAGS: flags });
+    const member = { name, machine, flags, service, send: httpsTo(machine.client, this.#shell) };
+    this.members.push(member);
+    return member;
+  }
+}
+
+/** Calls a method of the member's JSON API. */
+export async function call<T>({ send }: Member, method: string, request: object = {}): Promise<T> {
+  return (await json(await send("POST", `/v3/${method}`, request))) as T;
+}
+
+type Header = Readonly<Record<"member_id" | "revision", string>>;
+
+const headerOf = async (member: Member): Promise<Header> =>
+  (await call<{ header: Header }>(member, "maintenance/status")).header;
+const idOf = async (member: Member): Promise<string> => hex((await headerOf(member)).member_id);
+const hex = (decimal: string): string => BigInt(decimal).toString(16);
+
+/** The flags of kubeadm's manifest for etcd 3.5. */
+const kubeadmFlags = (name: string, { client, peer, metrics }: Machine): string => `
+  --name=${name} --data-dir=${name}.etcd --snapshot-count=${SNAPSHOT_COUNT}
+  --experimental-initial-corrupt-check=true --experimental-watch-progress-notify-interval=5s
+  --listen-client-urls=${url(client)} --advertise-client-urls=${url(client)}
+  --listen-peer-urls=${url(peer)} --initial-advertise-peer-urls=${url(peer)}
+  --listen-metrics-urls=http://127.0.0.1:${metrics}
+  --cert-file=server.pem --key-file=server-key.pem --client-cert-auth=true --trusted-ca-file=ca.pem
+  --peer-cert-file=peer.pem --peer-key-file=peer-key.pem
+  --peer-client-cert-auth=true --peer-trusted-ca-file=ca.pem`;

@@ -1,0 +1,51 @@
+/**
+ * TLS of quord beside that of etcd: a table of good and bad clients, the command line clients, and
+ * the settings of well-known installers. Each case states the outcome for both servers.
+ *
+ *   npm run tls -- [--only REGEXP]
+ */
+import { spawnSync } from "node:child_process";
+import { readArguments, runCommand, skip } from "../../lib/cluster/command.ts";
+import type { Kind } from "../../lib/binaries.ts";
+import { CTL } from "./ctl.ts";
+import { SETUPS } from "./setups.ts";
+import { type Case, type Scene, Stage } from "./stage.ts";
+import { TABLE } from "./table.ts";
+
+/** The outcomes of a scene's cases with one kind of server. */
+async function play(scene: Scene, kind: Kind): Promise<string[]> {
+  const stage = new Stage(kind);
+  const outcomeOf = async ([, probe]: Case) => stage.mark(await probe(stage));
+  try {
+    await stage.start(scene);
+    if (scene.isParallel) return await Promise.all(scene.cases.map(outcomeOf));
+    const outcomes: string[] = [];
+    for (const one of scene.cases) outcomes.push(await outcomeOf(one));
+    return outcomes;
+  } finally {
+    await stage.stop();
+  }
+}
+
+/** Prints a line for each case, and returns those with an unexpected outcome. */
+async function compare(scene: Scene): Promise<string[]> {
+  const [etcd, quord] = await Promise.all([play(scene, "etcd"), play(scene, "quord")]);
+  return scene.cases.flatMap(([name, , outcome, outcomeOfEtcd = outcome], i) => {
+    const title = `${scene.name}: ${name}`.padEnd(60);
+    const line = `${title} etcd: ${etcd[i]!.trim().padEnd(10)} quord: ${quord[i]!.trim()}`;
+    console.log(line);
+    return quord[i] === outcome && etcd[i] === outcomeOfEtcd ? [] : [line];
+  });
+}
+
+const only = new RegExp(readArguments(["only"]).text("only") ?? "");
+if (!String(spawnSync("curl", ["-V"]).stdout).includes("HTTP2")) skip("no curl with HTTP/2");
+await runCommand("tls", async () => {
+  const scenes = [...TABLE, ...CTL, ...SETUPS].filter(({ name }) => only.test(name));
+  const problems: string[] = [];
+  for (const scene of scenes) problems.push(...(await compare(scene)));
+  const cases = scenes.flatMap((scene) => scene.cases);
+  const different = cases.filter((one) => one[3] !== undefined);
+  console.log(`${cases.length} cases, of which ${different.length} differ from etcd on purpose`);
+  return problems;
+});

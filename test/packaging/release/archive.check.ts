@@ -1,0 +1,171 @@
+/** The archive, unpacked on the base of the image: a system with libc, libstdc++ and flock alone. */
+import assert from "node:assert/strict";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { HIDDEN_VARIABLES } from "../../../tools/launcher.ts";
+import { run, writeTree } from "../../../tools/release/system.ts";
+import { serveDns } from "../../lib/dns.ts";
+import { Pki } from "../../lib/pki.ts";
+import { freshDir } from "../../lib/processes.ts";
+import { atTerminal } from "../../lib/terminal.ts";
+import { testTls } from "../shipped/tls.ts";
+import { Box, outputOf, RELEASE } from "./box.ts";
+
+const root = freshDir();
+const opt = join(root, "opt");
+const quordctl = join(opt, "quordctl");
+const [{ Layers }] = JSON.parse(run(["tar", "-xOf", `${RELEASE}.oci.tar`, "manifest.json"]));
+run(["sh", "-c", 'tar -xOf "$0" "$1" | tar -xz', `${RELEASE}.oci.tar`, Layers[0]], { cwd: root });
+mkdirSync(opt);
+run(["tar", "--strip-components=1", "-xf", `${RELEASE}.tar.xz`], { cwd: opt });
+
+/** Starts a command line in an empty directory, and waits until it has printed `ready`. */
+async function start(
+  t: TestContext,
+  line: string,
+  ready: string = "notified init daemon",
+): Promise<Box> {
+  // A plain chroot has neither /dev nor /proc.
+  const after = "umount -l dev proc; mount -t tmpfs none tmp";
+  const box = new Box(t, { root, command: line.split(" "), after, flags: ["--wd=/tmp"] });
+  await box.prints(ready);
+  return box;
+}
+
+const ctl = (box: Box, line: string): Promise<string> =>
+  box.exec("/opt/quordctl", ...line.split(" "));
+
+test("the checksums are right, and licenses, README and unit are inside", () => {
+  const report = run(["sha256sum", "--check", "SHA256SUMS"], { cwd: dirname(RELEASE) });
+  assert.match(report, /amd64.deb: OK\n.*amd64.oci.tar: OK\n.*amd64.tar.xz: OK\n/);
+  const files = "LICENSE licenses/node.LICENSE licenses/yaml.LICENSE README.md quord.service";
+  for (const file of files.split(" ")) assert.ok(existsSync(join(opt, file)), file);
+});
+
+test("a member serves, and its log names the source of each line", async (t) => {
+  const box = await start(t, "/opt/quord");
+  assert.equal(await ctl(box, "put a 1"), "OK\n");
+  assert.equal(await ctl(box, "get a"), "a\n1\n");
+  assert.match(box.output, /"caller":"server\/notify.ts:\d+"/);
+});
+
+for (const proxy of ["gateway", "grpc-proxy"]) {
+  test(`quord ${proxy} passes requests on`, async (t) => {
+    const member = await start(t, "/opt/quord");
+    const box = await start(t, `/opt/quord ${proxy} start --endpoints=127.0.0.1:2379`);
+    assert.equal(await ctl(box, "--endpoints=127.0.0.1:23790 put a 1"), "OK\n");
+    assert.equal(await ctl(member, "get a"), "a\n1\n");
+  });
+}
+
+test("the commands go by etcd's names, in the archive and through quord shims", async (t) => {
+  const box = await start(t, "/opt/etcd");
+  await box.exec("/opt/quord", "shims", "/tmp/shims");
+  for (const dir of ["/opt", "/tmp/shims"]) {
+    assert.match(await box.exec(`${dir}/etcd`, "--version"), /^etcd Version/);
+    assert.match(await box.exec(`${dir}/etcdctl`, "help"), /etcdctl put/);
+    assert.match(await box.exec(`${dir}/etcdutl`, "help"), /etcdutl snapshot status/);
+  }
+});
+
+test("quord shims leaves an executable alone that was renamed to etcd", async () => {
+  const dir = writeTree({ etcd: { program: readFileSync(join(opt, "quord")) } });
+  await assert.rejects(outputOf(join(dir, "etcd"), "shims", dir), /quord: no such file/);
+  assert.match(await outputOf(join(dir, "etcd"), "--version"), /^etcd Version/);
+});
+
+test("quord dev runs a cluster of three, which outlives a member", async (t) => {
+  const box = await start(t, "/opt/quord dev --members 3", "here: ");
+  assert.equal(await ctl(box, "put a 1"), "OK\n");
+  box.type("stop m1");
+  await box.prints("m1 ended");
+  assert.equal(await ctl(box, "--endpoints=127.0.0.1:2383 --command-timeout=1m get a"), "a\n1\n");
+  box.type("quit");
+  assert.equal(await box.status, 0);
+});
+
+test("the parts that load late work: YAML, TLS, SRV records, passwords and JWTs", async (t) => {
+  const pki = new Pki();
+  pki.issue("member", { hosts: "DNS:localhost,DNS:quord.test" });
+  cpSync(pki.folder, join(root, "pki"), { recursive: true });
+  const dns = await serveDns(
+    { "SRV _etcd-client-ssl._tcp.quord.test": ["2379 localhost"] },
+    "127.0.0.2",
+  );
+  t.after(() => dns.close());
+  writeFileSync(join(root, "etc/resolv.conf"), "nameserver 127.0.0.2\n");
+  const config = [
+    "listen-client-urls: https://localhost:2379",
+    "advertise-client-urls: https://localhost:2379",
+    "client-transport-security: { cert-file: /pki/member.crt, key-file: /pki/member.key }",
+    "auth-token: jwt,priv-key=/pki/member.key,sign-method=ES256",
+  ];
+  writeFileSync(join(root, "etc/quord.yml"), config.join("\n"));
+  const box = await start(t, "/opt/quord --config-file=/etc/quord.yml");
+  const flags = "--discovery-srv=quord.test --cacert=/pki/ca.crt --dial-timeout=1m";
+  await ctl(box, `${flags} user add root:secret`);
+  await ctl(box, `${flags} auth enable`);
+  await assert.rejects(ctl(box, `${flags} --user=root:wrong put a 1`), /authentication failed/);
+  assert.equal(await ctl(box, `${flags} --user=root:secret put a 1`), "OK\n");
+});
+
+testTls({ name: "the archive", bin: opt });
+
+test("a tool takes keys that are no text, and asks for passwords at a terminal", async (t) => {
+  const box = await start(t, "/opt/quord");
+  await outputOf("bash", "-c", "$0 put $'\\xff' 1", quordctl);
+  assert.equal(await ctl(box, "get --from-key a"), "\xff\n1\n");
+  const terminal = spawn(...atTerminal(quordctl, ["user", "add", "ada"]));
+  let shown = "";
+  for await (const chunk of terminal.stdout) {
+    shown += chunk;
+    if (/: ?$/.test(shown)) terminal.stdin.write("secret\r");
+  }
+  assert.match(shown, /^Password of ada:.*User ada created/s);
+});
+
+test("Node's variables have no effect, and reach the programs that a tool starts", async (t) => {
+  await start(t, "/opt/quord");
+  const broken = join(writeTree({ file: "[" }), "file");
+  const env = Object.fromEntries(HIDDEN_VARIABLES.map((name) => [name, broken]));
+  Object.assign(env, { NODE_DEBUG: "*", QUORD_NODE_OPTIONS: "--no-warnings" });
+  const args = ["lock", "name", "/usr/bin/env"];
+  const { stdout, stderr } = spawnSync(quordctl, args, { env, encoding: "utf8" });
+  assert.equal(stderr, "");
+  const seen = stdout
+    .trim()
+    .split("\n")
+    .filter((line) => !line.startsWith("ETCD_LOCK_"));
+  assert.deepEqual(Object.fromEntries(seen.map((line) => line.split("="))), env);
+});
+
+test("QUORD_NODE_OPTIONS reaches Node", async () => {
+  const started = outputOf("env", "QUORD_NODE_OPTIONS=--no-such", join(opt, "quord"), "--version");
+  await assert.rejects(started, /--no-such is not allowed/);
+});
+
+test("a limit of open files that is too low is reported", async () => {
+  const started = outputOf("prlimit", "--nofile=24", quordctl, "version");
+  await assert.rejects(started, /too many open files: the limit is 24 /);
+});
+
+for (const [wrapper, end] of [
+  ["env", "SIGHUP"],
+  ["nohup", "SIGTERM"],
+] as const) {
+  test(`under ${wrapper} a server has its name, ignores SIGUSR1 and ends by ${end}`, async (t) => {
+    const server = spawn(wrapper, [join(opt, "etcd")], { cwd: freshDir(), stdio: "ignore" });
+    t.after(() => server.kill("SIGKILL"));
+    await outputOf(quordctl, "--command-timeout=1m", "get", "a");
+    assert.equal(readFileSync(`/proc/${server.pid}/comm`, "utf8"), "etcd\n");
+    server.kill("SIGUSR1");
+    await outputOf(quordctl, "get", "a");
+    assert.doesNotMatch(await outputOf("ss", "-ltn"), /:9229/);
+    server.kill("SIGHUP");
+    server.kill("SIGTERM");
+    assert.deepEqual(await once(server, "exit"), [null, end]);
+  });
+}

@@ -1,0 +1,101 @@
+/** The Debian package, under a real systemd, on a throwaway copy of this machine's root. */
+import assert from "node:assert/strict";
+import { copyFileSync, existsSync, mkdtempSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { run, writeTree } from "../../../tools/release/system.ts";
+import { freshDir } from "../../lib/processes.ts";
+import { Box, RELEASE } from "./box.ts";
+
+/** systemd sees only these units: the machine's own would change the kernel's settings. */
+const UNITS = {
+  "units/sysinit.target": "[Unit]\n",
+  "units/default.target": "[Unit]\nWants=booted.service\n",
+  "units/booted.service": "[Service]\nExecStart=touch /mnt/booted\n",
+};
+
+/** A control group for systemd below this process's own, or undefined if none can be made. */
+function makeGroup(): string | undefined {
+  const mount = /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync("/proc/mounts", "utf8"))?.[1];
+  const own = /^0::(.*)/m.exec(readFileSync("/proc/self/cgroup", "utf8"))?.[1];
+  if (mount === undefined || own === undefined) return undefined;
+  return mkdtempSync(join(mount, own, "quord-test-"));
+}
+
+/** Boots a machine that has the folder `shared` at /mnt. */
+async function boot(t: TestContext, shared: string, group: string): Promise<Box> {
+  const init = "mount -t cgroup2 none /sys/fs/cgroup && container=test exec /lib/systemd/systemd";
+  const box = new Box(t, {
+    root: freshDir(),
+    before: `
+      echo 0 > ${group}/cgroup.procs
+      mount -t tmpfs none .; cd "$PWD"; mkdir upper work root
+      mount -t overlay -o lowerdir=/,upperdir=upper,workdir=work none root; cd root`,
+    after: `
+      mount -t sysfs -o ro none sys
+      mount --bind ${shared} mnt
+      for dir in run etc/systemd/system lib/systemd/system lib/systemd/system-generators; do
+        mount -t tmpfs -o mode=755 none $dir
+      done
+      cp mnt/units/* lib/systemd/system
+      echo 127.0.0.1 localhost > etc/hosts
+      rm -f usr/sbin/policy-rc.d etc/dpkg/dpkg.cfg.d/*
+      mkdir old; pivot_root . old; umount -l old`,
+    flags: ["--cgroup"],
+    command: ["sh", "-c", init],
+  });
+  t.after(() => run(["find", group, "-type", "d", "-delete"]));
+  await box.until(() => existsSync(join(shared, "booted")));
+  return box;
+}
+
+/** Lowers the version in a package. */
+function backdate(deb: string): void {
+  const script = `dpkg-deb --control "$0"; sed -i '/^Version:/s/$/~old/' DEBIAN/control
+    tar -C DEBIAN -cJf control.tar.xz .; ar r "$0" control.tar.xz`;
+  run(["sh", "-ec", script, deb], { cwd: freshDir() });
+}
+
+test("the life of the package", async (t) => {
+  const group = makeGroup();
+  if (group === undefined) return t.skip("systemd needs control groups of version 2");
+  const shared = writeTree({ ...UNITS, "new.deb": readFileSync(`${RELEASE}.deb`) });
+  const previous = process.env["QUORD_PREVIOUS_DEB"];
+  copyFileSync(previous ?? `${RELEASE}.deb`, join(shared, "old.deb"));
+  if (previous === undefined) backdate(join(shared, "old.deb"));
+  const box = await boot(t, shared, group);
+  const sh = async (script: string): Promise<string> =>
+    (await box.exec("env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "sh", "-ec", script)).trim();
+  const unit = (property: string): Promise<string> => sh(`systemctl show quord -P ${property}`);
+
+  await t.test("installing makes a user with a private directory, and starts nothing", async () => {
+    await sh("dpkg -i /mnt/old.deb");
+    assert.equal(await sh("dpkg --verify quord"), "");
+    assert.equal(await sh("stat -c '%U:%G %a' /var/lib/quord"), "quord:quord 700");
+    assert.equal(await unit("ActiveState"), "inactive");
+  });
+
+  await t.test("the service reads its settings, and tells systemd that it is ready", async () => {
+    await sh("echo ETCD_NAME=edited >> /etc/default/quord; systemctl enable --now quord");
+    assert.deepEqual([await unit("NotifyAccess"), await unit("ActiveState")], ["main", "active"]);
+    assert.equal(await sh(`stat -c %U /proc/${await unit("MainPID")}`), "quord");
+    assert.match(await sh("quordctl member list"), /started, edited,/);
+    assert.equal(await sh("quordctl put a 1"), "OK");
+  });
+
+  await t.test("an upgrade restarts the member, with its data and its settings", async () => {
+    await sh("dpkg --force-confold -i /mnt/new.deb");
+    // The link of the old process would end in "(deleted)".
+    assert.equal(await sh(`readlink /proc/${await unit("MainPID")}/exe`), "/usr/bin/quord");
+    assert.equal(await sh("quordctl get a"), "a\n1");
+    assert.match(await sh("quordctl member list"), /started, edited,/);
+  });
+
+  await t.test("a purge stops the member, and keeps the data for the older package", async () => {
+    assert.match(await sh("dpkg --purge quord"), /the data in \/var\/lib\/quord are kept/);
+    assert.equal(await unit("ActiveState"), "inactive");
+    assert.equal(await sh("find /etc /usr/bin -name 'quord*'"), "");
+    await sh("dpkg -i /mnt/old.deb; systemctl start quord");
+    assert.equal(await sh("quordctl get a"), "a\n1");
+  });
+});

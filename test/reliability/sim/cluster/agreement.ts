@@ -1,0 +1,140 @@
+import type { State } from "../../../../src/state/apply/index.ts";
+import type { Member } from "../../../../src/consensus/member/index.ts";
+import type { Entry } from "../../../../src/wire/proto/index.ts";
+import type { Change, Told, Watched } from "../../../lib/history/index.ts";
+import { EntryHistory } from "../entry-history.ts";
+import * as model from "../model.ts";
+
+type Say = (violation: string) => void;
+
+/**
+ * Checks what all members must agree on: the entry at each index, the state after it, and the
+ * leader of each term. A model computes the right state from the entries, once for all members.
+ */
+export class Agreement {
+  readonly #say: Say;
+  readonly #now: () => number;
+  /** Entries that found the cluster. All members know them from the start. */
+  readonly #founders: number;
+  readonly #entries = new EntryHistory();
+  readonly #states: string[] = [];
+  readonly #leaders = new Map<number, string>();
+  readonly #model = new model.Model();
+  readonly #told: Told[] = [];
+
+  constructor(options: { now: () => number; founders: number; say: Say }) {
+    this.#now = options.now;
+    this.#say = options.say;
+    this.#founders = options.founders;
+  }
+
+  /** Index of the last entry that any member has applied. */
+  get lastIndex(): number {
+    return this.#entries.lastIndex;
+  }
+
+  get revision(): number {
+    return this.#model.revision;
+  }
+
+  /** All changes of keys, in the form in which a watch receives them. */
+  get watched(): Watched {
+    return { by: "the log", key: "", end: "\uffff", from: 2, messages: this.#told };
+  }
+
+  /** Checks each entry that a member applies, and the state after it. */
+  observe(name: string, member: Member): void {
+    const { state } = member;
+    const apply = state.apply.bind(state);
+    const applyConfChange = state.applyConfChange.bind(state);
+    const from = state.storedIndex;
+    let last = 0;
+    const see = (entry: Entry) => {
+      if (entry.index <= last) this.#say(`${name} applies entry ${entry.index} after ${last}`);
+      last = entry.index;
+      if (entry.index > from) this.#compareStates(name, entry.index - 1, state);
+      this.#applied(name, entry);
+    };
+    state.apply = (entry, waiting) => {
+      see(entry);
+      return apply(entry, waiting);
+    };
+    state.applyConfChange = (entry, toRaft) => {
+      see(entry);
+      const changed = applyConfChange(entry, toRaft);
+      const isNew = entry.index > Math.max(from, this.#founders);
+      if (isNew && !("next" in changed)) this.#compareVoters(name, member);
+      return changed;
+    };
+  }
+
+  leads(name: string, term: number): void {
+    const known = this.#leaders.get(term);
+    if (known === undefined) this.#leaders.set(term, name);
+    else if (known !== name) this.#say(`${known} and ${name} both lead in term ${term}`);
+  }
+
+  #compareStates(name: string, index: number, of: State): void {
+    const { store, lessor, alarms, members, auth } = of;
+    const state =
+      `revision ${store.currentRevision}, compacted at ${Math.max(0, store.compactedRevision)}, ` +
+      `${lessor.size} leases, no space ${alarms.hasNoSpace}, corrupt ${alarms.hasCorrupt}, ` +
+      `authentication ${auth.isEnabled} at revision ${auth.revision}, ` +
+      `cluster ${members.version}, downgrade ${members.downgrade.target}, ` +
+      `members ${members.allKnown().map(({ id, isLearner }) => (isLearner ? `(${id})` : id))}`;
+    if (alarms.hasCorrupt) this.#say(`an alarm says that a member is corrupt, after ${index}`);
+    const known = this.#states[index];
+    if (known === undefined) this.#states[index] = state;
+    else if (known !== state) this.#say(`after entry ${index} ${name} has ${state}, not ${known}`);
+  }
+
+  /** Checks that raft and the state have the same voters and learners. */
+  #compareVoters(name: string, member: Member): void {
+    const { voters, learners } = member.raftStatus().configuration;
+    const ids = (isLearner: boolean) =>
+      member.state.members
+        .allKnown()
+        .flatMap((one) => (one.isLearner === isLearner ? [one.id] : []));
+    const [inState, inRaft] = [
+      `voters ${ids(false)}, learners ${ids(true)}`,
+      `voters ${voters.incoming}, learners ${learners}`,
+    ];
+    if (inState !== inRaft) this.#say(`${name} has ${inState}, and raft ${inRaft}`);
+  }
+
+  #applied(name: string, entry: Entry): void {
+    const isNew = this.#entries.applied(entry, (what) => this.#say(`${name}: ${what}`));
+    if (isNew) this.#tell(entry);
+  }
+
+  /** The changes that a watch must receive for an entry. */
+  #tell(entry: Entry): void {
+    const before = this.#model.revision;
+    this.#model.apply(entry);
+    if (this.#model.revision === before) return;
+    const changes: Change[] = [];
+    for (let at = this.#model.history.length - 1; at >= 0; at--) {
+      const change = this.#model.history[at]!;
+      if (change.main <= before) break;
+      changes.unshift(asTold(change));
+    }
+    this.#told.push({ at: this.#now(), changes });
+  }
+}
+
+function asTold({ main, key, pair }: model.Change): Change {
+  if (pair === undefined) return { revision: main, key, pair: undefined };
+  const { create, mod, version, value, lease } = pair;
+  return {
+    revision: main,
+    key,
+    pair: {
+      key,
+      value,
+      modRevision: mod,
+      createRevision: create,
+      version,
+      ...(lease !== 0n && { lease: lease.toString(16) }),
+    },
+  };
+}

@@ -1,0 +1,254 @@
+import { Prng } from "../../../../src/common/base/index.ts";
+import { api, decodeMessage, encodeMessage } from "../../../../src/wire/proto/index.ts";
+import type { Answer, Operation, Request, Write } from "../../../lib/history/index.ts";
+import { Dialer, type Reply, type World } from "./dialer.ts";
+import { encode, leaseOf, revisionOf } from "./encode.ts";
+
+const KEYS = 24;
+const LEASES_MAX = 4;
+const TIMEOUT_MS = 4000;
+
+/**
+ * What all clients share: the record of their operations, and what they learned from the replies.
+ */
+export class Load {
+  readonly operations: Operation[] = [];
+  /** The highest revision in any reply, and the highest revision that a client asked to compact. */
+  revision = 1;
+  compacted = 0;
+  isOver = false;
+  /** No client sends requests until then. */
+  quietUntil = 0;
+  /** Length of a second on the fastest clock of a member. Leases end by the clocks of members. */
+  readonly #shareOfSecond: number;
+  readonly #known = new Map<string, number>();
+
+  constructor(shareOfSecond: number) {
+    this.#shareOfSecond = shareOfSecond;
+  }
+
+  /** The answer with the shortest time to live that it can mean. */
+  certain(answer: Answer): Answer {
+    const { ttlSeconds } = answer;
+    if (ttlSeconds === undefined) return answer;
+    return { ...answer, ttlSeconds: ttlSeconds * this.#shareOfSecond };
+  }
+
+  learn({ request, answer }: Operation): void {
+    this.revision = Math.max(this.revision, answer!.revision);
+    if (request.kind === "put") this.#known.set(request.key, answer!.revision);
+  }
+
+  /** Latest revision of the key that a client knows; 0 for none. */
+  known(key: string): number {
+    return this.#known.get(key) ?? 0;
+  }
+}
+
+/** A client that sends random requests, mostly one at a time, and changes members now and then. */
+export class Client {
+  readonly #dialer: Dialer;
+  readonly #load: Load;
+  readonly #random: Prng;
+  readonly #pauseMs: number;
+  readonly #leases: string[] = [];
+  #machine = "";
+  #count = 0;
+
+  constructor(options: {
+    name: string;
+    world: World;
+    load: Load;
+    seed: number;
+    /** Average time between two requests. */
+    pauseMs: number;
+  }) {
+    this.#dialer = new Dialer(options.name, options.world);
+    this.#load = options.load;
+    this.#random = new Prng(options.seed);
+    this.#pauseMs = options.pauseMs;
+    this.#choose();
+  }
+
+  async run(): Promise<void> {
+    const { clock } = this.#dialer.world;
+    while (!this.#load.isOver) {
+      await clock.sleep(this.#random.below(2 * this.#pauseMs));
+      if (clock.now < this.#load.quietUntil) continue;
+      if (this.#random.oneIn(40)) this.#choose();
+      if (this.#random.oneIn(50)) await this.#compact();
+      else if (this.#random.oneIn(100)) await this.#vanish();
+      else if (this.#random.oneIn(60)) await this.#race();
+      else if (this.#random.oneIn(8)) await this.#burst();
+      else await this.#perform(this.#draw());
+    }
+  }
+
+  /** Sends several requests at once. */
+  async #burst(): Promise<void> {
+    const count = 2 + this.#random.below(6);
+    await Promise.all(Array.from({ length: count }, () => this.#perform(this.#draw())));
+  }
+
+  #choose(): void {
+    const { machines } = this.#dialer.world;
+    this.#machine = machines[this.#random.below(machines.length)]!.name;
+  }
+
+  async #perform(request: Request): Promise<void> {
+    const { clock, say } = this.#dialer.world;
+    const machine = this.#machine;
+    const operation: Operation = {
+      by: `${this.#dialer.name}@${machine}`,
+      calledAt: clock.now,
+      request,
+    };
+    this.#load.operations.push(operation);
+    say(this.#dialer.name, `asks ${machine}: ${JSON.stringify(request)}`);
+    const outcome = await this.#outcome(machine, request);
+    operation.endedAt = clock.now;
+    if ("code" in outcome) {
+      say(this.#dialer.name, `is refused ${request.kind}: ${outcome.code} ${outcome.message}`);
+      operation.isVoid = isVoid(outcome);
+      if (/lease not found/.test(outcome.message)) this.#forget(request);
+      else if (this.#machine === machine && outcome.code !== 3) this.#choose();
+      return;
+    }
+    say(this.#dialer.name, `is answered ${request.kind}: ${JSON.stringify(outcome)}`);
+    operation.answer = this.#load.certain(outcome);
+    this.#load.learn(operation);
+    if (request.kind === "grant") this.#leases.push(request.lease);
+    if (request.kind === "renew" && outcome.ttlSeconds! <= 0) this.#forget(request);
+  }
+
+  async #outcome(machine: string, request: Request): Promise<Answer | Reply> {
+    if (request.kind === "renew") {
+      const reply = await this.#dialer.renew(machine, leaseOf(request.lease), TIMEOUT_MS);
+      if (reply.body === undefined) return reply;
+      const answer = decodeMessage(api.LeaseKeepAliveResponse, reply.body);
+      return { revision: revisionOf(answer), ttlSeconds: answer.TTL };
+    }
+    const { path, bytes, decode } = encode(request);
+    const reply = await this.#dialer.ask(machine, path, bytes, TIMEOUT_MS);
+    return reply.code === 0 && reply.body !== undefined ? decode(reply.body) : reply;
+  }
+
+  #forget(request: Request): void {
+    if (!("lease" in request)) return;
+    const at = this.#leases.indexOf(request.lease!);
+    if (at >= 0) this.#leases.splice(at, 1);
+  }
+
+  #draw(): Request {
+    const random = this.#random;
+    const dice = random.below(100);
+    if (dice < 38) return { kind: "put", key: this.#key(), value: this.#value() };
+    if (dice < 52) return { kind: "range", key: this.#key() };
+    if (dice < 58) return { kind: "range", key: this.#key(), isSerializable: true };
+    if (dice < 61) return { kind: "range", key: "k/", end: "k0" };
+    if (dice < 65) return this.#oldRange();
+    if (dice < 79) return this.#txn();
+    if (dice < 84) return { kind: "delete", key: this.#key() };
+    if (dice < 86) return { kind: "delete", key: "k/1", end: "k/2" };
+    return this.#lease(dice);
+  }
+
+  #oldRange(): Request {
+    const revision = Math.max(1, this.#load.revision - this.#random.below(60));
+    return { kind: "range", key: "k/", end: "k0", revision };
+  }
+
+  #key(): string {
+    return `k/${this.#random.below(KEYS)}`;
+  }
+
+  /** A value that no other put has. */
+  #value(): string {
+    const padding = this.#random.oneIn(10) ? 600 : this.#random.below(30);
+    return `${this.#dialer.name}-${this.#count++}-${"v".repeat(padding)}`;
+  }
+
+  /** Compares with the latest known revision, which another client may have changed since. */
+  #txn(): Request {
+    const key = this.#key();
+    const compares = [{ key, modRevision: this.#load.known(key) }];
+    const others = new Set([this.#key(), this.#key()]);
+    others.delete(key);
+    const success: Write[] = [{ kind: "put", key, value: this.#value() }];
+    for (const other of others) {
+      if (this.#random.oneIn(2)) success.push({ kind: "delete", key: other });
+      else success.push({ kind: "put", key: other, value: this.#value() });
+    }
+    const failure: Write[] = this.#random.oneIn(2)
+      ? []
+      : [{ kind: "put", key: "k/t", value: this.#value() }];
+    return { kind: "txn", compares, success, failure };
+  }
+
+  /** Keys with a lease are deleted together with the lease only. */
+  #lease(dice: number): Request {
+    const lease = this.#leases[this.#random.below(Math.max(1, this.#leases.length))];
+    if (lease === undefined || (dice < 88 && this.#leases.length < LEASES_MAX)) {
+      return this.#grant();
+    }
+    if (dice < 91) {
+      const key = `l/${lease}/${this.#random.below(3)}`;
+      return { kind: "put", key, value: this.#value(), lease };
+    }
+    if (dice < 99) return { kind: "renew", lease };
+    this.#forget({ kind: "renew", lease });
+    return { kind: "revoke", lease };
+  }
+
+  #grant(): Request {
+    const number = Number(this.#dialer.name.slice(1)) * 0x10000 + ++this.#count;
+    return { kind: "grant", lease: number.toString(16), ttlSeconds: 1 + this.#random.below(6) };
+  }
+
+  /** Compacts a part of the history, sometimes nearly all of it. */
+  async #compact(): Promise<void> {
+    const kept = this.#random.oneIn(3) ? this.#random.below(5) : 20 + this.#random.below(80);
+    const revision = this.#load.revision - kept;
+    if (revision > this.#load.compacted) await this.#compactAt(revision);
+  }
+
+  /** Compacts while ranges read the same revisions. */
+  async #race(): Promise<void> {
+    const { revision } = this.#load;
+    const reads = [1, 2, 3].map(() =>
+      this.#perform({ kind: "range", key: "k/", end: "k0", revision }),
+    );
+    const puts = Array.from({ length: 8 }, () =>
+      this.#perform({ kind: "put", key: this.#key(), value: this.#value() }),
+    );
+    await Promise.all([...puts, ...reads, this.#compactAt(revision + 4)]);
+  }
+
+  /**
+   * Deletes all keys and compacts at that revision. The newest revision then has no record, and for
+   * a while no client writes another.
+   */
+  async #vanish(): Promise<void> {
+    const { clock } = this.#dialer.world;
+    this.#load.quietUntil = clock.now + 200 + this.#random.below(1500);
+    await clock.sleep(50);
+    await this.#perform({ kind: "delete", key: "k/", end: "k0" });
+    await this.#compactAt(this.#load.revision);
+  }
+
+  async #compactAt(revision: number): Promise<void> {
+    this.#load.compacted = revision;
+    const { say } = this.#dialer.world;
+    say(this.#dialer.name, `asks ${this.#machine} to compact at ${revision}`);
+    const bytes = encodeMessage(api.CompactionRequest, { revision, physical: false });
+    const path = "/etcdserverpb.KV/Compact";
+    const { code, message } = await this.#dialer.ask(this.#machine, path, bytes, TIMEOUT_MS);
+    say(this.#dialer.name, `is answered compact: ${code} ${message}`);
+  }
+}
+
+/** Refusals after which the request was certainly not carried out. */
+function isVoid({ message }: Reply): boolean {
+  const known = /too many requests|not supported for learner|lease not found|connection refused/;
+  return known.test(message);
+}

@@ -1,0 +1,232 @@
+import { Prng } from "../../../../src/common/base/index.ts";
+import type { ServerCall } from "../../../../src/wire/grpc/index.ts";
+import type { Member, PeerInbox } from "../../../../src/consensus/member/index.ts";
+import type { ChangeList } from "../../../../src/storage/mvcc/index.ts";
+import { Logger, type LogLevel } from "../../../../src/common/observe/index.ts";
+import { fail } from "../../../../src/wire/proto/index.ts";
+import type { Bootstrap } from "../../../../src/server/bootstrap/bootstrap.ts";
+import { BootError } from "../../../../src/server/data-dir/refusals.ts";
+import type { Config } from "../../../../src/server/config/config.ts";
+import { KvServer, type KvServerOptions } from "../../../../src/server/serve/kv-server.ts";
+import { DIR, isOfDisk } from "../data-dir.ts";
+import type { Disk } from "../disk.ts";
+import { DiskCalls } from "../disk-calls.ts";
+import type { ClientCall, Host } from "./call.ts";
+import { LifeTime, type MachineClock } from "./machine-time.ts";
+import type { Peer, PeerLinks } from "./peer-links.ts";
+import { simulatedCredentials } from "./users.ts";
+
+/** Small sizes, so that rare events such as a new segment happen often. */
+const SEGMENT_BYTES = 8 * 1024;
+const PAGE_GROWTH_BYTES = 16 * 1024;
+const FRAGMENT_BYTES = 2000;
+
+/** How a process ended. */
+export type End = "stopped" | "removed" | "disk failed" | "killed" | "power lost";
+
+export interface LifeOptions {
+  readonly name: string;
+  readonly clock: MachineClock;
+  readonly disk: Disk;
+  readonly config: Config;
+  /** Set for a member that joins a running cluster. */
+  readonly bootstrap: Bootstrap | undefined;
+  readonly seed: number;
+  readonly wallMs: () => number;
+  readonly bornAt: number;
+  readonly say: (what: string) => void;
+  /** Makes the links to the other members. They end with this process. */
+  readonly links: (life: Life, inbox: PeerInbox) => PeerLinks;
+  /** Called before the member applies its first entry. */
+  readonly begun: (member: Member) => void;
+  readonly revised: (changes: ChangeList) => void;
+  /** Called when a snapshot of the leader has replaced the state. */
+  readonly restored: (revision: number) => void;
+  /** Called when the process has ended. */
+  readonly ended: (end: End) => void;
+  readonly broken: (error: unknown) => void;
+}
+
+/** One life of a member: a simulated process from its start to its end. */
+export class Life implements Host, Peer {
+  readonly name: string;
+  readonly time: LifeTime;
+  readonly bornAt: number;
+  readonly calls = new Set<ClientCall>();
+  readonly disk: DiskCalls;
+  isAlive = true;
+  /** Called at the file call at which the power is to fail. */
+  onCut = (): void => {};
+  links: PeerLinks | undefined;
+  readonly #options: LifeOptions;
+  #inbox: PeerInbox | undefined;
+  #server: KvServer | undefined;
+  #isServing = false;
+
+  constructor(options: LifeOptions) {
+    const { name, clock, seed, disk } = options;
+    this.#options = options;
+    this.name = name;
+    this.bornAt = options.bornAt;
+    this.time = new LifeTime(clock, seed);
+    const { time } = this;
+    this.disk = new DiskCalls({
+      disk,
+      time,
+      seed,
+      fault: undefined,
+      onEnd: () => this.onCut(),
+      isBrief: true,
+    });
+    this.#live().catch((error: unknown) => this.#died(error));
+  }
+
+  get member(): Member | undefined {
+    return this.#server?.member;
+  }
+
+  get inbox(): PeerInbox {
+    return this.#inbox!;
+  }
+
+  /** Whether other members can reach this one. */
+  get isReachable(): boolean {
+    return this.isAlive && this.#inbox !== undefined;
+  }
+
+  get isServing(): boolean {
+    return this.isAlive && this.#isServing;
+  }
+
+  serve(call: ServerCall): void {
+    if (this.#isServing) this.#server!.api.serve(call);
+    else call.end(fail("stopped"));
+  }
+
+  arrive(work: () => void): void {
+    this.time.arrive(work);
+  }
+
+  /** Ends the process at once. The caller decides what is left of unsynced files. */
+  end(end: End): void {
+    if (!this.isAlive) return;
+    this.isAlive = false;
+    this.time.isOver = true;
+    // File calls that have begun are completed, unless the power fails.
+    if (end !== "power lost") this.disk.end();
+    this.links?.ended();
+    for (const call of this.calls) call.hostEnded(end === "power lost" ? "machine" : "process");
+    this.calls.clear();
+    this.#options.say(`ends: ${end}`);
+    this.#options.ended(end);
+  }
+
+  /** Stops the server as the process does after a signal. */
+  async stop(end: "stopped" | "removed" = "stopped"): Promise<void> {
+    const endCalls = async () => {
+      this.#isServing = false;
+      for (const call of this.calls) call.end(fail("stopped"));
+    };
+    try {
+      await this.#server?.stop(endCalls);
+      this.end(end);
+    } catch (error) {
+      this.#died(error);
+    }
+  }
+
+  #died(error: unknown): void {
+    if (!this.isAlive) return;
+    if (isOfDisk(error)) this.end("disk failed");
+    else if (error instanceof BootError && /was removed/.test(error.message)) this.end("removed");
+    else this.#options.broken(error);
+  }
+
+  async #live(): Promise<void> {
+    const { seed, say } = this.#options;
+    const random = new Prng(seed);
+    const server = await KvServer.open(DIR, this.#serverOptions(), {
+      io: this.disk,
+      lock: async () => {},
+      time: this.time,
+      wallMs: this.#options.wallMs,
+      random: (bound) => random.below(bound),
+      segmentBytes: SEGMENT_BYTES,
+      pageGrowthBytes: PAGE_GROWTH_BYTES,
+    });
+    this.#server = server;
+    this.#options.begun(server.member);
+    await server.checkStore();
+    await server.start();
+    this.#isServing = true;
+    say("serves");
+  }
+
+  #serverOptions(): KvServerOptions {
+    const { config, bootstrap, revised, restored, links, say, seed } = this.#options;
+    return {
+      config,
+      logger: new TraceLogger(say),
+      memory: { admits: () => true, waitFor: () => true },
+      credentials: simulatedCredentials(new Prng(seed ^ 0xa07), (ms) => this.time.sleep(ms)),
+      fragmentBytes: FRAGMENT_BYTES,
+      onRevision: revised,
+      onRestored: restored,
+      ...(bootstrap && { bootstrap: async () => bootstrap }),
+      onRemoved: () => void this.stop("removed"),
+      flush: () => {},
+      connect: (inbox) => {
+        this.#inbox = inbox;
+        this.links = links(this, inbox);
+        return this.links;
+      },
+      onFatal: (error) => this.#died(error),
+    };
+  }
+}
+
+/** Writes the log of a member into the trace. */
+class TraceLogger extends Logger {
+  readonly #say: (text: string) => void;
+
+  constructor(say: (text: string) => void) {
+    super({ level: "fatal" });
+    this.#say = say;
+  }
+
+  /** Parts of a member log here, too. `isOn` keeps raft's own lines out. */
+  override named(): Logger {
+    return this;
+  }
+
+  override isOn(level: LogLevel): boolean {
+    return level !== "debug" && level !== "info";
+  }
+
+  override info(message: string, fields?: object): void {
+    this.#line("info", message, fields);
+  }
+
+  override warn(message: string, fields?: object): void {
+    this.#line("warn", message, fields);
+  }
+
+  override error(message: string, fields?: object): void {
+    this.#line("error", message, fields);
+  }
+
+  override fatal(message: string, fields?: object): void {
+    this.#line("fatal", message, fields);
+  }
+
+  #line(level: string, message: string, fields: object = {}): void {
+    const text = JSON.stringify(fields, (_key, value: unknown) =>
+      typeof value === "bigint"
+        ? value.toString(16)
+        : value instanceof Error
+          ? value.message
+          : value,
+    );
+    this.#say(`${level} ${message}${text === "{}" ? "" : ` ${text}`}`);
+  }
+}

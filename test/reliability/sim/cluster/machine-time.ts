@@ -1,0 +1,136 @@
+import { Prng } from "../../../../src/common/base/index.ts";
+import type { TimePort } from "../../../../src/consensus/member/index.ts";
+import type { DiskTime } from "../disk-calls.ts";
+import type { Clock } from "./clock.ts";
+
+/** The clock of a machine. It can run fast or slow, or stand still while the machine is paused. */
+export class MachineClock {
+  readonly clock: Clock;
+  #rate = 1;
+  /** The clock showed `#shown` when the simulated time was `#shownAt`. */
+  #shown = 0;
+  #shownAt = 0;
+  /** The machine is paused until then. */
+  #frozenUntil = 0;
+  /** Work that waits for the end of the pause, in order. */
+  readonly #waiting: (() => void)[] = [];
+
+  constructor(clock: Clock) {
+    this.clock = clock;
+  }
+
+  /** Milliseconds on this machine. Includes the time that the current turn has taken so far. */
+  now(): number {
+    return this.#shown + (this.#present - this.#shownAt) * this.#rate;
+  }
+
+  get #present(): number {
+    return Math.max(this.clock.now, this.#frozenUntil);
+  }
+
+  setRate(rate: number): void {
+    this.#shown = this.now();
+    this.#shownAt = this.#present;
+    this.#rate = rate;
+  }
+
+  /**
+   * Pauses the machine. Its clock goes on, or stands still like that of a paused virtual machine.
+   */
+  freeze(ms: number, clock: "goes" | "stands"): void {
+    const shown = this.now();
+    this.#frozenUntil = Math.max(this.#frozenUntil, this.clock.now + ms);
+    if (clock === "goes") return;
+    this.#shown = shown;
+    this.#shownAt = this.#frozenUntil;
+  }
+
+  /** Lets time pass in which nothing else happens on this machine. */
+  pass(ms: number): void {
+    this.#frozenUntil = this.#present + ms;
+  }
+
+  /** Calls `work` after some milliseconds of this machine, or at the end of a pause. */
+  after(ms: number, work: () => void): void {
+    this.clock.at(this.#present + Math.max(0, ms) / this.#rate, () => this.run(work));
+  }
+
+  /** Calls `work` now, or at the end of a pause. */
+  run(work: () => void): void {
+    if (this.#waiting.length === 0 && this.clock.now >= this.#frozenUntil) return work();
+    if (this.#waiting.push(work) === 1) this.clock.at(this.#frozenUntil, () => this.#goOn());
+  }
+
+  #goOn(): void {
+    if (this.clock.now < this.#frozenUntil) {
+      this.clock.at(this.#frozenUntil, () => this.#goOn());
+      return;
+    }
+    const work = this.#waiting.shift();
+    if (work === undefined) return;
+    work();
+    // Each piece of work settles before the next begins, because it may pause the machine again.
+    if (this.#waiting.length > 0) this.clock.at(this.clock.now, () => this.#goOn());
+  }
+}
+
+/** The time of one process. After the end of the process, none of its timers fires. */
+export class LifeTime implements TimePort, DiskTime {
+  readonly #machine: MachineClock;
+  readonly #random: Prng;
+  readonly #origin: number;
+  isOver = false;
+  /** Factor by which file calls take longer than usual. */
+  diskFactor = 1;
+
+  constructor(machine: MachineClock, seed: number) {
+    this.#machine = machine;
+    this.#random = new Prng(seed);
+    // Each process counts time from a random start.
+    this.#origin = machine.now() - this.#random.below(1_000_000);
+  }
+
+  now(): number {
+    return this.#machine.now() - this.#origin;
+  }
+
+  /** Random, so that work gives way at any place. */
+  turnIsSpent(): boolean {
+    return this.#random.oneIn(6);
+  }
+
+  nextTurn(): Promise<void> {
+    return this.sleep(this.#random.oneIn(4) ? this.#random.below(8) : 0);
+  }
+
+  soon(work: () => void): void {
+    this.after(0, work);
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.after(ms, resolve));
+  }
+
+  after(ms: number, work: () => void): void {
+    this.#machine.after(ms, () => this.#live(work));
+  }
+
+  /** Delivers work from outside, which waits while the machine is paused. */
+  arrive(work: () => void): void {
+    this.#machine.run(() => this.#live(work));
+  }
+
+  pass(ms: number): void {
+    this.#machine.pass(ms);
+  }
+
+  /** Duration of a file call. Most are short; some are so long that much happens meanwhile. */
+  callMs(): number {
+    const ms = this.#random.below(1000) / 2000;
+    return (this.#random.oneIn(20) ? 40 * ms : ms) * this.diskFactor;
+  }
+
+  #live(work: () => void): void {
+    if (!this.isOver) work();
+  }
+}

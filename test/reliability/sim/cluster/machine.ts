@@ -1,0 +1,163 @@
+import { Prng } from "../../../../src/common/base/index.ts";
+import type { Member } from "../../../../src/consensus/member/index.ts";
+import type { Bootstrap } from "../../../../src/server/bootstrap/bootstrap.ts";
+import { drawSurvival, newDisk } from "../data-dir.ts";
+import type { Cluster } from "./cluster.ts";
+import { type End, Life } from "./life.ts";
+import { MachineClock } from "./machine-time.ts";
+import { Promises } from "./promises.ts";
+
+/** Time until a process that ended by itself is started again. */
+const RESTART_MS = 1000;
+/** Time that a process has to stop before it is killed. */
+const STOP_MS = 3000;
+/** The wall clock at the start of a simulation. */
+const WALL_MS = 1_700_000_000_000;
+
+/**
+ * A simulated machine. It keeps the disk and the clock while processes come and go. Each process is
+ * a `Life`, which uses both.
+ */
+export class Machine {
+  readonly name: string;
+  readonly clock: MachineClock;
+  readonly #cluster: Cluster;
+  readonly #random: Prng;
+  #disk = newDisk();
+  #life: Life | undefined;
+  /** Number of faults that keep a process from running here. */
+  #downs = 0;
+  #revision = 0;
+  wallOffset = 0;
+  /** Whether this machine is free for a new member. */
+  isSpare: boolean;
+  memberId: bigint | undefined;
+  promises = new Promises();
+  /** Set for a member that joins a running cluster. */
+  #bootstrap: Bootstrap | undefined;
+
+  constructor(name: string, cluster: Cluster, seed: number, isSpare: boolean) {
+    this.name = name;
+    this.isSpare = isSpare;
+    this.#cluster = cluster;
+    this.#random = new Prng(seed);
+    this.clock = new MachineClock(cluster.clock);
+  }
+
+  /** The running process. */
+  get life(): Life | undefined {
+    return this.#life?.isAlive === true ? this.#life : undefined;
+  }
+
+  /** The running process, if it serves clients. */
+  get host(): Life | undefined {
+    return this.life?.isServing === true ? this.life : undefined;
+  }
+
+  get isDown(): boolean {
+    return this.#downs > 0;
+  }
+
+  boot(): void {
+    if (this.life !== undefined || this.isDown || this.memberId === undefined) return;
+    const cluster = this.#cluster;
+    const say = (what: string) => cluster.say(this.name, what);
+    say("boots");
+    this.#revision = 0;
+    this.#life = new Life({
+      name: this.name,
+      clock: this.clock,
+      disk: this.#disk,
+      config: cluster.configOf(this.name),
+      bootstrap: this.#bootstrap,
+      seed: this.#random.next(),
+      wallMs: () => Math.floor(WALL_MS + cluster.clock.now + this.wallOffset),
+      bornAt: cluster.clock.now,
+      say,
+      links: (life, inbox) => cluster.link(life, inbox),
+      begun: (member) => this.#begun(member),
+      revised: ({ revision }) => this.#revised(revision),
+      restored: (revision) => (this.#revision = revision),
+      ended: (end) => this.#ended(end),
+      broken: (error) => cluster.violate(`${this.name} died: ${textOf(error)}`),
+    });
+  }
+
+  /** Starts a founding member. */
+  found(memberId: bigint): void {
+    this.memberId = memberId;
+    this.boot();
+  }
+
+  /** Starts a new member of the running cluster, on an empty disk. */
+  join(bootstrap: Bootstrap): void {
+    this.#disk = newDisk();
+    this.promises = new Promises();
+    this.#bootstrap = bootstrap;
+    this.memberId = bootstrap.ids.memberId;
+    this.boot();
+  }
+
+  /** Ends the process or cuts the power, and starts again after `ms`. */
+  crash(how: "killed" | "power lost", ms: number): void {
+    this.#downs++;
+    this.#life?.end(how);
+    if (how === "power lost") this.#losePower();
+    this.#cluster.clock.after(ms, () => this.#up());
+  }
+
+  /** Does the same at the next file call that matches. */
+  crashAt(call: RegExp, how: "killed" | "power lost", ms: number): void {
+    const { life } = this;
+    if (life === undefined) return;
+    life.onCut = () => this.crash(how, ms);
+    life.disk.endNext(how === "killed" ? "killed" : "cut", call);
+  }
+
+  /** Stops the process, or kills it when that takes too long. */
+  stop(ms: number): void {
+    const { life } = this;
+    if (life === undefined) return;
+    this.#downs++;
+    void life.stop();
+    this.#cluster.clock.after(STOP_MS, () => life.end("killed"));
+    this.#cluster.clock.after(STOP_MS + ms, () => this.#up());
+  }
+
+  #up(): void {
+    this.#downs--;
+    this.boot();
+  }
+
+  #losePower(): void {
+    this.#disk = this.#disk.afterPowerLoss(drawSurvival(this.#random));
+  }
+
+  #begun(member: Member): void {
+    const forgotten = this.promises.forgottenBy(member);
+    if (forgotten !== undefined) this.#cluster.violate(`${this.name} had promised ${forgotten}`);
+    this.#revision = member.state.store.currentRevision;
+    this.#cluster.agreement.observe(this.name, member);
+  }
+
+  #revised(revision: number): void {
+    if (revision !== this.#revision + 1) {
+      this.#cluster.violate(`${this.name} told revision ${revision} after ${this.#revision}`);
+    }
+    this.#revision = revision;
+  }
+
+  #ended(end: End): void {
+    if (end !== "power lost" && this.memberId !== undefined)
+      this.#cluster.gone(this, this.memberId);
+    // By then all file calls of the old process have ended.
+    if (end === "disk failed") this.#cluster.clock.after(RESTART_MS, () => this.boot());
+    if (end !== "removed") return;
+    this.memberId = undefined;
+    this.isSpare = true;
+  }
+}
+
+function textOf(error: unknown): string {
+  return error instanceof Error ? (error.stack ?? error.message) : String(error);
+}

@@ -1,0 +1,113 @@
+import { Prng } from "../../../../src/common/base/index.ts";
+import type { Clock } from "./clock.ts";
+
+/** The state of the whole network. */
+export interface Weather {
+  /** Lost and doubled messages between members, per thousand. */
+  readonly lostPerMille: number;
+  readonly doubledPerMille: number;
+  readonly delayMs: readonly [least: number, most: number];
+  /** One message in so many takes ten times as long. */
+  readonly lateOneIn: number;
+  /** Whether messages to the same receiver keep their order. */
+  readonly isOrdered: boolean;
+  /** Connections of clients that break, per thousand messages. */
+  readonly brokenPerMille: number;
+}
+
+export const FAIR: Weather = {
+  lostPerMille: 0,
+  doubledPerMille: 0,
+  delayMs: [0.2, 1],
+  lateOneIn: 50,
+  isOrdered: true,
+  brokenPerMille: 0,
+};
+
+/**
+ * The network between members and clients. Each direction between two of them can be cut by itself.
+ */
+export class Network {
+  weather: Weather = FAIR;
+  readonly #clock: Clock;
+  readonly #random: Prng;
+  /** Number of cuts in each direction, and the time of the latest repair. */
+  readonly #cuts = new Map<string, number>();
+  readonly #mendedAt = new Map<string, number>();
+  readonly #lastArrival = new Map<string, number>();
+  /** Called when a direction is cut. */
+  readonly #onCut: (from: string, to: string) => void;
+
+  constructor(clock: Clock, seed: number, onCut: (from: string, to: string) => void = () => {}) {
+    this.#clock = clock;
+    this.#random = new Prng(seed);
+    this.#onCut = onCut;
+  }
+
+  /** Several faults can cut the same direction. It is open again when all of them are repaired. */
+  cut(from: string, to: string): void {
+    const way = `${from}>${to}`;
+    this.#cuts.set(way, (this.#cuts.get(way) ?? 0) + 1);
+    this.#onCut(from, to);
+  }
+
+  mend(from: string, to: string): void {
+    const way = `${from}>${to}`;
+    const left = (this.#cuts.get(way) ?? 0) - 1;
+    if (left > 0) {
+      this.#cuts.set(way, left);
+      return;
+    }
+    this.#cuts.delete(way);
+    this.#mendedAt.set(way, this.#clock.now);
+  }
+
+  mendAll(): void {
+    for (const way of this.#cuts.keys()) this.#mendedAt.set(way, this.#clock.now);
+    this.#cuts.clear();
+  }
+
+  isOpen(from: string, to: string): boolean {
+    return !this.#cuts.has(`${from}>${to}`);
+  }
+
+  /** Time since when both directions are open; undefined if one is cut. */
+  openSince(a: string, b: string): number | undefined {
+    if (!this.isOpen(a, b) || !this.isOpen(b, a)) return undefined;
+    const mended = (way: string) => this.#mendedAt.get(way) ?? 0;
+    return Math.max(mended(`${a}>${b}`), mended(`${b}>${a}`));
+  }
+
+  /**
+   * Milliseconds until each copy of a message between members arrives. Empty for a lost message.
+   */
+  arrivals(from: string, to: string, mayDouble: boolean): number[] {
+    if (!this.isOpen(from, to) || this.#happens(this.weather.lostPerMille)) return [];
+    const first = this.#inOrder(from, to, this.delay());
+    if (!mayDouble || !this.#happens(this.weather.doubledPerMille)) return [first];
+    return [first, first + 5 * this.delay()];
+  }
+
+  /** Decides whether a connection breaks now. */
+  breaks(from: string, to: string): boolean {
+    return !this.isOpen(from, to) || this.#happens(this.weather.brokenPerMille);
+  }
+
+  delay(): number {
+    const [least, most] = this.weather.delayMs;
+    const ms = least + ((most - least) * this.#random.below(1000)) / 1000;
+    return this.#random.oneIn(this.weather.lateOneIn) ? 10 * ms : ms;
+  }
+
+  #inOrder(from: string, to: string, delay: number): number {
+    if (!this.weather.isOrdered) return delay;
+    const way = `${from}>${to}`;
+    const arrival = Math.max(this.#lastArrival.get(way) ?? 0, this.#clock.now + delay);
+    this.#lastArrival.set(way, arrival);
+    return arrival - this.#clock.now;
+  }
+
+  #happens(perMille: number): boolean {
+    return perMille > 0 && this.#random.below(1000) < perMille;
+  }
+}

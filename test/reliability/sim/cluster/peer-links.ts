@@ -1,0 +1,293 @@
+import { copyBytes } from "../../../../src/common/base/index.ts";
+import type {
+  NetworkPort,
+  PeerHash,
+  PeerInbox,
+  PeerLease,
+  PeerReply,
+  PeerVersion,
+  SnapshotImage,
+  SnapshotSink,
+} from "../../../../src/consensus/member/index.ts";
+import { MESSAGE_TYPE, type Message } from "../../../../src/wire/proto/index.ts";
+import type { Network } from "./network.ts";
+
+/** Another member, as `PeerLinks` see it. */
+export interface Peer {
+  readonly inbox: PeerInbox;
+  /** Whether the process runs. */
+  readonly isAlive: boolean;
+  /** Simulated time at which the process started. */
+  readonly bornAt: number;
+  arrive(work: () => void): void;
+}
+
+/** What the links need of the simulation. */
+export interface Surroundings {
+  readonly network: Network;
+  /** Name of their own machine. */
+  readonly name: string;
+  /** The process that runs on a machine now. */
+  peerOn(machine: string): Peer | undefined;
+  /** The simulated time. `after` drops the work if this process ends before. */
+  now(): number;
+  after(ms: number, work: () => void): void;
+  /** Does the work even if this process ends before. */
+  afterAnyway(ms: number, work: () => void): void;
+  /** The time by the clock of this process. */
+  localNow(): number;
+  say(what: string): void;
+  /** Called for each message that leaves, even if it gets lost. */
+  sent(message: Message): void;
+  /** Called when another member says that this one was removed. */
+  removed(): void;
+}
+
+/** Size of the parts of a snapshot, and the time after which sending a part fails. */
+const PART_BYTES = 16 * 1024;
+const SNAPSHOT_MS_MAX = 5000;
+/** Timeout of a call. Timeouts of etcd are about as long. */
+const CALL_MS = 2000;
+
+/**
+ * Time between two attempts to open a stream to another member (see `peer/stream-reader.ts`).
+ */
+const DIAL_MS = 1000;
+
+/** The links of one process to the other members. */
+export class PeerLinks implements NetworkPort {
+  readonly #around: Surroundings;
+  readonly #inbox: PeerInbox;
+  readonly #hosts = new Map<bigint, string>();
+  /** Snapshots that other members are receiving from this one. */
+  readonly #uploads = new Set<{ readonly peer: Peer; readonly sink: SnapshotSink }>();
+  #isStopped = false;
+
+  constructor(around: Surroundings, inbox: PeerInbox) {
+    this.#around = around;
+    this.#inbox = inbox;
+  }
+
+  setPeer(id: bigint, peerUrls: readonly string[]): void {
+    const isNew = !this.#hosts.has(id);
+    this.#hosts.set(id, machineAt(peerUrls[0]!));
+    if (isNew) this.#around.after(DIAL_MS, () => this.#dial(id));
+  }
+
+  /** A member that sends no messages learns of its removal here, when it opens a stream. */
+  #dial(id: bigint): void {
+    const host = this.#hosts.get(id);
+    if (this.#isStopped || host === undefined) return;
+    const isRemoved = this.#reach(host)?.inbox.isRemoved(this.#inbox.ids.memberId);
+    if (isRemoved === true) this.#around.removed();
+    else this.#around.after(DIAL_MS, () => this.#dial(id));
+  }
+
+  removePeer(id: bigint): void {
+    this.#hosts.delete(id);
+  }
+
+  activeSince(id: bigint): number | undefined {
+    const { network, name, localNow, now } = this.#around;
+    const host = this.#hosts.get(id);
+    const peer = host === undefined ? undefined : this.#around.peerOn(host);
+    if (peer?.isAlive !== true) return undefined;
+    const open = network.openSince(name, host!);
+    if (open === undefined) return undefined;
+    return localNow() - (now() - Math.max(open, peer.bornAt));
+  }
+
+  send(messages: readonly Message[]): void {
+    if (this.#isStopped) return;
+    for (const message of messages) this.#send(message);
+  }
+
+  #send(message: Message): void {
+    const { to } = message;
+    const host = this.#hosts.get(to);
+    if (host === undefined) return;
+    const { network, name } = this.#around;
+    this.#around.sent(message);
+    // Proposals are not doubled, because a doubled proposal would be applied twice. TCP prevents
+    // that in a real cluster.
+    const mayDouble = message.type !== MESSAGE_TYPE.prop;
+    const arrivals = network.arrivals(name, host, mayDouble);
+    const copies = arrivals.length === 1 ? "" : ` x${arrivals.length}`;
+    this.#around.say(`-> ${host} ${describe(message)}${copies}`);
+    if (arrivals.length === 0) this.#around.after(1, () => this.#inbox.reportUnreachable(to));
+    const bytes = copyMessage(message);
+    for (const ms of arrivals) this.#around.after(ms, () => this.#deliver(host, bytes));
+  }
+
+  #deliver(host: string, message: Message): void {
+    const peer = this.#reach(host);
+    if (peer === undefined) return this.#inbox.reportUnreachable(message.to);
+    if (peer.inbox.isRemoved(message.from)) return this.#around.removed();
+    if (peer.inbox.ids.memberId !== message.to) return;
+    peer.arrive(() => peer.inbox.receive(copyMessage(message)));
+  }
+
+  /** The process on another machine, if the network can reach it now. */
+  #reach(host: string): Peer | undefined {
+    const { network, name } = this.#around;
+    const peer = network.isOpen(name, host) ? this.#around.peerOn(host) : undefined;
+    return peer?.isAlive === true ? peer : undefined;
+  }
+
+  sendSnapshot(message: Message, image: SnapshotImage): void {
+    const { to } = message;
+    const meta = message.snapshot?.meta;
+    this.#around.say(`=> ${this.#hosts.get(to)} snapshot ${meta?.term}/${meta?.index}`);
+    const done = (isOk: boolean) => {
+      this.#around.say(`=> ${this.#hosts.get(to)} snapshot ${isOk ? "is there" : "failed"}`);
+      this.#inbox.reportSnapshot(to, isOk);
+    };
+    this.#upload(copyMessage(message), image).then(done, () => done(false));
+  }
+
+  /** Resolves to whether the other member has installed the snapshot. */
+  async #upload(message: Message, image: SnapshotImage): Promise<boolean> {
+    const host = this.#hosts.get(message.to);
+    const peer = host === undefined ? undefined : this.#reach(host);
+    try {
+      if (host === undefined || peer === undefined) return false;
+      const sink = await this.#over(host, peer, async () => peer.inbox.receiveSnapshot(message));
+      if (sink === undefined || !("write" in sink)) return false;
+      const upload = { peer, sink };
+      this.#uploads.add(upload);
+      const isTaken = await this.#copy(image, host, upload);
+      this.#uploads.delete(upload);
+      return isTaken;
+    } finally {
+      image.close();
+    }
+  }
+
+  async #copy(
+    image: SnapshotImage,
+    host: string,
+    { peer, sink }: { readonly peer: Peer; readonly sink: SnapshotSink },
+  ): Promise<boolean> {
+    const there = (work: () => Promise<void>) =>
+      this.#over(host, peer, () => work().then(() => true));
+    for (let at = 0; at < image.sizeBytes; ) {
+      const part = new Uint8Array(Math.min(PART_BYTES, image.sizeBytes - at));
+      await image.read(at, part);
+      at += part.length;
+      if ((await there(() => sink.write(part))) === true) continue;
+      peer.arrive(() => void sink.abort());
+      return false;
+    }
+    return (await there(() => sink.finish())) === true;
+  }
+
+  /** Ends the links with their process. Members that receive a snapshot from it notice. */
+  ended(): void {
+    this.#isStopped = true;
+    for (const { peer, sink } of this.#uploads) {
+      this.#around.afterAnyway(this.#around.network.delay(), () =>
+        peer.arrive(() => void sink.abort()),
+      );
+    }
+  }
+
+  /**
+   * Runs `work` at another member and brings back the result. Resolves to undefined if the network
+   * is cut or one of the two processes ends.
+   */
+  #over<T>(host: string, peer: Peer, work: () => Promise<T>): Promise<T | undefined> {
+    const { network, name } = this.#around;
+    return new Promise((resolve) => {
+      const fail = () => resolve(undefined);
+      this.#around.after(SNAPSHOT_MS_MAX, fail);
+      const begin = () => {
+        if (!network.isOpen(name, host) || !peer.isAlive) return fail();
+        peer.arrive(() => {
+          const back = (value: T) => {
+            if (network.isOpen(host, name))
+              this.#around.after(network.delay(), () => resolve(value));
+          };
+          work().then(back, () => this.#around.after(network.delay(), fail));
+        });
+      };
+      this.#around.after(network.delay(), begin);
+    });
+  }
+
+  hashKv(peer: bigint, revision: number): Promise<PeerReply<PeerHash>> {
+    return this.#call(peer, (inbox) => inbox.hashKv(revision));
+  }
+
+  promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>> {
+    return this.#call(peer, (inbox) => inbox.promote(learner, token));
+  }
+
+  renewLease(peer: bigint, lease: bigint, timeoutMs: number): Promise<PeerReply<number>> {
+    return this.#call(peer, (inbox) => inbox.renewLease(lease), timeoutMs);
+  }
+
+  timeToLive(
+    peer: bigint,
+    query: { readonly lease: bigint; readonly keys: boolean },
+    timeoutMs: number,
+  ): Promise<PeerReply<PeerLease>> {
+    return this.#call(peer, (inbox) => inbox.timeToLive(query), timeoutMs);
+  }
+
+  version(peer: bigint): Promise<PeerReply<PeerVersion>> {
+    return this.#call(peer, async (inbox) => ({ kind: "value", value: inbox.version() }));
+  }
+
+  /**
+   * Sends a request as the members do over HTTP. Without a reply, the request may still have been
+   * carried out.
+   */
+  async #call<T>(
+    id: bigint,
+    ask: (inbox: PeerInbox) => Promise<PeerReply<T>>,
+    timeoutMs = CALL_MS,
+  ): Promise<PeerReply<T>> {
+    const host = this.#hosts.get(id);
+    const peer = host === undefined ? undefined : this.#reach(host);
+    const unreached = { kind: "unreached", reason: "no way there" } as const;
+    if (host === undefined || peer === undefined) return unreached;
+    const late = new Promise<undefined>((resolve) =>
+      this.#around.after(timeoutMs, () => resolve(undefined)),
+    );
+    const answer = this.#over(host, peer, () => ask(peer.inbox));
+    return (await Promise.race([answer, late])) ?? unreached;
+  }
+
+  stop(): Promise<void> {
+    this.#isStopped = true;
+    return Promise.resolve();
+  }
+}
+
+/** Finds the machine of an URL. Host names such as `m1` and `m1-7` belong to the same machine. */
+function machineAt(url: string): string {
+  return new URL(url).hostname.split("-")[0]!;
+}
+
+/** Copies a message with all its bytes. */
+export function copyMessage(message: Message): Message {
+  return {
+    ...message,
+    entries: message.entries.map((entry) => ({ ...entry, data: copyBytes(entry.data) })),
+    context: copyBytes(message.context),
+    snapshot: message.snapshot && { ...message.snapshot, data: copyBytes(message.snapshot.data) },
+  };
+}
+
+const TYPE_NAMES: ReadonlyMap<number, string> = new Map(
+  Object.entries(MESSAGE_TYPE).map(([name, type]) => [type, name]),
+);
+
+function describe(message: Message): string {
+  const { type, term, logTerm, index, entries, commit, reject, rejectHint } = message;
+  const parts = [`${TYPE_NAMES.get(type)} term ${term} at ${logTerm}/${index}`];
+  if (entries.length > 0) parts.push(`entries ${entries.length}`);
+  if (commit > 0) parts.push(`commit ${commit}`);
+  if (reject) parts.push(`refused, hint ${rejectHint}`);
+  return parts.join(", ");
+}

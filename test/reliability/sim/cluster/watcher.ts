@@ -1,0 +1,137 @@
+import { Prng } from "../../../../src/common/base/index.ts";
+import { api, decodeMessage, encodeMessage, type Init } from "../../../../src/wire/proto/index.ts";
+import type { Change, Span, Told, Watched } from "../../../lib/history/index.ts";
+import type { ClientCall } from "./call.ts";
+import { Dialer, type World } from "./dialer.ts";
+import { changeOf, revisionOf, spanOf } from "./encode.ts";
+
+const RECONNECT_MS = 100;
+/** Time after which a watcher gives up a silent stream, because the member may hang. */
+const SILENCE_MS = 6000;
+
+export interface WatcherOptions extends Span {
+  readonly name: string;
+  readonly world: World;
+  readonly seed: number;
+  /** Returns the first revision to watch; 0 for the next one. */
+  readonly from: () => number;
+  readonly hasFragments: boolean;
+  /** Whether the client stops reading now and then. */
+  readonly isSlow: boolean;
+}
+
+/** A watch that resumes on another member after each break, and records all that it receives. */
+export class Watcher {
+  /** A new record begins after each compaction that cancelled the watch. */
+  readonly watched: (Watched & { messages: Told[] })[] = [];
+  readonly #options: WatcherOptions;
+  readonly #dialer: Dialer;
+  readonly #random: Prng;
+  #call: ClientCall | undefined;
+  #next = 0;
+  #heardAt = 0;
+  #fragments: Change[] = [];
+  /** Highest revision up to which all events have arrived. */
+  reached = 0;
+
+  constructor(options: WatcherOptions) {
+    this.#options = options;
+    this.#dialer = new Dialer(options.name, options.world);
+    this.#random = new Prng(options.seed);
+  }
+
+  async run(isOver: () => boolean): Promise<void> {
+    const { clock } = this.#options.world;
+    this.#next = this.#options.from();
+    if (this.#next > 0) this.#begin(this.#next);
+    this.#connect();
+    while (!isOver()) {
+      await clock.sleep(this.#random.below(2000));
+      const isSilent = clock.now - this.#heardAt > SILENCE_MS;
+      if (isSilent || this.#random.oneIn(25)) this.#call?.cancel();
+      else if (this.#random.oneIn(3)) this.#ask({ progressRequest: {} });
+      if (this.#options.isSlow && this.#random.oneIn(3))
+        this.#call?.beDeaf(this.#random.below(3000));
+    }
+  }
+
+  #begin(from: number): void {
+    const { name, key, end } = this.#options;
+    this.watched.push({ by: name, key, ...(end !== undefined && { end }), from, messages: [] });
+    this.reached = Math.max(this.reached, from - 1);
+  }
+
+  #connect(): void {
+    const { clock, machines, say } = this.#options.world;
+    const machine = machines[this.#random.below(machines.length)]!.name;
+    say(this.#dialer.name, `watches ${machine} from ${this.#next}`);
+    this.#heardAt = clock.now;
+    this.#fragments = [];
+    let isCurrent = true;
+    const call = this.#dialer.open(machine, "/etcdserverpb.Watch/Watch", {
+      message: (bytes) => {
+        if (isCurrent) this.#receive(bytes);
+      },
+      end: ({ code, message }) => {
+        isCurrent = false;
+        say(this.#dialer.name, `is left by ${machine}: ${code} ${message}`);
+        clock.after(RECONNECT_MS, () => this.#connect());
+      },
+    });
+    this.#call = call;
+    const { hasFragments: fragment } = this.#options;
+    const startRevision = this.#next;
+    this.#ask({
+      createRequest: { ...spanOf(this.#options), startRevision, progressNotify: true, fragment },
+    });
+  }
+
+  #ask(request: Init<api.WatchRequest>): void {
+    this.#call?.write(encodeMessage(api.WatchRequest, request));
+  }
+
+  #receive(bytes: Uint8Array): void {
+    const answer = decodeMessage(api.WatchResponse, bytes);
+    const { clock } = this.#options.world;
+    this.#heardAt = clock.now;
+    if (answer.canceled) return this.#canceled(answer);
+    if (answer.created) return this.#created(revisionOf(answer));
+    const at = clock.now;
+    if (answer.events.length === 0) {
+      this.#tell({ at, changes: [], bookmark: revisionOf(answer) });
+      return;
+    }
+    this.#fragments.push(...answer.events.map(changeOf));
+    if (answer.fragment) return;
+    const changes = this.#fragments;
+    this.#fragments = [];
+    this.#tell({ at, changes });
+  }
+
+  /** A watch without a start revision begins after the revision of its confirmation. */
+  #created(revision: number): void {
+    if (this.#next > 0) return;
+    this.#next = revision + 1;
+    this.#begin(this.#next);
+  }
+
+  #tell(told: Told): void {
+    const revision = told.bookmark ?? told.changes.at(-1)!.revision;
+    const what = told.bookmark === undefined ? `${told.changes.length} changes` : "nothing";
+    this.#options.world.say(this.#dialer.name, `is told ${what} up to ${revision}`);
+    this.watched.at(-1)!.messages.push(told);
+    this.reached = Math.max(this.reached, revision);
+    this.#next = Math.max(this.#next, revision + 1);
+  }
+
+  /** Compacted events are lost for the watch. A new one begins after them. */
+  #canceled({ compactRevision, cancelReason }: api.WatchResponse): void {
+    const { say } = this.#options.world;
+    say(this.#dialer.name, `is cancelled: compacted at ${compactRevision} ${cancelReason}`);
+    if (compactRevision > 0) {
+      this.#next = Math.max(this.#next, compactRevision);
+      this.#begin(this.#next);
+    }
+    this.#call?.cancel();
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * Sends single requests that are as costly as the size limits allow, while another client puts and
+ * a third asks for `/version`, each one request after the other.
+ *
+ *   npm run stalls -- [--only REGEXP] [--kind quord] [--auth] [--proxy [--namespace PREFIX]]
+ *
+ * A wait is given twice: by the clock, and as the CPU time of the server's main thread meanwhile,
+ * which a busy machine hardly changes. The command fails when that is above 200 ms. A put may wait
+ * longer for a transaction that writes, because writes are applied in order.
+ */
+import { readFileSync } from "node:fs";
+import { parseArgs } from "node:util";
+import { connect } from "../../../src/client/sdk/index.ts";
+import type { Kind } from "../../lib/binaries.ts";
+import { type Member, startMember } from "../../lib/processes.ts";
+import { startProxy } from "../../lib/proxy.ts";
+import { COSTLY, type Costly } from "./costly.ts";
+
+const WAIT_MS_MAX = 200;
+/** Requests of the other clients after the answer: the server may still write to its log. */
+const AFTERWARDS = 5;
+
+interface Wait {
+  ms: number;
+  cpuMs: number;
+}
+
+/** The longest wait for an answer to `ask` until `work` has ended. */
+async function longestWait(
+  { pid }: Member,
+  ask: () => Promise<unknown>,
+  work: Promise<unknown>,
+): Promise<Wait> {
+  const cpuMs = () => Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, "latin1")) / 1e6;
+  const longest = { ms: 0, cpuMs: 0 };
+  let left = Number.POSITIVE_INFINITY;
+  void work.then(() => (left = AFTERWARDS));
+  while (left-- > 0) {
+    const before = { ms: performance.now(), cpuMs: cpuMs() };
+    await ask();
+    longest.ms = Math.max(longest.ms, performance.now() - before.ms);
+    longest.cpuMs = Math.max(longest.cpuMs, cpuMs() - before.cpuMs);
+  }
+  return longest;
+}
+
+/** Turns authentication on. Returns the token of a user that may use all keys and is not root. */
+async function enableAuth({ endpoint }: Member): Promise<string> {
+  const post = (path: string, body: object) =>
+    fetch(`http://${endpoint}/v3/auth/${path}`, { method: "POST", body: JSON.stringify(body) });
+  for (const name of ["root", "app"]) {
+    await post("user/add", { name, password: name });
+    await post("role/add", { name });
+    await post("user/grant", { user: name, role: name });
+  }
+  const perm = { permType: "READWRITE", key: "AA==", range_end: "AA==" };
+  await post("role/grant", { name: "app", perm });
+  await post("enable", {});
+  const answer = await post("authenticate", { name: "app", password: "app" });
+  return ((await answer.json()) as { token: string }).token;
+}
+
+/** Prints the waits beside one request, and returns whether they are short enough. */
+async function measure(kind: Kind, { name, prepare, isLongWrite }: Costly): Promise<boolean> {
+  const send = prepare();
+  const member = await startMember(kind, { flags: ["--bcrypt-cost=4"] });
+  const flags = [`--namespace=${values.namespace}`];
+  const server = values.proxy
+    ? await startProxy("grpc-proxy", [member.endpoint], { kind, flags })
+    : member;
+  try {
+    const token = values.auth ? await enableAuth(member) : "";
+    const user = values.auth && { user: { name: "app", password: "app" } };
+    await using client = connect({ endpoints: server.endpoint, ...user });
+    const put = () => client.put("other", "value");
+    const version = async () => (await fetch(`http://${server.endpoint}/version`)).text();
+    await Promise.all([put(), version()]);
+    const answer = send({ ...member.ports, client: server.ports.client }, token).catch(
+      (error: Error) => error.message,
+    );
+    const waits = await Promise.all([version, put].map((ask) => longestWait(server, ask, answer)));
+    const holds = waits.slice(0, isLongWrite ? 1 : 2).every(({ cpuMs }) => cpuMs <= WAIT_MS_MAX);
+    const shown = waits.map(({ ms, cpuMs }) =>
+      `${ms.toFixed(0)} (${cpuMs.toFixed(0)})`.padStart(12),
+    );
+    console.log(
+      name.padEnd(44),
+      ...shown,
+      holds ? "ok    " : "FAILED",
+      (await answer).slice(0, 60),
+    );
+    return holds;
+  } catch (error) {
+    console.log(name.padEnd(44), "FAILED", String(error), server.log().slice(-500));
+    return false;
+  } finally {
+    await Promise.all([server.kill(), member.kill()]);
+  }
+}
+
+const { values } = parseArgs({
+  options: {
+    only: { type: "string", default: "" },
+    kind: { type: "string", default: "quord" },
+    auth: { type: "boolean" },
+    proxy: { type: "boolean" },
+    namespace: { type: "string", default: "" },
+  },
+});
+console.log("request, longest wait in ms (of CPU) for /version and for a put, answer");
+let failed = 0;
+for (const costly of COSTLY.filter(({ name }) => new RegExp(values.only).test(name))) {
+  if (!(await measure(values.kind as Kind, costly))) failed++;
+}
+process.exit(failed === 0 ? 0 : 1);
