@@ -3,7 +3,8 @@
  *
  *   npm run bench:client -- [--rounds 7] [--quick]
  *
- * Each client has a process of its own. The full run writes its section of docs/benchmarks.md.
+ * Each client has a process of its own.
+ * The full run writes its section of docs/reference/benchmarks.md.
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
@@ -50,7 +51,7 @@ CPU time of the client's process for one call with a value of 256 bytes. Client 
 share ${availableParallelism()} cores. Medians over ${rounds} alternating rounds.
 
 | call | quord/client, µs | etcd3 1.1.2, µs | ratio |
-| --- | --: | --: | --: |
+| --- | ---: | ---: | ---: |
 ${rows.join("\n")}`;
 console.log(section);
 if (!given.isQuick) writeSection("The client for Node.js", section);

@@ -3,8 +3,8 @@
  *
  *   npm run bench:copies -- [--quick]
  *
- * The full run writes its section of docs/benchmarks.md. Exits with 1 if consumers make any call
- * at rest.
+ * The full run writes its section of docs/reference/benchmarks.md.
+ * Exits with 1 if consumers make any call at rest.
  */
 import { availableParallelism } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -84,11 +84,10 @@ const section = `Written by \`npm run bench:copies\`. Client and member share ${
 In ${REST_SECONDS} s at rest, 100 consumers of 1,000 instances sent ${atRest} requests.
 Each consumer has a client of its own, which tests its quiet connection with HTTP/2 frames.
 
-1,000 puts, 100 at a time, change a configuration of 10,000 keys that Zod checks. The aim is to
-hold the event loop for at most 100 ms at a time.
+1,000 puts, 100 at a time, change a configuration of 10,000 keys that Zod checks.
 
 | values | longest hold, ms | calls of \`onChange\` |
-| --- | --: | --: |
+| --- | ---: | ---: |
 ${rows.join("\n")}`;
 console.log(section);
 if (!isQuick) writeSection("Configurations and services", section);

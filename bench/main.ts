@@ -4,8 +4,8 @@
  *
  *   npm run bench -- [--members 1] [--rounds 5] [--seconds 5] [--only REGEXP] [--quick]
  *
- * The full run writes docs/benchmarks.md. --quick is one short round that writes nothing. With
- * `--members 3`, clusters of three members are compared.
+ * The full run writes docs/reference/benchmarks.md. --quick is one short round that writes
+ * nothing. With `--members 3`, clusters of three members are compared.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

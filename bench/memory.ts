@@ -1,6 +1,6 @@
 /**
  * What a small store costs in memory: an empty member, and one that took 100,000 puts of 256 bytes
- * to 10,000 keys, quord and etcd in turn. Writes its section of docs/benchmarks.md.
+ * to 10,000 keys, quord and etcd in turn. Writes its section of docs/reference/benchmarks.md.
  *
  *   npm run bench:memory -- [--rounds 3] [--rest 30]
  */

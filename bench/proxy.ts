@@ -3,7 +3,8 @@
  *
  *   npm run bench:proxy -- [--rounds 5] [--quick]
  *
- * The full run writes its section of docs/benchmarks.md. --quick is one round that writes nothing.
+ * The full run writes its section of docs/reference/benchmarks.md.
+ * --quick is one round that writes nothing.
  */
 import { availableParallelism } from "node:os";
 import { readArguments } from "../test/lib/cluster/command.ts";

@@ -4,7 +4,7 @@
  *
  *   npm run bench:snapshot -- [--mb 1000] [--value 16384] [--kinds quord,etcd]
  *
- * The full size, with both kinds, writes its section of docs/benchmarks.md.
+ * The full size, with both kinds, writes its section of docs/reference/benchmarks.md.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";

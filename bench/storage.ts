@@ -1,7 +1,7 @@
 /**
  * Measures the page file: how it shrinks by itself, how fast a member restarts, and how much memory
- * big values take. Each step prints one line. `shrink` writes its figures into docs/benchmarks.md,
- * unless it gets other sizes.
+ * big values take. Each step prints one line. `shrink` writes its figures into
+ * docs/reference/benchmarks.md, unless it gets other sizes.
  *
  *   npm run bench:storage -- shrink  [--mb 1000] [--value 1024] [--kind quord]
  *   npm run bench:storage -- restart [--mb 256]  [--value 256]  [--kind quord]

@@ -69,7 +69,6 @@ export const WORKS = ["compact", "defragment", "snapshot", "list"] as const;
 export type Work = (typeof WORKS)[number];
 
 export interface CalmSample {
-  readonly empty: Memory;
   readonly loaded: Memory;
   /** Highest resident memory during the lists. */
   readonly listsPeakMib: number;
@@ -90,7 +89,6 @@ export async function calm(kind: Kind, dir: string, sizes: Sizes): Promise<CalmS
   const flags = [`--quota-backend-bytes=${QUOTA_BYTES}`];
   let member = await startMember(kind, { dir, flags });
   await sleep(REST_MS);
-  const empty = memoryMib(member.pid);
   const first = await figures(kind, member);
   const site = await Site.open(member);
   const oldRevision = await site.fill(sizes);
@@ -103,7 +101,7 @@ export async function calm(kind: Kind, dir: string, sizes: Sizes): Promise<CalmS
   const listMs = await repeat(LISTS, () => site.list());
   const listsPeakMib = memoryMib(member.pid).peak;
   const streamMs = await repeat(STREAMS, () => site.stream());
-  say(kind, { empty, loaded, listsPeakMib, listMs, streamMs });
+  say(kind, { loaded, listsPeakMib, listMs, streamMs });
   const idle = await site.idle();
   const works = new Map<Work, Puts[]>();
   for (let round = 0; round < sizes.rounds; round++) {
@@ -125,7 +123,7 @@ export async function calm(kind: Kind, dir: string, sizes: Sizes): Promise<CalmS
   say(kind, { restartMs });
   const turns = first && last && spread(first.turns, last.turns);
   const pauses = first && last && spread(first.pauses, last.pauses);
-  const read = { empty, loaded, listsPeakMib, costs, listMs, streamMs, restartMs };
+  const read = { loaded, listsPeakMib, costs, listMs, streamMs, restartMs };
   return { ...read, idle, works, turns, pauses };
 }
 

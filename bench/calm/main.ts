@@ -4,7 +4,7 @@
  *
  *   npm run bench:calm -- [--keys 1000000] [--rounds 3] [--part store|watch] [--quick]
  *
- * A complete run takes about half an hour and writes docs/benchmarks-calm.md.
+ * A complete run takes about half an hour and writes docs/reference/benchmarks-calm.md.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -66,7 +66,7 @@ async function main(): Promise<void> {
   const report = writeCalmReport({ sizes, stored, watched });
   console.log(report);
   const isComplete = stored !== undefined && watched !== undefined && !values.quick;
-  if (isComplete) writeFileSync(join(ROOT, "docs", "benchmarks-calm.md"), report);
+  if (isComplete) writeFileSync(join(ROOT, "docs/reference/benchmarks-calm.md"), report);
 }
 
 await main();

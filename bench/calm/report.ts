@@ -1,4 +1,4 @@
-/** Turns the samples of bench/calm/main.ts into the page docs/benchmarks-calm.md. */
+/** Turns the samples of bench/calm/main.ts into the page docs/reference/benchmarks-calm.md. */
 import { availableParallelism } from "node:os";
 import type { Kind } from "../../test/lib/binaries.ts";
 import { median } from "../../test/lib/figures.ts";
@@ -36,7 +36,7 @@ export function writeCalmReport({ sizes, stored, watched }: CalmResults): string
 function head({ keys }: Sizes): string {
   const cores = availableParallelism();
   const { node } = process.versions;
-  return `# Calm
+  return `# Benchmarks of a large store
 
 Written by \`npm run bench:calm\`. quord and etcd 3.7.3 one after the other on the same
 ${cores} cores that the client uses, Node ${node}, default flags but for the quota.
@@ -45,10 +45,10 @@ The store holds ${whole(keys)} keys of 24 bytes with values of 256 bytes, put in
 
 const whole = (value: number) => Math.round(value).toLocaleString("en-US");
 
-/** A table row: a figure of both servers, their ratio, and the highest value that is accepted. */
-function compared(name: string, quord: number, etcd: number, goal: string): string[] {
+/** A table row: a figure of both servers, and their ratio. */
+function compared(name: string, quord: number, etcd: number): string[] {
   const digits = quord < 10 ? 2 : 0;
-  return [name, quord.toFixed(digits), etcd.toFixed(digits), ratio(quord / etcd), goal];
+  return [name, quord.toFixed(digits), etcd.toFixed(digits), ratio(quord / etcd)];
 }
 
 function ratio(value: number): string {
@@ -56,25 +56,24 @@ function ratio(value: number): string {
 }
 
 function storeSection(sizes: Sizes, quord: CalmSample, etcd: CalmSample): string {
-  const row = (name: string, read: (sample: CalmSample) => number, goal: string) =>
-    compared(name, read(quord), read(etcd), goal);
+  const row = (name: string, read: (sample: CalmSample) => number) =>
+    compared(name, read(quord), read(etcd));
   const old = `with ${whole(sizes.writes)} writes since`;
   const rows = [
-    row("count of all keys, CPU ms", ({ costs }) => costs.count, "1/50"),
-    row("page of 1,000, CPU ms", ({ costs }) => costs.page, "1/50"),
-    row(`count at a revision ${old}, CPU ms`, ({ costs }) => costs.oldCount, "1/20"),
-    row(`page at a revision ${old}, CPU ms`, ({ costs }) => costs.oldPage, "1/20"),
-    row("full range, ms", ({ listMs }) => median(listMs), "x1"),
-    row("full RangeStream, ms", ({ streamMs }) => median(streamMs), "x1"),
-    row("restart, ms", ({ restartMs }) => median(restartMs), "x0.5"),
-    row(`VmRSS ${sizes.settleMs / 1000} s after load, MiB`, ({ loaded }) => loaded.rss, "x0.7"),
-    row("highest VmRSS during ten full ranges, MiB", (sample) => sample.listsPeakMib, "x0.7"),
-    row("RssAnon after load, MiB", ({ loaded }) => loaded.anonymous, "-"),
-    row("VmRSS of the empty store, MiB", ({ empty }) => empty.rss, "-"),
+    row("count of all keys, CPU ms", ({ costs }) => costs.count),
+    row("page of 1,000, CPU ms", ({ costs }) => costs.page),
+    row(`count at a revision ${old}, CPU ms`, ({ costs }) => costs.oldCount),
+    row(`page at a revision ${old}, CPU ms`, ({ costs }) => costs.oldPage),
+    row("full range, ms", ({ listMs }) => median(listMs)),
+    row("full RangeStream, ms", ({ streamMs }) => median(streamMs)),
+    row("restart, ms", ({ restartMs }) => median(restartMs)),
+    row(`VmRSS ${sizes.settleMs / 1000} s after load, MiB`, ({ loaded }) => loaded.rss),
+    row("highest VmRSS during ten full ranges, MiB", (sample) => sample.listsPeakMib),
+    row("RssAnon after load, MiB", ({ loaded }) => loaded.anonymous),
   ];
   return `## A million keys
 
-${table(["", "quord", "etcd", "ratio", "goal"], rows)}
+${table(["figure", "quord", "etcd", "ratio"], rows)}
 
 CPU is user and system time of the server process, from the kernel's account. Times are those of
 the client, from the request to the end of the reply; medians.`;
@@ -88,8 +87,6 @@ function worksSection(quord: CalmSample, etcd: CalmSample): string {
 200 puts a second; three rounds.
 
 ${table([...columns, "etcd slowest ms", "slowest, ratio"], [idleRow(quord, etcd), ...rows])}
-
-Goals: p99.9 at most five times that of the idle server or 25 ms; the slowest at most 1/5 of etcd's.
 
 ${loopText(quord)}`;
 }
@@ -126,14 +123,14 @@ function putsRow(name: string, quord: Puts, etcd: Puts): string[] {
 }
 
 function watchSection(quord: WatchSample, etcd: WatchSample, stalled: StalledSample): string {
-  const row = (name: string, read: (sample: WatchSample) => number, goal: string) =>
-    compared(name, read(quord), read(etcd), goal);
+  const row = (name: string, read: (sample: WatchSample) => number) =>
+    compared(name, read(quord), read(etcd));
   const rows = [
-    row("until all have all events, ms", ({ totalMs }) => totalMs, "x1"),
-    row("p50 of a put meanwhile, ms", ({ putP50Ms }) => putP50Ms, "-"),
-    row("p99 of a put meanwhile, ms", ({ putP99Ms }) => putP99Ms, "x1"),
-    row("growth of resident memory, MiB", ({ growthMib }) => growthMib, "300 MiB"),
-    row("messages sent", ({ responses }) => responses, "-"),
+    row("until all have all events, ms", ({ totalMs }) => totalMs),
+    row("p50 of a put meanwhile, ms", ({ putP50Ms }) => putP50Ms),
+    row("p99 of a put meanwhile, ms", ({ putP99Ms }) => putP99Ms),
+    row("growth of resident memory, MiB", ({ growthMib }) => growthMib),
+    row("messages sent", ({ responses }) => responses),
   ];
   const watchers = whole(CONNECTIONS * WATCHERS_PER_CONNECTION);
   return `## Many watchers
@@ -141,7 +138,7 @@ function watchSection(quord: WatchSample, etcd: WatchSample, stalled: StalledSam
 ${watchers} watchers of one range on ${CONNECTIONS} connections; ${whole(EVENTS)} puts, one
 after the other. The client checks that every watcher gets every event once and in order.
 
-${table(["", "quord", "etcd", "ratio", "goal"], rows)}
+${table(["figure", "quord", "etcd", "ratio"], rows)}
 
 ${stalledText(stalled)}`;
 }

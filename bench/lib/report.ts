@@ -1,4 +1,4 @@
-/** Turns the rounds of a benchmark into medians, ratios and the page docs/benchmarks.md. */
+/** Turns the rounds of a benchmark into medians, ratios and docs/reference/benchmarks.md. */
 import { availableParallelism } from "node:os";
 import type { Kind } from "../../test/lib/binaries.ts";
 import { median } from "../../test/lib/figures.ts";
@@ -47,15 +47,10 @@ function noise(input: Results, load: Load): string {
 
 const line = (cells: readonly string[]) => `| ${cells.join(" | ")} |`;
 
-/** Pads the columns as the formatter does. Numbers stand on the right. */
+/** A table in Markdown. Numbers stand on the right. */
 export function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const widths = head.map((_, i) => Math.max(...[head, ...rows].map((row) => row[i]!.length)));
-  const aligned = (row: readonly string[]) =>
-    line(row.map((cell, i) => (i === 0 ? cell.padEnd(widths[0]!) : cell.padStart(widths[i]!))));
-  const rule = line(
-    widths.map((width, i) => (i === 0 ? "-".repeat(width) : `${"-".repeat(width - 1)}:`)),
-  );
-  return [aligned(head), rule, ...rows.map(aligned)].join("\n");
+  const rule = head.map((_, i) => (i === 0 ? "---" : "---:"));
+  return [head, rule, ...rows].map(line).join("\n");
 }
 
 function speedTable(input: Results): string {

@@ -1,9 +1,9 @@
-/** Parts of docs/benchmarks.md: an introduction with figures of single servers, then sections. */
+/** Parts of docs/reference/benchmarks.md: the figures of single servers, then sections. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../test/lib/binaries.ts";
 
-export const PAGE = join(ROOT, "docs", "benchmarks.md");
+export const PAGE = join(ROOT, "docs/reference/benchmarks.md");
 
 /** Returns the page with a new introduction and the same sections. */
 export function replaceIntroduction(page: string, introduction: string): string {

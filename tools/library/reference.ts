@@ -1,22 +1,21 @@
 /**
- * `npm run reference`: writes docs/client.md and docs/testing.md from the heading "Reference" on,
- * from the public types and their docstrings. With `--check` it fails if a page is stale instead.
+ * `npm run reference`: writes docs/reference/client-api.md and docs/reference/testing-api.md from
+ * the public types and their docstrings. With `--check` it fails if a page is stale instead.
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Declaration, publicDeclarations, ROOT } from "./declarations.ts";
 
-const HEADING = "\n## Reference\n";
-const NOTE = "<!-- `npm run reference` writes the rest of this page from the types. -->";
+const NOTE = "<!-- `npm run reference` writes this page from the types. -->";
 const SEPARATOR = "\n// ---\n";
 
 for (const [name, declarations] of await publicDeclarations()) {
-  const page = `docs/${name}.md`;
-  const old = readFileSync(join(ROOT, page), "utf8");
-  const text = formatted(page, `${old.split(HEADING)[0]}${HEADING}\n${reference(declarations)}\n`);
+  const page = `docs/reference/${name}-api.md`;
+  const head = `# \`quord/${name}\`\n\nThe [guide](../guides/${name}.md) shows these types in use.`;
+  const text = `${head}\n\n${reference(declarations)}\n`;
   if (!process.argv.includes("--check")) writeFileSync(join(ROOT, page), text);
-  else if (text !== old) {
+  else if (text !== readFileSync(join(ROOT, page), "utf8")) {
     console.error(`${page} does not match the types: run "npm run reference"`);
     process.exitCode = 1;
   }
@@ -28,7 +27,7 @@ function reference(declarations: readonly Declaration[]): string {
     .replace(/^declare /gm, "")
     .split(SEPARATOR);
   const sections = declarations.flatMap(({ name, comment }, i) => [
-    name === declarations[i - 1]?.name ? "" : `### \`${name}\``,
+    name === declarations[i - 1]?.name ? "" : `## \`${name}\``,
     comment.replace(/^\/\*\*|\*\/$|^ \*(?!\/) ?/gm, "").trim(),
     `\`\`\`ts\n${codes[i]!.trim()}\n\`\`\``,
   ]);

@@ -138,7 +138,7 @@ for (const [name, says, damage] of REFUSED) {
     const digests = digestsOf(dataDir);
     const [message = ""] = (await inspectDirectory(configOf(dataDir)))!.refusals;
     assert.match(message, says);
-    assert.match(message, /docs.moving.md$/);
+    assert.match(message, /docs.guides.moving.md$/);
     await assert.rejects(boot(dataDir), { message });
     assert.deepEqual(digestsOf(dataDir), digests);
   });

@@ -159,7 +159,8 @@ const NOT_FOUND = errorPage(404, "404 page not found");
 const NO_V2 = errorPage(
   404,
   "404 page not found\nquord does not serve the v2 API, which etcd removed in 3.6. Set the client " +
-    "to the v3 API (gRPC, or JSON under /v3/; for etcdctl, ETCDCTL_API=3). See docs/moving.md.",
+    "to the v3 API (gRPC, or JSON under /v3/; for etcdctl, ETCDCTL_API=3). " +
+    "See docs/guides/moving.md.",
 );
 const OTHER_ORIGIN = errorPage(403, "websocket: request origin not allowed by --cors");
 const IGNORED_NAME = errorPage(

@@ -8,7 +8,7 @@ import {
 } from "./versions.ts";
 
 /** The end of each refusal that concerns a move from etcd. */
-export const SEE_GUIDE = "see docs/moving.md";
+export const SEE_GUIDE = "see docs/guides/moving.md";
 
 /** Build metadata of a semantic version, which etcd ignores when it compares versions. */
 const HELD = "+held";

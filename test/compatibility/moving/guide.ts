@@ -1,10 +1,10 @@
-/** The commands of docs/moving.md, as they are written there. */
+/** The commands of docs/guides/moving.md, as they are written there. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../../lib/binaries.ts";
 
-const SECTIONS = readFileSync(join(ROOT, "docs/moving.md"), "utf8").split(/^## /m);
+const SECTIONS = readFileSync(join(ROOT, "docs/guides/moving.md"), "utf8").split(/^## /m);
 
 export const PREPARE = commands("Prepare", ["backup", "preflight"]);
 export const IN_PLACE = commands("In place", ["quord", "wait", "etcd"]);

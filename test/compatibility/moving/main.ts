@@ -1,6 +1,6 @@
 /**
  * Moves the store of a kube-apiserver from Debian's etcd 3.5 to quord and back while it writes, by
- * the commands of docs/moving.md. Each way begins with a new cluster.
+ * the commands of docs/guides/moving.md. Each way begins with a new cluster.
  *
  *   npm run move -- [--only REGEXP]
  */

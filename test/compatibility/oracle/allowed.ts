@@ -1,6 +1,6 @@
 /**
- * The only differences from etcd that a comparison forgives. docs/divergence.md holds the same
- * table for readers; whoever changes one changes the other.
+ * The only differences from etcd that a comparison forgives. docs/reference/divergence.md holds the
+ * same table for readers; whoever changes one changes the other.
  */
 import {
   type AlarmMember,

@@ -1,4 +1,4 @@
-/** docs/compatibility.md names everything that is there, in the state that it is in. */
+/** docs/reference/compatibility.md names everything that is there, in the state that it is in. */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -29,7 +29,9 @@ const ROWS: readonly Row[] = readRows();
 function readRows(): Row[] {
   const rows: Row[] = [];
   let section = "";
-  for (const line of readFileSync(join(ROOT, "docs/compatibility.md"), "utf8").split("\n")) {
+  for (const line of readFileSync(join(ROOT, "docs/reference/compatibility.md"), "utf8").split(
+    "\n",
+  )) {
     if (line.startsWith("## ")) section = line.slice(3);
     if (!line.startsWith("| ") || line.startsWith("| --")) continue;
     const cells = line.split("|").map((cell) => cell.trim());

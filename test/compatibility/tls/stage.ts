@@ -16,7 +16,7 @@ import { pki } from "./certificates.ts";
 /** Tries something with the servers, and tells the outcome. */
 export type Probe = (stage: Stage) => Promise<string>;
 
-/** etcd's outcome is given only where quord differs on purpose: see docs/divergence.md. */
+/** etcd's outcome is given only where quord differs on purpose: docs/reference/divergence.md. */
 export type Case = readonly [name: string, probe: Probe, outcome: string, outcomeOfEtcd?: string];
 
 /** In all texts, `@/` stands for the folder of the stage, and `#1` to `#9` for its ports. */

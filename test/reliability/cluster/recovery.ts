@@ -1,6 +1,7 @@
 /**
- * The ways back of docs/recovery.md, walked with real processes: from one member that is left, and
- * from a snapshot. Nothing that was acknowledged, or that the snapshot holds, may be missing.
+ * The ways back of docs/guides/recovery.md, walked with real processes: from one member that is
+ * left, and from a snapshot. Nothing that was acknowledged, or that the snapshot holds, may be
+ * missing.
  *
  *   npm run recovery [-- --programs quord,quord,quord]    who sits where after the loss
  */

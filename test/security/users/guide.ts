@@ -1,5 +1,5 @@
 /**
- * Runs the commands of docs/security.md as they are written, in a network namespace of their own.
+ * Runs the commands of docs/guides/security.md as they are written, in their own network namespace.
  *
  *   npm run guide
  */
@@ -14,10 +14,10 @@ const inNamespace = (script: string) =>
   run("unshare", ["--map-root-user", "--net", "bash", "-ec", `ip link set lo up\n${script}`]);
 
 if ((await inNamespace("openssl version")).code !== 0) skip("needs openssl, ip and namespaces");
-const page = readFileSync(join(ROOT, "docs/security.md"), "utf8");
+const page = readFileSync(join(ROOT, "docs/guides/security.md"), "utf8");
 const blocks = [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block]) => block);
 const start = `cd "${freshDir()}"; PATH="${ROOT}/bin:$PATH"; trap 'kill $!; wait' EXIT`;
 const { stdout, stderr } = await inNamespace([start, ...blocks].join("\n"));
 assert.match(stdout, /Authentication Enabled\nOK\n$/, stderr);
 assert.match(stderr, /Error: etcdserver: permission denied\n$/);
-console.log("guide: the commands of docs/security.md work");
+console.log("guide: the commands of docs/guides/security.md work");

@@ -17,10 +17,9 @@ test("each planted bug has one place in the sources, as these are today", () => 
   }
 });
 
-test("the page on reliability tells of each planted bug, and of the test that finds it", () => {
-  const page = readFileSync(join(ROOT, "docs/reliability.md"), "utf8");
-  const [, section] = /^## Planted bugs$(.*?)^## /ms.exec(page)!;
-  const rows = section!.match(/^\| `.*$/gm)!.map((row) => row.replaceAll(/ +\|/g, " |"));
+test("the manual lists each planted bug, and the test that finds it", () => {
+  const page = readFileSync(join(ROOT, "docs/internals/planted-bugs.md"), "utf8");
+  const rows = page.match(/^\| `.*$/gm)!;
   const told = PLANTS.map(({ name, what }) => {
     const test = TOLD_BY[name];
     return `| \`${name}\` | ${what} |${test === undefined ? "" : ` ${test} |`}`;
