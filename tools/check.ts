@@ -10,6 +10,7 @@ const CHECKS: Readonly<Record<string, readonly string[]>> = {
   "unused members": ["node", "tools/unused-members.ts"],
   "regular expressions": ["node", "tools/regexps.ts"],
   "reference pages": ["node", "tools/library/reference.ts", "--check"],
+  links: ["node", "tools/links.ts"],
 };
 
 /** Resolves with whether the check passed. What it printed is shown only if it did not. */
