@@ -109,7 +109,7 @@ test("a restore brings the data back, with the revision and the id of its option
 test("a snapshot of etcd can be restored", async () => {
   await using server = await startTestServer();
   await server.restore(
-    readFileSync(`${import.meta.dirname}/../../test/data/etcd-3.7.3/snapshot.db`),
+    readFileSync(`${import.meta.dirname}/../../../test/data/etcd-3.7.3/snapshot.db`),
   );
   await using client = connect({ endpoints: server.endpoints, ...PATIENT });
   assert.ok((await client.count({ prefix: "" })) > 0);

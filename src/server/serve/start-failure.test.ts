@@ -64,7 +64,7 @@ test("the reason of a failed start is written to the configured log file, in its
   for (const [format, record] of Object.entries(records)) {
     const log = join(folder, format);
     const flags = [`--data-dir=${dir}`, `--log-outputs=${log}`, `--log-format=${format}`];
-    const main = join(import.meta.dirname, "main.ts");
+    const main = join(import.meta.dirname, "../../commands/quord/main.ts");
     const { status, stdout, stderr } = spawnSync(process.execPath, [main, "--name=m", ...flags]);
     assert.deepEqual([status, String(stdout), String(stderr)], [1, "", ""]);
     assert.match(readFileSync(log, "utf8"), record);
