@@ -1,7 +1,7 @@
 /**
  * Measures the CPU time of `quord/client` beside that of the npm package etcd3, at one member.
  *
- *   npm run bench:client -- [--rounds 7] [--quick]
+ *   npm run bench -- client [--rounds 7] [--quick]
  *
  * Each client has a process of its own.
  * The full run writes its section of docs/reference/benchmarks.md.
@@ -45,7 +45,7 @@ for (const order of ORDERS) {
   const cells = [ours.toFixed(0), theirs.toFixed(0), (ours / theirs).toFixed(2)];
   rows.push(`| ${order.call}, ${order.atOnce} at a time | ${cells.join(" | ")} |`);
 }
-const section = `Written by \`npm run bench:client\`.
+const section = `Written by \`npm run bench -- client\`.
 
 CPU time of the client's process for one call with a value of 256 bytes. Client and member
 share ${availableParallelism()} cores. Medians over ${rounds} alternating rounds.

@@ -1,7 +1,7 @@
 /**
  * Measures what services cost at rest, and what a burst costs a large configuration.
  *
- *   npm run bench:copies -- [--quick]
+ *   npm run bench -- copies [--quick]
  *
  * The full run writes its section of docs/reference/benchmarks.md.
  * Exits with 1 if consumers make any call at rest.
@@ -79,7 +79,7 @@ const rows = [
   await burst("texts of digits, which are checked twice", z.string()),
 ];
 const atRest = await requestsAtRest();
-const section = `Written by \`npm run bench:copies\`. Client and member share ${availableParallelism()} cores.
+const section = `Written by \`npm run bench -- copies\`. Client and member share ${availableParallelism()} cores.
 
 In ${REST_SECONDS} s at rest, 100 consumers of 1,000 instances sent ${atRest} requests.
 Each consumer has a client of its own, which tests its quiet connection with HTTP/2 frames.

@@ -2,8 +2,8 @@
  * Takes a member to its limits: a hundred thousand leases, and more requests than fit into the
  * memory of its control group. Each step prints one line.
  *
- *   npm run bench:limits -- leases [--leases 100000] [--ttl 60] [--kind quord]
- *   npm run bench:limits -- memory [--mb 768]     (Linux, root)
+ *   npm run bench -- limits leases [--leases 100000] [--ttl 60] [--kind quord]
+ *   npm run bench -- limits memory [--mb 768]     (Linux, root)
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";

@@ -2,7 +2,7 @@
  * Measures quord beside real etcd with etcd's own load generator, in turn, on the same cores and
  * file system.
  *
- *   npm run bench -- [--members 1] [--rounds 5] [--seconds 5] [--only REGEXP] [--quick]
+ *   npm run bench -- load [--members 1] [--rounds 5] [--seconds 5] [--only REGEXP] [--quick]
  *
  * The full run writes docs/reference/benchmarks.md. --quick is one short round that writes
  * nothing. With `--members 3`, clusters of three members are compared.

@@ -1,4 +1,4 @@
-/** `npm run bench -- --members 3`: clusters of quord and of etcd, one after the other. */
+/** `npm run bench -- load --members 3`: clusters of quord and of etcd, one after the other. */
 import { availableParallelism } from "node:os";
 import { needPeer, type Kind } from "../test/lib/binaries.ts";
 import { median } from "../test/lib/figures.ts";
@@ -109,7 +109,7 @@ function report(loads: readonly Load[], results: ReadonlyMap<Kind, readonly Roun
 
 function section(tables: string, { rounds, seconds }: Options): string {
   const cores = availableParallelism();
-  return `Written by \`npm run bench -- --members 3\`.
+  return `Written by \`npm run bench -- load --members 3\`.
 
 Three members of quord and three of etcd 3.7.3 in turn, all on the same ${cores} cores that the
 generator uses, with default flags, fresh directories on one file system; many clients are

@@ -2,7 +2,7 @@
  * What a small store costs in memory: an empty member, and one that took 100,000 puts of 256 bytes
  * to 10,000 keys, quord and etcd in turn. Writes its section of docs/reference/benchmarks.md.
  *
- *   npm run bench:memory -- [--rounds 3] [--rest 30]
+ *   npm run bench -- memory [--rounds 3] [--rest 30]
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -80,7 +80,7 @@ const count = (number: number) => number.toLocaleString("en");
 console.log(figures);
 writeSection(
   "Memory of a small store",
-  `Written by \`npm run bench:memory\`: a fresh member, then ${count(PUTS)} puts of 256 bytes to
+  `Written by \`npm run bench -- memory\`: a fresh member, then ${count(PUTS)} puts of 256 bytes to
 ${count(KEYS)} keys by 100 clients. "Held" is memory that the system cannot reclaim (\`RssAnon\`).
 "Resident" (\`VmRSS\`) also counts pages of files, most of them the program itself; the system drops
 these when memory is short. "At rest" is after ${restSeconds} s without requests. Medians of

@@ -1,7 +1,7 @@
 /**
  * Measures quord's grpc-proxy beside etcd's, both in front of one member of quord.
  *
- *   npm run bench:proxy -- [--rounds 5] [--quick]
+ *   npm run bench -- proxy [--rounds 5] [--quick]
  *
  * The full run writes its section of docs/reference/benchmarks.md.
  * --quick is one round that writes nothing.
@@ -31,7 +31,7 @@ for (const kind of ["quord", "etcd"] as const) {
     all.push(await warmUp(kind, { ...load, warmup: 30_000 }, target, SECONDS));
 }
 await measure(all, rounds);
-const section = `Written by \`npm run bench:proxy\`.
+const section = `Written by \`npm run bench -- proxy\`.
 
 The grpc-proxies of quord and of etcd 3.7.3 in turn, in front of one member of quord.
 CPU time is the proxy's alone. Generator, proxy and member share ${availableParallelism()} cores.

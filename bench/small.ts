@@ -2,7 +2,7 @@
  * A small store with little memory: clients write 20,000 keys and list all of them, beside a
  * watcher, compactions and defragmentation. Prints how many requests were served and refused.
  *
- *   npm run bench:small -- [--mb 128] [--seconds 600] [--keys 20000] [--rate 2000] [--group]
+ *   npm run bench -- small [--mb 128] [--seconds 600] [--keys 20000] [--rate 2000] [--group]
  *
  * --rate is the number of puts a second. It sets how much history gathers between two compactions.
  * With --group the limit is that of a control group (Linux, root), else `--memory-limit-bytes`.

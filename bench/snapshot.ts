@@ -2,7 +2,7 @@
  * Sends a store of 1 GB to an empty member as a snapshot, while clients go on writing. Measures how
  * long this takes, the longest turns of the leader's event loop, and the latency of the writes.
  *
- *   npm run bench:snapshot -- [--mb 1000] [--value 16384] [--kinds quord,etcd]
+ *   npm run bench -- snapshot [--mb 1000] [--value 16384] [--kinds quord,etcd]
  *
  * The full size, with both kinds, writes its section of docs/reference/benchmarks.md.
  */
@@ -153,7 +153,7 @@ console.log(text);
 if (results.size === 2 && Number(values.mb) >= 1_000) {
   writeSection(
     "A snapshot to an empty member",
-    `Written by \`npm run bench:snapshot\`: an empty learner joins a leader with values of
+    `Written by \`npm run bench -- snapshot\`: an empty learner joins a leader with values of
 ${values.value} bytes, while ${PUTS_PER_SECOND} small puts a second go on. Seconds run from the
 start of adding it until it has everything. Both share the cores with the writers.
 

@@ -1,5 +1,5 @@
 /**
- * `npm run bench:start -- DIR [ROUNDS]`: how soon the commands of the unpacked release in DIR answer,
+ * `npm run bench -- start DIR [ROUNDS]`: how soon the commands of the unpacked release in DIR answer,
  * beside those of the checkout and an empty Node. All take turns; the tables show medians.
  */
 import { spawnSync } from "node:child_process";
@@ -20,7 +20,7 @@ type Measure = () => Cost | Promise<Cost>;
 const [dir, roundsText = "31"] = process.argv.slice(2);
 const rounds = Number(roundsText);
 if (dir === undefined || !(rounds >= 1)) {
-  console.error("usage: npm run bench:start -- UNPACKED_RELEASE [ROUNDS]");
+  console.error("usage: npm run bench -- start UNPACKED_RELEASE [ROUNDS]");
   process.exit(2);
 }
 

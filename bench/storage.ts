@@ -3,9 +3,9 @@
  * big values take. Each step prints one line. `shrink` writes its figures into
  * docs/reference/benchmarks.md, unless it gets other sizes.
  *
- *   npm run bench:storage -- shrink  [--mb 1000] [--value 1024] [--kind quord]
- *   npm run bench:storage -- restart [--mb 256]  [--value 256]  [--kind quord]
- *   npm run bench:storage -- big     [--mb 4000] [--value 40960]
+ *   npm run bench -- storage shrink  [--mb 1000] [--value 1024] [--kind quord]
+ *   npm run bench -- storage restart [--mb 256]  [--value 256]  [--kind quord]
+ *   npm run bench -- storage big     [--mb 4000] [--value 40960]
  */
 import { statSync } from "node:fs";
 import { join } from "node:path";
@@ -220,7 +220,7 @@ async function shrink(): Promise<void> {
   if (values.mb !== undefined || values.value !== undefined || what.kind !== "quord") return;
   writeSection(
     "A file that shrinks",
-    `Written by \`npm run bench:storage shrink\`.
+    `Written by \`npm run bench -- storage shrink\`.
 
 ${what.keys.toLocaleString("en")} keys with values of ${what.valueBytes} bytes; nine of ten are
 deleted, the history is compacted, and nothing else is asked. ${PUTS_PER_SECOND} puts a second go

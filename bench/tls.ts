@@ -1,7 +1,7 @@
 /**
  * Measures quord beside real etcd, both with TLS and client certificates, with and without users.
  *
- *   npm run bench:tls -- [--rounds 9] [--seconds 3] [--quick]
+ *   npm run bench -- tls [--rounds 9] [--seconds 3] [--quick]
  *
  * The full run writes its section of docs/reference/benchmarks.md.
  * --quick is one round that writes nothing.
@@ -59,7 +59,7 @@ function section(all: readonly Series[]): string {
   const cpu = (kind: Kind, { name }: Load): number =>
     median(samplesOf(kind, name).map(({ cpuMicros }) => cpuMicros));
   const costs = KINDS.map((kind) => times(cpu(kind, USER_PUT) / cpu(kind, PUT)));
-  return `Written by \`npm run bench:tls\`.
+  return `Written by \`npm run bench -- tls\`.
 
 One member of quord and one of etcd 3.7.3 in turn, on the same ${availableParallelism()} cores
 that the generator uses. Both have TLS 1.3 with client certificates, and gRPC and HTTP on one

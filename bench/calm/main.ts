@@ -2,7 +2,7 @@
  * Measures latency under heavy work, for quord and etcd in the same run: with a million keys of 256
  * bytes, and with ten thousand watchers.
  *
- *   npm run bench:calm -- [--keys 1000000] [--rounds 3] [--part store|watch] [--quick]
+ *   npm run bench -- calm [--keys 1000000] [--rounds 3] [--part store|watch] [--quick]
  *
  * A complete run takes about half an hour and writes docs/reference/benchmarks-calm.md.
  */

@@ -1,4 +1,4 @@
-/** The loads of `npm run bench`, and the types of their figures. */
+/** The loads of `npm run bench -- load`, and the types of their figures. */
 
 /** A load: the arguments of the generator, and how many requests warm the server up. */
 export interface Load {

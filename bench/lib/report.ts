@@ -118,7 +118,7 @@ function page(input: Results, tables: string): string {
   );
   return `# Benchmarks
 
-Written by \`npm run bench\`; run it again on your own machine before believing it.
+Written by \`npm run bench -- load\`; run it again on your own machine before believing it.
 
 quord and etcd 3.7.3 in turn, one server at a time, on the same ${availableParallelism()} cores
 that the load generator uses, Node ${process.versions.node}, each with a fresh directory on the

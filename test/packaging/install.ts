@@ -1,5 +1,5 @@
 /**
- * `npm run install-check`: installs quord as users do, into empty prefixes: the last commit from git,
+ * `npm run suite -- install-check`: installs quord as users do, into empty prefixes: the last commit from git,
  * and a package of this checkout. Each must bring three commands that run.
  */
 import { execFileSync } from "node:child_process";

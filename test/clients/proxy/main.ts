@@ -2,7 +2,7 @@
  * An application behind quord's grpc-proxy, while the members are killed and paused in turn, and
  * then all at once. It prints the times, and fails for wrong events and for errors that last.
  *
- *   npm run proxy -- [--quick] [--rounds N] [--program quord|etcd]
+ *   npm run suite -- proxy [--quick] [--rounds N] [--program quord|etcd]
  */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";

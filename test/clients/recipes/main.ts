@@ -1,8 +1,8 @@
 /**
  * All recipes of `quord/client` under the faults of `quord/testing`.
  *
- *   npm run recipes -- [--from N] [--seeds N] [FAULT ...]   each fault, with ten seeds by default
- *   npm run recipes -- --planted [NAME ...]                 finds each of the bugs in plants.ts
+ *   npm run suite -- recipes [--from N] [--seeds N] [FAULT ...]   each fault, ten seeds
+ *   npm run suite -- recipes --planted [NAME ...]                 finds the bugs of plants.ts
  */
 import { parseArgs } from "node:util";
 import { runScript } from "../../reliability/sim/cluster/processes.ts";

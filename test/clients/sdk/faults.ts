@@ -1,4 +1,4 @@
-/** The client against clusters of three that fail. `npm run client` runs this file. */
+/** The client against clusters of three that fail. `npm run suite -- client` runs this file. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { join } from "node:path";

@@ -1,7 +1,8 @@
 /**
  * The tests of `quord/client`, and those with failing clusters, against quord and each etcd.
  *
- *   npm run client -- [--quick] [--programs quord,etcd,etcd-3.6,etcd-3.5] [--kills 100] [--seed N]
+ *   npm run suite -- client [--quick] [--programs quord,etcd,etcd-3.6,etcd-3.5]
+ *                           [--kills 100] [--seed N]
  *
  * --quick has few kills, and runs the programs side by side: most tests wait for timeouts.
  */

@@ -1,4 +1,4 @@
-/** Real members for the tests of the client. `npm run client` sets the program. */
+/** Real members for the tests of the client. `npm run suite -- client` sets the program. */
 import { connect as dial, createServer, type Socket } from "node:net";
 import { after, type TestContext } from "node:test";
 import { type Client, type ClientOptions, connect } from "../../../src/client/sdk/index.ts";

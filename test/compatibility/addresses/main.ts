@@ -3,7 +3,7 @@
  * alone, zones, ports in use, search domains, proxies. What users see must be the same. It runs in
  * a network of its own, and needs root for that.
  *
- *   npm run addresses -- [--only REGEXP]
+ *   npm run suite -- addresses [--only REGEXP]
  */
 import { parseArgs } from "node:util";
 import { EXIT_SKIPPED, needPeer } from "../../lib/binaries.ts";

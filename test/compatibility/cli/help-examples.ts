@@ -1,5 +1,5 @@
 /**
- * Types the examples of all help texts, each at a fresh server. Run by `npm run cli`.
+ * Types the examples of all help texts, each at a fresh server. Run by `npm run suite -- cli`.
  *
  *   node test/compatibility/cli/help-examples.ts [REGEXP]
  */

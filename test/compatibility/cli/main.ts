@@ -4,7 +4,7 @@
  * texts, usage lines, commands and flags are compared; the sentences are quord's own, and their
  * examples are tried.
  *
- *   npm run cli -- [--only REGEXP] [--scene REGEXP] [--server etcd|quord]
+ *   npm run suite -- cli [--only REGEXP] [--scene REGEXP] [--server etcd|quord]
  */
 import { parseArgs } from "node:util";
 import { ctlProgram, type Kind } from "../../lib/binaries.ts";

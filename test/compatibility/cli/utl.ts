@@ -1,7 +1,7 @@
 /**
  * The same command lines for etcdutl and quordutl, each on files of its own: standard output,
  * standard error and exit code must be equal to the byte, but for the sentences of help texts. Run
- * by `npm run cli`.
+ * by `npm run suite -- cli`.
  *
  *   node test/compatibility/cli/utl.ts [REGEXP]
  */

@@ -2,7 +2,7 @@
  * etcd's own published suite (`go.etcd.io/etcd/tests/v3/common`) on quord's commands, whole. Its
  * ports are fixed, so it runs in a network namespace of its own.
  *
- *   npm run common -- [--program quord|etcd] [--others quord|etcd] [--only REGEXP]
+ *   npm run suite -- common [--program quord|etcd] [--others quord|etcd] [--only REGEXP]
  *
  * The suite makes clusters of three in which one member, or two, are of "the last release": these
  * are the others. With `--others etcd` the clusters mix both programs.

@@ -2,7 +2,7 @@
  * etcd's suite `e2e` on quord's commands. Each test runs in its own process, so that a test that
  * hangs does not end the others. Tests that need etcd's failpoints skip themselves.
  *
- *   npm run e2e -- [--program quord|etcd] [--only REGEXP] [--skip REGEXP]
+ *   npm run suite -- e2e [--program quord|etcd] [--only REGEXP] [--skip REGEXP]
  */
 import { execFileSync } from "node:child_process";
 import { parseArgs } from "node:util";

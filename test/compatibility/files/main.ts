@@ -2,7 +2,7 @@
  * quord and etcd on the same files: one directory handed back and forth, snapshots both ways, a
  * directory and a snapshot written by real etcd, and never two servers on one directory.
  *
- *   npm run files -- [--only REGEXP]
+ *   npm run suite -- files [--only REGEXP]
  */
 import { parseArgs } from "node:util";
 import { peer } from "../../lib/binaries.ts";

@@ -2,7 +2,7 @@
  * Beside real old releases of etcd: quord keeps away from running clusters below 3.5, takes over
  * their stopped directories, and under `--max-cluster-version` gives a cluster back to 3.5 or 3.6.
  *
- *   npm run old [-- --only REGEXP]
+ *   npm run suite -- old [--only REGEXP]
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";

@@ -3,7 +3,7 @@
  * log the same settings, or both must end with the same status. Both must say the same of what is
  * wrong or doubtful.
  *
- *   npm run flags -- [--only REGEXP]
+ *   npm run suite -- flags [--only REGEXP]
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";

@@ -1,10 +1,10 @@
 /**
- * `npm run h2spec`: checks with h2spec how well the client port conforms to HTTP/2. A few cases may
+ * `npm run suite -- h2spec`: checks with h2spec how well the client port conforms to HTTP/2. A few cases may
  * fail.
  */
 import { spawnSync } from "node:child_process";
-import { EXIT_SKIPPED, peer } from "../test/lib/binaries.ts";
-import { freshDir, startMember } from "../test/lib/processes.ts";
+import { EXIT_SKIPPED, peer } from "../../lib/binaries.ts";
+import { freshDir, startMember } from "../../lib/processes.ts";
 
 /** h2spec 2.2.1 has 145 cases. */
 const PASSED_MIN = 140;

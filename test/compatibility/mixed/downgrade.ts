@@ -2,7 +2,7 @@
  * A cluster goes down to 3.6 and up again, member by member, as etcd's does: after the downgrade is
  * asked for, members of etcd 3.6 take the seats with the data that is there, and then ours again.
  *
- *   npm run downgrade [-- --programs quord,quord,etcd]    who sits where before and after
+ *   npm run suite -- downgrade [--programs quord,quord,etcd]    who sits where before and after
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { DowngradeRequest_DowngradeAction, Maintenance } from "../../lib/api.ts";

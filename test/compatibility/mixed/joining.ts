@@ -2,7 +2,7 @@
  * How soon a cluster serves when a member comes: the first one, the last of a quorum, one that was
  * away. Members of etcd, of quord, and of both go through the same; quord may not be slower.
  *
- *   npm run joining -- [--quick] [--rounds 3] [--only REGEXP]
+ *   npm run suite -- joining [--quick] [--rounds 3] [--only REGEXP]
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { quantile } from "../../lib/figures.ts";

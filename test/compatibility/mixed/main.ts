@@ -2,7 +2,7 @@
  * Three members of etcd become three of quord under load, one after the other, and go back; three
  * ways to do it. Then snapshots travel in both directions, and a member visits a 3.6 cluster.
  *
- *   npm run mixed -- [--quick] [--seed N] [--walks 3] [--rate 250] [--to quord|etcd]
+ *   npm run suite -- mixed [--quick] [--seed N] [--walks 3] [--rate 250] [--to quord|etcd]
  *                    [--controls 1]
  *
  * The same walks are made with etcd in quord's place, so many times: no client may meet a failure

@@ -2,7 +2,7 @@
  * What members answer in situations that a cluster of one cannot be in: etcd x3 and quord x3 go
  * through the same, and every answer is compared.
  *
- *   npm run serving -- [--only REGEXP]
+ *   npm run suite -- serving [--only REGEXP]
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { toBinary, create } from "@bufbuild/protobuf";

@@ -2,7 +2,7 @@
  * Users between quord and etcd: in clusters of both, in snapshots and directories that move from
  * one to the other, and in JWTs that one signs and the other verifies.
  *
- *   npm run users
+ *   npm run suite -- users
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";

@@ -2,7 +2,7 @@
  * Moves the store of a kube-apiserver from Debian's etcd 3.5 to quord and back while it writes, by
  * the commands of docs/guides/moving.md. Each way begins with a new cluster.
  *
- *   npm run move -- [--only REGEXP]
+ *   npm run suite -- move [--only REGEXP]
  */
 import assert from "node:assert/strict";
 import { rmSync } from "node:fs";

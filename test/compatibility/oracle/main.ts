@@ -3,7 +3,7 @@
  * and every stream compared field by field, and the stored state by its hash. Then the scenes:
  * comparisons that need servers with flags of their own.
  *
- *   npm run oracle -- [--seed N] [--requests 100000] [--skip GROUP,GROUP] [--only GROUP,GROUP]
+ *   npm run suite -- oracle [--seed N] [--requests 100000] [--skip GROUP,...] [--only GROUP,...]
  *                     [--scenes quota,periodic,access,coordination,users,jwt,revision|all|none]
  *                     [--peer etcd|quord] [--self] [--members 3]
  *

@@ -1,13 +1,13 @@
 /**
- * `npm run stories`: plays the stories of `test/compatibility/story/` with etcd's own raft library. Fails where the
+ * `npm run suite -- stories`: plays the stories of `test/compatibility/story/` with etcd's own raft library. Fails where the
  * library's answer is another one.
  *
- *   npm run stories -- --write    writes the library's answers into the stories
+ *   npm run suite -- stories --write    writes the library's answers into the stories
  */
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { needPeer, ROOT } from "../test/lib/binaries.ts";
+import { needPeer, ROOT } from "../../lib/binaries.ts";
 
 const { values } = parseArgs({ options: { write: { type: "boolean", default: false } } });
 const args = [

@@ -1,4 +1,4 @@
-/** The certificates of `npm run tls`. */
+/** The certificates of `npm run suite -- tls`. */
 import { appendFileSync, writeFileSync } from "node:fs";
 import { Pki, type Wish } from "../../lib/pki.ts";
 

@@ -3,7 +3,7 @@
  * client's. A chain that only one side accepts is a failure. Other texts of a refusal are counted,
  * and `--texts N` prints the first N.
  *
- *   npm run chains -- [--seed N] [--count N] [--texts N]
+ *   npm run suite -- chains [--seed N] [--count N] [--texts N]
  */
 import { execFileSync, spawnSync } from "node:child_process";
 import { existsSync, globSync, readFileSync } from "node:fs";

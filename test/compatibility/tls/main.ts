@@ -2,7 +2,7 @@
  * TLS of quord beside that of etcd: a table of good and bad clients, the command line clients, and
  * the settings of well-known installers. Each case states the outcome for both servers.
  *
- *   npm run tls -- [--only REGEXP]
+ *   npm run suite -- tls [--only REGEXP]
  */
 import { spawnSync } from "node:child_process";
 import { readArguments, runCommand, skip } from "../../lib/cluster/command.ts";

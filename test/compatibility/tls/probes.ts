@@ -1,4 +1,4 @@
-/** Clients of `npm run tls`. None of them shares code with quord. */
+/** Clients of `npm run suite -- tls`. None of them shares code with quord. */
 import { type ClientHttp2Session, connect as connectHttp2 } from "node:http2";
 import { type ConnectionOptions, connect } from "node:tls";
 import { ctlProgram } from "../../lib/binaries.ts";

@@ -1,4 +1,4 @@
-/** The servers of one scene of `npm run tls`, with ports and a copy of the certificates. */
+/** The servers of one scene of `npm run suite -- tls`, with ports and a copy of the certificates. */
 import { copyFileSync, cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";

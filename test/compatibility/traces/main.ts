@@ -1,7 +1,7 @@
 /**
  * The same calls to etcd and to quord: a collector must receive the same spans from both.
  *
- *   npm run traces
+ *   npm run suite -- traces
  */
 import { deepStrictEqual, ok } from "node:assert";
 import {

@@ -1,5 +1,5 @@
 /**
- * `npm run examples [-- NAME...]`: packs quord, installs the package into a copy of each folder of
+ * `npm run suite -- examples [NAME...]`: packs quord, installs the package into a copy of each folder of
  * examples/, and runs the folder as its README says. The folder `consumer` beside this file runs in
  * the same way, and gets the code examples of quord's own README. Its copy of the package then runs
  * with each kind of TLS on the oldest supported Node.js, on the checkout's, and on the newest.

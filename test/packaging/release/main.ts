@@ -1,5 +1,5 @@
 /**
- * `npm run release-check -- [DIR] [--previous DEB]`: uses the linux-amd64 files of the release in
+ * `npm run suite -- release-check [DIR] [--previous DEB]`: uses the linux-amd64 files of the release in
  * DIR as users do. Without DIR it first builds them, with light compression. The upgrade starts
  * from the package DEB, or else from the new package under an older version number.
  */

@@ -2,7 +2,7 @@
  * A member whose page file was changed behind its back is found out: at its start, by the leader
  * that looks every so often, and by the hashes of compactions. And nobody is accused wrongly.
  *
- *   npm run corruption [-- --programs quord,etcd]    the leader's program, then the others'
+ *   npm run suite -- corruption [--programs quord,etcd]    the leader's program, then the others'
  */
 import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";

@@ -3,7 +3,8 @@
  * namespaces for cuts, and behind a proxy for delay, loss and reordering. etcd, quord, and both
  * together go through the same; what a member says that is cut off is compared.
  *
- *   npm run cuts -- [--quick] [--seed N] [--programs etcd,quord,both] [--only REGEXP] [--rate 200]
+ *   npm run suite -- cuts [--quick] [--seed N] [--programs etcd,quord,both] [--only REGEXP]
+ *                         [--rate 200]
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Prng } from "../../../src/common/base/index.ts";

@@ -3,7 +3,7 @@
  * for five seconds, and a clean stop. How long does no write get acknowledged? Compared with real
  * etcd in the same run; and nothing may be lost.
  *
- *   npm run failover -- [--quick] [--kills 50] [--pauses 50] [--stops 50] [--rate 400]
+ *   npm run suite -- failover [--quick] [--kills 50] [--pauses 50] [--stops 50] [--rate 400]
  *                       [--only etcd|quord]
  */
 import { setTimeout as sleep } from "node:timers/promises";

@@ -3,7 +3,7 @@
  * left, and from a snapshot. Nothing that was acknowledged, or that the snapshot holds, may be
  * missing.
  *
- *   npm run recovery [-- --programs quord,quord,quord]    who sits where after the loss
+ *   npm run suite -- recovery [--programs quord,quord,quord]    who sits where after the loss
  */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";

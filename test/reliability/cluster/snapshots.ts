@@ -2,7 +2,7 @@
  * A member that was away for so long that it needs a snapshot is killed while it gets it, at any
  * moment, again and again, under load.
  *
- *   npm run snapshots [-- --quick] [--programs quord,etcd] [--rounds 20] [--seed 1]
+ *   npm run suite -- snapshots [--quick] [--programs quord,etcd] [--rounds 20] [--seed 1]
  *
  * `--programs`: the two members that stay, and the one that is killed.
  */

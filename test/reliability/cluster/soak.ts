@@ -2,7 +2,7 @@
  * Half an hour of mixed load while a member is killed every 20 s: nothing lost, and no member's
  * memory grows.
  *
- *   npm run soak -- [--quick] [--minutes 30] [--every 20] [--rate 300] [--program quord|etcd]
+ *   npm run suite -- soak [--quick] [--minutes 30] [--every 20] [--rate 300] [--program quord|etcd]
  *                   [--plant rollback]
  *
  * `--plant rollback` takes all members back to what they were some kills before, in the middle of

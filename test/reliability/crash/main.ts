@@ -3,7 +3,7 @@
  * nothing it had acknowledged is gone and nothing is there twice. Every few rounds real etcd opens
  * a copy of what the kill left behind, and must come to the same store.
  *
- *   npm run crash -- [--rounds 200] [--seed N] [--etcd-every 10]
+ *   npm run suite -- crash [--rounds 200] [--seed N] [--etcd-every 10]
  */
 import { cpSync } from "node:fs";
 import { join } from "node:path";

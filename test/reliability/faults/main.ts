@@ -2,7 +2,7 @@
  * System calls that fail under load: a full disk, a broken disk, at a call chosen at random. The
  * server may end, and may refuse; what it has acknowledged must be there after a restart.
  *
- *   npm run faults -- [--rounds 2] [--seed N] [--only REGEXP]
+ *   npm run suite -- faults [--rounds 2] [--seed N] [--only REGEXP]
  */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";

@@ -2,7 +2,7 @@
  * One client floods a server while another puts, one after the other: what that costs it, and how
  * the server grows. Beside etcd, where that is there.
  *
- *   npm run floods -- [--only REGEXP] [--seconds 10] [--kind quord,etcd] [--sample]
+ *   npm run suite -- floods [--only REGEXP] [--seconds 10] [--kind quord,etcd] [--sample]
  *
  * The aim is 80 % of the puts, none longer than 200 ms, and 150 MiB. The command fails when quord
  * misses that by far: what lies between may be the machine's doing. `--sample` runs a few floods

@@ -2,7 +2,7 @@
  * Sends single requests that are as costly as the size limits allow, while another client puts and
  * a third asks for `/version`, each one request after the other.
  *
- *   npm run stalls -- [--only REGEXP] [--kind quord] [--auth] [--proxy [--namespace PREFIX]]
+ *   npm run suite -- stalls [--only REGEXP] [--kind quord] [--auth] [--proxy [--namespace PREFIX]]
  *
  * A wait is given twice: by the clock, and as the CPU time of the server's main thread meanwhile,
  * which a busy machine hardly changes. The command fails when that is above 200 ms. A put may wait

@@ -1,6 +1,6 @@
 /**
  * Steps are the blocks of `src/` that V8 counts for coverage, so no clock decides. Work within
- * built-in functions has no steps: `npm run fuzz` measures that.
+ * built-in functions has no steps: `npm run suite -- fuzz` measures that.
  */
 import assert from "node:assert/strict";
 import { Session } from "node:inspector/promises";

@@ -2,7 +2,7 @@
  * Stretches each part of each parser's input to the size limit, as it is and with an odd byte
  * behind it, and measures the CPU time.
  *
- *   npm run fuzz -- [--only REGEXP] [--seed 1]
+ *   npm run suite -- fuzz [--only REGEXP] [--seed 1]
  *
  * Inputs grow in steps, so that a quadratic parser fails before it takes hours.
  */

@@ -1,4 +1,4 @@
-/** The storms of `npm run storms`. */
+/** The storms of `npm run suite -- storms`. */
 import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { connect } from "node:net";

@@ -3,7 +3,7 @@
  * RSA-2048, and 100 clients put as fast as they can. Each storm hits the leader of a new cluster.
  * The 10 s from its first byte are compared with the 10 s before.
  *
- *   npm run storms -- [--only REGEXP] [--server etcd]
+ *   npm run suite -- storms [--only REGEXP] [--server etcd]
  */
 import { spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -1,7 +1,7 @@
 /**
  * Runs the commands of docs/guides/security.md as they are written, in their own network namespace.
  *
- *   npm run guide
+ *   npm run suite -- guide
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -1,11 +1,11 @@
 /**
  * A whole cluster in one process, under one seed.
  *
- *   npm run sim                             200 seeds of 40 simulated seconds, on two processes
- *   npm run sim -- --seeds 5000 --from 1    as many as you like
- *   npm run sim -- --seed 7                 one seed again; --trace FILE keeps all of it
- *   npm run sim -- --seed 7 --shrink        the least that still goes wrong, as a readable trace
- *   npm run sim -- --planted [NAME ...]     finds each of the bugs in plants.ts
+ *   npm run suite -- sim                          200 seeds of 40 simulated seconds
+ *   npm run suite -- sim --seeds 5000 --from 1    as many as you like
+ *   npm run suite -- sim --seed 7                 one seed again; --trace FILE keeps all of it
+ *   npm run suite -- sim --seed 7 --shrink        the least that still goes wrong, as a trace
+ *   npm run suite -- sim --planted [NAME ...]     finds each of the bugs in plants.ts
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";

@@ -1,7 +1,7 @@
 /**
  * Members on disks that fail, in one process: `rounds.test.ts` with as many rounds as you like.
  *
- *   npm run sim:member -- [--rounds 10000] [--seed N]
+ *   npm run suite -- sim-member [--rounds 10000] [--seed N]
  */
 import { parseArgs } from "node:util";
 import { runRounds } from "./rounds.ts";

@@ -1,6 +1,6 @@
 /**
  * Bugs that others had, planted into the sources as they are loaded. The simulation must find each
- * of them; `npm run sim -- --planted` shows that it does.
+ * of them; `npm run suite -- sim --planted` shows that it does.
  */
 
 export interface Plant {

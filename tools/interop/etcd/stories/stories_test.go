@@ -1,5 +1,5 @@
 // Package stories plays the stories of test/compatibility/story with etcd's own raft library, so that the
-// answers written in them are the library's. `npm run stories` runs this test.
+// answers written in them are the library's. `npm run suite -- stories` runs this test.
 package stories
 
 import (

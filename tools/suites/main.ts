@@ -1,0 +1,37 @@
+/**
+ * Runs a long check or a benchmark by its name, with the remaining arguments. Without a name, lists
+ * what there is.
+ *
+ *   npm run suite -- [NAME [ARGUMENT...]]
+ *   npm run suite -- samples [NAME...]      the fixed samples that must pass before a change lands
+ *   npm run bench -- [NAME [ARGUMENT...]]
+ */
+import { join } from "node:path";
+import { ROOT } from "../../test/lib/binaries.ts";
+import { runSamples } from "./samples.ts";
+import { BENCHMARKS, findSuite, type Groups, SUITES } from "./table.ts";
+
+function listOf(groups: Groups): string {
+  const lines = Object.entries(groups).flatMap(([question, suites]) => [
+    question,
+    ...suites.map(({ name, minutes, what, needs }) =>
+      `  ${name.padEnd(14)}${String(minutes).padStart(3)} min  ${what.padEnd(46)}${needs}`.trimEnd(),
+    ),
+  ]);
+  return lines.join("\n");
+}
+
+const [script, name, ...args] = process.argv.slice(2);
+const groups = script === "bench" ? BENCHMARKS : SUITES;
+const suite = findSuite(groups, name ?? "");
+if (suite !== undefined) {
+  // The suite takes the place of this process, so that signals and the exit status are its own.
+  process.execve!(process.execPath, [process.execPath, join(ROOT, suite.file), ...args]);
+} else if (script === "suite" && name === "samples") {
+  process.exitCode = (await runSamples(args)) ? 0 : 1;
+} else {
+  console.log(`Usage: npm run ${script} -- NAME [ARGUMENT...]\n\n${listOf(groups)}\n`);
+  console.log('The last column says what a run needs. "etcd" is what `npm run interop` builds.');
+  if (name !== undefined) console.error(`\nThere is no ${JSON.stringify(name)}.`);
+  process.exitCode = name === undefined ? 0 : 2;
+}

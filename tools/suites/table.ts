@@ -1,0 +1,104 @@
+/** The long checks and the benchmarks. Each file's first comment names its arguments. */
+
+export interface Suite {
+  readonly name: string;
+  /** From the root of the checkout. */
+  readonly file: string;
+  readonly what: string;
+  /** Programs and rights beyond a checkout. "etcd" is what `npm run interop` builds. */
+  readonly needs: string;
+  /** Without arguments, on two cores. */
+  readonly minutes: number;
+}
+
+type Row = readonly [name: string, file: string, minutes: number, needs: string, what: string];
+
+/** Suites by the question that they answer. */
+export type Groups = Readonly<Record<string, readonly Suite[]>>;
+
+function table(folder: string, rows: readonly Row[]): Suite[] {
+  return rows.map(([name, file, minutes, needs, what]) => {
+    return { name, file: `${folder}/${file}`, minutes, needs, what };
+  });
+}
+
+export function findSuite(groups: Groups, name: string): Suite | undefined {
+  return Object.values(groups)
+    .flat()
+    .find((suite) => suite.name === name);
+}
+
+export const SUITES: Groups = {
+  "Does quord do what etcd does?": table("test/compatibility", [
+    ["oracle", "oracle/main.ts", 5, "etcd", "answers to the same random requests"],
+    ["cli", "cli/main.ts", 3, "etcd", "command lines of quordctl and quordutl"],
+    ["endpoints", "endpoints/main.ts", 1, "etcd", "requests over HTTP/1 and WebSocket"],
+    ["flags", "flags/main.ts", 1, "etcd", "flags, variables and configuration files"],
+    ["addresses", "addresses/main.ts", 1, "etcd, root", "names, families, zones, proxies"],
+    ["h2spec", "h2spec/main.ts", 1, "etcd", "HTTP/2 on the client port"],
+    ["tls", "tls/main.ts", 2, "etcd, openssl, curl", "certificates and ciphers"],
+    ["chains", "tls/chains.ts", 1, "etcd", "verdicts on chains, beside Go's"],
+    ["traces", "traces/main.ts", 1, "etcd", "spans that a collector receives"],
+    ["stories", "story/main.ts", 1, "etcd", "the stories of raft, in etcd's library"],
+    ["files", "files/main.ts", 1, "etcd", "directories and snapshots, both ways"],
+    ["peers", "peer/endpoints.ts", 1, "etcd", "answers of the peer port"],
+    ["learner", "peer/learner.ts", 1, "etcd", "a learner follows a cluster of etcd"],
+    ["serving", "mixed/serving.ts", 2, "etcd", "answers of members of a cluster"],
+    ["joining", "mixed/joining.ts", 3, "etcd", "how soon a cluster serves"],
+    ["mixed", "mixed/main.ts", 8, "etcd", "members are replaced under load"],
+    ["downgrade", "mixed/downgrade.ts", 2, "etcd", "down to etcd 3.6, and up again"],
+    ["users", "mixed/users.ts", 1, "etcd", "users in mixed clusters and files"],
+    ["old", "files/old.ts", 3, "etcd, apt", "Debian's etcd 3.3 to 3.5"],
+    ["move", "moving/main.ts", 5, "etcd, apt, micromamba", "a move under Kubernetes"],
+    ["common", "etcd-suites/common.ts", 30, "etcd", "etcd's own suite `common`"],
+    ["e2e", "etcd-suites/e2e.ts", 60, "etcd", "etcd's own suite `e2e`"],
+  ]),
+  "Is anything lost when things fail?": table("test/reliability", [
+    ["sim", "sim/cluster/main.ts", 3, "", "simulated clusters, from a seed"],
+    ["sim-member", "sim/member/main.ts", 3, "", "a simulated member on a failing disk"],
+    ["crash", "crash/main.ts", 10, "", "kill -9 under load"],
+    ["faults", "faults/main.ts", 1, "strace", "system calls fail under load"],
+    ["failover", "cluster/failover.ts", 30, "etcd", "leaders are killed, paused, stopped"],
+    ["cuts", "cluster/cuts.ts", 10, "etcd, root", "networks are cut and delayed"],
+    ["snapshots", "cluster/snapshots.ts", 3, "etcd", "kills while a snapshot arrives"],
+    ["corruption", "cluster/corruption.ts", 2, "etcd", "a changed store is found out"],
+    ["recovery", "cluster/recovery.ts", 1, "etcd", "the ways back from lost members"],
+    ["soak", "cluster/soak.ts", 30, "etcd", "load, with a kill every 20 seconds"],
+  ]),
+  "Can a stranger get in, or hold others up?": table("test/security", [
+    ["guide", "users/guide.ts", 1, "root", "the commands of the guide to security"],
+    ["fuzz", "fuzz/main.ts", 2, "", "parsers, with inputs at their limits"],
+    ["stalls", "floods/stalls.ts", 2, "", "what one costly request costs others"],
+    ["floods", "floods/main.ts", 10, "etcd", "what a flood costs another client"],
+    ["storms", "storms/main.ts", 2, "etcd", "1,000 handshakes or log-ins at once"],
+  ]),
+  "Do clients and proxies keep their promises?": table("test/clients", [
+    ["client", "sdk/main.ts", 30, "etcd", "quord/client with failing clusters"],
+    ["recipes", "recipes/main.ts", 3, "", "locks and copies under injected faults"],
+    ["proxy", "proxy/main.ts", 3, "etcd", "kills and pauses behind a grpc-proxy"],
+  ]),
+  "Does it work as it is shipped?": table("test/packaging", [
+    ["install-check", "install.ts", 1, "", "installation from git and from a package"],
+    ["examples", "package/main.ts", 2, "root", "examples, types, pnpm, three Node.js"],
+    ["release-check", "release/main.ts", 3, "Debian, root", "archive, package and image"],
+  ]),
+};
+
+export const BENCHMARKS: Groups = {
+  "How fast is quord beside etcd?": table("bench", [
+    ["load", "load.ts", 20, "etcd", "small puts and gets, on one member or three"],
+    ["tls", "tls.ts", 10, "etcd", "the same with TLS, and with users"],
+    ["proxy", "proxy.ts", 5, "etcd", "the same through the two grpc-proxies"],
+    ["calm", "calm/main.ts", 20, "etcd", "a million keys, ten thousand watchers"],
+    ["storage", "storage.ts", 5, "etcd", "a file that shrinks, big values, restarts"],
+    ["snapshot", "snapshot.ts", 5, "etcd", "a gigabyte reaches an empty member"],
+    ["memory", "memory.ts", 8, "etcd", "memory of an empty and a small store"],
+    ["client", "client.ts", 3, "etcd", "CPU time of quord/client beside etcd3"],
+  ]),
+  "What does quord cost by itself?": table("bench", [
+    ["start", "start.ts", 2, "a release, time", "how soon the commands answer"],
+    ["small", "small.ts", 10, "", "writes and lists with 128 MiB of memory"],
+    ["limits", "limits.ts", 3, "root", "100,000 leases; too little memory"],
+    ["copies", "copies.ts", 1, "", "services at rest; a configuration in a burst"],
+  ]),
+};
