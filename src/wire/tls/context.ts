@@ -19,16 +19,32 @@ export interface ContextOptions
    * their own chain from them if `pair` has only a leaf.
    */
   readonly authorities?: Pool | undefined;
+  /**
+   * No authority with one of these serial numbers completes a chain. Lists are matched by number
+   * alone, and many recipes give an intermediate and its first leaf the same one.
+   */
+  readonly revoked?: ReadonlySet<string> | undefined;
 }
 
 /** Makes a context of OpenSSL, in about 0.7 ms. Throws if OpenSSL cannot use the key pair. */
 export function newContext(options: ContextOptions): SecureContext {
-  const { side, pair, authorities, ciphers = tls().DEFAULT_CIPHERS, ...versions } = options;
+  const {
+    side,
+    pair,
+    authorities,
+    revoked,
+    ciphers = tls().DEFAULT_CIPHERS,
+    ...versions
+  } = options;
   const { SSL_OP_NO_RENEGOTIATION, SSL_OP_NO_TICKET } = crypto().constants;
   const all = authorities?.certificates ?? [];
   // A root that a client sends is of no use, and its serial number may be on a revocation list.
   const known =
-    side === "server" ? all : all.filter(({ issuer, subject }) => issuer.id !== subject.id);
+    side === "server"
+      ? all
+      : all.filter(
+          ({ issuer, subject, serial }) => issuer.id !== subject.id && !revoked?.has(serial),
+        );
   const hasOldSuites = ciphers.split(":").some((name) => !name.startsWith("TLS_"));
   // BoringSSL, which Bun uses, refuses a list of ciphers with a level of security.
   const hasLevels = process.versions["boringssl"] === undefined;

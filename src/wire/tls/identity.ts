@@ -65,9 +65,10 @@ export class TlsIdentity {
     const served = keyPairIn(settings, lines);
     const shown = certFile === "" ? served : keyPairIn({ certFile, keyFile }, lines);
     this.#served = new Context({ side: "server", settings, pair: served, authorities });
-    this.#shown = new Context({ side: "client", settings, pair: shown, authorities });
+    const revoked = revocationsIn(settings.crlFile, lines);
+    this.#shown = new Context({ side: "client", settings, pair: shown, authorities, revoked });
     this.#authorities = authorities;
-    this.#revoked = revocationsIn(settings.crlFile, lines);
+    this.#revoked = revoked;
   }
 
   /** Whether each client must send a certificate. */
@@ -179,6 +180,7 @@ interface Sources extends Pick<ContextOptions, "side"> {
   readonly settings: TlsSettings;
   readonly pair: Reloaded<KeyPair> | undefined;
   readonly authorities: Reloaded<Pool> | undefined;
+  readonly revoked?: Reloaded<Set<string>> | undefined;
 }
 
 /** One context of OpenSSL for all connections until a file changes. */
@@ -199,16 +201,27 @@ class Context {
     const { side, settings } = this.#sources;
     const pair = this.#sources.pair?.current();
     const authorities = this.#sources.authorities?.current();
+    const revoked = this.#revoked();
     if (
       this.#made === undefined ||
+      this.#made.revoked !== revoked ||
       this.#made.pair !== pair ||
       this.#made.authorities !== authorities
     ) {
       const { minVersion, maxVersion } = settings;
       const ciphers = ciphersOf(settings.cipherSuites);
-      const options = { side, pair, authorities, ciphers, minVersion, maxVersion };
+      const options = { side, pair, authorities, revoked, ciphers, minVersion, maxVersion };
       this.#made = { ...options, context: newContext(options) };
     }
     return this.#made.context;
+  }
+
+  #revoked(): ReadonlySet<string> | undefined {
+    try {
+      return this.#sources.revoked?.current();
+    } catch {
+      // The verdict on the other side reports an invalid list.
+      return undefined;
+    }
   }
 }

@@ -29,9 +29,12 @@ function fileWith(contents: string | Buffer): string {
   return file;
 }
 
-/** Whether the server's application gets a connection. Both sides trust `roots`. */
+/**
+ * Whether the server's application gets a connection. Both sides trust `roots`. With `isPeer`, the
+ * client is a member with the server's files.
+ */
 async function connects(
-  { server = USUAL, client = USUAL, roots = [ROOT] },
+  { server = USUAL, client = USUAL, roots = [ROOT], isPeer = false },
   more: Partial<TlsSettings>,
 ): Promise<boolean> {
   const authorities = bundle(roots);
@@ -56,7 +59,9 @@ async function connects(
   });
   const host = "127.0.0.1";
   await listener.listen({ kind: "tcp", secure: true, host, port: 0 });
-  const side = clientSide({ certificate: client.cert, key: client.key, authorities });
+  const side = isPeer
+    ? identity.client()
+    : clientSide({ certificate: client.cert, key: client.key, authorities });
   const raw = await dial({ host, port: listener.port }, LIMITS);
   await handshake(raw, side, { ...LIMITS, host, protocol: "h2" })
     .then((socket) => text(socket.end("?")))
@@ -139,7 +144,14 @@ test("a trusted authority's serial number counts only if the client sends it", a
   assert.equal(await connects({ roots, client }, { crlFile }), false);
 });
 
-// This test uses up the allowances of the process, so it comes last.
+test("a revoked leaf with the serial number of its authority does not part the members", async () => {
+  const roots = [issue(middle, root, [CA], { serial: 7 }), ROOT];
+  const server = pairOf(app, issue(app, middle, [HERE], { serial: 8 }));
+  const crlFile = fileWith(revocationList(middle, 7));
+  assert.equal(await connects({ server, roots, isPeer: true }, { crlFile }), true);
+});
+
+// These tests use up the allowances of the process, so they come last.
 test("after a stranger's flood, known chains are judged anew, and leak no more", async (t) => {
   const authority = issue(middle, root, [CA, has.keyId(2)], { serial: 7 });
   const clients = [1, 2].map((id) =>
