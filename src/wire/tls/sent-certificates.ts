@@ -4,13 +4,15 @@
  * free them, and may answer only once. So the second way is the last resort.
  */
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
-import { crypto } from "../x509/index.ts";
+import { type Certificate, crypto } from "../x509/index.ts";
 
 /** Certificates in DER, the leaf first. */
 type Chain = readonly Buffer[];
 
 /** Bytes of certificates. They leak some six times as much memory. */
 const ALLOWANCE_BYTES = 4 * 1024 * 1024;
+/** The end of all leaking, also for trusted clients, whose chains may be too many or too long. */
+const LEAKED_BYTES_MAX = 3 * ALLOWANCE_BYTES;
 /** Older chains are forgotten, and longer ones are not kept. */
 const KNOWN_CHAINS_MAX = 1024;
 const KNOWN_CHAIN_BYTES_MAX = 16 * 1024;
@@ -32,15 +34,16 @@ export function allCertificates(socket: TLSSocket): Buffer[] {
   return ders;
 }
 
-/** Counts the bytes that `allCertificates` has leaked, and keeps accepted chains to spare calls. */
+/** Counts the bytes that `allCertificates` has leaked, and keeps trusted chains to spare calls. */
 export class LeakLedger {
   readonly #leakedBytes = { accepted: 0, refused: 0 };
-  /** All certificates of accepted handshakes, by the digest of the linked ones. */
+  /** All certificates of handshakes with a trusted leaf, by the digest of the linked ones. */
   readonly #known = new Map<string, Chain>();
 
-  /** Whether more may leak for a leaf for which no authority has vouched yet. */
-  get affordsStrangers(): boolean {
-    return this.#leakedBytes.refused < ALLOWANCE_BYTES;
+  /** Whether more may leak. A stranger is one for whose leaf no authority has vouched yet. */
+  affords({ isStranger }: { readonly isStranger: boolean }): boolean {
+    const { accepted, refused } = this.#leakedBytes;
+    return accepted + refused < LEAKED_BYTES_MAX && (!isStranger || refused < ALLOWANCE_BYTES);
   }
 
   /**
@@ -53,11 +56,12 @@ export class LeakLedger {
   }
 
   record(
-    outcome: "accepted" | "refused",
+    { kind, leaf }: { readonly kind: "accepted" | "refused"; readonly leaf?: Certificate },
     { linked, all, leaked }: Record<"linked" | "all" | "leaked", Chain>,
   ): void {
-    this.#leakedBytes[outcome] += sizeOf(leaked);
-    if (outcome === "refused" || leaked.length === 0 || sizeOf(all) > KNOWN_CHAIN_BYTES_MAX) return;
+    this.#leakedBytes[kind] += sizeOf(leaked);
+    // A revoked chain is kept, too, so that it stays refused when nothing more may leak.
+    if (leaf === undefined || leaked.length === 0 || sizeOf(all) > KNOWN_CHAIN_BYTES_MAX) return;
     this.#known.set(digestOf(linked), all);
     if (this.#known.size > KNOWN_CHAINS_MAX) this.#known.delete(this.#known.keys().next().value!);
   }

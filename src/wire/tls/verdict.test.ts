@@ -171,3 +171,21 @@ test("after a stranger's flood, known chains are judged anew, and leak no more",
   assert.equal(await connects({ client: stranger }, {}), false);
   assert.equal(leaks.mock.callCount(), 0);
 });
+
+test("a trusted client cannot make a port with a revocation list leak without end", async (t) => {
+  const crlFile = fileWith(revocationList(root, 7));
+  const ballast = issue(middle, middle, [{ id: "1.2.3", value: Buffer.alloc(96 * 1024) }]);
+  const client = pairOf(app, issue(app, root), ballast);
+  const seven = issue(middle, root, [CA], { serial: 7 });
+  const revoked = { client: pairOf(app, issue(app, middle), seven), roots: [ROOT, seven] };
+  assert.equal(await connects(revoked, { crlFile }), false);
+  const leaks = t.mock.method(TLSSocket.prototype, "getPeerX509Certificate");
+  let handshakes = 0;
+  do {
+    assert.ok(handshakes++ <= 128, "more than 12 MiB have leaked");
+    leaks.mock.resetCalls();
+    assert.equal(await connects({ client }, { crlFile }), true);
+  } while (leaks.mock.callCount() > 0);
+  assert.equal(await connects(revoked, { crlFile }), false);
+  assert.equal(leaks.mock.callCount(), 0);
+});

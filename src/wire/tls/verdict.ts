@@ -56,14 +56,15 @@ export function verdictOn(socket: TLSSocket, trust: Trust, purpose: Purpose): Ve
   const known = ledger.substituteFor(linked);
   const second = known && judge(known, trust, purpose);
   if (second?.kind === "accepted") return second;
-  if (first.kind === "refused" && !ledger.affordsStrangers) return second ?? first;
+  // The other side could have left out what is not seen now, so it gains no right.
+  if (!ledger.affords({ isStranger: first.kind === "refused" })) return second ?? first;
 
   const all = allCertificates(socket);
   const isRefusedAgain = first.kind === "refused" && isDeepStrictEqual(all, linked);
   const verdict = isRefusedAgain ? first : judge(all, trust, purpose);
   // A server reads the leaf of its client without a leak.
   const leaked = purpose.usage === "client" ? all.slice(1) : all;
-  ledger.record(verdict.kind, { linked, all, leaked });
+  ledger.record(verdict, { linked, all, leaked });
   return verdict;
 }
 
