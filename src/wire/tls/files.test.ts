@@ -58,6 +58,19 @@ test("a client follows its files, and keeps the old contents while they are half
   assert.equal(followed.current().certificate, String(CERTIFICATES["other.crt"]));
 });
 
+test("a renewed file may end with text, as the output of openssl s_client does", () => {
+  const files = writeFiles();
+  const followed = followTlsFiles(files, (texts) => texts);
+  const two = String(CERTIFICATES["ca.crt"]) + CERTIFICATES["other.crt"];
+  const countAfter = (text: string): number | undefined => {
+    writeFileSync(files.caFile, text);
+    return followed.current().authorities?.length;
+  };
+  for (const cut of ["--", "-----BEGIN CERTIFICATE-----\n", "-----BEGIN X-----\nAAAA\n-----EN"])
+    assert.equal(countAfter(two + cut), 1);
+  assert.equal(countAfter(`${two}---\nServer certificate\n---\n`), 2);
+});
+
 test("files can be judged without a connection", () => {
   const files = writeFiles();
   assert.equal(tlsFilesProblem(files, { usage: "server", host: "localhost" }), undefined);

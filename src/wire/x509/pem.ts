@@ -51,7 +51,11 @@ export function pemText(der: Buffer, type = "CERTIFICATE"): string {
 export function checkComplete(pem: string): void {
   const last = pemBlocks(pem).at(-1);
   if (last === undefined) throw new Error("the file has no complete PEM block");
-  if (linesOf(pem).findLast((line) => line.startsWith("-")) !== endLine(last.type)) {
+  const lines = linesOf(pem);
+  // Other dashes are text around the blocks, unless the file ends within their line.
+  const isMark = (line: string, i: number): boolean =>
+    i === lines.length - 1 ? line.startsWith("-") : /^-----(BEGIN|END) /.test(line);
+  if (lines.findLast(isMark) !== endLine(last.type)) {
     throw new Error("the file ends within a PEM block");
   }
 }
