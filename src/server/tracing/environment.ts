@@ -1,5 +1,5 @@
 /** The variables of OpenTelemetry's specification, for the settings that have no flag. */
-import { readTlsFiles } from "../../wire/tls/index.ts";
+import { readTlsFiles, readUsableAuthorities } from "../../wire/tls/index.ts";
 import type { ClientTls } from "../../client/core/index.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -102,9 +102,9 @@ class Variables {
 function readTls(variables: Variables): ClientTls | undefined {
   const [ofAuthorities, ofPair] = [ofExporter("CERTIFICATE"), ofExporter("CLIENT_CERTIFICATE")];
   const trust = variables.first(ofAuthorities, (caFile) => {
-    const read = readTlsFiles({ caFile, certFile: "", keyFile: "" });
-    if (read.authorities?.length === 0) throw new Error(`${caFile} holds no certificate in PEM`);
-    return read;
+    const authorities = readUsableAuthorities(caFile);
+    if (authorities.length === 0) throw new Error(`${caFile} holds no certificate in PEM`);
+    return { authorities };
   });
   const pair = variables.first(ofPair, (certFile, variable) => {
     const keyFile =

@@ -135,6 +135,27 @@ test("variables for certificates turn on TLS, and a file may come after the star
   assert.equal(namesIn(collector), "a");
 });
 
+test("one file may hold the authority, the certificate and the key, as for Go's exporter", async (t) => {
+  const all = join(freshDir(), "all.pem");
+  const parts = ["other.crt", "other.key", "ca.crt"] as const;
+  writeFileSync(all, parts.map((name) => CERTIFICATES[name]).join(""));
+  const env = {
+    ...SOON,
+    OTEL_EXPORTER_OTLP_CERTIFICATE: all,
+    OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE: all,
+    OTEL_EXPORTER_OTLP_CLIENT_KEY: all,
+  };
+  const own = { cert_chain: CERTIFICATES["peer.crt"], private_key: CERTIFICATES["peer.key"] };
+  const mutual = ServerCredentials.createSsl(CERTIFICATES["ca.crt"], [own], true);
+  const { begin, collector, log } = await start(t, env, {
+    collector: await Collector.start(mutual),
+  });
+  assert.deepEqual(log, []);
+  begin("a")!.end(OK);
+  await once(collector, "request");
+  assert.equal(namesIn(collector), "a");
+});
+
 test("a bad file for TLS costs a warning, and no span travels in plain text", async (t) => {
   for (const setting of ["CERTIFICATE", "TRACES_CERTIFICATE", "CLIENT_CERTIFICATE"]) {
     for (const path of [join(freshDir(), "absent"), freshDir(), import.meta.filename]) {

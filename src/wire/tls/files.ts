@@ -15,6 +15,7 @@ import {
   type Pool,
   type Purpose,
   revokedSerials,
+  usableAuthorities,
 } from "../x509/index.ts";
 import { Reloaded } from "./reloaded.ts";
 import { systemAuthorities } from "./system-authorities.ts";
@@ -72,6 +73,11 @@ export function followTlsFiles<T extends object>(
   });
   followed.current();
   return followed;
+}
+
+/** The certificates in a file that may hold other blocks, too. Throws if it cannot be read. */
+export function readUsableAuthorities(file: string): string[] {
+  return usableAuthorities(readText(file)).map(({ der }) => pemText(der));
 }
 
 /**

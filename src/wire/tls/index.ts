@@ -7,6 +7,7 @@ export {
   readFile,
   readPem,
   readTlsFiles,
+  readUsableAuthorities,
   tlsFilesProblem,
   type TlsTexts,
 } from "./files.ts";

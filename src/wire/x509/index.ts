@@ -10,7 +10,7 @@ export { hostProblem } from "./hosts.ts";
 export { ipText } from "./ip.ts";
 export { type KeyPair, parseKeyPair } from "./key-pair.ts";
 export { checkComplete, decodePem, pemBlocks, pemText } from "./pem.ts";
-export { lazyRoots, parseAuthorities, Pool, type Roots } from "./pool.ts";
+export { lazyRoots, parseAuthorities, Pool, type Roots, usableAuthorities } from "./pool.ts";
 export { revokedSerials } from "./revocation.ts";
 export { selfSign } from "./self-signed.ts";
 export { chainProblem, type Purpose } from "./verify.ts";

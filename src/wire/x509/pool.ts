@@ -34,6 +34,12 @@ export function parseAuthorities(pem: string): Pool {
   return new Pool(pemBlocks(pem).map(({ der }) => parseCertificate(der)));
 }
 
+/** The same, but other blocks and malformed certificates are passed over (Go: `AppendCertsFromPEM`). */
+export function usableAuthorities(pem: string): Certificate[] {
+  const blocks = pemBlocks(pem).filter(({ type }) => type === "CERTIFICATE");
+  return blocks.flatMap(({ der }) => unlessMalformed(parseCertificate, der) ?? []);
+}
+
 /** Trusted certificates. Each ends a chain, also if another authority has signed it. */
 export type Roots = Pick<Pool, "has" | "issuersOf">;
 
