@@ -109,6 +109,14 @@ test("all raised alarms are disarmed", async () => {
   assert.deepEqual(request, { action: DEACTIVATE, memberID: 11n, alarm: api.ALARM_TYPE.NOSPACE });
 });
 
+test("a password loses the blanks that Go knows, and keeps a byte order mark", async () => {
+  const line = "\u0085\uFEFFsecret\uFEFF\u0085 \r\n";
+  for (const command of ["user add u", "user add u --interactive=false"]) {
+    const { password } = await requestOf(command, api.AuthUserAddRequest, line + line);
+    assert.equal(password, "\uFEFFsecret\uFEFF");
+  }
+});
+
 test("a password is asked for twice, or read from standard input, or given", async () => {
   const asked = await ctl("user add u", " secret \nsecret\n");
   assert.equal(

@@ -9,10 +9,26 @@ export async function askPassword(ctl: Ctl, prompt: string): Promise<string> {
   const terminal = io.stdin as Partial<NodeJS.ReadStream>;
   try {
     const typed = terminal.isTTY === true ? await readHidden(io) : await lines.lastOrNext();
-    return typed.trim();
+    return withoutBlanks(typed);
   } finally {
     questions.write("\n");
   }
+}
+
+/** The first word of the next line of standard input. */
+export async function scanPassword({ lines }: Ctl): Promise<string> {
+  return WORD.exec(await lines.lastOrNext())?.[0] ?? "";
+}
+
+/** Go's blanks are Unicode's. Those of `trim` and `\s` lack U+0085, and include the byte order mark. */
+const WORD = /\P{White_Space}+/u;
+
+function withoutBlanks(text: string): string {
+  const characters = Array.from(text);
+  const isKept = (character: string): boolean => WORD.test(character);
+  return characters
+    .slice(characters.findIndex(isKept), characters.findLastIndex(isKept) + 1)
+    .join("");
 }
 
 /** In raw mode the terminal shows nothing, and this function handles backspace and Ctrl-C. */

@@ -3,7 +3,7 @@ import { api } from "../../../wire/proto/index.ts";
 import { change } from "../change.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, define, defineSub } from "../define.ts";
-import { askPassword } from "../password.ts";
+import { askPassword, scanPassword } from "../password.ts";
 import { messageView } from "../printers/view.ts";
 import { showRole } from "./role.ts";
 
@@ -48,7 +48,7 @@ async function nameAndPassword(
 
 /** Asks twice at a terminal; otherwise the first word of standard input is the password. */
 async function newPassword(ctl: Ctl, user: string, interactive: boolean): Promise<string> {
-  if (!interactive) return (await ctl.lines.lastOrNext()).trimStart().split(/\s/, 1)[0]!;
+  if (!interactive) return scanPassword(ctl);
   const ask = (prompt: string) => askPassword(ctl, prompt);
   const password = await ask(`Password of ${user}: `);
   if (password === "") badArgs("empty password");
