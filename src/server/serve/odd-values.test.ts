@@ -85,3 +85,13 @@ test("a member cannot have thousands of URLs", async (t) => {
   const add = server.begin("/etcdserverpb.Cluster/MemberAdd", [api.MemberAddRequest, { peerURLs }]);
   assert.match((await add.over).message, /member URLs are invalid/);
 });
+
+test("a refused txn that is too deep for the log's text does not stop the member", async (t) => {
+  const server = await TestServer.start(freshDir(), ["--max-txn-ops=1000"]);
+  t.after(() => server.stop());
+  let txn: Init<api.TxnRequest> = { success: [{ requestPut: { key, lease: 7n } }] };
+  for (let i = 0; i < 600; i++) txn = { success: [{ requestTxn: txn }] };
+  const call = server.begin("/etcdserverpb.KV/Txn", [api.TxnRequest, txn]);
+  assert.match((await call.over).message, /lease not found/);
+  assert.equal(await server.put("a"), "done");
+});

@@ -76,3 +76,10 @@ test("long keys are cut, and of a request with very many fields the size is told
   const many = encodeMessage(api.InternalRaftRequest, { header: { ID: 1n }, txn: { success } });
   assert.equal(entryText(many), `size:${many.length}`);
 });
+
+test("of a request that is nested too deep to spell, the size is told", () => {
+  let txn: Init<api.TxnRequest> = {};
+  for (let i = 0; i < 600; i++) txn = { success: [{ requestTxn: txn }] };
+  const deep = encodeMessage(api.InternalRaftRequest, { header, txn });
+  assert.equal(entryText(deep), `size:${deep.length}`);
+});

@@ -3,15 +3,25 @@ import { InternalRequest, REQUEST } from "./internal-codec.ts";
 import * as api from "./api/index.ts";
 import { isUnset } from "./json.ts";
 import { decodeMessage, type FieldInfo, hasMoreFields, type Schema } from "./schema.ts";
+import { ProtoError } from "./wire.ts";
 
 /** Spelling out a request must not hold the event loop. A txn of 128 operations fits. */
 const FIELDS_MAX = 2000;
 /** Longer keys and names are cut. */
 const QUOTED_LENGTH_MAX = 512;
 
-/** Decodes a request for the log. Undefined if it has so many fields that its size has to do. */
+/**
+ * Decodes a request for the log. Undefined if its size has to do: it has very many fields, or the
+ * tables refuse what a hand-written codec took, such as txns that are nested very deep. A line in
+ * the log must not stop the member, which would meet the same entry again at each restart.
+ */
 export function decodeForLog<T>(schema: Schema<T>, bytes: Uint8Array): T | undefined {
-  return hasMoreFields(schema, bytes, FIELDS_MAX) ? undefined : decodeMessage(schema, bytes);
+  try {
+    return hasMoreFields(schema, bytes, FIELDS_MAX) ? undefined : decodeMessage(schema, bytes);
+  } catch (error) {
+    if (error instanceof ProtoError) return undefined;
+    throw error;
+  }
 }
 
 /**
