@@ -8,6 +8,7 @@ import {
   messageText,
   putText,
   type RangeRequest,
+  Reader,
   type Schema,
   txnText,
 } from "../../../wire/proto/index.ts";
@@ -24,6 +25,14 @@ import {
  * that these functions are called for slow requests only.
  */
 export type Counts = Pick<CallStats, "request" | "response">;
+
+/** The pairs of a longer reply are not counted: passing over millions would hold the event loop. */
+const COUNTED_BYTES_MAX = 16 * 1024 * 1024;
+
+/** Tags of TxnResponse.responses, ResponseOp.response_range and RangeResponse.kvs. */
+const RESPONSES = 0x1a;
+const RESPONSE_RANGE = 0x0a;
+const KVS = 0x12;
 
 /** The log counts nothing for requests that are not about keys. */
 export const UNCOUNTED: Counts = {
@@ -43,7 +52,7 @@ export function countsOf({ data, applied }: Outcome): Counts {
   if (deleteRange !== undefined) {
     const bytes = sizeOf(api.DeleteRangeRequest, deleteRange);
     const text = messageText(api.DeleteRangeRequest, deleteRange);
-    const count = message && decodeMessage(api.DeleteRangeResponse, message).deleted;
+    const count = message && decodeStart(api.DeleteRangeResponse, message).deleted;
     return { request: { count: 0, bytes, text }, response: { ...response, count: count ?? 0 } };
   }
   return txn === undefined ? UNCOUNTED : countsOfTxn(txn, message);
@@ -53,7 +62,7 @@ export function countsOf({ data, applied }: Outcome): Counts {
 export function countsOfTxn(txn: api.TxnRequest, message: Uint8Array | undefined): Counts {
   const response = { count: 0, bytes: message?.length ?? 0 };
   if (message === undefined) return { request: { count: 0, bytes: 0, text: "" }, response };
-  const { succeeded } = decodeMessage(api.TxnResponse, message);
+  const { succeeded } = decodeStart(api.TxnResponse, message);
   const done = succeeded ? txn.success : txn.failure;
   const bytes = done.reduce((sum, operation) => sum + sizeOf(api.RequestOp, operation), 0);
   return { request: { count: done.length, bytes, text: txnText(txn) }, response };
@@ -61,11 +70,38 @@ export function countsOfTxn(txn: api.TxnRequest, message: Uint8Array | undefined
 
 /** What the ranges of a transaction found, in the form of etcd's log. */
 export function foundByTxn(message: Uint8Array): string {
-  const { responses } = decodeMessage(api.TxnResponse, message);
-  const counts = responses.flatMap(({ responseRange: range }) =>
-    range === undefined ? [] : [`range_response_count:${range.kvs.length}`],
-  );
-  return `responses:<${counts.join(" ")}> size:${ownBytes(message)}`;
+  const size = `size:${ownBytes(message)}`;
+  if (message.length > COUNTED_BYTES_MAX) return size;
+  const counts = nestedIn(new Reader(message), RESPONSES)
+    .flatMap((response) => nestedIn(response, RESPONSE_RANGE))
+    .map((range) => `range_response_count:${countIn(range, KVS)}`);
+  return `responses:<${counts.join(" ")}> ${size}`;
+}
+
+/**
+ * Decodes the header of a reply and its field 2, which stand before the others. The rest can hold
+ * millions of pairs.
+ */
+function decodeStart<T>(schema: Schema<T>, message: Uint8Array): T {
+  const reader = new Reader(message);
+  let end = 0;
+  for (; reader.next() && reader.tag >>> 3 <= 2; end = reader.at) reader.skip();
+  return decodeMessage(schema, message.subarray(0, end));
+}
+
+function nestedIn(reader: Reader, tag: number): Reader[] {
+  const found: Reader[] = [];
+  while (reader.next()) {
+    if (reader.tag === tag) found.push(reader.nested());
+    else reader.skip();
+  }
+  return found;
+}
+
+function countIn(reader: Reader, tag: number): number {
+  let count = 0;
+  for (; reader.next(); reader.skip()) if (reader.tag === tag) count++;
+  return count;
 }
 
 export interface RangeReply {
@@ -115,8 +151,10 @@ export function traceOf({ data, applied }: Outcome, ms: number): Trace | undefin
     return { operation: "put", ms, details: { key, req_size, response_revision }, steps };
   }
   if (txn === undefined) return undefined;
-  const { header, responses } = decodeMessage(api.TxnResponse, message);
-  const found = { response_revision: header?.revision, number_of_response: responses.length };
+  const found = {
+    response_revision: decodeStart(api.TxnResponse, message).header?.revision,
+    number_of_response: countIn(new Reader(message), RESPONSES),
+  };
   return { operation: "transaction", ms, details: { read_only: false, ...found }, steps };
 }
 
