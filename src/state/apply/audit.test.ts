@@ -171,3 +171,12 @@ test("a password in clear is refused only where it would have to be hashed", () 
   assert.throws(() => audited(bench, [changed], 0), says);
   assert.throws(() => audited(bench, [deleted, added], 0), says);
 });
+
+test("a user without a password is added, although etcd logs a password that came with it", () => {
+  const ann = { name: "ann", password: "unused", options: { noPassword: true } };
+  const added = request(REQUEST.authUserAdd, encodeMessage(api.AuthUserAddRequest, ann));
+  const bench = new Bench();
+  assert.equal(audited(bench, [added], 0).unsendableIndex, 0);
+  bench.apply(REQUEST.authUserAdd, api.AuthUserAddRequest, ann);
+  assert.equal(bench.state.auth.users.get("ann")?.password.length, 0);
+});

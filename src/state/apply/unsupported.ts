@@ -30,9 +30,11 @@ export interface ClearPassword {
 export function clearPasswordIn(field: number, body: Uint8Array): ClearPassword | undefined {
   const isAdd = field === REQUEST.authUserAdd;
   if (!isAdd && field !== REQUEST.authUserChangePassword) return undefined;
-  const { name, password, hashedPassword } = isAdd
-    ? decodeMessage(api.AuthUserAddRequest, body)
-    : decodeMessage(api.AuthUserChangePasswordRequest, body);
+  const added = isAdd ? decodeMessage(api.AuthUserAddRequest, body) : undefined;
+  // Every release logs the password that came with this option, and none uses it.
+  if (added?.options?.noPassword) return undefined;
+  const { name, password, hashedPassword } =
+    added ?? decodeMessage(api.AuthUserChangePasswordRequest, body);
   return password.length > 0 && hashedPassword.length === 0 ? { name, isAdd } : undefined;
 }
 
