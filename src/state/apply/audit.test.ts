@@ -180,3 +180,15 @@ test("a user without a password is added, although etcd logs a password that cam
   bench.apply(REQUEST.authUserAdd, api.AuthUserAddRequest, ann);
   assert.equal(bench.state.auth.users.get("ann")?.password.length, 0);
 });
+
+test("a name or a password that is not UTF-8 does not matter once its entry is applied", () => {
+  const inLatin1 = (ann: { name: string; password?: string }) =>
+    encodeMessage(api.AuthUserAddRequest, ann).map((byte) => (byte === 0x3f ? 0xe9 : byte));
+  for (const field of [REQUEST.authUserAdd, REQUEST.authUserChangePassword]) {
+    for (const ann of [{ name: "ann", password: "caf?" }, { name: "ren?" }]) {
+      const log = [request(field, inLatin1(ann))];
+      assert.equal(audited(new Bench(), log).unsendableIndex, 1);
+      assert.throws(() => audited(new Bench(), log, 0), /Run this member with etcd/);
+    }
+  }
+});
