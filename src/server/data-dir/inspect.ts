@@ -1,4 +1,4 @@
-import { constants } from "node:fs";
+import { constants, statSync } from "node:fs";
 import { join } from "node:path";
 import { systemErrorText } from "../../common/base/index.ts";
 import { Logger } from "../../common/observe/index.ts";
@@ -47,7 +47,7 @@ const io: FileIo = { ...nodeFileIo, open: (path) => nodeFileIo.open(path, consta
 
 /**
  * Judges a data directory as a start does, except that it does not read keys and leases. Takes no
- * lock and writes nothing, so a member may be running there. Undefined if there is no log.
+ * lock and writes nothing, so a member may be running there. Undefined if there are no data.
  */
 export async function inspectDirectory(config: Config): Promise<Inspection | undefined> {
   let before: string | undefined;
@@ -66,10 +66,17 @@ async function inspect(
   const dir = dataDirPaths(config);
   let found: Inspection = { ...NO_IDS, version: "", members: [], corrections: [], refusals: [] };
   try {
-    if (!(await walExists(io, dir.wal))) return undefined;
+    const path = join(dir.snap, "db");
+    if (!(await walExists(io, dir.wal))) {
+      // A wrong --wal-dir leaves the data without their log.
+      if (statSync(path, { throwIfNoEntry: false })?.size) {
+        refuseGap(await readPageFile(path, config), undefined);
+      }
+      return undefined;
+    }
     const snapshots = new SnapshotFiles({ directory: dir.snap, io, kept: 0, warn: () => {} });
     // The page file comes first: a running member keeps its log ahead of it.
-    let state = await readPageFile(join(dir.snap, "db"), config);
+    let state = await readPageFile(path, config);
     const log = await readWal(io, dir.wal, { isGrowing });
     const { index } = log.snapshot;
     if (state.storedIndex < index && (await snapshots.hasDatabase(index))) {

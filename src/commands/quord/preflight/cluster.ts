@@ -42,13 +42,16 @@ export async function checkCluster(
     directory?.members.map((member) =>
       Object.assign({ isSelf: member.id === directory.memberId }, member),
     ) ?? (await namedPeers(config));
-  if (peers.length === 0) return [note("no other member is known, so none was asked")];
+  const isJoining = directory === undefined && config.initialClusterState === "existing";
+  if (peers.length === 0 && (!isJoining || config.discoverySrv.domain !== "")) {
+    return [note("no other member is known, so none was asked")];
+  }
   const answers = await Promise.all(peers.map((peer) => ask(peer, config)));
   const others = answers.flatMap(({ peer, versions }) => (peer.isSelf ? [] : (versions ?? [])));
   checkVersions(others, config);
   const findings = answers.map(({ finding }) => finding);
   if (directory !== undefined) findings.push(...checkQuorum(answers));
-  else if (config.initialClusterState === "existing" && others.length === 0) {
+  else if (isJoining && others.length === 0) {
     findings.push(stop("a new member can join only a cluster that answers"));
   }
   return [...findings, ...checkWayBack(others[0]?.cluster ?? directory?.version ?? "", config)];

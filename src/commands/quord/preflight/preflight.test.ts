@@ -90,6 +90,10 @@ test("the cluster's version decides whether a member may join, and with which ho
   assert.match(await check([...(await joining(t, "3.6")), hold]), /^1 .*cannot lower/s);
 });
 
+test("a new member that knows no other cannot join", async () => {
+  assert.match(await check(["--initial-cluster-state=existing"]), /^1 .*stop +a new member/s);
+});
+
 test("a failed handshake with a member is a stop", async (t) => {
   const flags = await joining(t, "3.5", "https");
   assert.match(await check(flags), /^1 .*stop +member old .*check the peer certificates/s);
@@ -120,6 +124,8 @@ test("a running member must not stop while the majority needs it; files stay as 
   const before = files();
   assert.match(await checkFirst(), /^0 /);
   assert.deepEqual(files(), before);
+  const withoutLog = [`--data-dir=${dir}`, `--wal-dir=${freshDir()}`];
+  assert.match(await check(withoutLog), /^1 .*stop +the page file .* is ahead of the log/s);
   writeFileSync(join(dir, "member/snap/db"), "damaged".repeat(4096));
   assert.match(await checkFirst(), /^1 .*directory\n +stop/s);
 });
