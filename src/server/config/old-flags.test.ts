@@ -172,6 +172,16 @@ PeerTLSInfo: { CRLFile: crl.pem, AllowedCN: member }`);
   assert.deepEqual(flags.unknownKeys, []);
 });
 
+test("an empty list of allowed names does not lift the limit of the older key", async () => {
+  const flags = await file(`
+PeerTLSInfo: { AllowedCN: member }
+peer-transport-security: { allowed-cn: [] }
+ClientTLSInfo: { AllowedHostname: app.example }
+client-transport-security: { allowed-hostname: [] }`);
+  const same = "--peer-cert-allowed-cn=member --client-cert-allowed-hostname=app.example";
+  assert.deepEqual(effect(flags), effect(line(same)));
+});
+
 test("the cluster can be held only at a version that quord speaks", () => {
   assert.throws(() => makeConfig(line("--max-cluster-version=3.4")), /must be 3.5, 3.6 or 3.7/);
 });

@@ -90,7 +90,9 @@ function readField(value: unknown, field: Field, result: Result): void {
   if (field.kind === "group") return readGroup(value, field.group, result);
   const { flag, type, path } = field;
   try {
-    result.values.set(flag, textOfValue(loosened(flag, value), type, path));
+    const text = textOfValue(loosened(flag, value), type, path);
+    // Two keys limit the names in certificates. One that is empty must not lift the other's limit.
+    if (text !== "" || !flag.includes("-cert-allowed-")) result.values.set(flag, text);
   } catch (error) {
     // etcd 3.7 skips an old key of any type. A demand for certificates must not get lost, though.
     if (!OLD_FLAGS.has(flag) || flag.endsWith("ca-file")) throw error;
