@@ -37,12 +37,13 @@ interface Place {
  * the session's lease.
  */
 export class Mutex {
+  /** The prefix of the keys of all clients. */
+  readonly queue: Uint8Array;
   /** The key of this client. */
   readonly key: Uint8Array;
   /** The revision at which the key was created. It grows from holder to holder. */
   createRevision = 0;
   readonly #session: Session;
-  readonly #prefix: Uint8Array;
   readonly #context: CallContext;
   readonly #value: Uint8Array;
   /** A request to create the key got no answer. A slow member may still apply it. */
@@ -51,12 +52,12 @@ export class Mutex {
   constructor(session: Session, name: Uint8Array, options: MutexOptions = {}) {
     const { value = EMPTY_BYTES, suffix = "" } = options;
     this.#session = session;
-    this.#prefix = queueOf(name);
+    this.queue = queueOf(name);
     this.#value = value;
     const { signal, ttlSeconds } = session;
     this.#context = { signal, requireLeader: true, attemptMs: attemptMsFor(ttlSeconds) };
     const own = BigInt.asUintN(64, session.leaseId).toString(16) + suffix;
-    this.key = Buffer.concat([this.#prefix, Buffer.from(own)]);
+    this.key = Buffer.concat([this.queue, Buffer.from(own)]);
   }
 
   /**
@@ -85,7 +86,7 @@ export class Mutex {
    */
   async place(signal: AbortSignal): Promise<Place> {
     const request = {
-      ...oldestOf(this.#prefix),
+      ...oldestOf(this.queue),
       sortOrder: api.SORT_ORDER.DESCEND,
       maxCreateRevision: this.createRevision,
       limit: 2,
@@ -115,7 +116,7 @@ export class Mutex {
   async #enqueue(): Promise<api.TxnResponse> {
     const { client, leaseId: lease, signal } = this.#session;
     const { key } = this;
-    const oldest = { requestRange: oldestOf(this.#prefix) };
+    const oldest = { requestRange: oldestOf(this.queue) };
     const request: Init<api.TxnRequest> = {
       compare: [{ key, target: api.COMPARE_TARGET.CREATE, createRevision: 0 }],
       success: [{ requestPut: { key, value: this.#value, lease } }, oldest],

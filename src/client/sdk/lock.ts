@@ -8,7 +8,7 @@ import type { Comparison } from "./api/txn.ts";
 import { bytesOf, checkElectionOptions, checkOptions, ttlOf } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { KeptLease, REVOKE_MS } from "./lease.ts";
-import { compare, op } from "./operations.ts";
+import { allOf, compare, op } from "./operations.ts";
 import { beginTurn } from "./turns.ts";
 import { TxnBuilder } from "./txn.ts";
 import { RELEASED, withLockOf } from "./with-lock.ts";
@@ -110,7 +110,11 @@ class HeldLock implements Leadership {
     const { core, lease, mutex } = parts;
     this.#parts = parts;
     this.token = mutex.createRevision;
-    this.held = compare.createRevision(mutex.key, "=", this.token);
+    // A restore can bring back the key of a former holder, beside this one.
+    this.held = allOf(
+      compare.createRevision(mutex.key, "=", this.token),
+      compare.createRevision({ prefix: mutex.queue }, ">", this.token - 1),
+    );
     lease.signal.addEventListener("abort", this.#lose);
     waitWhile(core.rpc, mutex.key, () => this.#isIntact(), this.signal).then(
       this.#lose,

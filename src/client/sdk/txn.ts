@@ -10,7 +10,8 @@ const READ_ONLY_TXN = { ...kv.txn, retry: "repeatable" } as const;
 
 /** What a `Comparison` is inside. */
 export interface Condition extends Comparison {
-  readonly request: Init<api.Compare>;
+  /** The condition holds if all of these do. */
+  readonly request: readonly Init<api.Compare>[];
 }
 
 /** What an `Operation` is inside. */
@@ -71,7 +72,7 @@ export class TxnBuilder<S extends unknown[] = [], F extends unknown[] = []> impl
   get request(): Init<api.TxnRequest> {
     const { compare, success, failure } = this.#parts;
     return {
-      compare: requestsOf(compare),
+      compare: requestsOf(compare).flat(),
       success: requestsOf(success),
       failure: requestsOf(failure),
     };

@@ -9,6 +9,7 @@ import {
   op,
   TimeoutError,
 } from "../../../src/client/sdk/index.ts";
+import { startTestServer } from "../../../src/server/embedded/index.ts";
 import { Lease } from "../../lib/api.ts";
 import { ctlProgram, peer } from "../../lib/binaries.ts";
 import { run } from "../../lib/processes.ts";
@@ -90,6 +91,22 @@ test("a holder that is cut off knows it before the next has the lock, and its wr
   const write = async ({ held }: typeof first) =>
     (await near.txn().if(held).do(op.put("k", "v")).commit()).succeeded;
   assert.deepEqual([await write(first), await write(second)], [false, true]);
+});
+
+test("of two holders whose keys a restore brings back, only one passes the fence", async (t) => {
+  await using server = await startTestServer();
+  const client = clientOf(t, { endpoint: server.endpoints[0]! }).namespace("ns/");
+  const first = await client.lock("x", { ttl: 600 });
+  const waiting = client.lock("x", { ttl: 600 });
+  await until(async () => (await client.count({ prefix: "x/" })) === 2);
+  const backup = await server.snapshot();
+  await first.release();
+  const second = await waiting;
+  // Otherwise this holder would notice the restore, and delete its key before the check.
+  await second.release();
+  await server.restore(backup, { bumpRevision: 1_000 });
+  const passes = async ({ held }: typeof first) => (await client.txn().if(held).commit()).succeeded;
+  assert.deepEqual([await passes(first), await passes(second)], [true, false]);
 });
 
 test("a candidate whose key is deleted neither leads nor stays the leader", async (t) => {
