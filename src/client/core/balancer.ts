@@ -108,7 +108,7 @@ export class Balancer {
     return demoted?.open;
   }
 
-  /** Resolves when a connection opens. Call after `pick` has failed. Rejects with `StatusError`. */
+  /** Resolves when `pick` may succeed. Call after `pick` has failed. Rejects with `StatusError`. */
   async wait(context: CallContext): Promise<void> {
     if (this.isClosed) throw closed();
     const waiter = Promise.withResolvers<void>();
@@ -194,6 +194,12 @@ export class Balancer {
     const { length } = this.#slots;
     const first = Math.floor(Math.random() * length);
     for (let i = 0; i < length; i++) this.#connect(this.#slots[(first + i) % length]!);
+    // A connection that was full may have room again, and then no other one is opened.
+    if (this.#waiters.size > 0 && this.#slots.some((slot) => slot.open !== undefined)) this.#wake();
+  }
+
+  #wake(): void {
+    for (const waiter of this.#waiters) waiter.resolve();
   }
 
   #connect(slot: Slot): void {
@@ -224,7 +230,7 @@ export class Balancer {
     slot.connections = [...slot.usable, connection];
     if (this.isClosed || !this.#slots.includes(slot)) return connection.close();
     this.#options.onConnection?.({ kind: "opened", target: slot.target });
-    for (const waiter of this.#waiters) waiter.resolve();
+    this.#wake();
   }
 
   #failed(slot: Slot, error: Error): void {

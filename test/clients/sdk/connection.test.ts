@@ -73,6 +73,19 @@ test("a connection without a free stream notices a frozen member", async (t) => 
   for (const watcher of watchers) assert.equal((await take(watcher, 1))[0]!.entry?.text, "1");
 });
 
+test("a call takes a stream that has become free, if no further connection opens", async (t) => {
+  const line = await Line.to(t, member);
+  const client = clientOf(t, line);
+  await client.get("none");
+  line.isRefusing = true;
+  const watchers = [1, 2].map(() => client.watch("full", { fromRevision: 1 }));
+  await Promise.all(watchers.map(({ ready }) => ready));
+  const waiting = client.get("none");
+  await until(() => client.lastError);
+  await watchers[0]!.close();
+  assert.equal(await waiting, undefined);
+});
+
 test("a connection at rest is probed without calls", async (t) => {
   const line = await Line.to(t, member);
   const client = clientOf(t, line, { silenceMs: 1_000, ...PATIENT });

@@ -34,6 +34,8 @@ export class Line {
   member: Seat;
   /** Chunks of bytes that have come from the member. */
   answers = 0;
+  /** New connections are closed at once. */
+  isRefusing = false;
   #isCut = false;
   readonly #sockets = new Set<Socket>();
 
@@ -48,6 +50,7 @@ export class Line {
   ): Promise<Line> {
     const line = new Line(member);
     const server = createServer((socket) => {
+      if (line.isRefusing) return void socket.destroy();
       const onward = dial(line.member.clientPort, line.member.address);
       onward.on("data", () => line.answers++);
       line.#pass(socket, onward);
