@@ -1,5 +1,6 @@
 import { bytesToText, textToBytes } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
+import { fail } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, Deadline, kv, lease, StatusError } from "../core/index.ts";
 import { keepAlive } from "./keep-alive.ts";
 import { waitWhile } from "./waiting.ts";
@@ -86,9 +87,13 @@ export class Registration {
     await this.#revoke({ deadline: Deadline.in(WRITE_MS) }).catch(() => {});
   }
 
+  get #heartbeatMs(): number {
+    return (this.#options.ttlSeconds * 1_000) / HEARTBEATS_PER_TTL;
+  }
+
   async #run(): Promise<void> {
     const { signal } = this.#closing;
-    const heartbeatMs = (this.#options.ttlSeconds * 1_000) / HEARTBEATS_PER_TTL;
+    const heartbeatMs = this.#heartbeatMs;
     while (!signal.aborted && !this.#client.isClosed) {
       try {
         const isWell = (await this.#options.isWell?.()) ?? true;
@@ -112,14 +117,24 @@ export class Registration {
     const stored = (this.#stored = new AbortController());
     if (!(await this.#findKeys(context))) await this.#writeKeys(context);
     this.#options.onState();
+    void this.#watchKeys(stored);
+  }
+
+  /** Aborts `stored` when the keys may be missing, which includes that the watch has failed. */
+  async #watchKeys(stored: AbortController): Promise<void> {
     const { signal } = stored;
-    const areThere = (): Promise<boolean> =>
-      this.#findKeys({ ...context, signal, deadline: Deadline.in(WRITE_MS) }).catch(() => false);
-    // A user who may write the key but not read it goes without this watch.
-    waitWhile(this.#client, this.#options.pairs[0]!.key, areThere, signal).then(
-      () => stored.abort(),
-      () => {},
-    );
+    const areThere = (): Promise<boolean> => {
+      const context = { signal, deadline: Deadline.in(WRITE_MS), requireLeader: true };
+      return this.#findKeys(context).catch(() => false);
+    };
+    try {
+      await waitWhile(this.#client, this.#options.pairs[0]!.key, areThere, signal);
+    } catch (error) {
+      // A user who may write the key but not read it goes without this watch.
+      if ((error as Error).message.endsWith(fail("permissionDenied").message)) return;
+      await sleep(this.#heartbeatMs, signal);
+    }
+    stored.abort();
   }
 
   /** Takes up the old lease if it has outlived an outage, and a new one otherwise. */

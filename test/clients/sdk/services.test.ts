@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { discover, register, TimeoutError } from "../../../src/client/sdk/index.ts";
+import { connect, discover, register, TimeoutError } from "../../../src/client/sdk/index.ts";
+import { startTestServer } from "../../../src/server/embedded/index.ts";
 import { Cluster, Lease } from "../../lib/api.ts";
 import { peer } from "../../lib/binaries.ts";
 import { Client } from "../../lib/grpc.ts";
@@ -62,6 +63,26 @@ test("an instance comes back after its key was deleted, its lease revoked, or it
   assert.equal(service.instances.length, 1, "a consumer that is cut off keeps its list");
   line.heal();
   await until(stored);
+});
+
+test("an instance still guards its key after its password was refused for a while", async () => {
+  const users = { root: "root", app: { password: "old", readWrite: ["api/"] } };
+  await using server = await startTestServer({ users });
+  const { endpoints } = server;
+  await using root = connect({ endpoints, user: { name: "root", password: "root" } });
+  let [password, signIns] = ["old", 0];
+  const user = () => {
+    signIns++;
+    return { name: "app", password };
+  };
+  await using client = connect({ endpoints, user });
+  await register(client, "api", "a:1", { ttl: 6, onError: () => {} });
+  await root.users.changePassword("app", "new");
+  await server.restart();
+  await until(() => signIns > 10);
+  password = "new";
+  await root.delete("api/a:1");
+  await until(() => root.get("api/a:1"), 20_000);
 });
 
 test("the record for CoreDNS is on the lease of the instance", async (t) => {
