@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { connect, discover, register, TimeoutError } from "../../../src/client/sdk/index.ts";
+import { connect, discover, op, register, TimeoutError } from "../../../src/client/sdk/index.ts";
 import { startTestServer } from "../../../src/server/embedded/index.ts";
 import { Cluster, Lease } from "../../lib/api.ts";
 import { peer } from "../../lib/binaries.ts";
@@ -83,6 +83,21 @@ test("an instance still guards its key after its password was refused for a whil
   password = "new";
   await root.delete("api/a:1");
   await until(() => root.get("api/a:1"), 20_000);
+});
+
+test("a record that is nested too deep to compare hides no other instance", async (t) => {
+  const client = clientOf(t, member);
+  const deep = (n: number) =>
+    `{"Addr":"b:1","Metadata":${"[".repeat(50_000)}${n}${"]".repeat(50_000)}}`;
+  await client.put("deep/b", deep(1));
+  const service = await discover(client, "deep");
+  const plain = (name: string) => op.put(`deep/${name}`, `{"Addr":"${name}:1"}`);
+  await client
+    .txn()
+    .do(plain("a"), op.put("deep/b", deep(2)), plain("c"))
+    .commit();
+  await service.sync();
+  assert.equal(service.instances.map(({ address }) => address).join(), "a:1,b:1,c:1");
 });
 
 test("the record for CoreDNS is on the lease of the instance", async (t) => {

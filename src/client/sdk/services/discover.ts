@@ -82,7 +82,7 @@ class Directory extends Mirror implements Service {
     let sorted: Instance[] | undefined;
     for (const [key, entry] of latest) {
       const [old, instance] = [this.#byKey.get(key), entry && this.#instanceOf(entry)];
-      if (isDeepStrictEqual(old, instance)) continue;
+      if (isSame(old, instance)) continue;
       sorted ??= [...this.instances];
       if (old !== undefined) {
         sorted.splice(sorted.indexOf(old, lowerBound(sorted, old)), 1);
@@ -105,6 +105,15 @@ class Directory extends Mirror implements Service {
     if (instance === undefined)
       this.report(invalid(key, [{ message: 'an instance is JSON with a text "Addr"' }]));
     return instance;
+  }
+}
+
+/** Metadata that is too deep for the stack counts as changed. A throw would lose the whole burst. */
+function isSame(a: Instance | undefined, b: Instance | undefined): boolean {
+  try {
+    return isDeepStrictEqual(a, b);
+  } catch {
+    return false;
   }
 }
 
