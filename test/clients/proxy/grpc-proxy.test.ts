@@ -14,7 +14,8 @@ import {
   WatchResponseSchema,
 } from "../../lib/api.ts";
 import { ctlProgram, peer, serverProgram } from "../../lib/binaries.ts";
-import { connect as connectClient } from "../../../src/client/sdk/index.ts";
+import { connect as connectClient, watchConfig } from "../../../src/client/sdk/index.ts";
+import { startTestServer } from "../../../src/server/embedded/index.ts";
 import { pathOf } from "../../lib/grpc.ts";
 import { Pki } from "../../lib/pki.ts";
 import { freePort, freshDir, type Member, run, startMember } from "../../lib/processes.ts";
@@ -291,6 +292,35 @@ test("when the cluster goes back to an earlier revision, watches end and new one
   await client.put("k", "new");
   await until(() => stream.revisions.length === 4);
   assert.deepEqual(stream.revisions, [2, 3, 4, 2]);
+});
+
+test("a configuration that has fallen behind still notices a restore", async (t) => {
+  await using server = await startTestServer();
+  await using writer = connectClient({ endpoints: server.endpoints });
+  const [, front] = await using(t, startProxy("grpc-proxy", server.endpoints));
+  await using reader = connectClient({ endpoints: front.endpoint });
+  const backup = await server.snapshot();
+  let checked: Promise<void> | undefined;
+  const validate = async (value: unknown) => {
+    await checked;
+    return { value: value as object };
+  };
+  const schema = { "~standard": { version: 1, vendor: "slow", validate } } as const;
+  const config = await watchConfig<object>(reader, "slow/", schema);
+  const gate = Promise.withResolvers<void>();
+  checked = gate.promise;
+  // The proxy gives its own watch up when too much is unread.
+  const own = { endpoint: new URL(server.endpoints[0]!).host };
+  await until(async () => (await watchersAt(own)) === 1);
+  await until(async () => {
+    await writer.put("slow/big", "x".repeat(1_000_000));
+    return (await watchersAt(own)) === 0;
+  });
+  await server.restore(backup, { catchUp: true });
+  await writer.put("slow/new", "1");
+  gate.resolve();
+  await until(() => "new" in config.value, 20_000);
+  assert.deepEqual(Object.keys(config.value), ["new"]);
 });
 
 test("TLS works on both sides, and the proxy's certificate may name no user", async (t) => {

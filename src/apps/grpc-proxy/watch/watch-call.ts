@@ -216,6 +216,9 @@ export class WatchCall implements Sink {
   /** Parked watchers read the events that they have missed from a member's history. */
   #drained(): void {
     this.#hasRoom = true;
+    // No broadcast was there to notice a restore for them.
+    if (this.#parked.size > 0) this.resumed();
+    if (!this.#call.isOpen) return;
     for (const watcher of this.#parked) this.#groups.join(watcher, watcher.nextRevision - 1);
     this.#parked.clear();
   }
