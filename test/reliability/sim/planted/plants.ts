@@ -24,7 +24,7 @@ function plant(name: string, what: string, file: string, find: string, replace: 
 const RAFT_PLANTS: readonly Plant[] = [
   plant(
     "vote-before-sync",
-    "a vote is told before it is durable (thesis §3.8)",
+    "a member sends its vote before the vote is durable (thesis §3.8)",
     "consensus/raft/raft.ts",
     "        this.messagesAfterAppend.push({ ...m, from });",
     "        (m.to === this.id ? this.messagesAfterAppend : this.messages).push({ ...m, from });",
@@ -39,7 +39,7 @@ const RAFT_PLANTS: readonly Plant[] = [
   ),
   plant(
     "vote-forgotten",
-    "a restart forgets whom the member voted for",
+    "a member forgets its vote in a restart",
     "consensus/raft/raft.ts",
     "    this.vote = vote;",
     "",
@@ -60,35 +60,35 @@ const RAFT_PLANTS: readonly Plant[] = [
   ),
   plant(
     "minority-is-enough",
-    "one voter less than a majority counts as one",
+    "raft accepts one voter less than a majority",
     "consensus/raft/quorum.ts",
     "  return indices[count >> 1]!;",
     "  return indices[(count >> 1) - 1]!;",
   ),
   plant(
     "read-without-quorum",
-    "a read is answered by a leader that asks nobody (etcd #20418)",
+    "a leader answers a read without asking a quorum (etcd #20418)",
     "consensus/raft/leader.ts",
     '  if (raft.config.readOnly === "leaseBased") {\n    answerRead',
     "  if (raft.term > 0) {\n    answerRead",
   ),
   plant(
     "commit-past-match",
-    "a follower commits what the leader has not compared with it (paper §5.3)",
+    "a follower commits entries that it has not matched with the leader (paper §5.3)",
     "consensus/raft/log.ts",
     "    this.commitTo(Math.min(committed, last));",
     "    this.commitTo(Math.min(committed, this.lastIndex));",
   ),
   plant(
     "votes-twice",
-    "a member votes for whoever asks while it knows no leader (paper §5.2)",
+    "a member without a leader votes for every candidate (paper §5.2)",
     "consensus/raft/election.ts",
     "    (raft.vote === NONE && raft.lead === NONE) ||",
     "    raft.lead === NONE ||",
   ),
   plant(
     "conflict-kept",
-    "a follower keeps what another leader's entries should replace (paper §5.3)",
+    "a follower keeps entries that conflict with the leader's (paper §5.3)",
     "consensus/raft/log.ts",
     "      if (existing === term) continue;",
     "      if (existing !== undefined) continue;",
@@ -109,7 +109,7 @@ const RAFT_PLANTS: readonly Plant[] = [
   ),
   plant(
     "snapshot-without-conf-state",
-    "a follower that gets a snapshot goes on with the configuration that it had",
+    "a follower keeps its old configuration after a snapshot",
     "consensus/raft/follower.ts",
     "  raft.restoreConfiguration(confState);\n",
     "",
@@ -126,14 +126,14 @@ const RAFT_PLANTS: readonly Plant[] = [
 const STATE_PLANTS: readonly Plant[] = [
   plant(
     "applied-twice",
-    "entries that the page file has are applied again after a restart",
+    "a restart applies entries that the page file already has",
     "state/apply/state.ts",
     "    if (!isNew) return this.#finish(entry, NOTHING);",
     "",
   ),
   plant(
     "index-before-data",
-    "the page file says an entry is in it that is not (etcd #13766)",
+    "the page file records an entry's index without its changes (etcd #13766)",
     "state/apply/stored-position.ts",
     "      this.#meta.put(INDEX, writeU64(applied.index));",
     "      this.#meta.put(INDEX, writeU64(applied.index + 1));",
@@ -154,7 +154,7 @@ const STATE_PLANTS: readonly Plant[] = [
   ),
   {
     name: "revision-goes-back",
-    what: "compaction removes the newest record, and a restart counts from less (etcd #17780)",
+    what: "a compaction removes the newest record, and a restart lowers the revision (etcd #17780)",
     edits: [
       {
         file: "storage/mvcc/key-index/key-index.ts",
@@ -170,7 +170,7 @@ const STATE_PLANTS: readonly Plant[] = [
   },
   plant(
     "tombstone-dropped",
-    "compaction at the revision of a deletion removes what a watch from there must be told " +
+    "a compaction at the revision of a deletion drops the deletion's event " +
       "(etcd #18089)",
     "storage/mvcc/key-index/key-index.ts",
     "rows.isTombstone(row) && rows.main(row) < revision",
@@ -178,7 +178,7 @@ const STATE_PLANTS: readonly Plant[] = [
   ),
   plant(
     "compaction-races-range",
-    "a compaction removes what a range is reading",
+    "a compaction removes records that a range is reading",
     "storage/mvcc/compaction/compaction.ts",
     "    while (this.#state.isPinnedBefore(job.revision)) yield undefined;\n",
     "",
@@ -192,28 +192,28 @@ const STATE_PLANTS: readonly Plant[] = [
   ),
   plant(
     "watch-repeats-at-resync",
-    "a watcher that has caught up is told its last revision again",
+    "a watcher that has caught up gets its last revision again",
     "storage/mvcc/watch/hub.ts",
     "    watcher.next = Math.max(watcher.next, buffer.end);",
     "    watcher.next = Math.max(watcher.next, buffer.end - 1);",
   ),
   plant(
     "lease-not-extended",
-    "a new leader counts leases from where it knew them last",
+    "a new leader keeps the old expiry times of leases",
     "state/lease/lessor.ts",
     "      lease.expiresAt = now + extendMs + secondsToLive(lease) * 1000;",
     "      lease.expiresAt = now + 300;",
   ),
   plant(
     "lease-keys-forgotten",
-    "keys that a restart attaches to their leases stay when these end",
+    "after a restart, keys outlive their leases",
     "storage/mvcc/restore.ts",
     "    attach(state.index.keys.key(slot), lease);\n",
     "",
   ),
   plant(
     "revoke-by-deposed",
-    "a leader that was paused has another one revoke what was renewed there (etcd #15247)",
+    "a deposed leader revokes a lease that the new leader has renewed (etcd #15247)",
     "consensus/member/raft-loop.ts",
     '    return softState.role === "leader" ? term : undefined;',
     "    const { role } = this.#options.leadership;\n" +
@@ -228,21 +228,21 @@ const STATE_PLANTS: readonly Plant[] = [
   ),
   plant(
     "proposals-held-twice",
-    "what a follower forwarded while nobody led is proposed again with each new leader",
+    "a member repeats a held proposal for each new leader",
     "consensus/member/writes/forwarded-proposals.ts",
     "    this.#waiting = [];\n    this.#waitingBytes = 0;\n    for (",
     "    for (",
   ),
   plant(
     "states-within-write",
-    "a torn write looks like damage, since hard states stand within it (found here)",
+    "a torn write looks like damage, because it has hard states in its middle",
     "storage/disk/wal-files.ts",
     "    this.#hardState = hardState;\n    this.#isStateDue = true;\n",
     "    this.#hardState = hardState;\n    encoder.state(hardState);\n",
   ),
   plant(
     "log-released-early",
-    "the log says that it is not needed before the page file has what it held",
+    "a member releases log entries before the page file has their changes",
     "consensus/member/storage/log-snapshotter.ts",
     "    await this.#options.committed();\n",
     "",
@@ -268,14 +268,14 @@ const STATE_PLANTS: readonly Plant[] = [
 const SNAPSHOT_PLANTS: readonly Plant[] = [
   plant(
     "watch-behind-snapshot",
-    "watchers are not told what a snapshot brought (etcd #15271)",
+    "watchers miss the changes that a snapshot brings (etcd #15271)",
     "storage/mvcc/watch/hub.ts",
     "    this.#allFallBehind(published + 1);\n  }",
     "    void published;\n  }",
   ),
   plant(
     "snapshot-index-forgotten",
-    "a received state goes on with the index of the one before (etcd #13933)",
+    "a member keeps its old applied index after a snapshot (etcd #13933)",
     "state/apply/stored-position.ts",
     "    this.#index = other.#index;\n",
     "",
@@ -296,14 +296,14 @@ const SNAPSHOT_PLANTS: readonly Plant[] = [
   ),
   plant(
     "database-before-record",
-    "a received database takes its place before the log speaks of it (etcd #11888)",
+    "a member installs a received database before the log records it (etcd #11888)",
     "consensus/member/storage/received-snapshots.ts",
     "    await log.installSnapshot(snapshot, hardState);\n    await restored.adopt();",
     "    await restored.adopt();\n    await log.installSnapshot(snapshot, hardState);",
   ),
   plant(
     "installed-while-written",
-    "a received database takes the place of one whose commit is under way (etcd #20271)",
+    "a member installs a received database during a commit of the old one (etcd #20271)",
     "consensus/member/storage/received-snapshots.ts",
     "    await pages.flush();\n    await logSnapshotter.settled();",
     "    await logSnapshotter.settled();",
@@ -313,7 +313,7 @@ const SNAPSHOT_PLANTS: readonly Plant[] = [
 const API_PLANTS: readonly Plant[] = [
   plant(
     "restore-not-published",
-    "the server does not connect the watches with the snapshots that a member receives",
+    "the server does not tell its watches about a received snapshot",
     "server/serve/kv-server.ts",
     "        api?.restored();\n",
     "",
