@@ -170,7 +170,7 @@ const STATE_PLANTS: readonly Plant[] = [
   },
   plant(
     "tombstone-dropped",
-    "a compaction at the revision of a deletion drops the deletion's event " + "(etcd #18089)",
+    "a compaction at the revision of a deletion drops the deletion's event (etcd #18089)",
     "storage/mvcc/key-index/key-index.ts",
     "rows.isTombstone(row) && rows.main(row) < revision",
     "rows.isTombstone(row)",
