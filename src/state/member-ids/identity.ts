@@ -3,7 +3,7 @@
  * from the same URLs and token.
  */
 
-import { sha1 } from "./sha1.ts";
+import { hash } from "node:crypto";
 
 /** First eight bytes of SHA-1 over the sorted peer URLs and the cluster's token. */
 export function memberId(peerUrls: readonly string[], token: string): bigint {
@@ -19,4 +19,4 @@ export function clusterId(memberIds: readonly bigint[]): bigint {
   return firstEight(bytes);
 }
 
-const firstEight = (bytes: Buffer): bigint => sha1(bytes).readBigUInt64BE(0);
+const firstEight = (bytes: Buffer): bigint => hash("sha1", bytes, "buffer").readBigUInt64BE(0);
