@@ -1,7 +1,14 @@
-import { api, BYTES, decodeMessage, hasMoreFields, Reader } from "../../wire/proto/index.ts";
+import {
+  api,
+  BYTES,
+  decodeMessage,
+  hasMoreFields,
+  type KeyRange,
+  Reader,
+} from "../../wire/proto/index.ts";
 import { kv } from "../../client/core/index.ts";
 import type { Method } from "./methods.ts";
-import { type KeyRange, writtenBy } from "./spans.ts";
+import { writtenBy } from "./spans.ts";
 
 /** A transaction with more fields is not decoded: a million objects would hold the event loop. */
 const FIELDS_MAX = 2000;

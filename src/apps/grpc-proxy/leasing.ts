@@ -7,7 +7,13 @@ import {
 } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { every, sleep } from "../../common/timers/index.ts";
-import { api, encodeMessage, type Init, type RangeRequest } from "../../wire/proto/index.ts";
+import {
+  api,
+  encodeMessage,
+  type Init,
+  type KeyRange,
+  type RangeRequest,
+} from "../../wire/proto/index.ts";
 import {
   type CallContext,
   type Client,
@@ -18,7 +24,7 @@ import {
 } from "../../client/core/index.ts";
 import { Session, waitForDelete, Watch, whyCanceled } from "../../client/recipes/index.ts";
 import { statusOf } from "./calls.ts";
-import { type KeyRange, writtenBy } from "./spans.ts";
+import { writtenBy } from "./spans.ts";
 
 const TTL_SECONDS = 60;
 const RETRY_MS = 1_000;

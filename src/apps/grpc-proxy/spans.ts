@@ -1,11 +1,5 @@
 import { bytesToKey } from "../../common/base/index.ts";
-import type { api } from "../../wire/proto/index.ts";
-
-/** A key, or with `rangeEnd` a range of keys, as requests name them. */
-export interface KeyRange {
-  readonly key: Uint8Array;
-  readonly rangeEnd?: Uint8Array;
-}
+import type { api, KeyRange } from "../../wire/proto/index.ts";
 
 /** The keys from `from` up to and without `to`, as strings with one character for each byte. */
 export interface Span {

@@ -1,16 +1,11 @@
 /** Turns arguments into fields of requests. Programs in JavaScript get a TypeError for wrong ones. */
 import { compareBytes, textToBytes } from "../../common/base/index.ts";
-import type { api, Init } from "../../wire/proto/index.ts";
+import type { api, Init, KeyRange } from "../../wire/proto/index.ts";
 import { FROM_KEY, prefixEnd } from "../core/index.ts";
 import type { Bytes, KeepLease, Keys, PutOptions } from "./api/keys.ts";
 
 const TTL_SECONDS = 10;
 const NO_KEYS = { key: Uint8Array.of(1), rangeEnd: Uint8Array.of(1) };
-
-export interface KeyRange {
-  readonly key: Uint8Array;
-  readonly rangeEnd?: Uint8Array;
-}
 
 /** Copies bytes, because a request may be sent after the caller has changed them. */
 export function bytesOf(value: Bytes, name: string): Uint8Array {

@@ -1,12 +1,12 @@
 import { bytesToKey, equalBytes } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
-import { api } from "../../wire/proto/index.ts";
+import { api, type KeyRange } from "../../wire/proto/index.ts";
 import { Watch, whyCanceled } from "../recipes/index.ts";
 import type { LiveCopy } from "./api/copies.ts";
 import { CompactedError } from "./api/errors.ts";
 import type { CallOptions, Entry } from "./api/keys.ts";
 import type { WatchEvent } from "./api/watch.ts";
-import { checkOptions, type KeyRange } from "./arguments.ts";
+import { checkOptions } from "./arguments.ts";
 import { burstsOf } from "./bursts.ts";
 import type { Core, Lifetime } from "./core.ts";
 import { entryOf } from "./entry.ts";

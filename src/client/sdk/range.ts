@@ -1,8 +1,7 @@
 import { concatBytes } from "../../common/base/index.ts";
-import { api, fail, type Init } from "../../wire/proto/index.ts";
+import { api, fail, type Init, type KeyRange } from "../../wire/proto/index.ts";
 import { kv, within } from "../core/index.ts";
 import type { Entry, Range, RangeOptions, ReadOptions } from "./api/keys.ts";
-import type { KeyRange } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { entryOf } from "./entry.ts";
 import { leavable } from "./leavable.ts";

@@ -1,10 +1,10 @@
 import { bytesToText } from "../../common/base/index.ts";
 import { every } from "../../common/timers/index.ts";
-import { api, fail } from "../../wire/proto/index.ts";
+import { api, fail, type KeyRange } from "../../wire/proto/index.ts";
 import { Watch, whyCanceled } from "../recipes/index.ts";
 import { CompactedError } from "./api/errors.ts";
 import type { Watcher, WatchEvent, WatchOptions } from "./api/watch.ts";
-import { type KeyRange, checkNames, checkNoMore, oneOf } from "./arguments.ts";
+import { checkNames, checkNoMore, oneOf } from "./arguments.ts";
 import type { Core, Lifetime } from "./core.ts";
 import { entryOf } from "./entry.ts";
 import { leavable } from "./leavable.ts";

@@ -1,15 +1,11 @@
 import { EMPTY_BYTES, endOfPrefix } from "../../common/base/index.ts";
+import type { KeyRange } from "../../wire/proto/index.ts";
 import { badArgs } from "./define.ts";
 import { argBytes } from "./raw-args.ts";
 
 export interface RangeFlags {
   readonly prefix: boolean;
   readonly "from-key": boolean;
-}
-
-export interface KeyRange {
-  readonly key: Uint8Array;
-  readonly rangeEnd: Uint8Array;
 }
 
 /** The lowest key. As the end of a range, it stands for "no end". */

@@ -8,9 +8,9 @@ import {
   type Slices,
   textToBytes,
 } from "../../common/base/index.ts";
-import { api, type ErrorName } from "../../wire/proto/index.ts";
+import { api, type ErrorName, type KeyRange } from "../../wire/proto/index.ts";
 import { KEY_BYTES_MAX } from "../../storage/bolt/index.ts";
-import { isValidRange, type KeyRange } from "./key-ranges.ts";
+import { isValidRange } from "./key-ranges.ts";
 import { sortedNames } from "./records.ts";
 import { type AuthStore, ROOT } from "./store.ts";
 
@@ -189,10 +189,10 @@ function granted(permissions: readonly api.Permission[], perm: api.Permission): 
   return [...permissions, perm].sort((a, b) => compareBytes(a.key, b.key));
 }
 
-function isSameRange(a: KeyRange, b: KeyRange): boolean {
+function isSameRange(a: Required<KeyRange>, b: Required<KeyRange>): boolean {
   return equalBytes(a.key, b.key) && equalBytes(a.rangeEnd, b.rangeEnd);
 }
 
-function rangeFields({ key, rangeEnd }: KeyRange): object {
+function rangeFields({ key, rangeEnd }: Required<KeyRange>): object {
   return { key: bytesToText(key), "range-end": bytesToText(rangeEnd) };
 }

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { keyToBytes } from "../../common/base/index.ts";
-import { isValidRange, type KeyRange, KeyRanges } from "./key-ranges.ts";
+import type { KeyRange } from "../../wire/proto/index.ts";
+import { isValidRange, KeyRanges } from "./key-ranges.ts";
 
 type Texts = readonly [key: string, end: string];
 
@@ -10,7 +11,7 @@ const BOUNDS = ["\0", "a", "a\0", "a\0\0", "aa", "b", "b\0", "c", "\xff"];
 /** Each bound, and a key in each gap after a bound. */
 const KEYS = BOUNDS.flatMap((key) => [key, `${key}\0`]);
 
-const toRange = ([key, end]: Texts): KeyRange => ({
+const toRange = ([key, end]: Texts): Required<KeyRange> => ({
   key: keyToBytes(key),
   rangeEnd: keyToBytes(end),
 });

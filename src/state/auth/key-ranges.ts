@@ -1,4 +1,5 @@
 import { compareBytes, concatBytes } from "../../common/base/index.ts";
+import type { KeyRange } from "../../wire/proto/index.ts";
 import {
   endsBefore,
   type Interval,
@@ -6,12 +7,6 @@ import {
   reaches,
   treeOf,
 } from "./inverted-ranges.ts";
-
-/** Keys as the API names them. An empty `rangeEnd`: `key` alone; "\0": all keys from `key` on. */
-export interface KeyRange {
-  readonly key: Uint8Array;
-  readonly rangeEnd: Uint8Array;
-}
 
 /** The union of key ranges. Ranges that touch or overlap count as one. */
 export class KeyRanges {
@@ -34,7 +29,8 @@ export class KeyRanges {
     const interval = this.#lastFrom(key);
     if (interval === undefined) return false;
     const { end } = interval;
-    if (rangeEnd.length === 0) return end === undefined || compareBytes(key, end) < 0;
+    if (rangeEnd === undefined || rangeEnd.length === 0)
+      return end === undefined || compareBytes(key, end) < 0;
     if (isOpenEnd(rangeEnd)) return end === undefined;
     if (compareBytes(key, rangeEnd) < 0) return !endsBefore(interval, rangeEnd);
     this.#tree ??= treeOf(this.#given);
@@ -65,6 +61,6 @@ function isOpenEnd(rangeEnd: Uint8Array): boolean {
 }
 
 function endOf({ key, rangeEnd }: KeyRange): Uint8Array | undefined {
-  if (rangeEnd.length === 0) return concatBytes([key, Uint8Array.of(0)]);
+  if (rangeEnd === undefined || rangeEnd.length === 0) return concatBytes([key, Uint8Array.of(0)]);
   return isOpenEnd(rangeEnd) ? undefined : rangeEnd;
 }

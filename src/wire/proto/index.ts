@@ -52,6 +52,7 @@ export {
 export { FILE_DESCRIPTORS, type FileDescriptor } from "./gen/descriptors.ts";
 export { messageToJson } from "./json.ts";
 export { jsonToProtobuf } from "./json-read.ts";
+export type { KeyRange } from "./key-range.ts";
 export { decodeForLog, entryText, messageText, putText, txnText } from "./text.ts";
 export {
   decodeMessage,

@@ -1,6 +1,5 @@
 import { compareBytes, concatBytes } from "../../../common/base/index.ts";
-import type { api, Init } from "../../../wire/proto/index.ts";
-import type { KeyRange } from "../key-range.ts";
+import type { api, Init, KeyRange } from "../../../wire/proto/index.ts";
 import { pipelined } from "../pipelined.ts";
 import type { KeyChange } from "../printers/key-change.ts";
 

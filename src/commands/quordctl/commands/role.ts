@@ -1,10 +1,9 @@
 import { EMPTY_BYTES, endOfPrefix } from "../../../common/base/index.ts";
 import { boolFlag, type FlagValues, type Page } from "../../../common/command-line/index.ts";
-import { api } from "../../../wire/proto/index.ts";
+import { api, type KeyRange } from "../../../wire/proto/index.ts";
 import { change } from "../change.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, define, defineSub } from "../define.ts";
-import type { KeyRange } from "../key-range.ts";
 import { messageView } from "../printers/view.ts";
 import { argBytes } from "../raw-args.ts";
 
@@ -183,14 +182,14 @@ quordctl role revoke-permission writer config/ --prefix`,
   },
 });
 
-function rangeName(key: string, { rangeEnd }: KeyRange): string {
+function rangeName(key: string, { rangeEnd }: Required<KeyRange>): string {
   if (rangeEnd.length === 0) return `key ${key}`;
   const end = isOpen(rangeEnd) ? "<open ended>" : `${Buffer.from(rangeEnd).toString()})`;
   return `range [${key}, ${end}`;
 }
 
 /** The range of a permission. An empty key stands for the lowest key. Throws `Exit`. */
-function permittedRange(args: readonly string[], flags: RangeFlags): KeyRange {
+function permittedRange(args: readonly string[], flags: RangeFlags): Required<KeyRange> {
   const both = "--from-key and --prefix flags are mutually exclusive";
   const [first = "", end] = args;
   const key = argBytes(first);
