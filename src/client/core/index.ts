@@ -26,3 +26,4 @@ export { Client, type ClientOptions, describeError, type FailedAttempt } from ".
 export { type CallContext, canceled, within } from "./context.ts";
 export { Deadline } from "./deadline.ts";
 export { type Credentials, isStaleToken } from "./login.ts";
+export { type Page, pagesOf } from "./pages.ts";

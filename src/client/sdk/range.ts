@@ -1,12 +1,12 @@
-import { concatBytes } from "../../common/base/index.ts";
 import { api, fail, type Init, type KeyRange } from "../../wire/proto/index.ts";
-import { kv, within } from "../core/index.ts";
+import { kv, type Page, pagesOf, within } from "../core/index.ts";
 import type { Entry, Range, RangeOptions, ReadOptions } from "./api/keys.ts";
 import type { Core } from "./core.ts";
 import { entryOf } from "./entry.ts";
 import { leavable } from "./leavable.ts";
 
 const PAGE_SIZE = 1_000;
+const NO_MORE: Page = { kvs: [], more: false };
 
 export function read(
   core: Core,
@@ -45,22 +45,19 @@ export class PagedRange implements Range {
 
   /** The signal ends the loop without an error. */
   async *#entries(signal: AbortSignal): AsyncGenerator<Entry, void> {
-    const { keysOnly, descending, pageSize = PAGE_SIZE, limit = Infinity } = this.#options;
-    let rest = { ...this.#keys, ...orderOf(this.#options), keysOnly };
-    for (let left = limit; left > 0; left -= pageSize) {
-      const reading = this.#page({ ...rest, limit: Math.min(pageSize, left) });
-      const page = await within(reading, { signal }).catch((error): undefined => {
-        if (!signal.aborted) throw error;
-      });
-      if (page === undefined) return;
-      this.revision ||= this.#options.revision || page.header!.revision;
-      for (const pair of page.kvs) yield entryOf(pair);
-      if (!page.more) return;
-      const last = page.kvs.at(-1)!.key;
-      rest = descending
-        ? { ...rest, rangeEnd: last }
-        : { ...rest, key: concatBytes([last, Uint8Array.of(0)]) };
-    }
+    const { keysOnly, descending, pageSize = PAGE_SIZE, limit } = this.#options;
+    const pages = pagesOf(this.#keys, { pageSize, limit, descending }, async (rest) => {
+      try {
+        const request = { ...rest, ...orderOf(this.#options), keysOnly };
+        const page = await within(this.#page(request), { signal });
+        this.revision ||= this.#options.revision || page.header!.revision;
+        return page;
+      } catch (error) {
+        if (signal.aborted) return NO_MORE;
+        throw error;
+      }
+    });
+    for await (const pairs of pages) for (const pair of pairs) yield entryOf(pair);
   }
 
   async #page(request: Init<api.RangeRequest>): Promise<api.RangeResponse> {

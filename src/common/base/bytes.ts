@@ -167,6 +167,13 @@ function isPlainBase64(text: string, bytesDecoded: number): boolean {
   return isWhole && !text.includes("-") && !text.includes("_");
 }
 
+/** The lowest key above `key`: the same with a zero byte at its end. */
+export function keyAfter(key: Uint8Array): Uint8Array {
+  const next = new Uint8Array(key.length + 1);
+  next.set(key);
+  return next;
+}
+
 /** The lowest bytes above everything that begins with `prefix`; undefined when there are none. */
 export function endOfPrefix(prefix: Uint8Array): Uint8Array | undefined {
   const last = prefix.findLastIndex((byte) => byte < 0xff);

@@ -19,6 +19,7 @@ export {
   endOfPrefix,
   equalBytes,
   hexToBytes,
+  keyAfter,
   keyToBytes,
   textToBytes,
   viewBytes,

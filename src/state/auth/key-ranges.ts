@@ -1,4 +1,4 @@
-import { compareBytes, concatBytes } from "../../common/base/index.ts";
+import { compareBytes, keyAfter } from "../../common/base/index.ts";
 import type { KeyRange } from "../../wire/proto/index.ts";
 import {
   endsBefore,
@@ -61,6 +61,6 @@ function isOpenEnd(rangeEnd: Uint8Array): boolean {
 }
 
 function endOf({ key, rangeEnd }: KeyRange): Uint8Array | undefined {
-  if (rangeEnd === undefined || rangeEnd.length === 0) return concatBytes([key, Uint8Array.of(0)]);
+  if (rangeEnd === undefined || rangeEnd.length === 0) return keyAfter(key);
   return isOpenEnd(rangeEnd) ? undefined : rangeEnd;
 }

@@ -1,5 +1,6 @@
-import { compareBytes, concatBytes } from "../../../common/base/index.ts";
+import { compareBytes } from "../../../common/base/index.ts";
 import type { api, Init, KeyRange } from "../../../wire/proto/index.ts";
+import { pagesOf } from "../../../client/core/index.ts";
 import { pipelined } from "../pipelined.ts";
 import type { KeyChange } from "../printers/key-change.ts";
 
@@ -54,10 +55,8 @@ async function* keysAt(
   { read, range }: Comparison,
   revision: number,
 ): AsyncGenerator<api.KeyValue, undefined> {
-  for (let { key } = range; ; ) {
-    const { kvs, more } = await read({ ...range, key, revision, keysOnly: true, limit: PAGE_KEYS });
-    yield* kvs;
-    if (!more) return;
-    key = concatBytes([kvs.at(-1)!.key, Uint8Array.of(0)]);
-  }
+  const pages = pagesOf(range, { pageSize: PAGE_KEYS }, (rest) =>
+    read({ ...rest, revision, keysOnly: true }),
+  );
+  for await (const pairs of pages) yield* pairs;
 }

@@ -1,7 +1,8 @@
-import { concatBytes, textToBytes } from "../../../common/base/index.ts";
+import { textToBytes } from "../../../common/base/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
-import { type Client, FROM_KEY, kv, prefixEnd } from "../../../client/core/index.ts";
+import { type Client, kv, pagesOf } from "../../../client/core/index.ts";
 import { WatchClient } from "../../../client/recipes/index.ts";
+import { prefixRange } from "../key-range.ts";
 
 const PAGE_KEYS = 1000;
 /** Read to learn the revision of the store, for which any key will do. */
@@ -41,19 +42,11 @@ export class Mirror {
     const key = this.#prefix.length === 0 ? ANY_KEY : this.#prefix;
     const { header } = await this.#from.call(kv.range, { key });
     const revision = header!.revision;
-    const range = this.#range();
-    for (let next = range.key; ; ) {
-      const page = await this.#from.call(kv.range, {
-        key: next,
-        rangeEnd: range.rangeEnd,
-        limit: PAGE_KEYS,
-        revision,
-        sortOrder: api.SORT_ORDER.ASCEND,
-      });
-      await Promise.all(page.kvs.map((pair) => this.#copyPair(pair)));
-      if (!page.more) return revision;
-      next = concatBytes([page.kvs.at(-1)!.key, Uint8Array.of(0)]);
-    }
+    const pages = pagesOf(prefixRange(this.#prefix), { pageSize: PAGE_KEYS }, (rest) =>
+      this.#from.call(kv.range, { ...rest, revision, sortOrder: api.SORT_ORDER.ASCEND }),
+    );
+    for await (const pairs of pages) await Promise.all(pairs.map((pair) => this.#copyPair(pair)));
+    return revision;
   }
 
   async #copyPair({ key, value }: api.KeyValue): Promise<void> {
@@ -65,7 +58,7 @@ export class Mirror {
   async follow(revision: number): Promise<string> {
     const watcher = new WatchClient(this.#from);
     try {
-      const watch = watcher.watch({ ...this.#range(), startRevision: revision + 1 });
+      const watch = watcher.watch({ ...prefixRange(this.#prefix), startRevision: revision + 1 });
       for await (const { events, error } of watch) {
         for (const operations of this.#transactions(events)) {
           await this.#to.call(kv.txn, { success: operations });
@@ -76,11 +69,6 @@ export class Mirror {
     } finally {
       watcher.close();
     }
-  }
-
-  #range(): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
-    const key = this.#prefix.length === 0 ? FROM_KEY : this.#prefix;
-    return { key, rangeEnd: this.#prefix.length === 0 ? FROM_KEY : prefixEnd(key) };
   }
 
   /** Makes one transaction for each revision, or several if the revision has too many changes. */

@@ -1,4 +1,4 @@
-import { concatBytes, copyBytes } from "../../../common/base/index.ts";
+import { copyBytes, keyAfter } from "../../../common/base/index.ts";
 import type { ServerCall } from "../../../wire/grpc/index.ts";
 import {
   BYTES,
@@ -111,7 +111,7 @@ class RangeSender {
       if (typeof result === "string") return this.#call.end(fail(result));
       activity.read(this.#request.key, result.kvs.byteLength, this.#sent === 0 ? 1 : 0);
       this.#sent += result.kvs.length;
-      const next = result.more ? keyAfterLast(result) : undefined;
+      const next = result.more ? keyAfter(decodeKeyValue(result.kvs.last).key) : undefined;
       if (next === undefined || this.#sent === total) {
         const left = next === undefined ? 0 : await this.#countFrom(next, revision);
         const count = countOnly ? result.count : this.#sent + left;
@@ -170,9 +170,4 @@ function frame(rangeResponse: readonly Uint8Array[]): Uint8Array[] {
   w.tag(1, BYTES);
   w.varint(rangeResponse.reduce((length, part) => length + part.length, 0));
   return [w.view(), ...rangeResponse];
-}
-
-/** The lowest key after the last pair of the result. */
-function keyAfterLast({ kvs }: RangeResult): Uint8Array {
-  return concatBytes([decodeKeyValue(kvs.last).key, new Uint8Array(1)]);
 }

@@ -3,6 +3,7 @@ import {
   copyBytes,
   crc32c,
   inSlices,
+  keyAfter,
   retry,
   SliceBudget,
   type Slices,
@@ -47,7 +48,7 @@ class BucketHasher {
   step(): boolean {
     const cursor = this.#bucket().cursor();
     const last = this.#lastKey;
-    let isThere = last === undefined ? cursor.first() : cursor.seek(after(last));
+    let isThere = last === undefined ? cursor.first() : cursor.seek(keyAfter(last));
     while (isThere) {
       const { key, value } = cursor;
       if (!this.#ignored.includes(bytesToText(key))) {
@@ -63,10 +64,4 @@ class BucketHasher {
     }
     return true;
   }
-}
-
-function after(key: Uint8Array): Uint8Array {
-  const next = new Uint8Array(key.length + 1);
-  next.set(key);
-  return next;
 }

@@ -1,4 +1,4 @@
-import { copyBytes } from "../../../common/base/index.ts";
+import { copyBytes, keyAfter } from "../../../common/base/index.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { NO_SLOT } from "./key-table.ts";
 import { TreeCursor } from "./key-tree.ts";
@@ -11,20 +11,13 @@ export interface KeyRange {
 
 /** The range of a request. An empty range end means only `key`, "\0" all keys from `key` on. */
 export function keyRange(key: Uint8Array, rangeEnd: Uint8Array | undefined): KeyRange {
-  if (rangeEnd === undefined || rangeEnd.length === 0) return { from: key, to: successor(key) };
+  if (rangeEnd === undefined || rangeEnd.length === 0) return { from: key, to: keyAfter(key) };
   const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
   return { from: key, to: isOpen ? undefined : rangeEnd };
 }
 
 export function isSingleKey(rangeEnd: Uint8Array | undefined): boolean {
   return rangeEnd === undefined || rangeEnd.length === 0;
-}
-
-/** The first key after `key`. */
-function successor(key: Uint8Array): Uint8Array {
-  const next = new Uint8Array(key.length + 1);
-  next.set(key);
-  return next;
 }
 
 /**
