@@ -68,7 +68,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     api: { kind: "ported", imports: "base proto grpc mvcc lease auth cluster apply member" },
     transport: { kind: "edge", imports: "base timers proto http1 http2 grpc sockets tls api" },
     credentials: { kind: "edge", imports: "base timers proto x509 tls", types: "api" },
-    tracing: { kind: "edge", imports: "base timers proto grpc tls core", types: "observe" },
+    tracing: { kind: "edge", imports: "base timers proto grpc sockets tls core", types: "observe" },
     config: { kind: "edge", imports: "base observe command-line sockets", types: "tls tracing" },
     process: {
       kind: "edge",

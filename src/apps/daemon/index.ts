@@ -3,11 +3,4 @@
  * ports, and their end on a signal.
  */
 export { endpointFlags, findEndpoints } from "./endpoints.ts";
-export {
-  addressesOf,
-  type HostPort,
-  openLog,
-  openPort,
-  runUntilSignal,
-  splitHostPort,
-} from "./process.ts";
+export { addressesOf, openLog, openPort, runUntilSignal } from "./process.ts";

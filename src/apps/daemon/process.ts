@@ -1,19 +1,8 @@
 /** What the two proxies have in common as processes. */
 import { isIP } from "node:net";
 import { Logger, type LogLevel } from "../../common/observe/index.ts";
-import { Port, systemLookUp } from "../../wire/sockets/index.ts";
+import { type HostPort, Port, systemLookUp } from "../../wire/sockets/index.ts";
 import { notifySystemd, settleEngine, stopOnSignals } from "../../server/process/index.ts";
-
-export interface HostPort {
-  readonly host: string;
-  readonly port: number;
-}
-
-/** Splits `host:port` or `[host]:port`; undefined for other texts. The host may be empty. */
-export function splitHostPort(text: string): HostPort | undefined {
-  const match = /^(?:\[([^[\]]*)\]|([^:[\]]*)):(\d+)$/.exec(text);
-  return match === null ? undefined : { host: match[1] ?? match[2]!, port: Number(match[3]) };
-}
 
 /** The addresses of a host, where "" is every address; none if the host is unknown. */
 export async function addressesOf(host: string): Promise<string[]> {

@@ -9,7 +9,7 @@ import {
   type FlagValues,
   stringFlag,
 } from "../../common/command-line/index.ts";
-import { joinHostPort } from "../../wire/sockets/index.ts";
+import { joinHostPort, splitHostPort } from "../../wire/sockets/index.ts";
 import { parseEndpoint } from "../../client/core/index.ts";
 import { logRunning } from "../../server/serve/index.ts";
 import {
@@ -19,7 +19,6 @@ import {
   openLog,
   openPort,
   runUntilSignal,
-  splitHostPort,
 } from "../daemon/index.ts";
 import { leadsBack, type Target, TcpGateway } from "./tcp-gateway.ts";
 

@@ -6,6 +6,7 @@ import {
   type DialOptions,
   parseEndpoint,
 } from "../../client/core/index.ts";
+import { splitHostPort } from "../../wire/sockets/index.ts";
 
 export interface Target {
   /** In a form that `parseEndpoint` reads. */
@@ -33,8 +34,10 @@ export async function dialTarget(
   // A header cannot hold the zero byte with which the name of an abstract socket begins.
   if (address.target.startsWith("\0"))
     return dial({ ...address, serverName: "localhost" }, options);
-  const [host, port] = hostAndPort(endpoint);
-  if (nameServer === undefined || isIP(host) !== 0) return dial(address, options);
+  const place = splitHostPort(endpoint);
+  if (nameServer === undefined || place === undefined || isIP(place.host) !== 0)
+    return dial(address, options);
+  const { host, port } = place;
   const tls = options.tls && { ...options.tls, serverName: host };
   let failure: unknown;
   for (const ip of await askFor(host, nameServer)) {
@@ -49,7 +52,7 @@ export async function dialTarget(
 
 async function askFor(host: string, nameServer: string): Promise<string[]> {
   const { lookup, Resolver } = process.getBuiltinModule("node:dns").promises;
-  const [name, port] = hostAndPort(nameServer);
+  const { host: name = "", port = 0 } = splitHostPort(nameServer) ?? {};
   // Node aborts the process if it is given a server with the port 0.
   if (!(port >= 1 && port <= 0xffff)) throw new Error(`DNS server ${nameServer}: invalid port`);
   const servers = await lookup(name, { all: true });
@@ -65,9 +68,4 @@ function withPort(text: string, port: number): string {
   if (isIP(text) === 6) return `[${text}]:${port}`;
   if (text.startsWith(":")) return `localhost${text}`;
   return text === "" || text.lastIndexOf(":") > text.lastIndexOf("]") ? text : `${text}:${port}`;
-}
-
-function hostAndPort(text: string): [host: string, port: number] {
-  const at = text.lastIndexOf(":");
-  return [text.slice(0, at).replaceAll(/[[\]]/g, ""), Number(text.slice(at + 1))];
 }

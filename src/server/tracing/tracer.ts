@@ -1,4 +1,5 @@
 import type { Attributes, CallHandler, ServerCall, Span } from "../../wire/grpc/index.ts";
+import { splitHostPort } from "../../wire/sockets/index.ts";
 import { type Environment, readEnvironment } from "./environment.ts";
 import { Exporter, type Lines } from "./exporter.ts";
 import { RecordedSpan } from "./span.ts";
@@ -58,6 +59,6 @@ export class Tracer {
 }
 
 function serverOf({ localAddress = "" }: ServerCall): Attributes {
-  const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(localAddress) ?? [];
-  return host === undefined ? {} : { "server.address": host, "server.port": Number(port) };
+  const place = splitHostPort(localAddress);
+  return place === undefined ? {} : { "server.address": place.host, "server.port": place.port };
 }

@@ -1,7 +1,7 @@
 import { ByteCollector, bytesToText, textToBytes } from "../../common/base/index.ts";
 import type { PlainCall } from "../../wire/grpc/index.ts";
 import type { Fields, Http1Request } from "../../wire/http1/index.ts";
-import { plainAddress } from "../../wire/sockets/index.ts";
+import { plainAddress, splitHostPort } from "../../wire/sockets/index.ts";
 import type { TlsClient } from "../../wire/tls/index.ts";
 
 export type { Fields } from "../../wire/http1/index.ts";
@@ -240,7 +240,7 @@ export class Http2Exchange implements Exchange {
 
   get peer(): string {
     const { remote } = this.#call;
-    return remote === "@" ? "" : remote.replace(/:\d+$/, "").replace(/^\[(.*)\]$/, "$1");
+    return remote === "@" ? "" : (splitHostPort(remote)?.host ?? remote);
   }
 
   get bufferedBytes(): number {

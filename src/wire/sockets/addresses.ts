@@ -49,6 +49,17 @@ export function placeOf(address: Address): string {
   return address.kind === "unix" ? address.path : joinHostPort(address.host, address.port);
 }
 
+export interface HostPort {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** Splits `host:port` or `[host]:port`; undefined for other texts. The host may be empty. */
+export function splitHostPort(text: string): HostPort | undefined {
+  const match = /^(?:\[([^[\]]*)\]|([^:[\]]*)):(\d+)$/.exec(text);
+  return match === null ? undefined : { host: match[1] ?? match[2]!, port: Number(match[3]) };
+}
+
 /** Joins host and port as Go does: IPv6 addresses are in brackets. */
 export function joinHostPort(host: string, port: number | undefined): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;

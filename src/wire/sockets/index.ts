@@ -5,12 +5,14 @@
 export {
   type Address,
   endText,
+  type HostPort,
   joinHostPort,
   parseAddress,
   parseTcpAddress,
   placeOf,
   plainAddress,
   shortAddress,
+  splitHostPort,
 } from "./addresses.ts";
 export { DeadlineWatch } from "./deadline-watch.ts";
 export { dial, type Place } from "./dial.ts";

@@ -4,7 +4,7 @@ import type { Logger } from "../../../common/observe/index.ts";
 import { sleep } from "../../../common/timers/index.ts";
 import { MethodStats } from "../../../wire/grpc/index.ts";
 import { encodeMessage } from "../../../wire/proto/index.ts";
-import { parseAddress, Port } from "../../../wire/sockets/index.ts";
+import { type HostPort, parseAddress, Port, splitHostPort } from "../../../wire/sockets/index.ts";
 import type { Reloaded } from "../../../wire/tls/index.ts";
 import {
   Client,
@@ -20,11 +20,9 @@ import { callType } from "../../../server/transport/index.ts";
 import {
   addressesOf,
   findEndpoints,
-  type HostPort,
   openLog,
   openPort,
   runUntilSignal,
-  splitHostPort,
 } from "../../daemon/index.ts";
 import { leadsBack } from "../../tcp-gateway/index.ts";
 import { GrpcProxy } from "../grpc-proxy.ts";

@@ -1,12 +1,20 @@
 import { isIP, type Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { errnoWord, networkErrorText } from "../../../common/base/index.ts";
-import { dial, dialInProcess, endText, type Proxy, proxyFor } from "../../../wire/sockets/index.ts";
+import {
+  dial,
+  dialInProcess,
+  endText,
+  type HostPort,
+  type Proxy,
+  proxyFor,
+} from "../../../wire/sockets/index.ts";
 import { clientSide, type ClientSide, handshake, tlsText } from "../../../wire/tls/index.ts";
 import type { Address } from "./endpoint.ts";
 import { type ClientTls, type ConnectionInfo, USER_AGENT } from "../calls/connection.ts";
 import { dialThrough } from "./tunnel.ts";
 
+/** Wider than `splitHostPort`: an endpoint may have an IPv6 address without brackets. */
 const HOST_AND_PORT = /^\[?([^\]]*?)\]?:(\d+)$/;
 
 interface SocketOptions {
@@ -45,7 +53,7 @@ export function nameToLookUp({ socket, target }: Address): string | undefined {
 export const isTlsRefusal = (reason: string): boolean => /\b(tls|x509|credentials): /.test(reason);
 
 /** grpc-go looks for an HTTPS proxy, with and without TLS. */
-function proxyOf(place: { host: string; port: number }): Proxy | undefined {
+function proxyOf(place: HostPort): Proxy | undefined {
   return proxyFor({ scheme: "https", ...place }, process.env);
 }
 
@@ -107,7 +115,7 @@ function sideOf(tls: ClientTls): ClientSide {
 }
 
 /** Throws with Go's text. */
-function hostAndPort(target: string): { readonly host: string; readonly port: number } {
+function hostAndPort(target: string): HostPort {
   const match = HOST_AND_PORT.exec(target);
   if (match === null) throw new Error(`dial tcp: address ${target}: missing port in address`);
   return { host: match[1]!, port: Number(match[2]) };
