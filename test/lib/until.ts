@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 
+const ATTEMPTS_MS_MAX = 120_000;
+
 /** Waits until a condition holds. The limit only turns a hang into a failure. */
 export async function until(holds: () => unknown, timeoutMs = 60_000): Promise<void> {
   const end = performance.now() + timeoutMs;
@@ -9,9 +11,13 @@ export async function until(holds: () => unknown, timeoutMs = 60_000): Promise<v
   }
 }
 
-/** The sum of the series of a metric whose name and labels match. */
-export async function metric(url: string, series: RegExp): Promise<number> {
-  const lines = (await (await fetch(`http://${url}`)).text()).split("\n");
-  const found = lines.filter((line) => !line.startsWith("#") && series.test(line));
-  return found.reduce((sum, line) => sum + Number(line.split(" ").at(-1)), 0);
+/** Repeats an attempt until it succeeds. Rejects with the last error. */
+export async function eventually<T>(attempt: () => Promise<T> | T): Promise<T> {
+  for (const end = performance.now() + ATTEMPTS_MS_MAX; ; await sleep(250)) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (performance.now() > end) throw error;
+    }
+  }
 }

@@ -3,6 +3,7 @@ import { once } from "node:events";
 import type { Server } from "node:http";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { after, test } from "node:test";
+import { until } from "../../../test/lib/until.ts";
 import { type Failure, fail, MESSAGE_TYPE, type Message } from "../../wire/proto/index.ts";
 import type { SnapshotSink } from "../member/index.ts";
 import type { TransportOptions } from "./local.ts";
@@ -102,10 +103,6 @@ async function linked(from: Node, to: Node): Promise<void> {
 }
 
 const OPENED = /^established TCP streaming connection .*stream-writer-type/;
-
-async function until(isMet: () => boolean): Promise<void> {
-  while (!isMet()) await new Promise((resolve) => setTimeout(resolve, 2));
-}
 
 test("a peer whose process is gone is told of once, and found again when it is back", async () => {
   const [a, b] = await pair();

@@ -9,7 +9,8 @@ import {
   WatchResponseSchema,
 } from "../../lib/api.ts";
 import { Client, type Duplex, pathOf } from "../../lib/grpc.ts";
-import { metric, until } from "../../lib/until.ts";
+import { until } from "../../lib/until.ts";
+import { metric } from "../../lib/cluster/metrics.ts";
 
 export const bytes = (text: string): Buffer => Buffer.from(text);
 export const text = (value: Uint8Array): string => Buffer.from(value).toString();
@@ -70,5 +71,5 @@ export class WatchStream {
 }
 
 export function watchersAt({ endpoint }: { readonly endpoint: string }): Promise<number> {
-  return metric(`${endpoint}/metrics`, /^etcd_debugging_mvcc_watcher_total/);
+  return metric(endpoint, /^etcd_debugging_mvcc_watcher_total/);
 }

@@ -20,7 +20,8 @@ import { pathOf } from "../../lib/grpc.ts";
 import { Pki } from "../../lib/pki.ts";
 import { freePort, freshDir, type Member, run, startMember } from "../../lib/processes.ts";
 import { startProxy } from "../../lib/proxy.ts";
-import { metric, until } from "../../lib/until.ts";
+import { until } from "../../lib/until.ts";
+import { metric } from "../../lib/cluster/metrics.ts";
 import { App, bytes, text, watchersAt, WatchStream } from "./app.ts";
 
 const member = await startMember("quord");
@@ -53,13 +54,13 @@ test("1,000 watchers of a key cost the member one watch, and none after they hav
   await until(() => streams.every(({ revisions }) => revisions.length === 100));
   assert.deepEqual(new Set(streams.flatMap(({ revisions }) => revisions)), new Set([revision]));
   assert.equal(await watchersAt(member), 1);
-  assert.equal(await metric(`${proxy.endpoint}/proxy/metrics`, /watchers_coalescing_total/), 999);
+  assert.equal(await metric(`${proxy.endpoint}/proxy`, /watchers_coalescing_total/), 999);
   for (const stream of streams) stream.close();
   await until(async () => (await watchersAt(member)) === 0);
 });
 
 test("many streams of one connection come and go, and no side takes them for a flood", async () => {
-  const streams = () => metric(`${proxy.endpoint}/proxy/metrics`, /started_total.*"Watch"/);
+  const streams = () => metric(`${proxy.endpoint}/proxy`, /started_total.*"Watch"/);
   const before = await streams();
   await using client = connectClient({ endpoints: proxy.endpoint });
   const watchers = Array.from({ length: 300 }, (_, i) => client.watch(`stream/${i}`));
@@ -112,7 +113,7 @@ test("a client that does not read holds up no other watcher, and later gets ever
   await reader.create(value);
   for (let i = 0; i < 16; i++) await direct.put("big", "x".repeat(500_000));
   await until(() => reader.revisions.length === 16);
-  assert.equal(await metric(`${proxy.endpoint}/proxy/metrics`, /watchers_coalescing_total/), 0);
+  assert.equal(await metric(`${proxy.endpoint}/proxy`, /watchers_coalescing_total/), 0);
   const revisions: number[] = [];
   let rest = Buffer.alloc(0);
   for await (const chunk of deaf) {
@@ -143,11 +144,11 @@ test("renewals of one lease at the same time reach the member as few", async () 
   process.kill(member.pid, "SIGSTOP");
   for (const each of streams)
     each.send(toBinary(LeaseKeepAliveRequestSchema, create(LeaseKeepAliveRequestSchema, { ID })));
-  await until(async () => (await metric(`${proxy.endpoint}/proxy/metrics`, received)) === 100);
+  await until(async () => (await metric(`${proxy.endpoint}/proxy`, received)) === 100);
   process.kill(member.pid, "SIGCONT");
   await until(() => ttls.length === 100);
   assert.deepEqual(new Set(ttls), new Set([60n]));
-  assert.ok((await metric(`${member.endpoint}/metrics`, received)) < 10);
+  assert.ok((await metric(member.endpoint, received)) < 10);
   for (const stream of streams) stream.cancel();
 });
 
@@ -156,7 +157,7 @@ test("serializable ranges are cached, and follow writes through the proxy and ar
     await app.put("cached", value);
     for (let i = 0; i < 10; i++) assert.equal(await app.get("cached", CACHED), value);
   }
-  assert.ok((await metric(`${proxy.endpoint}/proxy/metrics`, /cache_hits_total/)) > 0);
+  assert.ok((await metric(`${proxy.endpoint}/proxy`, /cache_hits_total/)) > 0);
   await direct.put("cached", "3");
   assert.deepEqual([await app.get("cached"), await app.get("cached", CACHED)], ["3", "3"]);
   await direct.put("cached", "4");
@@ -349,7 +350,7 @@ test("TLS works on both sides, and the proxy's certificate may name no user", as
   const save = ["snapshot", "save", `${freshDir()}/db`, `--endpoints=https://${front.endpoint}`];
   assert.equal((await run(ctlProgram("quord"), [...save, ...shown("server")])).code, 0);
   await assert.rejects(plain.get("k"));
-  assert.equal(await metric(`${metrics}/metrics`, /^etcd_server_has_leader/), 1);
+  assert.equal(await metric(metrics, /^etcd_server_has_leader/), 1);
 });
 
 test("both proxies have the flags of etcd's", { skip: !peer("etcd") }, async () => {

@@ -8,7 +8,8 @@ import { AuthError, connect, PermissionDeniedError } from "../../../src/client/s
 import { Auth } from "../../lib/api.ts";
 import { Pki } from "../../lib/pki.ts";
 import { freePort } from "../../lib/processes.ts";
-import { metric, until } from "../../lib/until.ts";
+import { until } from "../../lib/until.ts";
+import { metric } from "../../lib/cluster/metrics.ts";
 import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
 
 const pki = new Pki();
@@ -92,8 +93,7 @@ test("calls, watches and leases go on when users are turned on, and when tokens 
     watching.watch("k", { fromRevision: (await writer.put("k", "1")).revision }),
     2,
   );
-  const refused = () =>
-    metric(`${member.endpoint}/metrics`, /handled_total.*Unauthenticated.*"Range"/);
+  const refused = () => metric(member.endpoint, /handled_total.*Unauthenticated.*"Range"/);
   do await sleep(3_200).then(() => writer.get("k"));
   while ((await refused()) === 0);
   line.heal();

@@ -5,7 +5,8 @@ import { withMembers } from "../../../src/client/sdk/connection/endpoints.ts";
 import { connect, type ConnectOptions, type LogEntry } from "../../../src/client/sdk/index.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { freePort } from "../../lib/processes.ts";
-import { metric, until } from "../../lib/until.ts";
+import { until } from "../../lib/until.ts";
+import { metric } from "../../lib/cluster/metrics.ts";
 import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
 
 const member = await oneMember(["--max-concurrent-streams=2"]);
@@ -90,7 +91,7 @@ test("a connection at rest is probed without calls", async (t) => {
   const line = await Line.to(t, member);
   const client = clientOf(t, line, { silenceMs: 1_000, ...PATIENT });
   await client.watch("quiet").ready;
-  const probes = () => metric(`${member.endpoint}/metrics`, /started_total.*Health/);
+  const probes = () => metric(member.endpoint, /started_total.*Health/);
   const [before, answers] = [await probes(), line.answers];
   await until(() => line.answers >= answers + 5);
   assert.equal(await probes(), before);

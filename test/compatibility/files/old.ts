@@ -16,8 +16,8 @@ import { readArguments, runCommand, say, skip } from "../../lib/cluster/command.
 import { pathOf, type Program, Seat } from "../../lib/cluster/seat.ts";
 import { equalHashes } from "../../lib/cluster/verdict.ts";
 import { Auth, Cluster as ClusterApi, KV, Lease } from "../../lib/api.ts";
+import { eventually } from "../../lib/until.ts";
 
-const WAIT_MS_MAX = 60_000;
 /** Longer than a leader takes to compare versions again. */
 const VERSION_LOOK_MS = 5_000;
 /** After its first snapshot, a leader no longer has the entries that a new member needs. */
@@ -202,16 +202,6 @@ async function expectLogIn(cluster: Cluster): Promise<void> {
   client.token = (await client.call(Auth.method.authenticate, ROOT)).token;
   await client.call(Auth.method.authDisable, {});
   client.token = undefined;
-}
-
-async function eventually<T>(attempt: () => Promise<T>): Promise<T> {
-  for (const until = performance.now() + WAIT_MS_MAX; ; await sleep(100)) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (performance.now() > until) throw error;
-    }
-  }
 }
 
 function digestOf({ dir }: Seat): string {

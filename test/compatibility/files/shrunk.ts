@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { KV, Maintenance } from "../../lib/api.ts";
 import { needPeer } from "../../lib/binaries.ts";
 import { Client } from "../../lib/grpc.ts";
 import { freePort, run, startMember } from "../../lib/processes.ts";
+import { until } from "../../lib/until.ts";
 
 const MIB = 1024 * 1024;
 const KEYS = 1200;
@@ -15,7 +15,6 @@ const VALUE = Buffer.alloc(50_000, "v");
 const LARGE_BYTES = 60 * MIB;
 const KILLED_AT_BYTES = 55 * MIB;
 const SMALL_BYTES = 45 * MIB;
-const COMMITS_TIMEOUT_MS = 60_000;
 
 const keyOf = (number: number) => Buffer.from(`shrunk/${String(number).padStart(6, "0")}`);
 
@@ -39,14 +38,6 @@ async function empty(client: Client): Promise<void> {
   await client.call(KV.method.compact, { revision, physical: true });
 }
 
-async function until(fileBytes: () => number, isIt: (bytes: number) => boolean): Promise<void> {
-  const deadline = performance.now() + COMMITS_TIMEOUT_MS;
-  while (!isIt(fileBytes())) {
-    assert.ok(performance.now() < deadline, `the file still has ${fileBytes()} bytes`);
-    await sleep(5);
-  }
-}
-
 async function contents(client: Client): Promise<unknown> {
   const all = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0), keysOnly: true };
   const { kvs } = await client.call(KV.method.range, all);
@@ -67,16 +58,16 @@ export async function etcdOpensShrunkFile(parent: string): Promise<void> {
   let member = await startMember("quord", { dir, ports });
   let client = new Client(member.endpoint);
   await fill(client);
-  await until(fileBytes, (bytes) => bytes > LARGE_BYTES);
+  await until(() => fileBytes() > LARGE_BYTES);
   await empty(client);
   const before = await contents(client);
-  await until(fileBytes, (bytes) => bytes <= KILLED_AT_BYTES);
+  await until(() => fileBytes() <= KILLED_AT_BYTES);
   client.close();
   await member.kill();
   await checkPages(path);
 
   member = await startMember("quord", { dir, ports });
-  await until(fileBytes, (bytes) => bytes <= SMALL_BYTES);
+  await until(() => fileBytes() <= SMALL_BYTES);
   await member.stop();
   await checkPages(path);
 

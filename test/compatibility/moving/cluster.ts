@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { json } from "node:stream/consumers";
 import { freePort } from "../../lib/processes.ts";
+import { eventually } from "../../lib/until.ts";
 import { httpsTo, type Send } from "./certificates.ts";
 import { BY_NEW_MEMBERS, IN_PLACE } from "./guide.ts";
-import { eventually, type Service, type Shell, type Variables } from "./shell.ts";
+import type { Service, Shell, Variables } from "./shell.ts";
 
 /** The ports that stand for one machine. */
 type Machine = Readonly<Record<"client" | "peer" | "metrics", number>>;

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { createInterface } from "node:readline";
 import { json, text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
+import { eventually } from "../../lib/until.ts";
 import { httpsTo, type Send } from "./certificates.ts";
 import { call, type Member } from "./cluster.ts";
-import { eventually, type Service, type Shell } from "./shell.ts";
+import type { Service, Shell } from "./shell.ts";
 import { KUBE_APISERVER } from "./tools.ts";
 
 const CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";

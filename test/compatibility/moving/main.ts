@@ -9,11 +9,12 @@ import { rmSync } from "node:fs";
 import { json } from "node:stream/consumers";
 import { parseArgs } from "node:util";
 import { freePort } from "../../lib/processes.ts";
+import { eventually } from "../../lib/until.ts";
 import { makeCertificates } from "./certificates.ts";
 import { Cluster, type Member } from "./cluster.ts";
 import { BY_NEW_MEMBERS, FINISH, IN_PLACE, PREPARE } from "./guide.ts";
 import { Kubernetes } from "./kubernetes.ts";
-import { eventually, Shell } from "./shell.ts";
+import { Shell } from "./shell.ts";
 
 /** `check` judges the cluster after a step. */
 type Way = (cluster: Cluster, check: (step: string) => Promise<void>) => Promise<void>;

@@ -3,7 +3,6 @@ import { once } from "node:events";
 import { closeSync, mkdtempSync, openSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { endWithUs } from "../../lib/processes.ts";
 import { PATH } from "./tools.ts";
 
@@ -55,18 +54,5 @@ export class Shell {
         await closed;
       },
     };
-  }
-}
-
-/** Repeats an attempt until it succeeds. Rejects with the last error. */
-export async function eventually<T>(attempt: () => Promise<T> | T): Promise<T> {
-  const end = performance.now() + PATIENCE_MS;
-  for (;;) {
-    try {
-      return await attempt();
-    } catch (error) {
-      if (performance.now() > end) throw error;
-      await sleep(500);
-    }
   }
 }

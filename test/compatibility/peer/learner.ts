@@ -13,6 +13,7 @@ import type { Program } from "../../lib/cluster/seat.ts";
 import { Cluster as ClusterApi, KV } from "../../lib/api.ts";
 import type { Client } from "../../lib/grpc.ts";
 import { freePort } from "../../lib/processes.ts";
+import { until } from "../../lib/until.ts";
 import { ScriptedMember } from "./scripted-member.ts";
 
 const { values } = parseArgs({
@@ -43,12 +44,10 @@ async function appliedBy(cluster: Cluster): Promise<number> {
   return Number((await (await cluster.leader()).status())!.raftAppliedIndex);
 }
 
-async function until(what: string, isMet: () => boolean | Promise<boolean>): Promise<number> {
+/** The milliseconds until a condition holds. */
+async function msUntil(holds: () => boolean): Promise<number> {
   const begun = performance.now();
-  while (!(await isMet())) {
-    if (performance.now() - begun > 30_000) throw new Error(`never: ${what}`);
-    await sleep(20);
-  }
+  await until(holds, 30_000);
   return Math.round(performance.now() - begun);
 }
 
@@ -85,7 +84,7 @@ async function join(cluster: Cluster): Promise<ScriptedMember> {
 
 async function caughtUp(cluster: Cluster, member: ScriptedMember): Promise<number> {
   const index = await appliedBy(cluster);
-  return until(`entry ${index} arrives`, () => member.applied >= index);
+  return msUntil(() => member.applied >= index);
 }
 
 async function follow(cluster: Cluster): Promise<void> {
@@ -114,7 +113,7 @@ async function follow(cluster: Cluster): Promise<void> {
   for (const seat of stopped) if (!seat.isRunning) seat.start(seat.program);
   await cluster.serving();
   await change(cluster, (client) => client.call(ClusterApi.method.memberRemove, { ID }));
-  console.log(`told of its removal after ${await until("removed", () => learner.removed)} ms`);
+  console.log(`told of its removal after ${await msUntil(() => learner.removed)} ms`);
   await learner.stop();
 }
 

@@ -12,11 +12,11 @@ export async function metrics(endpoint: string): Promise<Map<string, number>> {
   );
 }
 
-/** The sum over all labels; 0 when there is none yet. */
-export async function metric(endpoint: string, name: string): Promise<number> {
+/** The sum of the samples that have a name, or whose name and labels match; 0 if there are none. */
+export async function metric(endpoint: string, series: string | RegExp): Promise<number> {
   let sum = 0;
   for (const [key, value] of await metrics(endpoint)) {
-    if (key === name || key.startsWith(`${name}{`)) sum += value;
+    if (typeof series === "string" ? key.split("{")[0] === series : series.test(key)) sum += value;
   }
   return sum;
 }

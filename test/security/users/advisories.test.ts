@@ -4,9 +4,9 @@ import { once } from "node:events";
 import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
 import { writeJwtKeys } from "../../../src/server/credentials/testkit.ts";
 import { freshDir } from "../../lib/processes.ts";
+import { until } from "../../lib/until.ts";
 import { BAD_TOKEN, bytes, DENIED, OK, passwordOf, Stage } from "./stage.ts";
 
 const [own, secret, dropBox] = [bytes("own"), bytes("secret"), bytes("drop box")];
@@ -33,13 +33,6 @@ async function nested(operation: object): Promise<string[]> {
     }
   }
   return [...outcomes];
-}
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  for (let tries = 0; !(await holds()); tries++) {
-    assert.ok(tries < 600, `never holds: ${holds}`);
-    await sleep(50);
-  }
 }
 
 test("nested transactions need the same permissions (CVE-2026-33343)", async () => {
