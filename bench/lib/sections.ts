@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { ROOT } from "../../test/lib/binaries.ts";
 
 export const PAGE = join(ROOT, "docs/reference/benchmarks.md");
+export const OBJECTS_PAGE = join(ROOT, "docs/reference/benchmarks-objects.md");
 
 /** Returns the page with a new introduction and the same sections. */
 export function replaceIntroduction(page: string, introduction: string): string {
@@ -20,6 +21,6 @@ export function replaceSection(page: string, heading: string, body: string): str
   return page.slice(0, at) + section + (next < 0 ? "" : page.slice(next));
 }
 
-export function writeSection(heading: string, body: string): void {
-  writeFileSync(PAGE, replaceSection(readFileSync(PAGE, "utf8"), heading, body));
+export function writeSection(heading: string, body: string, page = PAGE): void {
+  writeFileSync(page, replaceSection(readFileSync(page, "utf8"), heading, body));
 }

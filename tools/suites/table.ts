@@ -87,6 +87,7 @@ export const SUITES: Groups = {
 export const BENCHMARKS: Groups = {
   "How fast is quord beside etcd?": table("bench", [
     ["load", "load.ts", 20, "etcd", "small puts and gets, on one member or three"],
+    ["objects", "objects.ts", 8, "etcd", "a store as Kubernetes keeps it, in 17 loads"],
     ["tls", "tls.ts", 10, "etcd", "the same with TLS, and with users"],
     ["proxy", "proxy.ts", 5, "etcd", "the same through the two grpc-proxies"],
     ["calm", "calm/main.ts", 20, "etcd", "a million keys, ten thousand watchers"],

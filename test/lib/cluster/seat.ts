@@ -25,6 +25,8 @@ const LOG_TAIL_CHARS = 64_000;
 export interface SeatOptions {
   readonly name: string;
   readonly flags: readonly string[];
+  /** A second URL for clients, with TLS. `flags` name the certificates. */
+  readonly secureUrl?: string | undefined;
   /** Where it lives, when not on loopback. */
   readonly place?: Place | undefined;
   /** The port that the others are told, where something stands between: from the real one. */
@@ -140,9 +142,10 @@ export class Seat {
 
   #flags({ initialCluster, state }: Birth): string[] {
     const clientUrl = `http://${this.endpoint}`;
+    const clientUrls = [clientUrl, this.#options.secureUrl ?? []].flat().join(",");
     return [
       ["--name", this.name, "--data-dir", this.dir],
-      ["--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl],
+      ["--listen-client-urls", clientUrls, "--advertise-client-urls", clientUrl],
       ["--listen-peer-urls", `http://${this.address}:${this.peerPort}`],
       ["--initial-advertise-peer-urls", this.peerUrl],
       ["--initial-cluster", initialCluster, "--initial-cluster-state", state],
