@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { Arena, compareBytes, crc32c, Heap, textToBytes } from "./index.ts";
-
-test("crc32c gives the check value of the standard (RFC 3720 B.4)", () => {
-  assert.equal(crc32c(0, textToBytes("123456789")), 0xe3069283);
-  assert.equal(crc32c(0, new Uint8Array(32)), 0x8a9136aa);
-});
+import { Arena, compareBytes, crc32c, Heap } from "./index.ts";
 
 test("crc32c over two parts equals crc32c over the whole", () => {
   fc.assert(

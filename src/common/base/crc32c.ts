@@ -1,58 +1,73 @@
 /**
  * CRC32C (Castagnoli, reflected polynomial 0x82F63B78), which etcd's log, snapshots and hashes use.
- * Eight table lookups process eight bytes at a time.
+ * Eight table lookups process eight bytes at a time; long inputs are folded first.
  */
+import { viewBytes } from "./bytes.ts";
+import { FOLD_BYTES_MAX, Folder, REST_BYTES } from "./crc32c-fold.ts";
+
+/** Tables are as fast for shorter inputs. */
+const FOLD_BYTES_MIN = 640;
+
+/** At `256 * k + byte`: the register after this byte and k bytes of zeros. */
 const TABLES = makeTables();
 
-function makeTables(): Int32Array[] {
-  const first = new Int32Array(256);
-  for (let byte = 0; byte < 256; byte++) {
-    let crc = byte;
-    for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0x82f63b78 : crc >>> 1;
-    first[byte] = crc;
-  }
-  const tables = [first];
-  for (let k = 1; k < 8; k++) {
-    const previous = tables[k - 1]!;
-    const next = new Int32Array(256);
-    for (let byte = 0; byte < 256; byte++) {
-      next[byte] = (previous[byte]! >>> 8) ^ first[previous[byte]! & 0xff]!;
-    }
-    tables.push(next);
-  }
-  return tables;
-}
-
-const [T0, T1, T2, T3, T4, T5, T6, T7] = TABLES as [
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-  Int32Array,
-];
+/** Made for the first long input; false where it cannot be made. */
+let folder: Folder | false | undefined;
 
 /**
  * Continues `previous` (a finished checksum, 0 to begin) over `bytes[start, end)`.
  * Returns an unsigned 32-bit number. Go's `crc32.Update(previous, castagnoli, bytes)`.
  */
 export function crc32c(previous: number, bytes: Uint8Array, start = 0, end = bytes.length): number {
-  let crc = ~previous;
+  let register = ~previous;
+  let at = start;
+  while (end - at >= FOLD_BYTES_MIN && (folder ??= newFolder()) !== false) {
+    const length = Math.min(end - at, FOLD_BYTES_MAX);
+    folder.fold(register, viewBytes(bytes, at, length));
+    register = byTables(0, folder.rest, 0, REST_BYTES);
+    at += length;
+  }
+  return ~byTables(register, bytes, at, end) >>> 0;
+}
+
+function newFolder(): Folder | false {
+  try {
+    return new Folder();
+  } catch {
+    return false;
+  }
+}
+
+function byTables(register: number, bytes: Uint8Array, start: number, end: number): number {
+  const tables = TABLES;
+  let crc = register;
   let i = start;
   for (const last = end - 7; i < last; i += 8) {
     crc ^= bytes[i]! | (bytes[i + 1]! << 8) | (bytes[i + 2]! << 16) | (bytes[i + 3]! << 24);
     crc =
-      T7[crc & 0xff]! ^
-      T6[(crc >>> 8) & 0xff]! ^
-      T5[(crc >>> 16) & 0xff]! ^
-      T4[crc >>> 24]! ^
-      T3[bytes[i + 4]!]! ^
-      T2[bytes[i + 5]!]! ^
-      T1[bytes[i + 6]!]! ^
-      T0[bytes[i + 7]!]!;
+      tables[0x300 | bytes[i + 4]!]! ^
+      tables[0x200 | bytes[i + 5]!]! ^
+      tables[0x100 | bytes[i + 6]!]! ^
+      tables[bytes[i + 7]!]! ^
+      tables[0x700 | (crc & 0xff)]! ^
+      tables[0x600 | ((crc >>> 8) & 0xff)]! ^
+      tables[0x500 | ((crc >>> 16) & 0xff)]! ^
+      tables[0x400 | (crc >>> 24)]!;
   }
-  for (; i < end; i++) crc = (crc >>> 8) ^ T0[(crc ^ bytes[i]!) & 0xff]!;
-  return ~crc >>> 0;
+  for (; i < end; i++) crc = (crc >>> 8) ^ tables[(crc ^ bytes[i]!) & 0xff]!;
+  return crc;
+}
+
+function makeTables(): Int32Array {
+  const tables = new Int32Array(8 * 256);
+  for (let byte = 0; byte < 256; byte++) {
+    let crc = byte;
+    for (let bit = 0; bit < 8; bit++) crc = crc & 1 ? (crc >>> 1) ^ 0x82f63b78 : crc >>> 1;
+    tables[byte] = crc;
+  }
+  for (let at = 256; at < tables.length; at++) {
+    const before = tables[at - 256]!;
+    tables[at] = (before >>> 8) ^ tables[before & 0xff]!;
+  }
+  return tables;
 }
