@@ -9,16 +9,17 @@
 import { join } from "node:path";
 import { ROOT } from "../../test/lib/binaries.ts";
 import { runSamples } from "./samples.ts";
-import { BENCHMARKS, findSuite, type Groups, SUITES } from "./table.ts";
+import { BENCHMARKS, findSuite, type Groups, type Suite, SUITES } from "./table.ts";
+
+function lineOf({ name, minutes, what, needs }: Suite): string {
+  const time = `${minutes} min`.padStart(7);
+  return `  ${name.padEnd(14)}${time}  ${what.padEnd(46)}${needs}`.trimEnd();
+}
 
 function listOf(groups: Groups): string {
-  const lines = Object.entries(groups).flatMap(([question, suites]) => [
-    question,
-    ...suites.map(({ name, minutes, what, needs }) =>
-      `  ${name.padEnd(14)}${String(minutes).padStart(3)} min  ${what.padEnd(46)}${needs}`.trimEnd(),
-    ),
-  ]);
-  return lines.join("\n");
+  return Object.entries(groups)
+    .map(([question, suites]) => `${question}\n${suites.map(lineOf).join("\n")}`)
+    .join("\n");
 }
 
 const [script, name, ...args] = process.argv.slice(2);
@@ -31,7 +32,7 @@ if (suite !== undefined) {
   process.exitCode = (await runSamples(args)) ? 0 : 1;
 } else {
   console.log(`Usage: npm run ${script} -- NAME [ARGUMENT...]\n\n${listOf(groups)}\n`);
-  console.log('The last column says what a run needs. "etcd" is what `npm run interop` builds.');
+  console.log('Times are rough. The last column is what a run needs; "etcd": npm run interop.');
   if (name !== undefined) console.error(`\nThere is no ${JSON.stringify(name)}.`);
   process.exitCode = name === undefined ? 0 : 2;
 }
