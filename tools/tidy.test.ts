@@ -23,8 +23,8 @@ const breaches: { what: string; file: string; text: string; says: RegExp }[] = [
   {
     what: "an import from a wing above, also by a room that may import all below it",
     file: "src/server/serve/planted.ts",
-    text: 'import type { X } from "../../apps/daemon/index.ts";\nexport type Y = X;\n',
-    says: /imports daemon, which is above/,
+    text: 'import type { X } from "../../apps/shared/index.ts";\nexport type Y = X;\n',
+    says: /imports shared, which is above/,
   },
   {
     what: "a file outside the rooms",

@@ -66,7 +66,10 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   },
   server: {
     api: { kind: "ported", imports: "base proto grpc mvcc lease auth cluster apply member" },
-    transport: { kind: "edge", imports: "base timers proto http1 http2 grpc sockets tls api" },
+    "grpc-and-json": {
+      kind: "edge",
+      imports: "base timers proto http1 http2 grpc sockets tls api",
+    },
     credentials: { kind: "edge", imports: "base timers proto x509 tls", types: "api" },
     tracing: { kind: "edge", imports: "base timers proto grpc sockets tls core", types: "observe" },
     config: { kind: "edge", imports: "base observe command-line sockets", types: "tls tracing" },
@@ -86,10 +89,10 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     embedded: { kind: "edge", imports: "*" },
   },
   apps: {
-    daemon: { kind: "edge", imports: "base observe command-line sockets process" },
+    shared: { kind: "edge", imports: "base observe command-line sockets process" },
     "tcp-gateway": {
       kind: "edge",
-      imports: "base timers observe command-line sockets core serve daemon",
+      imports: "base timers observe command-line sockets core serve shared",
     },
     "grpc-proxy": { kind: "edge", imports: "*", folders: ". start" },
   },

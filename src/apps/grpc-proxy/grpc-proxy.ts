@@ -10,7 +10,7 @@ import {
   kv,
   lease,
 } from "../../client/core/index.ts";
-import { callType } from "../../server/transport/index.ts";
+import { callType } from "../../server/grpc-and-json/index.ts";
 import { Admission } from "./admission.ts";
 import { logMessages } from "./call-log.ts";
 import { contextOf, requiresLeader, statusOf } from "./calls.ts";

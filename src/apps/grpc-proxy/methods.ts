@@ -9,7 +9,7 @@ import {
   type Unary,
   unary,
 } from "../../client/core/index.ts";
-import { ROUTES } from "../../server/transport/index.ts";
+import { ROUTES } from "../../server/grpc-and-json/index.ts";
 
 export type Method = Unary<unknown, unknown>;
 

@@ -19,7 +19,7 @@ import {
   openLog,
   openPort,
   runUntilSignal,
-} from "../daemon/index.ts";
+} from "../shared/index.ts";
 import { leadsBack, type Target, TcpGateway } from "./tcp-gateway.ts";
 
 /** As in etcd, this stands for a `--retry-delay` of 0. */

@@ -1,7 +1,7 @@
 import { idToHex } from "../../state/cluster/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { fileLimit, memoryUsage } from "../process/index.ts";
-import type { Page } from "../transport/index.ts";
+import type { Page } from "../grpc-and-json/index.ts";
 
 /** `/debug/vars` in the format of Go's `expvar`: sorted keys, each on its own line. */
 export async function debugVars(member: Member): Promise<Page> {

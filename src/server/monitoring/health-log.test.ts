@@ -3,7 +3,7 @@ import { test } from "node:test";
 import type { Logger } from "../../common/observe/index.ts";
 import { api, type Failure, fail } from "../../wire/proto/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
-import type { Page } from "../transport/index.ts";
+import type { Page } from "../grpc-and-json/index.ts";
 import { Health } from "./health.ts";
 import { Probes } from "./probes.ts";
 

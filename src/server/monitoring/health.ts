@@ -1,7 +1,7 @@
 import type { Logger } from "../../common/observe/index.ts";
 import { api } from "../../wire/proto/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
-import { errorPage, type Page, type RequestHead } from "../transport/index.ts";
+import { errorPage, type Page, type RequestHead } from "../grpc-and-json/index.ts";
 
 const { NOSPACE, CORRUPT } = api.ALARM_TYPE;
 

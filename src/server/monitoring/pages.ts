@@ -7,7 +7,7 @@ import {
   type PageMaker,
   type Pages,
   type RequestHead,
-} from "../transport/index.ts";
+} from "../grpc-and-json/index.ts";
 import { debugVars } from "./debug-vars.ts";
 import { Health } from "./health.ts";
 import type { Metrics } from "./metrics/metrics.ts";

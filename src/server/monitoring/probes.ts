@@ -2,7 +2,7 @@ import { quoteText } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { api } from "../../wire/proto/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
-import { errorPage, type Page, type PageMaker, type RequestHead } from "../transport/index.ts";
+import { errorPage, type Page, type PageMaker, type RequestHead } from "../grpc-and-json/index.ts";
 
 /** One check of `/livez` or `/readyz`. Resolves to the reason for a failure, or undefined. */
 type Check = (member: Member) => Promise<string | undefined>;

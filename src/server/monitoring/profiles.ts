@@ -1,6 +1,6 @@
 import type { Session } from "node:inspector/promises";
 import { sleep } from "../../common/timers/index.ts";
-import { errorPage, type Page, type PageMaker, type RequestHead } from "../transport/index.ts";
+import { errorPage, type Page, type PageMaker, type RequestHead } from "../grpc-and-json/index.ts";
 
 /**
  * `/debug/pprof/`, for `--enable-pprof`: profiles of this process in the formats of Chromium's

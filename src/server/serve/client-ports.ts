@@ -17,7 +17,7 @@ import {
   Http2Exchange,
   Web,
   type WebOptions,
-} from "../transport/index.ts";
+} from "../grpc-and-json/index.ts";
 import { isSecure, type PortsTls } from "./client-tls.ts";
 
 export interface PortsOptions {

@@ -1,7 +1,7 @@
 import { after } from "../../common/timers/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { loopTime } from "../process/index.ts";
-import type { Turns } from "../transport/index.ts";
+import type { Turns } from "../grpc-and-json/index.ts";
 
 /** When more proposals wait, requests of busy clients are read only every `BEHIND_MS`. */
 const PROPOSALS_AHEAD_MAX = 1000;
@@ -24,8 +24,8 @@ const CLOCK: Clock = {
 
 /**
  * Decides how much time of each turn goes to clients that send many requests at once. `Intake` in
- * `transport` divides this time among the connections. Proposals that wait come first: the more there
- * are, the less time is left for new requests.
+ * `grpc-and-json` divides this time among the connections. Proposals that wait come first: the more
+ * there are, the less time is left for new requests.
  */
 export function clientTurns(member: Pick<Member, "pendingProposals">, clock = CLOCK): Turns {
   const isBehind = () => member.pendingProposals > PROPOSALS_AHEAD_MAX;

@@ -11,7 +11,7 @@ import { Logger } from "../../common/observe/index.ts";
 import { makeConfig } from "../config/config.ts";
 import { parseFlags } from "../config/flags.ts";
 import { LEFT_OUT } from "../monitoring/metrics/testkit.ts";
-import { ROUTES } from "../transport/index.ts";
+import { ROUTES } from "../grpc-and-json/index.ts";
 import { type Running, serve } from "./serve.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "endpoints-"));

@@ -4,7 +4,7 @@ import type { Member } from "../../consensus/member/index.ts";
 import { METHODS } from "../api/index.ts";
 import { type Config, GRPC_OVERHEAD_BYTES } from "../config/index.ts";
 import type { Sources } from "../monitoring/index.ts";
-import { callType, GrpcServer, Intake } from "../transport/index.ts";
+import { callType, GrpcServer, Intake } from "../grpc-and-json/index.ts";
 import { ClientPorts, type PortsOptions } from "./client-ports.ts";
 import { clientTurns } from "./client-turns.ts";
 import type { KvServer } from "./kv-server.ts";

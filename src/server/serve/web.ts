@@ -2,7 +2,7 @@ import type { Logger } from "../../common/observe/index.ts";
 import type { CallHandler } from "../../wire/grpc/index.ts";
 import { GRPC_OVERHEAD_BYTES } from "../config/index.ts";
 import { ClientPages, Metrics, MetricsPages, type Sources } from "../monitoring/index.ts";
-import { Access, Gateway, type WebOptions } from "../transport/index.ts";
+import { Access, Gateway, type WebOptions } from "../grpc-and-json/index.ts";
 
 export interface WebParts {
   /** Sources of the metrics; the pages add the counters that they keep themselves. */

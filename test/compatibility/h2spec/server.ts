@@ -6,7 +6,7 @@
  */
 import { createServer } from "node:http";
 import type { PlainCall, ServerCall } from "../../../src/wire/grpc/index.ts";
-import { GrpcServer } from "../../../src/server/transport/grpc-server.ts";
+import { GrpcServer } from "../../../src/server/grpc-and-json/grpc-server.ts";
 import { Listener, toNodeServer } from "../../../src/wire/sockets/index.ts";
 
 const EMPTY = new Uint8Array(0);

@@ -11,8 +11,8 @@ import { Http1Connection } from "../../../src/wire/http1/index.ts";
 import { ConnectionError } from "../../../src/wire/http2/frames.ts";
 import { HpackDecoder } from "../../../src/wire/http2/hpack/hpack.ts";
 import { HEADER_BLOCK_BYTES, HEADER_LIST_BYTES } from "../../../src/wire/http2/limits.ts";
-import { Target } from "../../../src/server/transport/exchange.ts";
-import { FrameReader } from "../../../src/server/transport/web-socket-frames.ts";
+import { Target } from "../../../src/server/grpc-and-json/exchange.ts";
+import { FrameReader } from "../../../src/server/grpc-and-json/web-socket-frames.ts";
 import { parseAddress } from "../../../src/wire/sockets/addresses.ts";
 import { ResponseParser } from "../../../src/consensus/peer/http/response-parser.ts";
 import {

@@ -1,7 +1,7 @@
 /** A real server with authentication on, and a client that calls it in the name of anybody. */
 import assert from "node:assert/strict";
 import { api, decodeMessage, encodeMessage, type Schema } from "../../../src/wire/proto/index.ts";
-import { ROUTES } from "../../../src/server/transport/gateway-routes.ts";
+import { ROUTES } from "../../../src/server/grpc-and-json/gateway-routes.ts";
 import { METHODS } from "../../../src/server/api/index.ts";
 import { Client } from "../../lib/grpc.ts";
 import { type Member, startMember } from "../../lib/processes.ts";

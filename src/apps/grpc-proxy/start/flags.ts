@@ -9,7 +9,7 @@ import {
   uintFlag,
 } from "../../../common/command-line/index.ts";
 import { checkTlsVersions } from "../../../server/config/index.ts";
-import { endpointFlags } from "../../daemon/index.ts";
+import { endpointFlags } from "../../shared/index.ts";
 
 /** The flags of `quord grpc-proxy start`, with etcd's names and defaults. */
 export const proxyFlags = {

@@ -22,7 +22,7 @@ import {
   type Page,
   type PageMaker,
   type Pages,
-} from "../../../server/transport/index.ts";
+} from "../../../server/grpc-and-json/index.ts";
 import type { GrpcProxy } from "../grpc-proxy.ts";
 
 const HEALTH_MS = 1_000;

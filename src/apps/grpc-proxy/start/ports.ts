@@ -11,7 +11,7 @@ import {
   Intake,
   type Pages,
   Web,
-} from "../../../server/transport/index.ts";
+} from "../../../server/grpc-and-json/index.ts";
 import type { ProxyFlags } from "./flags.ts";
 
 /** grpc-go's limit for requests, which etcd's proxy keeps. */

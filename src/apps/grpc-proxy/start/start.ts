@@ -16,14 +16,14 @@ import {
   kv,
   parseEndpoint,
 } from "../../../client/core/index.ts";
-import { callType } from "../../../server/transport/index.ts";
+import { callType } from "../../../server/grpc-and-json/index.ts";
 import {
   addressesOf,
   findEndpoints,
   openLog,
   openPort,
   runUntilSignal,
-} from "../../daemon/index.ts";
+} from "../../shared/index.ts";
 import { leadsBack } from "../../tcp-gateway/index.ts";
 import { GrpcProxy } from "../grpc-proxy.ts";
 import { PROXIED_METHODS } from "../methods.ts";

@@ -8,7 +8,7 @@ import type { PeerMetrics } from "../../../consensus/peer/index.ts";
 import type { ClientRequests } from "../../api/index.ts";
 import type { Config } from "../../config/index.ts";
 import type { MemoryGauge } from "../../process/index.ts";
-import type { GrpcServer, Page, RequestHead } from "../../transport/index.ts";
+import type { GrpcServer, Page, RequestHead } from "../../grpc-and-json/index.ts";
 import { DISK_ROWS } from "./etcd-disk.ts";
 import { toFamily } from "./etcd-row.ts";
 import { SERVER_ROWS } from "./etcd-server.ts";
