@@ -1,6 +1,5 @@
-import type { KeyObject } from "node:crypto";
+import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { readFile, readPem } from "../../wire/tls/index.ts";
-import { crypto } from "../../wire/x509/index.ts";
 
 /** The key that a signing method needs. */
 interface KeyKind {
@@ -57,7 +56,7 @@ export function readJwtKeys({ method, publicKeyFile, privateKeyFile }: JwtKeyFil
   if (JWT_METHODS.get(method) === SECRET) return readSecret(privateKeyFile);
   const signing = readKey(privateKeyFile, "private", method);
   const given = readKey(publicKeyFile, "public", method);
-  const verifying = signing === undefined ? given : crypto().createPublicKey(signing);
+  const verifying = signing === undefined ? given : createPublicKey(signing);
   if (verifying === undefined) throw new Error(MISSING);
   if (given?.equals(verifying) === false) {
     throw new Error("auth: public and private keys don't match");
@@ -68,7 +67,7 @@ export function readJwtKeys({ method, publicKeyFile, privateKeyFile }: JwtKeyFil
 function readSecret(file: string): JwtKeys {
   const secret = file === "" ? undefined : readFile(file);
   if (!secret?.length) throw new Error(MISSING);
-  const key = crypto().createSecretKey(secret);
+  const key = createSecretKey(secret);
   return { verifying: key, signing: key };
 }
 
@@ -89,7 +88,7 @@ function readKey(file: string, half: "private" | "public", method: string): KeyO
 
 function parseKey(pem: Buffer, half: "private" | "public"): KeyObject {
   try {
-    return half === "private" ? crypto().createPrivateKey(pem) : crypto().createPublicKey(pem);
+    return half === "private" ? createPrivateKey(pem) : createPublicKey(pem);
   } catch (cause) {
     throw new Error("invalid key: Key must be a PEM encoded PKCS1 or PKCS8 key", { cause });
   }

@@ -1,5 +1,4 @@
-import type { KeyObject } from "node:crypto";
-import { crypto } from "../../wire/x509/index.ts";
+import { constants, type KeyObject, verify } from "node:crypto";
 
 const COMPACT = /^(?<signed>[\w-]+\.[\w-]+)\.(?<signature>[\w-]+)$/;
 
@@ -29,9 +28,9 @@ function verifyPss(
   key: KeyObject,
   { signed, signature }: Record<string, string>,
 ): Promise<void> {
-  const { RSA_PKCS1_PSS_PADDING: padding, RSA_PSS_SALTLEN_AUTO: saltLength } = crypto().constants;
+  const { RSA_PKCS1_PSS_PADDING: padding, RSA_PSS_SALTLEN_AUTO: saltLength } = constants;
   return new Promise((resolve, reject) =>
-    crypto().verify(
+    verify(
       method.replace("PS", "sha"),
       Buffer.from(signed!),
       { key, padding, saltLength },

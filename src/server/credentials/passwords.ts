@@ -1,9 +1,9 @@
+import { createHmac, randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { extname, join } from "node:path";
 import type { Worker } from "node:worker_threads";
 import { after, type Timer } from "../../common/timers/index.ts";
 import { CODE, type Failure } from "../../wire/proto/index.ts";
-import { crypto } from "../../wire/x509/index.ts";
 import type { PasswordPort } from "../api/index.ts";
 import type { BcryptJob } from "./bcrypt-thread.ts";
 
@@ -43,7 +43,7 @@ export class Passwords implements PasswordPort {
   async matches(password: string, hash: string): Promise<boolean | Failure> {
     const { key, digests } = (this.#remembered ??= this.#beginRemembering());
     const pair = JSON.stringify([hash, password]);
-    const digest = crypto().createHmac("sha256", key).update(pair).digest("base64");
+    const digest = createHmac("sha256", key).update(pair).digest("base64");
     if (digests.has(digest)) return true;
     const matches = await this.#run<boolean>({ password, hash });
     if (matches === true && digests.size < REMEMBERED_MAX) digests.add(digest);
@@ -51,7 +51,7 @@ export class Passwords implements PasswordPort {
   }
 
   #beginRemembering(): Remembered {
-    const key = crypto().randomBytes(32);
+    const key = randomBytes(32);
     after(REMEMBER_MS, () => {
       this.#remembered = undefined;
       key.fill(0);

@@ -1,5 +1,5 @@
+import { randomInt } from "node:crypto";
 import { fail } from "../../wire/proto/index.ts";
-import { crypto } from "../../wire/x509/index.ts";
 import type { SignedTokenPort, SimpleTokenPort } from "../api/index.ts";
 
 const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -7,8 +7,7 @@ const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 /** `--auth-token=simple`. Sixteen letters, as in etcd, are 91 random bits. */
 export const SIMPLE_TOKENS: SimpleTokenPort = {
   kind: "simple",
-  letters: () =>
-    Array.from({ length: 16 }, () => LETTERS[crypto().randomInt(LETTERS.length)]).join(""),
+  letters: () => Array.from({ length: 16 }, () => LETTERS[randomInt(LETTERS.length)]).join(""),
 };
 
 /** `--auth-token=""`: only certificates name users. */

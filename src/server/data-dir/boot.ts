@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { formatBytes, formatDuration } from "../../common/base/index.ts";
 import { type Logger, timestamp } from "../../common/observe/index.ts";
 import {
@@ -168,7 +169,7 @@ function portsOf(
       timeAgo: (ms) => timestamp(wallMs() - ms),
     },
     newMemberId: (urls) => memberId(urls, String(Math.floor(wallMs() / 1000))),
-    sha256: () => process.getBuiltinModule("node:crypto").createHash("sha256"),
+    sha256: () => createHash("sha256"),
   };
 }
 

@@ -1,6 +1,6 @@
+import { randomUUID } from "node:crypto";
 import { inspect } from "node:util";
 import { sleep } from "../../common/timers/index.ts";
-import { crypto } from "../../wire/x509/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { checkNone, refuse } from "./arguments.ts";
 import { settle } from "./clock.ts";
@@ -226,7 +226,7 @@ export class LocalCluster implements TestCluster {
     const { members } = this;
     const { bumpRevision = 0, newClusterId, catchUp } = options;
     const highest = (): number => Math.max(...members.map(({ revision }) => revision));
-    const token = newClusterId ? crypto().randomUUID() : this.#token;
+    const token = newClusterId ? randomUUID() : this.#token;
     // The disks come first, so that a refusal leaves the cluster as it is.
     const flags = members.map(({ name }) => this.#settings.bootstrapOf(name, token));
     const restored = await Promise.all(flags.map((each) => restoreDisk(pages, each, bumpRevision)));

@@ -1,6 +1,6 @@
+import { randomUUID } from "node:crypto";
 import type { Socket } from "node:net";
 import { type Acceptor, listenInProcess, parseAddress, Port } from "../../wire/sockets/index.ts";
-import { crypto } from "../../wire/x509/index.ts";
 import { setFrozen, socketPair } from "./pipe.ts";
 
 /** So many connections wait for a member. Further ones are closed. */
@@ -74,7 +74,7 @@ export class ReservedPort implements Acceptor {
   }
 
   #openInProcess(): void {
-    const name = crypto().randomUUID();
+    const name = randomUUID();
     this.endpoint = `memory://${name}`;
     this.release = listenInProcess(name, () => {
       const [client, server] = socketPair();

@@ -1,6 +1,6 @@
 /** Snapshots as `quordctl snapshot save` writes them: a page file, and then its SHA-256. */
+import { createHash } from "node:crypto";
 import { isUint8Array } from "node:util/types";
-import { crypto } from "../../wire/x509/index.ts";
 import { PageFile, runSlices, withPages } from "../../storage/disk/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import {
@@ -32,7 +32,7 @@ export async function takeSnapshot(member: Member): Promise<Uint8Array> {
 export function pagesOf(snapshot: Uint8Array): Uint8Array {
   if (!isUint8Array(snapshot)) refuse("the snapshot", "a Uint8Array", snapshot);
   const pages = new Uint8Array(snapshot.subarray(0, -SHA256_BYTES));
-  const digest = crypto().createHash("sha256").update(pages).digest();
+  const digest = createHash("sha256").update(pages).digest();
   if (digest.equals(snapshot.subarray(-SHA256_BYTES))) return pages;
   throw new Error("the snapshot is damaged: it does not end with its SHA-256");
 }

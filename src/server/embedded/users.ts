@@ -1,6 +1,6 @@
+import { randomUUID } from "node:crypto";
 import { assert, textToBytes } from "../../common/base/index.ts";
 import { api } from "../../wire/proto/index.ts";
-import { crypto } from "../../wire/x509/index.ts";
 import { FROM_KEY, prefixEnd } from "../../client/core/index.ts";
 import { inlinePasswords } from "../credentials/index.ts";
 import { checkObject, checkOptions, checkStrings } from "./arguments.ts";
@@ -28,7 +28,7 @@ export async function readUsers(users: TestOptions["users"]): Promise<User[]> {
   checkObject("users", users);
   if (Object.keys(users).length === 0) throw new TypeError("users must name at least one user");
   // Authentication cannot be turned on without the user root.
-  const all = Object.entries({ [ROOT]: crypto().randomUUID(), ...users });
+  const all = Object.entries({ [ROOT]: randomUUID(), ...users });
   return Promise.all(all.map(([name, user]) => readUser(name, user)));
 }
 

@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import type { Socket } from "node:net";
 import { ByteCollector } from "../../common/base/index.ts";
 import { destroyAfter } from "../../wire/sockets/index.ts";
@@ -35,7 +36,6 @@ export function handshake(head: RequestHead): Handshake | { readonly status: num
   const key = head.field("sec-websocket-key") ?? "";
   if (!hasToken(head.field("sec-websocket-version"), "13")) return { status: 400 };
   if (!/^[A-Za-z0-9+/]{22}==$/.test(key)) return { status: 400 };
-  const { createHash } = process.getBuiltinModule("node:crypto");
   const accept = createHash("sha1")
     .update(key + GUID)
     .digest("base64");

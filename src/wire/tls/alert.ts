@@ -9,7 +9,7 @@
  *   TLS 1.2, server   for ChangeCipherSpec: not encrypted
  *   TLS 1.2, client   has sent all its messages by then, and sends no alert
  */
-import type { CipherGCMTypes } from "node:crypto";
+import { type CipherGCMTypes, createCipheriv, createHmac } from "node:crypto";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { writeBelowTls } from "./node-internals.ts";
@@ -69,7 +69,6 @@ const head = (type: number, length: number): Buffer => Buffer.of(type, 3, 3, 0, 
 
 /** Encrypts the record with sequence number 0, whose nonce is the IV (RFC 8446 §5.2, §5.3, §7.3). */
 function firstRecord(suite: Suite, secret: Buffer, content: Buffer): Buffer {
-  const { createCipheriv, createHmac } = process.getBuiltinModule("node:crypto");
   // HKDF-Expand-Label (§7.1) for at most one block. Node's `hkdf` cannot expand without extracting.
   const expand = (label: string, bytes: number): Buffer => {
     const info = Buffer.of(0, bytes, label.length, ...Buffer.from(label), 0);

@@ -1,13 +1,6 @@
-import type { X509Certificate } from "node:crypto";
+import { constants, X509Certificate } from "node:crypto";
 import type { SecureContext, SecureContextOptions } from "node:tls";
-import {
-  type Certificate,
-  crypto,
-  type KeyPair,
-  pemText,
-  type Pool,
-  type Purpose,
-} from "../x509/index.ts";
+import { type Certificate, type KeyPair, pemText, type Pool, type Purpose } from "../x509/index.ts";
 import { tls } from "./late-modules.ts";
 
 export interface ContextOptions
@@ -36,7 +29,7 @@ export function newContext(options: ContextOptions): SecureContext {
     ciphers = tls().DEFAULT_CIPHERS,
     ...versions
   } = options;
-  const { SSL_OP_NO_RENEGOTIATION, SSL_OP_NO_TICKET } = crypto().constants;
+  const { SSL_OP_NO_RENEGOTIATION, SSL_OP_NO_TICKET } = constants;
   const all = authorities?.certificates ?? [];
   // A root that a client sends is of no use, and its serial number may be on a revocation list.
   const known =
@@ -74,6 +67,6 @@ function mayFormCycle(authorities: readonly Certificate[]): boolean {
     const issued = rest.filter((child) => rest.some((issuer) => mayHaveIssued(issuer, child)));
     return issued.length < rest.length ? peel(issued) : rest.length > 0;
   };
-  const all = authorities.map(({ der }) => new (crypto().X509Certificate)(der));
+  const all = authorities.map(({ der }) => new X509Certificate(der));
   return peel(all.filter((each) => !each.checkIssued(each)));
 }

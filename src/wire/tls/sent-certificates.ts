@@ -3,8 +3,9 @@
  * OpenSSL cannot link to the leaf. `getPeerX509Certificate` returns all, but Node 22 to 26 never
  * free them, and may answer only once. So the second way is the last resort.
  */
+import { hash } from "node:crypto";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
-import { type Certificate, crypto } from "../x509/index.ts";
+import type { Certificate } from "../x509/index.ts";
 
 /** Certificates in DER, the leaf first. */
 type Chain = readonly Buffer[];
@@ -68,4 +69,4 @@ export class LeakLedger {
 }
 
 const sizeOf = (chain: Chain): number => chain.reduce((sum, { length }) => sum + length, 0);
-const digestOf = (chain: Chain): string => crypto().hash("sha256", Buffer.concat(chain));
+const digestOf = (chain: Chain): string => hash("sha256", Buffer.concat(chain));

@@ -5,7 +5,6 @@
  * and no clock. `npm run suite -- chains` compares it with Go.
  */
 export { type Certificate, parseCertificate } from "./certificate.ts";
-export { crypto } from "./crypto.ts";
 export { hostProblem } from "./hosts.ts";
 export { ipText } from "./ip.ts";
 export { type KeyPair, parseKeyPair } from "./key-pair.ts";

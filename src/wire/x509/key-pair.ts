@@ -1,6 +1,5 @@
-import type { KeyObject } from "node:crypto";
+import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
 import { parseCertificate } from "./certificate.ts";
-import { crypto } from "./crypto.ts";
 import { type PemBlock, pemBlocks, pemText } from "./pem.ts";
 import { keyObject } from "./signature.ts";
 
@@ -22,7 +21,7 @@ export function parseKeyPair({ cert, key }: KeyPair): KeyPair {
   if (secret.asymmetricKeyType !== shown.asymmetricKeyType) {
     throw new Error("tls: private key type does not match public key type");
   }
-  if (!crypto().createPublicKey(secret).equals(shown)) {
+  if (!createPublicKey(secret).equals(shown)) {
     throw new Error("tls: private key does not match public key");
   }
   return {
@@ -72,7 +71,7 @@ function skipped(blocks: readonly PemBlock[]): string {
 function parseKey(der: Buffer): KeyObject {
   for (const type of ["pkcs8", "pkcs1", "sec1"] as const) {
     try {
-      return crypto().createPrivateKey({ key: der, format: "der", type });
+      return createPrivateKey({ key: der, format: "der", type });
     } catch {
       // The next format may fit.
     }

@@ -1,6 +1,5 @@
-import type { KeyObject } from "node:crypto";
+import { createHash, generateKeyPairSync, type KeyObject, randomBytes, sign } from "node:crypto";
 import { isIP } from "node:net";
-import { crypto } from "./crypto.ts";
 import {
   BIT_STRING,
   BOOLEAN,
@@ -44,7 +43,7 @@ export function selfSign(options: {
   readonly from: Date;
   readonly until: Date;
 }): KeyPair {
-  const { privateKey, publicKey } = crypto().generateKeyPairSync("ec", { namedCurve: "P-521" });
+  const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-521" });
   const body = field(
     SEQUENCE,
     field(VERSION, field(INTEGER, Uint8Array.of(2))),
@@ -56,7 +55,7 @@ export function selfSign(options: {
     publicKey.export({ type: "spki", format: "der" }),
     field(EXTENSIONS, field(SEQUENCE, ...extensions(options.hosts, publicPoint(publicKey)))),
   );
-  const signature = bits(crypto().sign("sha512", body, privateKey), 0);
+  const signature = bits(sign("sha512", body, privateKey), 0);
   return {
     cert: pemText(field(SEQUENCE, body, ALGORITHM, signature)),
     key: privateKey.export({ type: "sec1", format: "pem" }).toString(),
@@ -79,7 +78,7 @@ const SERVER_AUTH = oid(0x2b, 0x06, 0x01, 0x05, 0x05, 0x07, 0x03, 0x01);
  * A random serial number. It must be positive, and begin with neither a zero byte nor a high bit.
  */
 function serialNumber(): Buffer {
-  const number = crypto().randomBytes(16);
+  const number = randomBytes(16);
   number[0] = (number[0]! & 0x7f) | 0x40;
   return number;
 }
@@ -97,7 +96,7 @@ function extensions(hosts: readonly string[], point: Uint8Array): Buffer[] {
   const BASIC_CONSTRAINTS = [0x55, 0x1d, 0x13];
   const SUBJECT_KEY_ID = [0x55, 0x1d, 0x0e];
   const SUBJECT_NAMES = [0x55, 0x1d, 0x11];
-  const keyId = crypto().createHash("sha256").update(point).digest().subarray(0, 20);
+  const keyId = createHash("sha256").update(point).digest().subarray(0, 20);
   const critical = field(BOOLEAN, Uint8Array.of(0xff));
   const extension = (
     id: readonly number[],

@@ -1,6 +1,5 @@
 /** The kinds of keys and signatures that Go accepts. `node:crypto` does the arithmetic. */
-import type { KeyObject } from "node:crypto";
-import { crypto } from "./crypto.ts";
+import { constants, createPublicKey, ECDH, type KeyObject, verify } from "node:crypto";
 import { fail, Fields, INTEGER, NESTED, NULL, SEQUENCE } from "./der.ts";
 
 type KeyType = "RSA" | "ECDSA" | "Ed25519";
@@ -79,7 +78,6 @@ export function signatureProblem(
   }
   const weakness = keyProblem(key);
   if (weakness !== undefined) return weakness;
-  const { verify, constants } = crypto();
   const pss =
     saltLength === undefined ? {} : { padding: constants.RSA_PKCS1_PSS_PADDING, saltLength };
   try {
@@ -103,7 +101,7 @@ const keyObjects = new WeakMap<PublicKey, KeyObject>();
 /** The key for `node:crypto`. An authority's key is imported once for all handshakes. */
 export function keyObject(key: PublicKey): KeyObject {
   const object =
-    keyObjects.get(key) ?? crypto().createPublicKey({ key: key.der, format: "der", type: "spki" });
+    keyObjects.get(key) ?? createPublicKey({ key: key.der, format: "der", type: "spki" });
   keyObjects.set(key, object);
   return object;
 }
@@ -136,7 +134,7 @@ function checkPoint(point: Buffer, curve: string | undefined): void {
   if (curve === undefined) fail("unsupported elliptic curve");
   if (point[0] !== UNCOMPRESSED_POINT) fail("invalid uncompressed public key");
   try {
-    crypto().ECDH.convertKey(point, curve);
+    ECDH.convertKey(point, curve);
   } catch {
     fail("point not on curve");
   }
