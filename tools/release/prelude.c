@@ -2,7 +2,7 @@
  * Does in the Linux executables of a release what bin/quord does in a checkout, and hands the same
  * variables to src/common/command-line/launched.ts. JavaScript comes too late for this work: by
  * then Node has reset the ignored signals, obeyed its environment and started threads. Node also
- * cannot open a datagram socket of the Unix domain.
+ * cannot open a datagram socket of the Unix domain. See docs/design/below-node.md.
  *
  * prelude.ts makes this code the first constructor of Node's binary, and defines IS_SERVER and
  * HIDDEN_VARIABLES. The code has no writable data, and links only to functions that Node imports.
@@ -63,7 +63,7 @@ static void set_malloc(int option, int value) {
   if (set != NULL) set(option, value);
 }
 
-/* Node copies the tools' snapshot into the heap. In small pages that takes 2,500 page faults. */
+/* Node copies the tools' snapshot into the heap, which is faster in huge pages. */
 static void use_huge_pages(void) {
   const int bytes = 10 * MIB;
   set_malloc(M_MMAP_THRESHOLD, 2 * bytes);
