@@ -8,6 +8,9 @@ import { join } from "node:path";
 
 const { env } = process;
 
+// npm 10 runs this script for `npm pack --ignore-scripts`, too. Tests pack while others run dist/.
+if (env.npm_command === "pack" && env.npm_config_ignore_scripts === "true") process.exit(0);
+
 // To build a package from git, npm first installs a clone of the repository. `npm install -g`
 // treats this clone as a global package, too: npm leaves out the development dependencies, and puts
 // a link to the clone where the package belongs, although npm soon deletes the clone.

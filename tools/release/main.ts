@@ -22,12 +22,13 @@ import type { Compression } from "./tar.ts";
 
 const NAMES = PLATFORMS.map(platformName);
 
-const USAGE = `usage: npm run release -- [--platform NAME]... [--light] [--loose-pins] [--out DIR]
+const USAGE = `usage: npm run release -- [--platform NAME]... [--light] [--loose-pins] [--built] [--out DIR]
        npm run release -- --renew-pins
 
   --platform NAME  ${NAMES.join(", ")}; all by default
   --light          compress little, and finish much sooner
   --loose-pins     for tests: replace pinned libraries that Debian has withdrawn
+  --built          for tests: take dist/ as it is, since other tests may be running it
   --renew-pins     pin Debian's current libraries for the image, and build nothing
   --out DIR        the folder for the files; release by default`;
 
@@ -37,6 +38,7 @@ async function main(): Promise<void> {
       platform: { type: "string", multiple: true, default: NAMES },
       light: { type: "boolean" },
       "loose-pins": { type: "boolean" },
+      built: { type: "boolean" },
       "renew-pins": { type: "boolean" },
       out: { type: "string", default: join(ROOT, "release") },
       help: { type: "boolean" },
@@ -51,7 +53,7 @@ async function main(): Promise<void> {
   needPackages(["binutils", "xz-utils", ...platforms.flatMap(({ needs }) => needs)]);
   // The modes of the packed files follow the mask.
   process.umask(0o022);
-  run([process.execPath, join(ROOT, "tools/build.ts")]);
+  if (!values.built) run([process.execPath, join(ROOT, "tools/build.ts")]);
   const out = resolve(values.out);
   mkdirSync(out, { recursive: true });
   const compression = values.light ? "light" : "best";

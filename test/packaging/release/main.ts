@@ -1,7 +1,7 @@
 /**
  * `npm run suite -- release-check [DIR] [--previous DEB]`: uses the linux-amd64 files of the release in
- * DIR as users do. Without DIR it first builds them, with light compression. The upgrade starts
- * from the package DEB, or else from the new package under an older version number.
+ * DIR as users do. Without DIR it first makes them from dist/, with light compression. The upgrade
+ * starts from the package DEB, or else from the new package under an older version number.
  */
 import { spawnSync } from "node:child_process";
 import { join, resolve } from "node:path";
@@ -37,6 +37,7 @@ if (positionals.length === 0) {
     "--platform=linux-amd64",
     "--light",
     "--loose-pins",
+    "--built",
     `--out=${dir}`,
   ]);
 } else {
