@@ -49,7 +49,7 @@ test("a member serves, and its log names the source of each line", async (t) => 
   const box = await start(t, "/opt/quord");
   assert.equal(await ctl(box, "put a 1"), "OK\n");
   assert.equal(await ctl(box, "get a"), "a\n1\n");
-  assert.match(box.output, /"caller":"server\/notify.ts:\d+"/);
+  assert.match(box.output, /"caller":"process\/notify.ts:\d+"/);
 });
 
 for (const proxy of ["gateway", "grpc-proxy"]) {
