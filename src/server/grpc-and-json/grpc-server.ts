@@ -1,4 +1,5 @@
 import type { Socket } from "node:net";
+import { EMPTY_BYTES } from "../../common/base/index.ts";
 import { after, every, type Timer } from "../../common/timers/index.ts";
 import {
   type CallHandler,
@@ -217,7 +218,7 @@ class SocketConnection implements Worker {
   /** While a chunk is handled, replies do not schedule a flush: there is one at the end. */
   #receiving = false;
   /** Bytes that were received and not read yet. */
-  #input: Uint8Array = new Uint8Array(0);
+  #input: Uint8Array = EMPTY_BYTES;
 
   constructor(socket: Socket, server: GrpcServer, settings: ConnectionSettings, ready: () => void) {
     this.#socket = socket;
@@ -289,9 +290,9 @@ class SocketConnection implements Worker {
   }
 
   #readPiece(): void {
-    const piece = this.#input.subarray(0, SHORT_BYTES);
-    this.#input = this.#input.subarray(SHORT_BYTES);
-    this.grpc.receive(piece, performance.now());
+    // A piece ends with a frame, because a frame in two parts would be copied.
+    const used = this.grpc.receive(this.#input, performance.now(), SHORT_BYTES);
+    this.#input = used === this.#input.length ? EMPTY_BYTES : this.#input.subarray(used);
     this.#server.received();
   }
 
@@ -332,7 +333,7 @@ class SocketConnection implements Worker {
 
   /** An error of the program in one connection must not end the others. */
   #fail(error: unknown): void {
-    this.#input = new Uint8Array(0);
+    this.#input = EMPTY_BYTES;
     this.#server.failed(error);
     this.#socket.destroy();
   }

@@ -108,9 +108,9 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
     return this.#http;
   }
 
-  receive(bytes: Uint8Array, nowMs: number): void {
+  receive(bytes: Uint8Array, nowMs: number, bytesSoft?: number): number {
     this.#nowMs = nowMs;
-    this.#http.receive(bytes, nowMs);
+    return this.#http.receive(bytes, nowMs, bytesSoft);
   }
 
   /** Whether `goOn` can make an answer now. */

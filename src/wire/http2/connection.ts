@@ -116,18 +116,20 @@ export class Connection<Owner> {
 
   // --- In ----------------------------------------------------------------------------------------
 
-  /** Takes bytes from the socket. No input makes this throw. */
-  receive(bytes: Uint8Array, nowMs: number): void {
-    if (this.closeReason !== undefined) return;
+  /** Takes bytes from the socket, see `FrameReader.feed`. No input makes this throw. */
+  receive(bytes: Uint8Array, nowMs: number, bytesSoft?: number): number {
+    let used = bytes.length;
+    if (this.closeReason !== undefined) return used;
     this.nowMs = nowMs;
     this.#keepalive.heard(nowMs);
     try {
-      this.#frames.receive(bytes);
+      used = this.#frames.receive(bytes, bytesSoft);
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error;
       this.close(error.code, error.message);
     }
     this.#flushSoon();
+    return used;
   }
 
   /** Checks keepalive and shutdown. Call this about once a second. */
@@ -210,7 +212,7 @@ export class Connection<Owner> {
   /**
    * Sends `head` and `body` as a part of the stream's body. They are separate so that the caller
    * need not join them. Bytes that flow control does not permit yet are queued: as a copy, or as
-   * `body` itself if that is "owned".
+   * `body` itself unless `ownership` is "copy".
    */
   sendData(
     stream: Stream<Owner>,

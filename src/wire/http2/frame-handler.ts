@@ -57,8 +57,8 @@ export class FrameHandler<Owner> implements FrameSink {
   }
 
   /** Takes bytes from the socket. Throws ConnectionError if the peer breaks a rule. */
-  receive(bytes: Uint8Array): void {
-    this.#reader.feed(bytes);
+  receive(bytes: Uint8Array, bytesSoft?: number): number {
+    return this.#reader.feed(bytes, bytesSoft);
   }
 
   get isOpen(): boolean {

@@ -38,12 +38,13 @@ export class FrameReader {
   }
 
   /**
-   * Reads a chunk of input. Throws ConnectionError for a wrong preface or a frame that is too long.
+   * Reads a chunk of input, but begins no frame after `bytesSoft` bytes. Returns the bytes that it
+   * has used. Throws ConnectionError for a wrong preface or a frame that is too long.
    */
-  feed(chunk: Uint8Array): void {
+  feed(chunk: Uint8Array, bytesSoft = chunk.length): number {
     let at = this.#prefaceLeft > 0 ? this.#matchPreface(chunk) : 0;
     while (this.#carried > 0 && at < chunk.length) at = this.#complete(chunk, at);
-    if (this.#carried === 0) this.#readWhole(chunk, at);
+    return this.#carried === 0 ? this.#readWhole(chunk, at, bytesSoft) : at;
   }
 
   #matchPreface(chunk: Uint8Array): number {
@@ -56,16 +57,18 @@ export class FrameReader {
     return at;
   }
 
-  #readWhole(chunk: Uint8Array, from: number): void {
+  #readWhole(chunk: Uint8Array, from: number, bytesSoft: number): number {
     let at = from;
     while (chunk.length - at >= FRAME_HEADER_BYTES) {
+      if (at >= bytesSoft) return at;
       const end = at + FRAME_HEADER_BYTES + payloadLength(chunk, at);
       if (end > chunk.length) break;
       this.#emit(chunk, at, end);
       at = end;
-      if (!this.#sink.isOpen) return;
+      if (!this.#sink.isOpen) return chunk.length;
     }
     if (at < chunk.length) this.#keep(chunk, at, chunk.length);
+    return chunk.length;
   }
 
   /** Completes the frame of earlier chunks. Returns where the rest of `chunk` begins. */
