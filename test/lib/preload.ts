@@ -2,9 +2,14 @@
 import { enableCompileCache } from "node:module";
 import fc from "fast-check";
 
-// Each file of tests is a process, and would strip the types of the same sources again.
-enableCompileCache();
-
 // Properties are tried on the same cases each time, so that a test which fails fails again. Other
 // cases: `QUORD_SEED=$RANDOM npm test`.
 fc.configureGlobal({ seed: Number(process.env["QUORD_SEED"] ?? 1) });
+
+// The fuzzers count steps by V8's coverage, which misses code that is cached or loaded earlier.
+if (process.argv[1]?.endsWith("security/fuzz/fuzz.test.ts") !== true) {
+  // Each file of tests is a process, and would strip the types of the same sources again.
+  enableCompileCache();
+  const { spareMemory } = await import("../../src/common/base/index.ts");
+  spareMemory.spoils = true;
+}

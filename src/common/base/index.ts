@@ -57,3 +57,4 @@ export {
   systemErrorText,
 } from "./system-error.ts";
 export { trimEnd } from "./trim.ts";
+export { Loan, spareMemory } from "./spare-memory.ts";

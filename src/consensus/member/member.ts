@@ -166,6 +166,10 @@ export class Member {
     this.#parts.tasks.spawn(work);
   }
 
+  sleep(ms: number): Promise<void> {
+    return this.#parts.context.time.sleep(ms);
+  }
+
   nextTurn(): Promise<void> {
     return this.#parts.context.time.nextTurn();
   }

@@ -42,8 +42,11 @@ export interface PageFilePort {
   readonly path: string;
   /** Writes a commit: pages, sync, meta page, sync. Meanwhile the cache already has its pages. */
   write(commit: Commit): Promise<void>;
-  /** Cuts the file to so many pages, see `Db.readInPages`. Never called during a write. */
-  shrink(sizeInPages: number): Promise<void>;
+  /**
+   * Cuts the file towards so many pages, see `Db.readInPages`. Resolves to true if more is left to
+   * cut. Never called during a write.
+   */
+  shrink(sizeInPages: number): Promise<boolean>;
   /** Loads a page that the cache did not have. */
   load(page: number): Promise<void>;
   /** Opens the file itself, for snapshots. It stays readable after another file has replaced it. */

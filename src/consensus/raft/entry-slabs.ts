@@ -1,32 +1,25 @@
-import { allocBytes, assert } from "../../common/base/index.ts";
+import { allocBytes, assert, spareMemory } from "../../common/base/index.ts";
 import { type Entry, entryBytes } from "./types.ts";
 
 const SLAB_BYTES = 256 * 1024;
 const SLAB_ENTRIES = 1024;
-/**
- * Empty slabs that are kept for reuse: about as many as the small entries fill between two
- * compactions. The garbage collector would free them late, because they are old, so they would pile
- * up.
- */
-const SPARE_SLABS_MAX = 16;
 
 /** Up to 1024 consecutive entries. Entry `i` has the bytes from `ends[i - 1]` to `ends[i]`. */
 interface Slab {
-  first: number;
+  readonly first: number;
   count: number;
   readonly terms: Float64Array;
   readonly types: Uint8Array;
   readonly ends: Uint32Array;
-  bytes: Uint8Array;
+  readonly bytes: Uint8Array;
 }
 
 /**
  * Stores consecutive log entries in a few large buffers, so that the garbage collector sees few
- * objects. Slabs that become empty by compaction are reused.
+ * objects. The memory of empty slabs is reused.
  */
 export class EntrySlabs {
   #slabs: Slab[] = [];
-  readonly #spare: Slab[] = [];
 
   /** Adds an entry, which must follow the last one. */
   append(entry: Entry): void {
@@ -55,7 +48,7 @@ export class EntrySlabs {
       if (slab.first + slab.count > index) break;
       drop++;
     }
-    for (const slab of this.#slabs.splice(0, drop)) this.#recycle(slab);
+    for (const slab of this.#slabs.splice(0, drop)) spareMemory.give(slab.bytes);
   }
 
   /** Removes the entries from `index` on. */
@@ -65,7 +58,7 @@ export class EntrySlabs {
       if (slab === undefined || slab.first + slab.count <= index) return;
       slab.count = Math.max(0, index - slab.first);
       if (slab.count > 0) return;
-      this.#recycle(this.#slabs.pop()!);
+      spareMemory.give(this.#slabs.pop()!.bytes);
     }
   }
 
@@ -103,31 +96,19 @@ export class EntrySlabs {
     return low;
   }
 
+  /** An entry that is larger than a usual slab has one of its own. */
   #open(first: number, length: number): Slab {
-    const slab = this.#spare.pop() ?? newSlab();
-    slab.first = first;
-    // An entry that is larger than a slab has a buffer of its own, which is not reused.
-    if (length > slab.bytes.length) slab.bytes = allocBytes(length);
+    const slab = {
+      first,
+      count: 0,
+      terms: new Float64Array(SLAB_ENTRIES),
+      types: new Uint8Array(SLAB_ENTRIES),
+      ends: new Uint32Array(SLAB_ENTRIES),
+      bytes: spareMemory.take(Math.max(length, SLAB_BYTES)),
+    };
     this.#slabs.push(slab);
     return slab;
   }
-
-  #recycle(slab: Slab): void {
-    slab.count = 0;
-    if (slab.bytes.length !== SLAB_BYTES || this.#spare.length >= SPARE_SLABS_MAX) return;
-    this.#spare.push(slab);
-  }
-}
-
-function newSlab(): Slab {
-  return {
-    first: 0,
-    count: 0,
-    terms: new Float64Array(SLAB_ENTRIES),
-    types: new Uint8Array(SLAB_ENTRIES),
-    ends: new Uint32Array(SLAB_ENTRIES),
-    bytes: allocBytes(SLAB_BYTES),
-  };
 }
 
 function fits(slab: Slab, length: number): boolean {

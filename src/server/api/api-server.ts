@@ -8,7 +8,7 @@ import type { CredentialsPort } from "./access/ports.ts";
 import { HandlerContext, type Limits, type MemoryPort } from "./context.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import type { Health } from "./handlers/health.ts";
-import { WatchService } from "./handlers/watch.ts";
+import { gatherNewcomers, WatchService } from "./handlers/watch.ts";
 import { Activity } from "./insight/activity.ts";
 import { RevisionTimes } from "./insight/revision-times.ts";
 import { METHODS } from "./methods.ts";
@@ -53,6 +53,7 @@ export class ApiServer {
     const { member, memory, credentials, lines, electionMs } = options;
     const authorizer = new Authorizer(member, credentials, lines);
     this.hub = new WatchHub(member.state.store, () => member.runSoon(() => this.hub.catchUp()));
+    this.hub.gather = () => member.spawn(gatherNewcomers(this.hub, member));
     const watches = new WatchService({
       hub: this.hub,
       ...member.ids,

@@ -1,5 +1,5 @@
 /** How handlers of streams wait: the end of the call ends every wait, so that they can clean up. */
-import type { Message, ServerCall } from "../../wire/grpc/index.ts";
+import type { Message, ServerCall, Ownership } from "../../wire/grpc/index.ts";
 
 /**
  * Resolves like `waiting`, or to undefined as soon as the call has ended, also if it had ended
@@ -22,10 +22,14 @@ export async function whileOpen<T>(call: ServerCall, waiting: Promise<T>): Promi
 }
 
 /**
- * Sends a message, whose bytes then belong to the call. Resolves when the client has room for the
- * next message, or the call has ended.
+ * Sends a message, whose bytes then belong to the call unless they are copied. Resolves when the
+ * client has room for the next message, or the call has ended.
  */
-export async function sendPaced(call: ServerCall, message: Message): Promise<void> {
-  if (call.send(message, "owned")) return;
+export async function sendPaced(
+  call: ServerCall,
+  message: Message,
+  ownership: Ownership = "owned",
+): Promise<void> {
+  if (call.send(message, ownership)) return;
   await whileOpen(call, new Promise((drained) => (call.onDrain = drained)));
 }

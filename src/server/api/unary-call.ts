@@ -1,5 +1,5 @@
 import { concatBytes } from "../../common/base/index.ts";
-import type { Caller, Message, ServerCall, Span } from "../../wire/grpc/index.ts";
+import type { Caller, Message, ServerCall, Span, Ownership } from "../../wire/grpc/index.ts";
 import { type Failure, fail } from "../../wire/proto/index.ts";
 import type { Applied } from "../../state/apply/index.ts";
 import type { Member, Outcome, ProposalWaiter } from "../../consensus/member/index.ts";
@@ -23,7 +23,7 @@ export interface UnaryCall extends ProposalWaiter {
    * `ownership`: "copy" if the handler will reuse the bytes, "owned" if not. Without it, a message
    * in one piece is copied and a message in parts is not.
    */
-  reply(message: Message, ownership?: "copy" | "owned"): void;
+  reply(message: Message, ownership?: Ownership): void;
   fail(failure: Failure): void;
   /** Writes a slow request to the log. */
   logSlow?(ms: number, counts: Counts): void;
@@ -56,7 +56,7 @@ export class RemoteCall implements UnaryCall {
     else this.#call.whenRoom(work);
   }
 
-  reply(message: Message, ownership?: "copy" | "owned"): void {
+  reply(message: Message, ownership?: Ownership): void {
     this.#call.reply(message, ownership ?? (message instanceof Uint8Array ? "copy" : "owned"));
   }
 
@@ -85,7 +85,7 @@ export class RemoteCall implements UnaryCall {
 export class TimedCall extends RemoteCall {
   readonly #begun = this.member.now();
 
-  override reply(message: Message, ownership?: "copy" | "owned"): void {
+  override reply(message: Message, ownership?: Ownership): void {
     super.reply(message, ownership);
     this.#ended();
   }

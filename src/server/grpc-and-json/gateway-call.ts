@@ -14,6 +14,7 @@ import {
   OK,
   type ServerCall,
   type Span,
+  type Ownership,
 } from "../../wire/grpc/index.ts";
 import { METHODS } from "../api/index.ts";
 import type { Route } from "./gateway-routes.ts";
@@ -103,7 +104,7 @@ export class GatewayCall implements ServerCall {
   }
 
   /** Sends the answer of a unary call. */
-  reply(message: Message, ownership?: "copy" | "owned"): void {
+  reply(message: Message, ownership?: Ownership): void {
     if (!this.#isOpen) return;
     this.#close(OK);
     this.#stats?.sent(messageLength(message));
@@ -117,7 +118,7 @@ export class GatewayCall implements ServerCall {
     this.#end();
   }
 
-  send(message: Message, ownership?: "copy" | "owned"): boolean {
+  send(message: Message, ownership?: Ownership): boolean {
     if (!this.#isOpen) return false;
     this.#stats?.sent(messageLength(message));
     if (!this.#hasBegun) this.#reply.begin();
@@ -183,7 +184,7 @@ function whole(parts: Iterable<string>): string {
 }
 
 /** Copies a message that is converted later if its buffer is going to be reused. */
-function kept(message: Message, ownership: "copy" | "owned" | undefined): Message {
-  if (ownership === "owned") return message;
+function kept(message: Message, ownership: Ownership | undefined): Message {
+  if (ownership === "owned" || ownership === "recycled") return message;
   return message instanceof Uint8Array ? copyBytes(message) : message.map(copyBytes);
 }

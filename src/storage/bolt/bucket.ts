@@ -33,7 +33,7 @@ export class Bucket {
 
   constructor(pager: Pager, name: Uint8Array, value: Uint8Array) {
     this.name = name;
-    this.tree = new Tree(pager, bucketRoot(name, value));
+    this.tree = new Tree(pager, bucketRoot(name, copyBytes(value)));
     this.#sequence = copyBytes(value.subarray(SEQUENCE_AT, BUCKET_HEADER_BYTES));
   }
 

@@ -12,7 +12,7 @@ import {
   textToBytes,
 } from "../../common/base/index.ts";
 import { withSliceOf } from "../../common/base/testkit.ts";
-import { type Commit, Db, MemoryFile, type PageSource, readMeta } from "./index.ts";
+import { type Commit, Db, isLeafPage, MemoryFile, type PageSource, readMeta } from "./index.ts";
 import { FlakySource, finish, pagesInUse, patiently } from "./testkit.ts";
 
 const PAGE_BYTES = 1024;
@@ -453,3 +453,15 @@ function filled(file: MemoryFile, value: string): Db {
   committed(file, db);
   return db;
 }
+
+test("a long value has a leaf of its own, and short ones between them share theirs", () => {
+  const file = new MemoryFile();
+  const db = file.open();
+  const sizes = [10, 10, 70_000, 70_000, 10, 10, 10, 70_000];
+  sizes.forEach((size, i) => db.bucket("key").put(keyOf(i + 1), valueOf(i, size)));
+  const commit = db.commit().next().value as Commit;
+  const rowsOf = ({ bytes }: Commit["pages"][number]): number => bytes[10]!;
+  const leaves = commit.pages.filter(({ bytes }) => isLeafPage(bytes));
+  // The last leaf is that of the buckets.
+  assert.deepEqual(leaves.slice(0, -1).map(rowsOf), [2, 1, 1, 3, 1]);
+});

@@ -301,6 +301,7 @@ export class Db {
     assert(this.#inFlight?.meta.txid === txid, `transaction ${txid} was on its way`);
     this.#durable = this.#inFlight;
     this.#inFlight = undefined;
+    this.#pager.written();
     this.#freelist!.durable(txid);
   }
 

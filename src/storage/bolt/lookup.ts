@@ -1,6 +1,6 @@
 import { compareRegions } from "../../common/base/index.ts";
 import { countOf, find, isLeaf, type Level, Node, valueOf } from "./node.ts";
-import { childIndex, childPage, isLeafPage, keyBytes, keyStart, pageId } from "./page.ts";
+import { childIndex, childPage, isLeafPage, keyBytes, keyStart } from "./page.ts";
 import { DEPTH_MAX, tooDeep, type Tree } from "./tree.ts";
 
 /**
@@ -11,8 +11,8 @@ import { DEPTH_MAX, tooDeep, type Tree } from "./tree.ts";
 export class Lookup {
   readonly #tree: Tree;
   #leaf: Level | undefined;
-  /** The page number of the leaf; 0 when the leaf is changed. */
-  #leafId = 0;
+  /** The count of brief reads when the leaf was found. */
+  #readAt = 0;
   /** The version of the tree when the leaf was found. */
   #version = -1;
   /** The level of the last leaf. Pages above it are read into the cache as usual. */
@@ -34,8 +34,8 @@ export class Lookup {
   #isInLeaf(key: Uint8Array): boolean {
     const leaf = this.#leaf;
     if (leaf === undefined || this.#version !== this.#tree.version) return false;
-    // Another lookup may have reused the memory.
-    if (!(leaf instanceof Node) && pageId(leaf) !== this.#leafId) return false;
+    // Another reader may have reused the memory.
+    if (this.#readAt !== this.#tree.pager.briefReads) return false;
     const last = countOf(leaf) - 1;
     return last >= 0 && this.#order(leaf, 0, key) <= 0 && this.#order(leaf, last, key) >= 0;
   }
@@ -60,7 +60,7 @@ export class Lookup {
 
   #keep(leaf: Level, depth: number): Level {
     this.#leaf = leaf;
-    this.#leafId = leaf instanceof Node ? 0 : pageId(leaf);
+    this.#readAt = this.#tree.pager.briefReads;
     this.#leafDepth = depth;
     this.#version = this.#tree.version;
     return leaf;

@@ -127,6 +127,14 @@ export function childOf(pager: Pager, branch: Level, index: number): Level {
   return openedChild(branch, index) ?? pager.read(childId(branch, index));
 }
 
+/** As `childOf`, but a leaf is valid only until the next brief read. */
+export function briefChildOf(pager: Pager, branch: Level, index: number): Level {
+  const opened = openedChild(branch, index);
+  if (opened !== undefined) return opened;
+  const page = pager.readBriefly(childId(branch, index));
+  return isLeafPage(page) ? page : pager.read(pageId(page));
+}
+
 /** A changed child; undefined when the child is not changed. */
 export function openedChild(branch: Level, index: number): Node | undefined {
   return branch instanceof Node ? branch.children[index] : undefined;

@@ -1,4 +1,4 @@
-import { allocBytes, EMPTY_BYTES, PageMiss } from "../../common/base/index.ts";
+import { EMPTY_BYTES, Loan, PageMiss, spareMemory } from "../../common/base/index.ts";
 import { BoltError } from "./errors.ts";
 import {
   BRANCH_PAGE,
@@ -11,13 +11,12 @@ import {
   pageId,
   pageOverflow,
 } from "./page.ts";
-import { PageMemory } from "./page-memory.ts";
 
 /** A cache over the file. */
 export interface PageSource {
   /**
    * The bytes of the `1 + overflow` pages from page `id` on; undefined when they are not in memory.
-   * The source must not change the returned bytes.
+   * The returned bytes must never change, so they cannot be those of a `Commit`.
    */
   read(id: number): Uint8Array | undefined;
   /**
@@ -35,6 +34,8 @@ export interface PageSource {
 const CHUNK_BYTES = 256 * 1024;
 /** Larger values get memory of their own, so that the rest of the chunk is not wasted. */
 const LARGE_BYTES = CHUNK_BYTES / 4;
+/** Pages share a slab, so that neighbours can be written in one call. */
+const SLAB_BYTES = 1024 * 1024;
 
 /**
  * What all trees of a file share: the committed pages, and the memory and the freed pages of the
@@ -61,23 +62,25 @@ export class Pager {
   roomSource = 0;
   roomStart = 0;
 
-  /** Memory for the pages of commits. */
-  readonly pageMemory: PageMemory;
+  /** Memory for the pages of a commit, until the commit is durable. */
+  readonly pageMemory = new Loan(SLAB_BYTES);
+
+  readonly #pagesKept = new Loan(CHUNK_BYTES);
 
   /** Counts brief reads. Each one invalidates the results of those before. */
   briefReads = 0;
 
-  /** Memory for `takeRoom`. The next transaction uses the rest of it. */
+  /** The memory that `takeRoom` has taken in this transaction, and the chunk that it fills. */
+  #rooms: Uint8Array[] = [];
   #chunk: Uint8Array = EMPTY_BYTES;
   #used = 0;
-  /** The index of the chunk in `sources`, or -1. */
-  #chunkSource = -1;
+  /** The index of the chunk in `sources`. */
+  #chunkSource = 0;
 
   constructor(options: { source: PageSource; pageSize: number; limit: number }) {
     this.source = options.source;
     this.pageSize = options.pageSize;
     this.limit = options.limit;
-    this.pageMemory = new PageMemory(options.pageSize);
   }
 
   /**
@@ -158,19 +161,31 @@ export class Pager {
    */
   takeRoom(length: number): void {
     if (length > LARGE_BYTES) {
-      this.roomSource = this.addSource(allocBytes(length));
+      this.roomSource = this.#addRoom(length);
       this.roomStart = 0;
       return;
     }
     if (this.#used + length > this.#chunk.length) {
-      this.#chunk = allocBytes(CHUNK_BYTES);
+      this.#chunkSource = this.#addRoom(CHUNK_BYTES);
+      this.#chunk = this.sources[this.#chunkSource]!;
       this.#used = 0;
-      this.#chunkSource = -1;
     }
-    if (this.#chunkSource < 0) this.#chunkSource = this.addSource(this.#chunk);
     this.roomSource = this.#chunkSource;
     this.roomStart = this.#used;
     this.#used += length;
+  }
+
+  /** A copy of a page, valid until the transaction ends. */
+  keep(page: Uint8Array): Uint8Array {
+    const copy = this.#pagesKept.alloc(page.length);
+    copy.set(page);
+    return copy;
+  }
+
+  #addRoom(length: number): number {
+    const room = spareMemory.take(length);
+    this.#rooms.push(room);
+    return this.addSource(room);
   }
 
   /** Ends the transaction, whose changes are pages now. Returns the pages that it replaced. */
@@ -181,7 +196,17 @@ export class Pager {
     this.sources = [];
     this.sourceBytes = 0;
     this.operations = 0;
-    this.#chunkSource = -1;
+    for (const room of this.#rooms) spareMemory.give(room);
+    this.#rooms = [];
+    this.#pagesKept.end();
+    this.#chunk = EMPTY_BYTES;
     return freed;
+  }
+
+  /** The file has the pages of the last commit, so their memory can be reused. */
+  written(): void {
+    this.pageMemory.end();
+    // A brief read may have returned one of them.
+    this.briefReads++;
   }
 }

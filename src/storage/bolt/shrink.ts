@@ -202,7 +202,7 @@ export class Shrinker {
     const pages = 1 + pageOverflow(page);
     const home = this.#freelist.reserve(pages, id);
     if (home === undefined) return;
-    const leaf = openPage(this.#pager, copyBytes(page));
+    const leaf = openPage(this.#pager, this.#pager.keep(page));
     leaf.home = home;
     this.#open(tree, path).children[index] = leaf;
     this.#count(pages);

@@ -14,8 +14,8 @@ import { Rows } from "./rows.ts";
 import { PAGE_COST, ROW_COST } from "./costs.ts";
 
 /**
- * A page with its overflow, to be written. The bytes share memory with other pages of the commit:
- * copy them to keep them for long.
+ * A page with its overflow, to be written. The bytes are valid until the commit is reported as
+ * durable.
  */
 export interface PageWrite {
   readonly page: number;
@@ -23,8 +23,10 @@ export interface PageWrite {
 }
 
 const FILL_MIN = 0.1;
-/** Entries of a page at least. So every level has at most half as many pages as the level below. */
+/** Entries of a branch at least. So every level has at most half as many pages as the level below. */
 const ROWS_MIN = 2;
+/** A leaf for one value of this length wastes at most a sixteenth of its pages of 4 KiB. */
+const LONG_VALUE_BYTES = 64 * 1024;
 
 /**
  * Turns changed trees into pages. The trees themselves do not change, so they can be read
@@ -43,7 +45,6 @@ export class Spill {
     this.#freelist = freelist;
     this.#budget = budget;
     this.limit = pager.limit;
-    pager.pageMemory.begin();
   }
 
   /** Returns the page of the root. */
@@ -74,8 +75,9 @@ export class Spill {
     let from = 0;
     do {
       const isLast = rows.count - from <= 2 * ROWS_MIN || remaining < pageSize;
-      const to = isLast ? rows.count : cutAt(rows, isLeaf, from, fillBytes);
-      const bytes = isLast ? remaining : nodeBytes(rows, isLeaf, from, to);
+      const usual = isLast ? rows.count : cutAt(rows, isLeaf, from, fillBytes);
+      const to = isLeaf ? beforeLongValue(rows, from, usual) : usual;
+      const bytes = to === rows.count ? remaining : nodeBytes(rows, isLeaf, from, to);
       const page = this.#place(Math.ceil(bytes / pageSize), from === 0 ? home : 0);
       this.#write(page, { rows, isLeaf, from, to }, Math.ceil(bytes / pageSize));
       if (rows.count > 0) {
@@ -98,7 +100,7 @@ export class Spill {
   }
 
   #write(page: number, part: PagePart, pages: number): void {
-    const bytes = this.#pager.pageMemory.take(pages);
+    const bytes = this.#pager.pageMemory.alloc(pages * this.#pager.pageSize);
     fillPage(bytes, { id: page, overflow: pages - 1 }, part, this.#pager.sources);
     this.pages.push({ page, bytes });
   }
@@ -117,6 +119,17 @@ function cutAt(rows: Rows, isLeaf: boolean, from: number, fillBytes: number): nu
     bytes += size;
   }
   return end - 1;
+}
+
+/**
+ * Ends a leaf early, so that a long value has one of its own. bbolt puts two to four into a leaf,
+ * and all of them would be read to get one, and written again to add one.
+ */
+function beforeLongValue(rows: Rows, from: number, to: number): number {
+  for (let row = from; row < to; row++) {
+    if (rows.valueBytes(row) >= LONG_VALUE_BYTES) return Math.max(row, from + 1);
+  }
+  return to;
 }
 
 /** Rows `[from, to)`, to be written as one page. */

@@ -1,6 +1,16 @@
 import { assert } from "../../common/base/index.ts";
 import { BoltError } from "./errors.ts";
-import { childOf, countOf, find, isLeaf, type Level, Node, openPage, valueOf } from "./node.ts";
+import {
+  briefChildOf,
+  childOf,
+  countOf,
+  find,
+  isLeaf,
+  type Level,
+  Node,
+  openPage,
+  valueOf,
+} from "./node.ts";
 import { childIndex, KEY_BYTES_MAX, VALUE_BYTES_MAX } from "./page.ts";
 import { type Pager } from "./pager.ts";
 import { BUCKET_BIT } from "./rows.ts";
@@ -129,13 +139,17 @@ export class Tree {
       const index = childIndex(found);
       this.#indexes[depth] = index;
       if (index < countOf(level) - 1) this.#alongEdge = false;
-      level = childOf(this.pager, level, index);
+      level = briefChildOf(this.pager, level, index);
     }
     throw tooDeep(this.root);
   }
 
   /** Opens the pages of the last descent for change. Returns the leaf. Reads no page. */
   #openPath(): Node {
+    const last = this.#levels.length - 1;
+    const level = this.#levels[last]!;
+    // The commit replaces the leaf, so the cache has no use for it.
+    if (!(level instanceof Node)) this.#levels[last] = this.pager.keep(level);
     const leaf = this.openLevels(this.#levels, this.#indexes);
     if (this.#alongEdge) this.#tail = leaf;
     return leaf;

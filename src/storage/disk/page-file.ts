@@ -191,24 +191,26 @@ export class PageFile {
       this.#failure = error;
       throw error;
     }
-    this.#reader.commitEnds(commit.pages);
+    this.#reader.commitEnds();
   }
 
   /**
    * Cuts unused space off the end of the file, if there is enough of it. The database needs
    * `sizeInPages` pages, and nobody may read beyond them: see `Db.readInPages`. No commit may be
-   * written at the same time. Rejects with DiskError.
+   * written at the same time. Resolves to true if another call would cut more. Rejects with
+   * DiskError.
    */
-  async shrink(sizeInPages: number): Promise<void> {
+  async shrink(sizeInPages: number): Promise<boolean> {
     this.#checkAlive();
     assert(!this.#reader.isCommitting, "the file is not cut while a commit is written");
     const neededBytes = sizeInPages * this.#pageSize;
     const isLess = neededBytes < this.#neededBytes;
     this.#neededBytes = neededBytes;
     const left = (this.#sizeBytes - neededBytes) / this.#growthBytes;
-    if (left < (isLess ? LEFT_OVER.less : LEFT_OVER.always)) return;
+    if (left < (isLess ? LEFT_OVER.less : LEFT_OVER.always)) return false;
     const goal = neededBytes + this.#pageSize + LEFT_OVER.goal * this.#growthBytes;
     await this.#cut(Math.max(goal, this.#sizeBytes - CUT_BYTES_MAX));
+    return this.#sizeBytes > goal;
   }
 
   async #cut(goal: number): Promise<void> {
@@ -336,7 +338,7 @@ export async function commitTo(file: PageFile, db: Db): Promise<boolean> {
   if (written === undefined) return false;
   await written.durable;
   db.committed(written.commit.txid);
-  await file.shrink(db.readInPages);
+  while (await file.shrink(db.readInPages));
   return true;
 }
 

@@ -40,7 +40,7 @@ export class PageFiles {
     return this.#seat.file.write(commit);
   }
 
-  shrink(sizeInPages: number): Promise<void> {
+  shrink(sizeInPages: number): Promise<boolean> {
     return this.#seat.file.shrink(sizeInPages);
   }
 

@@ -31,11 +31,13 @@ export class PageReader implements PageSource {
   readonly #cache: PageCache;
   readonly #isSynchronous: boolean;
   /** Pages of the commit that is being written: the file does not have them for certain. */
-  #inFlight: ReadonlyMap<number, Uint8Array> | undefined;
+  #inFlight: Map<number, Uint8Array> | undefined;
   /** Counts changes of the file. What `load` reads during a change may be outdated. */
   #changes = 0;
   #isClosed = false;
   readonly #ahead = new ReadAhead((bytes, offset) => this.#readNow(bytes, offset));
+  /** For `read`, which must leave the results of brief reads valid. */
+  readonly #aheadOfCache = new ReadAhead((bytes, offset) => this.#readNow(bytes, offset));
   /** Pages that were read briefly. When such a page is needed again, the cache takes it. */
   readonly #seen = new Uint32Array(SEEN_PAGES);
 
@@ -50,30 +52,35 @@ export class PageReader implements PageSource {
   }
 
   read(id: number): Uint8Array | undefined {
-    const held = this.#inFlight?.get(id) ?? this.#cache.get(id);
-    if (held !== undefined || !this.#isSynchronous) return held;
-    const bytes = this.#readRun(id, allocBytes(this.#file.pageSize));
+    const cached = this.#cache.get(id);
+    const unwritten = this.#inFlight?.get(id);
+    if (cached !== undefined || (unwritten === undefined && !this.#isSynchronous)) return cached;
+    const bytes = copyBytes(unwritten ?? this.#readRun(this.#aheadOfCache, id));
     this.#cache.set(id, bytes);
     return bytes;
   }
 
   /** Does not fill the cache: a walk over all pages would evict everything else. */
   readFirst(id: number): Uint8Array | undefined {
-    const held = this.#inFlight?.get(id) ?? this.#cache.glance(id);
+    const held = this.#cache.glance(id) ?? this.#inFlight?.get(id);
     if (held !== undefined || !this.#isSynchronous) return held;
-    return this.#readAhead(id, this.#file.pageSize);
+    const { pageSize, sizeBytes } = this.#file;
+    return this.#ahead.read(id * pageSize, pageSize, sizeBytes);
   }
 
-  /** Puts a page into the cache only when it was read briefly before. */
+  /**
+   * Puts a page into the cache only when it was read briefly before, and has no overflow. New memory
+   * for a longer page costs more than reading it from the system's cache again.
+   */
   readBriefly(id: number): Uint8Array | undefined {
-    const held = this.#inFlight?.get(id) ?? this.#cache.glance(id);
+    const held = this.#cache.glance(id) ?? this.#inFlight?.get(id);
     if (held !== undefined || !this.#isSynchronous) return held;
     const seen = id % SEEN_PAGES;
-    if (this.#seen[seen] === id) return this.#keepBriefly(id);
+    const page = this.#readRun(this.#ahead, id);
+    if (page.length > this.#file.pageSize) return page;
+    if (this.#seen[seen] === id) return this.#keepBriefly(id, page);
     this.#seen[seen] = id;
-    const first = this.#readAhead(id, this.#file.pageSize);
-    const length = this.#runBytes(id, first);
-    return length === first.length ? first : this.#readAhead(id, length);
+    return page;
   }
 
   /**
@@ -102,26 +109,28 @@ export class PageReader implements PageSource {
     this.#changes++;
   }
 
+  /**
+   * The commit's branches go into the cache, because they will be needed soon. Its leaves do not:
+   * many writes would evict the pages that are in use.
+   */
   commitBegins(pages: readonly PageWrite[]): void {
-    this.#inFlight = new Map(pages.map(({ page, bytes }) => [page, bytes]));
+    this.#inFlight = new Map();
+    for (const { page, bytes } of pages) {
+      this.#inFlight.set(page, bytes);
+      if (isLeafPage(bytes)) this.#cache.delete(page);
+      else this.#cache.set(page, copyBytes(bytes));
+    }
     this.#changes++;
-    this.#ahead.forget();
+    this.#forget();
   }
 
   get isCommitting(): boolean {
     return this.#inFlight !== undefined;
   }
 
-  /**
-   * The commit is in the file. Its branches go into the cache, because they will be needed soon.
-   * Its leaves do not: many writes would evict the pages that are in use.
-   */
-  commitEnds(pages: readonly PageWrite[]): void {
-    for (const { page, bytes } of pages) {
-      if (isLeafPage(bytes)) this.#cache.delete(page);
-      else this.#cache.set(page, copyBytes(bytes));
-    }
-    this.#ahead.forget();
+  /** The commit is in the file. */
+  commitEnds(): void {
+    this.#forget();
     this.#inFlight = undefined;
   }
 
@@ -129,27 +138,25 @@ export class PageReader implements PageSource {
     this.#isClosed = true;
   }
 
-  #readAhead(id: number, length: number): Uint8Array {
-    return this.#ahead.read(id * this.#file.pageSize, length, this.#file.sizeBytes);
+  #forget(): void {
+    this.#ahead.forget();
+    this.#aheadOfCache.forget();
   }
 
   /** Overwrites an evicted page: lists that exceed the cache would otherwise leave much garbage. */
-  #keepBriefly(id: number): Uint8Array {
-    const { pageSize } = this.#file;
-    const memory = this.#cache.makeRoom(pageSize) ?? allocBytes(pageSize);
-    const bytes = this.#readRun(id, memory);
+  #keepBriefly(id: number, page: Uint8Array): Uint8Array {
+    const bytes = this.#cache.makeRoom(page.length) ?? allocBytes(page.length);
+    bytes.set(page);
     this.#cache.set(id, bytes, { isLent: false });
     return bytes;
   }
 
-  /** Reads a page with its overflow. Uses `first`, of the size of a page, if there is none. */
-  #readRun(id: number, first: Uint8Array): Uint8Array {
-    this.#readNow(first, id * this.#file.pageSize);
+  /** A page with its overflow, valid until the next read of `ahead`. */
+  #readRun(ahead: ReadAhead, id: number): Uint8Array {
+    const { pageSize, sizeBytes } = this.#file;
+    const first = ahead.read(id * pageSize, pageSize, sizeBytes);
     const length = this.#runBytes(id, first);
-    if (length === first.length) return first;
-    const bytes = allocBytes(length);
-    this.#readNow(bytes, id * this.#file.pageSize);
-    return bytes;
+    return length === pageSize ? first : ahead.read(id * pageSize, length, sizeBytes);
   }
 
   /** Fills `bytes` from an offset of the file on. */

@@ -56,3 +56,17 @@ test("what was read before a change is not shown after it", () => {
   ahead.forget();
   assert.equal(ahead.read(0, 10, 1000)[0], 2);
 });
+
+test("a page with overflow takes one read, and a walk over such pages far fewer", () => {
+  const readsFor = (order: (i: number) => number): number => {
+    const { ahead, reads } = open();
+    for (let i = 0; i < 200; i++) {
+      const offset = order(i) * 3 * PAGE_BYTES;
+      ahead.read(offset, PAGE_BYTES, FILE.length);
+      ahead.read(offset, 3 * PAGE_BYTES, FILE.length);
+    }
+    return reads.length;
+  };
+  assert.ok(readsFor((i) => (i * 71) % 200) <= 201);
+  assert.ok(readsFor((i) => i) < 25);
+});

@@ -1,4 +1,4 @@
-import { allocBytes, EMPTY_BYTES } from "../../common/base/index.ts";
+import { allocBytes, EMPTY_BYTES, viewBytes } from "../../common/base/index.ts";
 
 /**
  * Bytes read at once at most. Larger reads are hardly faster, and cost more when they are not
@@ -7,6 +7,8 @@ import { allocBytes, EMPTY_BYTES } from "../../common/base/index.ts";
 const AHEAD_BYTES = 256 * 1024;
 /** A read counts as sequential when it begins at most so far after the last one. */
 const NEAR_BYTES = 64 * 1024;
+/** Memory for a read of more than this is dropped at the next read. Usual values are shorter. */
+const KEPT_BYTES_MAX = 2 * 1024 * 1024;
 
 /**
  * Reads pages that are needed once. While the reads are sequential, it reads ahead more and more,
@@ -19,8 +21,11 @@ export class ReadAhead {
   /** The part of the file that is in memory. */
   #start = 0;
   #end = 0;
-  /** Where the last read ended, and how far the next one reads ahead if it is sequential. */
-  #last = Number.POSITIVE_INFINITY;
+  /** The last read. */
+  #lastOffset = Number.POSITIVE_INFINITY;
+  #lastLength = 0;
+  #isSequential = false;
+  /** How far the next read reaches if it is sequential. */
   #aheadBytes = 0;
 
   /** `read` fills bytes from an offset of the file on. */
@@ -30,11 +35,14 @@ export class ReadAhead {
 
   /** Reads from a file of `fileBytes` bytes. */
   read(offset: number, length: number, fileBytes: number): Uint8Array {
+    const step = offset - this.#lastOffset;
+    if (step !== 0) this.#isSequential = step > 0 && step <= this.#lastLength + NEAR_BYTES;
     if (offset < this.#start || offset + length > this.#end) {
-      this.#fill(offset, Math.max(length, this.#pieceFrom(offset, fileBytes)));
+      this.#fill(offset, Math.max(length, Math.min(this.#guess(), fileBytes - offset)));
     }
-    this.#last = offset + length;
-    return this.#memory.subarray(offset - this.#start, offset - this.#start + length);
+    this.#lastOffset = offset;
+    this.#lastLength = length;
+    return viewBytes(this.#memory, offset - this.#start, length);
   }
 
   /** Call this when the file has changed. */
@@ -42,19 +50,23 @@ export class ReadAhead {
     this.#end = this.#start;
   }
 
-  #pieceFrom(offset: number, fileBytes: number): number {
-    const gap = offset - this.#last;
-    const isForward = gap >= 0 && gap <= NEAR_BYTES;
-    this.#aheadBytes = isForward ? Math.min(AHEAD_BYTES, this.#aheadBytes * 2 + 4096) : 0;
-    return Math.min(this.#aheadBytes, fileBytes - offset);
+  /**
+   * Bytes that will likely be needed at this place. A caller reads one page to learn the length
+   * of its overflow, and then asks for all of it. Most pages are as long as the last one.
+   */
+  #guess(): number {
+    const doubled = Math.min(AHEAD_BYTES, this.#aheadBytes * 2 + 4096);
+    this.#aheadBytes = this.#isSequential ? doubled : 0;
+    const likely = this.#lastLength <= NEAR_BYTES ? this.#lastLength : 0;
+    return Math.max(this.#aheadBytes, likely);
   }
 
   #fill(offset: number, length: number): void {
     this.#end = this.#start;
-    if (length > this.#memory.length || this.#memory.length > 2 * AHEAD_BYTES) {
+    if (length > this.#memory.length || this.#memory.length > KEPT_BYTES_MAX) {
       this.#memory = allocBytes(Math.max(AHEAD_BYTES, length));
     }
-    this.#read(this.#memory.subarray(0, length), offset);
+    this.#read(viewBytes(this.#memory, 0, length), offset);
     this.#start = offset;
     this.#end = offset + length;
   }

@@ -1,4 +1,4 @@
-import { allocBytes, assert } from "../../common/base/index.ts";
+import { allocBytes, assert, spareMemory } from "../../common/base/index.ts";
 import { KeyValueReader } from "./records/key-value.ts";
 
 const CHUNK_BYTES = 256 * 1024;
@@ -33,9 +33,7 @@ export class ChangeList {
     this.#length = 0;
     this.#used = 0;
     if (this.#tables.length > 1) this.#tables.length = 1;
-    if (this.#chunk > 0) this.#chunks.length = 1;
-    this.#chunk = 0;
-    if (this.#chunks[0]!.length > CHUNK_BYTES) this.#chunks[0] = allocBytes(CHUNK_BYTES);
+    for (; this.#chunk > 0; this.#chunk--) spareMemory.give(this.#chunks.pop()!);
   }
 
   addPut(record: Uint8Array, options: { isCreate: boolean }): void {
@@ -93,7 +91,7 @@ export class ChangeList {
 
   #takeRoom(length: number): number {
     if (this.#used + length > this.#chunks[this.#chunk]!.length) {
-      this.#chunks.push(allocBytes(Math.max(length, CHUNK_BYTES)));
+      this.#chunks.push(spareMemory.take(Math.max(length, CHUNK_BYTES)));
       this.#chunk++;
       this.#used = 0;
     }

@@ -41,7 +41,7 @@ class Restore {
 
   constructor(state: StoreState) {
     this.#state = state;
-    this.#records = new RecordScan(state, 0, Number.MAX_SAFE_INTEGER, { passing: true });
+    this.#records = new RecordScan(state, 0, Number.MAX_SAFE_INTEGER);
   }
 
   step(): boolean {

@@ -1,7 +1,7 @@
+import { Arena } from "../../common/base/index.ts";
 import { type Bucket, Lookup } from "../bolt/index.ts";
 import { StoreCounters } from "./counters.ts";
 import { KeyIndex } from "./key-index/key-index.ts";
-import { ReplyMemory } from "./range/reply-memory.ts";
 import { REVISION_BYTES, writeRevision } from "./records/revision.ts";
 
 /** Why a read or a compaction at a revision is refused: names of errors in `proto`. */
@@ -34,7 +34,7 @@ export class StoreState {
   /** The history is complete from here on. -1: never compacted. */
   compactedRevision = -1;
   /** Memory for replies until they are sent. */
-  readonly replies = new ReplyMemory();
+  readonly replies = new Arena();
   readonly #pins: Pin[] = [];
   readonly #key = new Uint8Array(REVISION_BYTES);
   readonly #lookup: Lookup;
@@ -53,13 +53,8 @@ export class StoreState {
     return revision < this.compactedRevision ? "compacted" : revision;
   }
 
-  /** The encoded pair of a row that is not a tombstone. A view until the next write. */
+  /** The encoded pair of a row that is not a tombstone: a view until the next read or write. */
   record(row: number): Uint8Array {
-    return this.records.get(this.#keyOf(row)) ?? this.#missing(row);
-  }
-
-  /** As `record`, but the view is valid only until anything else is read. Faster for many rows. */
-  recordBriefly(row: number): Uint8Array {
     return this.#lookup.get(this.#keyOf(row)) ?? this.#missing(row);
   }
 

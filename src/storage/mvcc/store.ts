@@ -80,7 +80,7 @@ export class Store {
     return this.#open;
   }
 
-  /** The encoded pair of `key`: a view until the next write. Throws PageMiss. */
+  /** The encoded pair of `key`: a view until the next read or write. Throws PageMiss. */
   get(key: Uint8Array): Uint8Array | undefined {
     return this.#recordAt(key, this.#state.currentRevision);
   }
@@ -105,8 +105,8 @@ export class Store {
   }
 
   /**
-   * The encoded pair of `key` just before `revision`: a view until the next write. Undefined when
-   * there was none, or when that revision is compacted. Throws PageMiss.
+   * The encoded pair of `key` just before `revision`: a view until the next read or write.
+   * Undefined when there was none, or when that revision is compacted. Throws PageMiss.
    */
   previousOf(key: Uint8Array, revision: number): Uint8Array | undefined {
     if (revision - 1 < this.#state.compactedRevision) return undefined;

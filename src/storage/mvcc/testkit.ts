@@ -71,7 +71,7 @@ export class TestFile {
   commit(): void {
     const commit = this.run(this.db.commit());
     if (commit === undefined) return;
-    for (const { page, bytes } of commit.pages) this.#pages.set(page, bytes);
+    for (const { page, bytes } of commit.pages) this.#pages.set(page, copyBytes(bytes));
     const { page, bytes } = commit.meta;
     for (let at = 0; at < bytes.length; at += PAGE_BYTES) {
       this.#metas[page + at / PAGE_BYTES] = copyBytes(bytes.subarray(at, at + PAGE_BYTES));

@@ -51,7 +51,7 @@ export class WriteTxn {
     return this.changes.length === 0 ? this.#main - 1 : this.#main;
   }
 
-  /** The encoded pair of `key`, with this transaction's changes. A view until the next change. */
+  /** The encoded pair of `key`, with this transaction's changes. See `Store.get`. */
   get(key: Uint8Array): Uint8Array | undefined {
     const { index } = this.#state;
     const slot = index.find(key);

@@ -21,3 +21,4 @@ export { GrpcService, type GrpcServiceOptions, type Gzip } from "./service.ts";
 export type { Attributes, Span } from "./span.ts";
 export { CANCELED, Code, codeName, type GrpcStatus, OK } from "./status.ts";
 export { INSTANT_MS, TIMEOUT_UNIT_MS } from "./timeout.ts";
+export type { Ownership } from "../http2/index.ts";

@@ -1,4 +1,4 @@
-import { allocBytes, copyBytes, EMPTY_BYTES } from "../../common/base/index.ts";
+import { allocBytes, EMPTY_BYTES, spareMemory } from "../../common/base/index.ts";
 import type { OutputBuffer } from "./output.ts";
 
 /** Short messages of a slow stream share buffers of this size. */
@@ -8,7 +8,7 @@ export const PIECE_BYTES = 4096;
  * Who owns the bytes: this queue, because they were copied or given to it, or the caller, who has
  * lent them for one call.
  */
-type Source = "copied" | "given" | "lent";
+type Source = "copied" | "owned" | "recycled" | "lent";
 
 class Piece {
   readonly bytes: Uint8Array;
@@ -27,7 +27,7 @@ class Piece {
   }
 }
 
-const SENT = new Piece(EMPTY_BYTES, "given", 0);
+const SENT = new Piece(EMPTY_BYTES, "owned", 0);
 
 /** The bytes of one stream that wait until the peer grants more. */
 export class SendQueue {
@@ -49,7 +49,7 @@ export class SendQueue {
   }
 
   /** Queues bytes without a copy. They must not change while they are queued. */
-  pushUncopied(bytes: Uint8Array, source: "given" | "lent"): void {
+  pushUncopied(bytes: Uint8Array, source: Exclude<Source, "copied">): void {
     if (bytes.length === 0) return;
     this.#pieces.push(new Piece(bytes, source, bytes.length));
     this.bytes += bytes.length;
@@ -60,8 +60,9 @@ export class SendQueue {
     for (let i = this.#first; i < this.#pieces.length; i++) {
       const piece = this.#pieces[i]!;
       if (piece.source !== "lent") continue;
-      const copy = copyBytes(piece.bytes.subarray(piece.start, piece.end));
-      this.#pieces[i] = new Piece(copy, "copied", copy.length);
+      const copy = spareMemory.take(piece.end - piece.start);
+      copy.set(piece.bytes.subarray(piece.start, piece.end));
+      this.#pieces[i] = new Piece(copy, "recycled", copy.length);
     }
   }
 
@@ -75,7 +76,9 @@ export class SendQueue {
       out.appendRegion(piece.bytes, piece.start, piece.start + part);
       piece.start += part;
       left -= part;
-      if (piece.start === piece.end) this.#dropFirst();
+      if (piece.start < piece.end) continue;
+      if (piece.source === "recycled") spareMemory.give(piece.bytes);
+      this.#dropFirst();
     }
   }
 

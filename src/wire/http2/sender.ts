@@ -22,8 +22,11 @@ import { type OutputBuffer, writeFrameHeader } from "./output.ts";
 import { PIECE_BYTES } from "./send-queue.ts";
 import type { Stream } from "./stream.ts";
 
-/** Whether bytes that cannot be sent at once are copied, or belong to the queue. */
-export type Ownership = "copy" | "owned";
+/**
+ * Whether bytes that cannot be sent at once are copied, or belong to the queue. "recycled" bytes
+ * belong to the queue with their whole buffer, which goes to `spareMemory` when they are sent.
+ */
+export type Ownership = "copy" | "owned" | "recycled";
 
 export interface SenderEvents<Owner> {
   /** END_STREAM was written into the output. */
@@ -117,7 +120,7 @@ export class Sender<Owner> {
     }
     const queue = stream.ensureQueue();
     queue.push(head);
-    if (ownership === "owned") queue.pushUncopied(body, "given");
+    if (ownership !== "copy") queue.pushUncopied(body, ownership);
     else if (body.length <= PIECE_BYTES) queue.push(body);
     else queue.pushUncopied(body, "lent");
     this.queuedBytes += length;

@@ -99,14 +99,11 @@ class RangeRead {
 
   /** `slowMs`: how long the read took, if it was slow. */
   #reply(result: RangeResult, slowMs: number | undefined): void {
-    const { kvs } = result;
     const message = this.#context.replies.range(result, this.#context.raftTerm);
     if (slowMs !== undefined) this.#logSlow(slowMs, undefined, { result, message });
     const { activity } = this.#context;
     if (activity.isRecording) activity.read(this.#request.key, messageLength(message));
-    // The next reply reuses a lent buffer, so what cannot be sent now is copied.
-    this.#call.reply(message, kvs.isLent ? "copy" : undefined);
-    kvs.release();
+    this.#call.reply(message, message instanceof Uint8Array ? "copy" : "recycled");
   }
 
   fail(failure: Failure): void {

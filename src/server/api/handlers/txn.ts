@@ -1,4 +1,4 @@
-import type { Slices } from "../../../common/base/index.ts";
+import { type Slices, spareMemory } from "../../../common/base/index.ts";
 import {
   api,
   decodeForLog,
@@ -27,9 +27,14 @@ import { countsOfTxn, foundByTxn, UNCOUNTED } from "../stats/slow-requests.ts";
 import { txnSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
+/** A request of this length is kept in spare memory, which goes back when it is proposed. */
+const LONG_BYTES = 16 * 1024;
+
 /** Transactions that write go through the log; the others read the store as a Range does. */
 export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCall): void {
-  const kept = context.arena.copy(request);
+  const isLong = request.length >= LONG_BYTES;
+  const kept = isLong ? spareMemory.take(request.length) : context.arena.alloc(request.length);
+  kept.set(request);
   const proceed = (decoded: TxnRequest | undefined): void => {
     if (decoded !== undefined) route(context, kept, decoded, call);
   };
@@ -73,6 +78,7 @@ function route(
   if (!isReadOnly(decoded)) {
     context.activity.readByTxn(decoded, 0);
     context.propose(REQUEST.txn, request, call);
+    spareMemory.give(request);
     return;
   }
   const arrived = context.member.now();

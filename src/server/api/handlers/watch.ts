@@ -1,4 +1,4 @@
-import { allocBytes } from "../../../common/base/index.ts";
+import { allocBytes, spareMemory } from "../../../common/base/index.ts";
 import type { Caller, ServerCall } from "../../../wire/grpc/index.ts";
 import {
   type Failure,
@@ -86,14 +86,29 @@ export class WatchService {
   /** Sends the parts as one message. Returns false when the call has no room for another. */
   send(call: ServerCall, parts: readonly Uint8Array[], byteLength: number): boolean {
     const isSmall = byteLength <= SCRATCH_BYTES;
-    const message = isSmall ? this.#scratch : allocBytes(byteLength);
+    const message = isSmall ? this.#scratch : spareMemory.take(byteLength);
     let at = 0;
     for (const part of parts) {
       message.set(part, at);
       at += part.length;
     }
-    return isSmall ? call.send(message.subarray(0, at)) : call.send(message, "owned");
+    return isSmall ? call.send(message.subarray(0, at)) : call.send(message, "recycled");
   }
+}
+
+/** Newcomers begin when none has joined them for one step, or after 100 ms, as in etcd. */
+const GATHERING = { stepMs: 5, stepsMax: 20 };
+
+/** See `WatchHub.gather`. */
+export async function gatherNewcomers(
+  hub: WatchHub,
+  time: { sleep(ms: number): Promise<void> },
+): Promise<void> {
+  for (let step = 0, seen = 0; step < GATHERING.stepsMax && hub.newcomers > seen; step++) {
+    seen = hub.newcomers;
+    await time.sleep(GATHERING.stepMs);
+  }
+  hub.admitNewcomers();
 }
 
 /** The handler in the table of methods. */

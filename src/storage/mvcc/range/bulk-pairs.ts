@@ -97,7 +97,7 @@ export class BulkPairs {
   /** Returns the length of the record. */
   #writeOne(item: number, target: Uint8Array): number {
     const row = this.#rows[item]!;
-    const record = this.#state.recordBriefly(row);
+    const record = this.#state.record(row);
     assert(
       record.length === this.#state.index.rows.recordBytes(row),
       "a record is as long as the index says",

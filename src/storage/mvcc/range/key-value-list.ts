@@ -1,19 +1,20 @@
-import { EMPTY_BYTES } from "../../../common/base/index.ts";
+import { type Arena, EMPTY_BYTES, spareMemory } from "../../../common/base/index.ts";
 import { varintBytes } from "../../../wire/proto/index.ts";
 import { writeVarint } from "../records/key-value.ts";
-import type { ReplyMemory } from "./reply-memory.ts";
 
 /** Tag of the field `kvs` of a RangeResponse. */
 const KVS_TAG = 0x12;
 const CHUNK_BYTES_MIN = 512;
 const CHUNK_BYTES_MAX = 256 * 1024;
+/** Shorter chunks lie in memory that several lists share. */
+const SHARED_BYTES_MAX = 64 * 1024;
 
 /**
  * Encoded pairs, copied from the page file and framed as a repeated field (tag, length, pair). A
  * reply sends these bytes as they are.
  */
 export class KeyValueList {
-  readonly #memory: ReplyMemory;
+  readonly #memory: Arena;
   readonly #tag: number;
   readonly #full: Uint8Array[] = [];
   #chunk: Uint8Array = EMPTY_BYTES;
@@ -21,10 +22,8 @@ export class KeyValueList {
   #lastBytes = 0;
   #length = 0;
   #byteLength = 0;
-  /** The memory that `reserveFrames` took last. */
-  #taken: Uint8Array | undefined;
 
-  constructor(memory: ReplyMemory, tag = KVS_TAG) {
+  constructor(memory: Arena, tag = KVS_TAG) {
     this.#memory = memory;
     this.#tag = tag;
   }
@@ -39,27 +38,10 @@ export class KeyValueList {
     return this.#byteLength;
   }
 
-  /** The frames, one after the other, in a few pieces. */
+  /** The frames, one after the other, in a few pieces. Each may be given to `spareMemory`. */
   get chunks(): Uint8Array[] {
     if (this.#used === 0) return this.#full.slice();
     return [...this.#full, this.#chunk.subarray(0, this.#used)];
-  }
-
-  /** Whether the memory should be given back: see `release`. */
-  get isLent(): boolean {
-    const taken = this.#taken;
-    return taken !== undefined && this.#full.length === 0 && this.#memory.isSpare(taken);
-  }
-
-  /**
-   * Gives the memory back if it is lent. Afterwards neither the list nor its chunks may be used.
-   */
-  release(): void {
-    if (!this.isLent) return;
-    this.#memory.give(this.#taken!);
-    this.#taken = undefined;
-    this.#chunk = EMPTY_BYTES;
-    this.#used = 0;
   }
 
   /** A view of the pair that was added last. The list must not be empty. */
@@ -83,8 +65,7 @@ export class KeyValueList {
    */
   reserveFrames(byteLength: number, count: number): Uint8Array {
     if (this.#used > 0) this.#full.push(this.#chunk.subarray(0, this.#used));
-    this.#taken = this.#memory.take(byteLength);
-    this.#chunk = this.#taken.subarray(0, byteLength);
+    this.#chunk = spareMemory.take(byteLength);
     this.#used = byteLength;
     this.#length += count;
     this.#byteLength += byteLength;
@@ -147,7 +128,8 @@ export class KeyValueList {
   #openChunk(frameBytes: number): void {
     if (this.#used > 0) this.#full.push(this.#chunk.subarray(0, this.#used));
     const doubled = Math.min(this.#chunk.length * 2, CHUNK_BYTES_MAX);
-    this.#chunk = this.#memory.alloc(Math.max(frameBytes, doubled, CHUNK_BYTES_MIN));
+    const length = Math.max(frameBytes, doubled, CHUNK_BYTES_MIN);
+    this.#chunk = length < SHARED_BYTES_MAX ? this.#memory.alloc(length) : spareMemory.take(length);
     this.#used = 0;
   }
 }

@@ -38,7 +38,7 @@ export class PairWriter {
       this.#push(this.#withoutRecord(slot, row));
       return KEY_COST;
     }
-    const record = this.#state.recordBriefly(row);
+    const record = this.#state.record(row);
     this.writeRecord(record);
     return this.cost(record.length);
   }

@@ -122,7 +122,7 @@ export class SortedPairs {
   }
 
   #loadRecord(row: number): number {
-    const record = this.#state.recordBriefly(row);
+    const record = this.#state.record(row);
     const copy = this.#state.replies.copy(record);
     this.#records.push(copy);
     this.#values.push(decodeKeyValue(copy).value);

@@ -14,6 +14,7 @@ import type { StoreState } from "../store-state.ts";
 /**
  * Reads the finished history record by record, in the order of revisions. Between two calls other
  * records may be written or compacted: the scan goes on after the revision that it read last.
+ * The views of a record are valid until anything else is read or written.
  */
 export class RecordScan {
   readonly #state: StoreState;
@@ -30,14 +31,11 @@ export class RecordScan {
 
   readonly #last: number | undefined;
 
-  /**
-   * Ends with the main revision `last`; without it, with the current one. With `passing`, a record
-   * is valid only until anything else is read: see `Cursor`.
-   */
-  constructor(state: StoreState, fromMain: number, last?: number, options = { passing: false }) {
+  /** Ends with the main revision `last`; without it, with the current one. */
+  constructor(state: StoreState, fromMain: number, last?: number) {
     this.#state = state;
     this.#last = last;
-    this.#cursor = state.records.cursor(options);
+    this.#cursor = state.records.cursor({ passing: true });
     this.#nextMain = fromMain;
   }
 
@@ -79,17 +77,17 @@ export class RecordScan {
     return !this.tombstone && this.#reader.createRevision === this.#nextMain;
   }
 
-  /** The revision key under which the record is stored: a view until the next write. */
+  /** The revision key under which the record is stored. */
   get recordKey(): Uint8Array {
     return this.#recordKey;
   }
 
-  /** The record (of a tombstone: only its key): a view until the next write. */
+  /** The record (of a tombstone: only its key). */
   get keyValue(): Uint8Array {
     return this.#record;
   }
 
-  /** The client's key: a view until the next write. */
+  /** The client's key. */
   get key(): Uint8Array {
     return this.#reader.key;
   }

@@ -1,4 +1,4 @@
-import { copyBytes, inSlices, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { copyBytes, inSlices, Loan, SliceBudget, type Slices } from "../../../common/base/index.ts";
 import { RECORD_COST, SCAN_COST } from "../costs.ts";
 import { Batches, type EventBatch, WatchEvent } from "./events.ts";
 import type { History, HistoryScan } from "./history.ts";
@@ -12,7 +12,7 @@ const BATCH_REVISIONS_MAX = 1000;
  */
 export const PASS_RECORDS_MAX = 10_000;
 /** A pass also ends after so many bytes of events. So its responses are hardly larger. */
-const PASS_BYTES_MAX = 512 * 1024;
+export const PASS_BYTES_MAX = 512 * 1024;
 
 /** What a pass reads. History and revision may change between two slices. */
 export interface PassSource {
@@ -94,6 +94,8 @@ export class HistoryPass {
   /** Buffers that take more events. */
   #open: number;
   readonly #budget = new SliceBudget();
+  /** The memory of the events. */
+  readonly memory = new Loan(256 * 1024);
 
   constructor(watchers: readonly Watcher[]) {
     this.#at = Math.min(...watchers.map((watcher) => watcher.next));
@@ -155,7 +157,7 @@ export class HistoryPass {
   }
 
   #encode({ keyValue: record, tombstone: isDelete, main: revision }: HistoryScan): WatchEvent {
-    const event = new WatchEvent({ record, isDelete, revision });
+    const event = new WatchEvent({ record, isDelete, revision }, this.memory);
     this.#bytes += event.plain.length;
     return event;
   }

@@ -24,7 +24,6 @@ export function filterBits(filter: EventFilter): number {
 
 /** Encoded events are copied into responses soon, and then the arena's chunks are free. */
 const arena = new Arena();
-const alloc = (length: number) => arena.alloc(length);
 
 /** One event, encoded once for all its watchers: a field of a WatchResponse. */
 export class WatchEvent {
@@ -33,16 +32,18 @@ export class WatchEvent {
   readonly plain: Uint8Array;
   /** The event with the previous pair. The same as `plain` until a pair is added. */
   withPrevious: Uint8Array;
+  readonly #alloc: (length: number) => Uint8Array;
 
-  constructor(stored: StoredEvent) {
+  constructor(stored: StoredEvent, memory: Pick<Arena, "alloc"> = arena) {
+    this.#alloc = (length) => memory.alloc(length);
     this.revision = stored.revision;
     this.isDelete = stored.isDelete;
-    this.plain = encodeEventField(stored, alloc);
+    this.plain = encodeEventField(stored, this.#alloc);
     this.withPrevious = this.plain;
   }
 
   addPrevious(pair: Uint8Array | undefined): void {
-    if (pair !== undefined) this.withPrevious = withPreviousPair(this.plain, pair, alloc);
+    if (pair !== undefined) this.withPrevious = withPreviousPair(this.plain, pair, this.#alloc);
   }
 }
 

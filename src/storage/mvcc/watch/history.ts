@@ -10,7 +10,7 @@ export interface Changes {
   isCreate(i: number): boolean;
 }
 
-/** Reads the finished history in the order of revisions. Views are valid until the next write. */
+/** Reads the finished history by revisions. Views are valid until the next read or write. */
 export interface HistoryScan {
   /** False at the end of the finished history. When it throws PageMiss, the scan has not moved. */
   next(): boolean;
@@ -28,8 +28,8 @@ export interface History {
   readonly compactedRevision: number;
   scan(fromMain: number): HistoryScan;
   /**
-   * The encoded pair of `key` just before `revision`: a view until the next write. Undefined when
-   * there was none, or when that revision is compacted. Throws PageMiss.
+   * The encoded pair of `key` just before `revision`: a view until the next read or write.
+   * Undefined when there was none, or when that revision is compacted. Throws PageMiss.
    */
   previousOf(key: Uint8Array, revision: number): Uint8Array | undefined;
 }

@@ -41,6 +41,7 @@ class Auditor implements WatchSink {
   readonly #world: World;
   readonly accounts = new Map<Watcher, Account>();
   stream!: WatchStream;
+  readonly #toldSinceRoom = new Set<Watcher>();
   #lastRevision = 0;
 
   constructor(world: World) {
@@ -58,6 +59,9 @@ class Auditor implements WatchSink {
   }
 
   events(watcher: Watcher, revision: number, batch: EventBatch): boolean {
+    if (this.stream.hasRoom) this.#toldSinceRoom.clear();
+    assert.ok(!this.#toldSinceRoom.has(watcher), "told more than one pass without room");
+    this.#toldSinceRoom.add(watcher);
     const account = this.#accountOf(watcher);
     const events = eventsOf(batch);
     assert.ok(events.length > 0);
@@ -74,6 +78,7 @@ class Auditor implements WatchSink {
   }
 
   compacted(watcher: Watcher, compactedRevision: number): boolean {
+    assert.ok(this.stream.hasRoom, "told something without room");
     const account = this.#accountOf(watcher);
     account.ended = true;
     assert.equal(compactedRevision, this.#world.store.compactedRevision);
@@ -108,7 +113,6 @@ class Auditor implements WatchSink {
   }
 
   #accountOf(watcher: Watcher): Account {
-    assert.ok(this.stream.hasRoom, "told something without room");
     const account = this.accounts.get(watcher)!;
     assert.equal(account.ended, false, "told something after its end");
     return account;

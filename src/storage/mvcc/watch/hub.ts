@@ -1,6 +1,6 @@
 import { assert, SliceBudget, type Slices } from "../../../common/base/index.ts";
 import { Backlog } from "./backlog.ts";
-import { type EventBuffer, HistoryPass, PASS_RECORDS_MAX } from "./catch-up.ts";
+import { type EventBuffer, HistoryPass, PASS_BYTES_MAX, PASS_RECORDS_MAX } from "./catch-up.ts";
 import { Batches } from "./events.ts";
 import { gatherEvents } from "./gather-events.ts";
 import type { Changes, History } from "./history.ts";
@@ -14,6 +14,8 @@ const PASS_WATCHERS_MAX = 512;
 const SENT_AT_ONCE_MAX = 256;
 /** Watchers of a revision with more changes read it from the history, in slices. */
 const PUBLISH_CHANGES_MAX = 4096;
+/** A watcher that starts so many revisions in the past is a newcomer, see `WatchHub.gather`. */
+const FAR_REVISIONS = 1000;
 /** Cost of serving a watcher and of copying a byte of its events, in nanoseconds. */
 const WATCHER_COST = 2000;
 const BYTE_COST = 1;
@@ -47,8 +49,16 @@ export class WatchHub {
   readonly #ready = new Set<Watcher>();
   /** Groups with a backlog to be sent. */
   readonly #waiting = new Set<WatcherGroup>();
+  /** New watchers that are far behind, until `admitNewcomers`. */
+  readonly #newcomers = new Set<Watcher>();
   #isAwake = false;
   #revision: number;
+  /**
+   * A client that reconnects opens its watches one after the other, and each would read the history
+   * alone. If this is set, watchers that start far in the past wait for `admitNewcomers`, and the
+   * first of them causes this call.
+   */
+  gather: (() => void) | undefined;
   readonly counters: WatchCounters = { streams: 0, watchers: 0, slowWatchers: 0, events: 0 };
 
   /**
@@ -170,8 +180,20 @@ export class WatchHub {
   /** For streams. */
   addWatcher(watcher: Watcher): void {
     this.counters.watchers++;
-    if (watcher.state === "synced") this.#synced.add(watcher);
-    else this.#startBehind(watcher);
+    if (watcher.state === "synced") return void this.#synced.add(watcher);
+    this.#startBehind(watcher);
+    const isFar = this.#revision - watcher.next >= FAR_REVISIONS;
+    if (!isFar || this.gather === undefined) this.queue(watcher);
+    else if (this.#newcomers.add(watcher).size === 1) this.gather();
+  }
+
+  get newcomers(): number {
+    return this.#newcomers.size;
+  }
+
+  admitNewcomers(): void {
+    for (const watcher of this.#newcomers) this.queue(watcher);
+    this.#newcomers.clear();
   }
 
   /** For streams. */
@@ -297,27 +319,40 @@ export class WatchHub {
       const pass = new HistoryPass(chosen);
       yield* pass.read(this);
       yield* this.#sendBuffers(pass);
+      pass.memory.end();
     }
   }
 
   *#sendBuffers(pass: HistoryPass): Slices<void> {
     const budget = new SliceBudget();
+    const sentBytes = new Map<WatchStream, number>();
     for (const [group, buffer] of pass.buffers) {
       for (const watcher of group.watchers) {
         // The watcher may have been cancelled since the pass began.
-        if (watcher.state === "behind") budget.spend(this.#sendBufferTo(watcher, buffer));
+        if (watcher.state === "behind")
+          budget.spend(this.#sendBufferTo(watcher, buffer, sentBytes));
         if (budget.isSpent()) yield;
       }
     }
   }
 
-  /** Returns the cost. */
-  #sendBufferTo(watcher: Watcher, buffer: EventBuffer): number {
-    if (!watcher.stream.hasRoom) {
+  /**
+   * Returns the cost. A stream that this pass has filled still takes the rest of the pass, up to a
+   * bound: each watcher that stayed behind its neighbours would need passes of its own.
+   */
+  #sendBufferTo(
+    watcher: Watcher,
+    buffer: EventBuffer,
+    sentBytes: Map<WatchStream, number>,
+  ): number {
+    const { stream } = watcher;
+    const sent = sentBytes.get(stream);
+    if (!stream.hasRoom && (sent === undefined || sent > 2 * PASS_BYTES_MAX)) {
       this.#requeue(watcher);
       return WATCHER_COST;
     }
     const batch = buffer.batchOf(watcher);
+    sentBytes.set(stream, (sent ?? 0) + (batch?.byteLength ?? 0));
     watcher.next = Math.max(watcher.next, buffer.end);
     if (watcher.next > this.#revision) this.#becomeSynced(watcher);
     if (batch !== null) {
@@ -333,6 +368,7 @@ export class WatchHub {
     watcher.state = "behind";
     watcher.next = next;
     this.#startBehind(watcher);
+    this.queue(watcher);
   }
 
   #becomeSynced(watcher: Watcher): void {
@@ -344,13 +380,13 @@ export class WatchHub {
   #startBehind(watcher: Watcher): void {
     this.counters.slowWatchers++;
     watcher.stream.behind++;
-    this.queue(watcher);
   }
 
   #endBehind(watcher: Watcher): void {
     this.counters.slowWatchers--;
     watcher.stream.behind--;
     this.#ready.delete(watcher);
+    this.#newcomers.delete(watcher);
     watcher.stream.parked.delete(watcher);
   }
 

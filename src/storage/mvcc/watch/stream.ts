@@ -5,8 +5,8 @@ import { Watcher, type WatchRequestOptions } from "./watcher.ts";
 
 /**
  * Takes the responses of a stream. Each method returns whether there is room for more. After
- * `false` the stream sends nothing until `WatchStream.drained()` is called. When a method calls
- * `drained()` itself, its return value counts.
+ * `false` the stream sends nothing until `WatchStream.drained()` is called, except the rest of one
+ * pass over the history. When a method calls `drained()` itself, its return value counts.
  */
 export interface WatchSink {
   /**
@@ -121,10 +121,12 @@ export class WatchStream {
     return this.#watchers.values();
   }
 
-  /** For the hub: sends events. The stream must have room. */
+  /** For the hub: sends events. */
   deliver(watcher: Watcher, revision: number, batch: EventBatch): void {
+    const hadRoom = this.hasRoom;
     watcher.isIdle = false;
     this.hasRoom = this.#sink.events(watcher, revision, batch);
+    if (this.hasRoom && !hadRoom) this.drained();
   }
 
   /** For the hub: cancels a watch whose next revision is compacted. The stream must have room. */

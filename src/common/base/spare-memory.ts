@@ -1,0 +1,96 @@
+import { allocBytes, EMPTY_BYTES } from "./bytes.ts";
+
+/** Shorter buffers are not worth keeping. */
+const SPARE_BYTES_MIN = 16 * 1024;
+
+/**
+ * Large buffers for reuse. A new buffer costs far more than filling it: the system clears each of
+ * its pages at the first touch, and V8 collects the whole heap after every few dozen MiB of them.
+ * Giving a buffer back is optional, since the garbage collector frees the others.
+ */
+export class SpareMemory {
+  /** Spare buffers beyond so many bytes are dropped. */
+  bytesMax = 4 * 1024 * 1024;
+  /** For tests: overwrites what is given back, so that a later use of it shows. */
+  spoils = false;
+  /** By their length, which is a power of two. */
+  readonly #spare = new Map<number, ArrayBufferLike[]>();
+  readonly #taken = new WeakSet<ArrayBufferLike>();
+  #bytes = 0;
+  #wasUsed = false;
+
+  /** Uninitialised memory that is not shared. The caller must fill all of it. */
+  take(length: number): Uint8Array {
+    const size = 2 ** Math.ceil(Math.log2(length));
+    if (length < SPARE_BYTES_MIN || size > this.bytesMax) return allocBytes(length);
+    const spare = this.#spare.get(size)?.pop();
+    if (spare !== undefined) this.#bytes -= size;
+    const buffer = spare ?? allocBytes(size).buffer;
+    this.#taken.add(buffer);
+    this.#wasUsed = true;
+    return new Uint8Array(buffer, 0, length);
+  }
+
+  /**
+   * Takes back the whole buffer of which `bytes` is a view. Nobody may use any part of it
+   * afterwards. Ignores memory that is not from `take`.
+   */
+  give({ buffer }: Uint8Array): void {
+    if (!this.#taken.delete(buffer)) return;
+    const size = buffer.byteLength;
+    if (this.spoils) new Uint8Array(buffer).fill(0xdb);
+    if (this.#bytes + size > this.bytesMax) return;
+    this.#bytes += size;
+    if (this.#spare.get(size)?.push(buffer) === undefined) this.#spare.set(size, [buffer]);
+  }
+
+  /** Drops all spare buffers, unless one was taken since the last call. */
+  dropIfUnused(): void {
+    if (!this.#wasUsed) {
+      this.#spare.clear();
+      this.#bytes = 0;
+    }
+    this.#wasUsed = false;
+  }
+}
+
+/** The spare memory of the process. */
+export const spareMemory = new SpareMemory();
+
+/** Pieces of spare memory that are all given back at once. */
+export class Loan {
+  readonly #chunkBytes: number;
+  #buffers: Uint8Array[] = [];
+  #chunk: Uint8Array = EMPTY_BYTES;
+  #used = 0;
+
+  /** Pieces of up to a quarter of `chunkBytes` lie one behind the other in chunks of that size. */
+  constructor(chunkBytes: number) {
+    this.#chunkBytes = chunkBytes;
+  }
+
+  /** Uninitialised memory, valid until `end`. */
+  alloc(length: number): Uint8Array {
+    if (length > this.#chunkBytes >>> 2) return this.#take(length);
+    if (this.#used + length > this.#chunk.length) {
+      this.#chunk = this.#take(this.#chunkBytes);
+      this.#used = 0;
+    }
+    this.#used += length;
+    return this.#chunk.subarray(this.#used - length, this.#used);
+  }
+
+  /** Gives all pieces back. The loan can then be used again. */
+  end(): void {
+    for (const buffer of this.#buffers) spareMemory.give(buffer);
+    this.#buffers = [];
+    this.#chunk = EMPTY_BYTES;
+    this.#used = 0;
+  }
+
+  #take(length: number): Uint8Array {
+    const buffer = spareMemory.take(length);
+    this.#buffers.push(buffer);
+    return buffer;
+  }
+}
