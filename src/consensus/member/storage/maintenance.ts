@@ -12,7 +12,7 @@ export interface MaintenanceOptions {
   readonly state: State;
   readonly db: Db;
   readonly pageFile: PageFilePort;
-  readonly pages: Pick<PageCommitter, "durable" | "requestCommit" | "written">;
+  readonly pages: Pick<PageCommitter, "durable" | "isCutDue" | "requestCommit" | "written">;
   readonly compactor: Pick<Compactor, "finished">;
   readonly applier: Pick<Applier, "wake">;
   readonly storageLines: StorageLines;
@@ -64,6 +64,7 @@ export class Maintenance {
     db.defragment();
     await this.#commitUntil(() => !db.isDefragmenting);
     await pages.written();
+    await this.#commitUntil(() => !pages.isCutDue);
     metrics.storage.defragmenting--;
     metrics.storage.defragment.observe((time.now() - begun) / 1000);
     finished(time.now() - begun);

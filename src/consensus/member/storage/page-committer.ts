@@ -51,6 +51,8 @@ export class PageCommitter {
   readonly #state: State;
   #writing: Promise<void> | undefined;
   #due = false;
+  /** Whether the file is still much longer than the database. Each commit cuts a part off. */
+  isCutDue = false;
   /** What the page file on the disk contains. */
   #durable: Position;
 
@@ -90,7 +92,7 @@ export class PageCommitter {
   /** Asks for a commit, and returns whether anything is pending. */
   requestCommit(): boolean {
     const { pendingOperations, canShrink } = this.#db;
-    this.#due = pendingOperations > 0 || canShrink || this.#state.hasUnstoredIndex;
+    this.#due = pendingOperations > 0 || canShrink || this.isCutDue || this.#state.hasUnstoredIndex;
     return this.#due;
   }
 
@@ -156,6 +158,7 @@ export class PageCommitter {
     const commit = yield* this.#db.commit();
     if (commit === undefined) {
       this.#durable = position;
+      if (this.isCutDue) this.#writing = this.#cut().catch(stopProcess);
       return;
     }
     const made = { rebalanceMs: shrunk - begun, spillMs: time.now() - shrunk };
@@ -170,7 +173,11 @@ export class PageCommitter {
     this.#measure(made, time.now() - begun);
     this.#db.committed(commit.txid);
     this.#durable = position;
-    await pageFile.shrink(this.#db.readInPages);
+    await this.#cut();
+  }
+
+  async #cut(): Promise<void> {
+    this.isCutDue = await this.#options.pageFile.shrink(this.#db.readInPages);
     this.#writing = undefined;
   }
 

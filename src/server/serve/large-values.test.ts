@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { statSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { freshDir } from "../../../test/lib/processes.ts";
+import { textToBytes } from "../../common/base/index.ts";
+import { api, decodeMessage } from "../../wire/proto/index.ts";
+import { TestServer } from "./testkit.ts";
+
+const MIB = 1024 * 1024;
+const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+
+test("a defragmented file is small when the call returns, however large it was", async (t) => {
+  const dir = freshDir();
+  const server = await TestServer.start(dir);
+  t.after(() => server.stop());
+  for (let i = 0; i < 300; i++) await server.put(`k${i}`, MIB);
+  await server.call("KV/DeleteRange", [api.DeleteRangeRequest, ALL], api.DeleteRangeResponse);
+  const compaction = { revision: 302, physical: true };
+  await server.call("KV/Compact", [api.CompactionRequest, compaction], api.CompactionResponse);
+  await server.call("Maintenance/Defragment", [api.DefragmentRequest, {}], api.DefragmentResponse);
+  assert.ok(statSync(join(dir, "member/snap/db")).size < 32 * MIB);
+});
+
+test("values of all sizes outlast the reuse of their memory, in reads and in a snapshot", async (t) => {
+  const server = await TestServer.start(freshDir(), ["--backend-batch-limit=3"]);
+  t.after(() => server.stop());
+  const sizes = [10, 3_000, 5_000, 20_000, 70_000, 300_000, 1_100_000];
+  const values = new Map<string, Uint8Array>();
+  for (let i = 0; i < 60; i++) {
+    const [key, value] = [`k${(i * 7) % 20}`, Buffer.alloc(sizes[i % sizes.length]!, `${i},`)];
+    const success = [{ requestPut: { key: textToBytes(key), value } }];
+    await server.call("KV/Txn", [api.TxnRequest, { success }], api.TxnResponse);
+    values.set(key, value);
+    const reply = await server.call("KV/Range", [api.RangeRequest, ALL], api.RangeResponse);
+    assert.ok(typeof reply !== "string" && reply.kvs.length === values.size);
+    for (const pair of reply.kvs) {
+      assert.equal(Buffer.compare(pair.value, values.get(Buffer.from(pair.key).toString())!), 0);
+    }
+  }
+  const call = server.begin("/etcdserverpb.Maintenance/Snapshot", [api.SnapshotRequest, {}]);
+  await call.over;
+  const blobs = call.sent.map((sent) => decodeMessage(api.SnapshotResponse, sent).blob);
+  const digest = Buffer.from(blobs.pop()!);
+  const file = Buffer.concat(blobs);
+  assert.deepEqual(digest, createHash("sha256").update(file).digest());
+  for (const value of values.values()) assert.ok(file.includes(Buffer.from(value.subarray(0, 20))));
+});
