@@ -56,6 +56,7 @@ export type { KeyRange } from "./key-range.ts";
 export { decodeForLog, entryText, messageText, putText, txnText } from "./text.ts";
 export {
   decodeMessage,
+  encodeBriefly,
   encodeMessage,
   hasMoreFields,
   exactly,

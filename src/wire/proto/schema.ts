@@ -171,14 +171,23 @@ function emptyMessage<T>(schema: Schema<T>): T {
 
 /** Reused, because allocating a buffer costs more than encoding a small message. */
 let scratch = new Writer();
-const SCRATCH_BYTES_MAX = 64 * 1024;
+const SCRATCH_BYTES_MAX = 128 * 1024;
 
 export function encodeMessage<T>(schema: Schema<T>, message: Init<T>): Uint8Array {
+  return written(schema, message).copy();
+}
+
+/** As `encodeMessage`, but the bytes are valid only until the next message is encoded. */
+export function encodeBriefly<T>(schema: Schema<T>, message: Init<T>): Uint8Array {
+  return written(schema, message).view();
+}
+
+function written<T>(schema: Schema<T>, message: Init<T>): Writer {
   const writer = scratch;
   writer.reset();
   writeMessage(writer, schema, message as Loose);
   if (writer.bytes.length > SCRATCH_BYTES_MAX) scratch = new Writer();
-  return writer.copy();
+  return writer;
 }
 
 /** Appends the fields of a message to a writer. */

@@ -76,6 +76,33 @@ export class HashedImage {
     return bytes;
   }
 
+  /**
+   * The rest of the image in blocks of `bytesMax`. A block is valid until the next one is asked for.
+   * A thread reads the next block while this one is hashed and sent.
+   */
+  async *blocks(bytesMax: number): AsyncGenerator<Uint8Array, void> {
+    const memory = [allocBytes(bytesMax), allocBytes(bytesMax)];
+    const readNext = async (): Promise<Uint8Array> => {
+      const block = memory.reverse()[0]!.subarray(0, this.sizeBytes - this.#offset);
+      if (block.length > 0) await this.#image.read(this.#offset, block);
+      this.#offset += block.length;
+      return block;
+    };
+    let reading = readNext();
+    try {
+      for (let block = await reading; block.length > 0; block = await reading) {
+        reading = readNext();
+        // A failure is thrown when the block is due, which may be many turns later.
+        reading.catch(() => {});
+        this.#hash.update(block);
+        yield block;
+      }
+    } finally {
+      // The caller closes the file next.
+      await reading;
+    }
+  }
+
   /** SHA-256 of everything read. */
   digest(): Uint8Array {
     return this.#hash.digest();

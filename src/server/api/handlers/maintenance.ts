@@ -3,6 +3,7 @@ import {
   api,
   CODE,
   decodeMessage,
+  encodeBriefly,
   encodeMessage,
   type Failure,
   fail,
@@ -165,7 +166,9 @@ export function snapshot(context: HandlerContext, bytes: Uint8Array, call: Serve
   context.member.spawn(context.slots.serve(call, () => sendSnapshot(context, call)));
 }
 
+/** Bytes in a message, as in etcd, and bytes of one read, which costs a trip to a thread. */
 const BLOB_BYTES = 32 * 1024;
+const BLOCK_BYTES = 8 * BLOB_BYTES;
 
 async function sendSnapshot(context: HandlerContext, call: ServerCall): Promise<void> {
   const version = context.state.members.storageVersion;
@@ -173,11 +176,15 @@ async function sendSnapshot(context: HandlerContext, call: ServerCall): Promise<
   const begun = context.member.now();
   const sending = context.member.storageLines.sending(image.sizeBytes, version);
   try {
-    for (let sent = 0; sent < image.sizeBytes && call.isOpen; ) {
-      const blob = await image.read(Math.min(BLOB_BYTES, image.sizeBytes - sent));
-      sent += blob.length;
-      const remainingBytes = image.sizeBytes - sent;
-      await sendPaced(call, encodeMessage(api.SnapshotResponse, { remainingBytes, blob, version }));
+    let remainingBytes = image.sizeBytes;
+    for await (const block of image.blocks(BLOCK_BYTES)) {
+      for (let at = 0; at < block.length && call.isOpen; at += BLOB_BYTES) {
+        const blob = block.subarray(at, at + BLOB_BYTES);
+        remainingBytes -= blob.length;
+        const response = encodeBriefly(api.SnapshotResponse, { remainingBytes, blob, version });
+        await sendPaced(call, response, "copy");
+      }
+      if (!call.isOpen) break;
     }
     if (!call.isOpen) return;
     call.send(encodeMessage(api.SnapshotResponse, { blob: image.digest(), version }));
