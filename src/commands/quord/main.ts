@@ -85,7 +85,7 @@ async function main(argv: readonly string[]): Promise<void> {
   await running.ready;
   wasReady = true;
   notifySystemd(process.env, logger);
-  settleEngine();
+  settleEngine({ isMemoryAmple: running.isMemoryAmple });
 }
 
 /** Reports file errors of `quord shims` and `quord dev` as one sentence, without a stack. */

@@ -1,6 +1,7 @@
 import { flushCompileCache } from "node:module";
 import { setFlagsFromString } from "node:v8";
 import { Script } from "node:vm";
+import { spareMemory } from "../../common/base/index.ts";
 import { after, every } from "../../common/timers/index.ts";
 
 /** The compiled code is kept for the next start when this one has settled: a stop may be a kill. */
@@ -15,6 +16,13 @@ const FREEING = {
   late: "--maglev-destroy-on-background",
 };
 
+/**
+ * V8 collects the whole heap whenever new buffers amount to a part of it, and the heap is small:
+ * with values of some KiB that takes a third of the CPU time. With V8's own largest factor, buffers
+ * of 64 MiB gather first.
+ */
+const GROWTH = { ample: "--heap-growing-percent=300", usual: "--heap-growing-percent=0" };
+
 /** New buffers of this size together make V8 collect garbage. */
 const OUTSIDE_BYTES = 65 * 1024 * 1024;
 
@@ -25,16 +33,19 @@ const REST_MS = 4000;
  * Sets V8 up for a long life, once the program is loaded: V8 takes compiled code from a file only
  * under the settings that it was written under, and these must be the usual ones.
  */
-export function settleEngine(): void {
-  setFlagsFromString(FREEING.atOnce);
+export function settleEngine({ isMemoryAmple = false } = {}): void {
+  const own = `${FREEING.atOnce} ${isMemoryAmple ? GROWTH.ample : GROWTH.usual}`;
+  const usual = `${FREEING.late} ${GROWTH.usual}`;
+  setFlagsFromString(own);
   after(COMPILE_CACHE_MS, () => {
-    setFlagsFromString(FREEING.late);
+    setFlagsFromString(usual);
     flushCompileCache();
-    setFlagsFromString(FREEING.atOnce);
+    setFlagsFromString(own);
   }).unref();
   // Node writes then, too, what it has not written before.
-  process.on("exit", () => setFlagsFromString(FREEING.late));
+  process.on("exit", () => setFlagsFromString(usual));
   every(REST_MS, showRest).unref();
+  every(REST_MS, () => spareMemory.dropIfUnused()).unref();
 }
 
 /**

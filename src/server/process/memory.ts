@@ -23,8 +23,10 @@ const WAIT_STEP_MS = 20;
 const WAITING_MAX = 1000;
 /** Time between two lines of the log about refusals. */
 const REPORT_MS = 10_000;
-/** Share of the limit that the page cache may take. */
+/** Share of the limit that the page cache may take, and spare buffers as well. */
 const CACHE_SHARE = 1 / 32;
+/** Enough for the entries of the log, the changes and the pages that come and go in a commit. */
+const SPARE_BYTES_MAX = 128 * 1024 * 1024;
 /** With less memory than this, fewer entries of the log are kept in memory. */
 const AMPLE_BYTES = 1024 * 1024 * 1024;
 
@@ -73,6 +75,15 @@ export class MemoryGauge implements MemoryPort {
       pageCacheBytes: Math.min(pageCacheBytes, Math.floor(this.limitBytes * CACHE_SHARE)),
       memoryScale: Math.min(1, this.limitBytes / AMPLE_BYTES),
     };
+  }
+
+  get isAmple(): boolean {
+    return this.limitBytes >= AMPLE_BYTES;
+  }
+
+  /** Bytes of buffers that may be kept for reuse. */
+  get spareBytes(): number {
+    return Math.min(SPARE_BYTES_MAX, this.limitBytes * CACHE_SHARE);
   }
 
   /** Measures at intervals too: compactions make garbage while no request asks for memory. */

@@ -1,3 +1,4 @@
+import { spareMemory } from "../../common/base/index.ts";
 import { Descriptor } from "../../common/command-line/index.ts";
 import type { Logger, LoopMeter } from "../../common/observe/index.ts";
 import { prepareDataDir } from "../../storage/disk/index.ts";
@@ -34,6 +35,8 @@ export interface Running {
   readonly ready: Promise<void>;
   /** Resolves when the member was removed from its cluster, and has to stop. */
   readonly removed: Promise<void>;
+  /** Whether the limit of memory leaves room for more garbage. */
+  readonly isMemoryAmple: boolean;
   stop(): Promise<void>;
 }
 
@@ -97,6 +100,7 @@ export async function serve(
   return {
     ready: beReady(server, config, { ports, links, loop, logger, beforeReady }),
     removed: links.removed,
+    isMemoryAmple: memory.isAmple,
     stop: async () => {
       logger.info("closing etcd server", nameFields(config));
       await server.stop(endCalls);
@@ -114,6 +118,7 @@ async function openServer(
   const { logger, memory } = options;
   const { dataDir, walDir } = config;
   const dir = await prepareDataDir({ dataDir, walDir, warn: (text) => logger.warn(text) });
+  spareMemory.bytesMax = memory.spareBytes;
   const fitting = { ...config, ...memory.fit(config) };
   return KvServer.open(dir, { ...options, config: fitting }, machine());
 }
