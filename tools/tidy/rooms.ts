@@ -75,7 +75,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     config: { kind: "edge", imports: "base observe command-line sockets", types: "tls tracing" },
     process: {
       kind: "edge",
-      imports: "timers observe command-line wal disk config",
+      imports: "base timers observe command-line wal disk config",
       types: "member api",
     },
     bootstrap: { kind: "edge", imports: "*" },

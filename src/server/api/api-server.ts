@@ -53,7 +53,7 @@ export class ApiServer {
     const { member, memory, credentials, lines, electionMs } = options;
     const authorizer = new Authorizer(member, credentials, lines);
     this.hub = new WatchHub(member.state.store, () => member.runSoon(() => this.hub.catchUp()));
-    this.hub.gather = () => member.spawn(gatherNewcomers(this.hub, member));
+    this.hub.newcomers.gather = () => member.spawn(gatherNewcomers(this.hub, member));
     const watches = new WatchService({
       hub: this.hub,
       ...member.ids,

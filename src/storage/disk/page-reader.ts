@@ -69,8 +69,8 @@ export class PageReader implements PageSource {
   }
 
   /**
-   * Puts a page into the cache only when it was read briefly before, and has no overflow. New memory
-   * for a longer page costs more than reading it from the system's cache again.
+   * Puts a page into the cache only when it was read briefly before, and has no overflow. New
+   * memory for a longer page costs more than reading it from the system's cache again.
    */
   readBriefly(id: number): Uint8Array | undefined {
     const held = this.#cache.glance(id) ?? this.#inFlight?.get(id);

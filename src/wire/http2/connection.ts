@@ -23,6 +23,7 @@ const KEEPALIVE_PING = new Uint8Array(8);
 
 const STREAM_ID_MAX = 0x7fff_ffff;
 
+const NOT_ACKED = { code: ErrorCode.noError, text: "keepalive ping not acked", byPeer: false };
 const WINDOWS = { sendBytes: INITIAL_WINDOW_BYTES, receiveBytes: CONNECTION_WINDOW_BYTES };
 
 /**
@@ -118,18 +119,18 @@ export class Connection<Owner> {
 
   /** Takes bytes from the socket, see `FrameReader.feed`. No input makes this throw. */
   receive(bytes: Uint8Array, nowMs: number, bytesSoft?: number): number {
-    let used = bytes.length;
-    if (this.closeReason !== undefined) return used;
+    if (this.closeReason !== undefined) return bytes.length;
     this.nowMs = nowMs;
     this.#keepalive.heard(nowMs);
     try {
-      used = this.#frames.receive(bytes, bytesSoft);
+      return this.#frames.receive(bytes, bytesSoft);
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error;
       this.close(error.code, error.message);
+      return bytes.length;
+    } finally {
+      this.#flushSoon();
     }
-    this.#flushSoon();
-    return used;
   }
 
   /** Checks keepalive and shutdown. Call this about once a second. */
@@ -138,9 +139,7 @@ export class Connection<Owner> {
     this.nowMs = nowMs;
     const verdict = this.#keepalive.check(nowMs, this.#streams.size);
     if (verdict === "ping") this.#control.ping(KEEPALIVE_PING, 0);
-    if (verdict === "dead") {
-      this.#finish({ code: ErrorCode.noError, text: "keepalive ping not acked", byPeer: false });
-    }
+    if (verdict === "dead") this.#finish(NOT_ACKED);
     if (this.#stall.isOver(nowMs, this.queuedBytes)) {
       this.close(ErrorCode.enhanceYourCalm, "output is not read");
     }

@@ -77,13 +77,14 @@ export class HashedImage {
   }
 
   /**
-   * The rest of the image in blocks of `bytesMax`. A block is valid until the next one is asked for.
-   * A thread reads the next block while this one is hashed and sent.
+   * The rest of the image in blocks of `bytesMax`. A block is valid until the next one is asked
+   * for. A thread reads the next block while this one is hashed and sent.
    */
   async *blocks(bytesMax: number): AsyncGenerator<Uint8Array, void> {
-    const memory = [allocBytes(bytesMax), allocBytes(bytesMax)];
+    let [memory, other] = [allocBytes(bytesMax), allocBytes(bytesMax)];
     const readNext = async (): Promise<Uint8Array> => {
-      const block = memory.reverse()[0]!.subarray(0, this.sizeBytes - this.#offset);
+      [memory, other] = [other, memory];
+      const block = memory.subarray(0, this.sizeBytes - this.#offset);
       if (block.length > 0) await this.#image.read(this.#offset, block);
       this.#offset += block.length;
       return block;

@@ -99,16 +99,16 @@ export class WatchService {
 /** Newcomers begin when none has joined them for one step, or after 100 ms, as in etcd. */
 const GATHERING = { stepMs: 5, stepsMax: 20 };
 
-/** See `WatchHub.gather`. */
+/** See `Newcomers` in `mvcc`. */
 export async function gatherNewcomers(
   hub: WatchHub,
   time: { sleep(ms: number): Promise<void> },
 ): Promise<void> {
-  for (let step = 0, seen = 0; step < GATHERING.stepsMax && hub.newcomers > seen; step++) {
-    seen = hub.newcomers;
+  for (let step = 0, seen = 0; step < GATHERING.stepsMax && hub.newcomers.count > seen; step++) {
+    seen = hub.newcomers.count;
     await time.sleep(GATHERING.stepMs);
   }
-  hub.admitNewcomers();
+  hub.newcomers.admit();
 }
 
 /** The handler in the table of methods. */

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   bytesToText,
-  compareBytes,
   concatBytes,
   EMPTY_BYTES,
   Prng,

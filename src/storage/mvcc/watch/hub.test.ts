@@ -396,7 +396,7 @@ test("watchers that start far in the past wait for each other, and share their p
   for (let i = 0; i < 1500; i++) scene.apply({ put: i === 0 ? "a" : i === 1 ? "b" : "other" });
   const gather = t.mock.fn();
   const scan = t.mock.method(scene.store, "scan");
-  scene.hub.gather = gather;
+  scene.hub.newcomers.gather = gather;
   scene.watch({ key: "a", start: 1 });
   scene.stream.cancel(scene.watch({ key: "other", start: 1 }).id);
   scene.watch({ key: "b", start: 1 });
@@ -404,7 +404,7 @@ test("watchers that start far in the past wait for each other, and share their p
   scene.watch({ key: "other", start: 1501 });
   assert.equal(scene.settle().length, 1, "a watcher that is a little behind does not wait");
   scan.mock.resetCalls();
-  scene.hub.admitNewcomers();
+  scene.hub.newcomers.admit();
   assert.deepEqual(scene.settle(), ["0 @1501: 2 put a=", "2 @1501: 3 put b="]);
   assert.equal(scan.mock.callCount(), 1);
 });

@@ -4,6 +4,7 @@ import { type EventBuffer, HistoryPass, PASS_BYTES_MAX, PASS_RECORDS_MAX } from 
 import { Batches } from "./events.ts";
 import { gatherEvents } from "./gather-events.ts";
 import type { Changes, History } from "./history.ts";
+import { Newcomers } from "./newcomers.ts";
 import { type WatcherGroup, WatcherIndex } from "./watcher-index.ts";
 import { type WatchSink, WatchStream } from "./stream.ts";
 import type { Watcher } from "./watcher.ts";
@@ -14,8 +15,6 @@ const PASS_WATCHERS_MAX = 512;
 const SENT_AT_ONCE_MAX = 256;
 /** Watchers of a revision with more changes read it from the history, in slices. */
 const PUBLISH_CHANGES_MAX = 4096;
-/** A watcher that starts so many revisions in the past is a newcomer, see `WatchHub.gather`. */
-const FAR_REVISIONS = 1000;
 /** Cost of serving a watcher and of copying a byte of its events, in nanoseconds. */
 const WATCHER_COST = 2000;
 const BYTE_COST = 1;
@@ -49,16 +48,9 @@ export class WatchHub {
   readonly #ready = new Set<Watcher>();
   /** Groups with a backlog to be sent. */
   readonly #waiting = new Set<WatcherGroup>();
-  /** New watchers that are far behind, until `admitNewcomers`. */
-  readonly #newcomers = new Set<Watcher>();
+  readonly newcomers = new Newcomers((watcher) => this.queue(watcher));
   #isAwake = false;
   #revision: number;
-  /**
-   * A client that reconnects opens its watches one after the other, and each would read the history
-   * alone. If this is set, watchers that start far in the past wait for `admitNewcomers`, and the
-   * first of them causes this call.
-   */
-  gather: (() => void) | undefined;
   readonly counters: WatchCounters = { streams: 0, watchers: 0, slowWatchers: 0, events: 0 };
 
   /**
@@ -182,18 +174,7 @@ export class WatchHub {
     this.counters.watchers++;
     if (watcher.state === "synced") return void this.#synced.add(watcher);
     this.#startBehind(watcher);
-    const isFar = this.#revision - watcher.next >= FAR_REVISIONS;
-    if (!isFar || this.gather === undefined) this.queue(watcher);
-    else if (this.#newcomers.add(watcher).size === 1) this.gather();
-  }
-
-  get newcomers(): number {
-    return this.#newcomers.size;
-  }
-
-  admitNewcomers(): void {
-    for (const watcher of this.#newcomers) this.queue(watcher);
-    this.#newcomers.clear();
+    this.newcomers.add(watcher, this.#revision);
   }
 
   /** For streams. */
@@ -386,7 +367,7 @@ export class WatchHub {
     this.counters.slowWatchers--;
     watcher.stream.behind--;
     this.#ready.delete(watcher);
-    this.#newcomers.delete(watcher);
+    this.newcomers.delete(watcher);
     watcher.stream.parked.delete(watcher);
   }
 
