@@ -24,8 +24,8 @@ import { formatTimeout } from "./timeout.ts";
 
 /** The callbacks of a call. `onEnd` is called once, and last. */
 export interface ClientCallEvents {
-  /** Called with each response message. The bytes are valid during the callback. */
-  onMessage(message: Uint8Array): void;
+  /** Called with each response message. Unless "owned", it is valid during the callback. */
+  onMessage(message: Uint8Array, ownership: Ownership): void;
   onEnd(status: GrpcStatus, trailers: Metadata): void;
   /** Called when there is room again after `send` has returned false. */
   onDrain?(): void;
@@ -192,11 +192,11 @@ export class GrpcClientCall extends Expiring implements MessageSink {
     return false;
   }
 
-  message(flag: number, bytes: Uint8Array): void {
+  message(flag: number, bytes: Uint8Array, ownership: Ownership): void {
     if (!this.#open) return;
-    if (flag === 0) return this.#events.onMessage(bytes);
+    if (flag === 0) return this.#events.onMessage(bytes, ownership);
     const result = this.#options.gzipped?.expand(bytes, this.#connection.options.messageBytesMax);
-    if (result instanceof Uint8Array) return this.#events.onMessage(result);
+    if (result instanceof Uint8Array) return this.#events.onMessage(result, "copy");
     const text = result
       ? `grpc: failed to decompress the received message: ${result.error}`
       : "grpc: compressed flag set with identity or empty encoding";
@@ -214,7 +214,7 @@ export class GrpcClientCall extends Expiring implements MessageSink {
   #read(bytes: Uint8Array, start: number, end: number): void {
     if (this.#reader === undefined && isOneMessage(bytes, start, end)) {
       if (!this.announced(end - start - PREFIX_BYTES)) return;
-      this.message(bytes[start]!, bytes.subarray(start + PREFIX_BYTES, end));
+      this.message(bytes[start]!, bytes.subarray(start + PREFIX_BYTES, end), "copy");
       return;
     }
     this.#reader ??= new MessageReader();

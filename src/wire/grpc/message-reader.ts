@@ -1,4 +1,5 @@
 import { allocBytes, EMPTY_BYTES } from "../../common/base/index.ts";
+import type { Ownership } from "../http2/index.ts";
 
 /**
  * A message on the wire:
@@ -9,12 +10,14 @@ import { allocBytes, EMPTY_BYTES } from "../../common/base/index.ts";
  */
 export const PREFIX_BYTES = 5;
 
-/** The first buffer for a message that comes in parts. It grows as bytes arrive. */
-const PART_BYTES = 1024;
+/** The buffer of a message has less than so many times the bytes that have arrived... */
+const GROWTH = 4;
+/** ...of which at least so many are assumed. */
+const PART_BYTES = 256;
 
 export interface MessageSink {
-  /** Called with a complete message. The bytes are valid during the callback. */
-  message(flag: number, bytes: Uint8Array): void;
+  /** Called with a complete message. Bytes that are not "owned" are valid during the callback. */
+  message(flag: number, bytes: Uint8Array, ownership: Ownership): void;
   /** Called with the length of the next message. If it returns false, no more is read. */
   announced(length: number): boolean;
 }
@@ -31,81 +34,107 @@ export function isOneMessage(bytes: Uint8Array, start: number, end: number): boo
   return length >= 0 && messageLength(bytes, start) === length;
 }
 
-/**
- * Splits the body of a call into messages. Memory is allocated for the bytes that have arrived, not
- * for the announced length.
- */
+/** Splits the body of a call into messages. */
 export class MessageReader {
-  #part: Uint8Array = EMPTY_BYTES;
-  #have = 0;
+  /** The bytes of the prefix so far: how many, the flag, and the length. */
+  #prefixBytes = 0;
+  #flag = 0;
+  #length = 0;
+  #partial: PartialMessage | undefined = undefined;
   #stopped = false;
 
   /** Bytes of an incomplete message. */
   get bufferedBytes(): number {
-    return this.#have;
+    return this.#prefixBytes + (this.#partial?.arrivedBytes ?? 0);
   }
 
   feed(bytes: Uint8Array, start: number, end: number, sink: MessageSink): void {
     let at = start;
     while (at < end && !this.#stopped) {
-      at =
-        this.#have === 0 ? this.#whole(bytes, at, end, sink) : this.#partial(bytes, at, end, sink);
+      if (this.#prefixBytes < PREFIX_BYTES) {
+        while (at < end && this.#prefixBytes < PREFIX_BYTES) this.#addToPrefix(bytes[at++]!);
+        if (this.#prefixBytes < PREFIX_BYTES) return;
+        if (!sink.announced(this.#length)) return this.stop();
+      }
+      at = this.#readMessage(bytes, at, end, sink);
     }
   }
 
   /** Discards the rest of the body. */
   stop(): void {
     this.#stopped = true;
-    this.#part = EMPTY_BYTES;
-    this.#have = 0;
+    this.#reset();
   }
 
-  #whole(bytes: Uint8Array, at: number, end: number, sink: MessageSink): number {
-    if (end - at < PREFIX_BYTES) return this.#keep(bytes, at, end);
-    const length = messageLength(bytes, at);
-    if (!sink.announced(length)) {
-      this.stop();
-      return end;
+  #addToPrefix(byte: number): void {
+    if (this.#prefixBytes++ === 0) this.#flag = byte;
+    else this.#length = ((this.#length << 8) | byte) >>> 0;
+  }
+
+  #readMessage(bytes: Uint8Array, at: number, end: number, sink: MessageSink): number {
+    const to = Math.min(end, at + this.#length - (this.#partial?.arrivedBytes ?? 0));
+    const part = bytes.subarray(at, to);
+    if (part.length === this.#length) this.#emit(part, "copy", sink);
+    else if (part.length > 0) {
+      const whole = (this.#partial ??= new PartialMessage(this.#length)).add(part);
+      if (whole !== undefined) this.#emit(whole, "owned", sink);
     }
-    const to = at + PREFIX_BYTES + length;
-    if (to > end) return this.#keep(bytes, at, end);
-    sink.message(bytes[at]!, bytes.subarray(at + PREFIX_BYTES, to));
     return to;
   }
 
-  #partial(bytes: Uint8Array, from: number, end: number, sink: MessageSink): number {
-    let at = from;
-    if (this.#have < PREFIX_BYTES) {
-      at = this.#keep(bytes, at, Math.min(end, at + PREFIX_BYTES - this.#have));
-      if (this.#have < PREFIX_BYTES) return at;
-      if (!sink.announced(messageLength(this.#part, 0))) {
-        this.stop();
-        return end;
-      }
-    }
-    const size = PREFIX_BYTES + messageLength(this.#part, 0);
-    at = this.#keep(bytes, at, Math.min(end, at + size - this.#have));
-    if (this.#have === size) this.#emitPart(size, sink);
-    return at;
+  #emit(message: Uint8Array, ownership: Ownership, sink: MessageSink): void {
+    this.#reset();
+    sink.message(this.#flag, message, ownership);
   }
 
-  #emitPart(size: number, sink: MessageSink): void {
-    const part = this.#part;
-    this.#part = EMPTY_BYTES;
-    this.#have = 0;
-    sink.message(part[0]!, part.subarray(PREFIX_BYTES, size));
+  #reset(): void {
+    this.#prefixBytes = 0;
+    this.#length = 0;
+    this.#partial = undefined;
+  }
+}
+
+/**
+ * A message that arrives in parts. Anybody can announce a length, so the buffer grows with the
+ * bytes that have come, in steps that end exactly at the length. The bytes of an outgrown buffer
+ * move over along with the next parts: at once, they could hold the event loop for long.
+ */
+class PartialMessage {
+  arrivedBytes = 0;
+  readonly #length: number;
+  #buffer: Uint8Array = EMPTY_BYTES;
+  /** The first bytes of the message, which `#buffer` still lacks. */
+  #unmoved: Uint8Array = EMPTY_BYTES;
+
+  constructor(length: number) {
+    this.#length = length;
   }
 
-  #keep(bytes: Uint8Array, start: number, end: number): number {
-    const needed = this.#have + end - start;
-    if (needed > this.#part.length) {
-      const larger = allocBytes(Math.max(needed, this.#part.length * 2, PART_BYTES));
-      larger.set(this.#part.subarray(0, this.#have));
-      this.#part = larger;
-    }
-    this.#part.set(bytes.subarray(start, end), this.#have);
-    this.#have = needed;
-    return end;
+  /** Returns the message when it is complete. */
+  add(part: Uint8Array): Uint8Array | undefined {
+    const needed = this.arrivedBytes + part.length;
+    if (needed > this.#buffer.length) this.#grow(needed);
+    this.#buffer.set(part, this.arrivedBytes);
+    this.arrivedBytes = needed;
+    // More bytes fit into the new buffer than the old one had, so all have moved when it is full.
+    this.#move(part.length);
+    return needed === this.#length ? this.#buffer : undefined;
+  }
+
+  #grow(needed: number): void {
+    this.#move(this.#unmoved.length);
+    const least = Math.max(needed, PART_BYTES);
+    let size = this.#length;
+    while (Math.ceil(size / GROWTH) >= least) size = Math.ceil(size / GROWTH);
+    this.#unmoved = this.#buffer.subarray(0, this.arrivedBytes);
+    this.#buffer = allocBytes(size);
+  }
+
+  #move(bytesMax: number): void {
+    if (this.#unmoved.length === 0) return;
+    const left = Math.max(0, this.#unmoved.length - bytesMax);
+    this.#buffer.set(this.#unmoved.subarray(left), left);
+    this.#unmoved = left === 0 ? EMPTY_BYTES : this.#unmoved.subarray(0, left);
   }
 }
 

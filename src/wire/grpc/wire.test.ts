@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import fc from "fast-check";
 import { HeaderField } from "../http2/index.ts";
@@ -170,6 +171,25 @@ test("an announced message takes memory only as it comes", () => {
   const reader = new MessageReader();
   reader.feed(messagePrefix(0, 900).slice(), 0, PREFIX_BYTES, new Recorder());
   assert.equal(reader.bufferedBytes, PREFIX_BYTES);
+});
+
+test("a long message is copied in short steps, into little more memory than has arrived", (t) => {
+  const length = 3_000_001;
+  const body = Buffer.concat([messagePrefix(0, length).slice(), randomBytes(length)]);
+  const allocated = t.mock.method(Buffer, "allocUnsafeSlow").mock;
+  const copied = t.mock.method(Uint8Array.prototype, "set").mock;
+  const sum = (numbers: number[]) => numbers.reduce((a, b) => a + b, 0);
+  const message = t.mock.fn((_flag: number, _bytes: Uint8Array, _ownership: string) => {});
+  const reader = new MessageReader();
+  for (let at = 0, end = 10; at < body.length; at = end, end = Math.min(end + 9000, body.length)) {
+    copied.resetCalls();
+    reader.feed(body, at, end, { message, announced: () => true });
+    assert.ok(sum(copied.calls.map((call) => call.arguments[0].length)) <= 3 * 9000);
+    assert.ok(sum(allocated.calls.map((call) => call.arguments[0])) <= 6 * end + 1024);
+  }
+  const [, bytes, ownership] = message.mock.calls[0]!.arguments;
+  assert.ok(body.subarray(PREFIX_BYTES).equals(bytes));
+  assert.deepEqual([ownership, bytes.buffer.byteLength], ["owned", length]);
 });
 
 test("one whole message is recognised", () => {

@@ -5,6 +5,7 @@ import type {
   GrpcStatus,
   Metadata,
 } from "../../../wire/grpc/index.ts";
+import type { Ownership } from "../../../wire/http2/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";
 import { type ByteStream, StatusError } from "../calls/connection.ts";
 
@@ -29,9 +30,9 @@ export class UnaryEvents implements ClientCallEvents {
     this.#ended = ended;
   }
 
-  onMessage(bytes: Uint8Array): void {
+  onMessage(bytes: Uint8Array, ownership: Ownership): void {
     this.#responses++;
-    this.#response = copyBytes(bytes);
+    this.#response = keep(bytes, ownership);
   }
 
   onEnd(status: GrpcStatus, trailers: Metadata): void {
@@ -42,6 +43,11 @@ export class UnaryEvents implements ClientCallEvents {
     else if (this.#responses === 1) this.#resolve(this.#response!);
     else this.#reject(new StatusError(CODE.internal, cardinality(this.#responses)));
   }
+}
+
+/** A long message is "owned": to copy it would hold the event loop. */
+function keep(message: Uint8Array, ownership: Ownership): Uint8Array {
+  return ownership === "owned" ? message : copyBytes(message);
 }
 
 function detailsIn(trailers: Metadata): Uint8Array | undefined {
@@ -88,8 +94,8 @@ export class PulledStream implements ByteStream, ClientCallEvents {
     this.call.cancel();
   }
 
-  onMessage(bytes: Uint8Array): void {
-    this.#unread.push(copyBytes(bytes));
+  onMessage(bytes: Uint8Array, ownership: Ownership): void {
+    this.#unread.push(keep(bytes, ownership));
     this.#unreadBytes += bytes.length;
     if (this.#unreadBytes > UNREAD_BYTES_MAX) this.call.pause();
     this.#wake?.();

@@ -128,7 +128,7 @@ export class Channel implements ClientConnection {
     if (signal === undefined) return this.#begin(path, options, events);
     const cancel = (): void => call.cancel();
     const call = this.#begin(path, options, {
-      onMessage: (message) => events.onMessage(message),
+      onMessage: (message, ownership) => events.onMessage(message, ownership),
       onEnd: (status, trailers) => {
         signal.removeEventListener("abort", cancel);
         events.onEnd(status, trailers);
