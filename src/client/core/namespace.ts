@@ -19,6 +19,9 @@ import { FROM_KEY, prefixEnd } from "./calls/kv.ts";
 
 /** Limit of nested transactions, which protects the stack. */
 const DEPTH_MAX = 1_000;
+/** From this length on, a nested message is not moved to make room for its length. */
+const LONG_BYTES = 2 * 1024 * 1024;
+const LONG_LENGTH = new Uint8Array(5);
 const FIELD_NANOSECONDS = 400;
 const BYTE_NANOSECONDS = 0.5;
 
@@ -107,9 +110,12 @@ function* renameKeys(
     for (let start = reader.at; reader.next(); start = reader.at) {
       const field = reader.tag % 8 === BYTES ? schema.byNumber.get(reader.tag >>> 3) : undefined;
       if (field?.of !== undefined) {
-        const opened = writer.open(field.number);
-        yield* copy(field.of(), reader.nested(), depth + 1);
-        writer.close(opened);
+        const nested = reader.nested();
+        const isLong = nested.end - nested.at >= LONG_BYTES;
+        const opened = isLong ? openLong(writer, field.number) : writer.open(field.number);
+        yield* copy(field.of(), nested, depth + 1);
+        if (isLong) closeLong(writer, opened);
+        else writer.close(opened);
       } else if (field?.kind === "bytes" && field.name !== "value") {
         const key = reader.view();
         if (key.length > 0) writeKey(key, field);
@@ -123,4 +129,19 @@ function* renameKeys(
   }
   yield* copy(root, new Reader(message), 0);
   return writer.view();
+}
+
+/** As `Writer.open`, with five bytes for the length: a varint may have more bytes than it needs. */
+function openLong(writer: Writer, field: number): number {
+  writer.tag(field, BYTES);
+  writer.raw(LONG_LENGTH);
+  return writer.length;
+}
+
+function closeLong({ bytes, length }: Writer, start: number): void {
+  let rest = length - start;
+  for (let at = start - LONG_LENGTH.length; at < start - 1; at++, rest >>>= 7) {
+    bytes[at] = (rest & 0x7f) | 0x80;
+  }
+  bytes[start - 1] = rest;
 }
