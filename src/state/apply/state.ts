@@ -399,6 +399,7 @@ export class State {
   #end(txn: WriteTxn): void {
     const { changes } = txn.end();
     if (changes.length > 0) this.#onRevision(changes);
+    changes.clear(changes.revision);
   }
 
   #reply(term: number, fill?: (w: Writer) => void): Applied {

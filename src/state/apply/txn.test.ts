@@ -6,6 +6,7 @@ import type { PutRequest, RequestOp } from "../../wire/proto/index.ts";
 import { Db } from "../../storage/bolt/index.ts";
 import { Store } from "../../storage/mvcc/index.ts";
 import { Lessor } from "../lease/index.ts";
+import { Bench } from "./testkit.ts";
 import { Transaction } from "./txn.ts";
 import { TxnReply } from "./txn-reply.ts";
 
@@ -68,3 +69,13 @@ for (const [claim, success, one, two] of cases) {
     assert.deepEqual([keysOf(1n), keysOf(2n)], [names(one), names(two)]);
   });
 }
+
+test("the changes of a revision are not kept until the next one", () => {
+  const told: { readonly length: number }[] = [];
+  const bench = new Bench(0, (changes) => {
+    assert.equal(changes.length, 1);
+    told.push(changes);
+  });
+  bench.put("a");
+  assert.equal(told[0]!.length, 0);
+});

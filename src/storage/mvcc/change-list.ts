@@ -3,7 +3,8 @@ import { KeyValueReader } from "./records/key-value.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 const ENTRY_WORDS = 4;
-const TABLE_ENTRIES = 4096;
+/** A table is as large as a chunk: the allocator gives blocks of this size back to the system. */
+const TABLE_ENTRIES = CHUNK_BYTES / (4 * ENTRY_WORDS);
 
 const DELETE = 1;
 const CREATE = 2;
@@ -27,7 +28,10 @@ export class ChangeList {
     return this.#length;
   }
 
-  /** Removes all changes, and frees the memory of a large transaction. */
+  /**
+   * Removes all changes, and frees the memory of a large transaction. Call it when they are
+   * published: while that memory is held, the next transaction may be refused.
+   */
   clear(revision: number): void {
     this.revision = revision;
     this.#length = 0;
