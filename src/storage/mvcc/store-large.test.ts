@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytesToText, Prng, textToBytes } from "../../common/base/index.ts";
+import { KeyTable } from "./key-index/key-table.ts";
 import { RowSlab } from "./key-index/row-slab.ts";
 import { decodeKeyValue } from "./records/key-value.ts";
 import type { RangeQuery, RangeResult } from "./range/range.ts";
@@ -182,4 +183,37 @@ test("a compaction gives the memory of a long history back, and changes no answe
       assert.equal(bytesToText(decodeKeyValue(kvs.last).value), value);
     }
   }
+});
+
+test("a compaction gives the memory of deleted keys back, and changes no answer", (t) => {
+  const { file, store } = fill();
+  const [keyPacks, rowPacks] = [KeyTable, RowSlab].map(
+    ({ prototype }) => t.mock.method(prototype, "retireChunks").mock,
+  );
+  const [first, end] = [textToBytes("/many/"), textToBytes("/many0")];
+  for (let i = 0; i < 70_000; i++) put(store, textToBytes(`/many/${i}`.padEnd(100)), "");
+  const txn = store.begin();
+  file.run(txn.deleteRange(first, end));
+  const { revision } = txn.end();
+  const sorted = { ...ALL, revision, keysOnly: true, sortTarget: 3, sortOrder: 2 };
+  const expected = keysOf(file.run(store.range(sorted)));
+  const unfinished = store.range(sorted);
+  assert.equal(unfinished.next().done, false);
+  store.compact(revision);
+  let round = 0;
+  file.run(store.runCompaction(), () => disturb(store, ++round));
+  const keys = keyPacks!.calls[0]!.this as KeyTable;
+  assert.deepEqual(keysOf(file.run(unfinished)), expected);
+  const rows = rowPacks!.calls[0]!.this as RowSlab;
+  assert.deepEqual([keys.byteLength, rows.byteLength], [1024 * 1024, 44 * 32_768]);
+  const counted = file.run(store.range({ ...ALL, revision, countOnly: true })) as RangeResult;
+  assert.equal(counted.count, expected.length);
+  for (const name of expected) {
+    const found = file.run(store.range({ key: textToBytes(name), revision })) as RangeResult;
+    assert.equal(found.count, 1);
+  }
+  file.commit();
+  const present = keysOf(file.run(store.range(ALL)));
+  file.reopen();
+  assert.deepEqual(keysOf(file.run(file.openStore().range(ALL))), present);
 });

@@ -1,5 +1,5 @@
 import {
-  copyBytes,
+  Arena,
   inSlices,
   type PageMiss,
   retry,
@@ -10,10 +10,10 @@ import {
 import { NO_SLOT } from "../key-index/key-table.ts";
 import { KeyWalk } from "../key-index/key-walk.ts";
 import { KvHasher, type KvHash, recreatedAt } from "./kv-hash.ts";
+import { packKeys } from "./pack-keys.ts";
 import { packRows } from "./pack-rows.ts";
 import { RecordScan } from "../records/record-scan.ts";
 import { checkRevision, readMain, revisionKey } from "../records/revision.ts";
-import { NO_ROW } from "../key-index/row-slab.ts";
 import { KEY_COST, RECORD_COST } from "../costs.ts";
 import type { RevisionRefusal, StoreState } from "../store-state.ts";
 
@@ -120,10 +120,12 @@ export class Compactions {
     const recreated = job.isHashed ? yield* recreatedAt(this.#state, job.revision) : NONE;
     const index = new IndexCompaction(this.#state, job.revision);
     yield* inSlices(() => index.step());
-    if (this.#state.index.rows.isSparse(index.allRows)) yield* packRows(this.#state);
+    const { keys, rows } = this.#state.index;
+    if (keys.isSparse) yield* packKeys(this.#state);
+    if (rows.isSparse(index.allRows)) yield* packRows(this.#state);
     yield "indexed";
     const records = new RecordCompaction(this.#state, job, {
-      keepsAny: index.keptRows > 0,
+      keepsAny: index.keptRecords > 0,
       batchRecords: this.#batchRecords,
     });
     for (;;) {
@@ -166,8 +168,8 @@ class IndexCompaction {
   readonly #revision: number;
   readonly #walk: KeyWalk;
   readonly #budget = new SliceBudget();
-  /** Rows up to the revision that stay, with their records. */
-  keptRows = 0;
+  /** Records up to the revision that stay. */
+  keptRecords = 0;
   /** Those of them that are not tombstones. */
   liveRows = 0;
   /** Rows that stay, also those after the revision. */
@@ -187,11 +189,9 @@ class IndexCompaction {
         return false;
       }
       this.#budget.spend(KEY_COST);
-      const row = index.cut(this.#walk.slot, this.#revision);
-      if (row !== NO_ROW) {
-        this.keptRows++;
-        if (!index.rows.isTombstone(row)) this.liveRows++;
-      }
+      const kept = index.cut(this.#walk.slot, this.#revision);
+      if (kept !== "nothing") this.keptRecords++;
+      if (kept === "put") this.liveRows++;
       if (index.hasRows(this.#walk.slot)) {
         this.allRows += index.countRows(this.#walk.slot);
         this.#walk.advance();
@@ -214,6 +214,7 @@ class RecordCompaction {
   readonly #budget = new SliceBudget();
   /** Keys of records to be removed. */
   readonly #obsolete: Uint8Array[] = [];
+  readonly #keyMemory = new Arena(16 * 1024);
   readonly #batchRecords: number;
   #batch = 0;
   deleted = 0;
@@ -262,11 +263,15 @@ class RecordCompaction {
 
   /** Returns the cost in nanoseconds. */
   #look(record: RecordScan): number {
-    const { key, main, sub } = record;
-    const isKept = this.#state.index.isOldest(key, main, sub);
-    if (!isKept) this.#obsolete.push(copyBytes(record.recordKey));
+    if (!this.#isKept(record)) this.#obsolete.push(this.#keyMemory.copy(record.recordKey));
     if (this.#job.isHashed) this.#hasher.add(record);
     return RECORD_COST + record.keyValue.length;
+  }
+
+  #isKept({ key, main, sub, tombstone }: RecordScan): boolean {
+    const { index } = this.#state;
+    if (index.isOldest(key, main, sub)) return true;
+    return tombstone && main === this.#job.revision && !index.hasRowUpTo(key, main);
   }
 
   /** Called at the end of a slice, because the scan has to find its place again after a removal. */

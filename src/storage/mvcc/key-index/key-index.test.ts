@@ -46,7 +46,7 @@ function compact(index: KeyIndex, name: string, revision: number): boolean {
   const slot = index.tree.slot(cursor);
   const kept = index.cut(slot, revision);
   if (!index.hasRows(slot)) index.forget(cursor);
-  return kept !== NO_ROW;
+  return kept !== "nothing";
 }
 
 test("the worked example: put a, put b, put a, delete a, put a", () => {
@@ -60,7 +60,7 @@ test("the worked example: put a, put b, put a, delete a, put a", () => {
   const times = [1, 2, 3, 4, 5, 6, 7].map((revision) => at(index, "a", revision));
   assert.deepEqual(times, ["none", "2.0 2 1", "2.0 2 1", "4.0 2 2", "none", "6.0 6 1", "6.0 6 1"]);
   assert.equal(compact(index, "a", 5), true);
-  assert.equal(chain(index, "a"), "5t 6");
+  assert.equal(chain(index, "a"), "6");
   assert.equal(compact(index, "a", 6), true);
   assert.equal(chain(index, "a"), "6");
 });
@@ -77,9 +77,9 @@ const TWO_LIVES: readonly Step[] = [
 const COMPACTIONS = [
   { revision: 1, rows: "1 2 3t 4 5t", kept: true },
   { revision: 2, rows: "2 3t 4 5t", kept: true },
-  { revision: 3, rows: "3t 4 5t", kept: true },
+  { revision: 3, rows: "4 5t", kept: true },
   { revision: 4, rows: "4 5t", kept: true },
-  { revision: 5, rows: "5t", kept: true },
+  { revision: 5, rows: "forgotten", kept: true },
   { revision: 6, rows: "forgotten", kept: false },
 ];
 
@@ -99,6 +99,9 @@ test("a key put and deleted in one transaction is not there after it, and was be
   ]);
   assert.equal(at(index, "k", 3), "none");
   assert.equal(at(index, "k", 2), "2.0 2 1");
+  // The row says which of the two records stays.
+  compact(index, "k", 3);
+  assert.equal(chain(index, "k"), "3t");
 });
 
 test("a restored record tells of the life before compaction, and a lone tombstone of its end", () => {

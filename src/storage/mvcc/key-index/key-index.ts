@@ -15,9 +15,9 @@
  * (4, 0), created at 2, version 2. At revision 5 that row is the tombstone: no such key. A put
  * after a tombstone begins a new generation, with version 1 and a create revision of its own.
  *
- * Compaction at 5 keeps, for each key, the newest row not after 5 and all rows after it: of `a`,
- * rows 3 and 4. Row 3 stays because a tombstone exactly at the compacted revision stays stored;
- * compaction at 6 would drop it with all before it. A key whose last row is dropped is forgotten.
+ * Compaction at 4 keeps, for each key, the newest row not after 4 and all rows after it: of `a`,
+ * rows 2 to 4. If that newest row is a tombstone, it is dropped, too: compaction at 5 keeps only
+ * row 4. A key whose last row is dropped is forgotten.
  */
 import { KeyTable, NO_SLOT } from "./key-table.ts";
 import { TreeCursor, KeyTree } from "./key-tree.ts";
@@ -133,22 +133,31 @@ export class KeyIndex {
   }
 
   /**
-   * Drops the rows of a key that compaction at `revision` drops. Returns the newest remaining row
-   * that is not after `revision`, or NO_ROW. The caller must `forget` a key that has no row left.
+   * Drops the rows of a key that compaction at `revision` drops. Returns which record up to
+   * `revision` stays stored. The caller must `forget` a key that has no row left.
+   *
+   * A tombstone exactly at `revision` stays stored, for watchers. It needs a row only to tell it
+   * from other changes of its key in that revision.
    */
-  cut(slot: number, revision: number): number {
+  cut(slot: number, revision: number): "put" | "tombstone" | "nothing" {
     const { keys, rows } = this;
     const newer = rows.firstAfter(revision, keys.newest(slot), keys.oldest(slot));
     const row = newer === NO_ROW ? keys.newest(slot) : rows.previous(newer);
-    if (row === NO_ROW) return NO_ROW;
-    const isDropped = rows.isTombstone(row) && rows.main(row) < revision;
+    if (row === NO_ROW) return "nothing";
+    const kept = !rows.isTombstone(row)
+      ? "put"
+      : rows.main(row) === revision
+        ? "tombstone"
+        : "nothing";
+    const before = rows.previous(row);
+    const isDropped = kept !== "put" && (before === NO_ROW || rows.main(before) < revision);
     const oldest = isDropped ? newer : row;
-    const firstDropped = isDropped ? row : rows.previous(row);
+    const firstDropped = isDropped ? row : before;
     if (firstDropped !== NO_ROW) rows.freeChain(firstDropped, keys.oldest(slot));
     keys.setOldest(slot, oldest);
     if (oldest === NO_ROW) keys.setNewest(slot, NO_ROW);
     else rows.setPrevious(oldest, NO_ROW);
-    return isDropped ? NO_ROW : row;
+    return kept;
   }
 
   /** The key must have rows. */
@@ -173,6 +182,11 @@ export class KeyIndex {
     if (slot === NO_SLOT) return false;
     const row = this.keys.oldest(slot);
     return this.rows.main(row) === main && this.rows.sub(row) === sub;
+  }
+
+  hasRowUpTo(key: Uint8Array, revision: number): boolean {
+    const slot = this.find(key);
+    return slot !== NO_SLOT && this.rows.main(this.keys.oldest(slot)) <= revision;
   }
 
   /** Whether `(main, sub)` is the newest revision of `key` at `revision`, and not a tombstone. */

@@ -8,6 +8,10 @@ const OLDEST = 1;
 const LENGTH = 2;
 const HEADER_BYTES = 12;
 
+/** Packing is worth its work from this many chunks on, if at most this share of them is in use. */
+const PACKED_CHUNKS_MIN = 4;
+const PACKED_SHARE_MAX = 1 / 3;
+
 /** The key is not in the index. */
 export const NO_SLOT = -1;
 
@@ -26,6 +30,12 @@ export const NO_SLOT = -1;
 export class KeyTable {
   readonly #bytes: Uint8Array[] = [];
   readonly #words: Int32Array[] = [];
+  /** Numbers of the chunks from which slots are allocated, and of those that were given back. */
+  #current = new Set<number>();
+  readonly #released: number[] = [];
+  /** Granules of the current chunks, and how many of them are in use. */
+  #granules = 0;
+  #used = 0;
   /** The first free slot for each size in granules. */
   readonly #free = new Map<number, number>();
   /** The unused part of the newest chunk, in granules. */
@@ -40,6 +50,41 @@ export class KeyTable {
     return total;
   }
 
+  /** Whether so few slots are in use that `packKeys` should run. */
+  get isSparse(): boolean {
+    const granules = this.#granules;
+    return (
+      granules >= PACKED_CHUNKS_MIN * CHUNK_GRANULES && this.#used <= PACKED_SHARE_MAX * granules
+    );
+  }
+
+  /**
+   * Takes all further slots from new chunks. The present slots must not be freed any more, and can
+   * be used until the returned function gives their chunks back.
+   */
+  retireChunks(): () => void {
+    const retired = this.#current;
+    this.#current = new Set();
+    this.#free.clear();
+    this.#granules = this.#used = this.#left = 0;
+    return () => {
+      for (const chunk of retired) this.#setChunk(chunk, 0);
+      this.#released.push(...retired);
+    };
+  }
+
+  isRetired(slot: number): boolean {
+    return !this.#current.has(slot >>> CHUNK_SHIFT);
+  }
+
+  /** A new slot with the same key and rows. */
+  copy(slot: number): number {
+    const copy = this.add(this.key(slot));
+    this.setNewest(copy, this.newest(slot));
+    this.setOldest(copy, this.oldest(slot));
+    return copy;
+  }
+
   /** A slot with a copy of `key`. The caller must set both rows. */
   add(key: Uint8Array): number {
     const slot = this.#allocate(granulesFor(key.length));
@@ -49,7 +94,9 @@ export class KeyTable {
   }
 
   free(slot: number): void {
-    this.#release(slot, granulesFor(this.#length(slot)));
+    const granules = granulesFor(this.#length(slot));
+    this.#used -= granules;
+    this.#release(slot, granules);
   }
 
   /** The order of `key` against the key in `slot`. Their first `from` bytes must be equal. */
@@ -114,6 +161,7 @@ export class KeyTable {
   }
 
   #allocate(granules: number): number {
+    this.#used += granules;
     const reused = this.#free.get(granules) ?? NO_SLOT;
     if (reused !== NO_SLOT) {
       this.#free.set(granules, this.newest(reused));
@@ -140,10 +188,17 @@ export class KeyTable {
   }
 
   #addChunk(granules: number): number {
-    const chunk = new ArrayBuffer(granules << GRANULE_SHIFT);
-    this.#bytes.push(new Uint8Array(chunk));
-    this.#words.push(new Int32Array(chunk));
-    return (this.#bytes.length - 1) * CHUNK_GRANULES;
+    const chunk = this.#released.pop() ?? this.#bytes.length;
+    this.#setChunk(chunk, granules);
+    this.#current.add(chunk);
+    this.#granules += granules;
+    return chunk * CHUNK_GRANULES;
+  }
+
+  #setChunk(chunk: number, granules: number): void {
+    const memory = new ArrayBuffer(granules << GRANULE_SHIFT);
+    this.#bytes[chunk] = new Uint8Array(memory);
+    this.#words[chunk] = new Int32Array(memory);
   }
 }
 

@@ -176,6 +176,17 @@ export class KeyTree {
     this.#addLive(cursor, this.#height, change);
   }
 
+  /** Gives the key at the cursor another slot, which has the same key. */
+  replace(cursor: TreeCursor, slot: number): void {
+    const old = this.slot(cursor);
+    for (let level = 0; level <= this.#height; level++) {
+      const nodes = this.#nodesAt(level);
+      const [node, at] = [cursor.nodes[level]!, cursor.at[level]!];
+      const word = nodes.get(node, at, KEY);
+      if (word >>> 1 === old) nodes.set(node, at, KEY, (slot << 1) | (word & 1));
+    }
+  }
+
   #check(cursor: TreeCursor): void {
     assert(cursor.shape === this.#shape, "a cursor is used after the tree changed its shape");
   }

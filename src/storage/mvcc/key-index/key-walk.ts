@@ -1,4 +1,4 @@
-import { copyBytes, keyAfter } from "../../../common/base/index.ts";
+import { allocBytes, EMPTY_BYTES, keyAfter } from "../../../common/base/index.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { NO_SLOT } from "./key-table.ts";
 import { TreeCursor } from "./key-tree.ts";
@@ -35,6 +35,8 @@ export class KeyWalk {
   #skipsDead = false;
   /** The key at which the next slice goes on. */
   #parked: Uint8Array | undefined;
+  /** Memory for that key. It is reused, because a compaction parks for each key that it forgets. */
+  #memory = EMPTY_BYTES;
 
   /** With a revision, the walk may skip keys that did not exist at that revision. */
   constructor(
@@ -67,7 +69,10 @@ export class KeyWalk {
   /** Remembers the current key. Afterwards the tree may change. */
   park(): void {
     if (this.#slot === NO_SLOT) return;
-    this.#parked = copyBytes(this.#index.keys.key(this.#slot));
+    const key = this.#index.keys.key(this.#slot);
+    if (key.length > this.#memory.length) this.#memory = allocBytes(key.length);
+    this.#memory.set(key);
+    this.#parked = this.#memory.subarray(0, key.length);
     this.#isPlaced = false;
   }
 

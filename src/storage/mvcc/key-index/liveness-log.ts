@@ -14,11 +14,18 @@ export class LivenessLog {
   /** The slot times two, plus one for a deletion. */
   readonly #changes = new Int32Array(ENTRIES_MAX);
   #length = 0;
+  /** The length at the last `clear`. */
+  #cleared = 0;
 
   add(main: number, slot: number, live: boolean): void {
     const at = this.#length++ % ENTRIES_MAX;
     this.#mains[at] = main;
     this.#changes[at] = (slot << 1) | (live ? 0 : 1);
+  }
+
+  /** Drops all entries, as if they were overwritten. */
+  clear(): void {
+    this.#cleared = this.#length;
   }
 
   /** The number of the next entry. */
@@ -28,12 +35,12 @@ export class LivenessLog {
 
   /** Whether the entry is still kept. */
   has(entry: number): boolean {
-    return entry >= this.#length - ENTRIES_MAX;
+    return entry >= this.#oldest;
   }
 
   /** How many entries are newer than `revision`; undefined when some of them are overwritten. */
   entriesSince(revision: number): number | undefined {
-    const oldest = Math.max(0, this.#length - ENTRIES_MAX);
+    const oldest = this.#oldest;
     let from = oldest;
     let to = this.#length;
     while (from < to) {
@@ -42,6 +49,10 @@ export class LivenessLog {
       else from = middle + 1;
     }
     return from === oldest && oldest > 0 ? undefined : this.#length - from;
+  }
+
+  get #oldest(): number {
+    return Math.max(this.#cleared, this.#length - ENTRIES_MAX);
   }
 
   slot(entry: number): number {

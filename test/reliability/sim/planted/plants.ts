@@ -157,9 +157,9 @@ const STATE_PLANTS: readonly Plant[] = [
     what: "a compaction removes the newest record, and a restart lowers the revision (etcd #17780)",
     edits: [
       {
-        file: "storage/mvcc/key-index/key-index.ts",
-        find: "rows.isTombstone(row) && rows.main(row) < revision",
-        replace: "rows.isTombstone(row)",
+        file: "storage/mvcc/compaction/compaction.ts",
+        find: "tombstone && main === this.#job.revision",
+        replace: "false",
       },
       {
         file: "storage/mvcc/restore.ts",

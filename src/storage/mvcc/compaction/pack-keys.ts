@@ -1,0 +1,25 @@
+import { EMPTY_BYTES, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { KEY_COST } from "../costs.ts";
+import { NO_SLOT } from "../key-index/key-table.ts";
+import { KeyWalk } from "../key-index/key-walk.ts";
+import type { StoreState } from "../store-state.ts";
+
+/** As `packRows`, for the keys of the index: after a compaction has forgotten most of them. */
+export function* packKeys(state: StoreState): Slices<void> {
+  const { index } = state;
+  const { keys } = index;
+  const release = keys.retireChunks();
+  const budget = new SliceBudget();
+  const walk = new KeyWalk(index, { from: EMPTY_BYTES, to: undefined });
+  while (walk.slot !== NO_SLOT) {
+    budget.spend(KEY_COST + keys.key(walk.slot).length);
+    if (keys.isRetired(walk.slot)) index.tree.replace(walk.cursor, keys.copy(walk.slot));
+    walk.advance();
+    if (!budget.isSpent()) continue;
+    walk.park();
+    yield undefined;
+  }
+  // The log and unfinished reads hold old slots.
+  index.log.clear();
+  state.afterReads(release);
+}
