@@ -1,4 +1,4 @@
-import { keyToBytes, SliceBudget, type Slices } from "../../common/base/index.ts";
+import { deeper, keyToBytes, SliceBudget, type Slices } from "../../common/base/index.ts";
 import type {
   DeleteRangeRequest,
   ErrorName,
@@ -86,7 +86,7 @@ export class PermissionCheck {
       case "delete":
         return this.deleteRange(operation.delete);
       case "txn":
-        return yield* this.txn(operation.txn);
+        return yield* deeper(this.txn(operation.txn));
       case "none":
         return undefined;
     }

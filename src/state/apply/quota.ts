@@ -1,4 +1,5 @@
-import type { PutRequest, RequestOp, TxnRequest } from "../../wire/proto/index.ts";
+import { deeper, type Slices } from "../../common/base/index.ts";
+import type { PutRequest, TxnRequest } from "../../wire/proto/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
 
 /**
@@ -42,15 +43,15 @@ export function costOfPut({ key, value }: PutRequest): number {
 }
 
 /** The cost of the more expensive branch, whichever will run. */
-export function costOfTxn({ success, failure }: TxnRequest): number {
-  return Math.max(costOfBranch(success), costOfBranch(failure));
-}
-
-function costOfBranch(ops: readonly RequestOp[]): number {
-  let cost = 0;
-  for (const op of ops) {
-    if (op.kind === "put") cost += costOfPut(op.put);
-    else if (op.kind === "txn") cost += costOfTxn(op.txn);
+export function* costOfTxn({ success, failure }: TxnRequest): Slices<number> {
+  let most = 0;
+  for (const branch of [success, failure]) {
+    let cost = 0;
+    for (const op of branch) {
+      if (op.kind === "put") cost += costOfPut(op.put);
+      else if (op.kind === "txn") cost += yield* deeper(costOfTxn(op.txn));
+    }
+    most = Math.max(most, cost);
   }
-  return cost;
+  return most;
 }

@@ -4,9 +4,9 @@ import {
   type ConfState,
   decodeConfChange,
   decodeDeleteRangeRequest,
+  decodeLoggedTxn,
   decodeMessage,
   decodePutRequest,
-  decodeTxnRequest,
   encodeMessage,
   type ConfChange,
   type DeleteRangeRequest,
@@ -319,8 +319,8 @@ export class State {
   }
 
   *#chargedTxn(body: Reader, term: number, waiting: WaitingClients): Slices<Applied> {
-    const txn = yield* decodeTxnRequest(body);
-    const applied = this.#charged(costOfTxn(txn), () => this.#txn(txn, term, waiting));
+    const txn = yield* decodeLoggedTxn(body);
+    const applied = this.#charged(yield* costOfTxn(txn), () => this.#txn(txn, term, waiting));
     return "next" in applied ? yield* applied : applied;
   }
 

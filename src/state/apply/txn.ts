@@ -1,6 +1,7 @@
 import {
   assert,
   copyBytes,
+  deeper,
   EMPTY_BYTES,
   keyToBytes,
   retry,
@@ -91,7 +92,7 @@ export class Transaction {
       if (this.#endsSlice(op)) yield;
       steps.push({
         op,
-        nested: op.kind === "txn" ? yield* this.plan(op.txn, revision) : undefined,
+        nested: op.kind === "txn" ? yield* deeper(this.plan(op.txn, revision)) : undefined,
       });
     }
     return { succeeded, steps };
@@ -116,7 +117,7 @@ export class Transaction {
       let refusal: ErrorName | undefined;
       if (op.kind === "range") refusal = this.#checkRevision(op.range, current);
       else if (op.kind === "put") refusal = yield* this.checkPut(op.put);
-      else if (nested !== undefined) refusal = yield* this.check(nested, current);
+      else if (nested !== undefined) refusal = yield* deeper(this.check(nested, current));
       if (refusal !== undefined) return refusal;
     }
     return undefined;
@@ -212,7 +213,7 @@ export class Transaction {
         const start = w?.open(4);
         // A nested response has a header, and it is empty.
         w?.messageField(1, EMPTY_BYTES);
-        yield* this.execute(nested, txn, reply);
+        yield* deeper(this.execute(nested, txn, reply));
         if (start !== undefined) reply.fields?.close(start);
         return;
       }

@@ -8,6 +8,7 @@ export {
   type Compare,
   type DeleteRangeRequest,
   decodeDeleteRangeRequest,
+  decodeLoggedTxn,
   decodePutRequest,
   decodeRangeRequest,
   decodeTxnRequest,

@@ -1,4 +1,4 @@
-import { EMPTY_BYTES, SliceBudget, type Slices } from "../../common/base/index.ts";
+import { deeper, EMPTY_BYTES, SliceBudget, type Slices } from "../../common/base/index.ts";
 import { BYTES, Reader, VARINT, type Writer } from "./wire.ts";
 
 /**
@@ -248,8 +248,8 @@ export function decodeCompare(r: Reader): Compare {
 }
 
 /**
- * Limit of nested transactions. Go's protobuf has a limit of 10,000, and the limit of operations is
- * much lower.
+ * Limit of nested transactions in a client's request, which protects the stack while the request
+ * is checked. Go's protobuf has a limit of 10,000, and the limit of operations is much lower.
  */
 const TXN_DEPTH_MAX = 1000;
 
@@ -262,16 +262,21 @@ const emptyTxn = (): TxnRequest => ({ compare: [], success: [], failure: [] });
  * ProtoError.
  */
 export function decodeTxnRequest(r: Reader): Slices<TxnRequest> {
-  return mergeTxnRequest(r, emptyTxn(), 0, new SliceBudget());
+  return mergeTxnRequest(r, emptyTxn(), TXN_DEPTH_MAX, new SliceBudget());
+}
+
+/** The same at any depth: with a high `--max-txn-ops`, a member of etcd logs deeper txns. */
+export function decodeLoggedTxn(r: Reader): Slices<TxnRequest> {
+  return mergeTxnRequest(r, emptyTxn(), Number.POSITIVE_INFINITY, new SliceBudget());
 }
 
 function* mergeTxnRequest(
   r: Reader,
   m: TxnRequest,
-  depth: number,
+  depthLeft: number,
   budget: SliceBudget,
 ): Slices<TxnRequest> {
-  if (depth > TXN_DEPTH_MAX) r.fail("exceeded maximum recursion depth");
+  if (depthLeft < 0) r.fail("exceeded maximum recursion depth");
   while (r.next()) {
     budget.spend(TXN_FIELD_NANOSECONDS);
     if (budget.isSpent()) yield;
@@ -280,10 +285,10 @@ function* mergeTxnRequest(
         m.compare.push(decodeCompare(r.nested()));
         break;
       case 16 + B:
-        m.success.push(yield* decodeRequestOp(r.nested(), depth, budget));
+        m.success.push(yield* decodeRequestOp(r.nested(), depthLeft, budget));
         break;
       case 24 + B:
-        m.failure.push(yield* decodeRequestOp(r.nested(), depth, budget));
+        m.failure.push(yield* decodeRequestOp(r.nested(), depthLeft, budget));
         break;
       default:
         r.skip();
@@ -293,7 +298,7 @@ function* mergeTxnRequest(
 }
 
 /** If a member of the union is sent twice, the two are merged. Another member replaces it. */
-function* decodeRequestOp(r: Reader, depth: number, budget: SliceBudget): Slices<RequestOp> {
+function* decodeRequestOp(r: Reader, depthLeft: number, budget: SliceBudget): Slices<RequestOp> {
   let op: RequestOp = { kind: "none" };
   while (r.next()) {
     budget.spend(TXN_FIELD_NANOSECONDS);
@@ -325,7 +330,8 @@ function* decodeRequestOp(r: Reader, depth: number, budget: SliceBudget): Slices
       }
       case 32 + B: {
         const before: TxnRequest = op.kind === "txn" ? op.txn : emptyTxn();
-        op = { kind: "txn", txn: yield* mergeTxnRequest(r.nested(), before, depth + 1, budget) };
+        const merging = mergeTxnRequest(r.nested(), before, depthLeft - 1, budget);
+        op = { kind: "txn", txn: yield* deeper(merging) };
         break;
       }
       default:

@@ -58,7 +58,7 @@ function* checked(
 ): Slices<TxnRequest | undefined> {
   try {
     const decoded = yield* decodeTxnRequest(new Reader(request));
-    if (context.refuseForQuota(costOfTxn(decoded), call)) return undefined;
+    if (context.refuseForQuota(yield* costOfTxn(decoded), call)) return undefined;
     const refusal = yield* checkTxn(decoded, context.limits.txnOpsMax);
     if (refusal === undefined) return decoded;
     call.fail(fail(refusal));

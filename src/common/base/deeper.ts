@@ -1,0 +1,45 @@
+import type { Slices } from "./slices.ts";
+
+interface Level {
+  readonly work: Slices<unknown>;
+  result?: unknown;
+}
+
+/** The levels of the recursion whose step runs at this moment, the outermost first. */
+let running: Level[] | undefined;
+
+/**
+ * `yield* deeper(work)` does what `yield* work` does, for a recursion of any depth: the levels wait
+ * in an array, not on the stack. The outermost call runs the work that the inner ones give it. An
+ * error ends all levels, and only the caller of the outermost can catch it.
+ */
+export function* deeper<T>(work: Slices<T>): Slices<T> {
+  const level: Level = { work };
+  if (running === undefined) yield* runLevels([level]);
+  else {
+    running.push(level);
+    yield;
+  }
+  return level.result as T;
+}
+
+function* runLevels(levels: Level[]): Slices<void> {
+  try {
+    for (let depth = 1; depth > 0; depth = levels.length) {
+      const step = stepOf(levels);
+      if (step.done === true) levels.pop()!.result = step.value;
+      else if (levels.length === depth) yield step.value;
+    }
+  } finally {
+    for (const { work } of levels.toReversed()) work.return(undefined);
+  }
+}
+
+function stepOf(levels: Level[]) {
+  running = levels;
+  try {
+    return levels.at(-1)!.work.next();
+  } finally {
+    running = undefined;
+  }
+}
