@@ -16,7 +16,8 @@ import {
 import { ctlProgram, peer, serverProgram } from "../../lib/binaries.ts";
 import { connect as connectClient, watchConfig } from "../../../src/client/sdk/index.ts";
 import { startTestServer } from "../../../src/server/embedded/index.ts";
-import { pathOf } from "../../lib/grpc.ts";
+import { nestedTxn } from "../../../src/wire/proto/testkit.ts";
+import { Client, pathOf } from "../../lib/grpc.ts";
 import { Pki } from "../../lib/pki.ts";
 import { freePort, freshDir, type Member, run, startMember } from "../../lib/processes.ts";
 import { startProxy } from "../../lib/proxy.ts";
@@ -380,5 +381,28 @@ test("wrong flags end the proxy with status 1 and the cause", async () => {
       flag,
     ]);
     assert.deepEqual([code, stderr.includes(cause)], [1, true], stderr);
+  }
+});
+
+test("a txn of any depth gets an answer, with a namespace, with leasing and in the log", async (t) => {
+  const deep = await using(t, startMember("quord", { flags: ["--max-txn-ops=10000"] }));
+  for (const flag of [
+    "--namespace=deep/",
+    "--experimental-leasing-prefix=owner/",
+    "--debug=false",
+  ]) {
+    const flags = [flag, "--experimental-enable-grpc-logging"];
+    const [, { endpoint }] = await using(
+      t,
+      startProxy("grpc-proxy", [deep[1].endpoint], { flags }),
+    );
+    const client = new Client(endpoint);
+    t.after(() => client.close());
+    for (const depth of [498, 499, 500, 600, 998, 999, 1000, 1001, 2500, 5000, 100_000, 400]) {
+      const deadline = Date.now() + 20_000;
+      const answer = await client.unary(pathOf(KV.method.txn), nestedTxn(depth), { deadline });
+      const isMalformed = /error unmarshalling request/.test(answer.text);
+      assert.ok(answer.code === 0 || (depth > 400 && isMalformed), `${depth}: ${answer.text}`);
+    }
   }
 });
