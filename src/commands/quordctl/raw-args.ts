@@ -1,6 +1,5 @@
-import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
-import { runeBytes } from "../../common/base/index.ts";
+import { anyTextToBytes, bytesToAnyText } from "../../common/base/index.ts";
 
 /**
  * Arguments that may hold any bytes, as keys do. Node decodes the command line as UTF-8 and loses
@@ -28,32 +27,10 @@ export function rawEnv(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 /** The texts in a file that ends each with a zero byte; undefined on systems without the file. */
 function readList(file: string): string[] | undefined {
   try {
-    return bytesAsText(readFileSync(file)).split("\0").slice(0, -1);
+    return bytesToAnyText(readFileSync(file)).split("\0").slice(0, -1);
   } catch {
     return undefined;
   }
 }
 
-/** The bytes as an argument, with a lone surrogate for each byte that is not UTF-8. */
-export function bytesAsText(bytes: Buffer): string {
-  if (isUtf8(bytes)) return bytes.toString();
-  let text = "";
-  for (let at = 0; at < bytes.length; ) {
-    const size = runeBytes(bytes, at);
-    text +=
-      size === 0 ? String.fromCharCode(0xdc00 + bytes[at]!) : bytes.toString("utf8", at, at + size);
-    at += Math.max(1, size);
-  }
-  return text;
-}
-
-/** The bytes of an argument. */
-export function argBytes(arg: string): Uint8Array {
-  if (arg.isWellFormed()) return Buffer.from(arg);
-  const parts = [...arg].map((character) => {
-    const code = character.charCodeAt(0);
-    const isByte = character.length === 1 && code >= 0xdc80 && code <= 0xdcff;
-    return isByte ? Buffer.of(code - 0xdc00) : Buffer.from(character);
-  });
-  return Buffer.concat(parts);
-}
+export { anyTextToBytes as argBytes, bytesToAnyText as bytesAsText };

@@ -2,6 +2,7 @@
  * What every room may use: assertions, bytes, checksums, small containers, and sliced work
  * (`slices.ts`). Nothing here depends on what a key, a log or a member is.
  */
+export { anyTextToBytes, bytesToAnyText } from "./any-text.ts";
 export { assert, unreachable } from "./assert.ts";
 export {
   allocBytes,

@@ -181,14 +181,9 @@ test("a user without a password is added, although etcd logs a password that cam
   assert.equal(bench.state.auth.users.get("ann")?.password.length, 0);
 });
 
-test("a name or a password that is not UTF-8 does not matter once its entry is applied", () => {
-  const inLatin1 = (ann: { name: string; password?: string }) =>
-    encodeMessage(api.AuthUserAddRequest, ann).map((byte) => (byte === 0x3f ? 0xe9 : byte));
-  for (const field of [REQUEST.authUserAdd, REQUEST.authUserChangePassword]) {
-    for (const ann of [{ name: "ann", password: "caf?" }, { name: "ren?" }]) {
-      const log = [request(field, inLatin1(ann))];
-      assert.equal(audited(new Bench(), log).unsendableIndex, 1);
-      assert.throws(() => audited(new Bench(), log, 0), /Run this member with etcd/);
-    }
-  }
+test("a name that is not UTF-8 is no reason to refuse a log", () => {
+  const name = Uint8Array.of(0x0a, 1, 0xe9);
+  const { authUserAdd, authUserChangePassword, authUserDelete } = REQUEST;
+  const log = [authUserAdd, authUserChangePassword, authUserDelete].map((f) => request(f, name));
+  assert.equal(audited(new Bench(), log, 0).unsendableIndex, 0);
 });

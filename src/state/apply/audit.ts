@@ -8,6 +8,7 @@ import {
   REQUEST,
   type Snapshot,
   type SnapshotMeta,
+  withAnyText,
 } from "../../wire/proto/index.ts";
 import { Db } from "../../storage/bolt/index.ts";
 import type { AuthStore } from "../auth/index.ts";
@@ -145,7 +146,7 @@ export class Audit {
     if (clear !== undefined) this.unsendableIndex = index;
     if (index <= this.#stored.storedIndex) return;
     if (field === REQUEST.authUserDelete) {
-      this.#deletedUsers.add(decodeMessage(api.AuthUserDeleteRequest, body).name);
+      this.#deletedUsers.add(decodeMessage(withAnyText(api.AuthUserDeleteRequest), body).name);
     }
     if (clear !== undefined) refuseClearPassword(clear, index, (name) => this.#isUser(name));
   }

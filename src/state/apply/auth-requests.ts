@@ -6,6 +6,7 @@ import {
   type InternalRequest,
   REQUEST,
   type Writer,
+  withAnyText,
 } from "../../wire/proto/index.ts";
 import { AuthChanges, type AuthStore, type ChangeLines } from "../auth/index.ts";
 import { type Applied, NOTHING, refuse } from "./applied.ts";
@@ -51,7 +52,7 @@ export class AuthRequests {
 
   /** The member that proposed the entry has checked the password. */
   #authenticate(body: Uint8Array, index: number, reply: Reply): Applied {
-    const { name, simpleToken } = decodeMessage(api.InternalAuthenticateRequest, body);
+    const { name, simpleToken } = decodeMessage(withAnyText(api.InternalAuthenticateRequest), body);
     const { isEnabled, users, tokens } = this.#store;
     if (!isEnabled) return refuse("authNotEnabled");
     const user = users.get(name);
@@ -80,23 +81,29 @@ export class AuthRequests {
       case REQUEST.authDisable:
         return changes.disable();
       case REQUEST.authUserAdd:
-        return changes.addUser(decodeMessage(api.AuthUserAddRequest, body));
+        return changes.addUser(decodeMessage(withAnyText(api.AuthUserAddRequest), body));
       case REQUEST.authUserDelete:
-        return changes.deleteUser(decodeMessage(api.AuthUserDeleteRequest, body));
+        return changes.deleteUser(decodeMessage(withAnyText(api.AuthUserDeleteRequest), body));
       case REQUEST.authUserChangePassword:
-        return changes.changePassword(decodeMessage(api.AuthUserChangePasswordRequest, body));
+        return changes.changePassword(
+          decodeMessage(withAnyText(api.AuthUserChangePasswordRequest), body),
+        );
       case REQUEST.authUserGrantRole:
-        return changes.grantRole(decodeMessage(api.AuthUserGrantRoleRequest, body));
+        return changes.grantRole(decodeMessage(withAnyText(api.AuthUserGrantRoleRequest), body));
       case REQUEST.authUserRevokeRole:
-        return changes.revokeRole(decodeMessage(api.AuthUserRevokeRoleRequest, body));
+        return changes.revokeRole(decodeMessage(withAnyText(api.AuthUserRevokeRoleRequest), body));
       case REQUEST.authRoleAdd:
-        return changes.addRole(decodeMessage(api.AuthRoleAddRequest, body));
+        return changes.addRole(decodeMessage(withAnyText(api.AuthRoleAddRequest), body));
       case REQUEST.authRoleDelete:
-        return changes.deleteRole(decodeMessage(api.AuthRoleDeleteRequest, body));
+        return changes.deleteRole(decodeMessage(withAnyText(api.AuthRoleDeleteRequest), body));
       case REQUEST.authRoleGrantPermission:
-        return changes.grantPermission(decodeMessage(api.AuthRoleGrantPermissionRequest, body));
+        return changes.grantPermission(
+          decodeMessage(withAnyText(api.AuthRoleGrantPermissionRequest), body),
+        );
       case REQUEST.authRoleRevokePermission:
-        return changes.revokePermission(decodeMessage(api.AuthRoleRevokePermissionRequest, body));
+        return changes.revokePermission(
+          decodeMessage(withAnyText(api.AuthRoleRevokePermissionRequest), body),
+        );
       default:
         return undefined;
     }

@@ -1,4 +1,4 @@
-import { api, decodeMessage, V2Request, REQUEST } from "../../wire/proto/index.ts";
+import { api, decodeMessage, V2Request, REQUEST, withAnyText } from "../../wire/proto/index.ts";
 import { type Members, refusalOfClusterVersion, versionOf } from "../cluster/index.ts";
 import { Unsupported, v2Keys } from "./unsupported.ts";
 
@@ -23,9 +23,10 @@ export function applyClusterRequest(members: Members, request: ClusterRequest): 
       return setVersion(members, ver, { store });
     }
     case REQUEST.clusterMemberAttrSet: {
-      const set = decodeMessage(api.ClusterMemberAttrSetRequest, body);
+      const set = decodeMessage(withAnyText(api.ClusterMemberAttrSetRequest), body);
       const { name = "", clientUrls = [] } = set.memberAttributes ?? {};
-      members.setAttributes(set.memberID, { name, clientUrls }, { store });
+      // etcd stores the name as JSON, with U+FFFD for each byte that is not UTF-8.
+      members.setAttributes(set.memberID, { name: name.toWellFormed(), clientUrls }, { store });
       return false;
     }
     default: {

@@ -6,6 +6,7 @@ import {
   encodeInternalRequest,
   encodeMessage,
   ENTRY_TYPE,
+  type Identity,
   type Init,
   REQUEST,
   type Schema,
@@ -45,9 +46,13 @@ export class Bench {
   }
 
   apply<T>(field: number, schema: Schema<T>, request: Init<T>): Applied {
+    return this.applyEncoded(field, encodeMessage(schema, request));
+  }
+
+  applyEncoded(field: number, request: Uint8Array, identity?: Identity): Applied {
     const index = this.state.appliedIndex + 1;
     const id = { member: 2, sequence: index };
-    const data = encodeInternalRequest(this.#arena, field, encodeMessage(schema, request), id);
+    const data = encodeInternalRequest(this.#arena, field, request, id, identity);
     const entry = { type: ENTRY_TYPE.normal, term: 1, index, data };
     const applied = this.state.apply(entry, { has: () => true });
     return "next" in applied ? toEnd(applied) : applied;

@@ -1,4 +1,4 @@
-import { api, decodeMessage, REQUEST, Utf8Error } from "../../wire/proto/index.ts";
+import { api, decodeMessage, REQUEST, withAnyText } from "../../wire/proto/index.ts";
 import { SEE_GUIDE } from "../cluster/index.ts";
 
 /**
@@ -30,24 +30,11 @@ export interface ClearPassword {
 export function clearPasswordIn(field: number, body: Uint8Array): ClearPassword | undefined {
   const isAdd = field === REQUEST.authUserAdd;
   if (!isAdd && field !== REQUEST.authUserChangePassword) return undefined;
-  try {
-    return clearPasswordOf(body, { isAdd });
-  } catch (error) {
-    if (!(error instanceof Utf8Error)) throw error;
-    // etcd before 3.7 takes any bytes as a name or a password. quord cannot apply those either.
-    return { name: "", isAdd: false };
-  }
-}
-
-function clearPasswordOf(
-  body: Uint8Array,
-  { isAdd }: { isAdd: boolean },
-): ClearPassword | undefined {
-  const added = isAdd ? decodeMessage(api.AuthUserAddRequest, body) : undefined;
+  const added = isAdd ? decodeMessage(withAnyText(api.AuthUserAddRequest), body) : undefined;
   // Every release logs the password that came with this option, and none uses it.
   if (added?.options?.noPassword) return undefined;
   const { name, password, hashedPassword } =
-    added ?? decodeMessage(api.AuthUserChangePasswordRequest, body);
+    added ?? decodeMessage(withAnyText(api.AuthUserChangePasswordRequest), body);
   return password.length > 0 && hashedPassword.length === 0 ? { name, isAdd } : undefined;
 }
 
@@ -59,8 +46,8 @@ export function refuseClearPassword(
 ): void {
   if (isAdd && isUser(name)) return;
   throw new Unsupported(
-    `log entry ${index} sets a password in the form of etcd 3.4 and earlier, or with text that is ` +
-      "not UTF-8, which quord cannot apply. Run this member with etcd, write any key, stop etcd, " +
-      `and start quord on its directory; ${SEE_GUIDE}`,
+    `log entry ${index} sets a password in the form of etcd 3.4 and earlier, which quord cannot ` +
+      "apply. Run this member with etcd, write any key, stop etcd, and start quord on its " +
+      `directory; ${SEE_GUIDE}`,
   );
 }

@@ -1,4 +1,5 @@
 import {
+  anyTextToBytes,
   assert,
   base64ToBytes,
   bytesToText,
@@ -6,7 +7,6 @@ import {
   EMPTY_BYTES,
   equalBytes,
   type Slices,
-  textToBytes,
 } from "../../common/base/index.ts";
 import { api, type ErrorName, type KeyRange } from "../../wire/proto/index.ts";
 import { KEY_BYTES_MAX } from "../../storage/bolt/index.ts";
@@ -58,7 +58,7 @@ export class AuthChanges {
 
   *addUser(request: api.AuthUserAddRequest): Change {
     const { users } = this.#store;
-    const name = textToBytes(request.name);
+    const name = anyTextToBytes(request.name);
     if (name.length === 0) return "userEmpty";
     if (name.length > NAME_BYTES_MAX) return "nameTooLong";
     if (users.get(request.name) !== undefined) return "userAlreadyExist";
@@ -120,7 +120,7 @@ export class AuthChanges {
 
   *addRole(request: api.AuthRoleAddRequest): Change {
     const { roles } = this.#store;
-    const name = textToBytes(request.name);
+    const name = anyTextToBytes(request.name);
     if (name.length === 0) return "roleEmpty";
     if (name.length > NAME_BYTES_MAX) return "nameTooLong";
     if (roles.get(request.name) !== undefined) return "roleAlreadyExist";

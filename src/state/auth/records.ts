@@ -1,13 +1,19 @@
 import {
-  bytesToText,
+  anyTextToBytes,
+  bytesToAnyText,
   compareBytes,
   copyBytes,
   retry,
   SliceBudget,
   type Slices,
-  textToBytes,
 } from "../../common/base/index.ts";
-import { decodeMessage, encodeMessage, type Init, type Schema } from "../../wire/proto/index.ts";
+import {
+  decodeMessage,
+  encodeMessage,
+  type Init,
+  type Schema,
+  withAnyText,
+} from "../../wire/proto/index.ts";
 import type { Bucket } from "../../storage/bolt/index.ts";
 
 /** Nanoseconds for reading or writing one record. */
@@ -22,7 +28,7 @@ export class Records<T extends { readonly name: Uint8Array }> {
 
   constructor(bucket: Bucket, schema: Schema<T>) {
     this.#bucket = bucket;
-    this.#schema = schema;
+    this.#schema = withAnyText(schema);
   }
 
   *restore(): Slices<void> {
@@ -53,14 +59,14 @@ export class Records<T extends { readonly name: Uint8Array }> {
   }
 
   *delete(name: string): Slices<void> {
-    yield* retry(() => this.#bucket.delete(textToBytes(name)));
+    yield* retry(() => this.#bucket.delete(anyTextToBytes(name)));
     this.#byName.delete(name);
   }
 
   /** Decodes a copy, because the bytes of a message are views of a page or of a log entry. */
   *#keep(encoded: Uint8Array): Slices<void> {
     const record = decodeMessage(this.#schema, copyBytes(encoded));
-    this.#byName.set(bytesToText(record.name), record);
+    this.#byName.set(bytesToAnyText(record.name), record);
     this.#budget.spend(RECORD_COST);
     if (this.#budget.isSpent()) yield undefined;
   }
@@ -68,5 +74,5 @@ export class Records<T extends { readonly name: Uint8Array }> {
 
 /** Sorts by UTF-8 bytes, as Go does. JavaScript's own order differs above U+FFFF. */
 export function sortedNames(names: readonly string[]): string[] {
-  return names.map(textToBytes).sort(compareBytes).map(bytesToText);
+  return names.map(anyTextToBytes).sort(compareBytes).map(bytesToAnyText);
 }

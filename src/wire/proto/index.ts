@@ -65,6 +65,7 @@ export {
   type Init,
   type MessageOf,
   type Schema,
+  withAnyText,
 } from "./schema.ts";
 export {
   decodeLogMetadata,

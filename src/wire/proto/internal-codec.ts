@@ -1,9 +1,9 @@
 import {
+  anyTextToBytes,
   type Arena,
-  bytesToText,
+  bytesToAnyText,
   EMPTY_BYTES,
   equalBytes,
-  textToBytes,
 } from "../../common/base/index.ts";
 import { message, string } from "./schema.ts";
 import { BYTES, Reader, VARINT, varintBytes, Writer } from "./wire.ts";
@@ -82,14 +82,14 @@ let lastName = { text: "", bytes: EMPTY_BYTES };
 
 function nameToBytes(text: string): Uint8Array {
   if (text === lastName.text) return lastName.bytes;
-  const bytes = textToBytes(text);
-  // A lone surrogate does not survive UTF-8, and all members must decode the same name.
-  lastName = { text: bytesToText(bytes), bytes };
+  const bytes = anyTextToBytes(text);
+  // Not every lone surrogate survives this, and all members must decode the same name.
+  lastName = { text: bytesToAnyText(bytes), bytes };
   return bytes;
 }
 
 function nameOf(bytes: Uint8Array): string {
-  if (!equalBytes(bytes, lastName.bytes)) nameToBytes(bytesToText(bytes));
+  if (!equalBytes(bytes, lastName.bytes)) nameToBytes(bytesToAnyText(bytes));
   return lastName.text;
 }
 

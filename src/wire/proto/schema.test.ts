@@ -64,6 +64,7 @@ const KINDS: Record<Kind, ScalarType | "enum" | "message"> = {
   uint64: ScalarType.UINT64,
   id: ScalarType.UINT64,
   string: ScalarType.STRING,
+  anyText: ScalarType.STRING,
   bytes: ScalarType.BYTES,
   enum: "enum",
   message: "message",
@@ -123,6 +124,7 @@ function valueOf(field: FieldInfo, depth: number): fc.Arbitrary<unknown> {
     case "signedId":
       return fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n);
     case "string":
+    case "anyText":
       return fc.string({ unit: "grapheme", maxLength: 5 });
     case "bytes":
       return fc.uint8Array({ maxLength: 5 });

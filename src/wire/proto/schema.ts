@@ -1,4 +1,10 @@
-import { EMPTY_BYTES, textToBytes, viewBytes } from "../../common/base/index.ts";
+import {
+  anyTextToBytes,
+  bytesToAnyText,
+  EMPTY_BYTES,
+  textToBytes,
+  viewBytes,
+} from "../../common/base/index.ts";
 import { BYTES, ProtoError, Reader, Utf8Error, VARINT, Writer } from "./wire.ts";
 
 /**
@@ -20,6 +26,7 @@ export type Kind =
   | "id"
   | "signedId"
   | "string"
+  | "anyText"
   | "bytes"
   | "enum"
   | "message";
@@ -134,28 +141,33 @@ function camel(protoName: string): string {
   return protoName.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase());
 }
 
-/** For each kind that is rounded above 2^53, the kind with the same encoding that is exact. */
-const EXACT: Partial<Record<Kind, Kind>> = { int64: "signedId", uint64: "id" };
-const exactSchemas = new WeakMap<Schema, Schema>();
-
 /**
  * The same message with exact 64-bit numbers, as bigint. Use it to convert a message from one
  * encoding to another.
  */
-export function exactly(schema: Schema): Schema {
-  const known = exactSchemas.get(schema);
-  if (known !== undefined) return known;
-  const fields = schema.fields.map((field): FieldInfo => {
-    const { of } = field;
-    if (of !== undefined) return { ...field, of: () => exactly(of()) };
-    const kind = EXACT[field.kind];
-    return kind === undefined
-      ? field
-      : { ...field, kind, unset: field.unset === 0 ? 0n : field.unset };
-  });
-  const exact = { ...schema, fields, byNumber: new Map(fields.map((f) => [f.number, f])) };
-  exactSchemas.set(schema, exact);
-  return exact;
+export const exactly = replacingKinds({ int64: "signedId", uint64: "id" });
+
+/** The same message with texts that need not be UTF-8, see `bytesToAnyText`. */
+export const withAnyText = replacingKinds({ string: "anyText" }) as <T>(of: Schema<T>) => Schema<T>;
+
+/** `kinds` names other kinds with the same encoding. Each schema is converted once. */
+function replacingKinds(kinds: Partial<Record<Kind, Kind>>): (schema: Schema) => Schema {
+  const converted = new WeakMap<Schema, Schema>();
+  return function convert(schema: Schema): Schema {
+    const known = converted.get(schema);
+    if (known !== undefined) return known;
+    const fields = schema.fields.map((field): FieldInfo => {
+      const { of } = field;
+      if (of !== undefined) return { ...field, of: () => convert(of()) };
+      const kind = kinds[field.kind];
+      return kind === undefined
+        ? field
+        : { ...field, kind, unset: field.unset === 0 ? 0n : field.unset };
+    });
+    const made = { ...schema, fields, byNumber: new Map(fields.map((f) => [f.number, f])) };
+    converted.set(schema, made);
+    return made;
+  };
 }
 
 type Loose = Record<string, unknown>;
@@ -223,13 +235,16 @@ function writeRepeated(writer: Writer, field: FieldInfo, values: readonly unknow
 }
 
 function isVarint(kind: Kind): boolean {
-  return kind !== "string" && kind !== "bytes" && kind !== "message";
+  return kind !== "string" && kind !== "anyText" && kind !== "bytes" && kind !== "message";
 }
 
 function writeField(writer: Writer, field: FieldInfo, value: unknown): void {
   switch (field.kind) {
     case "string":
       writer.messageField(field.number, textToBytes(value as string));
+      return;
+    case "anyText":
+      writer.messageField(field.number, anyTextToBytes(value as string));
       return;
     case "bytes":
       writer.messageField(field.number, value as Uint8Array);
@@ -354,6 +369,8 @@ function readScalar(reader: Reader, kind: Kind): unknown {
       return reader.signedBig();
     case "string":
       return readText(reader.nested());
+    case "anyText":
+      return bytesToAnyText(reader.view());
     default:
       return reader.view();
   }

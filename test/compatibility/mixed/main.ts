@@ -15,6 +15,7 @@ import { blame, readArguments, runCommand, say } from "../../lib/cluster/command
 import { KNOWN_FAILURES, WALKS } from "./known-failures.ts";
 import { Load } from "../../lib/cluster/load.ts";
 import { emptyLearners } from "./snapshots.ts";
+import { oddEntries } from "./odd-entries.ts";
 import { olderCluster, olderDirectory } from "./older.ts";
 import type { Program, Seat } from "../../lib/cluster/seat.ts";
 import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
@@ -114,6 +115,7 @@ async function main(): Promise<string[]> {
   problems.push(...(await emptyLearners(to)));
   if (!args.isQuick) {
     problems.push(...(await olderCluster(to)), ...(await olderDirectory(to)));
+    if (to === "quord") await oddEntries();
   }
   return problems;
 }
