@@ -171,9 +171,9 @@ const STATE_PLANTS: readonly Plant[] = [
   plant(
     "tombstone-dropped",
     "a compaction at the revision of a deletion drops the deletion's event (etcd #18089)",
-    "storage/mvcc/key-index/key-index.ts",
-    "rows.isTombstone(row) && rows.main(row) < revision",
-    "rows.isTombstone(row)",
+    "storage/mvcc/compaction/compaction.ts",
+    "tombstone && main === this.#job.revision",
+    "false",
   ),
   plant(
     "compaction-races-range",
@@ -359,7 +359,7 @@ const AUTH_PLANTS: readonly Plant[] = [
     "nested-txn-unchecked",
     "a nested txn needs no permissions (CVE-2026-33343)",
     "state/apply/permissions.ts",
-    "yield* this.txn(operation.txn)",
+    "yield* deeper(this.txn(operation.txn))",
     "undefined",
   ),
   plant(
