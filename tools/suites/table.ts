@@ -44,6 +44,7 @@ export const SUITES: Groups = {
     ["peers", "peer/endpoints.ts", 1, "etcd", "answers of the peer port"],
     ["learner", "peer/learner.ts", 1, "etcd", "a learner follows a cluster of etcd"],
     ["serving", "mixed/serving.ts", 2, "etcd", "answers of members of a cluster"],
+    ["renewals", "mixed/renewals.ts", 1, "etcd", "leases through followers, in batches or not"],
     ["joining", "mixed/joining.ts", 3, "etcd", "how soon a cluster serves"],
     ["mixed", "mixed/main.ts", 8, "etcd", "members are replaced under load"],
     ["downgrade", "mixed/downgrade.ts", 2, "etcd", "down to etcd 3.6, and up again"],

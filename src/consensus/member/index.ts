@@ -25,6 +25,7 @@ export {
   type RequestLog,
   type Trace,
 } from "./checks/request-log.ts";
+export { BATCH_RENEWALS_MAX } from "./leases/renewal-batches.ts";
 export { Member } from "./member.ts";
 export { type ChangeOutcome, isRefused } from "./membership/membership.ts";
 export type { MemberConfig, MemberOptions } from "./options.ts";
@@ -38,6 +39,7 @@ export type {
   PeerInbox,
   PeerLease,
   PeerReply,
+  PeerTtls,
   PeerVersion,
   Ports,
   ReceivedFile,

@@ -116,6 +116,12 @@ export interface PeerLease {
   readonly keys: readonly Uint8Array[];
 }
 
+/**
+ * The TTLs in seconds of a batch of renewed leases, in their order. 0: there is no such lease. A
+ * lease whose TTL is undefined or missing was not renewed, and must be asked for singly.
+ */
+export type PeerTtls = readonly (number | undefined)[];
+
 /** The answer to `GET /members/hashkv`. */
 export interface PeerHash {
   readonly hash: number;
@@ -180,6 +186,12 @@ export interface NetworkPort {
   promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>>;
   /** Renews a lease at the leader. The value is its TTL in seconds. */
   renewLease(peer: bigint, lease: bigint, timeoutMs: number): Promise<PeerReply<number>>;
+  /** Renews a batch of leases at the leader. The value is empty if the leader knows no batches. */
+  renewLeases(
+    peer: bigint,
+    leases: readonly bigint[],
+    timeoutMs: number,
+  ): Promise<PeerReply<PeerTtls>>;
   timeToLive(
     peer: bigint,
     query: { readonly lease: bigint; readonly keys: boolean },
@@ -220,6 +232,7 @@ export interface PeerInbox {
   /** `token`: the token of the client that has asked the other member. */
   promote(learner: bigint, token?: string): Promise<PeerReply<string>>;
   renewLease(lease: bigint): Promise<PeerReply<number>>;
+  renewLeases(leases: readonly bigint[]): Promise<PeerReply<PeerTtls>>;
   timeToLive(query: {
     readonly lease: bigint;
     readonly keys: boolean;

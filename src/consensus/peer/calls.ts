@@ -1,10 +1,11 @@
 import type { Agent } from "node:http";
 import { bytesToText, quoteText, textToBytes } from "../../common/base/index.ts";
 import { api, decodeMessage, type ErrorName, encodeMessage, fail } from "../../wire/proto/index.ts";
-import type { PeerHash, PeerLease, PeerReply, PeerVersion } from "../member/index.ts";
+import type { PeerHash, PeerLease, PeerReply, PeerTtls, PeerVersion } from "../member/index.ts";
 import type { Identity } from "./dial.ts";
 import { type Call, call, type Reply } from "./http/call.ts";
 import { WRONG_CLUSTER } from "./compatibility.ts";
+import { BATCH_BYTES_MAX, BATCH_PATH, decodeTtls, encodeIds } from "./lease-batch.ts";
 import { hex, idOf, reasonOf } from "./local.ts";
 
 /** How to reach another member. */
@@ -76,6 +77,17 @@ export function renewLease(way: Way, lease: bigint): Promise<PeerReply<number>> 
     if (status !== 200) return undefined;
     const { ID, TTL } = decodeMessage(api.LeaseKeepAliveResponse, bytes);
     return ID === lease ? value(TTL) : undefined;
+  });
+}
+
+/** The value is empty if the other member knows no batches. */
+export function renewLeases(way: Way, leases: readonly bigint[]): Promise<PeerReply<PeerTtls>> {
+  const body = encodeIds(leases);
+  const question: Question = { method: "POST", path: BATCH_PATH, body, bytesMax: BATCH_BYTES_MAX };
+  return ask<PeerTtls>(way, question, ({ status, body: bytes }) => {
+    if (status === 404) return value([]);
+    const ttls = status === 200 ? decodeTtls(bytes) : undefined;
+    return ttls?.length === leases.length ? value(ttls) : undefined;
   });
 }
 

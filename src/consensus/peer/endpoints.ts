@@ -4,6 +4,7 @@ import { api, decodeMessage, encodeMessage, fail, ProtoError } from "../../wire/
 import type { PeerReply } from "../member/index.ts";
 import { Body } from "./http/body.ts";
 import { WRONG_CLUSTER } from "./compatibility.ts";
+import { BATCH_BYTES_MAX, decodeIds, encodeTtls } from "./lease-batch.ts";
 import { hex } from "./local.ts";
 import { notAllowed, refuse, respond } from "./http/replies.ts";
 import type { Transport } from "./transport.ts";
@@ -80,16 +81,8 @@ export async function leases(
   response: ServerResponse,
   path: string,
 ): Promise<void> {
-  if (request.method !== "POST") return notAllowed(response);
-  let body: Uint8Array | undefined;
-  try {
-    body = await new Body(request, local.readTimeoutMs).whole(LEASE_BYTES_MAX);
-  } catch {
-    return refuse(response, 400, "error reading body");
-  }
-  if (body === undefined) {
-    return refuse(response, 413, "request body too large", { Connection: "close" });
-  }
+  const body = await postedBody(local, request, response, LEASE_BYTES_MAX);
+  if (body === undefined) return;
   let reply: PeerReply<Uint8Array>;
   try {
     reply = await (path === "/leases" ? renew(local, body) : timeToLive(local, body));
@@ -103,6 +96,35 @@ export async function leases(
   if (reply.kind === "unreached") return refuse(response, 408, NOT_CAUGHT_UP);
   if (reply.failure === fail("leaseNotFound")) return refuse(response, 404, "lease not found");
   refuse(response, path === "/leases" ? 400 : 500, textOf(reply));
+}
+
+/** `POST /quord/leases`. It never answers 404, which would say that this member has no such path. */
+export const leaseBatch: Handler = async ({ local }, request, response) => {
+  const body = await postedBody(local, request, response, BATCH_BYTES_MAX);
+  if (body === undefined) return;
+  const ids = decodeIds(body);
+  if (ids === undefined) return refuse(response, 400, "error unmarshalling request");
+  const reply = await local.inbox.renewLeases(ids);
+  if (reply.kind !== "value") return refuse(response, 503, textOf(reply));
+  respond(response, 200, { "Content-Type": "application/octet-stream" }, encodeTtls(reply.value));
+};
+
+/** Reads the body of a POST. Undefined: the request has been refused. */
+async function postedBody(
+  { readTimeoutMs }: Transport["local"],
+  request: IncomingMessage,
+  response: ServerResponse,
+  bytesMax: number,
+): Promise<Uint8Array | undefined> {
+  if (request.method !== "POST") return void notAllowed(response);
+  try {
+    const body = await new Body(request, readTimeoutMs).whole(bytesMax);
+    if (body !== undefined) return body;
+    refuse(response, 413, "request body too large", { Connection: "close" });
+  } catch {
+    refuse(response, 400, "error reading body");
+  }
+  return undefined;
 }
 
 const NOT_CAUGHT_UP = "waiting for node to catch up its applied index has timed out";

@@ -41,6 +41,11 @@ export class Peer {
   #refusals = 0;
   /** Since when the peer was silent, as a reader has found that has not reconnected yet. */
   #silentSince: number | undefined;
+  /**
+   * False once the peer has refused a batch of renewals as unknown. A new stream may come from
+   * another program, so it is true again then.
+   */
+  mayKnowBatches = true;
 
   constructor(
     local: Local,
@@ -149,6 +154,7 @@ export class Peer {
       connected: () => {
         this.#isGone = false;
         this.#refusals = 0;
+        this.mayKnowBatches = true;
         this.#renew();
       },
       silent: () => {

@@ -2,6 +2,7 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { after } from "../../common/timers/index.ts";
 import { escapeHtml, redirection } from "../../wire/http1/index.ts";
 import * as own from "./endpoints.ts";
+import { BATCH_PATH } from "./lease-batch.ts";
 import { reasonOf } from "./local.ts";
 import * as raft from "./raft-endpoints.ts";
 import { refuse, respond } from "./http/replies.ts";
@@ -31,6 +32,7 @@ const PATHS: ReadonlyMap<string, Handler> = new Map<string, Handler>([
   ["/members/hashkv", own.hashKv],
   ["/leases", own.leases],
   ["/leases/internal", own.leases],
+  [BATCH_PATH, own.leaseBatch],
   ["/downgrade/enabled", own.downgradeEnabled],
   ["/version", own.version],
 ]);

@@ -4,6 +4,7 @@ import type {
   PeerInbox,
   PeerLease,
   PeerReply,
+  PeerTtls,
   PeerVersion,
   SnapshotSink,
 } from "../member/index.ts";
@@ -57,6 +58,8 @@ export class FakeInbox implements PeerInbox {
   hash = (_revision: number): Promise<PeerReply<PeerHash>> =>
     Promise.resolve({ kind: "refused", failure: fail("compacted") });
   promoted: PeerReply<string> = { kind: "refused", failure: fail("memberNotFound") };
+  ttls: PeerReply<PeerTtls> = { kind: "refused", failure: fail("notPrimaryLessor") };
+  readonly batches: (readonly bigint[])[] = [];
   ttl: PeerReply<number> = { kind: "refused", failure: fail("leaseNotFound") };
   lease: PeerReply<PeerLease> = { kind: "refused", failure: fail("leaseNotFound") };
   downgrade: PeerReply<boolean> = { kind: "value", value: false };
@@ -133,6 +136,11 @@ export class FakeInbox implements PeerInbox {
 
   renewLease(): Promise<PeerReply<number>> {
     return Promise.resolve(this.ttl);
+  }
+
+  renewLeases(leases: readonly bigint[]): Promise<PeerReply<PeerTtls>> {
+    this.batches.push(leases);
+    return Promise.resolve(this.ttls);
   }
 
   timeToLive(): Promise<PeerReply<PeerLease>> {

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import type { Server } from "node:http";
+import type { IncomingMessage, Server } from "node:http";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { after, test } from "node:test";
 import { until } from "../../../test/lib/until.ts";
 import { type Failure, fail, MESSAGE_TYPE, type Message } from "../../wire/proto/index.ts";
 import type { SnapshotSink } from "../member/index.ts";
+import { BATCH_BYTES_MAX, BATCH_PATH } from "./lease-batch.ts";
 import type { TransportOptions } from "./local.ts";
 import { createPeerServer } from "./server.ts";
 import { STREAM_BYTES_MAX } from "./stream-writer.ts";
@@ -380,6 +381,44 @@ test("members ask each other over HTTP", async () => {
     b.inbox.lease,
   );
   assert.deepEqual(await transport.version(b.id), { kind: "value", value: b.inbox.versions });
+});
+
+test("a batch of renewals comes back in its order, with gaps where the leader left some out", async () => {
+  const [a, b] = await pair();
+  const leases = [2n ** 62n, -5n, 7n];
+  b.inbox.ttls = { kind: "value", value: [9_000_000_000, undefined, 0] };
+  assert.deepEqual(await a.transport.renewLeases(b.id, leases, 1000), b.inbox.ttls);
+  assert.deepEqual(b.inbox.batches, [leases]);
+  assert.equal((await a.transport.renewLeases(b.id, [7n], 1000)).kind, "unreached", "too many");
+  b.inbox.ttls = { kind: "refused", failure: fail("notPrimaryLessor") };
+  assert.equal((await a.transport.renewLeases(b.id, leases, 1000)).kind, "unreached");
+});
+
+test("a batch of renewals that is malformed or too long is refused", async () => {
+  const { url, inbox } = await start(0xan);
+  const statusOf = async (bytes: number): Promise<number> =>
+    (await fetch(url + BATCH_PATH, { method: "POST", body: new Uint8Array(bytes) })).status;
+  assert.deepEqual([await statusOf(9), await statusOf(BATCH_BYTES_MAX + 8)], [400, 413]);
+  assert.deepEqual(inbox.batches, []);
+});
+
+test("a peer that knows no batches is asked for one once, and again when it has connected anew", async () => {
+  const [a, b] = await pair();
+  const streams = () =>
+    a.lines.kept.filter((line) => /^established .*stream-reader-type/.test(line)).length;
+  await until(() => streams() === 2);
+  let refused = 0;
+  const asOlderProgram = (request: IncomingMessage): void => {
+    if (request.url === BATCH_PATH) request.url = `/unknown/${++refused}`;
+  };
+  b.server.prependListener("request", asOlderProgram);
+  const renew = () => a.transport.renewLeases(b.id, [7n], 1000);
+  const none = { kind: "value", value: [] };
+  assert.deepEqual([await renew(), await renew(), refused], [none, none, 1]);
+  b.server.off("request", asOlderProgram).closeAllConnections();
+  await until(() => streams() === 4);
+  b.inbox.ttls = { kind: "value", value: [60] };
+  assert.deepEqual(await renew(), b.inbox.ttls);
 });
 
 test("a question that nobody answers is told to be that", async () => {

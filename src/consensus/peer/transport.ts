@@ -8,6 +8,7 @@ import type {
   PeerInbox,
   PeerLease,
   PeerReply,
+  PeerTtls,
   PeerVersion,
   SnapshotImage,
 } from "../member/index.ts";
@@ -160,6 +161,18 @@ export class Transport implements NetworkPort {
 
   renewLease(peer: bigint, lease: bigint, timeoutMs: number): Promise<PeerReply<number>> {
     return calls.renewLease({ ...this.#way(peer), timeoutMs }, lease);
+  }
+
+  async renewLeases(
+    id: bigint,
+    leases: readonly bigint[],
+    timeoutMs: number,
+  ): Promise<PeerReply<PeerTtls>> {
+    const peer = this.#peers.get(id);
+    if (peer?.mayKnowBatches !== true) return { kind: "value", value: [] };
+    const reply = await calls.renewLeases({ ...this.#way(id), timeoutMs }, leases);
+    if (reply.kind === "value" && reply.value.length < leases.length) peer.mayKnowBatches = false;
+    return reply;
   }
 
   timeToLive(

@@ -11,6 +11,7 @@ import type {
   PeerInbox,
   PeerLease,
   PeerReply,
+  PeerTtls,
   PeerVersion,
   SnapshotImage,
 } from "../../consensus/member/index.ts";
@@ -100,6 +101,10 @@ export class MemoryLinks implements NetworkPort {
 
   renewLease(peer: bigint, lease: bigint): Promise<PeerReply<number>> {
     return this.#ask(peer, (inbox) => inbox.renewLease(lease));
+  }
+
+  renewLeases(peer: bigint, leases: readonly bigint[]): Promise<PeerReply<PeerTtls>> {
+    return this.#ask(peer, (inbox) => inbox.renewLeases(leases));
   }
 
   timeToLive(peer: bigint, query: { lease: bigint; keys: boolean }): Promise<PeerReply<PeerLease>> {

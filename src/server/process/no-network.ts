@@ -12,6 +12,7 @@ export const NO_NETWORK: NetworkPort = {
   hashKv: () => UNREACHED,
   promote: () => UNREACHED,
   renewLease: () => UNREACHED,
+  renewLeases: () => UNREACHED,
   timeToLive: () => UNREACHED,
   version: () => UNREACHED,
   stop: () => Promise.resolve(),

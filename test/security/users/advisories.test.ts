@@ -5,9 +5,10 @@ import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { writeJwtKeys } from "../../../src/server/credentials/testkit.ts";
+import { api, decodeMessage, encodeMessage } from "../../../src/wire/proto/index.ts";
 import { freshDir } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
-import { BAD_TOKEN, bytes, DENIED, OK, passwordOf, Stage } from "./stage.ts";
+import { BAD_TOKEN, bytes, DENIED, OK, passwordOf, pathOf, Stage } from "./stage.ts";
 
 const [own, secret, dropBox] = [bytes("own"), bytes("secret"), bytes("drop box")];
 const FOREIGN_LEASE = 7n;
@@ -55,6 +56,27 @@ test("a key cannot be attached to the lease of another user (CVE-2026-44283)", a
   const request = { key: own, lease: FOREIGN_LEASE };
   assert.equal(await stage.ask(owner, "Put", request), DENIED);
   assert.deepEqual(await nested({ requestPut: request }), [DENIED]);
+});
+
+test("a foreign lease among other renewals ends their stream, after the answers before it", async () => {
+  await stage.asRoot("LeaseGrant", { ID: 50n, TTL: 500 });
+  const answers: string[] = [];
+  const ended = Promise.withResolvers<string>();
+  const receive = (message: Uint8Array): void => {
+    const { ID, TTL } = decodeMessage(api.LeaseKeepAliveResponse, message);
+    answers.push(`${ID}: ${TTL}`);
+  };
+  const call = stage.client.duplex(pathOf("LeaseKeepAlive"), receive, {
+    metadata: { token: owner! },
+    end: (_, text) => ended.resolve(text),
+  });
+  // An unknown lease is not answered at once, so the others gather behind it.
+  for (const ID of [51n, 50n, 52n, FOREIGN_LEASE, 50n]) {
+    call.send(encodeMessage(api.LeaseKeepAliveRequest, { ID }));
+  }
+  assert.equal(await ended.promise, `etcdserver: ${DENIED}`);
+  await until(() => answers.length >= 3);
+  assert.deepEqual(answers, ["51: 0", "50: 500", "52: 0"]);
 });
 
 test("a lease does not show the names of foreign keys (CVE-2023-32082)", async () => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { fail } from "../../../wire/proto/index.ts";
 import { LeaseRenewals, type LeaseRenewalsOptions } from "./lease-renewals.ts";
 
 const LEASE = 7n;
@@ -75,4 +76,53 @@ test("a closer look is taken at what may be gone, or counted elsewhere, or is to
   assert.equal(renewed({ isUnknown: true }), undefined);
   assert.equal(renewed({ remainingSeconds: 20 }), undefined);
   assert.equal(renewed({ isFast: false }), undefined);
+});
+
+const [UNKNOWN, EXPIRED, CHECKPOINTED] = [1n, 2n, 3n];
+
+/** A leader of leases whose TTL is their id. */
+function leader() {
+  const seen = { quorums: 0, renewed: [] as bigint[] };
+  const lessor = {
+    isPrimary: true,
+    get: (id: bigint) =>
+      id === UNKNOWN ? undefined : { id, remainingSeconds: id === CHECKPOINTED ? 20 : 0 },
+    isExpired: ({ id }: typeof LEASED) => id === EXPIRED,
+    renew: ({ id }: typeof LEASED) => seen.renewed.push(id) && Number(id),
+  };
+  const parts = {
+    state: { lessor },
+    leadership: {
+      isOwn: true,
+      confirmed: () => {},
+      reach: (attempt: (leader: bigint, ms: number) => Promise<unknown>) => attempt(1n, 1000),
+    },
+    time: { now: () => 0, soon: setImmediate, sleep: () => new Promise(() => {}) },
+    caughtUp: async () => void seen.quorums++,
+  };
+  return { renewals: new LeaseRenewals(parts as unknown as LeaseRenewalsOptions), lessor, seen };
+}
+
+test("a batch asks the quorum once, and does not wait for leases that need the log", async () => {
+  const { renewals, seen } = leader();
+  const { value } = (await renewals.answerBatch([10n, EXPIRED, UNKNOWN, CHECKPOINTED, 11n])) as {
+    value: unknown;
+  };
+  assert.deepEqual(value, [10, undefined, 0, undefined, 11]);
+  assert.deepEqual(seen, { quorums: 1, renewed: [10n, 11n] });
+});
+
+test("a leader that is deposed while it asks the quorum renews nothing of a batch", async () => {
+  const { renewals, lessor, seen } = leader();
+  const answer = renewals.answerBatch([10n, UNKNOWN]);
+  lessor.isPrimary = false;
+  assert.deepEqual(await answer, { kind: "refused", failure: fail("notPrimaryLessor") });
+  assert.deepEqual(seen.renewed, []);
+});
+
+test("a lease that needs the log ends the answers of its own stream, and of no other", async () => {
+  const { renewals, seen } = leader();
+  const streams = [[10n, EXPIRED, 11n], [CHECKPOINTED], [UNKNOWN, 12n]];
+  const answers = await Promise.all(streams.map((ids) => renewals.renewTogether(ids)));
+  assert.deepEqual([answers, seen.quorums], [[[10], [], [0, 12]], 1]);
 });

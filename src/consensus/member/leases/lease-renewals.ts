@@ -1,9 +1,11 @@
 import { keyToBytes } from "../../../common/base/index.ts";
 import { type Failure, fail } from "../../../wire/proto/index.ts";
+import type { Lease } from "../../../state/lease/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import type { LeaseExpiry } from "./lease-expiry.ts";
 import type { Leadership } from "../leader/leadership.ts";
-import type { NetworkPort, PeerLease, PeerReply, TimePort } from "../ports.ts";
+import type { NetworkPort, PeerLease, PeerReply, PeerTtls, TimePort } from "../ports.ts";
+import { RenewalBatches } from "./renewal-batches.ts";
 
 /**
  * How long another member that asks waits for the applied index of this one (etcd: `applyTimeout`).
@@ -29,9 +31,11 @@ export interface LeaseRenewalsOptions {
  */
 export class LeaseRenewals {
   readonly #options: LeaseRenewalsOptions;
+  readonly #batches: RenewalBatches;
 
   constructor(options: LeaseRenewalsOptions) {
     this.#options = options;
+    this.#batches = new RenewalBatches({ time: options.time, send: (ids) => this.#sendBatch(ids) });
   }
 
   /**
@@ -39,11 +43,18 @@ export class LeaseRenewals {
    * its TTL in seconds, or undefined: then `renew` is needed.
    */
   renewAtOnce(id: bigint): number | undefined {
-    const { state, time, leadership, renewsFast = true } = this.#options;
+    const { state, leadership, renewsFast = true } = this.#options;
     const { lessor } = state;
     const lease = lessor.get(id);
     if (!renewsFast || lease === undefined || !lessor.isPrimary || !leadership.isCertain)
       return undefined;
+    return this.#renewWithoutLog(lease);
+  }
+
+  /** Returns undefined if the renewal has to wait for an entry of the log. */
+  #renewWithoutLog(lease: Lease): number | undefined {
+    const { state, time } = this.#options;
+    const { lessor } = state;
     const now = time.now();
     if (lessor.isExpired(lease, now)) return undefined;
     // A checkpoint has told the other members how little time the lease has left. A new leader
@@ -63,6 +74,26 @@ export class LeaseRenewals {
     );
   }
 
+  /**
+   * Renews leases at the leader, in one batch with those of other callers. Resolves to the TTLs of
+   * the first ones, up to one that needs `renew`. Those behind it need `renew`, too: their TTLs
+   * would be out of date by the time that it is their turn to be answered.
+   */
+  async renewTogether(ids: readonly bigint[]): Promise<readonly number[] | Failure> {
+    const ttls = await this.#batches.add(ids);
+    if (isFailure(ttls)) return ttls;
+    const gap = ttls.indexOf(undefined);
+    return (gap < 0 ? ttls : ttls.slice(0, gap)) as readonly number[];
+  }
+
+  #sendBatch(ids: readonly bigint[]): Promise<PeerTtls | Failure> {
+    return this.#atLeader<PeerTtls>(
+      () => this.#renewBatchHere(ids),
+      (leader, ms) => this.#options.network.renewLeases(leader, ids, ms),
+      [],
+    );
+  }
+
   /** The remaining time of a lease. `ttlSeconds` is -1 if there is no such lease. */
   timeToLive(id: bigint, keys: boolean): Promise<PeerLease | Failure> {
     return this.#atLeader(
@@ -77,13 +108,17 @@ export class LeaseRenewals {
     return this.#answer(() => this.#renewHere(id), isGoneTtl);
   }
 
+  answerBatch(ids: readonly bigint[]): Promise<PeerReply<PeerTtls>> {
+    return this.#answer(() => this.#renewBatchHere(ids));
+  }
+
   answerTimeToLive(id: bigint, keys: boolean): Promise<PeerReply<PeerLease>> {
     return this.#answer(() => this.#timeToLiveHere(id, keys), isGoneLease);
   }
 
   async #answer<T>(
     here: () => Promise<T | Failure>,
-    isGone: (value: T) => boolean,
+    isGone?: (value: T) => boolean,
   ): Promise<PeerReply<T>> {
     const { leadership, time } = this.#options;
     if (!leadership.isOwn) return { kind: "refused", failure: fail("notPrimaryLessor") };
@@ -93,7 +128,7 @@ export class LeaseRenewals {
       if (value === fail("timeout")) return { kind: "unreached", reason: value.message };
       return { kind: "refused", failure: value };
     }
-    return isGone(value)
+    return isGone?.(value)
       ? { kind: "refused", failure: fail("leaseNotFound") }
       : { kind: "value", value };
   }
@@ -116,18 +151,37 @@ export class LeaseRenewals {
     });
   }
 
-  /**
-   * First waits for entries that concern the lease: its grant, the revoke of an expired lease, and
-   * the removal of its remaining time from other members.
-   */
-  async #renewHere(id: bigint): Promise<number | Failure> {
-    const { state, leaseExpiry, leadership, time } = this.#options;
+  /** Works when a quorum has confirmed the lead, and all that was committed by then is applied. */
+  async #asLeader<T>(work: () => T | Promise<T | Failure>): Promise<T | Failure> {
+    const { state, leadership, caughtUp } = this.#options;
     const { pauses } = leadership;
-    const failure = await this.#options.caughtUp();
+    const failure = await caughtUp();
     if (failure !== undefined) return failure;
-    const { lessor } = state;
-    if (!lessor.isPrimary) return fail("notPrimaryLessor");
+    if (!state.lessor.isPrimary) return fail("notPrimaryLessor");
     leadership.confirmed(pauses);
+    return work();
+  }
+
+  /** Leaves out leases that would wait for the log: they would hold up those of other clients. */
+  #renewBatchHere(ids: readonly bigint[]): Promise<PeerTtls | Failure> {
+    const renew = (id: bigint): number | undefined => {
+      const lease = this.#options.state.lessor.get(id);
+      return lease === undefined ? 0 : this.#renewWithoutLog(lease);
+    };
+    return this.#asLeader(() => ids.map(renew));
+  }
+
+  #renewHere(id: bigint): Promise<number | Failure> {
+    return this.#asLeader<number>(() => this.#renewAfterLog(id));
+  }
+
+  /**
+   * First waits for entries that concern the lease: the revoke of an expired lease, and the removal
+   * of its remaining time from other members.
+   */
+  async #renewAfterLog(id: bigint): Promise<number | Failure> {
+    const { state, leaseExpiry, time } = this.#options;
+    const { lessor } = state;
     const lease = lessor.get(id);
     if (lease === undefined) return 0;
     if (lessor.isExpired(lease, time.now())) {

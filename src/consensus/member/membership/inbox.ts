@@ -6,6 +6,7 @@ import type {
   PeerInbox,
   PeerLease,
   PeerReply,
+  PeerTtls,
   PeerVersion,
   SnapshotSink,
 } from "../ports.ts";
@@ -94,6 +95,10 @@ export class Inbox implements PeerInbox {
 
   renewLease(lease: bigint): Promise<PeerReply<number>> {
     return this.#parts().renewals.answerRenewal(lease);
+  }
+
+  renewLeases(leases: readonly bigint[]): Promise<PeerReply<PeerTtls>> {
+    return this.#parts().renewals.answerBatch(leases);
   }
 
   timeToLive({ lease, keys }: { lease: bigint; keys: boolean }): Promise<PeerReply<PeerLease>> {

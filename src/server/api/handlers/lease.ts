@@ -14,6 +14,7 @@ import {
 } from "../../../wire/proto/index.ts";
 import { LEASE_COST, type PermissionCheck } from "../../../state/apply/index.ts";
 import type { Lease, Lessor } from "../../../state/lease/index.ts";
+import { BATCH_RENEWALS_MAX } from "../../../consensus/member/index.ts";
 import type { UnaryCall } from "../unary-call.ts";
 import type { HandlerContext } from "../context.ts";
 
@@ -148,26 +149,21 @@ const WAITING_RENEWALS_MAX = 200_000;
 
 /**
  * Renews leases, and answers in the order of the requests. The answer for a lease that is gone has
- * TTL 0. A renewal that has to ask the leader holds up the next ones, which wait as ids.
+ * TTL 0. Renewals that have to ask the leader hold up the next ones, which wait as ids and then go
+ * together.
  */
 export function keepAlive(context: HandlerContext, call: ServerCall): void {
   const { member } = context;
   const waiting: bigint[] = [];
   let renewing: Promise<void> | undefined;
-  const send = (id: bigint, ttlSeconds: number) =>
-    call.send(encodeRenewal(context, id, ttlSeconds));
   const renewAll = async () => {
-    while (waiting.length > 0) {
-      for (const id of waiting.splice(0)) {
-        if (!call.isOpen) return;
-        const span = call.span?.child("lease_renew", { id });
-        const denial = await context.slicer.run(refusalToRenew(context, call.caller, id));
-        if (denial !== undefined) return call.end(fail(denial));
-        const renewed = await member.renewals.renew(id);
-        if (typeof renewed !== "number") return call.end(renewed);
-        span?.end();
-        send(id, renewed);
-      }
+    // The other requests that were read with the first one join it.
+    await Promise.resolve();
+    while (waiting.length > 0 && call.isOpen) {
+      const ids = waiting.splice(0, BATCH_RENEWALS_MAX);
+      const renewals = ids.map((id) => ({ id, span: call.span?.child("lease_renew", { id }) }));
+      const answered = await renewTogether(context, call, renewals);
+      await renewSingly(context, call, renewals.slice(answered));
     }
     renewing = undefined;
   };
@@ -177,7 +173,7 @@ export function keepAlive(context: HandlerContext, call: ServerCall): void {
     const ttlSeconds = isAtOnce ? member.renewals.renewAtOnce(id) : undefined;
     if (ttlSeconds !== undefined) {
       call.span?.child("lease_renew", { id }).end();
-      send(id, ttlSeconds);
+      call.send(encodeRenewal(context, id, ttlSeconds));
       return;
     }
     if (waiting.push(id) > WAITING_RENEWALS_MAX) return call.end(fail("tooManyRequests"));
@@ -190,6 +186,63 @@ export function keepAlive(context: HandlerContext, call: ServerCall): void {
     if (renewing === undefined) end();
     else member.spawn(renewing.then(end));
   };
+}
+
+interface Renewal {
+  readonly id: bigint;
+  readonly span: ServerCall["span"];
+}
+
+/** Answers as many of the first renewals as a batch can serve, and resolves to their number. */
+async function renewTogether(
+  context: HandlerContext,
+  call: ServerCall,
+  renewals: readonly Renewal[],
+): Promise<number> {
+  const ids = renewals.map(({ id }) => id);
+  const allowed = await context.slicer.run(firstAllowed(context, call.caller, ids));
+  if (allowed.length === 0) return 0;
+  const ttls = await context.member.renewals.renewTogether(allowed);
+  if ("code" in ttls) {
+    call.end(ttls);
+    return 0;
+  }
+  for (const [i, ttlSeconds] of ttls.entries()) {
+    const { id, span } = renewals[i]!;
+    span?.end();
+    call.send(encodeRenewal(context, id, ttlSeconds));
+  }
+  return ttls.length;
+}
+
+async function renewSingly(
+  context: HandlerContext,
+  call: ServerCall,
+  renewals: readonly Renewal[],
+): Promise<void> {
+  for (const { id, span } of renewals) {
+    if (!call.isOpen) return;
+    const denial = await context.slicer.run(refusalToRenew(context, call.caller, id));
+    if (denial !== undefined) return call.end(fail(denial));
+    const renewed = await context.member.renewals.renew(id);
+    if (typeof renewed !== "number") return call.end(renewed);
+    span?.end();
+    call.send(encodeRenewal(context, id, renewed));
+  }
+}
+
+/** The leases before the first one that the caller may not renew. */
+function* firstAllowed(
+  context: HandlerContext,
+  caller: Caller,
+  ids: readonly bigint[],
+): Slices<readonly bigint[]> {
+  if (context.authorizer.refusal(caller, "user") !== undefined) return [];
+  const check = context.check(caller);
+  for (const [i, id] of ids.entries()) {
+    if ((yield* check.useLease(id)) !== undefined) return ids.slice(0, i);
+  }
+  return ids;
 }
 
 function* refusalToRenew(

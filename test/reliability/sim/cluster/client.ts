@@ -6,6 +6,7 @@ import { encode, leaseOf, revisionOf } from "./encode.ts";
 
 const KEYS = 24;
 const LEASES_MAX = 4;
+const NEVER_GRANTED = [-1n, -2n];
 const TIMEOUT_MS = 4000;
 
 /**
@@ -123,7 +124,10 @@ export class Client {
 
   async #outcome(machine: string, request: Request): Promise<Answer | Reply> {
     if (request.kind === "renew") {
-      const reply = await this.#dialer.renew(machine, leaseOf(request.lease), TIMEOUT_MS);
+      // Answers in a wrong order, or with another lease's TTL, would say that this lease is gone.
+      const before = this.#random.oneIn(2) ? [] : NEVER_GRANTED;
+      const ids = [...before, leaseOf(request.lease)];
+      const reply = await this.#dialer.renew(machine, ids, TIMEOUT_MS);
       if (reply.body === undefined) return reply;
       const answer = decodeMessage(api.LeaseKeepAliveResponse, reply.body);
       return { revision: revisionOf(answer), ttlSeconds: answer.TTL };

@@ -73,9 +73,10 @@ export class Dialer {
     });
   }
 
-  /** Renews a lease once, on a stream of its own. */
-  renew(machine: string, ID: bigint, timeoutMs: number): Promise<Reply> {
+  /** Renews leases once, on a stream of their own. Resolves to the answer for the last one. */
+  renew(machine: string, ids: readonly bigint[], timeoutMs: number): Promise<Reply> {
     return new Promise((resolve) => {
+      let answers = 0;
       let isOver = false;
       const over = (reply: Reply) => {
         if (isOver) return;
@@ -84,10 +85,12 @@ export class Dialer {
         call?.cancel();
       };
       const call = this.open(machine, "/etcdserverpb.Lease/LeaseKeepAlive", {
-        message: (body) => over({ code: 0, message: "", body }),
+        message: (body) => {
+          if (++answers === ids.length) over({ code: 0, message: "", body });
+        },
         end: over,
       });
-      call?.write(encodeMessage(api.LeaseKeepAliveRequest, { ID }));
+      for (const ID of ids) call?.write(encodeMessage(api.LeaseKeepAliveRequest, { ID }));
       this.world.clock.after(timeoutMs, () => over(LATE));
     });
   }

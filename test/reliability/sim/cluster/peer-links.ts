@@ -5,6 +5,7 @@ import type {
   PeerInbox,
   PeerLease,
   PeerReply,
+  PeerTtls,
   PeerVersion,
   SnapshotImage,
   SnapshotSink,
@@ -48,6 +49,7 @@ const PART_BYTES = 16 * 1024;
 const SNAPSHOT_MS_MAX = 5000;
 /** Timeout of a call. Timeouts of etcd are about as long. */
 const CALL_MS = 2000;
+const WITHOUT_BATCHES = "m2";
 
 /**
  * Time between two attempts to open a stream to another member (see `peer/stream-reader.ts`).
@@ -224,6 +226,16 @@ export class PeerLinks implements NetworkPort {
 
   renewLease(peer: bigint, lease: bigint, timeoutMs: number): Promise<PeerReply<number>> {
     return this.#call(peer, (inbox) => inbox.renewLease(lease), timeoutMs);
+  }
+
+  /** The member on one of the machines knows no batches, like a member of etcd. */
+  async renewLeases(
+    peer: bigint,
+    leases: readonly bigint[],
+    timeoutMs: number,
+  ): Promise<PeerReply<PeerTtls>> {
+    if (this.#hosts.get(peer) === WITHOUT_BATCHES) return { kind: "value", value: [] };
+    return this.#call(peer, (inbox) => inbox.renewLeases(leases), timeoutMs);
   }
 
   timeToLive(
