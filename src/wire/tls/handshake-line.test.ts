@@ -17,9 +17,9 @@ class Stalled implements Handshake {
   readonly drop = (): void => void (this.state = "dropped");
 }
 
-function lineOf(count: number, admits = (): boolean => true) {
+function lineOf(count: number) {
   const steps: (() => void)[] = [];
-  const line = new HandshakeLine((step) => steps.push(step), { admits });
+  const line = new HandshakeLine((step) => steps.push(step));
   const all = Array.from({ length: count }, () => new Stalled());
   for (const handshake of all) line.join(handshake);
   const step = (times = 1): void => {
@@ -68,16 +68,6 @@ test("neither the first client of a storm nor one that comes after it waits for 
   const { all, step } = lineOf(1000);
   step(2);
   assert.deepEqual([all[1]!.state, all.at(-1)!.state], ["read", "read"]);
-});
-
-test("a handshake waits until the event loop has time", () => {
-  let hasTime = false;
-  const { all, step } = lineOf(1, () => hasTime);
-  step(5);
-  assert.equal(all[0]!.state, "waiting");
-  hasTime = true;
-  step();
-  assert.equal(all[0]!.state, "read");
 });
 
 test("at each bound the oldest handshake is dropped", () => {

@@ -1,5 +1,4 @@
 import { after } from "../../common/timers/index.ts";
-import { HandshakePace } from "./handshake-pace.ts";
 
 /** Handshakes whose input is read in one turn of the event loop. */
 export const UNDER_WAY_MAX = 8;
@@ -25,13 +24,15 @@ export interface Handshake {
  * Spreads TLS handshakes over time. Each costs the event loop a millisecond or more, so a thousand
  * in one turn would outlast an election timeout.
  *
- * A step begins one handshake, if `HandshakePace` admits it. If more than `UNDER_WAY_MAX` have
- * begun, they take turns at being read. So a client that stalls keeps no place from other clients,
- * and clients that stall and then go on together cannot fill a turn.
+ * A step begins one handshake, and between two steps the event loop serves all connected clients.
+ * That is the fair share: neither side can keep the other from its turn.
+ *
+ * If more than `UNDER_WAY_MAX` have begun, they take turns at being read. So a client that stalls
+ * keeps no place from other clients, and clients that stall and then go on together cannot fill a
+ * turn.
  */
 export class HandshakeLine {
   readonly #later: (step: () => void) => void;
-  readonly #pace: Pick<HandshakePace, "admits">;
   readonly #waiting = new Set<Handshake>();
   /** Oldest first. Invariant: each is either in `#underWay` or in `#suspended`. */
   readonly #begun = new Set<Handshake>();
@@ -41,11 +42,7 @@ export class HandshakeLine {
   #takesNewest = false;
 
   /** `later` runs a step in a later turn, after the event loop has read its sockets. */
-  constructor(
-    later: (step: () => void) => void = (step) => after(STEP_MS, step),
-    pace: Pick<HandshakePace, "admits"> = new HandshakePace(),
-  ) {
-    this.#pace = pace;
+  constructor(later: (step: () => void) => void = (step) => after(STEP_MS, step)) {
     this.#later = later;
   }
 
@@ -68,7 +65,7 @@ export class HandshakeLine {
     this.#isScheduled = this.#waiting.size + this.#suspended.size > 0;
     if (!this.#isScheduled) return;
     if (this.#begun.size >= UNDER_WAY_MAX) this.#suspendAll();
-    if (this.#waiting.size > 0 && this.#pace.admits()) this.#begin(this.#next());
+    if (this.#waiting.size > 0) this.#begin(this.#next());
     this.#resumeSome();
     this.#later(() => this.#step());
   }

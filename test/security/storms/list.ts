@@ -13,6 +13,10 @@ import { call } from "../../compatibility/tls/probes.ts";
 export interface Storm {
   readonly name: string;
   readonly needsUsers?: boolean;
+  /** The share of their rate that the writers must keep. */
+  readonly rateKeptMin: number;
+  /** How long the storm may last, on a slow machine with two cores for everything. */
+  readonly secondsMax?: number;
   /** Hits a local port, and tells how its clients fared. Rejects if an honest client is refused. */
   blow(port: number, windowEnd: Promise<unknown>): Promise<string>;
 }
@@ -91,8 +95,11 @@ async function logIns(port: number, windowEnd: Promise<unknown>): Promise<string
   return `answers so far: ${JSON.stringify(counts)}`;
 }
 
+const handshakesOf = (count: number) => (port: number) => handshakes(port, count);
+
 export const STORMS: readonly Storm[] = [
-  { name: "1,000 handshakes", blow: (port) => handshakes(port, 1000) },
-  { name: "500 stalled connections", blow: stalls },
-  { name: "1,000 log-ins", needsUsers: true, blow: logIns },
+  { name: "1,000 handshakes", rateKeptMin: 1 / 3, secondsMax: 15, blow: handshakesOf(1000) },
+  { name: "1,900 handshakes", rateKeptMin: 1 / 3, secondsMax: 28, blow: handshakesOf(1900) },
+  { name: "500 stalled connections", rateKeptMin: 0.8, blow: stalls },
+  { name: "1,000 log-ins", rateKeptMin: 0.8, needsUsers: true, blow: logIns },
 ];

@@ -1,7 +1,7 @@
 /**
  * What storms of handshakes and log-ins cost a cluster. Three members run with kubeadm's flags and
  * RSA-2048, and 100 clients put as fast as they can. Each storm hits the leader of a new cluster.
- * The 10 s from its first byte are compared with the 10 s before.
+ * The time that it lasts, at most its first 10 s, is compared with the 10 s before.
  *
  *   npm run suite -- storms [--only REGEXP] [--server etcd]
  */
@@ -19,7 +19,6 @@ import { type Storm, STORMS } from "./list.ts";
 
 const WARM_UP_MS = 8_000;
 const WINDOW_MS = 10_000;
-const RATE_KEPT_MIN = 0.8;
 const GROWTH_MIB_MAX = 150;
 const TURNS = "quord_loop_turn_cpu_seconds";
 
@@ -59,11 +58,14 @@ async function weather(storm: Storm, leader: Leader): Promise<string[]> {
   const calm = await countersOf(leader);
   const { rss } = memoryMib(leader.pid);
   resetPeak(leader.pid);
-  const windowEnd = sleep(WINDOW_MS).then(() => countersOf(leader));
-  const outcome = await storm.blow(leader.port, windowEnd);
+  const windowEnd = sleep(WINDOW_MS);
+  const blowing = storm.blow(leader.port, windowEnd);
+  const counting = Promise.race([windowEnd, blowing]).then(() => countersOf(leader));
+  const outcome = await blowing;
+  const seconds = performance.now() / 1000 - calm.seconds;
   // The leader still has to close the storm's connections.
   await sleep(500);
-  const [stormy, last] = [await windowEnd, await countersOf(leader)];
+  const [stormy, last] = [await counting, await countersOf(leader)];
   const rate = (calm.puts - first.puts) / (calm.seconds - first.seconds);
   const kept = (stormy.puts - calm.puts) / (stormy.seconds - calm.seconds) / rate;
   const elections = last.leaders - calm.leaders;
@@ -72,7 +74,8 @@ async function weather(storm: Storm, leader: Leader): Promise<string[]> {
   const figures = [
     [`${elections} elections`, elections === 0],
     [`${late} late heartbeats`, late === 0],
-    [`${(kept * 100).toFixed(0)} % of ${rate.toFixed(0)} puts/s`, kept >= RATE_KEPT_MIN],
+    [`${(kept * 100).toFixed(0)} % of ${rate.toFixed(0)} puts/s`, kept >= storm.rateKeptMin],
+    [`${seconds.toFixed(1)} s`, seconds <= (storm.secondsMax ?? Infinity)],
     [`growth ${growth.toFixed(0)} MiB`, growth <= GROWTH_MIB_MAX],
   ] as const;
   say(`${storm.name}: ${figures.map(([text]) => text).join(", ")}; ${outcome}`);
@@ -82,7 +85,7 @@ async function weather(storm: Storm, leader: Leader): Promise<string[]> {
     const later = last.turnsAbove(ms) - stormy.turnsAbove(ms);
     // etcd has no such metric.
     if (Number.isNaN(during)) break;
-    say(`  turns above ${ms} ms: ${before} before, ${during} in the first 10 s, ${later} later`);
+    say(`  turns above ${ms} ms: ${before} before, ${during} during, ${later} later`);
   }
   return figures.filter(([, holds]) => !holds).map(([text]) => `${storm.name}: ${text}`);
 }
