@@ -178,10 +178,14 @@ class SocketConnection implements Worker {
   #end(): void {
     if (this.#isEnded) return;
     this.#isEnded = true;
-    this.#socket.end();
+    const socket = this.#socket;
+    // The kernel sends the rest by itself. TLS has yet to write its last record.
+    const isSent = socket.writableLength === 0 && !("encrypted" in socket);
+    if (isSent && this.#http.isClientDone) return void socket.destroy();
+    socket.end();
     // Reads on, because closing a socket with unread input would discard the answer.
-    this.#socket.resume();
-    destroyAfter(this.#socket, LINGER_MS);
+    socket.resume();
+    destroyAfter(socket, LINGER_MS);
   }
 
   // --- Requests ----------------------------------------------------------------------------------

@@ -64,6 +64,8 @@ export class Http1Connection implements RequestPorts {
   #wasFull = false;
   /** No more input is read. The socket is to be closed when the output has been sent. */
   isOver = false;
+  /** The client has said that this was its last request, and has sent just that. */
+  isClientDone = false;
 
   constructor(options: Http1Options) {
     this.#options = options;
@@ -97,6 +99,11 @@ export class Http1Connection implements RequestPorts {
   /** Whether the next request may begin. */
   get #isFree(): boolean {
     return this.#request === undefined && !this.#isLeaving;
+  }
+
+  get #isAllRead(): boolean {
+    const bytes = this.#input.reduce((sum, { length }) => sum + length, 0);
+    return this.#body === undefined && this.#at >= bytes;
   }
 
   /** Reads one head, or one chunk of a body. */
@@ -174,6 +181,7 @@ export class Http1Connection implements RequestPorts {
 
   /** The answer is complete. */
   answered(closes: boolean): void {
+    this.isClientDone = this.#request?.head.closes === true && this.#isAllRead;
     this.#request = undefined;
     this.#isLeaving = true;
     // The rest of the body must not be read as a request.

@@ -71,6 +71,17 @@ const get = (path: string, ...fields: string[]) =>
 const ok = (body: string, connection = "") =>
   `HTTP/1.1 200 OK\r\nDate: ${DATE}\r\nContent-Length: ${body.length}\r\n${connection}\r\n${body}`;
 
+test("a client is done if it has sent all of its last request, and nothing more", () => {
+  const isDone = (text: string) => new Subject().feed(text).connection.isClientDone;
+  const post = "POST / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: 2\r\n\r\n";
+  const last = get("/", "Connection: close");
+  for (const text of [last, `${post}ab`]) assert.ok(isDone(text), text);
+  for (const text of [get("/"), last + last, `${post}ab\r\n`]) assert.ok(!isDone(text), text);
+  const early = new Subject().feed(`${post}a`);
+  early.requests[0]!.respond(413, {}, keyToBytes(""));
+  assert.deepEqual([early.connection.isOver, early.connection.isClientDone], [true, false]);
+});
+
 test("of many requests in one piece each is begun when the answer before it has left", () => {
   const subject = new Subject();
   subject.feed(get("/x").repeat(2000));
