@@ -294,6 +294,26 @@ test("a page that is written while it is being fetched is not kept as it was bef
   assert.deepEqual(Buffer.from(writer.file.source.read(page)!), Buffer.from(changed));
 });
 
+test("a page that is fetched while its commit is written is not kept as it was before", async () => {
+  const io = bound(new MemoryFiles());
+  let held: Promise<void> | undefined;
+  const write: FileIo["write"] = async (fd, bytes, position) => {
+    await held;
+    return io.write(fd, bytes, position);
+  };
+  const { file, db } = await Writer.open({ ...io, write }, { synchronous: false });
+  const { page, bytes } = await leafOf(file);
+  const changed = Buffer.from(bytes).fill(9, 16);
+  const meta = { page: 0, bytes: await file.readRaw(0, 4096) };
+  const { sizeInPages } = db;
+  held = new Promise((resolve) => setImmediate(resolve));
+  const written = file.write({ pages: [{ page, bytes: changed }], meta, sizeInPages, txid: 9 });
+  await file.load(page);
+  assert.ok(changed.equals(file.source.read(page)!));
+  await written;
+  assert.ok(changed.equals(file.source.read(page)!));
+});
+
 test("a defragmented file ends close behind its last page, and holds what it held", async () => {
   const files = new MemoryFiles();
   const writer = await Writer.open(bound(files));

@@ -88,6 +88,8 @@ export class PageReader implements PageSource {
    * dropped: the caller will ask again for the page that it needs then. Rejects with DiskError.
    */
   async load(page: number): Promise<void> {
+    // The file may still have what the commit replaces.
+    if (this.#inFlight?.has(page)) return;
     const begun = this.#changes;
     const offset = page * this.#file.pageSize;
     const first = await this.readPart(offset, this.#file.pageSize);
