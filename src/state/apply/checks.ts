@@ -1,4 +1,4 @@
-import type { Slices } from "../../common/base/index.ts";
+import { SliceBudget, type Slices } from "../../common/base/index.ts";
 import {
   type DeleteRangeRequest,
   type ErrorName,
@@ -38,25 +38,30 @@ export function checkDeleteRange(request: DeleteRangeRequest): Refusal {
 }
 
 export function* checkTxn(request: TxnRequest, opsMax: number): Slices<Refusal> {
-  return (
-    checkTxnForm(request, opsMax) ?? ((yield* hasOverlaps(request)) ? "duplicateKey" : undefined)
-  );
+  const refusal = yield* checkTxnForm(request, opsMax, new SliceBudget());
+  return refusal ?? ((yield* hasOverlaps(request)) ? "duplicateKey" : undefined);
 }
 
+/** To check one operation or compare. */
+const OP_NANOSECONDS = 200;
+
 /** Checks the sizes and operations of this level, then nested txns with the rest of the limit. */
-function checkTxnForm(request: TxnRequest, opsMax: number): Refusal {
+function* checkTxnForm(request: TxnRequest, opsMax: number, budget: SliceBudget): Slices<Refusal> {
   const { compare, success, failure } = request;
   const ops = Math.max(compare.length, success.length, failure.length);
   if (ops > opsMax) return "tooManyOps";
   if (compare.some(({ key }) => key.length === 0)) return "emptyKey";
+  budget.spend((1 + compare.length + success.length + failure.length) * OP_NANOSECONDS);
+  if (budget.isSpent()) yield;
   for (const op of [...success, ...failure]) {
-    const refusal = checkOp(op, opsMax - ops);
+    const refusal =
+      op.kind === "txn" ? yield* checkTxnForm(op.txn, opsMax - ops, budget) : checkOp(op);
     if (refusal !== undefined) return refusal;
   }
   return undefined;
 }
 
-function checkOp(op: RequestOp, opsLeft: number): Refusal {
+function checkOp(op: Exclude<RequestOp, { kind: "txn" }>): Refusal {
   switch (op.kind) {
     case "range":
       return checkRange(op.range);
@@ -64,8 +69,6 @@ function checkOp(op: RequestOp, opsLeft: number): Refusal {
       return checkPut(op.put);
     case "delete":
       return checkDeleteRange(op.delete);
-    case "txn":
-      return checkTxnForm(op.txn, opsLeft);
     case "none":
       // The key is not missing, but etcd answers so.
       return "keyNotFound";

@@ -1,4 +1,4 @@
-import { deeper, type Slices } from "../../common/base/index.ts";
+import { deeper, SliceBudget, type Slices } from "../../common/base/index.ts";
 import type { PutRequest, TxnRequest } from "../../wire/proto/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
 
@@ -42,14 +42,22 @@ export function costOfPut({ key, value }: PutRequest): number {
   return KEY_VALUE_OVERHEAD + key.length + value.length;
 }
 
+/** To look at one operation of a txn. */
+const OP_NANOSECONDS = 200;
+
 /** The cost of the more expensive branch, whichever will run. */
-export function* costOfTxn({ success, failure }: TxnRequest): Slices<number> {
+export function* costOfTxn(
+  { success, failure }: TxnRequest,
+  budget = new SliceBudget(),
+): Slices<number> {
+  budget.spend((1 + success.length + failure.length) * OP_NANOSECONDS);
+  if (budget.isSpent()) yield;
   let most = 0;
   for (const branch of [success, failure]) {
     let cost = 0;
     for (const op of branch) {
       if (op.kind === "put") cost += costOfPut(op.put);
-      else if (op.kind === "txn") cost += yield* deeper(costOfTxn(op.txn));
+      else if (op.kind === "txn") cost += yield* deeper(costOfTxn(op.txn, budget));
     }
     most = Math.max(most, cost);
   }
