@@ -7,8 +7,8 @@ const PIECE_PAUSE_MS = 50;
 /** Pause before the next attempt when the disk is full. */
 const FULL_DISK_PAUSE_MS = 1000;
 
-/** Longer writes run in a thread. Most requests are shorter. */
-const SMALL_BYTES = 4096;
+/** Longer writes run in a thread. Most requests are shorter, also objects of Kubernetes. */
+const SMALL_BYTES = 8192;
 /** After a write that takes longer than this, all writes run in a thread for some time. */
 const SLOW_WRITE_MS = 3;
 const SLOW_DISK_MS = 1000;
