@@ -14,6 +14,11 @@ const REQUEST_MS_MAX = 300_000;
 const LOOK_MS = 10_000;
 /** How long a client may take to read the last bytes of a closed connection. */
 const LINGER_MS = 1000;
+/**
+ * So many bytes leave the kernel at once. Of more it may still have a part, which it discards if a
+ * closed socket gets input: old clients send a line end after their request.
+ */
+const FIRST_FLIGHT_BYTES = 8 * 1024;
 
 export interface Http1ServerOptions {
   readonly web: Web;
@@ -179,8 +184,9 @@ class SocketConnection implements Worker {
     if (this.#isEnded) return;
     this.#isEnded = true;
     const socket = this.#socket;
-    // The kernel sends the rest by itself. TLS has yet to write its last record.
-    const isSent = socket.writableLength === 0 && !("encrypted" in socket);
+    // TLS has yet to write its last record.
+    const isShort = socket.bytesWritten <= FIRST_FLIGHT_BYTES && !("encrypted" in socket);
+    const isSent = isShort && socket.writableLength === 0;
     if (isSent && this.#http.isClientDone) return void socket.destroy();
     socket.end();
     // Reads on, because closing a socket with unread input would discard the answer.
