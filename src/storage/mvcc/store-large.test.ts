@@ -217,3 +217,20 @@ test("a compaction gives the memory of deleted keys back, and changes no answer"
   file.reopen();
   assert.deepEqual(keysOf(file.run(file.openStore().range(ALL))), present);
 });
+
+test("after the keys were packed, a count of the past does not walk over them", () => {
+  const { file, store } = fill();
+  for (let i = 0; i < 70_000; i++) put(store, textToBytes(`/many/${i}`.padEnd(100)), "");
+  const txn = store.begin();
+  file.run(txn.deleteRange(textToBytes("/many/"), textToBytes("/many0")));
+  store.compact(txn.end().revision);
+  put(store, textToBytes("/before"), "");
+  file.run(store.runCompaction());
+  const revision = store.currentRevision;
+  put(store, keyName(0), "changed");
+  put(store, textToBytes("/after"), "");
+  const counting = store.range({ ...ALL, revision, countOnly: true }).next();
+  assert.equal((counting.value as RangeResult | undefined)?.count, KEYS + 1);
+  const earlier = file.run(store.range({ ...ALL, revision: revision - 1, countOnly: true }));
+  assert.equal((earlier as RangeResult).count, KEYS);
+});

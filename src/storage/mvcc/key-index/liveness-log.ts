@@ -16,9 +16,12 @@ export class LivenessLog {
   #length = 0;
   /** The length at the last `clear`. */
   #cleared = 0;
+  /** The revision of the newest entry that is no longer kept. */
+  #lostMain = 0;
 
   add(main: number, slot: number, live: boolean): void {
     const at = this.#length++ % ENTRIES_MAX;
+    this.#lostMain = Math.max(this.#lostMain, this.#mains[at]!);
     this.#mains[at] = main;
     this.#changes[at] = (slot << 1) | (live ? 0 : 1);
   }
@@ -26,6 +29,7 @@ export class LivenessLog {
   /** Drops all entries, as if they were overwritten. */
   clear(): void {
     this.#cleared = this.#length;
+    this.#lostMain = this.#mains[(this.#length - 1) & (ENTRIES_MAX - 1)]!;
   }
 
   /** The number of the next entry. */
@@ -38,17 +42,17 @@ export class LivenessLog {
     return entry >= this.#oldest;
   }
 
-  /** How many entries are newer than `revision`; undefined when some of them are overwritten. */
+  /** How many entries are newer than `revision`; undefined when some of them are lost. */
   entriesSince(revision: number): number | undefined {
-    const oldest = this.#oldest;
-    let from = oldest;
+    if (revision < this.#lostMain) return undefined;
+    let from = this.#oldest;
     let to = this.#length;
     while (from < to) {
       const middle = Math.floor((from + to) / 2);
       if (this.#mains[middle & (ENTRIES_MAX - 1)]! > revision) to = middle;
       else from = middle + 1;
     }
-    return from === oldest && oldest > 0 ? undefined : this.#length - from;
+    return this.#length - from;
   }
 
   get #oldest(): number {
