@@ -10,6 +10,12 @@ import { endWithUs, freePort, freshDir } from "../../../../test/lib/processes.ts
 
 const MAIN = join(import.meta.dirname, "../main.ts");
 
+/** A member of `quord dev` takes its port and the next one, so both have to be reserved. */
+async function freePair(): Promise<number> {
+  const port = await freePort();
+  return (await freePort()) === port + 1 ? port : freePair();
+}
+
 /** A running `quord dev` and its output. */
 function startDev(...args: string[]) {
   const child = spawn(process.execPath, [MAIN, "dev", ...args], {
@@ -44,7 +50,7 @@ function startDev(...args: string[]) {
 
 test("quord dev starts a cluster, kills and restarts members by name, and keeps its directory from a second run", async () => {
   const dir = join(freshDir(), "dev");
-  const port = await freePort();
+  const port = await freePair();
   const dev = startDev("--members", "1", "--data-dir", dir, "--port", `${port}`);
   await dev.until(/put greeting hello/);
   assert.match(dev.text(), new RegExp(`--endpoints 127.0.0.1:${port} `));
@@ -71,7 +77,7 @@ test("quord dev starts a cluster, kills and restarts members by name, and keeps 
 
 test("quord dev names the ports that are in use, and starts nothing", async () => {
   const dir = join(freshDir(), "dev");
-  const other = createServer().listen(await freePort(), "127.0.0.1");
+  const other = createServer().listen(await freePair(), "127.0.0.1");
   await once(other, "listening");
   const { port } = other.address() as AddressInfo;
   const dev = startDev("--members", "1", "--data-dir", dir, "--port", `${port}`);
