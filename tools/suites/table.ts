@@ -50,7 +50,7 @@ export const SUITES: Groups = {
     ["downgrade", "mixed/downgrade.ts", 2, "etcd", "down to etcd 3.6, and up again"],
     ["users", "mixed/users.ts", 1, "etcd", "users in mixed clusters and files"],
     ["old", "files/old.ts", 3, "etcd, apt", "Debian's etcd 3.3 to 3.5"],
-    ["move", "moving/main.ts", 5, "etcd, apt, micromamba", "a move under Kubernetes"],
+    ["move", "moving/main.ts", 3, "etcd, apt, micromamba", "a move under Kubernetes"],
     ["common", "etcd-suites/common.ts", 30, "etcd", "etcd's own suite `common`"],
     ["e2e", "etcd-suites/e2e.ts", 60, "etcd", "etcd's own suite `e2e`"],
   ]),
@@ -88,7 +88,7 @@ export const SUITES: Groups = {
 export const BENCHMARKS: Groups = {
   "How fast is quord beside etcd?": table("bench", [
     ["load", "load.ts", 20, "etcd", "small puts and gets, on one member or three"],
-    ["objects", "objects.ts", 8, "etcd", "a store as Kubernetes keeps it, in 17 loads"],
+    ["objects", "objects.ts", 6, "etcd", "a store as Kubernetes keeps it, in 17 loads"],
     ["tls", "tls.ts", 10, "etcd", "the same with TLS, and with users"],
     ["proxy", "proxy.ts", 5, "etcd", "the same through the two grpc-proxies"],
     ["calm", "calm/main.ts", 20, "etcd", "a million keys, ten thousand watchers"],
