@@ -212,7 +212,8 @@ export class Side {
       child.once("close", (status, ended) => resolve(`${status ?? ended}`));
     });
     clearTimeout(timeout);
-    if (terminal === true) shown.stdout = textOfTerminal(shown.stdout);
+    // The terminal echoes input that comes before the program has turned the echo off.
+    if (terminal === true) shown.stdout = textOfTerminal(shown.stdout).replace(input, "");
     return { ...shown, code };
   }
 
