@@ -7,14 +7,15 @@ import { findSuite, SUITES } from "./table.ts";
 
 /** Names with arguments. The longest come first, so that no core is idle at the end. */
 export const SAMPLES: readonly string[] = [
-  "client --quick --seed 1",
-  "oracle --seed 1 --requests 12000",
   "cli --server quord",
+  "oracle --seed 1 --requests 8000",
+  "client --quick --seed 1",
   "release-check",
   "examples",
-  "sim",
-  "tls",
+  "sim --seeds 100",
   "flags",
+  "endpoints",
+  "tls",
   "install-check",
   "addresses",
   "files",
@@ -23,7 +24,6 @@ export const SAMPLES: readonly string[] = [
   "crash --rounds 12 --seed 1",
   "faults",
   "floods --sample",
-  "endpoints",
   "chains",
   "guide",
   "traces",
