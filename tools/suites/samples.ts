@@ -5,9 +5,12 @@ import { availableParallelism } from "node:os";
 import { EXIT_SKIPPED, ROOT } from "../../test/lib/binaries.ts";
 import { findSuite, SUITES } from "./table.ts";
 
+/** Some of its command lines give a tool half a second to start, so it needs a quiet machine. */
+const ALONE = "cli --server quord";
+
 /** Names with arguments. The longest come first, so that no core is idle at the end. */
 export const SAMPLES: readonly string[] = [
-  "cli --server quord",
+  ALONE,
   "oracle --seed 1 --requests 8000",
   "client --quick --seed 1",
   "release-check",
@@ -39,6 +42,7 @@ export async function runSamples(names: readonly string[]): Promise<boolean> {
   const isWanted = (sample: string): boolean => names.includes(sample.split(" ")[0]!);
   const waiting = SAMPLES.filter((sample) => names.length === 0 || isWanted(sample));
   const failed = names.filter((name) => !waiting.some((one) => one.split(" ")[0] === name));
+  if (waiting[0] === ALONE && !(await passes(waiting.shift()!))) failed.push(ALONE);
   const lane = async (): Promise<void> => {
     for (let sample = waiting.shift(); sample !== undefined; sample = waiting.shift()) {
       if (!(await passes(sample))) failed.push(sample);
