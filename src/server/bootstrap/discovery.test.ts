@@ -88,30 +88,31 @@ const PLAIN = "--discovery-insecure-transport=true";
 const TLS = "--discovery-insecure-transport=false";
 const CA = `--discovery-cacert=${file("ca.crt")}`;
 
-test("discovery uses TLS if the options ask for it", async () => {
-  const first: number[] = [];
-  const listener = createServer((socket) => {
-    socket.once("data", (bytes) => {
-      first.push(bytes[0]!);
-      socket.destroy();
+test("discovery uses TLS if the options ask for it", async (t) => {
+  /** Each attempt has a port of its own: bytes of the one before may still be on their way. */
+  const firstOf = async (scheme: string, ...flags: readonly string[]): Promise<number[]> => {
+    const first: number[] = [];
+    const listener = createServer((socket) => {
+      socket.on("error", () => {});
+      socket.once("data", (bytes) => {
+        first.push(bytes[0]!);
+        socket.destroy();
+      });
     });
-  });
-  await new Promise<void>((done) => listener.listen(0, "127.0.0.1", done));
-  const place = `127.0.0.1:${(listener.address() as AddressInfo).port}`;
-  const firstOf = async (endpoint: string, ...flags: readonly string[]): Promise<number[]> => {
-    first.length = 0;
+    t.after(() => listener.close());
+    await new Promise<void>((done) => listener.listen(0, "127.0.0.1", done));
+    const endpoint = `${scheme}127.0.0.1:${(listener.address() as AddressInfo).port}`;
     while (first.length === 0) await meet(endpoint, "--discovery-request-timeout=300ms", ...flags);
     return [...new Set(first)];
   };
   const [text, hello] = [["P".charCodeAt(0)], [0x16]];
-  assert.deepEqual(await firstOf(place), text);
-  assert.deepEqual(await firstOf(place, TLS), hello);
-  assert.deepEqual(await firstOf(place, PLAIN, CA), hello);
-  assert.deepEqual(await firstOf(place, "--discovery-insecure-skip-tls-verify"), hello);
+  assert.deepEqual(await firstOf(""), text);
+  assert.deepEqual(await firstOf("", TLS), hello);
+  assert.deepEqual(await firstOf("", PLAIN, CA), hello);
+  assert.deepEqual(await firstOf("", "--discovery-insecure-skip-tls-verify"), hello);
   // The scheme of an endpoint overrides the options.
-  assert.deepEqual(await firstOf(`http://${place}`, TLS), text);
-  assert.deepEqual(await firstOf(`https://${place}`), hello);
-  listener.close();
+  assert.deepEqual(await firstOf("http://", TLS), text);
+  assert.deepEqual(await firstOf("https://"), hello);
 });
 
 test("a discovery service is trusted only by its certificate", async () => {
