@@ -1,0 +1,33 @@
+/** Programs of the system that checks use as a user does. `tools/system-programs.ts` installs them. */
+import { existsSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { EXIT_SKIPPED } from "./binaries.ts";
+
+/** Each program, and the Debian package that has it. */
+export const SYSTEM_PROGRAMS = {
+  chromium: "chromium",
+  curl: "curl",
+  dig: "bind9-dnsutils",
+  dnsmasq: "dnsmasq-base",
+  dnsperf: "dnsperf",
+  haproxy: "haproxy",
+  nginx: "nginx-light",
+  prometheus: "prometheus",
+  python3: "python3",
+} as const;
+
+export type SystemProgram = keyof typeof SYSTEM_PROGRAMS;
+
+/** The path of a program, if it is installed. Debian keeps servers outside a user's PATH. */
+export function findProgram(name: string): string | undefined {
+  const folders = [...(process.env["PATH"] ?? "").split(delimiter), "/usr/sbin"];
+  return folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
+}
+
+/** The path of a program. Without that program the command prints "skipped" and ends. */
+export function needProgram(name: SystemProgram): string {
+  const path = findProgram(name);
+  if (path !== undefined) return path;
+  console.log(`skipped: ${name} not found; run as root: node tools/system-programs.ts`);
+  process.exit(EXIT_SKIPPED);
+}
