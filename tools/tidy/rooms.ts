@@ -89,7 +89,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     embedded: { kind: "edge", imports: "*" },
   },
   apps: {
-    shared: { kind: "edge", imports: "base observe command-line sockets process" },
+    shared: { kind: "edge", imports: "base timers observe command-line sockets process" },
     "tcp-gateway": {
       kind: "edge",
       imports: "base timers observe command-line sockets core serve shared",

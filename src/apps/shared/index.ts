@@ -1,6 +1,7 @@
 /**
  * What the long-running programs on the client share: their flags for endpoints, their log and
- * ports, and their end on a signal.
+ * ports, their end on a signal, and the way to run a local command.
  */
 export { endpointFlags, findEndpoints } from "./endpoints.ts";
 export { addressesOf, openLog, openPort, runUntilSignal } from "./process.ts";
+export { type CommandOptions, type CommandResult, runCommand } from "./run-command.ts";

@@ -1,0 +1,82 @@
+import assert from "node:assert/strict";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { until } from "../../../test/lib/until.ts";
+import { type CommandOptions, type CommandResult, runCommand } from "./index.ts";
+
+const LONG = { timeoutMs: 60_000 };
+
+const shell = (script: string, options?: Partial<CommandOptions>): Promise<CommandResult> =>
+  runCommand(["sh", "-c", script], { ...LONG, ...options });
+
+/** In a container without an init process, nobody collects a killed orphan. */
+function isRunning(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return !existsSync("/proc") || !readFileSync(`/proc/${pid}/stat`, "utf8").includes(") Z ");
+  } catch {
+    return false;
+  }
+}
+
+test("the result has the cause of a failure, and both outputs", async () => {
+  assert.deepEqual(await shell("echo fine"), { failure: undefined, output: "fine" });
+  assert.deepEqual(await shell("echo no >&2; exit 3"), { failure: "exit status 3", output: "no" });
+  assert.deepEqual(await shell("kill $$"), { failure: "killed by SIGTERM", output: "" });
+});
+
+test("a program that cannot be started is a failure, not an exception", async () => {
+  const { failure } = await runCommand(["/no/such/program"], LONG);
+  assert.equal(failure, 'cannot run "/no/such/program": no such file or directory');
+  assert.match((await runCommand([], LONG)).failure!, /^cannot run "": /);
+});
+
+test("no shell reads the arguments", async () => {
+  assert.equal((await runCommand(["echo", "$HOME; `id` *"], LONG)).output, "$HOME; `id` *");
+});
+
+test("a command may print any amount, of which the beginning is kept", async () => {
+  const result = await shell("yes abc | head -c 3000000");
+  assert.deepEqual(result, { failure: undefined, output: "abc\n".repeat(1024).trim() });
+});
+
+test("a command is killed at its time-out", async () => {
+  const { failure } = await runCommand(["sleep", "600"], { timeoutMs: 20 });
+  assert.equal(failure, "timed out after 20ms");
+});
+
+test("the children of a killed command die with it", async (t) => {
+  const cwd = mkdtempSync(join(tmpdir(), "quord-command-"));
+  t.after(() => rmSync(cwd, { recursive: true }));
+  const stop = new AbortController();
+  const running = shell("sleep 600 & echo $!; touch begun; wait", { cwd, signal: stop.signal });
+  await until(() => existsSync(join(cwd, "begun")));
+  stop.abort();
+  const { failure, output } = await running;
+  assert.equal(failure, "canceled");
+  assert.match(output, /^\d+$/);
+  await until(() => !isRunning(Number(output)));
+});
+
+test("a daemon that a command starts neither delays the result nor is killed", async () => {
+  const { failure, output } = await shell("sleep 600 & echo $!");
+  assert.equal(failure, undefined);
+  assert.match(output, /^\d+$/);
+  assert.ok(isRunning(Number(output)));
+  process.kill(Number(output));
+});
+
+test("a command gets the user's environment, not the launcher's", async (t) => {
+  const set = {
+    MALLOC_ARENA_MAX: "1",
+    NOTIFY_SOCKET: "/run/notify",
+    UV_THREADPOOL_SIZE: "8",
+    QUORD_KEPT_UV_THREADPOOL_SIZE: "2",
+  };
+  Object.assign(process.env, set);
+  t.after(() => Object.keys(set).forEach((name) => delete process.env[name]));
+  const script = 'echo "$MALLOC_ARENA_MAX,$NOTIFY_SOCKET,$UV_THREADPOOL_SIZE,$MORE"';
+  assert.equal((await shell(script, { env: { MORE: "x" } })).output, ",,2,x");
+});
