@@ -40,7 +40,8 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       folders: "calls channel .",
     },
     recipes: { kind: "edge", imports: "base timers proto core" },
-    sdk: { kind: "edge", imports: "base timers proto sockets tls core recipes" },
+    directory: { kind: "edge", imports: "base timers files proto sockets core recipes" },
+    sdk: { kind: "edge", imports: "base timers files proto sockets tls core recipes directory" },
   },
   storage: {
     wal: { kind: "pure", imports: "base proto" },
@@ -104,7 +105,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     },
     quordctl: {
       kind: "edge",
-      imports: "base timers command-line proto sockets tls core recipes quordutl",
+      imports: "base timers command-line proto sockets tls core recipes directory quordutl",
       folders: "printers top commands",
     },
   },

@@ -1,12 +1,14 @@
 /**
  * What a client keeps up across connections: watches that resume, leases that are renewed, and on
- * these two, sessions, locks, elections and registrations.
+ * these two, copies of ranges, sessions, locks, elections and registrations.
  */
 export { observeLeader } from "./election.ts";
 export { keepAlive, keepAliveOnce } from "./keep-alive.ts";
 export { Mutex, SessionExpired } from "./mutex.ts";
+export { RangeFollower } from "./range-follower.ts";
 export { decodeEndpoint, encodeEndpoint, Registration } from "./registration.ts";
 export { attemptMsFor, Session } from "./session.ts";
+export { StandingLease } from "./standing-lease.ts";
 export { oldestOf, queueOf, waitForDelete, waitWhile } from "./waiting.ts";
 export { type WatchAnswer, WatchClient } from "./watch-client.ts";
 export { NO_RESUME, Watch, whyCanceled } from "./watch.ts";

@@ -1,8 +1,8 @@
 import { bytesToText, textToBytes } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { fail } from "../../wire/proto/index.ts";
-import { type CallContext, type Client, Deadline, kv, lease, StatusError } from "../core/index.ts";
-import { keepAlive } from "./keep-alive.ts";
+import { type CallContext, type Client, Deadline, kv, StatusError } from "../core/index.ts";
+import { StandingLease } from "./standing-lease.ts";
 import { waitWhile } from "./waiting.ts";
 
 const HEARTBEATS_PER_TTL = 6;
@@ -51,19 +51,14 @@ export interface RegistrationOptions {
 /**
  * Keeps keys on a lease, and writes them again after the lease was lost or the keys deleted.
  *
- * A full database renews leases, but refuses grants and puts. So unlike a `Session`, a registration
- * keeps its lease until the cluster says that the lease is gone, and writes only missing keys.
+ * A full database refuses puts, so a registration writes only missing keys.
  */
 export class Registration {
   readonly #client: Client;
   readonly #options: RegistrationOptions;
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
-  #leaseId: bigint | undefined;
-  /** The lease is sure to live until then. */
-  #expiry = Deadline.in(0);
-  /** Ends the renewals. Undefined while there are none. */
-  #renewing: AbortController | undefined;
+  readonly #lease: StandingLease;
   /** Whether the keys were on the lease at the last look. */
   #hasKeys = false;
   /** Aborted when the keys may be missing. */
@@ -72,11 +67,13 @@ export class Registration {
   constructor(client: Client, options: RegistrationOptions) {
     this.#client = client;
     this.#options = options;
+    const { ttlSeconds } = options;
+    this.#lease = new StandingLease(client, { ttlSeconds, renewalsPerTtl: HEARTBEATS_PER_TTL });
     this.#running = this.#run();
   }
 
   get isRegistered(): boolean {
-    return this.#hasKeys && this.#renewing !== undefined && !this.#expiry.expired;
+    return this.#hasKeys && this.#lease.isAlive;
   }
 
   /** Withdraws the keys. If that fails, they go when the lease expires. */
@@ -84,7 +81,7 @@ export class Registration {
     this.#closing.abort();
     this.#stored.abort();
     await this.#running;
-    await this.#revoke({ deadline: Deadline.in(WRITE_MS) }).catch(() => {});
+    await this.#lease.revoke({ deadline: Deadline.in(WRITE_MS) }).catch(() => {});
   }
 
   get #heartbeatMs(): number {
@@ -102,7 +99,7 @@ export class Registration {
         if (!signal.aborted) await sleep(heartbeatMs, isWell ? this.#stored.signal : signal);
       } catch (error) {
         if (!(error instanceof StatusError)) throw error;
-        if (error.is("leaseNotFound")) this.#renewing?.abort();
+        if (error.is("leaseNotFound")) this.#lease.release();
         else if (!signal.aborted) this.#options.onError(error);
         this.#stored.abort();
         await sleep(error.isOutage || error.is("leaseNotFound") ? RETRY_MS : heartbeatMs, signal);
@@ -112,7 +109,10 @@ export class Registration {
   }
 
   async #store(context: CallContext): Promise<void> {
-    if (this.#renewing === undefined) await this.#obtainLease(context);
+    if (!this.#lease.isRenewed) {
+      this.#stored.abort();
+      await this.#lease.obtain(context, () => (this.#hasKeys = false));
+    }
     if (!this.#stored.signal.aborted) return;
     const stored = (this.#stored = new AbortController());
     if (!(await this.#findKeys(context))) await this.#writeKeys(context);
@@ -137,38 +137,13 @@ export class Registration {
     stored.abort();
   }
 
-  /** Takes up the old lease if it has outlived an outage, and a new one otherwise. */
-  async #obtainLease(context: CallContext): Promise<void> {
-    this.#stored.abort();
-    const [ID, sentAt] = [this.#leaseId, performance.now()];
-    let held: { readonly ID: bigint; readonly TTL: number } | undefined;
-    if (ID !== undefined) held = await this.#client.call(lease.timeToLive, { ID }, context);
-    // Members round down: a lease in its last second has a TTL of 0, and a lost one -1.
-    if (held === undefined || held.TTL < 0) {
-      this.#hasKeys = false;
-      held = await this.#client.call(lease.grant, { TTL: this.#options.ttlSeconds }, context);
-    }
-    this.#leaseId = held.ID;
-    this.#expiry = Deadline.in(held.TTL * 1_000 - (performance.now() - sentAt));
-    void this.#renew(held.ID);
-  }
-
-  async #renew(id: bigint): Promise<void> {
-    const { signal } = (this.#renewing = new AbortController());
-    // A lease that may have expired still gets an attempt, because only the cluster knows.
-    const expiry = Deadline.in(Math.max(this.#expiry.remainingMs!, WRITE_MS));
-    const options = { signal, expiry, renewalsPerTtl: HEARTBEATS_PER_TTL };
-    for await (const answer of keepAlive(this.#client, id, options)) this.#expiry = answer.expiry;
-    this.#renewing = undefined;
-  }
-
   /** Whether all keys are still on the lease. Keys that the user may not read count as stored. */
   async #findKeys(context: CallContext): Promise<boolean> {
     for (const { key } of this.#options.pairs) {
       if (!this.#hasKeys) break;
       try {
         const { kvs } = await this.#client.call(kv.range, { key }, context);
-        if (kvs[0]?.lease !== this.#leaseId) this.#hasKeys = false;
+        if (kvs[0]?.lease !== this.#lease.id) this.#hasKeys = false;
       } catch (error) {
         if (!(error instanceof StatusError) || !error.is("permissionDenied")) throw error;
       }
@@ -178,25 +153,14 @@ export class Registration {
 
   async #writeKeys(context: CallContext): Promise<void> {
     const success = this.#options.pairs.map((pair) => ({
-      requestPut: { ...pair, lease: this.#leaseId },
+      requestPut: { ...pair, lease: this.#lease.id },
     }));
     await this.#client.call(kv.txn, { success }, context);
     this.#hasKeys = true;
   }
 
   async #withdraw(context: CallContext): Promise<void> {
-    await this.#revoke(context);
+    await this.#lease.revoke(context);
     this.#options.onState();
-  }
-
-  async #revoke(context: CallContext): Promise<void> {
-    this.#renewing?.abort();
-    if (this.#leaseId === undefined) return;
-    try {
-      await this.#client.call(lease.revoke, { ID: this.#leaseId }, context);
-    } catch (error) {
-      if (!(error instanceof StatusError) || !error.is("leaseNotFound")) throw error;
-    }
-    this.#leaseId = undefined;
   }
 }

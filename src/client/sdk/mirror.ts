@@ -1,20 +1,16 @@
 import { bytesToKey, equalBytes } from "../../common/base/index.ts";
-import { sleep } from "../../common/timers/index.ts";
 import { api, type KeyRange } from "../../wire/proto/index.ts";
-import { Watch, whyCanceled } from "../recipes/index.ts";
+import { RangeFollower } from "../recipes/index.ts";
 import type { LiveCopy } from "./api/copies.ts";
 import { CompactedError } from "./api/errors.ts";
 import type { CallOptions, Entry } from "./api/keys.ts";
 import type { WatchEvent } from "./api/watch.ts";
 import { checkOptions } from "./arguments.ts";
-import { burstsOf } from "./bursts.ts";
 import type { Core, Lifetime } from "./core.ts";
 import { entryOf } from "./entry.ts";
 import { notify, warn } from "./failures.ts";
 import { PagedRange, read } from "./range.ts";
 
-/** Attempts to follow the cluster begin at least this far apart. */
-const RETRY_MS = 500;
 const NOTHING_YET = { revision: -1, size: 0 };
 const NEWEST = { sortTarget: api.SORT_TARGET.MOD, sortOrder: api.SORT_ORDER.DESCEND, limit: 1 };
 
@@ -22,13 +18,7 @@ interface MirrorOptions extends CallOptions {
   readonly onError?: ((error: Error) => void) | undefined;
 }
 
-/**
- * Lists a range of keys and watches it: the base of caches, configurations and services.
- *
- * The watch never resumes. No header shows that a cluster was restored from a backup once its
- * revision has caught up, but every restore breaks the stream. So the mirror lists the keys again
- * for each new stream, and passes on the differences.
- */
+/** The entries of a followed range of keys: the base of caches, configurations and services. */
 export abstract class Mirror implements LiveCopy {
   protected readonly life: Lifetime;
   readonly #core: Core;
@@ -36,7 +26,7 @@ export abstract class Mirror implements LiveCopy {
   readonly #options: MirrorOptions;
   readonly #waiters = new Set<() => void>();
   #entries = new Map<string, Entry>();
-  #watch: Watch | undefined;
+  #follower: RangeFollower | undefined;
   /** The last state that `apply` is done with. Undefined while the copy is stale. */
   #applied: { readonly revision: number; readonly size: number } | undefined;
 
@@ -59,7 +49,7 @@ export abstract class Mirror implements LiveCopy {
     if (before !== undefined && before === this.#applied && header!.revision < before.revision) {
       // The cluster was restored, and a proxy or a silent connection has kept the stream open.
       this.#applied = undefined;
-      this.#watch?.close();
+      this.#follower?.restart();
     }
     const lastPut = kvs[0]?.modRevision ?? 0;
     await this.until(() => {
@@ -106,21 +96,24 @@ export abstract class Mirror implements LiveCopy {
   }
 
   /** Runs until the mirror is closed. `timeoutMs` limits each read. */
-  protected async follow(
-    timeoutMs: number | undefined,
-    onError: (error: Error) => void,
-  ): Promise<void> {
-    const { signal } = this.life;
-    while (!signal.aborted) {
-      const retryAt = performance.now() + RETRY_MS;
-      try {
-        await this.#followStream({ signal, timeoutMs });
-      } catch (error) {
-        if (!signal.aborted && !(error instanceof CompactedError))
-          onError(this.#core.failure(error) as Error);
-      }
-      await sleep(Math.max(0, retryAt - performance.now()), signal);
-    }
+  protected follow(timeoutMs: number | undefined, onError: (error: Error) => void): Promise<void> {
+    const limits = { signal: this.life.signal, timeoutMs };
+    this.#follower = new RangeFollower(this.#core.rpc, this.#keys, {
+      signal: limits.signal,
+      limits: () => this.#core.contextOf(limits),
+      list: () => this.#list(limits),
+      apply: async (events) => {
+        if (this.isStale) return;
+        const changes = events.map((event) => this.#enter(event));
+        await this.#publish(changes, changes.at(-1)!.revision);
+      },
+      onStale: () => (this.#applied = undefined),
+      onError: (error) => {
+        const failure = this.#core.failure(error) as Error;
+        if (!(failure instanceof CompactedError)) onError(failure);
+      },
+    });
+    return this.#follower.run();
   }
 
   /** Waits for a condition, which is checked after each `apply`. */
@@ -139,31 +132,6 @@ export abstract class Mirror implements LiveCopy {
 
   protected report(error: Error): void {
     notify(this.#options.onError ?? warn, error);
-  }
-
-  /** The stream opens before the list is read, so that no restore fits between the two. */
-  async #followStream(limits: CallOptions): Promise<void> {
-    // A watch waits for the cluster in silence. A read fails, and names the cause.
-    await read(this.#core, { key: this.#keys.key, countOnly: true }, limits);
-    const { signal } = this.life;
-    this.#watch = new Watch(this.#core.rpc, this.#keys, { signal, endsWithStream: true });
-    const responses = this.#watch[Symbol.asyncIterator]();
-    try {
-      const created = await this.#core.wait(responses.next(), limits);
-      if (created.done) return;
-      if (created.value.canceled) throw whyCanceled(created.value);
-      const listedAt = await this.#list(limits);
-      for await (const burst of burstsOf(responses)) {
-        if (this.isStale) return;
-        const events = burst.filter(({ kv }) => kv!.modRevision > listedAt);
-        const changes = events.map((event) => this.#enter(event));
-        if (changes.length > 0) await this.#publish(changes, changes.at(-1)!.revision);
-      }
-    } finally {
-      this.#applied = undefined;
-      this.#watch.close();
-      await responses.return();
-    }
   }
 
   /** Replaces the entries, and returns their revision. */

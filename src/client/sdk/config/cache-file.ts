@@ -1,6 +1,5 @@
-import { randomUUID } from "node:crypto";
-import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
-import { dirname } from "node:path";
+import { readFile } from "node:fs/promises";
+import { replacePrivateFile } from "../../../common/files/index.ts";
 import { parseJson, utf8Of } from "../json.ts";
 import type { Leaves } from "./tree.ts";
 
@@ -71,13 +70,9 @@ export class CacheFile {
     const texts = Object.fromEntries(Array.from(leaves, ([name, leaf]) => [name, leaf.text]));
     const text = JSON.stringify({ version: VERSION, ...this.#owner, revision, texts }, null, 2);
     this.#unsaved = undefined;
-    const part = `${this.#path}.${randomUUID()}`;
     try {
-      await mkdir(dirname(part), { recursive: true });
-      await writeFile(part, `${text}\n`, { mode: 0o600, flag: "wx", flush: true });
-      await rename(part, this.#path);
+      await replacePrivateFile(this.#path, `${text}\n`);
     } catch (error) {
-      await rm(part).catch(() => {});
       this.#fail("write", (error as Error).message);
     }
   }

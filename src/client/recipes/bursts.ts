@@ -1,6 +1,6 @@
 import { sleep } from "../../common/timers/index.ts";
 import type { api } from "../../wire/proto/index.ts";
-import { whyCanceled } from "../recipes/index.ts";
+import { whyCanceled } from "./watch.ts";
 
 /** A burst ends at this size. Flow control holds further events back at the member. */
 const EVENTS_MAX = 2_000;

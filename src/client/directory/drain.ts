@@ -1,0 +1,94 @@
+import { bytesToAnyText, equalBytes } from "../../common/base/index.ts";
+import { api, type Init } from "../../wire/proto/index.ts";
+import { type CallContext, type Client, kv } from "../core/index.ts";
+import type { Drain, Instance } from "./instance.ts";
+import {
+  decodeRecord,
+  encodeMark,
+  keyOf,
+  moveOps,
+  type Named,
+  placeOf,
+  readTxn,
+} from "./layout.ts";
+
+/** A record at the address, and the key that it has on the other shelf. */
+interface Found {
+  readonly pair: api.KeyValue;
+  readonly isUp: boolean;
+  readonly verdict: Instance["health"];
+  readonly twin: Uint8Array;
+}
+
+type Ops = Init<api.RequestOp>[];
+
+/**
+ * Sets the mark that keeps owners from offering an address, and takes its records away from
+ * consumers in the same transaction. The records stay on their owners' leases. Rejects with
+ * `StatusError`.
+ */
+export function drain(client: Client, order: Drain, context: CallContext): Promise<void> {
+  return change(client, order, context, (records) => [
+    { requestPut: { key: keyOf("mark", order), value: encodeMark(order) } },
+    ...records.filter(({ isUp }) => isUp).flatMap(move),
+  ]);
+}
+
+/** Undoes `drain`. An instance that its owner calls failing stays down. */
+export function undrain(client: Client, named: Named, context: CallContext): Promise<void> {
+  return change(client, named, context, (records) => {
+    const ops: Ops = [{ requestDeleteRange: { key: keyOf("mark", named) } }];
+    for (const record of records) {
+      if (record.isUp || record.verdict !== "passing") continue;
+      // An owner that knows no drains may have written a newer record meanwhile.
+      const isOutdated = records.some(({ pair }) => equalBytes(pair.key, record.twin));
+      ops.push(...(isOutdated ? [{ requestDeleteRange: { key: record.pair.key } }] : move(record)));
+    }
+    return ops;
+  });
+}
+
+const move = ({ pair, twin }: Found): Ops =>
+  moveOps(pair.key, { key: twin, value: pair.value, lease: pair.lease });
+
+/** Plans again whenever an owner has written between the read and the transaction. */
+async function change(
+  client: Client,
+  named: Named,
+  context: CallContext,
+  plan: (records: readonly Found[]) => Ops,
+): Promise<void> {
+  for (;;) {
+    const { header, responses } = await client.call(kv.txn, readTxn(named.service), context);
+    const pairs = responses.flatMap(({ responseRange }) => responseRange!.kvs);
+    const records = pairs.flatMap((pair) => recordAt(named, pair) ?? []);
+    const { COMPARE_RESULT, COMPARE_TARGET } = api;
+    const target = COMPARE_TARGET.MOD;
+    const compare = [
+      ...records.map(({ pair: { key, modRevision } }) => ({ key, target, modRevision })),
+      ...[keyOf("up", named), keyOf("down", named)].map((key) => ({
+        key,
+        target,
+        result: COMPARE_RESULT.LESS,
+        modRevision: header!.revision + 1,
+      })),
+    ];
+    const { succeeded } = await client.call(kv.txn, { compare, success: plan(records) }, context);
+    if (succeeded) return;
+  }
+}
+
+/** Undefined for a mark, a broken record, and the record of another address. */
+function recordAt({ service, address }: Named, pair: api.KeyValue): Found | undefined {
+  const place = placeOf(bytesToAnyText(pair.key))!;
+  if (place.shelf === "mark") return undefined;
+  try {
+    const instance = decodeRecord(place, pair.value);
+    if (instance.address !== address) return undefined;
+    const isUp = place.shelf === "up";
+    const twin = keyOf(isUp ? "down" : "up", { service, address: place.id });
+    return { pair, isUp, verdict: instance.health, twin };
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,22 @@
+/**
+ * The directory of services: one layout of keys that the agent, `/v1/`, quordctl, `quord/client`
+ * and Go's gRPC resolver share. docs/reference/services.md describes it. In reading order:
+ * `instance.ts` has the types and the rules for names; `layout.ts` the keys, records and
+ * transactions; `table.ts` joins records to instances. Owners use `registrar.ts`, consumers
+ * `catalog.ts`, and operators `drain.ts`.
+ */
+export { Catalog, type CatalogOptions, type CatalogView } from "./catalog.ts";
+export { drain, undrain } from "./drain.ts";
+export {
+  addressProblem,
+  type Drain,
+  type Health,
+  hostPortOf,
+  type Instance,
+  nameProblem,
+  type Offer,
+  offerProblem,
+} from "./instance.ts";
+export { BrokenRecord, keyOf, readTxn, removeTxn, storeTxn } from "./layout.ts";
+export { Registrar, type RegistrarOptions } from "./registrar.ts";
+export { type Listing, listingOf } from "./table.ts";

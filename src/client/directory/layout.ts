@@ -1,0 +1,183 @@
+/**
+ * The keys of the directory, in their order. This file only computes.
+ *
+ *   services-down/NAME/ADDRESS     a failing or drained instance, on its owner's lease
+ *   services-drained/NAME/ADDRESS  an operator's mark, without a lease
+ *   services/NAME/ADDRESS          an instance that gets traffic, on its owner's lease
+ *
+ *   record  {"Op":0,"Addr":ADDRESS,"Metadata":null,"Version":1,
+ *            "Tags":[],"Meta":{},"Health":"","Reason":""}
+ *   mark    {"Version":1,"Reason":"","Since":""}
+ *
+ * Go's resolver takes every key under `services/NAME/`, so health has to be a place, not a field.
+ * `Health` is only the owner's own verdict: it says where the record belongs when a drain ends.
+ * `Metadata` stays null because gRPC for Go compares that field with `==`, which panics on a map.
+ */
+import { bytesToText, textToBytes } from "../../common/base/index.ts";
+import { api, type Init, type KeyRange } from "../../wire/proto/index.ts";
+import { prefixEnd } from "../core/index.ts";
+import {
+  addressProblem,
+  type Drain,
+  type Instance,
+  nameProblem,
+  type Offer,
+  shown,
+} from "./instance.ts";
+
+/** A later version may add fields. A reader refuses a higher number. */
+const VERSION = 1;
+const REASON_LENGTH_MAX = 500;
+const ROOTS = { down: "services-down/", mark: "services-drained/", up: "services/" } as const;
+const NO_TAGS: Instance["tags"] = Object.freeze([]);
+const NO_METADATA: Instance["metadata"] = Object.freeze({});
+
+export type Shelf = keyof typeof ROOTS;
+export const SHELVES = Object.keys(ROOTS) as readonly Shelf[];
+
+/** One range, so that one watch sees a move whole. It also has strangers, such as `services.json`. */
+export const DIRECTORY: KeyRange = {
+  key: textToBytes(ROOTS.down),
+  rangeEnd: prefixEnd(textToBytes(ROOTS.up)),
+};
+
+export type Named = Pick<Instance, "service" | "address">;
+type Txn = Init<api.TxnRequest>;
+
+/** The parts of a key. Go's programs choose `id` freely; for all others it is the address. */
+export interface Place {
+  readonly shelf: Shelf;
+  readonly service: string;
+  readonly id: string;
+}
+
+/** A key of the directory whose name or value breaks the layout. */
+export class BrokenRecord extends Error {
+  override readonly name = "BrokenRecord";
+
+  constructor(key: string, problem: string) {
+    super(`the key ${shown(key)} is ignored: ${problem}`);
+  }
+}
+
+export function keyOf(shelf: Shelf, { service, address }: Named): Uint8Array {
+  return textToBytes(`${ROOTS[shelf]}${service}/${address}`);
+}
+
+/** Undefined for a key outside the directory. */
+export function placeOf(key: string): Place | undefined {
+  const shelf = SHELVES.find((each) => key.startsWith(ROOTS[each]));
+  if (shelf === undefined) return undefined;
+  const [service = "", ...rest] = key.slice(ROOTS[shelf].length).split("/");
+  return { shelf, service, id: rest.join("/") };
+}
+
+export function encodeRecord(offer: Offer): Uint8Array {
+  const { address, tags = [], metadata, health = "passing", reason = "" } = offer;
+  const record = {
+    Op: 0,
+    Addr: address,
+    Metadata: null,
+    Version: VERSION,
+    Tags: tags.length > 0 ? tags : undefined,
+    Meta: metadata ?? undefined,
+    ...(health !== "passing" && { Health: health, Reason: shortened(reason) }),
+  };
+  return textToBytes(JSON.stringify(record));
+}
+
+export function encodeMark({ reason, since }: Drain): Uint8Array {
+  return textToBytes(JSON.stringify({ Version: VERSION, Reason: shortened(reason), Since: since }));
+}
+
+/** The instance with its owner's verdict, wherever the record lies. Throws the problem. */
+export function decodeRecord({ service, id }: Place, value: Uint8Array): Instance {
+  refuse(id === "" ? "its form is not ROOT/NAME/ADDRESS" : nameProblem(service));
+  const { Addr, Metadata, Version, Tags, Meta, Health, Reason } = objectOf(value);
+  if (typeof Addr !== "string") throw new Error('an instance is JSON with a text "Addr"');
+  refuse(addressProblem(Addr));
+  if (Number(Version) > VERSION) refuse(`its "Version" is higher than ${VERSION}`);
+  const tags = Tags ?? NO_TAGS;
+  if (!Array.isArray(tags) || tags.some((tag) => typeof tag !== "string"))
+    throw new Error('"Tags" is not a list of texts');
+  const health = Health === "failing" || Health === "drained" ? Health : "passing";
+  const metadata = textsOf(Meta ?? Metadata);
+  return { service, address: Addr, tags, metadata, health, reason: textOrEmpty(Reason) };
+}
+
+/** Owners only ask whether a mark exists, so any value drains. Throws for a wrong key. */
+export function decodeMark({ service, id }: Place, value: Uint8Array): Drain {
+  refuse(nameProblem(service) ?? addressProblem(id));
+  try {
+    const { Reason, Since } = objectOf(value);
+    return { service, address: id, reason: textOrEmpty(Reason), since: textOrEmpty(Since) };
+  } catch {
+    return { service, address: id, reason: "", since: "" };
+  }
+}
+
+/**
+ * Stores an instance on a lease, where its health and an operator's mark say. `succeeded` is false
+ * if it is drained. The offer must have no `offerProblem`.
+ */
+export function storeTxn(offer: Offer, lease: bigint): Txn {
+  const value = encodeRecord(offer);
+  const [up, down] = [keyOf("up", offer), keyOf("down", offer)];
+  const toDown = moveOps(up, { key: down, value, lease });
+  return {
+    compare: [{ key: keyOf("mark", offer), target: api.COMPARE_TARGET.VERSION, version: 0 }],
+    success: isPassing(offer) ? moveOps(down, { key: up, value, lease }) : toDown,
+    failure: toDown,
+  };
+}
+
+/** Deletes the record of an instance, whoever owns it. A drain stays. */
+export function removeTxn(instance: Named): Txn {
+  const keys = [keyOf("up", instance), keyOf("down", instance)];
+  return { success: keys.map((key) => ({ requestDeleteRange: { key } })) };
+}
+
+/** Reads all keys of one service at one revision, for `listingOf`. */
+export function readTxn(service: string): Txn {
+  const prefixes = SHELVES.map((shelf) => keyOf(shelf, { service, address: "" }));
+  return { success: prefixes.map((key) => ({ requestRange: { key, rangeEnd: prefixEnd(key) } })) };
+}
+
+export function moveOps(from: Uint8Array, to: Init<api.PutRequest>): Init<api.RequestOp>[] {
+  return [{ requestPut: to }, { requestDeleteRange: { key: from } }];
+}
+
+export const isPassing = ({ health = "passing" }: Offer): boolean => health === "passing";
+
+const shortened = (reason: string): string => reason.slice(0, REASON_LENGTH_MAX).toWellFormed();
+
+const textOrEmpty = (value: unknown): string => (typeof value === "string" ? value : "");
+
+function refuse(problem: string | undefined): void {
+  if (problem !== undefined) throw new Error(problem);
+}
+
+function objectOf(value: Uint8Array): Record<string, unknown> {
+  const text = bytesToText(value);
+  try {
+    return (/\d{16}/.test(text) ? JSON.parse(text, keepDigits) : JSON.parse(text)) ?? {};
+  } catch {
+    // The parser's message quotes the value.
+    throw new Error("the value is not JSON");
+  }
+}
+
+/** Go's programs put 64-bit ids into metadata, which a number would round. */
+function keepDigits(_name: string, value: unknown, context?: { source?: string }): unknown {
+  return Number.isInteger(value) && !Number.isSafeInteger(value) ? context?.source : value;
+}
+
+/** The fields of an object, each as text or JSON. Any other JSON becomes the field `value`. */
+function textsOf(metadata: unknown): Instance["metadata"] {
+  if (metadata === undefined || metadata === null) return NO_METADATA;
+  const isObject = typeof metadata === "object" && !Array.isArray(metadata);
+  const fields = Object.entries(isObject ? metadata : { value: metadata });
+  if (fields.length === 0) return NO_METADATA;
+  const textOf = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
+  return Object.fromEntries(fields.map(([name, value]) => [name, textOf(value)]));
+}

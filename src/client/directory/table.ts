@@ -1,0 +1,109 @@
+import { isDeepStrictEqual } from "node:util";
+import { bytesToAnyText, crc32c } from "../../common/base/index.ts";
+import type { api } from "../../wire/proto/index.ts";
+import type { Drain, Instance } from "./instance.ts";
+import { BrokenRecord, decodeMark, decodeRecord, type Place, placeOf } from "./layout.ts";
+
+/** What the keys of one service say. Each list is in the order of its addresses. */
+export interface Listing {
+  readonly instances: readonly Instance[];
+  /** The passing instances. */
+  readonly healthy: readonly Instance[];
+  /** Also those of addresses at which nothing is registered. */
+  readonly drains: readonly Drain[];
+}
+
+export type Pair = Pick<api.KeyValue, "key" | "value">;
+
+/** The decoded keys of the directory. Only a mark has no `health`. */
+export class Table {
+  /** By service, then by key. */
+  readonly #rows = new Map<string, Map<string, Instance | Drain>>();
+  /** The checksums of the values that were reported as broken, by key. */
+  readonly #broken = new Map<string, number>();
+  /** Services whose keys have changed. The reader takes them out. */
+  readonly changed = new Set<string>();
+  readonly #onBroken: (error: BrokenRecord) => void;
+
+  constructor(onBroken: (error: BrokenRecord) => void) {
+    this.#onBroken = onBroken;
+  }
+
+  *keys(): Generator<string> {
+    for (const rows of this.#rows.values()) yield* rows.keys();
+    yield* this.#broken.keys();
+  }
+
+  /** A broken value is reported once, and the key keeps its last good one. Returns the key's text. */
+  put(pair: Pair): string {
+    const key = bytesToAnyText(pair.key);
+    const place = placeOf(key);
+    const row = place && this.#decode(key, place, pair.value);
+    if (row === undefined) return key;
+    this.#broken.delete(key);
+    const rows = this.#rows.get(row.service) ?? new Map<string, Instance | Drain>();
+    if (isDeepStrictEqual(rows.get(key), row)) return key;
+    this.#rows.set(row.service, rows.set(key, row));
+    this.changed.add(row.service);
+    return key;
+  }
+
+  delete(key: string): void {
+    this.#broken.delete(key);
+    const { service = "" } = placeOf(key) ?? {};
+    const rows = this.#rows.get(service);
+    if (rows?.delete(key) !== true) return;
+    if (rows.size === 0) this.#rows.delete(service);
+    this.changed.add(service);
+  }
+
+  /** Joins the keys of a service. An address that has several records is one instance. */
+  listing(service: string): Listing {
+    const drains = new Map<string, Drain>();
+    const byAddress = new Map<string, Instance>();
+    for (const row of this.#rows.get(service)?.values() ?? []) {
+      if (!("health" in row)) drains.set(row.address, row);
+      else if (byAddress.get(row.address)?.health !== "passing") byAddress.set(row.address, row);
+    }
+    for (const { address, reason } of drains.values()) {
+      const instance = byAddress.get(address);
+      if (instance) byAddress.set(address, { ...instance, health: "drained", reason });
+    }
+    const instances = sorted(byAddress.values());
+    const passing = instances.filter(({ health }) => health === "passing");
+    const healthy = passing.length === instances.length ? instances : passing;
+    return { instances, healthy, drains: sorted(drains.values()) };
+  }
+
+  #decode(key: string, place: Place, value: Uint8Array): Instance | Drain | undefined {
+    try {
+      if (place.shelf === "mark") return decodeMark(place, value);
+      const instance = decodeRecord(place, value);
+      // The place decides, as it does for Go's resolver.
+      const isUp = place.shelf === "up";
+      if (isUp === (instance.health === "passing")) return instance;
+      return { ...instance, health: isUp ? "passing" : "drained", reason: "" };
+    } catch (error) {
+      const checksum = crc32c(0, value);
+      if (this.#broken.get(key) !== checksum)
+        this.#onBroken(new BrokenRecord(key, (error as Error).message));
+      this.#broken.set(key, checksum);
+      return undefined;
+    }
+  }
+}
+
+/** The listing in the answer to `readTxn(service)`. */
+export function listingOf(
+  service: string,
+  { responses }: api.TxnResponse,
+  onBroken: (error: BrokenRecord) => void = () => {},
+): Listing {
+  const table = new Table(onBroken);
+  for (const { responseRange } of responses) for (const pair of responseRange!.kvs) table.put(pair);
+  return table.listing(service);
+}
+
+function sorted<T extends { readonly address: string }>(items: Iterable<T>): T[] {
+  return Array.from(items).sort((a, b) => (a.address < b.address ? -1 : 1));
+}

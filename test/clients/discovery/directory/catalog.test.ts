@@ -1,0 +1,102 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { Catalog } from "../../../../src/client/directory/index.ts";
+import { freshDir } from "../../../lib/processes.ts";
+import { until } from "../../../lib/until.ts";
+import { offers, shown, staged } from "./stage.ts";
+
+const A = { service: "api", address: "a:1" };
+
+describe("a catalog", { concurrency: true }, () => {
+  test("sees a move whole, and replaces only the arrays that change", async (t) => {
+    const { stage } = await staged(t);
+    const owner = stage.owner([A, { service: "web", address: "w:1" }]);
+    await owner.flush();
+    const catalog = await stage.catalog();
+    const [web, seen] = [catalog.instances("web"), [] as string[]];
+    catalog.subscribe((services) => seen.push(`${[...services]}: ${shown(catalog, "api")}`));
+    owner.set({ ...A, health: "failing", reason: "refused" });
+    await until(() => seen.length === 1);
+    assert.deepEqual(catalog.healthy("api"), []);
+    owner.set(A);
+    await until(() => seen.length === 2);
+    owner.remove("api", "a:1");
+    await until(() => seen.length === 3);
+    assert.deepEqual(seen, ["api: a:1 failing: refused", "api: a:1 passing", "api: "]);
+    assert.equal(catalog.instances("web"), web);
+    assert.deepEqual([...catalog.names()], ["web"]);
+  });
+
+  test("reports a broken record once, and keeps its last good state", async (t) => {
+    const { server, stage } = await staged(t);
+    await stage.client.put("services/api/a:1", '{"Addr":"a:1"}');
+    const catalog = await stage.catalog();
+    await stage.client.put("services/api/a:1", '{"Addr":"a:1; rm -rf"}');
+    await stage.client.put("services/Api\n/b:1", '{"Addr":"b:1"}');
+    await stage.client.put("services/api/c:1", '{"Addr":"c:1","Version":2}');
+    await stage.client.put("services.json", "no business of the directory");
+    await until(() => stage.errors.length === 3);
+    await server.kill();
+    await until(() => catalog.isStale);
+    await server.restart();
+    await until(() => !catalog.isStale);
+    const broken = stage.errors.filter((message) => message.includes("is ignored"));
+    assert.deepEqual(
+      broken.map((message) => message.split(" ")[2]),
+      ['"services/api/a:1"', '"services/Api\\n/b:1"', '"services/api/c:1"'],
+    );
+    assert.equal(shown(catalog, "api"), "a:1 passing");
+  });
+
+  test("reads many pages, and follows a restore from a backup", async (t) => {
+    const { server, stage } = await staged(t);
+    const owner = stage.owner(offers(600));
+    await owner.flush();
+    await owner.close({ withdraw: false });
+    const backup = await server.snapshot();
+    await stage.client.put("services/late/a:1", '{"Addr":"a:1"}');
+    const catalog = await stage.catalog();
+    const api = catalog.healthy("api");
+    assert.deepEqual([api.length, shown(catalog, "late")], [600, "a:1 passing"]);
+    await server.restore(backup, { catchUp: true });
+    await until(() => shown(catalog, "late") === "");
+    assert.equal(catalog.healthy("api"), api);
+  });
+
+  test("starts from its file while the cluster is away, and refuses a damaged one", async (t) => {
+    const { server, stage } = await staged(t);
+    const file = join(freshDir(), "new", "services");
+    const first = await stage.catalog(file);
+    const owner = stage.owner([{ ...A, tags: ["v2"], metadata: { note: "a b\nc" } }]);
+    owner.set({ ...A, address: "b:1", health: "failing", reason: "500" });
+    await until(() => first.instances("api").length === 2);
+    await first.close();
+    const killedAt = Date.now();
+    await server.kill();
+    const second = await stage.catalog(file);
+    assert.deepEqual(second.instances("api"), first.instances("api"));
+    assert.deepEqual([second.isStale, second.revision], [true, first.revision]);
+    assert.ok(second.staleSince! <= killedAt, "the age counts from the save");
+    assert.deepEqual(readdirSync(join(file, "..")), ["services"]);
+    await server.restart();
+    owner.remove("api", "a:1");
+    await until(() => shown(second, "api") === "b:1 failing: 500");
+
+    const whole = readFileSync(file, "utf8");
+    const damages = {
+      "it is incomplete": whole.slice(0, -1),
+      "it has the version 2, not 1": whole.replace('"version":1', '"version":2'),
+      "it is not a cache of services": "",
+    };
+    for (const [problem, text] of Object.entries(damages)) {
+      const [cacheFile, errors] = [join(freshDir(), "services"), [] as string[]];
+      writeFileSync(cacheFile, text);
+      const catalog = new Catalog(stage.rpc, { cacheFile, onError: (e) => errors.push(e.message) });
+      await until(() => !catalog.isStale);
+      await catalog.close();
+      assert.deepEqual(errors, [`cannot read the cache of services ${cacheFile}: ${problem}`]);
+    }
+  });
+});

@@ -1,0 +1,157 @@
+import assert from "node:assert/strict";
+import { describe, test } from "node:test";
+import { drain, undrain } from "../../../../src/client/directory/index.ts";
+import { until } from "../../../lib/until.ts";
+import { offers, shown, Stage, staged } from "./stage.ts";
+
+const A = { service: "api", address: "a:1" };
+const B = { service: "api", address: "b:1" };
+const FAILING = { health: "failing", reason: "refused" } as const;
+
+describe("a registrar", { concurrency: true }, () => {
+  test("stores many instances on one lease, and the next takes them over", async (t) => {
+    const { server, stage } = await staged(t);
+    const first = stage.owner(offers(200), 60);
+    await first.flush();
+    assert.equal(first.isRegistered, true);
+    await first.close({ withdraw: false });
+    assert.equal(first.isRegistered, false);
+    const second = stage.owner(offers(199), 600);
+    await second.flush();
+    await server.clock.advance(61_000);
+    const entries = await stage.client.range({ prefix: "services" }).toArray();
+    assert.equal(entries.length, 199);
+    assert.equal(new Set(entries.map(({ lease }) => lease)).size, 1);
+    // A key that was deleted on the way would be at its first version.
+    assert.ok(entries.every(({ version }) => version === 2));
+    await second.close({ withdraw: true });
+    assert.deepEqual(await stage.keys(), []);
+  });
+
+  test("writes nothing for a new reason, or after an outage", async (t) => {
+    const { server, stage } = await staged(t);
+    const owner = stage.owner([A, { ...B, ...FAILING }]);
+    await owner.flush();
+    const before = await stage.revision();
+    owner.set({ ...B, ...FAILING, reason: "timed out" });
+    await server.kill();
+    await server.clock.advance(300_000);
+    await server.restart();
+    owner.set({ ...A, address: "c:1" });
+    await owner.flush();
+    assert.equal(await stage.revision(), before + 1);
+  });
+
+  test("comes back after its lease was lost, or a key deleted", async (t) => {
+    const { server, stage } = await staged(t);
+    await stage.owner([A], 3).flush();
+    const { lease } = (await stage.client.get("services/api/a:1"))!;
+    await server.clock.advance(4_000);
+    await until(
+      async () => ((await stage.client.get("services/api/a:1"))?.lease ?? lease) !== lease,
+    );
+    await stage.client.delete("services/api/a:1");
+    await until(() => stage.client.get("services/api/a:1"));
+  });
+
+  test("stands by for a later owner, and steps in when that one leaves", async (t) => {
+    const { stage } = await staged(t);
+    await stage.owner([A]).flush();
+    const later = stage.owner([{ ...A, tags: ["later"] }]);
+    await later.flush();
+    const before = await stage.revision();
+    await until(() => stage.errors.length > 0);
+    assert.match(stage.errors.join(), /^api at a:1: another owner [^,]*, so this one stands by$/);
+    assert.equal(await stage.revision(), before);
+    await later.close({ withdraw: true });
+    await until(() => stage.client.get("services/api/a:1"));
+  });
+
+  test("does not remove what a later owner has taken over", async (t) => {
+    const { stage } = await staged(t);
+    const earlier = stage.owner([A]);
+    await earlier.flush();
+    await stage.owner([A]).flush();
+    earlier.remove("api", "a:1");
+    await earlier.flush();
+    await earlier.close({ withdraw: true });
+    assert.deepEqual(await stage.keys(), ["services/api/a:1"]);
+  });
+
+  test("withdraws a failing instance from a full database, and explains later", async (t) => {
+    const { server, stage } = await staged(t);
+    const [owner, catalog] = [stage.owner([A, B]), await stage.catalog()];
+    await owner.flush();
+    await server.fillDatabase();
+    owner.set({ ...B, ...FAILING });
+    await assert.rejects(owner.flush(), /space exceeded/);
+    await until(() => shown(catalog, "api") === "a:1 passing");
+    await server.freeDatabase();
+    await until(() => shown(catalog, "api") === "a:1 passing, b:1 failing: refused");
+    assert.deepEqual(stage.errors, ["etcdserver: mvcc: database space exceeded"]);
+  });
+
+  test("that starts on a full database keeps its predecessor's lease alive", async (t) => {
+    const { server, stage } = await staged(t);
+    const first = stage.owner([A, B], 600);
+    await first.flush();
+    await first.close({ withdraw: false });
+    await server.fillDatabase();
+    await server.clock.advance(400_000);
+    await assert.rejects(stage.owner([A, { ...B, ...FAILING }]).flush(), /space exceeded/);
+    await server.clock.advance(400_000);
+    assert.deepEqual(await stage.keys(), ["services/api/a:1"]);
+  });
+
+  test("stores the permitted instances, also under a lower limit of operations", async (t) => {
+    const readWrite = ["services/api/", "services-down/api/", "services-drained/api/"];
+    const users = { owner: { password: "secret", readWrite } };
+    const user = { name: "owner", password: "secret" };
+    const flags = ["--max-txn-ops=16", "--bcrypt-cost=4"];
+    const { stage } = await staged(t, { users, flags }, { user });
+    const owner = stage.owner([{ service: "web", address: "w:1" }, ...offers(50)]);
+    await assert.rejects(owner.flush(), /permission denied/);
+    const stored = () => stage.client.range({ prefix: "services/api/" }).toArray();
+    await until(async () => (await stored()).length === 50);
+    assert.deepEqual(stage.errors, ["web at w:1: etcdserver: permission denied"]);
+  });
+});
+
+describe("a drain", { concurrency: true }, () => {
+  const ORDER = { ...A, reason: "new disk", since: "" };
+
+  test("holds across checks and restarts, and ends in the owner's verdict", async (t) => {
+    const { server, stage } = await staged(t);
+    const [first, catalog] = [stage.owner([A]), await stage.catalog()];
+    await first.flush();
+    await drain(stage.rpc, ORDER, {});
+    for (const offer of [{ ...A, ...FAILING }, A]) {
+      first.set(offer);
+      await first.flush();
+      assert.deepEqual(await stage.keys(), ["services-down/api/a:1", "services-drained/api/a:1"]);
+    }
+    await first.close({ withdraw: true });
+    await until(() => shown(catalog, "api") === "");
+    assert.deepEqual([...catalog.drains()], [ORDER]);
+
+    const elsewhere = new Stage({ endpoints: server.endpoints });
+    t.after(() => elsewhere.close());
+    const second = elsewhere.owner([{ ...A, ...FAILING }]);
+    await until(() => shown(catalog, "api") === "a:1 drained: new disk");
+    await undrain(stage.rpc, A, {});
+    await until(() => shown(catalog, "api") === "a:1 failing: refused");
+    await second.close({ withdraw: true });
+    assert.deepEqual(await stage.keys(), []);
+  });
+
+  test("moves a record of Go's under any key, and leaves it on its lease", async (t) => {
+    const { stage } = await staged(t);
+    const lease = await stage.client.lease({ ttl: 60 });
+    await stage.client.put("services/api/7587", '{"Op":0,"Addr":"a:1"}', { lease });
+    await drain(stage.rpc, ORDER, {});
+    assert.deepEqual(await stage.keys(), ["services-down/api/7587", "services-drained/api/a:1"]);
+    await undrain(stage.rpc, A, {});
+    assert.deepEqual(await stage.keys(), ["services/api/7587"]);
+    assert.equal((await stage.client.get("services/api/7587"))!.lease, lease.id);
+  });
+});
