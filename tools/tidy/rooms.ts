@@ -29,6 +29,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     http1: { kind: "pure", imports: "base" },
     http2: { kind: "pure", imports: "base" },
     grpc: { kind: "pure", imports: "base proto http2" },
+    dns: { kind: "pure", imports: "base" },
     sockets: { kind: "edge", imports: "base timers" },
     x509: { kind: "edge", imports: "base" },
     tls: { kind: "edge", imports: "base timers sockets x509" },
@@ -91,6 +92,10 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   },
   apps: {
     shared: { kind: "edge", imports: "base timers observe command-line sockets process" },
+    "dns-server": {
+      kind: "edge",
+      imports: "base timers observe dns sockets x509 directory shared",
+    },
     "tcp-gateway": {
       kind: "edge",
       imports: "base timers observe command-line sockets core serve shared",

@@ -13,6 +13,7 @@ export {
   type Health,
   hostPortOf,
   type Instance,
+  isHostName,
   nameProblem,
   type Offer,
   offerProblem,

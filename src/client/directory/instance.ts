@@ -78,7 +78,7 @@ export function offerProblem({ service, address, tags, metadata }: Offer): strin
 }
 
 /** A name that ends in a number is a mistyped IPv4 address. Containers' names have underscores. */
-function isHostName(host: string): boolean {
+export function isHostName(host: string): boolean {
   if (host.length > HOST_LENGTH_MAX) return false;
   const labels = host.replace(/\.$/, "").split(".");
   return labels.every((label) => /^\w[\w-]{0,62}$/.test(label)) && /\D/.test(labels.at(-1)!);

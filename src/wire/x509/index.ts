@@ -6,7 +6,7 @@
  */
 export { type Certificate, parseCertificate } from "./certificate.ts";
 export { hostProblem } from "./hosts.ts";
-export { ipText } from "./ip.ts";
+export { ipBytes, ipText, isMapped } from "./ip.ts";
 export { type KeyPair, parseKeyPair } from "./key-pair.ts";
 export { checkComplete, decodePem, pemBlocks, pemText } from "./pem.ts";
 export { lazyRoots, parseAuthorities, Pool, type Roots, usableAuthorities } from "./pool.ts";

@@ -1,0 +1,37 @@
+/**
+ * The target of an SRV record must be a name. So each IP address has one below `addr` in the zone:
+ * `10-0-0-7.addr.DOMAIN`, and for IPv6 its 32 hexadecimal digits, since a host name cannot begin
+ * with the dashes that `::1` would give.
+ */
+import { bytesToHex, hexToBytes } from "../../common/base/index.ts";
+import { addressRecord, encodeName, type Host, type ResourceRecord } from "../../wire/dns/index.ts";
+import { isHostName } from "../../client/directory/index.ts";
+import { ipBytes, isMapped } from "../../wire/x509/index.ts";
+
+export const ADDR = "addr";
+
+/** Why a text cannot be the domain of the zone; undefined if it can. */
+export function domainProblem(domain: string): string | undefined {
+  if (!isHostName(domain)) return "expected a domain name, such as service.internal";
+  const longest = `_${"s".repeat(62)}._tcp.${domain}`;
+  return isHostName(longest) ? undefined : "the domain leaves no room for the names of services";
+}
+
+/** The name and address record for an IP address, or for a text of which `isHostName` holds. */
+export function hostOf(text: string, domain: string): Host {
+  const ip = ipBytes(text);
+  if (ip === undefined) return { name: encodeName(text), address: undefined };
+  const bytes = isMapped(ip) ? ip.subarray(-4) : ip;
+  return { name: encodeName(`${labelOf(bytes)}.${ADDR}.${domain}`), address: addressRecord(bytes) };
+}
+
+function labelOf(address: Uint8Array): string {
+  return address.length === 4 ? address.join("-") : bytesToHex(address);
+}
+
+/** The record of a label below `addr`; undefined if the label spells no address. */
+export function addressOf(label: string): ResourceRecord | undefined {
+  if (/^[\da-f]{32}$/.test(label)) return addressRecord(hexToBytes(label));
+  const bytes = /^[\d-]+$/.test(label) ? ipBytes(label.replaceAll("-", ".")) : undefined;
+  return bytes && addressRecord(bytes);
+}

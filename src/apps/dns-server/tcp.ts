@@ -1,0 +1,136 @@
+/** DNS over TCP (RFC 7766): each message stands behind two bytes with its length. */
+import type { Socket } from "node:net";
+import { after, type Timer } from "../../common/timers/index.ts";
+import { UDP_BYTES_MAX } from "../../wire/dns/index.ts";
+import type { Responder } from "./responder.ts";
+
+export interface TcpLimits {
+  /** For one more, the connection that has been without an answer for longest is closed. */
+  readonly connectionsMax: number;
+  /**
+   * A connection is closed when it has been without an answer for this long: its client is idle,
+   * sends a query byte by byte, or does not read.
+   */
+  readonly idleMs: number;
+}
+
+const LIMITS: TcpLimits = { connectionsMax: 256, idleMs: 10_000 };
+
+const LENGTH_BYTES = 2;
+/** The longest name with all usual options of EDNS needs less. A longer query ends its connection. */
+const QUERY_BYTES_MAX = UDP_BYTES_MAX;
+/** When a connection has got so many answers, or bytes of them, the others have their turn. */
+const TURN = { answersMax: 64, bytesMax: 16 * 1024 } as const;
+
+/** All connections of a server. */
+export class TcpConnections {
+  readonly #responder: Responder;
+  readonly #limits: TcpLimits;
+  /** Each with the timer that closes it, in the order of their last answers. */
+  readonly #open = new Map<Socket, Timer>();
+
+  constructor(responder: Responder, limits: TcpLimits = LIMITS) {
+    this.#responder = responder;
+    this.#limits = limits;
+  }
+
+  /** The socket must allow half-open connections: a client may end its half before it reads. */
+  serve(socket: Socket): void {
+    if (this.#open.size >= this.#limits.connectionsMax)
+      this.#close(this.#open.keys().next().value!);
+    socket.on("error", () => this.#close(socket));
+    socket.on("close", () => this.#close(socket));
+    this.#renew(socket);
+    new Connection(socket, this.#responder, () => this.#renew(socket)).start();
+  }
+
+  close(): void {
+    for (const socket of this.#open.keys()) this.#close(socket);
+  }
+
+  #renew(socket: Socket): void {
+    this.#forget(socket);
+    const timer = after(this.#limits.idleMs, () => this.#close(socket));
+    this.#open.set(socket, timer);
+  }
+
+  #close(socket: Socket): void {
+    this.#forget(socket);
+    socket.destroy();
+  }
+
+  #forget(socket: Socket): void {
+    this.#open.get(socket)?.stop();
+    this.#open.delete(socket);
+  }
+}
+
+/** Answers the queries of one client in their order. It reads no more while any of them waits. */
+class Connection {
+  readonly #socket: Socket;
+  readonly #responder: Responder;
+  readonly #onAnswer: () => void;
+  /** Bytes that were received and not answered. */
+  #input: Buffer = Buffer.alloc(0);
+  #isAnswering = false;
+  /** The client has sent something else than a query. It gets the answers before that, and no more. */
+  #isBroken = false;
+
+  constructor(socket: Socket, responder: Responder, onAnswer: () => void) {
+    this.#socket = socket;
+    this.#responder = responder;
+    this.#onAnswer = onAnswer;
+  }
+
+  start(): void {
+    this.#socket.on("data", (chunk: Buffer) => {
+      this.#input = Buffer.concat([this.#input, chunk]);
+      this.#socket.pause();
+      this.#isAnswering = true;
+      this.#turn();
+    });
+    this.#socket.on("end", () => this.#isAnswering || this.#socket.end());
+  }
+
+  readonly #turn = (): void => {
+    const socket = this.#socket;
+    if (socket.destroyed) return;
+    const output = this.#answerSome();
+    if (output.length > 0) {
+      this.#onAnswer();
+      // The next turn waits until the system has taken these bytes, which bounds a slow reader.
+      socket.write(output, () => setImmediate(this.#turn));
+      return;
+    }
+    this.#isAnswering = false;
+    if (this.#isBroken || socket.readableEnded) socket.end();
+    else socket.resume();
+  };
+
+  #answerSome(): Buffer {
+    const parts: Uint8Array[] = [];
+    for (
+      let answers = 0, bytes = 0;
+      answers < TURN.answersMax && bytes < TURN.bytesMax;
+      answers++
+    ) {
+      const response = this.#answerNext();
+      if (response === undefined) break;
+      parts.push(Uint8Array.of(response.length >>> 8, response.length & 0xff), response);
+      bytes += response.length;
+    }
+    return Buffer.concat(parts);
+  }
+
+  #answerNext(): Uint8Array | undefined {
+    const input = this.#input;
+    if (this.#isBroken || input.length < LENGTH_BYTES) return undefined;
+    const end = LENGTH_BYTES + input.readUInt16BE(0);
+    this.#isBroken = end > LENGTH_BYTES + QUERY_BYTES_MAX;
+    if (this.#isBroken || input.length < end) return undefined;
+    this.#input = input.subarray(end);
+    const response = this.#responder.respond(input.subarray(LENGTH_BYTES, end), "tcp");
+    this.#isBroken = response === undefined;
+    return response;
+  }
+}

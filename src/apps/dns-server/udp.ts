@@ -1,0 +1,43 @@
+import { createSocket, type Socket } from "node:dgram";
+import { once } from "node:events";
+import { isIP } from "node:net";
+import { errnoText } from "../../common/base/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
+import { type HostPort, joinHostPort } from "../../wire/sockets/index.ts";
+import type { Responder } from "./responder.ts";
+
+/** While so many answers wait for a full network, queries are dropped. Clients repeat them. */
+const WAITING_MAX = 1024;
+
+/** Room for some thousand queries during a pause of the process. The system may grant less. */
+const RECEIVE_BYTES = 2 * 1024 * 1024;
+
+/** Answers datagrams on an IP address. Rejects with Go's text if that is not available. */
+export async function serveUdp(
+  { host, port }: HostPort,
+  responder: Responder,
+  logger: Logger,
+): Promise<Socket> {
+  const family = isIP(host);
+  const socket = createSocket({
+    type: family === 6 ? "udp6" : "udp4",
+    // All addresses here are numbers. Node's own look-up would check each, and wait a tick.
+    lookup: (address, _options, done) => done(null, address, family),
+  });
+  socket.on("message", (query, from) => {
+    // Only a forged datagram comes from port 0, and `send` would throw for it.
+    if (from.port === 0 || socket.getSendQueueCount() >= WAITING_MAX) return responder.drop();
+    const response = responder.respond(query, "udp");
+    if (response !== undefined) socket.send(response, from.port, from.address);
+  });
+  try {
+    await Promise.all([once(socket, "listening"), socket.bind(port, host)]);
+  } catch (error) {
+    socket.close();
+    const why = errnoText(error as Error);
+    throw new Error(`listen udp ${joinHostPort(host, port)}: bind: ${why}`, { cause: error });
+  }
+  socket.on("error", (error) => logger.warn("receiving a DNS query failed", { error }));
+  socket.setRecvBufferSize(RECEIVE_BYTES);
+  return socket;
+}

@@ -1,0 +1,152 @@
+import { allocBytes, Arena, EMPTY_BYTES, viewBytes } from "../../common/base/index.ts";
+import {
+  CLASS,
+  CODE,
+  type CodeName,
+  DNSSEC_OK,
+  FLAG,
+  HEADER_BYTES,
+  type Octets,
+  POINTER,
+  QUESTION_TAIL_BYTES,
+  RECORD_HEAD_BYTES,
+  TYPE,
+  u16At,
+  UDP_BYTES_MAX,
+} from "./message.ts";
+import type { Query } from "./query.ts";
+import { type ResourceRecord, SRV_TARGET_AT } from "./records.ts";
+
+export type Transport = "udp" | "tcp";
+
+export interface Response {
+  /** NOERROR and NXDOMAIN are authoritative. */
+  readonly code: CodeName;
+  readonly ttlSeconds: number;
+  /** Records of the name in the question. Only as many are taken as fit. */
+  readonly answers: Iterable<ResourceRecord>;
+  /** For a negative answer: the SOA record, and its zone, with which the question's name ends. */
+  readonly authority?: { readonly zone: Octets; readonly soa: ResourceRecord } | undefined;
+}
+
+/** The longest datagram without EDNS, and the least that EDNS can announce. */
+const PLAIN_BYTES_MAX = 512;
+const TCP_BYTES_MAX = 65_535;
+const OPT_BYTES = 1 + RECORD_HEAD_BYTES;
+const POINTER_MAX = 0x3fff;
+const COPIED_FLAGS = FLAG.opcode | FLAG.recursionDesired | FLAG.checkingDisabled;
+
+/** Where the header counts the records of each section. */
+const SECTION = { question: 4, answer: 6, authority: 8, additional: 10 } as const;
+
+const scratch = allocBytes(TCP_BYTES_MAX);
+const arena = new Arena(32 * 1024);
+
+/**
+ * Encodes a response that fits the transport and what the query announced. Additional records are
+ * left out first, and silently (RFC 2181 §9). If answers must be left out too, a datagram gets the
+ * flag TC. Over TCP the client has no better way to ask, so it gets those that fit, and no flag.
+ * The result shares its memory with other responses: send it, and do not keep it.
+ */
+export function encodeResponse(query: Query, response: Response, transport: Transport): Uint8Array {
+  const { id, flags, edns, question } = query;
+  const code = CODE[response.code];
+  const bytesMax = bytesMaxOf(query, transport) - (edns === undefined ? 0 : OPT_BYTES);
+  const writer = new Writer(question?.bytes ?? EMPTY_BYTES, bytesMax, response.ttlSeconds);
+  const isWhole = writer.addRecords(response);
+  if (edns !== undefined) writer.addOpt(code >>> 4, edns.isDnssecOk ? DNSSEC_OK : 0);
+  const authority = code === CODE.NOERROR || code === CODE.NXDOMAIN ? FLAG.authoritative : 0;
+  const truncation = !isWhole && transport === "udp" ? FLAG.truncated : 0;
+  const own = FLAG.response | authority | truncation | (code & 0xf);
+  return writer.finish(id, own | (flags & COPIED_FLAGS));
+}
+
+/** Whether an encoded response has the flag TC. */
+export function isTruncated(response: Uint8Array): boolean {
+  return (u16At(response, 2) & FLAG.truncated) !== 0;
+}
+
+function bytesMaxOf({ edns }: Query, transport: Transport): number {
+  if (transport === "tcp") return TCP_BYTES_MAX;
+  return Math.min(Math.max(edns?.udpBytes ?? 0, PLAIN_BYTES_MAX), UDP_BYTES_MAX);
+}
+
+/** Writes one message into `scratch`. Each owner is a pointer to a name that stands earlier. */
+class Writer {
+  readonly #questionEnd: number;
+  readonly #bytesMax: number;
+  readonly #ttlSeconds: number;
+  #at: number;
+
+  constructor(question: Uint8Array, bytesMax: number, ttlSeconds: number) {
+    scratch.fill(0, 0, HEADER_BYTES).set(question, HEADER_BYTES);
+    if (question.length > 0) count(SECTION.question);
+    this.#at = this.#questionEnd = HEADER_BYTES + question.length;
+    this.#bytesMax = bytesMax;
+    this.#ttlSeconds = ttlSeconds;
+  }
+
+  /** Returns whether all answers and the authority have fit. */
+  addRecords({ answers, authority }: Response): boolean {
+    // Several ports of one host share an address record.
+    const glues = new Map<Octets, { readonly ownerAt: number; readonly glue: ResourceRecord }>();
+    for (const record of answers) {
+      if (!this.#add(SECTION.answer, HEADER_BYTES, record)) return false;
+      const { type, data, glue } = record;
+      if (glue === undefined) continue;
+      const ownerAt = this.#at - data.length + (type === TYPE.SRV ? SRV_TARGET_AT : 0);
+      if (ownerAt <= POINTER_MAX) glues.set(glue.data, { ownerAt, glue });
+    }
+    if (authority !== undefined) {
+      const zoneAt = this.#questionEnd - QUESTION_TAIL_BYTES - authority.zone.length;
+      if (!this.#add(SECTION.authority, zoneAt, authority.soa)) return false;
+    }
+    for (const { ownerAt, glue } of glues.values()) this.#add(SECTION.additional, ownerAt, glue);
+    return true;
+  }
+
+  /** The room for this record is not part of `bytesMax`. */
+  addOpt(highCode: number, flags: number): void {
+    scratch[this.#at++] = 0;
+    this.#head(TYPE.OPT, UDP_BYTES_MAX, (highCode << 24) | flags, 0);
+    count(SECTION.additional);
+  }
+
+  finish(id: number, flags: number): Uint8Array {
+    putU16(0, id);
+    putU16(2, flags);
+    return arena.copy(viewBytes(scratch, 0, this.#at));
+  }
+
+  #add(section: number, ownerAt: number, { type, data }: ResourceRecord): boolean {
+    if (this.#at + 2 + RECORD_HEAD_BYTES + data.length > this.#bytesMax) return false;
+    this.#u16(POINTER | ownerAt);
+    this.#head(type, CLASS.IN, this.#ttlSeconds, data.length);
+    for (let i = 0; i < data.length; i++) scratch[this.#at + i] = data.charCodeAt(i);
+    this.#at += data.length;
+    count(section);
+    return true;
+  }
+
+  #head(type: number, recordClass: number, ttl: number, dataBytes: number): void {
+    this.#u16(type);
+    this.#u16(recordClass);
+    this.#u16(ttl >>> 16);
+    this.#u16(ttl);
+    this.#u16(dataBytes);
+  }
+
+  #u16(value: number): void {
+    putU16(this.#at, value);
+    this.#at += 2;
+  }
+}
+
+function count(section: number): void {
+  putU16(section, u16At(scratch, section) + 1);
+}
+
+function putU16(at: number, value: number): void {
+  scratch[at] = value >>> 8;
+  scratch[at + 1] = value;
+}
