@@ -39,7 +39,13 @@ const BUNDLE: BuildOptions = {
 };
 
 /** The bundles contain these libraries, whose licenses have to come with them. */
-const LICENSES = { yaml: "LICENSE", bcryptjs: "LICENSE", jose: "LICENSE.md", diff: "LICENSE" };
+const LICENSES = {
+  yaml: "LICENSE",
+  bcryptjs: "LICENSE",
+  jose: "LICENSE.md",
+  diff: "LICENSE",
+  liquidjs: "LICENSE",
+};
 
 rmSync(`${root}dist`, { recursive: true, force: true });
 const start = await startOfProcess();

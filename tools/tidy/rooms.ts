@@ -96,6 +96,10 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       kind: "edge",
       imports: "base timers observe dns sockets x509 directory shared",
     },
+    templates: {
+      kind: "edge",
+      imports: "base timers files observe proto core recipes directory shared",
+    },
     "tcp-gateway": {
       kind: "edge",
       imports: "base timers observe command-line sockets core serve shared",

@@ -5,7 +5,7 @@
 export { observeLeader } from "./election.ts";
 export { keepAlive, keepAliveOnce } from "./keep-alive.ts";
 export { Mutex, SessionExpired } from "./mutex.ts";
-export { RangeFollower } from "./range-follower.ts";
+export { type Copy, RangeFollower } from "./range-follower.ts";
 export { decodeEndpoint, encodeEndpoint, Registration } from "./registration.ts";
 export { attemptMsFor, Session } from "./session.ts";
 export { StandingLease } from "./standing-lease.ts";

@@ -47,6 +47,11 @@ export function quoteText(text: string): string {
   return `${quoted}"`;
 }
 
+/** Escapes control and format characters, as in `\x1b` and `\u202e`. Tabs stay. */
+export function readableText(text: string): string {
+  return text.replace(/(?!\t)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (rune) => quoteText(rune).slice(1, -1));
+}
+
 /** Length of the UTF-8 sequence at `at`; 0 when it is not valid. */
 export function runeBytes(bytes: Uint8Array, at: number): number {
   const first = bytes[at]!;

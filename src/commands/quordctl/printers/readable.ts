@@ -1,6 +1,8 @@
 /** Keys, values and times for people. No result contains a character that steers a terminal. */
 import { isUtf8 } from "node:buffer";
-import { bytesToHex, bytesToText, quoteBytes, quoteText } from "../../../common/base/index.ts";
+import { bytesToHex, bytesToText, quoteBytes, readableText } from "../../../common/base/index.ts";
+
+export { readableText };
 
 const DUMP_LINE_BYTES = 16;
 /** Binary values are cut here, unless the whole value is asked for. */
@@ -19,11 +21,6 @@ export interface ValueStyle {
 export function readableKey(key: Uint8Array): string {
   const quoted = quoteBytes(key);
   return /\\|^" | "$/.test(quoted) ? quoted : quoted.slice(1, -1);
-}
-
-/** Escapes control and format characters, as in `\x1b` and `\u202e`. Tabs stay. */
-export function readableText(text: string): string {
-  return text.replace(/(?!\t)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (rune) => quoteText(rune).slice(1, -1));
 }
 
 /** The lines of a value: indented JSON, text, or a hex dump. An empty value has none. */

@@ -1,0 +1,87 @@
+/** Liquid (https://liquidjs.com), made strict, and without a way to files or to chance. */
+import {
+  AssignTag,
+  type Context,
+  type FilterImplOptions,
+  filters,
+  Liquid,
+  toValue,
+  type Value,
+} from "liquidjs";
+import { json, nginx, number, plain, raw, shell } from "./quoting.ts";
+import { type Dictionary, dictionary, isDictionary } from "./variables.ts";
+
+/** Liquid checks the time between tags. The pauses between slices count, too. */
+const RENDER_MS_MAX = 10_000;
+/** Characters and items of lists that all filters and ranges of one rendering may make. */
+const ITEMS_MAX = 2 ** 24;
+
+/** Four tags work with other files. `cycle` and `tablerow` write past the check of values. */
+const REMOVED_TAGS = ["include", "render", "layout", "block", "cycle", "tablerow"];
+/** With `sample`, an unchanged state would give a new file. */
+const REMOVED_FILTERS = ["sample", "jsonify", "inspect"];
+
+/** The filters that put their own quotes around a value. */
+export const QUOTING_FILTERS = { json, yaml: json, shell, nginx };
+
+type Handler = Extract<FilterImplOptions, (...args: never[]) => unknown>;
+
+export function newLiquid(): Liquid {
+  const liquid = new Liquid({
+    strictVariables: true,
+    strictFilters: true,
+    // `if` and `default` may ask for a key that is missing.
+    lenientIf: true,
+    ownPropertyOnly: true,
+    globals: dictionary(),
+    outputEscape: counted(plain),
+    renderLimit: RENDER_MS_MAX,
+    memoryLimit: ITEMS_MAX,
+    // Without a locale, Liquid loads the tables of Intl to find one.
+    locale: "en-US",
+  });
+  for (const name of REMOVED_TAGS) delete liquid.tags[name];
+  for (const name of REMOVED_FILTERS) liquid.unregisterFilter(name);
+  liquid.registerTag("assign", StrictAssignTag);
+  // After a filter that is marked `raw`, Liquid does not call `outputEscape`.
+  for (const [name, write] of Object.entries({ ...QUOTING_FILTERS, raw })) {
+    liquid.registerFilter(name, { raw: true, handler: counted(write) });
+  }
+  liquid.registerFilter("escape", { raw: true, handler: filters["escape"] as Handler });
+  liquid.registerFilter("number", counted(number));
+  liquid.registerFilter("under", under);
+  liquid.registerFilter("size", size);
+  return liquid;
+}
+
+/** With `lenientIf`, Liquid's own `assign` turns a missing key into nil. */
+class StrictAssignTag extends AssignTag {
+  override *render(context: Context): Generator<unknown, void, unknown> {
+    const [[name], [value]] = [this.localScope(), this.arguments()];
+    (context.bottom() as Dictionary)[name!.content] = yield (value as Value).value(context, false);
+  }
+}
+
+/** Counts the text that a filter makes against the limit of memory. */
+function counted(write: (value: unknown, option?: number) => string): Handler {
+  return function (value: unknown, option?: number): string {
+    const text = write(toValue(value), option);
+    this.context.memoryLimit.use(text.length);
+    return text;
+  };
+}
+
+/** The entries of a map whose names begin with a prefix, without that prefix. */
+function under(map: unknown, prefix: unknown): Dictionary {
+  if (!isDictionary(map) || typeof prefix !== "string") {
+    throw new Error('under takes a map and a prefix, as in: keys | under: "db/"');
+  }
+  const names = Object.keys(map).filter((name) => name.startsWith(prefix));
+  return dictionary(names.map((name) => [name.slice(prefix.length), map[name]]));
+}
+
+/** Liquid's own filter would read a key with the name `size`. */
+function size(value: unknown): number {
+  if (isDictionary(value)) return Object.keys(value).length;
+  return Array.isArray(value) ? value.length : raw(value).length;
+}

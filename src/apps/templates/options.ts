@@ -1,0 +1,65 @@
+import { readFileSync } from "node:fs";
+import { errnoText } from "../../common/base/index.ts";
+import { type Owner, ownerOf } from "./owner.ts";
+import { Template } from "./template.ts";
+
+/** In the arguments of `check`, this stands for the path of the new file. */
+export const FILE_MARK = "{file}";
+
+/** One template, as docs/reference/templates.md describes it. */
+export interface TemplateOptions {
+  /** The path of the template. */
+  readonly source: string;
+  /** The path of the file to write. A symbolic link stays, and its file is replaced. */
+  readonly target: string;
+  /** The template sees these keys as `keys`, without the prefix. Default: no keys. */
+  readonly prefix?: string | undefined;
+  /** The template sees their healthy instances as `services.NAME`. */
+  readonly services?: readonly string[] | undefined;
+  /** With fewer keys under the prefix, the old file stays. Default: 1. */
+  readonly minKeys?: number | undefined;
+  /** With fewer healthy instances of any one service, the old file stays. Default: 1. */
+  readonly minInstances?: number | undefined;
+  /** Permission bits. Default: those of the old file, or 0o644. */
+  readonly mode?: number | undefined;
+  /** `USER`, `USER:GROUP` or `:GROUP`, by name or number. Default: those of the old file. */
+  readonly owner?: string | undefined;
+  /** A program and its arguments, with `{file}` in one. The old file stays unless it succeeds. */
+  readonly check?: readonly string[] | undefined;
+  /** A program and its arguments. Runs after the file has changed, until it has succeeded. */
+  readonly reload?: readonly string[] | undefined;
+  /** The time for one run of `check` or `reload`. Default: 30 s. */
+  readonly timeoutMs?: number | undefined;
+  /** Changes within this time after a first one make one file. Default: 100 ms. */
+  readonly delayMs?: number | undefined;
+  /** The working directory of `check` and `reload`. Default: that of this process. */
+  readonly cwd?: string | undefined;
+}
+
+/** Options that are checked, with the parsed template. */
+export interface LoadedTemplate {
+  readonly options: TemplateOptions;
+  readonly template: Template;
+  readonly owner: Owner;
+}
+
+/**
+ * Reads and parses a template, and checks its options. Needs no cluster. Throws an error for the
+ * user; one in the template's text begins with `FILE:LINE:COLUMN: `.
+ */
+export function loadTemplate(options: TemplateOptions): LoadedTemplate {
+  const { source, prefix, check, owner = "" } = options;
+  if (prefix === "") throw new Error("prefix is empty: leave it out, or name the keys to follow");
+  if (check !== undefined && !check.some((argument) => argument.includes(FILE_MARK))) {
+    throw new Error(`check needs ${FILE_MARK} in an argument, or it would check the old file`);
+  }
+  return { options, template: new Template(source, read(source)), owner: ownerOf(owner) };
+}
+
+function read(source: string): Uint8Array {
+  try {
+    return readFileSync(source);
+  } catch (error) {
+    throw new Error(`${source}: ${errnoText(error as Error)}`, { cause: error });
+  }
+}

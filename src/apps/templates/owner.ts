@@ -1,0 +1,23 @@
+import { readFileSync } from "node:fs";
+import { quoteText } from "../../common/base/index.ts";
+
+/** A part that is undefined stays as it is. */
+export interface Owner {
+  readonly uid: number | undefined;
+  readonly gid: number | undefined;
+}
+
+/** Reads `USER:GROUP` as chown does. Node.js cannot ask the system for names, as of LDAP. */
+export function ownerOf(text: string): Owner {
+  const [user = "", ...group] = text.split(":");
+  return { uid: idOf(user, "/etc/passwd"), gid: idOf(group.join(":"), "/etc/group") };
+}
+
+function idOf(name: string, table: string): number | undefined {
+  if (name === "") return undefined;
+  if (/^\d{1,9}$/.test(name)) return Number(name);
+  const lines = readFileSync(table, "utf8").split("\n");
+  const id = lines.map((line) => line.split(":")).find(([first]) => first === name)?.[2];
+  if (id !== undefined) return Number(id);
+  throw new Error(`owner: ${quoteText(name)} is not in ${table}; a number works, too`);
+}

@@ -1,0 +1,169 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { Instance } from "../../client/directory/index.ts";
+import { Template } from "./template.ts";
+
+type Values = Readonly<Record<string, string | Uint8Array>>;
+
+function instance(address: string, more: Partial<Instance> = {}): Instance {
+  const usual = { service: "api", tags: [], metadata: {}, health: "passing", reason: "" } as const;
+  return { ...usual, address, ...more };
+}
+
+async function render(
+  source: string | Uint8Array,
+  values: Values = {},
+  api: readonly Instance[] = [],
+): Promise<string> {
+  const pairs = Object.entries(values).map(([name, value]) => ({
+    key: Buffer.from(`shöp/${name}`),
+    value: Buffer.from(value),
+  }));
+  const snapshot = { prefix: "shöp/", pairs, services: new Map([["api", api]]) };
+  return Buffer.from(await new Template("t", Buffer.from(source)).render(snapshot)).toString();
+}
+
+test("values stay as they were typed", async () => {
+  const values = { a: "1.10", b: "007", c: "no", "d/e": "1e3" };
+  const source = '{{ keys.a }} {{ keys.b }} {{ keys.c }} {{ keys["d/e"] | number }}';
+  assert.equal(await render(source, values), "1.10 007 no 1e3");
+  const json = '{"a":"1.10","b":"007","c":"no","d/e":"1e3"}';
+  assert.equal(await render("{{ keys | json }}", values), json);
+});
+
+test("loops are sorted, and `under` takes a part of the keys", async () => {
+  const source =
+    '{% assign db = keys | under: "db/" %}{% for pair in db %}{{ pair[0] }}={{ pair[1] }};{% endfor %}';
+  assert.equal(await render(source, { "db/z": "1", dbx: "2", "db/a/b": "3" }), "a/b=3;z=1;");
+});
+
+test("instances have an address, its parts, tags and metadata", async () => {
+  const api = [
+    instance("10.0.0.7:80", { tags: ["a", "b"], metadata: { weight: "3" } }),
+    instance("[fd00::7]:81"),
+    instance("unix:82"),
+  ];
+  const line =
+    '{{ i.address }} {{ i.host }} {{ i.port }} {{ i.is_ip }} {{ i.tags | join: "," }} ' +
+    "{{ i.metadata.weight | default: 1 | number }};";
+  assert.equal(
+    await render(`{% for i in services.api %}${line}{% endfor %}`, {}, api),
+    "10.0.0.7:80 10.0.0.7 80 true a,b 3;[fd00::7]:81 fd00::7 81 true  1;unix:82 unix 82 false  1;",
+  );
+  const picked = '{{ services.api | where: "is_ip" | map: "port" | json }}';
+  assert.equal(await render(picked, {}, api), "[80,81]");
+});
+
+test("no name of a key is special", async () => {
+  const names = "__proto__ constructor toString size first last length then throw toLiquid toJSON";
+  for (const name of names.split(" ")) {
+    const source = `{{ keys.${name} }} {{ keys | size }} {{ keys | json }}`;
+    assert.equal(await render(source, { [name]: "x" }), `x 1 {"${name}":"x"}`);
+    const missing = { message: `t:1:4: undefined variable: keys.${name}` };
+    await assert.rejects(render(source, { other: "x" }), missing);
+    await assert.rejects(render(`{{ ${name} }}`), /undefined variable/);
+  }
+});
+
+test("only `if` and `default` may ask for a missing key", async () => {
+  const asking = "{% if keys.x %}yes{% else %}no{% endif %} {{ keys.x | default: 4 }}";
+  assert.equal(await render(`${asking}{% assign y = keys.x | default: 5 %} {{ y }}`), "no 4 5");
+  for (const source of [
+    "{{ keys.x | upcase }}",
+    "{{ keys.x | json }}",
+    "{% assign x = keys.x %}",
+    "{% for x in keys.x %}{% endfor %}",
+    "{% for i in services.other %}{% endfor %}",
+  ]) {
+    await assert.rejects(render(source), /^Error: t:1:\d+: undefined variable: /, source);
+  }
+  const nothing = '{{ services.api | find: "port", 1 }}';
+  await assert.rejects(render(nothing), { message: "t:1:1: the value is missing" });
+});
+
+test("a value that is more than a word needs a filter, on every way into the file", async () => {
+  const values = { x: "1; include /etc/passwd" };
+  for (const source of [
+    "{{ keys.x }}",
+    "{{ keys.x | strip }}",
+    "{% echo keys.x %}",
+    "{% liquid\n echo keys.x %}",
+    "{% capture y %}{{ keys.x }}{% endcapture %}",
+    "{{ keys.x | shell | slice: 1, 2 }}",
+  ]) {
+    await assert.rejects(render(source, values), /: the value contains ";": quote it/, source);
+  }
+  assert.equal(await render("{{ keys.x | raw }}", values), values.x);
+  assert.equal(
+    await render('<a title="{{ keys.x | escape }}">', { x: '"<' }),
+    '<a title="&#34;&lt;">',
+  );
+});
+
+test("a value is never a template", async () => {
+  const values = { x: "{{ keys.secret }}", secret: "s" };
+  assert.equal(await render("{{ keys.x | raw }}", values), values.x);
+});
+
+test("a quoting filter inside quotes or a shell's comment is refused", async () => {
+  for (const source of [
+    'echo "Hello {{ keys.x | shell }}"',
+    "a='{{ keys.x | shell }}'",
+    '{"a": "{{ keys.x | json: 2 }}"}',
+    'a "\\"{% if true %}{{ keys.x | nginx }}{% endif %}";',
+    "a=1 # was {{ keys.x | shell }}",
+  ]) {
+    await assert.rejects(render(source), /^Error: t:1:\d+: the filter writes its own/, source);
+  }
+  const fine = `# it's {{ keys.x | json }}\n"it's": {{ keys.x | json }}, it's {{ keys.x | json | raw }}`;
+  assert.equal(await render(fine, { x: "" }), `# it's ""\n"it's": "", it's ""`);
+});
+
+test("errors name the file, the line and the column", async () => {
+  const cases = [
+    ["a\n  {{ keys.x", /^t:2:3: output .* not closed$/],
+    ["a\r\n\t{% for i in keys %}", /^t:2:2: tag .* not closed$/],
+    ["\n\n {{ 1 | jsno }}", /^t:3:2: undefined filter: jsno$/],
+    ["{% if true %}\n  {{ keys.port }}{% endif %}", /^t:2:6: undefined variable: keys.port$/],
+    ["\n {{ keys }}", /^t:2:2: a list or a map is not text/],
+    ['{{ "007" | number }}', /^t:1:1: the value is not a number/],
+    ["{{ 1 | under: 2 }}", /^t:1:1: under takes a map/],
+  ] as const;
+  for (const [source, message] of cases) await assert.rejects(render(source), { message });
+});
+
+test("a template reaches no other file", async () => {
+  for (const tag of ["include", "render", "layout"]) {
+    const message = `t:1:1: tag "${tag}" not found`;
+    await assert.rejects(render(`{% ${tag} "package.json" %}`), { message });
+  }
+});
+
+test("a template is read as people save it", async () => {
+  const text = "é {{ keys.x }}\n{%\tif true -%}\n\tb\n{% endif %}";
+  const utf16 = (): Buffer => Buffer.from(`\ufeff${text}`, "utf16le");
+  const lineEnds = ["\r\n", "\r"].map((end) => text.replaceAll("\n", end));
+  for (const file of [text, `\ufeff${text}`, ...lineEnds, utf16(), utf16().swap16()]) {
+    assert.equal(await render(file, { x: "ü" }), "é ü\nb\n");
+  }
+  const cause = "the file is neither UTF-8 nor UTF-16 with a byte order mark";
+  await assert.rejects(render(Buffer.from("a\nbé", "latin1")), { message: `t:2:2: ${cause}` });
+  await assert.rejects(render(Buffer.from("ab", "utf16le")), { message: `t:1:2: ${cause}` });
+});
+
+test("stored values cannot make a rendering grow without bound", async () => {
+  const values = { n: "1000000000", big: "x".repeat(2 ** 20) };
+  await assert.rejects(render("{% for i in (1..keys.n) %}{% endfor %}", values), /memory/);
+  const repeated = "{% for i in (1..99) %}{{ keys.big | raw }}{% endfor %}";
+  await assert.rejects(render(repeated, values), /^Error: t:1:23: the file would have more/);
+  await assert.rejects(render(`{% capture x %}${repeated}{% endcapture %}`, values), /memory/);
+});
+
+test("other work runs during a long rendering", async () => {
+  let turns = 0;
+  const counter = setInterval(() => turns++, 0);
+  const text = await render("{% for i in (1..30000) %}{{ i | modulo: 10 }}{% endfor %}");
+  clearInterval(counter);
+  assert.equal(text, "1234567890".repeat(3000));
+  assert.ok(turns > 1);
+});

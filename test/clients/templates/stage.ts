@@ -1,0 +1,114 @@
+/** A template with its own folder, prefix and service, on a real member. */
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import type { TestContext } from "node:test";
+import {
+  type LoadedTemplate,
+  loadTemplate,
+  type Rendered,
+  renderOnce,
+  type RunningTemplate,
+  type Sources,
+  startTemplate,
+  type TemplateOptions,
+} from "../../../src/apps/templates/index.ts";
+import type { Client } from "../../../src/client/core/index.ts";
+import { Catalog } from "../../../src/client/directory/index.ts";
+import type { KeySpace } from "../../../src/client/sdk/index.ts";
+import { Space } from "../../../src/client/sdk/space.ts";
+import { Logger } from "../../../src/common/observe/index.ts";
+import type { Seat } from "../../lib/cluster/seat.ts";
+import { freshDir } from "../../lib/processes.ts";
+import { until } from "../../lib/until.ts";
+import { clientOf } from "../sdk/stage.ts";
+
+/** Adds the file `out` to the file `reloads`, unless the file `broken` exists. */
+export const RELOAD = ["sh", "-c", "test ! -e broken && cat out >> reloads"];
+
+export class Stage {
+  readonly dir = freshDir();
+  readonly target = join(this.dir, "out");
+  readonly service = basename(this.dir).toLowerCase();
+  readonly prefix = `${this.service}/`;
+  readonly store: KeySpace;
+  /** The keys under the prefix. */
+  readonly keys: KeySpace;
+  readonly log: string[] = [];
+  catalog: Catalog;
+  readonly #t: TestContext;
+  readonly #client: Client;
+
+  /** The template is `{{ keys.a }}` and a line end, until `source` is written anew. */
+  constructor(t: TestContext, member: Seat) {
+    this.#t = t;
+    this.store = clientOf(t, member);
+    this.keys = this.store.namespace(this.prefix);
+    this.#client = Space.coreOf(this.store).rpc;
+    this.catalog = this.#newCatalog();
+    t.after(() => this.catalog.close());
+    this.write("source", "{{ keys.a }}\n");
+  }
+
+  /** The new catalog begins with the cache file of the old one. */
+  async restartCatalog(): Promise<void> {
+    await this.catalog.close();
+    this.catalog = this.#newCatalog();
+  }
+
+  write(name: string, text: string): void {
+    writeFileSync(join(this.dir, name), text);
+  }
+
+  read(name: string): string | undefined {
+    const path = join(this.dir, name);
+    return existsSync(path) ? readFileSync(path, "utf8") : undefined;
+  }
+
+  /** Waits until a file has a text. */
+  shows(name: string, text: string): Promise<void> {
+    return until(() => this.read(name) === text);
+  }
+
+  async register(address: string): Promise<void> {
+    await this.store.put(`services/${this.service}/${address}`, JSON.stringify({ Addr: address }));
+  }
+
+  async withdraw(address: string): Promise<void> {
+    await this.store.delete(`services/${this.service}/${address}`);
+  }
+
+  load(options: Partial<TemplateOptions> = {}): LoadedTemplate {
+    const { dir: cwd, target, prefix } = this;
+    const source = join(cwd, "source");
+    return loadTemplate({ source, target, prefix, cwd, delayMs: 5, ...options });
+  }
+
+  start(options: Partial<TemplateOptions> = {}): RunningTemplate {
+    const sink = { write: (line: string) => void this.log.push(line), flush() {}, onLost() {} };
+    const logger = new Logger({ level: "info", sinks: [sink] });
+    const running = startTemplate(this.load(options), this.#sources(), logger);
+    this.#t.after(() => running.close());
+    return running;
+  }
+
+  once(
+    options: Partial<TemplateOptions> = {},
+    how: { timeoutMs?: number; isDryRun?: boolean } = {},
+  ): Promise<Rendered> {
+    const once = { timeoutMs: 60_000, ...how };
+    return renderOnce(this.load(options), this.#sources(), once);
+  }
+
+  #sources(): Sources {
+    return { client: this.#client, catalog: () => this.catalog };
+  }
+
+  #newCatalog(): Catalog {
+    return new Catalog(this.#client, { cacheFile: join(this.dir, "cache/catalog"), onError() {} });
+  }
+}
+
+/** Waits until a template has a certain problem. */
+export function fails(running: RunningTemplate, problem: RegExp): Promise<void> {
+  return until(() => problem.test(running.problem ?? ""));
+}
