@@ -33,6 +33,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     sockets: { kind: "edge", imports: "base timers" },
     x509: { kind: "edge", imports: "base" },
     tls: { kind: "edge", imports: "base timers sockets x509" },
+    "key-files": { kind: "pure", imports: "base" },
   },
   client: {
     core: {
@@ -114,8 +115,9 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     },
     quordctl: {
       kind: "edge",
-      imports: "base timers command-line proto sockets tls core recipes directory quordutl",
-      folders: "printers top commands",
+      imports:
+        "base timers command-line proto sockets tls key-files core recipes directory quordutl",
+      folders: "printers top program commands",
     },
   },
 };

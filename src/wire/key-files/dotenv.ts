@@ -1,0 +1,101 @@
+/**
+ * `.env` has no standard. This file reads what sh, Compose and the dotenv libraries mostly agree
+ * on, without expanding `$NAME`, and writes only what sh and Node's dotenv read alike.
+ */
+import { bytesToText } from "../../common/base/index.ts";
+import { refuseKey } from "./entry.ts";
+import type { Source } from "./source.ts";
+import { type Variable, variableName } from "./variables.ts";
+
+/** Stands above a variable whose key has another name, since `DB_PORT` does not tell `db/port`. */
+const KEY_COMMENT = "# quord-key: ";
+
+const BLANKS = /[ \t]*/y;
+const EXPORT = /export[ \t]+(?=\w)/y;
+const NAME = /[\w.-]+/y;
+const REST_OF_LINE = /[^\n]*/y;
+const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
+
+/** Values by their keys. Throws `KeyFileError`. */
+export function readDotenv(source: Source): Map<string, string> {
+  const texts = new Map<string, string>();
+  const claim = source.uniqueNames();
+  let key: string | undefined;
+  for (let at = 0; at < source.text.length; at++) {
+    at += source.match(BLANKS, at)!.length;
+    const line = source.match(REST_OF_LINE, at)!;
+    if (line === "" || line.startsWith("#")) {
+      if (line.startsWith(KEY_COMMENT)) key = line.slice(KEY_COMMENT.length).trim();
+      at += line.length;
+      continue;
+    }
+    const { name, value, end } = assignmentAt(source, at);
+    if (key !== undefined && variableName(key) !== name)
+      source.fail(at, `the quord-key comment above belongs to another variable than ${name}`);
+    claim(name, at);
+    texts.set(key ?? name, value);
+    key = undefined;
+    at = end;
+  }
+  return texts;
+}
+
+/** `end` is the end of the assignment's last line. */
+function assignmentAt(source: Source, start: number): { name: string; value: string; end: number } {
+  let at = start;
+  const take = (expression: RegExp): string => {
+    const taken = source.match(expression, at) ?? "";
+    at += taken.length;
+    return taken;
+  };
+  take(EXPORT);
+  const name = take(NAME);
+  take(BLANKS);
+  if (name === "" || take(/=/y) === "") source.fail(at, "expected NAME=VALUE");
+  const blanks = take(BLANKS);
+  const quote = take(/["'`]/y);
+  if (quote === "") {
+    const [value] = (blanks + take(REST_OF_LINE)).split(/[ \t]#/);
+    return { name, value: value!.trim(), end: at };
+  }
+  const close = closingQuote(source, at - 1);
+  const inner = source.text.slice(at, close);
+  at = close + 1;
+  take(BLANKS);
+  take(/#[^\n]*/y);
+  if (source.match(REST_OF_LINE, at) !== "") source.fail(at, "text follows the closing quote");
+  return { name, value: quote === '"' ? unescaped(inner) : inner, end: at };
+}
+
+function closingQuote(source: Source, open: number): number {
+  const { text } = source;
+  for (let at = open + 1; at < text.length; at++) {
+    if (text[at] === text[open]) return at;
+    if (text[at] === "\\" && text[open] === '"') at++;
+  }
+  return source.fail(open, "the quote is not closed");
+}
+
+function unescaped(text: string): string {
+  return text.replaceAll(/\\([nrt"\\$`])/g, (_, letter: string) => ESCAPES[letter] ?? letter);
+}
+
+/** Throws `KeyFileError`. */
+export function writeDotenv(variables: readonly Variable[]): string[] {
+  return variables.flatMap((variable) => {
+    const key = bytesToText(variable.entry.name);
+    const assignment = `${variable.name}=${quotedValue(variable)}`;
+    return key === variable.name ? [assignment] : [KEY_COMMENT + key, assignment];
+  });
+}
+
+/** Uses no escapes: readers differ in them, and one that misses a quote takes text for names. */
+function quotedValue({ value, entry }: Variable): string {
+  const refuse = (what: string): never =>
+    refuseKey(entry, `has a value with ${what}, which sh and dotenv do not read alike`);
+  if (/(?![\t\n])[\p{Cc}\p{Zl}\p{Zp}]/u.test(value)) refuse("a control character, such as CR");
+  if (value.endsWith("\\")) refuse("a backslash at its end");
+  if (/^[\w@%+:,./-]*$/.test(value)) return value;
+  if (!value.includes("'")) return `'${value}'`;
+  return /["$`\\]/.test(value) ? refuse("' and one of \" $ ` \\") : `"${value}"`;
+}

@@ -1,0 +1,16 @@
+import { quoteBytes } from "../../common/base/index.ts";
+
+/** A key and its value. Both may be any bytes, or none. */
+export interface Entry {
+  /** The key without the prefix that all keys of the file share. */
+  readonly name: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+/** The message names a line and a column of a file, or a key. It shows no value. */
+export class KeyFileError extends Error {}
+
+/** Throws `KeyFileError`. `problem` continues the sentence that the key begins. */
+export function refuseKey({ name }: Entry, problem: string): never {
+  throw new KeyFileError(`the key ${quoteBytes(name)} ${problem}`);
+}

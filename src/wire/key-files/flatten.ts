@@ -1,0 +1,73 @@
+/**
+ * Turns a tree into keys, as the reverse of `watchConfig`: names join with slashes, and a list is
+ * one value in JSON.
+ */
+import type { Source } from "./source.ts";
+
+/** Levels of maps and lists. A deeper file is refused. */
+export const DEPTH_MAX = 100;
+export const TOO_DEEP = `maps and lists nest more than ${DEPTH_MAX} deep`;
+/** Of all keys and values. A file can be far smaller, since keys repeat the names above them. */
+const CHARACTERS_MAX = 2 ** 28;
+
+/** A number, `true`, `false` or `null` (RFC 8259, §3 and §6). */
+export const JSON_LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
+
+/** `at` is an index of the source. Texts are as typed, with stray bytes as in `bytesToAnyText`. */
+export type Tree =
+  | { readonly kind: "text" | "literal"; readonly at: number; readonly text: string }
+  | { readonly kind: "list"; readonly at: number; readonly items: readonly Tree[] }
+  | { readonly kind: "map"; readonly at: number; readonly members: readonly Member[] };
+
+export interface Member {
+  readonly name: string;
+  readonly at: number;
+  readonly value: Tree;
+}
+
+/** Values by their keys. A file without a tree has none. Throws `KeyFileError`. */
+export function flatten(source: Source, root: Tree | undefined): Map<string, string> {
+  const texts = new Map<string, string>();
+  if (root === undefined) return texts;
+  if (root.kind !== "map") source.fail(root.at, "expected a map of names to values");
+  const claim = source.uniqueNames();
+  let characters = 0;
+
+  const counted = (text: string, at: number): string => {
+    characters += text.length;
+    if (characters <= CHARACTERS_MAX) return text;
+    return source.fail(at, `the keys and values have more than ${CHARACTERS_MAX} characters`);
+  };
+
+  const quoted = (text: string, at: number): string => {
+    if (!text.isWellFormed()) source.fail(at, "a list is stored as JSON, which holds only text");
+    return counted(JSON.stringify(text), at);
+  };
+
+  const jsonOf = (tree: Tree, depth: number): string => {
+    if (depth > DEPTH_MAX) source.fail(tree.at, TOO_DEEP);
+    if (tree.kind === "list") return `[${tree.items.map((item) => jsonOf(item, depth + 1))}]`;
+    if (tree.kind === "text") return quoted(tree.text, tree.at);
+    if (tree.kind !== "map") return counted(tree.text || "null", tree.at);
+    const pairs = tree.members.map(
+      ({ name, at, value }) => `${quoted(name, at)}:${jsonOf(value, depth + 1)}`,
+    );
+    return `{${pairs}}`;
+  };
+
+  const add = (members: readonly Member[], folder: string, depth: number): void => {
+    for (const { name, at, value } of members) {
+      if (depth > DEPTH_MAX) source.fail(at, TOO_DEEP);
+      const key = counted(folder + name, at);
+      if (value.kind === "map" && value.members.length > 0) {
+        add(value.members, `${key}/`, depth + 1);
+        continue;
+      }
+      claim(key, at);
+      texts.set(key, "text" in value ? counted(value.text, at) : jsonOf(value, depth));
+    }
+  };
+
+  add(root.members, "", 1);
+  return texts;
+}

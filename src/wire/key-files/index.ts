@@ -1,0 +1,18 @@
+/**
+ * Keys as files that people edit: JSON, YAML and `.env`. What `writeKeyFile` writes, `readKeyFile`
+ * reads back as the same bytes. docs/reference/quordctl.md describes the formats.
+ *
+ * In reading order: `key-file.ts` chooses the format; `source.ts` decodes a file and names places
+ * in it; `read-json.ts` and `read-yaml.ts` parse it into the tree that `flatten.ts` turns into keys;
+ * `write-tree.ts` goes the other way. `variables.ts` makes keys an environment, which `dotenv.ts`
+ * writes.
+ */
+export { type Entry, KeyFileError } from "./entry.ts";
+export {
+  formatOfName,
+  KEY_FILE_FORMATS,
+  type KeyFileFormat,
+  readKeyFile,
+  writeKeyFile,
+} from "./key-file.ts";
+export { variablesOf } from "./variables.ts";

@@ -1,0 +1,62 @@
+import { anyTextToBytes, compareBytes } from "../../common/base/index.ts";
+import { readDotenv, writeDotenv } from "./dotenv.ts";
+import type { Entry } from "./entry.ts";
+import { flatten } from "./flatten.ts";
+import { readJson } from "./read-json.ts";
+import { readYaml } from "./read-yaml.ts";
+import { Source } from "./source.ts";
+import { variablesOf } from "./variables.ts";
+import { writeJson, writeYaml } from "./write-tree.ts";
+
+export const KEY_FILE_FORMATS = ["env", "json", "yaml"] as const;
+export type KeyFileFormat = (typeof KEY_FILE_FORMATS)[number];
+
+/** The format that a file's name shows: `a.json`, `a.yml`, `a.env`, `.env.local`. */
+export function formatOfName(name: string): KeyFileFormat | undefined {
+  if (/\.json$/i.test(name)) return "json";
+  if (/\.ya?ml$/i.test(name)) return "yaml";
+  return /(^|\.)env($|\.)/i.test(name) ? "env" : undefined;
+}
+
+/**
+ * The keys of a file, in byte order. Without a format, the file's first line decides. `document`
+ * chooses among those of a YAML file that have content, from 1 on; with 0 there may be only one.
+ * Throws `KeyFileError` with a line and a column.
+ */
+export function readKeyFile(bytes: Uint8Array, format?: KeyFileFormat, document = 0): Entry[] {
+  const source = new Source(bytes);
+  const texts = textsOf(source, format ?? formatOfText(source.text), document);
+  return Array.from(texts, ([name, value]) => ({
+    name: anyTextToBytes(name),
+    value: anyTextToBytes(value),
+  })).toSorted((a, b) => compareBytes(a.name, b.name));
+}
+
+/**
+ * The lines of a file, without their ends; one of `.env` may hold line feeds. `allowed` is for
+ * `.env`, see `variablesOf`. Throws `KeyFileError` with a key that the format cannot hold.
+ */
+export function writeKeyFile(
+  entries: readonly Entry[],
+  format: KeyFileFormat,
+  allowed?: readonly string[],
+): string[] {
+  if (format === "env") return writeDotenv(variablesOf(entries, allowed));
+  return format === "json" ? writeJson(entries) : writeYaml(entries);
+}
+
+function textsOf(
+  source: Source,
+  format: KeyFileFormat,
+  document: number,
+): ReadonlyMap<string, string> {
+  if (format === "env") return readDotenv(source);
+  return flatten(source, format === "json" ? readJson(source) : readYaml(source, document));
+}
+
+function formatOfText(text: string): KeyFileFormat {
+  const lines = text.split("\n").map((line) => line.trim());
+  const first = lines.find((line) => line !== "" && !line.startsWith("#")) ?? "";
+  if (first.startsWith("{")) return "json";
+  return /^(export\s+)?[\w.-]+\s*=/.test(first) ? "env" : "yaml";
+}

@@ -1,0 +1,94 @@
+/** JSON (RFC 8259). `JSON.parse` would hide a name that occurs twice, and the place of a value. */
+import { DEPTH_MAX, JSON_LITERAL, type Member, TOO_DEEP, type Tree } from "./flatten.ts";
+import type { Source } from "./source.ts";
+
+const BLANKS = /[ \t\n]*/y;
+const ESCAPE = /\\(?:["\\/bfnrt]|u[\dA-Fa-f]{4})/y;
+
+/** Undefined for a file of blanks. Throws `KeyFileError`. */
+export function readJson(source: Source): Tree | undefined {
+  return new JsonReader(source).file();
+}
+
+class JsonReader {
+  readonly #source: Source;
+  #at = 0;
+
+  constructor(source: Source) {
+    this.#source = source;
+  }
+
+  file(): Tree | undefined {
+    if (this.#peek() === undefined) return undefined;
+    const tree = this.#value(0);
+    return this.#peek() === undefined ? tree : this.#expected("the end of the file");
+  }
+
+  #value(depth: number): Tree {
+    const first = this.#peek();
+    const at = this.#at;
+    if (depth > DEPTH_MAX) this.#source.fail(at, TOO_DEEP);
+    if (first === '"') return { kind: "text", at, text: this.#string() };
+    if (this.#take("{")) return { kind: "map", at, members: this.#members(depth + 1) };
+    if (this.#take("["))
+      return { kind: "list", at, items: this.#until("]", () => this.#value(depth + 1)) };
+    const text = this.#source.match(JSON_LITERAL, at) ?? this.#expected("a value");
+    this.#at += text.length;
+    if (/\d/.test(this.#source.text[this.#at] ?? ""))
+      this.#source.fail(at, "a number of JSON cannot begin with 0: put it in quotes");
+    return { kind: "literal", at, text };
+  }
+
+  #members(depth: number): Member[] {
+    const claim = this.#source.uniqueNames();
+    return this.#until("}", () => {
+      if (this.#peek() !== '"') this.#expected("a name in double quotes");
+      const at = this.#at;
+      const name = this.#string();
+      claim(name, at);
+      if (!this.#take(":")) this.#expected("a colon");
+      return { name, at, value: this.#value(depth) };
+    });
+  }
+
+  /** Reads items with commas between them, and the bracket behind them. */
+  #until<T>(bracket: string, item: () => T): T[] {
+    const items: T[] = [];
+    if (this.#take(bracket)) return items;
+    do items.push(item());
+    while (this.#take(","));
+    return this.#take(bracket) ? items : this.#expected(`a comma or ${bracket}`);
+  }
+
+  #string(): string {
+    const source: Source = this.#source;
+    const start = this.#at++;
+    for (let next; (next = source.text[this.#at] ?? "\n") !== '"'; ) {
+      if (next === "\n") source.fail(start, "the quote is not closed in its line");
+      if (next < " ") source.fail(this.#at, "a tab or a control character needs an escape");
+      const piece = next === "\\" ? source.match(ESCAPE, this.#at) : next;
+      if (piece === undefined) source.fail(this.#at, "unknown escape: write \\\\ for a backslash");
+      this.#at += piece.length;
+    }
+    const text = JSON.parse(source.text.slice(start, ++this.#at)) as string;
+    return text.isWellFormed() ? text : source.fail(start, "an escape is half a surrogate pair");
+  }
+
+  /** Skips blanks, and returns the character behind them. */
+  #peek(): string | undefined {
+    this.#at += this.#source.match(BLANKS, this.#at)!.length;
+    return this.#source.text[this.#at];
+  }
+
+  #take(character: string): boolean {
+    const isThere = this.#peek() === character;
+    if (isThere) this.#at++;
+    return isThere;
+  }
+
+  #expected(what: string): never {
+    const next = this.#peek();
+    const hint = next === "/" || next === "#" ? "; JSON has no comments" : "";
+    return this.#source.fail(this.#at, `expected ${what}${next ? hint : ", but the file ends"}`);
+  }
+}

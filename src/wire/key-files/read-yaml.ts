@@ -1,0 +1,117 @@
+/** YAML 1.2 with merge keys. The failsafe schema leaves `1.10`, `007` and `no` as they are typed. */
+import { isAlias, isMap, isScalar, type ParsedNode, parseAllDocuments } from "yaml";
+import type { Scalar, YAMLMap } from "yaml";
+import { base64ToBytes, bytesToAnyText, quoteText } from "../../common/base/index.ts";
+import { JSON_LITERAL, type Member, type Tree } from "./flatten.ts";
+import type { Source } from "./source.ts";
+
+/** Nodes that all aliases together stand for. Nine lines of aliases can stand for a billion. */
+const ALIASED_NODES_MAX = 1_000_000;
+const STANDARD_TAG = /^tag:yaml\.org,2002:(str|binary|int|float|bool|null|timestamp|map|seq)$/;
+
+/** Undefined for a file without content. See `readKeyFile` for `document`. Throws `KeyFileError`. */
+export function readYaml(source: Source, document: number): Tree | undefined {
+  const documents = parseAllDocuments(source.text, {
+    schema: "failsafe",
+    resolveKnownTags: false,
+    merge: false,
+    prettyErrors: false,
+    // The library's search for equal names takes quadratic time.
+    uniqueKeys: false,
+  });
+  const [error] = "empty" in documents ? documents.errors : documents.flatMap((one) => one.errors);
+  // Some messages go on to quote the file, which may hold secrets or steer a terminal.
+  if (error !== undefined) source.fail(error.pos[0], error.message.split(/: |[^ -~]/)[0]!);
+  const filled = documents.filter(({ contents }) => !isNothing(contents));
+  if (document === 0 && filled.length > 1)
+    source.fail(filled[1]!.range[0], "a second document begins: choose one with --document");
+  if (document > filled.length)
+    source.fail(source.text.length, `the file ends before document ${document}`);
+  const chosen = filled[Math.max(0, document - 1)];
+  return chosen && new YamlReader(source).tree(chosen.contents!);
+}
+
+function isNothing(node: ParsedNode | null): boolean {
+  return node === null || (isScalar(node) && node.type === "PLAIN" && node.source === "");
+}
+
+class YamlReader {
+  readonly #source: Source;
+  readonly #anchors = new Map<string, { readonly tree: Tree; readonly nodes: number }>();
+  /** Nodes so far, with those that aliases stand for. */
+  #nodes = 0;
+  #aliasedNodes = 0;
+
+  constructor(source: Source) {
+    this.#source = source;
+  }
+
+  tree(node: ParsedNode): Tree {
+    const [at] = node.range;
+    if (isAlias(node)) return this.#aliased(node.source, at);
+    const { anchor, tag } = node;
+    if (tag !== undefined && !STANDARD_TAG.test(tag))
+      this.#source.fail(at, `the tag ${quoteText(tag)} is unknown; a text needs quotes before a !`);
+    // Within its own node an anchor stands for nothing, so no tree contains itself.
+    if (anchor !== undefined) this.#anchors.delete(anchor);
+    const before = this.#nodes++;
+    let tree: Tree;
+    if (isScalar(node)) tree = this.#scalar(node, at);
+    else if (isMap(node)) tree = { kind: "map", at, members: this.#members(node) };
+    else tree = { kind: "list", at, items: node.items.map((item) => this.tree(item)) };
+    if (anchor !== undefined) this.#anchors.set(anchor, { tree, nodes: this.#nodes - before });
+    return tree;
+  }
+
+  #aliased(name: string, at: number): Tree {
+    const source: Source = this.#source;
+    const anchor = this.#anchors.get(name);
+    if (anchor === undefined) source.fail(at, `no anchor ${quoteText(name)} ends before its alias`);
+    this.#nodes += anchor.nodes;
+    this.#aliasedNodes += anchor.nodes;
+    if (this.#aliasedNodes <= ALIASED_NODES_MAX) return anchor.tree;
+    return source.fail(at, `the aliases stand for more than ${ALIASED_NODES_MAX} values`);
+  }
+
+  #scalar({ source: text, type, tag = "" }: Scalar.Parsed, at: number): Tree {
+    if (tag.endsWith(":binary")) {
+      const bytes = base64ToBytes(text.replaceAll(/\s/g, ""));
+      return {
+        kind: "text",
+        at,
+        text: bytesToAnyText(bytes ?? this.#source.fail(at, "not base64")),
+      };
+    }
+    if (!text.isWellFormed()) this.#source.fail(at, "an escape is half a surrogate pair");
+    const isPlain = type === "PLAIN" && !tag.endsWith(":str");
+    const isLiteral = isPlain && (text === "" || this.#source.match(JSON_LITERAL, at) === text);
+    return { kind: isLiteral ? "literal" : "text", at, text };
+  }
+
+  /** Own members win over merged ones, and earlier merged ones over later (yaml.org/type/merge). */
+  #members({ items }: YAMLMap.Parsed): Member[] {
+    const source: Source = this.#source;
+    const claim = source.uniqueNames();
+    const members = new Map<string, Member>();
+    for (const pair of items) {
+      const [at] = pair.key.range;
+      const name = this.tree(pair.key);
+      if (!("text" in name)) source.fail(at, "a name must be a text; {{ and [ need quotes");
+      const value: Tree = pair.value ? this.tree(pair.value) : { kind: "literal", at, text: "" };
+      if (isScalar(pair.key) && pair.key.type === "PLAIN" && name.text === "<<") {
+        for (const member of this.#merged(value, at))
+          if (!members.has(member.name)) members.set(member.name, member);
+      } else {
+        claim(name.text, at);
+        members.set(name.text, { name: name.text, at, value });
+      }
+    }
+    return [...members.values()];
+  }
+
+  #merged(value: Tree, at: number): Member[] {
+    return (value.kind === "list" ? value.items : [value]).flatMap((tree) =>
+      tree.kind === "map" ? tree.members : this.#source.fail(at, "<< merges only maps"),
+    );
+  }
+}

@@ -1,0 +1,57 @@
+import { bytesToAnyText, encodingOf, quoteText } from "../../common/base/index.ts";
+import { KeyFileError } from "./entry.ts";
+
+/** The text of a file, and errors that name a place in it. */
+export class Source {
+  /** Without a byte order mark. Each line ends with a line feed alone. */
+  readonly text: string;
+
+  /** Reads UTF-8, or UTF-16 behind a byte order mark. Throws `KeyFileError`. */
+  constructor(bytes: Uint8Array) {
+    this.text = decode(bytes)
+      .replace(/^\uFEFF/, "")
+      .replaceAll(/\r\n?/g, "\n");
+    const nul = this.text.indexOf("\0");
+    if (nul >= 0) this.fail(nul, "a NUL byte, as in UTF-16 without a byte order mark");
+    const stray = this.text.search(/\p{Surrogate}/u);
+    if (stray >= 0) this.fail(stray, "the file is not in UTF-8");
+  }
+
+  /** What a sticky expression matches at an index of the text. */
+  match(expression: RegExp, at: number): string | undefined {
+    expression.lastIndex = at;
+    return expression.exec(this.text)?.[0];
+  }
+
+  /** Throws `KeyFileError` for an index of the text. */
+  fail(at: number, problem: string): never {
+    const lines = this.#linesBefore(at);
+    const column = Array.from(lines.at(-1)!).length + 1;
+    throw new KeyFileError(`line ${lines.length}, column ${column}: ${problem}`);
+  }
+
+  #linesBefore(at: number): string[] {
+    return this.text.slice(0, at).split("\n");
+  }
+
+  /** Returns a function that notes where a name stands, and fails at its second place. */
+  uniqueNames(): (name: string, at: number) => void {
+    const places = new Map<string, number>();
+    return (name, at) => {
+      const first = places.get(name);
+      places.set(name, at);
+      if (first === undefined) return;
+      this.fail(at, `${quoteText(name)} is set in line ${this.#linesBefore(first).length} already`);
+    };
+  }
+}
+
+function decode(bytes: Uint8Array): string {
+  const encoding = encodingOf(bytes);
+  if (encoding === "utf-8") return bytesToAnyText(bytes);
+  try {
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+  } catch {
+    throw new KeyFileError("the file has the byte order mark of UTF-16, but is not in UTF-16");
+  }
+}

@@ -1,0 +1,74 @@
+import { bytesToAnyText, quoteBytes } from "../../common/base/index.ts";
+import { type Entry, refuseKey } from "./entry.ts";
+
+/**
+ * Variables by which the writer of a key could run code, or redirect or read a program's traffic.
+ * No such list is complete: a caller who distrusts the writers allows the names that it needs.
+ */
+const POWERFUL = [
+  // The loader and the C library.
+  "LD_* DYLD_* GLIBC_TUNABLES MALLOC_* GCONV_PATH LOCPATH NLSPATH HOSTALIASES RES_OPTIONS",
+  // Where programs and their settings are found, and programs that others start.
+  "PATH HOME TMPDIR XDG_* SHELL EDITOR VISUAL PAGER MANPAGER BROWSER LESSOPEN LESSCLOSE",
+  "GIT_SSH* GIT_CONFIG* GIT_EXEC_PATH GIT_EXTERNAL_DIFF GIT_PROXY_COMMAND GIT_DIR GIT_EDITOR",
+  "GIT_PAGER GIT_ASKPASS SSH_ASKPASS SUDO_ASKPASS KUBECONFIG",
+  // Shells. bash computes what is assigned to its numbers, and runs the commands in it.
+  "ENV BASH* SHELLOPTS ZDOTDIR FPATH CDPATH IFS PWD PS0 PS1 PS2 PS3 PS4 PROMPT PROMPT_COMMAND",
+  "RPROMPT MAILPATH MAILCHECK HISTFILE HISTCMD OPTIND RANDOM SRANDOM SECONDS UID EUID PPID",
+  // Runtimes.
+  "NODE_OPTIONS NODE_PATH NPM_CONFIG_* PYTHONPATH PYTHONHOME PYTHONSTARTUP PYTHONWARNINGS",
+  "PYTHONUSERBASE PYTHONBREAKPOINT PYTHONINSPECT PERL5* PERLLIB RUBYOPT RUBYLIB GEM_HOME GEM_PATH",
+  "BUNDLE_GEMFILE JAVA_TOOL_OPTIONS JAVA_OPTS JAVA_HOME _JAVA_OPTIONS JDK_JAVA_OPTIONS CLASSPATH",
+  "DOTNET_STARTUP_HOOKS CORECLR_* PHPRC PHP_INI_SCAN_DIR LUA_INIT* LUA_PATH LUA_CPATH GOFLAGS",
+  "ERL_FLAGS ERL_AFLAGS ERL_ZFLAGS",
+  // Trust and routes.
+  "OPENSSL_* SSL_CERT_* SSLKEYLOGFILE CURL_CA_BUNDLE REQUESTS_CA_BUNDLE NODE_EXTRA_CA_CERTS",
+  "NODE_TLS_REJECT_UNAUTHORIZED HTTP_PROXY HTTPS_PROXY ALL_PROXY QUORD_* ETCDCTL_*",
+].flatMap((line) => line.split(" "));
+
+export interface Variable {
+  /** Capital letters, digits and underscores. */
+  readonly name: string;
+  readonly value: string;
+  readonly entry: Entry;
+}
+
+/** `db/max-size` becomes `DB_MAX_SIZE`. As for `watchConfig`, empty parts of a key do not count. */
+export function variableName(key: string): string {
+  const path = key.split("/").filter(Boolean).join("_");
+  return path.replaceAll(/[.-]/g, "_").replaceAll(/[a-z]+/g, (letters) => letters.toUpperCase());
+}
+
+/**
+ * The variables that keys stand for. `allowed` has names, and beginnings with a `*` behind them;
+ * other keys are left out. A name such as `PATH` or `LD_PRELOAD` must be allowed in full.
+ * Throws `KeyFileError` for such a name, for two keys with one name, and for what is no variable.
+ */
+export function variablesOf(
+  entries: readonly Entry[],
+  allowed: readonly string[] = ["*"],
+): Variable[] {
+  const variables = new Map<string, Variable>();
+  for (const entry of entries) {
+    const name = variableName(bytesToAnyText(entry.name));
+    if (!matches(allowed, name)) continue;
+    if (!/^[A-Z_][A-Z\d_]*$/.test(name))
+      refuseKey(entry, "makes no variable: it may have letters, _ - . / and, not first, digits");
+    if (matches(POWERFUL, name) && !allowed.includes(name))
+      refuseKey(entry, `would set ${name}, which can take over a program and is not allowed`);
+    const other = variables.get(name)?.entry.name;
+    if (other !== undefined) refuseKey(entry, `and the key ${quoteBytes(other)} both set ${name}`);
+    const value = bytesToAnyText(entry.value);
+    if (value.includes("\0"))
+      refuseKey(entry, "has a NUL byte in its value, which ends a variable");
+    if (!value.isWellFormed()) refuseKey(entry, "has a value that is not UTF-8");
+    variables.set(name, { name, value, entry });
+  }
+  return [...variables.values()];
+}
+
+function matches(patterns: readonly string[], name: string): boolean {
+  return patterns.some((one) =>
+    one.endsWith("*") ? name.startsWith(one.slice(0, -1)) : name === one,
+  );
+}

@@ -1,0 +1,121 @@
+/** Writes keys as a tree of JSON or YAML, which `flatten` turns into the same keys. */
+import { anyTextToBytes, bytesToAnyText, bytesToBase64 } from "../../common/base/index.ts";
+import { type Entry, refuseKey } from "./entry.ts";
+
+/** Below so many folders, the rest of a key is one name. A list with more levels is a text. */
+const LEVELS_MAX = 32;
+/** A longer name needs a question mark before it (YAML 1.2, §7.4.2). */
+const IMPLICIT_NAME_MAX = 1000;
+/** Characters that steer a terminal, or that YAML forbids or takes for the end of a line. */
+const HIDDEN = /(?=[\0-\uFFFF])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\uFFFE\uFFFF]/gu;
+
+/** A value, or a folder. Stray bytes in texts are as in `bytesToAnyText`. */
+type Branch = readonly [name: string, content: string | readonly Branch[]];
+type Leaf = readonly [name: string, value: string];
+
+/** Throws `KeyFileError` for bytes that are not UTF-8. */
+export function writeJson(entries: readonly Entry[]): string[] {
+  const leaves = entries.map(leafOf);
+  const binary = leaves.findIndex((leaf) => !leaf.every((text) => text.isWellFormed()));
+  if (binary >= 0) refuseKey(entries[binary]!, "or its value is not UTF-8, which only YAML holds");
+  return ["{", ...jsonLines(nest(leaves, 1), "  "), "}"];
+}
+
+export function writeYaml(entries: readonly Entry[]): string[] {
+  return entries.length === 0 ? ["{}"] : [...yamlLines(nest(entries.map(leafOf), 1), "")];
+}
+
+function leafOf({ name, value }: Entry): Leaf {
+  return [bytesToAnyText(name), bytesToAnyText(value)];
+}
+
+/** Slashes at the beginning of a name stay in it, so `/a//b` is `/b` in the folder `/a`. */
+function nest(leaves: readonly Leaf[], level: number): Branch[] {
+  if (level === LEVELS_MAX) return [...leaves];
+  const groups = Map.groupBy(leaves, ([name]) => /^\/*[^/]*/.exec(name)![0]);
+  return [...groups].flatMap(([folder, group]): Branch[] => {
+    const own = group.find(([name]) => name === folder);
+    const inner = group
+      .filter((leaf) => leaf !== own)
+      .map(([name, value]): Leaf => [name.slice(folder.length + 1), value]);
+    const below = nest(inner, level + 1);
+    if (own === undefined) return [[folder, below]];
+    // One name cannot be a value and a folder, so the folder's members stand beside the value.
+    return [own as Branch].concat(below.map(([name, content]) => [`${folder}/${name}`, content]));
+  });
+}
+
+function* jsonLines(branches: readonly Branch[], indent: string): Generator<string, void> {
+  for (const [i, [name, content]] of branches.entries()) {
+    const head = `${indent}${quoted(name)}: `;
+    const comma = i < branches.length - 1 ? "," : "";
+    if (typeof content === "string") {
+      yield head + (asJson(content) ?? quoted(content)) + comma;
+    } else {
+      yield `${head}{`;
+      yield* jsonLines(content, `${indent}  `);
+      yield `${indent}}${comma}`;
+    }
+  }
+}
+
+function* yamlLines(branches: readonly Branch[], indent: string): Generator<string, void> {
+  for (const [name, content] of branches) {
+    const key = yamlText(name);
+    const isLong = key.length > IMPLICIT_NAME_MAX;
+    if (isLong) yield `${indent}? ${key}`;
+    const head = `${indent}${isLong ? "" : key}:`;
+    if (typeof content !== "string") {
+      yield head;
+      yield* yamlLines(content, `${indent}  `);
+    } else if (fitsBlock(content)) {
+      yield `${head} ${content.endsWith("\n") ? "|" : "|-"}`;
+      for (const line of content.replace(/\n$/, "").split("\n")) yield line && `${indent}  ${line}`;
+    } else {
+      yield `${head} ${asJson(content) ?? yamlText(content)}`;
+    }
+  }
+}
+
+/**
+ * The value without quotes, if it is JSON that any reader keeps as it is: `8` and `[1,2]`, but not
+ * `1.10`. An object with members needs quotes, or it would come back as several keys.
+ */
+function asJson(text: string): string | undefined {
+  if (/^(true|false|null|\{\})$/.test(text)) return text;
+  if (/^-?\d+(\.\d+)?$/.test(text)) return String(Number(text)) === text ? text : undefined;
+  if (!text.startsWith("[") || /\\ud[89a-f]/.test(text)) return undefined;
+  try {
+    const list: unknown = JSON.parse(text);
+    return isShallow(list, 1) && JSON.stringify(list) === text ? escaped(text) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+function isShallow(value: unknown, level: number): boolean {
+  if (typeof value !== "object" || value === null) return true;
+  return level < LEVELS_MAX && Object.values(value).every((item) => isShallow(item, level + 1));
+}
+
+/** Has quotes wherever a reader of YAML 1.1 or 1.2 might see something else than this text. */
+function yamlText(text: string): string {
+  if (!text.isWellFormed()) return `!!binary ${bytesToBase64(anyTextToBytes(text))}`;
+  const isWords = /^[\p{L}_/][\p{L}\p{N}_ ./:@=+-]*$/u.test(text) && !/: |[: ]$/.test(text);
+  return isWords && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(text) ? text : quoted(text);
+}
+
+/** Whether a literal block holds these lines, as it does a certificate's, with nothing unseen. */
+function fitsBlock(text: string): boolean {
+  if (!text.includes("\n") || !text.isWellFormed() || /^\s| \n| $|\n\n$/.test(text)) return false;
+  return text.replaceAll("\n", "").search(HIDDEN) < 0;
+}
+
+/** A string of JSON, which is one of YAML, too. */
+function quoted(text: string): string {
+  return escaped(JSON.stringify(text));
+}
+
+function escaped(json: string): string {
+  return json.replaceAll(HIDDEN, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
