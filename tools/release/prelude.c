@@ -9,6 +9,7 @@
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
+#include <fcntl.h>
 #include <malloc.h>
 #include <signal.h>
 #include <stddef.h>
@@ -55,6 +56,20 @@ static void note_ignored_signals(void) {
   snprintf(names, sizeof names, "%s%s", is_ignored(SIGHUP) ? " SIGHUP" : "",
            is_ignored(SIGINT) ? " SIGINT" : "");
   setenv("QUORD_IGNORED", names, 1);
+}
+
+/* Node raises the limit of open files, and lets no program inherit the descriptors from 3 to 16. */
+static void note_inheritance(void) {
+  char words[256];
+  struct rlimit64 limit;
+  if (getrlimit64(RLIMIT_NOFILE, &limit) != 0) return;
+  int end = snprintf(words, sizeof words, "files=%llu%s%s", (unsigned long long)limit.rlim_cur,
+                     is_ignored(SIGQUIT) ? " ignored=SIGQUIT" : "",
+                     is_ignored(SIGPIPE) ? " ignored=SIGPIPE" : "");
+  for (int fd = 3; fd <= 16; fd++) {
+    if (fcntl64(fd, F_GETFD) == 0) end += snprintf(words + end, sizeof words - end, " fd=%d", fd);
+  }
+  setenv("QUORD_INHERITED", words, 1);
 }
 
 /* glibc has read its MALLOC_* variables already, and Node does not import mallopt. */
@@ -107,6 +122,7 @@ void prelude(int argc, char **argv, char **envp) {
     set_malloc(M_TRIM_THRESHOLD, 128 * KIB);
     connect_to_systemd();
   } else {
+    note_inheritance();
     use_huge_pages();
   }
   first_constructor(argc, argv, envp);

@@ -50,7 +50,7 @@ export {
 } from "./go-text.ts";
 export { type Io, readAll, runIfMain } from "./io.ts";
 export { Descriptor, type Output } from "./output.ts";
-export { ignoredSignals, isExecutable, userEnvironment } from "./launched.ts";
+export { ignoredSignals, inheritanceOf, isExecutable, userEnvironment } from "./launched.ts";
 export { Page } from "./page.ts";
 export { Progress } from "./progress.ts";
 export { columnsOf, type Table } from "./table.ts";

@@ -3,10 +3,11 @@
  * its answers to signals. Programs on Node cannot see some facts, which the launcher (in a release,
  * tools/release/prelude.c) puts into the environment:
  *
- *   QUORD_CALLED   the name that the program was called by
- *   QUORD_IGNORED  the signals that the parent process ignores, each behind a space
- *   QUORD_TUNED    set if GLIBC_TUNABLES is the launcher's, and not the user's
- *   QUORD_KEPT_*   the user's variables for other programs on Node
+ *   QUORD_CALLED     the name that the program was called by
+ *   QUORD_IGNORED    the signals that the parent process ignores, each behind a space
+ *   QUORD_INHERITED  for quordctl, what else Node changes: `files=1024 fd=3 ignored=SIGPIPE`
+ *   QUORD_TUNED      set if GLIBC_TUNABLES is the launcher's, and not the user's
+ *   QUORD_KEPT_*     the user's variables for other programs on Node
  */
 import { writeFileSync } from "node:fs";
 import { basename } from "node:path";
@@ -75,11 +76,31 @@ export function ignoredSignals(env: NodeJS.ProcessEnv): readonly NodeJS.Signals[
   return (env["QUORD_IGNORED"] ?? "").split(" ").slice(1) as NodeJS.Signals[];
 }
 
+/** What the parent process gave to this one, and what Node does not pass on to a program. */
+export interface Inheritance {
+  /** The soft limit of open files, as `ulimit` takes it. Node has raised it to the hard limit. */
+  readonly filesMax: string | undefined;
+  /** Those from 3 to 16, which Node has marked to be closed by `exec`. */
+  readonly descriptors: readonly number[];
+  /** Of SIGHUP, SIGINT, SIGQUIT and SIGPIPE. */
+  readonly ignored: readonly NodeJS.Signals[];
+}
+
+export function inheritanceOf(env: NodeJS.ProcessEnv): Inheritance {
+  const words = (env["QUORD_INHERITED"] ?? "").split(" ").map((word) => word.split("="));
+  const all = (kind: string): string[] => words.filter(([is]) => is === kind).map(([, v]) => v!);
+  return {
+    filesMax: all("files")[0],
+    descriptors: all("fd").map(Number),
+    ignored: [...ignoredSignals(env), ...(all("ignored") as NodeJS.Signals[])],
+  };
+}
+
 const KEPT = "QUORD_KEPT_";
 
 /** The user's own environment, for programs that the user has quord start. */
 export function userEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const { QUORD_CALLED: _, QUORD_IGNORED: __, ...rest } = env;
+  const { QUORD_CALLED: _, QUORD_IGNORED: __, QUORD_INHERITED: ___, ...rest } = env;
   return Object.fromEntries(
     Object.entries(rest).map(([name, value]) => [
       name.startsWith(KEPT) ? name.slice(KEPT.length) : name,
