@@ -167,6 +167,24 @@ const EXTRA_ROWS: readonly Row[] = [
     () => import("./commands/diff.ts").then((m) => m.diff),
   ],
   [
+    KEYS,
+    "export",
+    "Print the keys of a prefix as JSON, YAML or .env",
+    () => import("./commands/export.ts").then((m) => m.exportKeys),
+  ],
+  [
+    KEYS,
+    "import",
+    "Store the keys of a JSON, YAML or .env file in one step",
+    () => import("./commands/import.ts").then((m) => m.importKeys),
+  ],
+  [
+    PROGRAMS,
+    "run",
+    "Run a program with keys as its environment",
+    () => import("./commands/run.ts").then((m) => m.run),
+  ],
+  [
     CLUSTER,
     "top",
     "Show members, busy prefixes, watchers and slow requests",

@@ -61,6 +61,8 @@ export interface Access {
 /** The context of a command: flags, connections, and input and output. */
 export class Ctl {
   readonly io: Io;
+  /** Set by a command whose output is a file, or another program's: no question may stand in it. */
+  isOutputData = false;
   #lines: LineReader | undefined;
   /** Passwords that the user has typed, by their prompts. */
   readonly #asked = new Map<string, Promise<string>>();
@@ -104,7 +106,11 @@ export class Ctl {
 
   /** The output for questions: standard error if a program may read standard output. */
   get questions(): Output {
-    return this.format === "simple" ? this.io.stdout : this.io.stderr;
+    return this.format === "simple" && !this.isOutputData ? this.io.stdout : this.io.stderr;
+  }
+
+  get hasAskedPassword(): boolean {
+    return this.#asked.size > 0;
   }
 
   /** Standard input by lines. A password and the input behind it are read from the same reader. */

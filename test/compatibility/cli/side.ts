@@ -6,7 +6,8 @@ import { atTerminal, textOfTerminal } from "../../lib/terminal.ts";
 import { candidateNames, helpOutline } from "./help-outline.ts";
 
 /** Lines of help and of completion with the commands and flags that only quordctl has. */
-const EXTRAS = /^ *(diff|top|--human|restore(?=\n *save\n)|(?<=save\n {0,2})status)\n/gm;
+const EXTRAS =
+  /^ *(diff|export|import|run|top|--human|restore(?=\n *save\n)|(?<=save\n {0,2})status)\n/gm;
 
 const TIMEOUT_MS = 20_000;
 /** How long a command has run when something happens to it. */

@@ -142,6 +142,20 @@ test("Node's variables have no effect, and reach the programs that a tool starts
   assert.deepEqual(Object.fromEntries(seen.map((line) => line.split("="))), env);
 });
 
+test("run gives a program its keys and the caller's state, also without a shell", async (t) => {
+  const box = await start(t, "/opt/quord");
+  await ctl(box, "put shop/name from-a-key");
+  assert.match(await ctl(box, "export shop/ --format=yaml"), /name: from-a-key/);
+  assert.match(await ctl(box, "run --env shop/ -- /opt/quordctl version"), /^etcdctl version/);
+  const caller = 'trap "" HUP QUIT; ulimit -Sn 99; exec 4</dev/null; "$@" sh -c "$0"';
+  const state =
+    "grep SigIgn /proc/self/status; ulimit -n; ls /dev/fd/4; env | grep -c QUORD_I || :";
+  assert.equal(
+    await outputOf("sh", "-c", caller, state, quordctl, "run", "--env=shop/", "--"),
+    await outputOf("sh", "-c", caller, state),
+  );
+});
+
 test("QUORD_NODE_OPTIONS reaches Node", async () => {
   const started = outputOf("env", "QUORD_NODE_OPTIONS=--no-such", join(opt, "quord"), "--version");
   await assert.rejects(started, /--no-such is not allowed/);

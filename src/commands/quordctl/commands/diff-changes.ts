@@ -1,14 +1,15 @@
 import { compareBytes } from "../../../common/base/index.ts";
-import type { api, Init, KeyRange } from "../../../wire/proto/index.ts";
+import type { api, KeyRange } from "../../../wire/proto/index.ts";
 import { pagesOf } from "../../../client/core/index.ts";
 import { pipelined } from "../pipelined.ts";
 import type { KeyChange } from "../printers/key-change.ts";
+import type { Read } from "./stored-keys.ts";
 
 /** Pages have no values. They are long, because etcd counts the rest of the range for each one. */
 const PAGE_KEYS = 5000;
 
 export interface Comparison {
-  readonly read: (request: Init<api.RangeRequest>) => Promise<api.RangeResponse>;
+  readonly read: Read;
   readonly range: KeyRange;
   readonly from: number;
   readonly to: number;

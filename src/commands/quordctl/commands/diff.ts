@@ -1,12 +1,10 @@
 import { EMPTY_BYTES, quoteText } from "../../../common/base/index.ts";
 import { boolFlag } from "../../../common/command-line/index.ts";
-import { fail } from "../../../wire/proto/index.ts";
-import { type Client, kv } from "../../../client/core/index.ts";
-import type { Ctl } from "../ctl.ts";
-import { badArgs, callOrExit, commandDeadline, define } from "../define.ts";
+import { badArgs, define } from "../define.ts";
 import { keyRange, prefixRange } from "../key-range.ts";
 import { changeView, kindOf } from "../printers/key-change.ts";
-import { type Comparison, changedKeys, changedPairs } from "./diff-changes.ts";
+import { changedKeys, changedPairs } from "./diff-changes.ts";
+import { reader } from "./stored-keys.ts";
 
 export const diff = define({
   use: "diff [options] <from>..[to] [key] [range_end]",
@@ -56,15 +54,4 @@ function parseRevisions(text: string): [from: number, to: number | undefined] {
     );
   }
   return [Number(from), to === undefined ? undefined : Number(to)];
-}
-
-/** Each read has its own `--command-timeout`, and its error names the revision if that is at fault. */
-function reader(ctl: Ctl, client: Client): Comparison["read"] {
-  const ofRevision = new Set([fail("compacted").message, fail("futureRev").message]);
-  return async (request) =>
-    callOrExit(client, kv.range, request, {
-      deadline: await commandDeadline(ctl),
-      describe: (reason) =>
-        ofRevision.has(reason) ? `cannot read revision ${request.revision}: ${reason}` : reason,
-    });
 }

@@ -11,7 +11,7 @@ const CONTEXT_LINES = 3;
 /** Values that differ in more lines are shown whole: the search takes quadratic time. */
 const EDITS_MAX = 1000;
 
-/** A key at two revisions. It exists at one of them at least. */
+/** A key at two revisions. It exists at one of them at least. A planned pair has revision 0. */
 export interface KeyChange {
   readonly before: api.KeyValue | undefined;
   readonly after: api.KeyValue | undefined;
@@ -34,7 +34,7 @@ export function changeView(change: KeyChange, { hex, keysOnly }: ChangeStyle): A
     simple: (page) => {
       const title = `${kindOf(change).padEnd(7)} ${readableKey((after ?? before)!.key)}`;
       if (keysOnly) return void page.line(title);
-      page.line(title, after === undefined ? "" : `  (revision ${after.modRevision})`);
+      page.line(title, after?.modRevision ? `  (revision ${after.modRevision})` : "");
       for (const line of [...leaseLines(change), ...valueDiff(change, hex)]) page.line(`  ${line}`);
     },
     json: () => ({

@@ -1,0 +1,74 @@
+import { equalBytes, quoteBytes } from "../../../common/base/index.ts";
+import { EXIT, Exit, offering, stringFlag, uintFlag } from "../../../common/command-line/index.ts";
+import { KEY_FILE_FORMATS, writeKeyFile } from "../../../wire/key-files/index.ts";
+import { fail } from "../../../wire/proto/index.ts";
+import type { Ctl } from "../ctl.ts";
+import { badArgs, define } from "../define.ts";
+import { prefixRange } from "../key-range.ts";
+import { argBytes } from "../raw-args.ts";
+import { allowFlag, below, entriesOf, folderOf, formatOf, orInvalid } from "./folders.ts";
+import { list, type Read, reader } from "./stored-keys.ts";
+
+const LINES_PER_WRITE = 100;
+
+export const exportKeys = define({
+  use: "export [options] <prefix>",
+  long: `
+Prints the keys below <prefix>, all of one revision, as a file that "import"
+turns into the same keys and bytes. Slashes nest: below shop/, the key
+shop/db/port is {"db": {"port": ...}} in JSON, and DB_PORT in .env.
+
+YAML holds any keys. If another format cannot hold one, the command names it
+and prints nothing.`,
+  example: `
+quordctl put shop/db/port 5432
+quordctl export shop/ > shop.json
+quordctl export shop/ --format env`,
+  flags: {
+    format: offering(KEY_FILE_FORMATS, stringFlag("json, yaml or env", "json")),
+    rev: uintFlag("the revision to read; 0 is the latest"),
+    allow: allowFlag,
+  },
+  run: async ({ args, context: ctl }, flags) => {
+    if (args.length !== 1) badArgs("export command needs one prefix; '' stands for all keys");
+    const format = formatOf(flags.format);
+    if (format !== "env" && flags.allow !== allowFlag.fallback)
+      badArgs("--allow is only for --format=env");
+    ctl.requireFormat("simple", ...(format === "json" ? [format] : []));
+    ctl.isOutputData = true;
+    const read = reader(ctl, await ctl.connect(undefined, { isQuiet: true }));
+    const folder = folderOf(args[0]!);
+    const { revision, pairs } = await list(read, prefixRange(folder), flags.rev);
+    await refuseKeyOutside(read, { key: argBytes(args[0]!), folder, revision });
+    const entries = entriesOf(folder, pairs);
+    await print(
+      ctl,
+      orInvalid(below(folder), () => writeKeyFile(entries, format, flags.allow)),
+    );
+    if (pairs.length === 0) ctl.err(`No key begins with ${quoteBytes(folder)}.\n`);
+    const leased = pairs.filter(({ lease }) => lease !== 0n).length;
+    if (leased > 0) ctl.err(`The file holds no leases. Keys that have one: ${leased}\n`);
+  },
+});
+
+/** A file of `shop/` has no place for the key `shop`, which `export shop` seems to ask for. */
+async function refuseKeyOutside(
+  read: Read,
+  { key, folder, revision }: { key: Uint8Array; folder: Uint8Array; revision: number },
+): Promise<void> {
+  if (equalBytes(key, folder)) return;
+  // A user who may read only the folder is not asking for this key.
+  const answer = await read({ key, revision, countOnly: true }).catch((error: Exit) => {
+    if (error.message !== fail("permissionDenied").message) throw error;
+  });
+  if (!answer?.count) return;
+  const advice = `export ${quoteBytes(folder)} to leave it out, or a shorter prefix`;
+  throw new Exit(EXIT.invalidInput, `the key ${quoteBytes(key)} is the prefix itself: ${advice}`);
+}
+
+async function print(ctl: Ctl, lines: readonly string[]): Promise<void> {
+  for (let at = 0; at < lines.length; at += LINES_PER_WRITE) {
+    ctl.out(`${lines.slice(at, at + LINES_PER_WRITE).join("\n")}\n`);
+    await ctl.io.stdout.flushed?.();
+  }
+}

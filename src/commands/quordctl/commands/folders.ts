@@ -1,0 +1,41 @@
+/** How `export`, `import` and `run` map a prefix to the names in a file or an environment. */
+import { quoteBytes } from "../../../common/base/index.ts";
+import { EXIT, Exit, stringsFlag } from "../../../common/command-line/index.ts";
+import { type Entry, KEY_FILE_FORMATS, KeyFileError } from "../../../wire/key-files/index.ts";
+import type { KeyFileFormat } from "../../../wire/key-files/index.ts";
+import type { api } from "../../../wire/proto/index.ts";
+import { badArgs } from "../define.ts";
+import { argBytes } from "../raw-args.ts";
+
+export const allowFlag = stringsFlag(
+  "variables to set, such as PORT,DB_*; PATH, LD_PRELOAD and the like count only in full",
+  ["*"],
+);
+
+/** As for `watchConfig`, `shop` stands for `shop/`, so that it does not take in `shopping/`. */
+export function folderOf(prefix: string): Uint8Array {
+  return argBytes(/[\p{L}\p{N}]$/u.test(prefix) ? `${prefix}/` : prefix);
+}
+
+export function entriesOf(folder: Uint8Array, pairs: readonly api.KeyValue[]): Entry[] {
+  return pairs.map(({ key, value }) => ({ name: key.subarray(folder.length), value }));
+}
+
+/** The words before an error about one of the folder's keys. */
+export const below = (folder: Uint8Array): string => `below ${quoteBytes(folder)},`;
+
+/** Reads `--format`. Throws `Exit`. */
+export function formatOf(flag: string): KeyFileFormat {
+  const format = KEY_FILE_FORMATS.find((one) => one === flag);
+  return format ?? badArgs("--format must be json, yaml or env");
+}
+
+/** Turns a `KeyFileError` into an `Exit` whose message begins with `where`. */
+export function orInvalid<T>(where: string, work: () => T): T {
+  try {
+    return work();
+  } catch (error) {
+    if (!(error instanceof KeyFileError)) throw error;
+    throw new Exit(EXIT.invalidInput, `${where} ${error.message}`);
+  }
+}

@@ -1,0 +1,98 @@
+import { formatBytes } from "../../../common/base/index.ts";
+import { EXIT, Exit } from "../../../common/command-line/index.ts";
+import { api, CODE, encodeMessage, type Init } from "../../../wire/proto/index.ts";
+import { type Client, describeError, kv, StatusError } from "../../../client/core/index.ts";
+import type { Ctl } from "../ctl.ts";
+import { commandDeadline } from "../define.ts";
+import type { KeyChange } from "../printers/key-change.ts";
+import type { Plan } from "./import-plan.ts";
+
+/** Codes with which a server says that it has not applied a request. */
+const REFUSALS: ReadonlySet<number> = new Set([
+  CODE.invalidArgument,
+  CODE.permissionDenied,
+  CODE.unauthenticated,
+]);
+
+type Operation = Init<api.RequestOp>;
+
+/**
+ * Makes all changes in one revision, and returns it. Undefined if others have written first:
+ * then nothing was changed, and a new plan is needed. Throws `Exit`.
+ *
+ * The comparison sees every put into the range since the plan, but no delete. A deleted key that
+ * was to change fails its put. Any other delete has the same result before and after the import.
+ */
+export async function commit(ctl: Ctl, client: Client, plan: Plan): Promise<number | undefined> {
+  const { MOD: target } = api.COMPARE_TARGET;
+  const { LESS: result } = api.COMPARE_RESULT;
+  const compare = [{ ...plan.range, target, result, modRevision: plan.revision + 1 }];
+  const operations = plan.changes.map(operationOf);
+  const shapes = shapesFor(operations.length);
+  for (const { width } of shapes) {
+    const request = { compare, success: nested(operations, width) };
+    const deadline = await commandDeadline(ctl);
+    try {
+      const answer = await client.call(kv.txn, request, { deadline });
+      return answer.succeeded ? answer.header!.revision : undefined;
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error;
+      if (error.is("keyNotFound")) return undefined;
+      if (error.is("tooManyOps")) continue;
+      throw new Exit(EXIT.error, explain(error, describeError(error, deadline), request));
+    }
+  }
+  const need = `--max-txn-ops=${shapes.at(-1)!.opsMax} or more on the servers`;
+  const what = `one transaction of ${operations.length} changes`;
+  throw new Exit(EXIT.error, `nothing was imported: ${what} needs ${need}`);
+}
+
+function operationOf({ before, after }: KeyChange): Operation {
+  if (after === undefined) return { requestDeleteRange: { key: before!.key } };
+  return { requestPut: { key: after.key, value: after.value, ignoreLease: before !== undefined } };
+}
+
+interface Shape {
+  /** The operations of one transaction, on any level. */
+  readonly width: number;
+  /** The lowest `--max-txn-ops` that takes this shape. */
+  readonly opsMax: number;
+}
+
+/**
+ * Ever deeper ways to nest so many operations. etcd bounds the sum of the widths on the way to an
+ * operation, so its default of 128 takes 64 × 64 operations in two levels, and 42³ in three. No
+ * call tells a server's bound. A refused transaction has done nothing, so each is tried in turn.
+ */
+function shapesFor(count: number): Shape[] {
+  const shapes: Shape[] = [{ width: count, opsMax: count }];
+  for (let levels = 2; 2 ** levels <= count; levels++) {
+    let width = 2;
+    while (width ** levels < count) width++;
+    const opsMax = width * (levels - 1) + Math.ceil(count / width ** (levels - 1));
+    if (opsMax < shapes.at(-1)!.opsMax) shapes.push({ width, opsMax });
+  }
+  return shapes;
+}
+
+function nested(operations: Operation[], width: number): Operation[] {
+  if (operations.length <= width) return operations;
+  const groups = Array.from({ length: Math.ceil(operations.length / width) }, (_, i) => ({
+    requestTxn: { success: operations.slice(i * width, (i + 1) * width) },
+  }));
+  return nested(groups, width);
+}
+
+function explain(error: StatusError, reason: string, request: Init<api.TxnRequest>): string {
+  const isOverGrpc = error.code === CODE.resourceExhausted && / larger than max/.test(reason);
+  if (error.is("requestTooLarge") || isOverGrpc) {
+    const size = formatBytes(encodeMessage(api.TxnRequest, request).length);
+    const whose = /trying to send/.test(reason)
+      ? "this command, and of the servers,"
+      : "the servers";
+    const advice = `raise --max-request-bytes of ${whose} or split the file`;
+    return `nothing was imported: one transaction of ${size} is too large: ${advice}`;
+  }
+  if (REFUSALS.has(error.code)) return `nothing was imported: ${reason}`;
+  return `all or nothing was imported, and it is safe to repeat the command: ${reason}`;
+}

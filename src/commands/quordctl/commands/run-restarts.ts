@@ -1,0 +1,94 @@
+import { Exit } from "../../../common/command-line/index.ts";
+import { sleep } from "../../../common/timers/index.ts";
+import { type Client, Deadline, describeError } from "../../../client/core/index.ts";
+import { RangeFollower } from "../../../client/recipes/index.ts";
+import type { Ctl } from "../ctl.ts";
+import { prefixRange } from "../key-range.ts";
+import { readableText } from "../printers/readable.ts";
+import type { Launch } from "../program/launch.ts";
+import { Supervisor } from "../program/supervisor.ts";
+
+/** The pause before keys are read again that could not be read or used. */
+const RETRY_MS = 1000;
+
+interface Restarts {
+  readonly ctl: Ctl;
+  readonly client: Client;
+  readonly folders: readonly Uint8Array[];
+  /** Reads the keys. Throws `Exit`. */
+  readonly prepare: () => Promise<Launch>;
+  readonly withinMs: number;
+  readonly stopMs: number;
+}
+
+/** Resolves with the status of the first program that ends by itself, or by the caller's signal. */
+export async function runWithRestarts(restarts: Restarts, first: Launch): Promise<number> {
+  const supervisor = new Supervisor({ hasOwnGroup: true });
+  const changes = new Changes(restarts);
+  for (let launch = first; ; ) {
+    const ended = supervisor.run(launch);
+    const next = await Promise.race([ended, changes.after(launch)]);
+    if (typeof next === "number" || supervisor.isEnding) return ended;
+    restarts.ctl.err(`quordctl: restarting for ${changedNames(launch, next).join(", ")}\n`);
+    await supervisor.stop(restarts.stopMs);
+    const status = await ended;
+    if (supervisor.isEnding) return status;
+    launch = next;
+  }
+}
+
+/** Follows the folders until the client is closed. */
+class Changes {
+  readonly #restarts: Restarts;
+  /** Resolved if the keys may have changed since they were last read. */
+  #doubt = Promise.withResolvers<void>();
+  #lastProblem = "";
+
+  constructor(restarts: Restarts) {
+    this.#restarts = restarts;
+    const { ctl, client, folders } = restarts;
+    for (const folder of folders) {
+      void new RangeFollower(client, prefixRange(folder), {
+        signal: client.closed,
+        limits: () => ({ deadline: Deadline.in(ctl.flags["command-timeout"]) }),
+        // `after` reads all folders at one revision, so each event only has to wake it.
+        list: async () => (this.#doubt.resolve(), 0),
+        apply: async () => this.#doubt.resolve(),
+        onStale: () => {},
+        onError: (error) => this.#report(describeError(error)),
+      }).run();
+    }
+  }
+
+  /** Resolves with the next good state that differs. A bad state, or an outage, is only reported. */
+  async after(running: Launch): Promise<Launch> {
+    const { client, prepare, withinMs } = this.#restarts;
+    while (!client.isClosed) {
+      await this.#doubt.promise;
+      await sleep(Math.random() * withinMs, client.closed);
+      this.#doubt = Promise.withResolvers();
+      try {
+        const next = await prepare();
+        this.#lastProblem = "";
+        if (changedNames(running, next).length > 0) return next;
+      } catch (error) {
+        if (!(error instanceof Exit)) throw error;
+        this.#report(error.message);
+        this.#doubt.resolve();
+        await sleep(RETRY_MS, client.closed);
+      }
+    }
+    return running;
+  }
+
+  #report(problem: string): void {
+    const { ctl, client } = this.#restarts;
+    if (problem === this.#lastProblem || client.isClosed) return;
+    this.#lastProblem = problem;
+    ctl.err(`quordctl: the program keeps its variables: ${readableText(problem)}\n`);
+  }
+}
+
+function changedNames({ env: before }: Launch, { env: after }: Launch): string[] {
+  return Object.keys({ ...before, ...after }).filter((name) => before[name] !== after[name]);
+}

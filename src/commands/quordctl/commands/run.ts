@@ -1,0 +1,83 @@
+import { quoteBytes } from "../../../common/base/index.ts";
+import {
+  boolFlag,
+  durationFlag,
+  EXIT,
+  Exit,
+  required,
+  stringsFlag,
+} from "../../../common/command-line/index.ts";
+import { variablesOf } from "../../../wire/key-files/index.ts";
+import { badArgs, define } from "../define.ts";
+import { prefixRange } from "../key-range.ts";
+import { become, keepBlocking, launchOf } from "../program/launch.ts";
+import { Supervisor } from "../program/supervisor.ts";
+import { allowFlag, below, entriesOf, folderOf, orInvalid } from "./folders.ts";
+import { list, type Read, reader } from "./stored-keys.ts";
+
+export const run = define({
+  use: "run [options] --env <prefix> -- <program> [arguments]",
+  long: `
+Reads the keys below <prefix>, and becomes the program with them as variables:
+below shop/, the key shop/db/port is DB_PORT. Keys win over the variables of the
+caller, and a later prefix wins over an earlier one.
+
+Whoever may write the keys can steer the program. Names such as PATH and
+LD_PRELOAD are refused; with --allow, only the names that you list are set.`,
+  example: `
+quordctl put shop/db/port 5432
+quordctl run --env shop/ -- printenv DB_PORT
+quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
+  flags: {
+    env: required(stringsFlag("prefixes of the keys, with commas between", [])),
+    allow: allowFlag,
+    restart: boolFlag("stay, and start the program again when its variables change"),
+    "restart-within": durationFlag(
+      "wait a random part of this time first, so that machines take turns",
+      5_000,
+    ),
+    "stop-timeout": durationFlag("time from SIGTERM to SIGKILL in a restart", 10_000),
+  },
+  run: async ({ args, context: ctl }, flags) => {
+    if (!args[0]) badArgs("run command needs a program, as in: run --env shop/ -- ./server");
+    if (flags.env.length === 0 || flags.env.includes("")) badArgs("--env has an empty prefix");
+    ctl.isOutputData = true;
+    const client = await ctl.connect(undefined, { isQuiet: true });
+    if (ctl.hasAskedPassword) keepBlocking(process.stdin);
+    const folders = flags.env.map(folderOf);
+    const prepare = async () =>
+      launchOf(args, await readVariables(reader(ctl, client), folders, flags.allow));
+    const launch = await prepare();
+    if (flags.restart) {
+      const { runWithRestarts } = await import("./run-restarts.ts");
+      const times = { withinMs: flags["restart-within"], stopMs: flags["stop-timeout"] };
+      throw new Exit(await runWithRestarts({ ctl, client, folders, prepare, ...times }, launch));
+    }
+    ctl.close();
+    if (launch.canReplace) become(launch);
+    throw new Exit(await new Supervisor({ hasOwnGroup: false }).run(launch));
+  },
+});
+
+/** All folders are read at one revision. Throws `Exit`. */
+async function readVariables(
+  read: Read,
+  folders: readonly Uint8Array[],
+  allowed: readonly string[],
+): Promise<Map<string, string>> {
+  const variables = new Map<string, string>();
+  let revision = 0;
+  for (const folder of folders) {
+    const listing = await list(read, prefixRange(folder), revision);
+    revision = listing.revision;
+    const entries = entriesOf(folder, listing.pairs);
+    for (const { name, value } of orInvalid(below(folder), () => variablesOf(entries, allowed)))
+      variables.set(name, value);
+  }
+  if (variables.size > 0) return variables;
+  // A typing mistake, or a store that was wiped, must not start a program without its settings.
+  throw new Exit(
+    EXIT.error,
+    `no key below ${folders.map(quoteBytes).join(" or ")} sets a variable`,
+  );
+}

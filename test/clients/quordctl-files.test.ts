@@ -1,0 +1,304 @@
+/** `export`, `import` and `run` against real servers: quord, and etcd with TLS if it is built. */
+import assert from "node:assert/strict";
+import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
+import { once } from "node:events";
+import { constants, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { after, before, describe, test, type TestContext } from "node:test";
+import { planImport } from "../../src/commands/quordctl/commands/import-plan.ts";
+import { commit } from "../../src/commands/quordctl/commands/import-txn.ts";
+import { reader } from "../../src/commands/quordctl/commands/stored-keys.ts";
+import { Ctl } from "../../src/commands/quordctl/ctl.ts";
+import { globalFlags } from "../../src/commands/quordctl/global-flags.ts";
+import { type Run, runCtl } from "../../src/commands/quordctl/testkit.ts";
+import { FlagSet } from "../../src/common/command-line/index.ts";
+import { ctlProgram, type Kind, peer } from "../lib/binaries.ts";
+import { Pki } from "../lib/pki.ts";
+import { endWithUs, freePort, freshDir, type Member, startMember } from "../lib/processes.ts";
+import { atTerminal } from "../lib/terminal.ts";
+import { until } from "../lib/until.ts";
+
+const FLAGS = ["--bcrypt-cost=4", "--max-txn-ops=32", "--max-request-bytes=300000"];
+const CTL = ctlProgram("quord");
+
+let member: Member;
+/** The flags with which a command reaches the member. */
+let access: string[];
+
+async function start(kind: Kind): Promise<void> {
+  const ports = { client: await freePort(), peer: await freePort() };
+  let [endpoint, flags, tls] = [`http://127.0.0.1:${ports.client}`, FLAGS, [] as string[]];
+  if (kind === "etcd") {
+    const pki = new Pki();
+    pki.issue("both", { subject: "/O=no-user" });
+    const secure = `https://127.0.0.1:${await freePort()}`;
+    flags = [...FLAGS, `--listen-client-urls=${endpoint},${secure}`, ...pki.serverFlags("both")];
+    [endpoint, tls] = [secure, pki.clientFlags("both")];
+  }
+  member = await startMember(kind, { ports, flags });
+  access = [`--endpoints=${endpoint}`, "--command-timeout=1m", "--dial-timeout=1m", ...tls];
+}
+
+function ctl(line: string, stdin = ""): Promise<Run> {
+  return runCtl([...access, ...line.split(" ")], { stdin });
+}
+
+/** Both outputs of a command that must succeed. */
+async function out(line: string, stdin = ""): Promise<string> {
+  const run = await ctl(line, stdin);
+  assert.equal(run.status, 0, run.err);
+  return String(run.out) + run.err;
+}
+
+async function refusal(line: string, stdin = ""): Promise<string> {
+  const run = await ctl(line, stdin);
+  assert.equal(String(run.out), "");
+  return `${run.status} ${run.err.trim()}`;
+}
+
+interface Pair {
+  readonly key: string;
+  readonly value?: string;
+  readonly mod_revision: number;
+  readonly lease?: number;
+}
+
+async function pairs(prefix: string): Promise<Pair[]> {
+  return (JSON.parse(await out(`get ${prefix} --prefix -w json`)) as { kvs?: Pair[] }).kvs ?? [];
+}
+
+async function lease(): Promise<string> {
+  return `--lease=${(await out("lease grant 7200")).split(" ")[1]}`;
+}
+
+const numbered = (count: number, value: string): string =>
+  Array.from({ length: count }, (_, i) => `k${i}: ${value}\n`).join("");
+
+async function checkRoundTrip(): Promise<void> {
+  for (const name of ["", "/", "/a", "a", "a/", "a//b", "a/b", "__proto__/x", "\udcff/\0"])
+    await out(`put odd/${name} ${name}`);
+  const contents = async () => (await pairs("odd/")).map(({ key, value }) => [key, value]);
+  const stored = await contents();
+  const file = join(freshDir(), "odd.yml");
+  writeFileSync(file, await out("export odd --format=yaml"));
+  await out("del odd/ --prefix");
+  await out(`import ${file} --prefix=odd`);
+  assert.deepEqual(await contents(), stored);
+  assert.match(await refusal("export odd/"), /^3 Error: below "odd\/", the key "\\xff\/\\x00" or/);
+  assert.match(await refusal("export odd/a"), /^3 Error: the key "odd\/a" is the prefix itself/);
+}
+
+async function checkChanges(): Promise<void> {
+  await out("import - --prefix=shop/", "same: 1\nold: 1");
+  for (const key of ["shop/leased", "shop/lock"]) await out(`put ${key} 1 ${await lease()}`);
+  await out("put shopping 1");
+  const stored = await pairs("shop");
+  const [line, file] = ["import - --prefix=shop --prune", "{same: 1, leased: 1.10, new: 007}"];
+  const sums = "1 added, 1 changed, 1 deleted, 1 unchanged, 1 kept for a lease";
+  assert.equal(
+    await out(`${line} --format=yaml --dry-run`, file),
+    `changed shop/leased\n  - 1\n  + 1.10\nadded   shop/new\n  + 007\ndeleted shop/old\n  - 1\nDry run: ${sums}\n`,
+  );
+  assert.deepEqual(await pairs("shop"), stored);
+  assert.match(await out(`${line} --format=yaml`, file), new RegExp(`Revision \\d+: ${sums}\n$`));
+  const [leased, lock, added, ...rest] = await pairs("shop");
+  assert.deepEqual([lock, ...rest], [stored[1], stored[3], stored[4]]);
+  assert.deepEqual([leased!.lease, leased!.mod_revision], [stored[0]!.lease, added!.mod_revision]);
+  assert.match(await out(`${line} --format=yaml`, file), /^Nothing to do: /);
+  const past = `export shop/ --format=env --allow=OLD --rev=${stored[4]!.mod_revision}`;
+  assert.match(await out(past), /^# quord-key: old\nOLD=1\nThe file holds no leases/);
+}
+
+async function checkLimits(): Promise<void> {
+  await out("import - --prefix=many/", numbered(2500, "a"));
+  assert.equal(new Set((await pairs("many/")).map((pair) => pair.mod_revision)).size, 1);
+  assert.equal((await out("export many/ --format=yaml")).length, numbered(2500, "a").length);
+  for (const [kilobytes, whose] of [
+    [400, "the"],
+    [1000, "the"],
+    [3000, "this command, and of the"],
+  ] as const) {
+    assert.match(
+      await refusal("import - --prefix=big/", `A=${"x".repeat(1000 * kilobytes)}`),
+      new RegExp(
+        `nothing was imported: .* too large: raise --max-request-bytes of ${whose} servers`,
+      ),
+    );
+  }
+}
+
+async function checkConcurrentWrites(): Promise<void> {
+  const flags = new FlagSet(globalFlags);
+  flags.parse(access);
+  const context = new Ctl(flags, {}, process, { watch: false });
+  const client = await context.connect(undefined, { isQuiet: true });
+  const wanted = [{ key: Buffer.from("race/a"), value: Buffer.from("imported") }];
+  for (const meanwhile of ["put race/a other", "put race/b other", "del race/a"]) {
+    const plan = await planImport(reader(context, client), wanted, Buffer.from("race/"));
+    await out(meanwhile);
+    const stored = await pairs("race/");
+    assert.equal(await commit(context, client, plan), undefined, meanwhile);
+    assert.deepEqual(await pairs("race/"), stored);
+  }
+  context.close();
+  const files = [1, 2, 3, 4].map((n) => numbered(20 * n, `v${n}`));
+  await Promise.all(files.map((file) => out("import - --prefix=race/ --prune", file)));
+  const left = await pairs("race/");
+  assert.deepEqual(
+    new Set(left.map(({ value }) => atob(value!))),
+    new Set([`v${left.length / 20}`]),
+  );
+}
+
+async function checkRefusals(): Promise<void> {
+  const documents = "a: 1\n---\na: 2";
+  for (const [line, input, error] of [
+    ["import - --prefix=shop/ --prune", "", /^128 Error: the file has no keys, so --prune/],
+    ["import - --prefix= --prune", "a: 1", /^128 Error: with the prefix "", --prune/],
+    ["import - --prefix=/ --prune", "a: 1", /^128 Error: with the prefix "\/", --prune/],
+    ["import - --prefix=", '"": 1', /^3 Error: the name "" needs a prefix/],
+    ["import -", "a: 1", /^1 Error: required flag\(s\) "prefix" not set/],
+    ["import a.toml --prefix=a/", "", /^128 Error: the name a.toml shows no format/],
+    ["import /no/a.json --prefix=a/", "", /^1 Error: open \/no\/a.json: no such file/],
+    ["import - --prefix=a/", documents, /^3 Error: standard input, line 2, column 1: a second/],
+    ["import - --prefix=a/ --document=3", documents, /the file ends before document 3$/],
+  ] as const)
+    assert.match(await refusal(line, input), error);
+  assert.match(await out("import - --prefix=a/ --document=2 --dry-run", documents), /\+ 2\n/);
+  assert.match(await out("import - --prefix=race/ --prune --force"), /^deleted race\/k0\n/);
+}
+
+/** A shell, in which `run` stands for `quordctl run` with the way to the member. */
+class Shell {
+  readonly process: ChildProcessWithoutNullStreams;
+  readonly closed: Promise<unknown[]>;
+  output = "";
+
+  constructor(script: string, { isAtTerminal = false } = {}) {
+    const args = ["-c", `run() { exec ${CTL} run ${access.join(" ")} "$@"; }; ${script}`];
+    const [program, words] = isAtTerminal ? atTerminal("sh", args) : ["sh", args];
+    this.process = spawn(program, words, { env: { PATH: process.env["PATH"] } });
+    endWithUs(this.process);
+    for (const stream of [this.process.stdout, this.process.stderr])
+      stream.on("data", (chunk) => (this.output += chunk));
+    this.closed = once(this.process, "close");
+  }
+
+  prints(text: string): Promise<void> {
+    return until(() => this.output.includes(text));
+  }
+}
+
+async function sh(script: string): Promise<string> {
+  const shell = new Shell(script);
+  const [status, signal] = await shell.closed;
+  return `${status ?? signal} ${shell.output.trim()}`;
+}
+
+async function checkVariables(): Promise<void> {
+  await out("import - --prefix=common/", "db: {host: a, port: 1}\npath: /bin:/usr/bin");
+  await out("import - --prefix=app/", "db: {port: $(exit 1) 'é'}");
+  const caller = "export DB_HOST=caller NODE_OPTIONS=--mine; cd /";
+  const shown = await sh(`${caller}; run --env common,app --allow '*,PATH' -- env`);
+  assert.deepEqual(
+    shown
+      .slice(2)
+      .split("\n")
+      .filter((line) => !/^(OLDPWD|SHLVL|_)=/.test(line))
+      .toSorted(),
+    ["DB_HOST=a", "DB_PORT=$(exit 1) 'é'", "NODE_OPTIONS=--mine", "PATH=/bin:/usr/bin", "PWD=/"],
+  );
+  await out(`put long/a ${"x".repeat(128 * 1024)}`);
+  for (const [line, error] of [
+    ["common/ true", /^3 Error: below "common\/", the key "path" would set PATH/],
+    ["nothing/ true", /^1 Error: no key below "nothing\/" sets a variable/],
+    ["long/ true", /^126 Error: the variable "A" has 128 KiB or more/],
+    ["app/ no-such-program", /^127 .*no-such-program.*not found/],
+    ["app/ /etc/passwd", /^126 .*Permission denied/],
+  ] as const)
+    assert.match(await sh(`run --env ${line}`), error);
+}
+
+async function checkInheritance(t: TestContext): Promise<void> {
+  if (process.platform !== "linux") return t.skip("reads /proc");
+  const state = "grep -h -e SigIgn -e SigBlk -e flags /proc/self/status /proc/self/fdinfo/[012]";
+  const program = `sh -c '${state}; ulimit -n; ls /dev/fd/; echo $((LISTEN_PID - $$)); exit 7'`;
+  for (const caller of [":", "trap '' HUP INT QUIT PIPE; ulimit -Sn 99", "exec 3<&0 7>&1"]) {
+    const setUp = `${caller}; export LISTEN_PID=$$`;
+    const direct = await sh(`${setUp}; exec ${program}`);
+    assert.equal(await sh(`${setUp}; run --env app/ -- ${program}`), direct);
+  }
+  assert.equal(await sh("run --env app/ -- sh -c 'test $$ = $0 && kill $$' $$"), "SIGTERM ");
+}
+
+/** The program has a child that outlives SIGTERM. */
+async function checkRestarts(): Promise<void> {
+  await out("put live/n 1");
+  const program = `sh -c '(trap "" TERM; exec sleep 600) & trap "kill -9 $!; exit 9" INT; echo "$N:$!."; wait'`;
+  const shell = new Shell(
+    `run --env live/ --restart --restart-within=0s --stop-timeout=50ms -- ${program}`,
+  );
+  await shell.prints("1:");
+  await out("put live/n 1");
+  await out("put live/ld_preload x");
+  await shell.prints('keeps its variables: below "live/", the key "ld_preload"');
+  await out("import - --prefix=live/ --prune", "n: 2");
+  await shell.prints("2:");
+  shell.process.kill("SIGINT");
+  // The outputs close only when all children that hold them have ended.
+  assert.deepEqual(await shell.closed, [9, null]);
+  assert.match(shell.output, /^1:\d+\.\n.*\nquordctl: restarting for N\n2:\d+\.\n$/);
+}
+
+async function checkUsers(): Promise<void> {
+  for (const line of ["user add root:r", "user add u:p", "role add r", "user grant-role u r"])
+    await out(line);
+  await out("role grant-permission r readwrite app/ --prefix");
+  await out("auth enable");
+  await out("import - --prefix=app --prune --user=u:p", numbered(100, "v"));
+  assert.match(await refusal("import - --prefix=shop --user=u:p", "a: 1"), /permission denied/);
+  const exported = await ctl("export app --user=u", "p\n");
+  assert.deepEqual([JSON.parse(String(exported.out)).k1, exported.err], ["v", "Password: \n"]);
+  const secrets = "export ETCDCTL_USER=u ETCDCTL_PASSWORD=p";
+  assert.equal(await sh(`${secrets}; run --env app -- sh -c 'echo $K1; env | grep ETCD'`), "1 v");
+  const program =
+    "sh -c 'echo $K1?; read line </dev/tty; echo $line$line; grep flags /proc/self/fdinfo/0'";
+  const shell = new Shell(`run --user=u --env app -- ${program}`, { isAtTerminal: true });
+  for (const [question, answer] of [
+    ["Password: ", "p\r"],
+    ["v?", "typed\r"],
+  ] as const) {
+    await shell.prints(question);
+    shell.process.stdin.write(answer);
+  }
+  await shell.closed;
+  const [, flags] = /typedtyped\s+flags:\s+(\d+)/.exec(shell.output)!;
+  assert.equal(parseInt(flags!, 8) & constants.O_NONBLOCK, 0);
+}
+
+test("an import that no nesting fits into --max-txn-ops is refused with what it needs", async () => {
+  const strict = await startMember("quord", { flags: ["--max-txn-ops=5"] });
+  access = [`--endpoints=${strict.endpoint}`, "--command-timeout=1m"];
+  assert.equal(
+    await refusal("import - --prefix=a/", numbered(9, "v")),
+    "1 Error: nothing was imported: one transaction of 9 changes needs --max-txn-ops=6 or more on the servers",
+  );
+  await out("import - --prefix=a/", numbered(6, "v"));
+  await strict.stop();
+});
+
+for (const kind of ["quord", "etcd"] as const) {
+  describe(`against ${kind}`, { skip: kind === "etcd" && peer("etcd") === undefined }, () => {
+    before(() => start(kind));
+    after(() => member.stop());
+    test("export and import give back any keys, or name the one that does not fit", checkRoundTrip);
+    test("import writes only what differs, in one revision, and keeps leases", checkChanges);
+    test("import nests its operations, and names the limit of bytes", checkLimits);
+    test("import changes nothing behind another's write, and tries again", checkConcurrentWrites);
+    test("import prunes nothing by accident, and says what is wrong", checkRefusals);
+    test("run sets the keys on top of the caller's variables, or refuses", checkVariables);
+    if (kind === "quord") test("run becomes the program, in the caller's state", checkInheritance);
+    test("run --restart ends the whole group for a good change, and only then", checkRestarts);
+    test("a user needs only the prefix, and no password reaches a file or a program", checkUsers);
+  });
+}
