@@ -93,6 +93,11 @@ export class Balancer {
     if (this.#waiters.size > 0) this.#connectAll();
   }
 
+  /** Breaks the calls that have stayed on the connections to earlier endpoints. */
+  closeRetired(): void {
+    for (const connection of this.#retired.splice(0)) connection.close();
+  }
+
   /** The connection whose turn it is; undefined if none is open. */
   pick(): ClientConnection | undefined {
     this.#resolveDue();

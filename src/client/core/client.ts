@@ -227,6 +227,17 @@ export class Client {
     if (endpoints.length > 0) this.#balancer.setEndpoints(endpoints);
   }
 
+  /**
+   * Drops the token and all connections, and goes on with these endpoints. Streams break as in an
+   * outage, so that they too get the present credentials.
+   */
+  reconnect(endpoints: readonly string[]): void {
+    this.#login.expire(this.#login.token);
+    this.#balancer.setEndpoints([]);
+    this.#balancer.closeRetired();
+    this.#balancer.setEndpoints(endpoints);
+  }
+
   close(): void {
     this.#balancer.close();
   }

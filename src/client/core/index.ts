@@ -19,7 +19,7 @@ export { FROM_KEY, kv, prefixEnd } from "./calls/kv.ts";
 export { lease } from "./calls/lease.ts";
 export { health, maintenance } from "./calls/maintenance.ts";
 export { dial } from "./channel/dial.ts";
-export { parseEndpoint } from "./channel/endpoint.ts";
+export { checkEndpoint, parseEndpoint } from "./channel/endpoint.ts";
 export { fetchPage } from "./channel/page.ts";
 export { isTlsRefusal } from "./channel/socket.ts";
 export { Client, type ClientOptions, describeError, type FailedAttempt } from "./client.ts";

@@ -11,6 +11,7 @@ export {
   parseTcpAddress,
   placeOf,
   plainAddress,
+  PORT_MAX,
   shortAddress,
   splitHostPort,
 } from "./addresses.ts";

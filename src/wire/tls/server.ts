@@ -26,6 +26,8 @@ export interface TlsServerOptions {
   readonly endpoint: "client" | "peer";
   /** Refuses a certificate whose names and addresses do not include the client's address. */
   readonly checksAddresses: boolean;
+  /** A port for clients offers HTTP/2 unless this is set. */
+  readonly isHttp1Only?: boolean;
   readonly lines: Lines;
   /** Shortens the limit of a handshake. */
   readonly timeoutMs?: number;
@@ -59,7 +61,8 @@ export function tlsServer(options: TlsServerOptions): Secure {
   const { identity, endpoint, lines } = options;
   const line = new HandshakeLine();
   const timeoutMs = Math.min(options.timeoutMs ?? HANDSHAKE_MS, HANDSHAKE_MS);
-  const alpn = endpoint === "client" ? { ALPNProtocols: ["h2", "http/1.1"] } : {};
+  const offersHttp2 = endpoint === "client" && options.isHttp1Only !== true;
+  const alpn = offersHttp2 ? { ALPNProtocols: ["h2", "http/1.1"] } : {};
   const socketOptions = (): TLSSocketOptions => ({ ...identity.server(), ...alpn });
   return (raw, head, admit) => {
     const { remoteAddress, remotePort } = raw;

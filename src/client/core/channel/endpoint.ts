@@ -1,5 +1,10 @@
 import { basename } from "node:path";
+import { PORT_MAX } from "../../../wire/sockets/index.ts";
 import type { ClientTls } from "../calls/connection.ts";
+
+const HOST_AND_PORT = /^[^/?#]*:(\d+)$/;
+/** Without the option `tls`, a scheme such as `htps` or `grpcs` would silently mean plain text. */
+const UNKNOWN_SCHEME = /^(?!(?:https?|tcp|grpc|etcd):)[a-z]+:\/\//i;
 
 /** The parts of an endpoint. */
 export interface Address {
@@ -31,6 +36,24 @@ export function parseEndpoint(endpoint: string): Address {
   }
   const tls = scheme === "https" ? "required" : scheme === "http" ? "never" : "optional";
   return { target, socket: false, serverName: target, tls };
+}
+
+/** Throws a TypeError for an endpoint that a client would not use as it is written. */
+export function checkEndpoint(endpoint: string, { hasTls }: { readonly hasTls: boolean }): void {
+  const { target, socket, tls } = parseEndpoint(endpoint);
+  if (!socket) checkHostAndPort(endpoint, target);
+  if (!socket && !hasTls && UNKNOWN_SCHEME.test(endpoint))
+    throw new TypeError(`the endpoint ${endpoint} has an unknown scheme; use http or https`);
+  if (tls === "never" && hasTls) throw new TypeError(`the endpoint ${endpoint} would not use tls`);
+}
+
+function checkHostAndPort(endpoint: string, target: string): void {
+  // This message leaves the endpoint out, because it may hold a password.
+  if (endpoint.includes("@")) throw new TypeError("an endpoint has no user; use the option user");
+  if (!/:\d+$/.test(target)) throw new TypeError(`the endpoint ${endpoint} has no port`);
+  const port = HOST_AND_PORT.exec(target)?.[1];
+  if (port === undefined || Number(port) > PORT_MAX || /[\s;]/.test(endpoint))
+    throw new TypeError(`the endpoint ${endpoint} is not host:port, with or without http(s)://`);
 }
 
 /** The scheme of an endpoint, if it has one, decides whether the client's TLS is used. */

@@ -1,12 +1,8 @@
 /** The endpoints that a program gives, and the ones that the cluster lists. */
-import { parseEndpoint } from "../../core/index.ts";
+import { checkEndpoint, parseEndpoint } from "../../core/index.ts";
 import type { ClientOptions } from "../api/connection.ts";
 import { wrong } from "../arguments.ts";
 
-const HOST_AND_PORT = /^[^/?#]*:(\d+)$/;
-/** Without the option `tls`, a scheme such as `htps` or `grpcs` would silently mean plain text. */
-const UNKNOWN_SCHEME = /^(?!(?:https?|tcp|grpc|etcd):)[a-z]+:\/\//i;
-const PORT_MAX = 65_535;
 const THIS_MACHINE = /^(?:localhost|127\.[\d.]+|0\.0\.0\.0|\[::1?\]|):\d+$/i;
 
 /** Throws a TypeError for an endpoint that the client would not use as it is written. */
@@ -19,24 +15,8 @@ export function endpointsOf(options: ClientOptions | undefined): string[] {
       .filter(Boolean);
   });
   if (endpoints.length === 0) throw new TypeError('connect needs { endpoints: ["host:port"] }');
-  for (const endpoint of endpoints) {
-    const { target, socket, tls } = parseEndpoint(endpoint);
-    if (!socket) checkHostAndPort(endpoint, target);
-    if (!socket && !options?.tls && UNKNOWN_SCHEME.test(endpoint))
-      throw new TypeError(`the endpoint ${endpoint} has an unknown scheme; use http or https`);
-    if (tls === "never" && options?.tls)
-      throw new TypeError(`the endpoint ${endpoint} would not use tls`);
-  }
+  for (const endpoint of endpoints) checkEndpoint(endpoint, { hasTls: Boolean(options?.tls) });
   return [...new Set(endpoints)];
-}
-
-function checkHostAndPort(endpoint: string, target: string): void {
-  // This message leaves the endpoint out, because it may hold a password.
-  if (endpoint.includes("@")) throw new TypeError("an endpoint has no user; use the option user");
-  if (!/:\d+$/.test(target)) throw new TypeError(`the endpoint ${endpoint} has no port`);
-  const port = HOST_AND_PORT.exec(target)?.[1];
-  if (port === undefined || Number(port) > PORT_MAX || /[\s;]/.test(endpoint))
-    throw new TypeError(`the endpoint ${endpoint} is not host:port, with or without http(s)://`);
 }
 
 /**
