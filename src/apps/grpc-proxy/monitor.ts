@@ -5,6 +5,8 @@ import { fail } from "../../wire/proto/index.ts";
 import { type Client, Deadline, health, StatusError } from "../../client/core/index.ts";
 
 const LOOK_MS = 500;
+/** While all is well and no stream needs a leader, only the log and a metric wait for a look. */
+const TURNS_AT_REST = 5;
 const ATTEMPT_MS = 1_000;
 const ANSWER_MS = 5_000;
 /** Members wait as long before they end streams: an election alone ends none. */
@@ -30,7 +32,9 @@ export class Monitor {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    for (let leaderless = 0; !signal.aborted; await sleep(LOOK_MS, signal)) {
+    for (let turn = 0, leaderless = 0; !signal.aborted; await sleep(LOOK_MS, signal)) {
+      const isAtRest = this.state === "serving" && this.#needLeader.size === 0;
+      if (isAtRest && ++turn % TURNS_AT_REST !== 0) continue;
       await this.#look(signal);
       leaderless = this.state === "leaderless" ? leaderless + 1 : 0;
       for (const call of this.#needLeader) {

@@ -5,3 +5,4 @@
 export { endpointFlags, findEndpoints } from "./endpoints.ts";
 export { addressesOf, openLog, openPort, runUntilSignal } from "./process.ts";
 export { type CommandOptions, type CommandResult, runCommand } from "./run-command.ts";
+export { TLS_DEFAULTS } from "./tls-defaults.ts";

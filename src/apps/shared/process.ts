@@ -1,4 +1,4 @@
-/** What the two proxies have in common as processes. */
+/** What the agent and the two proxies have in common as processes. */
 import { isIP } from "node:net";
 import { Logger, type LogLevel } from "../../common/observe/index.ts";
 import { type HostPort, Port, systemLookUp } from "../../wire/sockets/index.ts";
@@ -22,10 +22,10 @@ export function openPort(place: HostPort, logger: Logger): Promise<Port> {
   return Port.open({ kind: "tcp", secure: false, ...place }, { onError });
 }
 
-/** Tells systemd that the proxy serves, and has SIGTERM and SIGINT call `stop`. */
+/** Tells systemd that the program serves, and has SIGTERM and SIGINT call `stop`. */
 export function runUntilSignal(logger: Logger, stop: () => Promise<void>): void {
   const die = (error: unknown): never => {
-    logger.fatal("stopping: the proxy cannot continue", { error });
+    logger.fatal("stopping: the program cannot continue", { error });
     process.exit(1);
   };
   process.on("uncaughtException", die);

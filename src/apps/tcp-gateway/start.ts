@@ -31,7 +31,7 @@ const gatewayFlags = {
   "trusted-ca-file": stringFlag("no effect: clients check the certificates of members"),
 };
 
-export const startGateway: CommandBody<void> = command({
+export const startGateway: CommandBody<unknown> = command({
   use: "start",
   long: `
 Each connection goes to one member that can be reached. The gateway does not

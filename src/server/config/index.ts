@@ -13,6 +13,7 @@ export {
 } from "./config.ts";
 export { GATES } from "./features.ts";
 export { type FileFlags, readConfigFile } from "./file/config-file.ts";
+export { decodeYaml } from "./file/yaml-text.ts";
 export {
   checkAtStart,
   configFileOf,

@@ -30,6 +30,7 @@ interface Offer {
 export class ProxyPorts {
   readonly #grpc: GrpcServer;
   readonly #listeners: Listener[] = [];
+  readonly #http1: Http1Server[] = [];
   readonly #onError: (error: unknown) => void;
 
   constructor(
@@ -67,11 +68,13 @@ export class ProxyPorts {
     });
     listener.serve(port);
     this.#listeners.push(listener);
+    this.#http1.push(http1);
   }
 
-  /** Accepts no more connections, and lets open calls finish for a moment. */
+  /** Accepts no more connections, lets open calls finish for a moment, and closes the rest. */
   async drain(): Promise<void> {
     for (const listener of this.#listeners) listener.stop();
     await this.#grpc.drain(DRAIN_MS);
+    for (const each of [...this.#listeners, ...this.#http1]) each.close();
   }
 }

@@ -4,7 +4,13 @@ import type { Logger } from "../../../common/observe/index.ts";
 import { sleep } from "../../../common/timers/index.ts";
 import { MethodStats } from "../../../wire/grpc/index.ts";
 import { encodeMessage } from "../../../wire/proto/index.ts";
-import { type HostPort, parseAddress, Port, splitHostPort } from "../../../wire/sockets/index.ts";
+import {
+  type HostPort,
+  parseAddress,
+  Port,
+  type Secure,
+  splitHostPort,
+} from "../../../wire/sockets/index.ts";
 import type { Reloaded } from "../../../wire/tls/index.ts";
 import {
   Client,
@@ -39,19 +45,31 @@ const CONNECT_WAIT_MS = 2_000;
 /** Enough to try each member of a large cluster. Further attempts are the application's. */
 const ATTEMPTS_MAX = 10;
 
-export const startGrpcProxy: CommandBody<void> = command({
+export const startGrpcProxy: CommandBody<unknown> = command({
   use: "start",
   long: `
 Applications stay connected to the proxy while members come and go. Callers
 with the same token share watches, renewals of leases and serializable reads.`,
   example: "quord grpc-proxy start --endpoints a.example:2379,b.example:2379,c.example:2379",
   flags: proxyFlags,
-  run: (_, flags) => start(flags),
+  run: async (_, flags) => {
+    checkProxyFlags(flags);
+    const logger = openLog(flags.debug ? "debug" : "info");
+    const proxy = await openGrpcProxy(flags, logger);
+    await proxy.serving;
+    runUntilSignal(logger, proxy.close);
+  },
 });
 
-async function start(flags: ProxyFlags): Promise<void> {
-  checkProxyFlags(flags);
-  const logger = openLog(flags.debug ? "debug" : "info");
+export interface OpenProxy {
+  /** Resolves when clients are served. With serializable ordering that needs the cluster. */
+  readonly serving: Promise<void>;
+  /** Lets open calls finish for a moment, and frees the ports. */
+  readonly close: () => Promise<void>;
+}
+
+/** Takes flags that `checkProxyFlags` has passed. If it rejects, no port stays open. */
+export async function openGrpcProxy(flags: ProxyFlags, logger: Logger): Promise<OpenProxy> {
   const { "listen-addr": address, "metrics-addr": metricsUrl } = flags;
   const own = splitHostPort(address);
   if (own === undefined) {
@@ -62,14 +80,44 @@ async function start(flags: ProxyFlags): Promise<void> {
   const secure = tlsForClients(flags, logger);
   const port = await openPort(own, logger);
   logger.info("listening for gRPC proxy client requests", { address });
-  const endpoints = (await findEndpoints(flags, logger)).map(({ url }) => url);
-  await checkEndpoints(endpoints, own);
-  const tls = tlsForMembers(flags, logger);
-  const client = newClient(flags, { endpoints, tls, logger });
-  const proxy = newProxy(flags, client, logger);
-  if (flags["experimental-serializable-ordering"]) await recoverOrdering(proxy, logger);
-  void followMembers(client, flags["endpoints-auto-sync-interval"], logger);
+  try {
+    const endpoints = (await findEndpoints(flags, logger)).map(({ url }) => url);
+    await checkEndpoints(endpoints, own);
+    const tls = tlsForMembers(flags, logger);
+    const metrics = metricsUrl === "" ? undefined : await openMetrics(metricsUrl, secure);
+    return run(flags, { endpoints, tls, logger, clients: { port, secure }, metrics });
+  } catch (error) {
+    port.close();
+    throw error;
+  }
+}
 
+interface SecuredPort {
+  readonly port: Port;
+  readonly secure: Secure | undefined;
+}
+
+async function openMetrics(url: string, secure: Secure | undefined): Promise<SecuredPort> {
+  const place = parseAddress(url);
+  if (place.secure && secure === undefined) {
+    throw new Error(`cannot listen on TLS for ${url}: KeyFile and CertFile are not presented`);
+  }
+  return { port: await Port.open(place), secure: place.secure ? secure : undefined };
+}
+
+interface Members {
+  readonly endpoints: string[];
+  readonly tls: Reloaded<ClientTls> | undefined;
+  readonly logger: Logger;
+}
+
+function run(
+  flags: ProxyFlags,
+  parts: Members & { readonly clients: SecuredPort; readonly metrics: SecuredPort | undefined },
+): OpenProxy {
+  const { tls, logger, clients, metrics } = parts;
+  const client = newClient(flags, parts);
+  const proxy = newProxy(flags, client, logger);
   const stats = new Map(
     Array.from(PROXIED_METHODS.keys(), (path) => [path, new MethodStats(path, callType(path))]),
   );
@@ -77,22 +125,30 @@ async function start(flags: ProxyFlags): Promise<void> {
     fetchPage(endpoint, "/metrics", { tls: tls?.current(), timeoutMs: MEMBER_MS });
   const sources = { proxy, client, stats, logger, metricsOf };
   const ports = new ProxyPorts(flags, { onCall: proxy.serve, stats, logger });
-  const hasProfiles = flags["enable-pprof"];
-  ports.serve(port, { pages: proxyPages(sources, { hasProfiles }), secure, isPlainOnly: false });
-  if (hasProfiles) logger.info("gRPC proxy enabled pprof", { path: "/debug/pprof" });
-  if (metricsUrl !== "") {
-    const place = parseAddress(metricsUrl);
-    if (place.secure && secure === undefined) {
-      throw new Error(
-        `cannot listen on TLS for ${metricsUrl}: KeyFile and CertFile are not presented`,
-      );
+  const closing = new AbortController();
+  const serve = async (): Promise<void> => {
+    const { signal } = closing;
+    if (flags["experimental-serializable-ordering"]) await recoverOrdering(proxy, logger, signal);
+    if (signal.aborted) return;
+    void followMembers(client, flags["endpoints-auto-sync-interval"], logger);
+    const hasProfiles = flags["enable-pprof"];
+    const pages = proxyPages(sources, { hasProfiles });
+    ports.serve(clients.port, { pages, secure: clients.secure, isPlainOnly: false });
+    if (hasProfiles) logger.info("gRPC proxy enabled pprof", { path: "/debug/pprof" });
+    if (metrics !== undefined) {
+      const offer = { pages: proxyPages(sources, { hasProfiles: false }), isPlainOnly: true };
+      ports.serve(metrics.port, { ...offer, secure: metrics.secure });
+      logger.info("gRPC proxy listening for metrics", { address: flags["metrics-addr"] });
     }
-    const offer = { pages: proxyPages(sources, { hasProfiles: false }), isPlainOnly: true };
-    ports.serve(await Port.open(place), { ...offer, secure: place.secure ? secure : undefined });
-    logger.info("gRPC proxy listening for metrics", { address: metricsUrl });
-  }
-  logger.info("started gRPC proxy", { address });
-  runUntilSignal(logger, () => ports.drain().then(() => proxy.close()));
+    logger.info("started gRPC proxy", { address: flags["listen-addr"] });
+  };
+  const close = async (): Promise<void> => {
+    closing.abort();
+    for (const each of [clients, metrics]) each?.port.close();
+    await ports.drain();
+    await proxy.close();
+  };
+  return { serving: serve(), close };
 }
 
 /** Throws if there is no endpoint, or if calls would go round through the proxy itself. */
@@ -108,11 +164,7 @@ async function checkEndpoints(endpoints: readonly string[], own: HostPort): Prom
   }
 }
 
-function newClient(
-  flags: ProxyFlags,
-  parts: { endpoints: string[]; tls: Reloaded<ClientTls> | undefined; logger: Logger },
-): Client {
-  const { endpoints, tls, logger } = parts;
+function newClient(flags: ProxyFlags, { endpoints, tls, logger }: Members): Client {
   return new Client({
     endpoints,
     dial: (endpoint, options) => dial(endpoint, { ...options, tls: tls?.current() }),
@@ -149,10 +201,14 @@ function newProxy(flags: ProxyFlags, client: Client, logger: Logger): GrpcProxy 
 }
 
 /** Learns the current revision, so that reads do not go back behind those before a restart. */
-async function recoverOrdering({ keys }: GrpcProxy, logger: Logger): Promise<void> {
+async function recoverOrdering(
+  { keys }: GrpcProxy,
+  logger: Logger,
+  signal: AbortSignal,
+): Promise<void> {
   logger.info("waiting for linearized read from cluster to recover ordering");
   const request = encodeMessage(kv.range.request, { key: textToBytes("_"), keysOnly: true });
-  for (; ; await sleep(1_000)) {
+  for (; !signal.aborted; await sleep(1_000, signal)) {
     try {
       await keys.range(request, {});
       return;
@@ -167,7 +223,8 @@ async function recoverOrdering({ keys }: GrpcProxy, logger: Logger): Promise<voi
 
 async function followMembers(client: Client, everyMs: number, logger: Logger): Promise<void> {
   if (everyMs <= 0) return;
-  for (await sleep(everyMs); !client.isClosed; await sleep(everyMs)) {
+  const pause = (): Promise<void> => sleep(everyMs, client.closed);
+  for (await pause(); !client.isClosed; await pause()) {
     const before = client.endpoints.join();
     await client
       .sync({ deadline: Deadline.in(MEMBER_MS) })

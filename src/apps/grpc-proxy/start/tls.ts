@@ -13,6 +13,7 @@ import type { ClientTls } from "../../../client/core/index.ts";
 import { tlsVersions } from "../../../server/config/index.ts";
 import { tlsFields } from "../../../server/monitoring/index.ts";
 import { selfSigned } from "../../../server/serve/index.ts";
+import { TLS_DEFAULTS } from "../../shared/index.ts";
 import type { ProxyFlags } from "./flags.ts";
 
 /** TLS with clients; undefined if no flag asks for it. Throws with etcd's texts. */
@@ -26,18 +27,12 @@ export function tlsForClients(flags: ProxyFlags, logger: Logger): Secure | undef
     years: flags["self-signed-cert-validity"],
   };
   const settings = {
+    ...TLS_DEFAULTS,
     ...(isGiven ? { certFile, keyFile } : selfSigned(wish, logger)),
     ...tlsVersions(flags["tls-min-version"], flags["tls-max-version"]),
     trustedCaFile,
     crlFile: flags["client-crl-file"],
     cipherSuites: flags["listen-cipher-suites"],
-    clientCertFile: "",
-    clientKeyFile: "",
-    clientCertAuth: false,
-    allowedNames: [],
-    allowedHosts: [],
-    trustsAnybody: false,
-    skipsClientHosts: true,
   };
   const identity = new TlsIdentity(settings, logger);
   if (!identity.hasCertificate) {
