@@ -92,7 +92,11 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     embedded: { kind: "edge", imports: "*" },
   },
   apps: {
-    shared: { kind: "edge", imports: "base timers observe command-line sockets process" },
+    shared: {
+      kind: "edge",
+      imports: "base timers observe command-line sockets process",
+      types: "tls",
+    },
     "dns-server": {
       kind: "edge",
       imports: "base timers observe dns sockets x509 directory shared",
@@ -106,6 +110,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       imports: "base timers observe command-line sockets core serve shared",
     },
     "grpc-proxy": { kind: "edge", imports: "*", folders: ". start" },
+    agent: { kind: "edge", imports: "*" },
   },
   commands: {
     quord: { kind: "edge", imports: "*" },

@@ -10,9 +10,11 @@ export const hint = (name: string): string => `Usage:
   ${name} --help
   ${name} preflight [flags]
   ${name} dev --members 3
+  ${name} agent --config FILE
   ${name} gateway start --help
   ${name} grpc-proxy start --help
   ${name} shims DIR
+  ${name} completion SHELL
 `;
 
 const COLUMNS = 76;
@@ -30,6 +32,7 @@ const about = (
 ): string => `Without flags, ${name} serves clients at 127.0.0.1:2379 and keeps the data in
 default.etcd. "${name} dev" starts a cluster on this machine, to try things out.
 "${name} preflight" says whether a member of etcd with these flags can move.
+"${name} agent" checks services, answers DNS and renders files on any machine.
 "${name} shims" makes links named etcd, etcdctl and etcdutl in DIR.
 
 Example:

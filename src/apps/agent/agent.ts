@@ -1,0 +1,132 @@
+import { isDeepStrictEqual } from "node:util";
+import { systemErrorText } from "../../common/base/index.ts";
+import type { Family, Logger } from "../../common/observe/index.ts";
+import { Cluster } from "./cluster.ts";
+import { gauge, joinFamilies } from "./metrics.ts";
+import type { Part, Running, Surroundings } from "./part.ts";
+import type { Plan } from "./plan.ts";
+
+/** Keeps the parts of a plan running, and moves from one plan to the next. */
+export class Agent implements Surroundings {
+  readonly cluster: Cluster;
+  readonly logger: Logger;
+  /** Some settings are read only at the start. */
+  readonly #first: Pick<Plan, "stateDir" | "logLevel">;
+  /** The last plan that has worked. */
+  #plan: Plan;
+  /** By the names of the parts. */
+  readonly #running = new Map<string, { readonly part: Part; readonly running: Running }>();
+  /** The last start, reload or stop. Each waits for the one before it. */
+  #work: Promise<unknown> = Promise.resolve();
+  /** A reload waits and has not read the file yet, so it stands for later requests, too. */
+  #isReloadDue = false;
+  #isClosed = false;
+  /** Why the last reload has failed. */
+  #reloadFailure: string | undefined;
+
+  /** Opens nothing before `start`. */
+  constructor(plan: Plan, logger: Logger) {
+    this.#first = this.#plan = plan;
+    this.logger = logger;
+    this.cluster = new Cluster(plan.cluster, { stateDir: plan.stateDir, logger });
+  }
+
+  /** Resolves when all ports are open, whether the cluster is there or not. */
+  start(): Promise<void> {
+    return this.#inTurn(() => this.#run(this.#plan));
+  }
+
+  /** Goes over to the plan that `read` gives. If that fails, the present plan stays in force. */
+  async reload(read: () => Promise<Plan>): Promise<void> {
+    if (this.#isReloadDue || this.#isClosed) return;
+    this.#isReloadDue = true;
+    await this.#inTurn(async () => {
+      this.#isReloadDue = false;
+      try {
+        await this.#changeTo(await read());
+        this.#reloadFailure = undefined;
+        this.logger.info("reloaded the file");
+      } catch (error) {
+        this.#reloadFailure = systemErrorText(error as Error);
+        this.logger.warn(NOT_RELOADED, { error: this.#reloadFailure });
+      }
+    });
+  }
+
+  /** Instances stay registered until their lease ends, so that a restart leaves no gap. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    return this.#inTurn(async () => {
+      await Promise.all(Array.from(this.#running.keys(), (name) => this.#stop(name)));
+      await this.cluster.close();
+    });
+  }
+
+  metrics(): Family[] {
+    const reloaded = gauge(
+      "quord_agent_last_reload_successful",
+      "Whether the agent runs by the file as it was last read.",
+      this.#reloadFailure === undefined,
+    );
+    const ofParts = [...this.#running.values()].flatMap(({ running }) => running.metrics?.() ?? []);
+    return [reloaded, ...this.cluster.metrics(), ...joinFamilies(ofParts)];
+  }
+
+  problems(): string[] {
+    const ofParts = Array.from(this.#running, ([name, { running }]) => {
+      const problem = running.problem?.();
+      return problem && `${name}: ${problem}`;
+    });
+    const ofReload = this.#reloadFailure && `reload: ${this.#reloadFailure}`;
+    return [this.cluster.problem(), ofReload, ...ofParts].filter((one) => one !== undefined);
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#work.then(work);
+    this.#work = done.catch(() => {});
+    return done;
+  }
+
+  async #changeTo(plan: Plan): Promise<void> {
+    try {
+      await this.#run(plan);
+    } catch (error) {
+      await this.#run(this.#plan);
+      throw error;
+    }
+    this.#plan = plan;
+    const { stateDir, logLevel } = this.#first;
+    if (plan.stateDir !== stateDir || plan.logLevel !== logLevel) {
+      this.logger.warn("state-dir and log-level change at the next start of the agent");
+    }
+  }
+
+  /** Makes the plan's parts the running ones. Nothing is withdrawn unless all of them have started. */
+  async #run({ cluster, parts }: Plan): Promise<void> {
+    this.cluster.change(cluster);
+    for (const part of parts) {
+      const present = this.#running.get(part.name)?.part;
+      if (present !== undefined && isDeepStrictEqual(present.settings, part.settings)) continue;
+      await this.#stop(part.name);
+      try {
+        this.#running.set(part.name, { part, running: await part.start(this) });
+      } catch (cause) {
+        throw new Error(`${part.name}: ${systemErrorText(cause as Error)}`, { cause });
+      }
+    }
+    const wanted = new Set(parts.map(({ name }) => name));
+    const gone = [...this.#running.keys()].filter((name) => !wanted.has(name));
+    for (const running of await Promise.all(gone.map((name) => this.#stop(name)))) {
+      running?.withdraw?.();
+    }
+  }
+
+  async #stop(name: string): Promise<Running | undefined> {
+    const running = this.#running.get(name)?.running;
+    this.#running.delete(name);
+    await running?.close();
+    return running;
+  }
+}
+
+const NOT_RELOADED = "failed to reload the file; its previous contents stay in force";

@@ -1,0 +1,102 @@
+import { formatDuration } from "../../../common/base/index.ts";
+import { after, sleep } from "../../../common/timers/index.ts";
+
+/**
+ * Tries a service once. Rejects with the reason of a failure, which is stored and logged. Ends
+ * soon after the signal aborts.
+ */
+export type Probe = (signal: AbortSignal) => Promise<void>;
+
+export interface Schedule {
+  /** From the start of one run to the start of the next. Runs never overlap. */
+  readonly intervalMs: number;
+  readonly timeoutMs: number;
+  /** So many failures in a row make a passing instance fail. */
+  readonly failures: number;
+  /** So many passes in a row make a failing instance pass. */
+  readonly passes: number;
+}
+
+export interface Verdict {
+  readonly health: "passing" | "failing";
+  /** Empty while the instance passes. */
+  readonly reason: string;
+}
+
+export const PASSING: Verdict = { health: "passing", reason: "" };
+
+/** Runs a probe again and again, and turns its results into the health of an instance. */
+export class Check {
+  /** Undefined until `resume` or the runs have decided it. */
+  verdict: Verdict | undefined;
+  /** The numbers of runs, by their result. */
+  readonly runs = { passing: 0, failing: 0 };
+  readonly #schedule: Schedule;
+  readonly #onVerdict: (verdict: Verdict) => void;
+  /** The last result, and how many runs in a row have had its health. */
+  #streak: { readonly result: Verdict; readonly length: number } | undefined;
+  #isNew = false;
+
+  /** `onVerdict` is called when the health changes, but not when only the reason does. */
+  constructor(schedule: Schedule, onVerdict: (verdict: Verdict) => void) {
+    this.#schedule = schedule;
+    this.#onVerdict = onVerdict;
+  }
+
+  /**
+   * Goes on from the verdict that an earlier check of the instance has left, so that a restart
+   * changes nothing. Without one the instance is new, and a single run decides.
+   */
+  resume(earlier: Verdict | undefined): void {
+    if (this.verdict !== undefined) return;
+    this.#isNew = earlier === undefined;
+    const verdict = earlier ?? this.#streak?.result;
+    if (verdict !== undefined) this.#decide(verdict);
+  }
+
+  /** Resolves when the signal has aborted, and the last run has ended. */
+  async run(probe: Probe, signal: AbortSignal): Promise<void> {
+    const { intervalMs, timeoutMs } = this.#schedule;
+    // The first pause is shorter by chance, so that the checks of an agent do not run in step.
+    for (let pauseMs = intervalMs * (1 - Math.random() / 2); ; pauseMs = intervalMs) {
+      const pause = sleep(pauseMs, signal);
+      const result = await attempt(probe, timeoutMs, signal);
+      if (!signal.aborted) this.record(result);
+      await pause;
+      if (signal.aborted) return;
+    }
+  }
+
+  /** Takes the result of one run. */
+  record(result: Verdict): void {
+    const { health } = result;
+    const length = this.#streak?.result.health === health ? this.#streak.length + 1 : 1;
+    this.#streak = { result, length };
+    this.runs[health]++;
+    if (health === this.verdict?.health) return;
+    const needed = health === "passing" ? this.#schedule.passes : this.#schedule.failures;
+    if (length >= needed || (this.#isNew && this.verdict === undefined)) this.#decide(result);
+  }
+
+  #decide(verdict: Verdict): void {
+    this.verdict = verdict;
+    this.#onVerdict(verdict);
+  }
+}
+
+async function attempt(probe: Probe, timeoutMs: number, stop: AbortSignal): Promise<Verdict> {
+  const end = new AbortController();
+  const abort = (): void => end.abort();
+  const timer = after(timeoutMs, abort);
+  stop.addEventListener("abort", abort);
+  try {
+    await probe(end.signal);
+    return PASSING;
+  } catch (error) {
+    const late = `timed out after ${formatDuration(timeoutMs)}`;
+    return { health: "failing", reason: end.signal.aborted ? late : (error as Error).message };
+  } finally {
+    timer.stop();
+    stop.removeEventListener("abort", abort);
+  }
+}

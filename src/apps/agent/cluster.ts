@@ -1,0 +1,154 @@
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { systemErrorText } from "../../common/base/index.ts";
+import type { Family, Logger } from "../../common/observe/index.ts";
+import { CODE } from "../../wire/proto/index.ts";
+import { systemLookUp } from "../../wire/sockets/index.ts";
+import type { Reloaded } from "../../wire/tls/index.ts";
+import {
+  Client,
+  type ClientTls,
+  type ConnectionEvent,
+  dial,
+  StatusError,
+} from "../../client/core/index.ts";
+import { Catalog, Registrar } from "../../client/directory/index.ts";
+import { type ClusterSettings, passwordOf } from "./cluster-settings.ts";
+import { gauge } from "./metrics.ts";
+import { followTls } from "./tls.ts";
+
+/** The limits of messages are left to the members. */
+const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
+
+const CLIENT_OPTIONS = {
+  tls: undefined,
+  lookUp: systemLookUp,
+  timeoutMs: 5_000,
+  silenceMs: 5_000,
+  prefersLeader: true,
+  // An ordinary election is over sooner, and makes no agent connect again.
+  leaderlessMs: 3_000,
+  keepAliveMs: 0,
+  keepAliveTimeoutMs: 0,
+  sendBytesMax: MESSAGE_BYTES_MAX,
+  receiveBytesMax: MESSAGE_BYTES_MAX,
+};
+
+interface ClusterOptions {
+  readonly stateDir: string | undefined;
+  readonly logger: Logger;
+}
+
+/**
+ * The agent's side of the cluster: one client, one copy of the directory, and one lease. Each opens
+ * at its first use, and outlives reloads.
+ */
+export class Cluster {
+  readonly client: Client;
+  readonly #options: ClusterOptions;
+  #settings: ClusterSettings;
+  #tls: Reloaded<ClientTls> | undefined;
+  #catalog: Catalog | undefined;
+  #owner: { readonly registrar: Registrar; readonly ttlSeconds: number } | undefined;
+  /** The endpoints whose failure is in the log already. */
+  readonly #failing = new Set<string>();
+
+  constructor(settings: ClusterSettings, options: ClusterOptions) {
+    this.#options = options;
+    this.#settings = settings;
+    this.#tls = settings.tls && followTls(settings.tls);
+    this.client = new Client({
+      ...CLIENT_OPTIONS,
+      endpoints: settings.endpoints,
+      dial: (endpoint, limits) => dial(endpoint, { ...limits, tls: this.#tls?.current() }),
+      askCredentials: async () => this.#credentials(),
+      onConnection: (event) => this.#log(event),
+    });
+  }
+
+  catalog(): Catalog {
+    const { stateDir, logger } = this.#options;
+    return (this.#catalog ??= new Catalog(this.client, {
+      cacheFile: stateDir && join(stateDir, "services"),
+      onError: ({ message }) => logger.warn("following the services failed", { error: message }),
+    }));
+  }
+
+  /** A new TTL needs a new lease. The old one holds the instances until they have moved. */
+  registrar(ttlSeconds: number): Registrar {
+    if (this.#owner?.ttlSeconds === ttlSeconds) return this.#owner.registrar;
+    void this.#owner?.registrar.close({ withdraw: false });
+    const { logger } = this.#options;
+    const registrar = new Registrar(this.client, {
+      ttlSeconds,
+      onError: ({ message }) => logger.warn("registering failed", { error: message }),
+    });
+    this.#owner = { registrar, ttlSeconds };
+    return registrar;
+  }
+
+  /** Connects again if the settings differ. The copy and the lease stay, as in a short outage. */
+  change(settings: ClusterSettings): void {
+    if (isDeepStrictEqual(settings, this.#settings)) return;
+    this.#tls = settings.tls && followTls(settings.tls);
+    this.#settings = settings;
+    this.#failing.clear();
+    this.client.reconnect(settings.endpoints);
+  }
+
+  problem(): string | undefined {
+    if (this.#catalog?.isStale === true) return "the copy of the services is not current";
+    return this.#owner?.registrar.isRegistered === false
+      ? "not all instances are stored"
+      : undefined;
+  }
+
+  metrics(): Family[] {
+    const [catalog, registrar] = [this.#catalog, this.#owner?.registrar];
+    const ageSeconds = ({ staleSince = Date.now() }: Catalog) => (Date.now() - staleSince) / 1000;
+    return [
+      gauge("quord_agent_connected", "Whether a member is connected.", this.client.isConnected),
+      gauge(
+        "quord_agent_copy_age_seconds",
+        "How long the copy of the services has not followed the cluster.",
+        catalog && Math.max(0, ageSeconds(catalog)),
+      ),
+      gauge("quord_agent_copy_revision", "The revision of that copy.", catalog?.revision),
+      gauge(
+        "quord_agent_registered",
+        "Whether all instances of this agent are stored on a living lease.",
+        registrar?.isRegistered,
+      ),
+    ];
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#catalog?.close(), this.#owner?.registrar.close({ withdraw: false })]);
+    this.client.close();
+  }
+
+  /** An empty token stands for no user. A missing file counts as an outage, so callers try again. */
+  #credentials(): { name: string; password: string } | string {
+    const { user } = this.#settings;
+    try {
+      return user === undefined ? "" : { name: user.name, password: passwordOf(user) };
+    } catch (error) {
+      throw new StatusError(CODE.unavailable, systemErrorText(error as Error), true);
+    }
+  }
+
+  #log(event: ConnectionEvent): void {
+    const { logger } = this.#options;
+    const { endpoint, ip } = event.target;
+    const id = `${endpoint} ${ip}`;
+    if (event.kind === "opened") {
+      this.#failing.delete(id);
+      logger.info("connected to a member", { endpoint, ip });
+    } else if (event.kind === "lost") {
+      logger.warn("lost the connection to a member", { endpoint, ip, error: event.reason });
+    } else if (event.kind === "failed" && !this.#failing.has(id)) {
+      this.#failing.add(id);
+      logger.warn("cannot connect to a member", { endpoint, ip, error: event.reason });
+    }
+  }
+}

@@ -1,0 +1,89 @@
+import {
+  boolFlag,
+  command,
+  type CommandBody,
+  durationFlag,
+  EXIT,
+  Exit,
+  type Output,
+  required,
+  stringFlag,
+  UsageError,
+} from "../../common/command-line/index.ts";
+import { after } from "../../common/timers/index.ts";
+import { openLog, runUntilSignal } from "../shared/index.ts";
+import { Agent } from "./agent.ts";
+import type { OnceOptions } from "./part.ts";
+import { readPlan } from "./plan.ts";
+
+/** `quord agent`. Its context is the standard output. */
+export const agentCommand: CommandBody<Output> = command({
+  use: "agent --config FILE",
+  long: `
+One agent runs on each machine. Each section of its file turns on one job:
+
+  services    register this machine's services, and check their health
+  dns         answer NAME.service.internal with the healthy instances
+  http        serve /v1/, targets for Prometheus, /health and /metrics
+  templates   render keys and services into files, and reload their readers
+  proxy       run the grpc-proxy
+
+A small file:
+
+  cluster:
+    endpoints: [127.0.0.1:2379]
+  services:
+    - name: api
+      address: 127.0.0.1:8080
+      check: {http: /healthz}
+  dns:
+    listen: 127.0.0.1:8600
+
+SIGHUP makes the agent read the file again. docs/reference/agent.md has all keys.`,
+  example: "quord agent --config agent.yaml",
+  flags: {
+    config: required(stringFlag("the agent's file, in YAML")),
+    check: boolFlag("check the file and those that it names, and end"),
+    once: boolFlag("render the templates once, and end"),
+    "dry-run": boolFlag("print what --once would change, and change nothing"),
+    timeout: durationFlag("time for --once and --dry-run to get their keys and services", 30_000),
+  },
+  run: async ({ args, context: stdout }, flags) => {
+    if (args.length > 0) throw new UsageError("the agent takes no arguments, only flags");
+    const { config: file, "dry-run": isDryRun } = flags;
+    if (flags.check) await readPlan(file).then(() => stdout.write(`${file} is valid\n`));
+    else if (flags.once || isDryRun)
+      await runOnce(file, { isDryRun, timeoutMs: flags.timeout, stdout });
+    else await serve(file);
+  },
+});
+
+async function serve(file: string): Promise<void> {
+  const started = Promise.withResolvers<Agent>();
+  // Without a listener from the beginning, an early SIGHUP would end the process.
+  process.on("SIGHUP", () => started.promise.then((agent) => agent.reload(() => readPlan(file))));
+  const plan = await readPlan(file);
+  const logger = openLog(plan.logLevel);
+  const agent = new Agent(plan, logger);
+  await agent.start();
+  started.resolve(agent);
+  logger.info("started the agent", { file, parts: plan.parts.length });
+  // An agent whose lists are empty has no port or timer, and waits for a reload.
+  after(Infinity, () => {});
+  runUntilSignal(logger, () => agent.close());
+}
+
+/** A template that fails does not keep the others from being rendered. */
+async function runOnce(file: string, options: OnceOptions): Promise<void> {
+  const plan = await readPlan(file);
+  const parts = plan.parts.filter(({ once }) => once !== undefined);
+  if (parts.length === 0) throw new Exit(EXIT.error, `${file} has no templates`);
+  // A running agent may own the state, and a stored copy could be old.
+  const agent = new Agent({ ...plan, stateDir: undefined }, openLog("warn"));
+  const failures: string[] = [];
+  for (const part of parts) {
+    await part.once!(agent, options).catch(({ message }: Error) => failures.push(message));
+  }
+  await agent.close();
+  if (failures.length > 0) throw new Exit(EXIT.error, failures.join("\n"));
+}

@@ -1,0 +1,61 @@
+import type { Output } from "../../common/command-line/index.ts";
+import type { Family, Logger } from "../../common/observe/index.ts";
+import type { ClusterSettings } from "./cluster-settings.ts";
+import type { Cluster } from "./cluster.ts";
+import type { Setting } from "./setting.ts";
+
+/**
+ * Reads one section of the file, and starts nothing. Throws `FileError`. It reads the other files
+ * that the section names, too, so that `--check` finds their mistakes.
+ */
+export type Section = (setting: Setting, cluster: ClusterSettings) => Part[] | Promise<Part[]>;
+
+/** What a reload starts, stops or leaves alone as a whole: a server, a template, an instance. */
+export interface Part {
+  /** Unique in a file. A reload replaces a part by the new one of the same name. */
+  readonly name: string;
+  /** Plain data with all that the part depends on. While these stay equal, it runs on. */
+  readonly settings: unknown;
+  /** Must not wait for the cluster. If it rejects, it leaves nothing open. */
+  start(surroundings: Surroundings): Running | Promise<Running>;
+  /** Does the part's work for `--once` and `--dry-run`. Rejects with the cause of a failure. */
+  once?(surroundings: Surroundings, options: OnceOptions): Promise<void>;
+}
+
+export interface Running {
+  metrics?(): readonly Family[];
+  /** Why the part cannot do its work at present, for `/health`. */
+  problem?(): string | undefined;
+  /** Stops the part. What it has stored stays, for the part or the agent that comes next. */
+  close(): Promise<void>;
+  /** Called after `close` if the file no longer has the part. */
+  withdraw?(): void;
+}
+
+/** What the parts of an agent share. */
+export interface Surroundings {
+  readonly cluster: Cluster;
+  readonly logger: Logger;
+  /** The metrics of the whole agent. */
+  metrics(): Family[];
+  /** Why the agent is not healthy; empty if it is. */
+  problems(): string[];
+}
+
+export interface OnceOptions {
+  readonly timeoutMs: number;
+  /** Only print what would change. */
+  readonly isDryRun: boolean;
+  readonly stdout: Output;
+}
+
+/** One part for each item of a list. Refuses two of one name. */
+export function partsOfList(list: Setting, partOf: (item: Setting) => Part): Part[] {
+  const names = new Set<string>();
+  return list.list().map((item) => {
+    const part = partOf(item);
+    if (names.has(part.name)) item.fail(`${part.name} occurs twice`);
+    names.add(part.name);
+    return part;
+  });
+}

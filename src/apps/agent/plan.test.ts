@@ -1,0 +1,136 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import { freshDir } from "../../../test/lib/processes.ts";
+import { passwordOf } from "./cluster-settings.ts";
+import { type Plan, readPlan } from "./plan.ts";
+
+const dir = freshDir();
+const file = join(dir, "agent.yaml");
+
+function planOf(contents: string | Uint8Array): Promise<Plan> {
+  writeFileSync(file, contents);
+  return readPlan(file);
+}
+
+const errorOf = (contents: string | Uint8Array): Promise<string> =>
+  planOf(contents).then(
+    () => "accepted",
+    ({ message }: Error) => message.replaceAll(`${dir}/`, ""),
+  );
+
+const settingsOf = async (contents: string | Uint8Array): Promise<unknown[]> =>
+  (await planOf(contents)).parts.map(({ settings }) => settings);
+
+const API = "services:\n  - name: api\n    address: 10.0.0.7:80\n";
+const withCheck = (check: string): string => `${API}    check: ${check}\n`;
+
+const SAMPLE = `${API}    tags: [v2, no]
+    metadata:
+      version: 1.10
+      zone:\t007 # Zürich
+    check: {http: /healthz?deep=1, interval: 1m30s}
+`;
+
+test("texts stay as typed, and a check has defaults", async () => {
+  const metadata = { version: "1.10", zone: "007" };
+  const url = "http://10.0.0.7/healthz?deep=1";
+  const target = { kind: "http", url, headers: {}, tls: undefined };
+  assert.deepEqual(await settingsOf(SAMPLE), [
+    {
+      offer: { service: "api", address: "10.0.0.7:80", tags: ["v2", "no"], metadata },
+      check: { target, intervalMs: 90_000, timeoutMs: 90_000, failures: 2, passes: 2 },
+      ttlSeconds: 10,
+    },
+  ]);
+});
+
+test("the file means the same however an editor has saved it", async () => {
+  const expected = await settingsOf(SAMPLE);
+  const windows = `\ufeff${SAMPLE.replaceAll("\n", "\r\n")}`;
+  const utf16 = (): Buffer => Buffer.from(windows, "utf16le");
+  for (const saved of [windows, utf16(), utf16().swap16(), SAMPLE.replaceAll("\n", "\r")]) {
+    assert.deepEqual(await settingsOf(saved), expected);
+  }
+  assert.match(await errorOf(Buffer.from(SAMPLE, "latin1")), /line 7: the file is not in UTF-8/);
+  assert.match(await errorOf(Buffer.from(API, "utf16le")), /line 1: .* UTF-16 without a mark/);
+});
+
+test("services can share a check by an alias, each for its own address", async () => {
+  const second = "  - {name: api, address: '[::1]:81', check: *same}\n";
+  const settings = await settingsOf(withCheck("&same {tcp: ':9'}") + second);
+  assert.partialDeepStrictEqual(settings, [
+    { check: { target: { place: { host: "10.0.0.7", port: 9 } } } },
+    { check: { target: { place: { host: "::1", port: 9 } } } },
+  ]);
+});
+
+test("the proxy has the cluster's endpoints, and paths begin at the file", async () => {
+  const text = "cluster: {endpoints: 'a:1, b:2'}\nproxy: {listen-addr: 'h:3', cert-file: a.crt}";
+  assert.partialDeepStrictEqual(await settingsOf(text), [
+    { endpoints: ["a:1", "b:2"], "advertise-client-url": "h:3", "cert-file": join(dir, "a.crt") },
+  ]);
+});
+
+test("a password file may have a byte order mark and a line end", async () => {
+  writeFileSync(join(dir, "secret"), Buffer.from("\ufeff sésame \r\n", "utf16le"));
+  const { cluster } = await planOf(`${API}cluster: {user: ada, password-file: secret}`);
+  assert.equal(passwordOf(cluster.user!), " sésame ");
+});
+
+const MISTAKES: readonly (readonly [text: string, error: string])[] = [
+  ["", "1: the file has none of the sections"],
+  [`${API}service:`, "4: service: unknown key; the keys here are cluster, state-dir,"],
+  [`${API}    tag: a`, "4: services[0].tag: unknown key; the keys here are name, address, tags,"],
+  [`${API}    name: b`, "4: services[0].name: this key occurs twice"],
+  [`${API}\ttags: a`, "4: YAML is indented with spaces, not with tabs"],
+  [`${API}---\n${API}`, "4: the file has more than one document"],
+  [API + API.slice(10), "4: services[1]: the service api at 10.0.0.7:80 occurs twice"],
+  ["services:\n  name: api", "1: services: expected a list, found a map"],
+  ["services:\n  - name: api", "2: services[0]: the key address is missing"],
+  [API.replace("api", "My_Api"), "2: services[0].name: the name of a service has 1 to 63"],
+  [API.replace(":80", ""), "3: services[0].address: an address is host:port"],
+  [API.replace("10.0.0.7", "0.0.0.0"), "2: services[0]: 0.0.0.0:80 is an address to listen on"],
+  [`${API}    metadata: {a: [1]}`, "4: services[0].metadata.a: expected one value, found a list"],
+  [withCheck("{}"), "4: services[0].check: a check has exactly one of the keys http, tcp,"],
+  [withCheck("{htp: /}"), "4: services[0].check.htp: unknown key"],
+  [withCheck("{tcp: true, http: /}"), "4: services[0].check: a check has exactly one"],
+  [withCheck("{tcp: true, headers: {}}"), "4: services[0].check.headers: unknown key"],
+  [withCheck("{tcp: true, interval: 5}"), "4: services[0].check.interval: expected a duration"],
+  [withCheck("{tcp: true, interval: -1s}"), "4: services[0].check.interval: expected at least"],
+  [withCheck("{tcp: true, failures: 0}"), "4: services[0].check.failures: expected a whole number"],
+  [withCheck("{command: test -f up}"), "4: services[0].check.command: expected a program and"],
+  [withCheck("{http: healthz}"), "4: services[0].check.http: expected a path such as /healthz"],
+  [withCheck('{http: /, headers: {A: "1\\nB: 2"}}'), "4: services[0].check.headers.A: a header is"],
+  [withCheck("{http: /, tls: {cacert: no.crt}}"), "4: services[0].check.tls: open no.crt: no such"],
+  [`${API}cluster: {tls: {cacert: agent.yaml}}`, "4: cluster.tls.cacert: the file holds no cert"],
+  [`${API}cluster: {endpoints: [db]}`, "4: cluster.endpoints: the endpoint db has no port"],
+  [`${API}cluster: {user: ada}`, "4: cluster.user: the key password or password-file is missing"],
+  [`${API}cluster: {user: a, password-file: no}`, "4: cluster.password-file: open no: no such"],
+  [`${API}log-level: loud`, "4: log-level: expected debug or info or warn or error"],
+  ["proxy:\n  auto-tls: maybe", '2: proxy.auto-tls: expected true or false, found "maybe"'],
+  ["proxy:\n  resolver-prefix: a", "1: proxy: invalid resolver-ttl 0"],
+];
+
+test("a mistake is named with its line and its key", async () => {
+  for (const [text, error] of MISTAKES) {
+    const expected = `agent.yaml:${error}`;
+    assert.equal((await errorOf(text)).slice(0, expected.length), expected);
+  }
+});
+
+test("no error quotes a password", async () => {
+  const typed = ["*s3cret", "!s3cret", "&s3cret", "|s3cret", "[s3cret]", '"a"s3cret', "a: s3cret"];
+  const texts = [
+    ...typed.map((password) => `${API}cluster:\n  user: ada\n  password: ${password}\n`),
+    `${API}cluster: {endpoints: ["http://ada:s3cret@db:2379"]}`,
+    `${API}cluster: {tls: {cert: a, key: "-----BEGIN s3cret"}}`,
+    withCheck("{http: 'http://ada:s3cret@db/'}"),
+  ];
+  for (const text of texts) {
+    const error = await errorOf(text);
+    assert.match(error, /^agent\.yaml:[46]: /);
+    assert.doesNotMatch(error, /s3cret/);
+  }
+});

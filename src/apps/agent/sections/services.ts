@@ -1,0 +1,48 @@
+import { joinHostPort } from "../../../wire/sockets/index.ts";
+import {
+  addressProblem,
+  hostPortOf,
+  nameProblem,
+  offerProblem,
+} from "../../../client/directory/index.ts";
+import { defaultHost } from "../../../server/process/index.ts";
+import { CheckedInstance, type InstanceSettings } from "../checks/checked-instance.ts";
+import { readCheck } from "../checks/read-check.ts";
+import { partsOfList, type Section } from "../part.ts";
+import type { Setting } from "../setting.ts";
+
+/** `services`: a list of the instances on this machine. */
+export const read: Section = (setting, { ttlSeconds }) =>
+  partsOfList(setting, (item) => {
+    const settings: InstanceSettings = { ...readInstance(item), ttlSeconds };
+    const { service, address } = settings.offer;
+    return {
+      name: `the service ${service} at ${address}`,
+      settings,
+      start: (surroundings) => new CheckedInstance(settings, surroundings),
+    };
+  });
+
+function readInstance(setting: Setting): Pick<InstanceSettings, "offer" | "check"> {
+  const keys = setting.keys({
+    needed: ["name", "address"],
+    optional: ["tags", "metadata", "check"],
+  });
+  const offer = {
+    service: keys.name.checked(nameProblem),
+    address: readAddress(keys.address),
+    tags: keys.tags?.texts(),
+    metadata: keys.metadata?.textsByName(),
+  };
+  setting.refuse(offerProblem(offer));
+  return { offer, check: keys.check && readCheck(keys.check, hostPortOf(offer.address)!) };
+}
+
+/** `:port` stands for this machine's address, so that many machines can have the same file. */
+function readAddress(setting: Setting): string {
+  if (!setting.text().startsWith(":")) return setting.checked(addressProblem);
+  const host = defaultHost() ?? setting.fail("this machine has no default route; name the host");
+  const address = joinHostPort(host, setting.hostPort().port);
+  setting.refuse(addressProblem(address));
+  return address;
+}

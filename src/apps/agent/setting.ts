@@ -1,0 +1,238 @@
+import { dirname, resolve } from "node:path";
+import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from "yaml";
+import type { Document } from "yaml";
+import { formatDuration, quoteText, systemErrorText } from "../../common/base/index.ts";
+import { parseDurationMs } from "../../common/command-line/index.ts";
+import { type HostPort, PORT_MAX, splitHostPort } from "../../wire/sockets/index.ts";
+import { decodeYaml } from "../../server/config/index.ts";
+
+/** A mistake in the agent's file. The message is `FILE:LINE: KEY: PROBLEM`. */
+export class FileError extends Error {}
+
+interface Source {
+  readonly file: string;
+  readonly document: Document;
+  readonly lines: LineCounter;
+}
+
+/** The values of a map's keys. Those of the type `Needed` are there. */
+type Keys<Needed extends string, Optional extends string> = Record<Needed, Setting> &
+  Partial<Record<Optional, Setting>>;
+
+/**
+ * One value in the agent's file, with its place. Each method reads the value as one type, and
+ * throws `FileError` if that fails. The key decides the type, not the look of the value: as a text,
+ * `1.10` and `no` stay as typed.
+ */
+export class Setting {
+  readonly #source: Source;
+  readonly #node: unknown;
+  /** For example `services[0].check.interval`. Empty for the whole file. */
+  readonly #key: string;
+  readonly #offset: number;
+
+  private constructor(source: Source, node: unknown, key: string, offset: number) {
+    this.#source = source;
+    this.#key = key;
+    this.#offset = offset;
+    this.#node = isAlias(node)
+      ? (node.resolve(source.document) ?? this.fail("a text that begins with * needs quotes"))
+      : node;
+  }
+
+  /** The whole of a file. Throws `FileError` if the bytes are not one document of YAML. */
+  static parse(file: string, bytes: Uint8Array): Setting {
+    const lines = new LineCounter();
+    const document = parseDocument(textOf(file, bytes), {
+      schema: "failsafe",
+      resolveKnownTags: false,
+      lineCounter: lines,
+      prettyErrors: false,
+      uniqueKeys: false,
+    });
+    const source = { file, document, lines };
+    const [error] = [...document.errors, ...document.warnings];
+    if (error === undefined) return new Setting(source, document.contents, "", 0);
+    // Behind a colon the library quotes the file, where a password may stand.
+    const problem = SYNTAX_ERRORS[error.code] ?? error.message.split(": ")[0]!;
+    return new Setting(source, null, "", error.pos[0]).fail(problem);
+  }
+
+  /** The folder of the file. Relative paths begin there, and commands run there. */
+  get folder(): string {
+    return dirname(resolve(this.#source.file));
+  }
+
+  fail(problem: string): never {
+    const { file, lines } = this.#source;
+    const key = this.#key === "" ? "" : `${this.#key}: `;
+    throw new FileError(`${file}:${lines.linePos(this.#offset).line}: ${key}${problem}`);
+  }
+
+  /** Fails if there is a problem. */
+  refuse(problem: string | undefined): void {
+    if (problem !== undefined) this.fail(problem);
+  }
+
+  /** Returns what `work` returns. If it throws, the error is given this place. */
+  blame<T>(work: () => T): T {
+    try {
+      return work();
+    } catch (error) {
+      if (error instanceof FileError) throw error;
+      return this.fail(systemErrorText(error as Error));
+    }
+  }
+
+  /** A map with these keys and no others. */
+  keys<Needed extends string = never, Optional extends string = never>(names: {
+    readonly needed?: readonly Needed[];
+    readonly optional?: readonly Optional[];
+  }): Keys<Needed, Optional> {
+    const { needed = [], optional = [] } = names;
+    const known: readonly string[] = [...needed, ...optional];
+    const entries = this.entries();
+    for (const [name, value] of entries) {
+      if (!known.includes(name)) value.fail(`unknown key; the keys here are ${known.join(", ")}`);
+    }
+    const missing = needed.find((name) => !entries.has(name));
+    if (missing !== undefined) this.fail(`the key ${missing} is missing`);
+    return Object.fromEntries(entries) as Keys<Needed, Optional>;
+  }
+
+  /** A map with any keys. A key without a value counts as an empty map. */
+  entries(): Map<string, Setting> {
+    const entries = new Map<string, Setting>();
+    if (this.#isEmpty) return entries;
+    if (!isMap(this.#node)) this.fail(`expected lines of "key: value", found ${this.#kind}`);
+    for (const { key, value } of this.#node.items) {
+      const name = this.#child(key, this.#key, key).text();
+      const child = this.#child(value, this.#key === "" ? name : `${this.#key}.${name}`, key);
+      if (entries.has(name)) child.fail("this key occurs twice");
+      entries.set(name, child);
+    }
+    return entries;
+  }
+
+  /** A map of texts. */
+  textsByName(): Record<string, string> {
+    return Object.fromEntries(Array.from(this.entries(), ([name, value]) => [name, value.text()]));
+  }
+
+  /** A key without a value counts as an empty list. */
+  list(): Setting[] {
+    if (this.#isEmpty) return [];
+    if (!isSeq(this.#node)) this.fail(`expected a list, found ${this.#kind}`);
+    return this.#node.items.map((item, at) => this.#child(item, `${this.#key}[${at}]`, item));
+  }
+
+  /** A list that is not empty, or a single item without a list around it. */
+  oneOrMore(): Setting[] {
+    const items = isSeq(this.#node) ? this.list() : [this];
+    return items.length > 0 ? items : this.fail("the list is empty");
+  }
+
+  /** A list, or one text with commas between its parts. */
+  texts(): string[] {
+    if (!isScalar(this.#node) || this.#isEmpty) return this.list().map((item) => item.text());
+    return this.text()
+      .split(",")
+      .map((part) => part.trim());
+  }
+
+  text(): string {
+    if (this.#isEmpty) this.fail("the value is missing");
+    if (!isScalar(this.#node)) this.fail(`expected one value, found ${this.#kind}`);
+    return String(this.#node.value);
+  }
+
+  /** A text in which `problemOf` finds no problem. */
+  checked(problemOf: (text: string) => string | undefined): string {
+    this.refuse(problemOf(this.text()));
+    return this.text();
+  }
+
+  oneOf<T extends string>(choices: readonly T[]): T {
+    const text = this.text();
+    return choices.find((choice) => choice === text) ?? this.#expected(choices.join(" or "));
+  }
+
+  bool(): boolean {
+    const text = this.text();
+    if (/^(true|yes|on)$/i.test(text)) return true;
+    return /^(false|no|off)$/i.test(text) ? false : this.#expected("true or false");
+  }
+
+  integer({ min = 0, max = Number.MAX_SAFE_INTEGER } = {}): number {
+    const value = /^-?\d+$/.test(this.text()) ? Number(this.text()) : Number.NaN;
+    if (value >= min && value <= max) return value;
+    const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
+    return this.#expected(`a whole number ${range}`);
+  }
+
+  /** A duration as Go writes it, in milliseconds. */
+  durationMs({ minMs = 0 } = {}): number {
+    const text = this.text();
+    let ms: number;
+    try {
+      ms = parseDurationMs(text);
+    } catch {
+      return this.#expected("a duration such as 500ms, 2s or 1m30s");
+    }
+    return ms >= minMs ? ms : this.#expected(`at least ${formatDuration(minMs)}`);
+  }
+
+  /** An absolute path. */
+  path(): string {
+    const text = this.text();
+    // The error of a missing file would print a private key.
+    if (text.includes("-----BEGIN ")) this.fail("expected the path of a file, found PEM");
+    return resolve(this.folder, text);
+  }
+
+  /** `host:port` or `[host]:port`. The host may be empty. */
+  hostPort(): HostPort {
+    const place = splitHostPort(this.text());
+    return place !== undefined && place.port <= PORT_MAX ? place : this.#expected("host:port");
+  }
+
+  /** A program and its arguments. */
+  command(): string[] {
+    const words = isSeq(this.#node) ? this.list().map((word) => word.text()) : [];
+    if (words.length > 0) return words;
+    return this.fail('expected a program and its arguments as a list, such as [sh, -c, "…"]');
+  }
+
+  get #isEmpty(): boolean {
+    const node = this.#node;
+    return node === null || (isScalar(node) && node.type === "PLAIN" && node.source === "");
+  }
+
+  get #kind(): string {
+    return isSeq(this.#node) ? "a list" : isMap(this.#node) ? "a map" : "one value";
+  }
+
+  #expected(what: string): never {
+    return this.fail(`expected ${what}, found ${quoteText(this.text())}`);
+  }
+
+  #child(node: unknown, key: string, begin: unknown): Setting {
+    const offset = (begin as Node | null)?.range?.[0] ?? this.#offset;
+    return new Setting(this.#source, node, key, offset);
+  }
+}
+
+/** Texts for the library's errors that speak of its own functions, or do not say what to do. */
+const SYNTAX_ERRORS: Readonly<Record<string, string>> = {
+  MULTIPLE_DOCS: "the file has more than one document",
+  TAB_AS_INDENT: "YAML is indented with spaces, not with tabs",
+  TAG_RESOLVE_FAILED: "a text that begins with ! needs quotes",
+};
+
+function textOf(file: string, bytes: Uint8Array): string {
+  try {
+    return decodeYaml(bytes);
+  } catch (error) {
+    throw new FileError(`${file}: ${(error as Error).message}`);
+  }
+}

@@ -1,0 +1,46 @@
+import { followTlsFiles, type Reloaded } from "../../wire/tls/index.ts";
+import type { ClientTls } from "../../client/core/index.ts";
+import type { Setting } from "./setting.ts";
+
+/** How the agent secures a connection to a member or to a service. An empty path is no file. */
+export interface TlsSettings {
+  readonly caFile: string;
+  readonly certFile: string;
+  readonly keyFile: string;
+  readonly serverName: string | undefined;
+  readonly unverified: boolean;
+}
+
+/** Trusts the system's authorities, and shows no certificate. */
+export const SYSTEM_TLS: TlsSettings = {
+  caFile: "",
+  certFile: "",
+  keyFile: "",
+  serverName: undefined,
+  unverified: false,
+};
+
+/** Reads a key `tls`, and tries its files. The names are those of quordctl's flags. */
+export function readTls(setting: Setting): TlsSettings {
+  const keys = setting.keys({
+    optional: ["cacert", "cert", "key", "server-name", "insecure-skip-tls-verify"],
+  });
+  const tls = {
+    caFile: keys.cacert?.path() ?? "",
+    certFile: keys.cert?.path() ?? "",
+    keyFile: keys.key?.path() ?? "",
+    serverName: keys["server-name"]?.text(),
+    unverified: keys["insecure-skip-tls-verify"]?.bool() ?? false,
+  };
+  if (!keys.cert !== !keys.key) setting.fail("cert and key need each other");
+  if (setting.blame(() => followTls(tls)).current().authorities?.length === 0) {
+    keys.cacert!.fail("the file holds no certificate in PEM");
+  }
+  return tls;
+}
+
+/** Each new connection gets the newest valid contents of the files. Throws if there are none. */
+export function followTls(tls: TlsSettings): Reloaded<ClientTls> {
+  const { serverName, unverified } = tls;
+  return followTlsFiles(tls, (texts) => ({ ...texts, serverName, unverified }));
+}

@@ -1,0 +1,65 @@
+import { systemErrorText } from "../../common/base/index.ts";
+import {
+  calledName,
+  type Command,
+  type CommandBody,
+  completionCommand,
+  Descriptor,
+  EXIT,
+  lazy,
+  type Output,
+  runProgram,
+} from "../../common/command-line/index.ts";
+
+function group(
+  use: string,
+  short: string,
+  load: () => Promise<CommandBody<Output>>,
+): Command<Output> {
+  return { use, short, flags: {}, commands: [lazy("start", short, load)] };
+}
+
+function commandsOf(name: string): Command<Output>[] {
+  return [
+    lazy("agent", "Check services, answer DNS and render files on this machine", () =>
+      import("../../apps/agent/index.ts").then((m) => m.agentCommand),
+    ),
+    group("gateway", "Forward TCP connections to the members of a cluster", () =>
+      import("../../apps/tcp-gateway/index.ts").then((m) => m.startGateway),
+    ),
+    group("grpc-proxy", "Forward calls to a cluster, and share watches among clients", () =>
+      import("../../apps/grpc-proxy/index.ts").then((m) => m.startGrpcProxy),
+    ),
+    lazy("completion", "Print the script that lets a shell complete these commands", async () =>
+      completionCommand(name, (stdout: Output, text) => stdout.write(text)),
+    ),
+  ];
+}
+
+/**
+ * `quord agent`, `quord gateway` and `quord grpc-proxy`. Ends the process if the start fails; a
+ * program that has started runs on until a signal ends it.
+ */
+export async function runApp(argv: readonly string[]): Promise<void> {
+  const [stdout, stderr] = [new Descriptor(1), new Descriptor(2)];
+  const name = calledName(process.env, "quord");
+  const program = {
+    root: { use: name, short: "Run an agent or a proxy", flags: {}, commands: commandsOf(name) },
+    ownName: "quord",
+    groups: [],
+    rootFlagsShown: false,
+    helpFooter: "",
+    // etcd's proxies do so.
+    repeatsUsageErrors: argv[0] !== "agent",
+    context: () => stdout,
+    out: (text: string) => stdout.write(text),
+    err: (text: string) => stderr.write(text),
+  };
+  const status = await runProgram<Output>(program, argv).catch((error: Error) => {
+    stderr.write(`${systemErrorText(error)}\n`);
+    return EXIT.error;
+  });
+  if (status === EXIT.ok) return;
+  await Promise.all([stdout.flushed(), stderr.flushed()]);
+  process.exit(status);
+}

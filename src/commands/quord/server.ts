@@ -1,0 +1,182 @@
+import { join } from "node:path";
+import { systemErrorText } from "../../common/base/index.ts";
+import { Descriptor, parseBool } from "../../common/command-line/index.ts";
+import { Logger, openLogger } from "../../common/observe/index.ts";
+import { after } from "../../common/timers/index.ts";
+import { nodeFileIo, walExists } from "../../storage/disk/index.ts";
+import { SERVER_VERSION } from "../../state/cluster/index.ts";
+import { REMOVED } from "../../consensus/peer/index.ts";
+import {
+  type Config,
+  configFileOf,
+  FlagError,
+  flagWarnings,
+  HelpRequest,
+  hint,
+  logOptions,
+  makeConfig,
+  type Note,
+  type ParsedFlags,
+  parseFlags,
+  readConfigFile,
+  usage,
+} from "../../server/config/index.ts";
+import { QUORD_VERSION, startFields } from "../../server/monitoring/index.ts";
+import {
+  checkMachine,
+  defaultHost,
+  notifySystemd,
+  settleEngine,
+  stopInTime,
+  stopOnSignals,
+} from "../../server/process/index.ts";
+import {
+  logRunning,
+  ownName,
+  reportFailure,
+  type Running,
+  serve,
+} from "../../server/serve/index.ts";
+import { writeShims } from "./shims.ts";
+
+/** Logs with default options until the flags are read. */
+let logger = new Logger({ level: "info" });
+process.on("exit", () => logger.flush());
+
+/** Runs a member, or one of the commands around members: `dev`, `preflight` and `shims`. */
+export function runServer(argv: readonly string[]): void {
+  main(argv).catch((error: unknown) => {
+    if (error instanceof HelpRequest) {
+      new Descriptor(2).write(hint(ownName()));
+      new Descriptor(1).write(usage(ownName()));
+      return;
+    }
+    process.exit(reportFailure(error, logger, argv));
+  });
+}
+
+async function main(argv: readonly string[]): Promise<void> {
+  if (argv[0] === "shims") return orText("quord shims", writeShims(argv.slice(1)));
+  if (argv[0] === "dev") {
+    const { runDev } = await import("./dev/dev.ts");
+    process.exit(await orText("quord dev", runDev(argv.slice(1))));
+  }
+  if (argv[0] === "preflight") {
+    const { preflight } = await import("./preflight/main.ts");
+    const stdout = new Descriptor(1);
+    const status = await preflight(argv.slice(1), process.env, (text) => stdout.write(text));
+    await stdout.flushed();
+    process.exit(status);
+  }
+  const config = await configure(argv);
+  if (config === undefined) return;
+  await checkMachine(config);
+  const walDir = config.walDir || join(config.dataDir, "member", "wal");
+  const isInitialized = await walExists(nodeFileIo, walDir).catch(() => false);
+  logger.info("starting an etcd server", startFields(config, { isInitialized }));
+  const die = (error: unknown): never => {
+    logger.fatal("stopping: the member cannot continue safely", { error: asError(error) });
+    process.exit(1);
+  };
+  process.on("uncaughtException", die);
+  process.on("unhandledRejection", die);
+  // Keeps the process alive until a signal or `exit`: timers of the member do not, and before the
+  // ports are open nothing else might.
+  after(Infinity, () => {});
+  // A script may stop the member as soon as it is ready. A leader has to hand over even then.
+  const running: Running = await serve(config, logger, die, () =>
+    stopOnSignals({ logger, stop: () => running.stop(), die }),
+  );
+  let wasReady = false;
+  void running.removed.then(() => endRemoved(running, { wasReady }, die));
+  await running.ready;
+  wasReady = true;
+  notifySystemd(process.env, logger);
+  settleEngine({ isMemoryAmple: running.isMemoryAmple });
+}
+
+/** Reports file errors of `quord shims` and `quord dev` as one sentence, without a stack. */
+async function orText<T>(name: string, work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+    throw new FlagError(`${name}: ${systemErrorText(error as Error)}`, "text");
+  }
+}
+
+/** Reads all settings and opens the log. Undefined after `--version`, which starts no server. */
+async function configure(argv: readonly string[]): Promise<Config | undefined> {
+  const line = parseFlags(argv, process.env, say);
+  if (parseBool(line.values.get("version") ?? "false")) {
+    new Descriptor(1).write(versionText());
+    return undefined;
+  }
+  const path = configFileOf(line.values, process.env);
+  const file = path === undefined ? undefined : await readConfigFile(path);
+  const flags = file ?? line;
+  const earlier = logger;
+  logger = openLog(flags);
+  earlier.flush();
+  const config = makeConfig(flags, { say, defaultHost });
+  if (file !== undefined) {
+    logger.info(LOADED, { path });
+    for (const key of file.unknownKeys)
+      logger.warn("unknown key in the configuration file", { key });
+    for (const warning of file.warnings) logger.warn("check the configuration file", { warning });
+  }
+  flagWarnings(flags).forEach(say);
+  logRunning(logger, argv);
+  if (flags.values.get("data-dir") === undefined) {
+    logger.warn("'data-dir' was empty; using default", { "data-dir": config.dataDir });
+  }
+  return config;
+}
+
+const LOADED =
+  "loaded server configuration, other configuration command line flags and environment " +
+  "variables will be ignored if provided";
+
+function openLog(flags: ParsedFlags): Logger {
+  const options = logOptions(flags);
+  try {
+    return openLogger(options);
+  } catch (error) {
+    throw new FlagError((error as Error).message);
+  }
+}
+
+function say({ level, message, fields }: Note): void {
+  if (level === "info") logger.info(message, fields);
+  else logger.warn(message, fields);
+}
+
+/**
+ * Ends the process of a member that was removed from its cluster: with status 0, or with 1 if it
+ * was started after the removal and never served. etcd does the same, apart from a race in the
+ * latter.
+ */
+function endRemoved(
+  running: Running,
+  { wasReady }: { readonly wasReady: boolean },
+  die: (error: unknown) => never,
+): void {
+  logger.warn("server error", { error: REMOVED });
+  logger.warn("data-dir used by this member must be removed");
+  stopInTime(() => running.stop(), die).then(() => {
+    if (wasReady) process.exit(0);
+    logger.fatal("listener failed", { error: "server is stopping" });
+    process.exit(1);
+  }, die);
+}
+
+function versionText(): string {
+  return (
+    `etcd Version: ${SERVER_VERSION}\nGit SHA: quord-${QUORD_VERSION}\n` +
+    `quord Version: ${QUORD_VERSION}\nNode.js Version: ${process.versions.node}\n` +
+    `OS/Arch: ${process.platform}/${process.arch}\n`
+  );
+}
+
+const asError = (error: unknown): Error =>
+  error instanceof Error ? error : new Error(String(error));

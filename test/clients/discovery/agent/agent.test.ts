@@ -1,0 +1,114 @@
+/** `quord agent` as a process, beside one member. The suite in `main.ts` has the long stories. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { connect } from "../../../../src/client/sdk/index.ts";
+import { AgentProcess } from "../../../lib/agent.ts";
+import { serverProgram } from "../../../lib/binaries.ts";
+import { freePort, run, startMember } from "../../../lib/processes.ts";
+import { until } from "../../../lib/until.ts";
+
+const member = await startMember("quord");
+const client = connect({ endpoints: member.endpoint, timeoutMs: 60_000 });
+after(async () => {
+  await client.close();
+  await member.kill();
+});
+
+const cluster = { endpoints: [member.endpoint], "lease-ttl": "10m" };
+const up = (name: string) => client.get(`services/${name}/10.0.0.7:80`);
+const down = (name: string) => client.get(`services-down/${name}/10.0.0.7:80`);
+
+const instance = (name: string, more: object = {}) => ({ name, address: "10.0.0.7:80", ...more });
+const script = (text: string, more: object = {}) => ({
+  check: { command: ["sh", "-c", text], interval: "100ms", timeout: "10m", ...more },
+});
+
+test("a failing instance stays visible with its reason, and returns", async () => {
+  const services = [instance("sick", script("test -f well || { echo no disk; exit 3; }"))];
+  await using agent = await new AgentProcess({ cluster, services }).start();
+  await until(() => down("sick"));
+  assert.equal(JSON.parse((await down("sick"))!.text).Reason, "exit status 3: no disk");
+  assert.equal(await up("sick"), undefined);
+  writeFileSync(join(agent.dir, "well"), "");
+  await until(() => up("sick"));
+  assert.equal(await down("sick"), undefined);
+});
+
+test("a restart takes the verdicts over while the first checks still run", async () => {
+  const slowly = "while test -f slow; do sleep 0.1; done";
+  const services = [instance("good", script(slowly)), instance("bad", script(`${slowly}; false`))];
+  await using agent = await new AgentProcess({ cluster, services }).start();
+  const records = () => Promise.all([up("good"), down("bad")]);
+  await until(async () => (await records()).every(Boolean));
+  for (const signal of ["SIGKILL", "SIGTERM"] as const) {
+    const before = await records();
+    rmSync(join(agent.dir, "slow"), { force: true });
+    await agent.stop(signal);
+    writeFileSync(join(agent.dir, "slow"), "");
+    await agent.start();
+    await until(async () => (await records()).every((now, i) => now?.lease !== before[i]!.lease));
+    // A key that was gone for a moment would have been created anew.
+    const kept = (all: typeof before) => all.map((one) => [one?.createRevision, one?.text]);
+    assert.deepEqual(kept(await records()), kept(before));
+  }
+});
+
+test("SIGHUP adds, changes and withdraws instances, and leaves the others alone", async () => {
+  const [same, tagged, gone] = [instance("same"), instance("tagged"), instance("gone")];
+  const agent = new AgentProcess({ cluster, services: [same, tagged, gone] });
+  await using _ = await agent.start(["nohup"]);
+  await until(async () => (await up("same")) && (await up("tagged")) && up("gone"));
+  const before = { same: await up("same"), tagged: await up("tagged") };
+  await agent.reload({ cluster, services: [instance("new"), same, { ...tagged, tags: ["v2"] }] });
+  await until(async () => (await up("new")) && !(await up("gone")));
+  await until(async () => (await up("tagged"))!.text.includes("v2"));
+  assert.deepEqual(await up("same"), before.same);
+  assert.equal((await up("tagged"))!.createRevision, before.tagged!.createRevision);
+});
+
+test("a bad file, or a port that is taken, leaves the last good state in force", async (t) => {
+  const [first, taken] = [`127.0.0.1:${await freePort()}`, await freePort()];
+  const squatter = createServer().listen(taken, "127.0.0.1");
+  t.after(() => void squatter.close());
+  await once(squatter, "listening");
+  const services = [instance("stays")];
+  await using agent = new AgentProcess({ cluster, services, proxy: { "listen-addr": first } });
+  await agent.start();
+  await until(() => up("stays"));
+  const before = await up("stays");
+  assert.match(await agent.reload("services: [\n"), /failed to reload.*agent\.yaml:2: /);
+  assert.match(await agent.reload(""), /failed to reload.*none of the sections/);
+  const moved = { cluster, proxy: { "listen-addr": `127.0.0.1:${taken}` } };
+  assert.match(await agent.reload(moved), /failed to reload.*proxy: .*address already in use/);
+  await using proxied = connect({ endpoints: first, timeoutMs: 60_000 });
+  assert.deepEqual(await proxied.get(before!.key), before);
+});
+
+test("the agent starts without its cluster, and a reload leads it there", async () => {
+  const services = [instance("late", script("touch checked"))];
+  const nowhere = { endpoints: [`127.0.0.1:${await freePort()}`] };
+  await using agent = await new AgentProcess({ cluster: nowhere, services }).start();
+  await agent.logs(/cannot connect to a member.*connection refused/);
+  await until(() => existsSync(join(agent.dir, "checked")));
+  await agent.reload({ cluster: { endpoints: cluster.endpoints }, services });
+  await until(() => up("late"));
+});
+
+test("--check starts nothing, and its status says whether the file is valid", async () => {
+  const agent = new AgentProcess({ cluster, services: [instance("dry", script("touch ran"))] });
+  const valid = { code: 0, stdout: `${agent.file} is valid\n`, stderr: "" };
+  assert.deepEqual(await agent.run("--check"), valid);
+  assert.equal(existsSync(join(agent.dir, "ran")), false);
+  agent.write("services:\n  - name: [a]\n    address: a:1\n");
+  const stderr = `${agent.file}:2: services[0].name: expected one value, found a list\n`;
+  assert.deepEqual(await agent.run("--check"), { code: 1, stdout: "", stderr });
+});
+
+test("a shell can complete the agent's flags", async () => {
+  const { stdout } = await run(serverProgram("quord"), ["__completeNoDesc", "agent", "--d"]);
+  assert.match(stdout, /^--dry-run$/m);
+});
