@@ -38,6 +38,8 @@ export function writeDeb(
     "usr/share/lintian/overrides/quord": ownFile("debian/lintian-overrides"),
     "etc/default/quord": ownFile("debian/quord.default"),
     "lib/systemd/system/quord.service": ownFile("debian/quord.service"),
+    "etc/quord/agent.yaml": ownFile("debian/agent.yaml"),
+    "lib/systemd/system/quord-agent.service": ownFile("debian/quord-agent.service"),
   });
   const fields = [
     `Version: ${VERSION}`,
@@ -47,7 +49,7 @@ export function writeDeb(
   ];
   const control = writeTree({
     control: `${ownFile("debian/control")}${fields.join("\n")}\n`,
-    conffiles: "/etc/default/quord\n",
+    conffiles: "/etc/default/quord\n/etc/quord/agent.yaml\n",
     md5sums: run(["find", "lib", "usr", "-type", "f", "-exec", "md5sum", "{}", "+"], { cwd: data }),
     postinst: { program: ownFile("debian/postinst") },
     prerm: { program: ownFile("debian/prerm") },

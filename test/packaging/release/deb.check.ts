@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { run, writeTree } from "../../../tools/release/system.ts";
 import { freshDir } from "../../lib/processes.ts";
+import { until } from "../../lib/until.ts";
 import { Box, RELEASE } from "./box.ts";
 
 /** systemd sees only these units: the machine's own would change the kernel's settings. */
@@ -66,7 +67,8 @@ test("the life of the package", async (t) => {
   const box = await boot(t, shared, group);
   const sh = async (script: string): Promise<string> =>
     (await box.exec("env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "sh", "-ec", script)).trim();
-  const unit = (property: string): Promise<string> => sh(`systemctl show quord -P ${property}`);
+  const unit = (property: string, name = "quord"): Promise<string> =>
+    sh(`systemctl show ${name} -P ${property}`);
 
   await t.test("installing makes a user with a private directory, and starts nothing", async () => {
     await sh("dpkg -i /mnt/old.deb");
@@ -89,6 +91,23 @@ test("the life of the package", async (t) => {
     assert.equal(await sh(`readlink /proc/${await unit("MainPID")}/exe`), "/usr/bin/quord");
     assert.equal(await sh("quordctl get a"), "a\n1");
     assert.match(await sh("quordctl member list"), /started, edited,/);
+  });
+
+  await t.test("the agent is off until enabled, and a reload refuses a bad file", async () => {
+    const agent = (property: string): Promise<string> => unit(property, "quord-agent");
+    assert.deepEqual(
+      [await agent("ActiveState"), await agent("UnitFileState")],
+      ["inactive", "disabled"],
+    );
+    await sh("systemctl enable --now quord-agent");
+    const pid = await agent("MainPID");
+    assert.equal(await sh(`stat -c %U /proc/${pid}`), "quord-agent");
+    await sh(`echo 'services: [{name: api, address: "127.0.0.1:80"}]' >> /etc/quord/agent.yaml`);
+    await sh("systemctl reload quord-agent");
+    await until(async () => (await sh("quordctl get --prefix services/api/")) !== "");
+    await sh("until test -s /var/lib/quord-agent/services; do sleep 0.1; done");
+    await sh("echo typo: 1 >> /etc/quord/agent.yaml; ! systemctl reload quord-agent");
+    assert.deepEqual([await agent("ActiveState"), await agent("MainPID")], ["active", pid]);
   });
 
   await t.test("a purge stops the member, and keeps the data for the older package", async () => {
