@@ -175,7 +175,7 @@ export class Http1Connection implements RequestPorts {
     if (bytes.length === 0) return;
     this.#output.push(bytes);
     this.#outputBytes += bytes.length;
-    if (this.#outputBytes > FULL_BYTES) this.#wasFull = true;
+    if (this.bufferedBytes > FULL_BYTES) this.#wasFull = true;
     this.#options.wantsFlush();
   }
 
