@@ -81,6 +81,11 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       imports: "base timers observe command-line wal disk config",
       types: "member api",
     },
+    "http-api": {
+      kind: "edge",
+      imports: "base timers proto http1 grpc core recipes directory grpc-and-json process",
+      folders: "backends calls handlers",
+    },
     bootstrap: { kind: "edge", imports: "*" },
     "data-dir": { kind: "edge", imports: "*" },
     monitoring: { kind: "edge", imports: "*" },

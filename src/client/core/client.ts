@@ -30,7 +30,7 @@ const BACKOFF_JITTER = 0.1;
 /** The pause after `askCredentials` has failed. */
 const ASK_AGAIN_MS = 250;
 
-const AUTHENTICATE = unary(
+export const AUTHENTICATE = unary(
   "/etcdserverpb.Auth/Authenticate",
   api.AuthenticateRequest,
   api.AuthenticateResponse,
@@ -109,10 +109,16 @@ export class Client {
   }
 
   /** A client like this one with connections of its own. */
-  fork(): Client {
-    const fork = new Client({ ...this.#options, endpoints: this.endpoints });
+  fork(changes: Partial<ClientOptions> = {}): Client {
+    const fork = new Client({ ...this.#options, endpoints: this.endpoints, ...changes });
     fork.#namespace = this.#namespace;
     return fork;
+  }
+
+  /** A fork that has neither the user nor the certificate of this client. */
+  forkAnonymous(): Client {
+    const nobody = { username: "", password: "", token: "", askCredentials: undefined };
+    return this.fork({ ...nobody, hidesCertificate: true, onConnection: undefined });
   }
 
   /** Signs in, if there are a user name and a password. Otherwise the first call does that. */

@@ -22,8 +22,15 @@ export { dial } from "./channel/dial.ts";
 export { checkEndpoint, parseEndpoint } from "./channel/endpoint.ts";
 export { fetchPage } from "./channel/page.ts";
 export { isTlsRefusal } from "./channel/socket.ts";
-export { Client, type ClientOptions, describeError, type FailedAttempt } from "./client.ts";
+export {
+  AUTHENTICATE,
+  Client,
+  type ClientOptions,
+  describeError,
+  type FailedAttempt,
+} from "./client.ts";
 export { type CallContext, canceled, within } from "./context.ts";
 export { Deadline } from "./deadline.ts";
+export { errorNameOf, wasRefused } from "./failure.ts";
 export { type Credentials, isStaleToken } from "./login.ts";
 export { type Page, pagesOf } from "./pages.ts";

@@ -18,6 +18,15 @@ export {
   type Offer,
   offerProblem,
 } from "./instance.ts";
-export { BrokenRecord, keyOf, readTxn, removeTxn, storeTxn } from "./layout.ts";
+export {
+  BrokenRecord,
+  DIRECTORY,
+  encodeRecord,
+  keyOf,
+  type Named,
+  readTxn,
+  removeTxn,
+  storeTxn,
+} from "./layout.ts";
 export { Registrar, type RegistrarOptions } from "./registrar.ts";
-export { type Listing, listingOf } from "./table.ts";
+export { type Listing, listingOf, Table } from "./table.ts";

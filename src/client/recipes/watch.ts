@@ -30,6 +30,7 @@ export interface WatchOptions extends Pick<CallContext, "signal" | "metadata"> {
   readonly endsWithStream?: boolean;
 }
 
+type Watched = Pick<Client, "call" | "stream" | "isClosed">;
 type WatchStream = MessageStream<api.WatchRequest, api.WatchResponse>;
 
 /**
@@ -44,7 +45,7 @@ type WatchStream = MessageStream<api.WatchRequest, api.WatchResponse>;
 export class Watch implements AsyncIterable<api.WatchResponse> {
   /** All events before this revision were yielded. 0 until a watch without a start is created. */
   nextRevision: number;
-  readonly #client: Client;
+  readonly #client: Watched;
   readonly #request: Init<api.WatchCreateRequest>;
   readonly #options: WatchOptions;
   readonly #closing = new AbortController();
@@ -56,7 +57,7 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
   /** Undefined before the first answer; 0 while a proxy has left the id out. */
   #clusterId: bigint | undefined;
 
-  constructor(client: Client, request: Init<api.WatchCreateRequest>, options: WatchOptions = {}) {
+  constructor(client: Watched, request: Init<api.WatchCreateRequest>, options: WatchOptions = {}) {
     this.#client = client;
     this.#request = request;
     this.#options = options;

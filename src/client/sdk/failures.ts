@@ -1,5 +1,5 @@
-import { CODE, errorNames, fail } from "../../wire/proto/index.ts";
-import { isStaleToken, StatusError, UNREACHABLE } from "../core/index.ts";
+import { CODE, fail } from "../../wire/proto/index.ts";
+import { errorNameOf, isStaleToken, StatusError, UNREACHABLE, wasRefused } from "../core/index.ts";
 import { SessionExpired } from "../recipes/index.ts";
 import {
   AuthError,
@@ -23,23 +23,20 @@ const BY_CODE: Readonly<Record<number, typeof QuordError>> = {
 export function publicError(error: unknown, { isWrite } = { isWrite: false }): unknown {
   if (error instanceof SessionExpired) return new LeaseLostError(error.message, CODE.notFound);
   if (!(error instanceof StatusError)) return error;
-  // Refusals of watches, and errors behind etcd's proxy, have their text but not their code.
-  const name = errorNames.find((each) => error.message.endsWith(fail(each).message));
+  const name = errorNameOf(error);
   const { code, message } = name !== undefined && error.code === CODE.unknown ? fail(name) : error;
   if (name === "compacted") return new CompactedError(message, code);
   if (name === "leaseNotFound") return new LeaseLostError(message, code);
   if (name === "authFailed" || isStaleToken(message)) return new AuthError(message, code);
   if (name === "tooManyRequests") return new ResourceExhaustedError(message, code);
-  const wasRefused =
-    name === "noLeader" || name === "proposalDropped" || message.startsWith(UNREACHABLE);
-  const mayHaveApplied = isWrite && !error.isUnprocessed && !wasRefused;
+  const mayHaveApplied = isWrite && !error.isUnprocessed && !wasRefused(error);
   if (code === CODE.deadlineExceeded) {
     const last = error.cause instanceof StatusError ? ` after: ${error.cause.message}` : "";
     const reason = /^latest balancer error: .*?desc = "(.*)/s.exec(message)?.[1]?.replace(/"$/, "");
     const text = reason === undefined ? message : `timed out, ${UNREACHABLE}: ${reason}`;
     return new TimeoutError(text + last, code, mayHaveApplied);
   }
-  if (wasRefused || error.isOutage || code === CODE.unavailable || code === CODE.internal) {
+  if (wasRefused(error) || error.isOutage || code === CODE.unavailable || code === CODE.internal) {
     return new UnavailableError(message, code, mayHaveApplied);
   }
   return new (BY_CODE[code] ?? QuordError)(message, code);

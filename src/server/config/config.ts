@@ -83,6 +83,7 @@ export interface Config {
   readonly warningApplyMs: number;
   readonly warningUnaryMs: number;
   readonly hasGateway: boolean;
+  readonly hasHttpApi: boolean;
   readonly hasPprof: boolean;
   readonly metrics: "basic" | "extensive";
   /** Undefined while traces are off. */
@@ -301,6 +302,10 @@ function services(settings: Settings) {
   const isDebug = settings.text("log-level").toLowerCase() === "debug";
   return {
     hasGateway: settings.isOn("enable-grpc-gateway"),
+    // Who has closed the JSON API must not find another one open.
+    hasHttpApi: settings.isOn(
+      settings.isSet("enable-http-api") ? "enable-http-api" : "enable-grpc-gateway",
+    ),
     hasPprof: settings.isOn("enable-pprof") || isDebug,
     metrics: settings.text("metrics") === "extensive" ? ("extensive" as const) : ("basic" as const),
     cors: settings.text("cors") === "*" ? ["*"] : settings.urls("cors"),

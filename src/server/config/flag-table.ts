@@ -314,6 +314,11 @@ const PEER_TLS = {
 
 const HTTP = {
   "enable-grpc-gateway": flag("bool", true, "serve the JSON API under /v3/"),
+  "enable-http-api": flag(
+    "bool",
+    true,
+    "serve the plain HTTP API under /v1/; off with /v3/ unless it is set (quord's own)",
+  ),
   cors: flag("urls or *", "*", "sites whose pages may call the API from a browser; * is all"),
   "host-whitelist": flag("strings", "*", "host names by which HTTP clients may call; * is all"),
   "enable-pprof": flag("bool", false, "serve profiles of this process under /debug/pprof/"),

@@ -30,7 +30,12 @@ export class Access {
    */
   allowsSocket(head: RequestHead): boolean {
     const origin = head.field("origin");
-    if (origin === undefined || allowsAll(this.#origins)) return true;
+    return origin === undefined || allowsAll(this.#origins) || this.namesOrigin(origin);
+  }
+
+  /** Whether the list has this very origin. `*` names none. */
+  namesOrigin(origin: string): boolean {
+    if (allowsAll(this.#origins)) return false;
     // `--cors` demands a port, and browsers leave the default one out.
     const port = origin.startsWith("https:") ? 443 : 80;
     return this.#origins.has(origin) || this.#origins.has(`${origin}:${port}`);

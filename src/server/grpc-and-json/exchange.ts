@@ -53,7 +53,7 @@ export interface Exchange extends RequestHead {
   /** See `ServerCall`. */
   whenRoom(work: () => void): void;
   /** The whole response. */
-  respond(status: number, fields: Fields, body: string): void;
+  respond(status: number, fields: Fields, body: string | Uint8Array): void;
   /**
    * Begins a response in parts. Call `write` for each part, then `end`. The bytes of a part must
    * not change any more.
@@ -197,8 +197,8 @@ export class Http1Exchange extends Http1Head implements Exchange {
     });
   }
 
-  respond(status: number, fields: Fields, body: string): void {
-    this.request.respond(status, fields, Buffer.from(body));
+  respond(status: number, fields: Fields, body: string | Uint8Array): void {
+    this.request.respond(status, fields, bytesOf(body));
   }
 
   begin(status: number, fields: Fields): void {
@@ -275,9 +275,10 @@ export class Http2Exchange implements Exchange {
     this.#call.whenRoom(work);
   }
 
-  respond(status: number, fields: Fields, body: string): void {
-    const bytes = Buffer.from(body);
-    this.begin(status, { ...fields, "Content-Length": String(bytes.length) });
+  respond(status: number, fields: Fields, body: string | Uint8Array): void {
+    const bytes = bytesOf(body);
+    const length = status === 304 ? {} : { "Content-Length": String(bytes.length) };
+    this.begin(status, { ...fields, ...length });
     if (this.method !== "HEAD") this.#call.write(bytes, "owned");
     this.end();
   }

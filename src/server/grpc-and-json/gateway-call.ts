@@ -184,7 +184,7 @@ function whole(parts: Iterable<string>): string {
 }
 
 /** Copies a message that is converted later if its buffer is going to be reused. */
-function kept(message: Message, ownership: Ownership | undefined): Message {
+export function kept(message: Message, ownership: Ownership | undefined): Message {
   if (ownership === "owned" || ownership === "recycled") return message;
   return message instanceof Uint8Array ? copyBytes(message) : message.map(copyBytes);
 }

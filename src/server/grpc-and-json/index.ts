@@ -1,10 +1,20 @@
 /** Takes the requests of clients off their connections: gRPC, JSON, WebSockets and plain pages. */
 export { Access } from "./access.ts";
-export { Http2Exchange, type RequestHead } from "./exchange.ts";
+export { type Exchange, type Fields, Http2Exchange, type RequestHead } from "./exchange.ts";
 export { Gateway } from "./gateway.ts";
+export { kept } from "./gateway-call.ts";
 export { callType, ROUTES } from "./gateway-routes.ts";
 export { GrpcServer, type GrpcServerOptions } from "./grpc-server.ts";
 export { Http1Server } from "./http1-server.ts";
 export { Intake, type Turns } from "./intake.ts";
-export type { Parts } from "./part-writer.ts";
-export { errorPage, type Page, type PageMaker, type Pages, Web, type WebOptions } from "./web.ts";
+export { encodedFields, inParts } from "./json-parts.ts";
+export { type Parts, PartWriter } from "./part-writer.ts";
+export {
+  errorPage,
+  type Mount,
+  type Page,
+  type PageMaker,
+  type Pages,
+  Web,
+  type WebOptions,
+} from "./web.ts";

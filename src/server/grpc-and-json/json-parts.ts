@@ -20,9 +20,14 @@ const PART_CHARS = 32 * 1024;
  * answer needs neither a long turn nor a long string. The fields of long messages must be in
  * ascending order, as quord encodes them.
  */
-export function* jsonParts(schema: Schema<object>, message: Message): Generator<string, void> {
+export function jsonParts(schema: Schema<object>, message: Message): Generator<string, void> {
+  return inParts(jsonPieces(exactly(schema), message));
+}
+
+/** Joins short texts to parts that are worth a write. */
+export function* inParts(pieces: Iterable<string>): Generator<string, void> {
   let text = "";
-  for (const piece of jsonPieces(exactly(schema), message)) {
+  for (const piece of pieces) {
     text += piece;
     if (text.length < PART_CHARS) continue;
     yield text;
@@ -103,7 +108,7 @@ interface EncodedField {
 }
 
 /** The fields of a message in parts; a field may lie across parts. */
-function* encodedFields(parts: readonly Uint8Array[]): Generator<EncodedField, void> {
+export function* encodedFields(parts: readonly Uint8Array[]): Generator<EncodedField, void> {
   let rest: Uint8Array = EMPTY_BYTES;
   for (const part of parts) {
     const bytes = rest.length === 0 ? part : concatBytes([rest, part]);

@@ -29,12 +29,21 @@ export interface Pages {
   find(path: string): PageMaker | undefined;
 }
 
+/** Answers all requests below a path by rules of its own: no redirects, no CORS, no check of hosts. */
+export interface Mount {
+  readonly bodyBytesMax: number;
+  /** `body` is a text if there is none, see `Exchange.readBody`. */
+  serve(exchange: Exchange, body: Uint8Array | string): void;
+}
+
 /** Requests for pages need no body: what a client sends is discarded. */
 const NO_BODY_BYTES = 0;
 
 export interface WebOptions {
   readonly pages: Pages;
   readonly gateway?: Gateway | undefined;
+  /** Serves `/v1/`, except for the paths that `pages` has there. */
+  readonly httpApi?: Mount | undefined;
   /** Without it all hosts are allowed, and responses have no CORS fields. */
   readonly access?: Access | undefined;
   readonly onError: (error: unknown) => void;
@@ -56,9 +65,13 @@ export class Web {
   }
 
   serve(exchange: Exchange): void {
+    const { access, gateway, httpApi, pages } = this.#options;
+    const isMounted = httpApi !== undefined && exchange.rawPath.startsWith("/v1/");
+    if (isMounted && pages.find(exchange.rawPath) === undefined) {
+      return exchange.readBody(httpApi.bodyBytesMax, (body) => httpApi.serve(exchange, body));
+    }
     const path = apiPath(exchange.path);
     if (path === undefined) return this.#answer(exchange, BAD_REQUEST, {});
-    const { access, gateway } = this.#options;
     const refusal = access?.refuse(exchange);
     if (refusal !== undefined) {
       this.#options.onRefused?.(exchange.field("host") ?? "");

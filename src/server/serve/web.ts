@@ -2,7 +2,7 @@ import type { Logger } from "../../common/observe/index.ts";
 import type { CallHandler } from "../../wire/grpc/index.ts";
 import { GRPC_OVERHEAD_BYTES } from "../config/index.ts";
 import { ClientPages, Metrics, MetricsPages, type Sources } from "../monitoring/index.ts";
-import { Access, Gateway, type WebOptions } from "../grpc-and-json/index.ts";
+import { Access, Gateway, type Mount, type WebOptions } from "../grpc-and-json/index.ts";
 
 export interface WebParts {
   /** Sources of the metrics; the pages add the counters that they keep themselves. */
@@ -19,21 +19,40 @@ export function newWebs(parts: WebParts): { client: WebOptions; metrics: WebOpti
   const newMetrics = (tallies: Pick<Sources, "probes" | "health">) =>
     new Metrics({ ...sources, ...tallies });
   const common = new MetricsPages(member, logger, newMetrics);
-  const gateway = config.hasGateway
-    ? new Gateway({
-        onCall,
-        stats,
-        messageBytesMax: config.requestBytesMax + GRPC_OVERHEAD_BYTES,
-      })
-    : undefined;
+  const messageBytesMax = config.requestBytesMax + GRPC_OVERHEAD_BYTES;
+  const bodyBytesMax = config.requestBytesMax;
+  const access = new Access(config);
+  const loadHttpApi = async (): Promise<Mount["serve"]> => {
+    const { httpApiOfMember } = await import("../http-api/index.ts");
+    const onBug = (error: unknown) => logger.error("serving a request to /v1/ failed", { error });
+    const api = httpApiOfMember({ onCall, stats, access, bodyBytesMax, onBug });
+    return (exchange, body) => api.serve(exchange, body);
+  };
   const client: WebOptions = {
     pages: new ClientPages({ member, common, hasProfiles: config.hasPprof }),
-    gateway,
-    access: new Access(config),
+    gateway: config.hasGateway ? new Gateway({ onCall, stats, messageBytesMax }) : undefined,
+    httpApi: config.hasHttpApi ? { bodyBytesMax, serve: lazily(loadHttpApi, onError) } : undefined,
+    access,
     isAuthEnabled: () => member.state.auth.isEnabled,
     onError,
     onRefused: (host) =>
       logger.warn("rejecting HTTP request to prevent DNS rebinding attacks", { host }),
   };
   return { client, metrics: { pages: common, onError } };
+}
+
+/** Loads a handler at its first request, so that a member pays for it only if it is used. */
+function lazily(
+  load: () => Promise<Mount["serve"]>,
+  onError: (error: unknown) => void,
+): Mount["serve"] {
+  let serve: Mount["serve"] | undefined;
+  let loading: Promise<unknown> | undefined;
+  return (exchange, body) => {
+    if (serve !== undefined) return serve(exchange, body);
+    let isGone = false;
+    exchange.onGone = () => (isGone = true);
+    loading ??= load().then((loaded) => (serve = loaded));
+    loading.then(() => isGone || serve!(exchange, body)).catch(onError);
+  };
 }

@@ -5,5 +5,5 @@
  */
 export { Http1Connection, type Http1Options } from "./connection.ts";
 export type { Http1Request } from "./request.ts";
-export type { Fields } from "./response.ts";
+export { type Fields, statusText } from "./response.ts";
 export { cleanPath, escapeHtml, redirection } from "./go-mux.ts";

@@ -5,6 +5,7 @@ export type Fields = Readonly<Record<string, string>>;
 /** Texts of the status codes that quord sends. */
 const REASONS: Readonly<Record<number, string>> = {
   200: "OK",
+  304: "Not Modified",
   307: "Temporary Redirect",
   400: "Bad Request",
   401: "Unauthorized",
@@ -13,6 +14,10 @@ const REASONS: Readonly<Record<number, string>> = {
   405: "Method Not Allowed",
   408: "Request Timeout",
   409: "Conflict",
+  410: "Gone",
+  412: "Precondition Failed",
+  413: "Content Too Large",
+  415: "Unsupported Media Type",
   417: "Expectation Failed",
   421: "Misdirected Request",
   429: "Too Many Requests",
@@ -21,7 +26,12 @@ const REASONS: Readonly<Record<number, string>> = {
   501: "Not Implemented",
   503: "Service Unavailable",
   504: "Gateway Timeout",
+  507: "Insufficient Storage",
 };
+
+export function statusText(status: number): string {
+  return REASONS[status] ?? "Unknown";
+}
 
 export interface ResponseHead {
   readonly status: number;
@@ -43,7 +53,8 @@ export function responseHead(head: ResponseHead): string {
   const { status, fields, date, minor, length, isChunked, connection } = head;
   const own: readonly (readonly [string, string | undefined])[] = [
     ["Date", date],
-    ["Content-Length", length?.toString()],
+    // With 304, the field would give the length of the body that is not sent (RFC 9110 §8.6).
+    ["Content-Length", status === 304 ? undefined : length?.toString()],
     ["Connection", connection],
     ["Transfer-Encoding", isChunked ? "chunked" : undefined],
   ];
@@ -52,7 +63,7 @@ export function responseHead(head: ResponseHead): string {
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}: ${value!.replaceAll(/[\r\n]/g, " ")}\r\n`);
   const version = minor > 0 ? "HTTP/1.1" : "HTTP/1.0";
-  return `${version} ${status} ${REASONS[status] ?? "Unknown"}\r\n${lines.join("")}\r\n`;
+  return `${version} ${status} ${statusText(status)}\r\n${lines.join("")}\r\n`;
 }
 
 /** The answer to a malformed request. The connection is closed after it. */

@@ -273,9 +273,15 @@ function writeVarint(writer: Writer, value: number | bigint | boolean): void {
 const DEPTH_MAX = 1_000;
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** Decodes a message. Unknown fields are skipped. Throws `ProtoError`. */
-export function decodeMessage<T>(schema: Schema<T>, bytes: Uint8Array): T {
-  const message = emptyMessage(schema);
+/**
+ * Decodes a message, or more fields of a `message` that was decoded in part. Unknown fields are
+ * skipped. Throws `ProtoError`.
+ */
+export function decodeMessage<T>(
+  schema: Schema<T>,
+  bytes: Uint8Array,
+  message: T = emptyMessage(schema),
+): T {
   readInto(new Reader(bytes), schema, message as Loose, 0);
   return message;
 }

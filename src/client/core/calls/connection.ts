@@ -68,6 +68,8 @@ export interface DialOptions {
   readonly receiveBytesMax: number;
   readonly sendBytesMax: number;
   readonly tls: ClientTls | undefined;
+  /** The server is not shown the certificate of `tls`. */
+  readonly hidesCertificate?: boolean;
 }
 
 export interface ClientTls extends TlsTexts {

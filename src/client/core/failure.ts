@@ -1,0 +1,17 @@
+import { type ErrorName, errorNames, fail } from "../../wire/proto/index.ts";
+import { UNREACHABLE } from "./balancer.ts";
+import type { StatusError } from "./calls/connection.ts";
+
+/**
+ * Which of etcd's errors this is. Refusals of watches, and errors behind etcd's proxy, have their
+ * text but not their code.
+ */
+export function errorNameOf({ message }: StatusError): ErrorName | undefined {
+  return errorNames.find((name) => message.endsWith(fail(name).message));
+}
+
+/** Whether an outage kept the call out of the log, so that a write has surely not happened. */
+export function wasRefused(error: StatusError): boolean {
+  const name = errorNameOf(error);
+  return name === "noLeader" || name === "proposalDropped" || error.message.startsWith(UNREACHABLE);
+}

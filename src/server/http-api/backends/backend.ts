@@ -1,0 +1,28 @@
+import type { MessageStream, Unary } from "../../../client/core/index.ts";
+import type { Message } from "../../../wire/grpc/index.ts";
+import type { Exchange } from "../../grpc-and-json/index.ts";
+
+export type Method = Unary<unknown, unknown>;
+export type StreamMethod = Omit<Method, "retry">;
+export type EncodedStream = MessageStream<Uint8Array, Message>;
+
+/** The HTTP client for whom a call is made. */
+export interface Requester {
+  /** Address of the client, empty on a Unix socket. */
+  readonly peer: string;
+  /** The token that the call carries. Undefined if the client has sent no credentials. */
+  readonly token: string | undefined;
+  /** Aborts when the client has gone, which cancels the call. */
+  readonly signal: AbortSignal;
+  /** See `ServerCall`. */
+  readonly whenRoom: Exchange["whenRoom"] | undefined;
+}
+
+/** The way to the cluster: calls of etcd's API with encoded messages. They reject with `StatusError`. */
+export interface Backend {
+  /** Whether a call can move to another member when its own has no leader. */
+  readonly canFailOver: boolean;
+  unary(method: Method, request: Uint8Array, requester: Requester): Promise<Message>;
+  stream(method: StreamMethod, requester: Requester): Promise<EncodedStream>;
+  close(): void;
+}

@@ -1,0 +1,49 @@
+import { type CallContext, type Client, Deadline } from "../../../client/core/index.ts";
+import type { Backend, EncodedStream, Method, Requester, StreamMethod } from "./backend.ts";
+
+/** Time for one call, with its retries. A member gives up a write after 7 s by default. */
+const CALL_MS = 10_000;
+
+/**
+ * Calls a cluster, quord or etcd, over the network. Calls go over connections that carry no
+ * identity, so each caller has only the rights of its own credentials.
+ */
+export class ClientBackend implements Backend {
+  readonly canFailOver = true;
+  readonly #own: Client;
+  readonly #lendsIdentity: boolean;
+  #anonymous: Client | undefined;
+
+  /** With `lendsIdentity`, a caller without credentials gets the user and certificate of `own`. */
+  constructor(own: Client, { lendsIdentity }: { lendsIdentity: boolean }) {
+    this.#own = own;
+    this.#lendsIdentity = lendsIdentity;
+  }
+
+  unary(method: Method, request: Uint8Array, requester: Requester): Promise<Uint8Array> {
+    const context = { ...contextOf(requester), deadline: Deadline.in(CALL_MS) };
+    return this.#clientFor(requester).forward(method, request, context);
+  }
+
+  stream(method: StreamMethod, requester: Requester): Promise<EncodedStream> {
+    const context = { ...contextOf(requester), requireLeader: true };
+    return this.#clientFor(requester).forwardStream(method, context);
+  }
+
+  /** Leaves the given client open. */
+  close(): void {
+    this.#stranger().close();
+  }
+
+  #clientFor({ token }: Requester): Client {
+    return token === undefined && this.#lendsIdentity ? this.#own : this.#stranger();
+  }
+
+  #stranger(): Client {
+    return (this.#anonymous ??= this.#own.forkAnonymous());
+  }
+}
+
+function contextOf({ token, signal }: Requester): CallContext {
+  return { signal, metadata: token ? { token } : undefined };
+}

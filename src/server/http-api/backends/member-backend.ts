@@ -1,0 +1,55 @@
+import {
+  type CallHandler,
+  type Message,
+  Metadata,
+  type MethodStats,
+} from "../../../wire/grpc/index.ts";
+import type { Backend, EncodedStream, Method, Requester, StreamMethod } from "./backend.ts";
+import { LocalCall } from "./local-call.ts";
+
+const NO_METADATA = new Metadata([]);
+/** A member that is cut off must end its streams: their readers would wait in vain. */
+const NEEDS_LEADER = new Metadata([["hasleader", "true"]]);
+
+export interface MemberBackendOptions {
+  readonly onCall: CallHandler;
+  readonly stats: ReadonlyMap<string, MethodStats>;
+}
+
+/** Calls the member's own dispatcher, so that rights, limits and metrics are those of gRPC. */
+export class MemberBackend implements Backend {
+  readonly canFailOver = false;
+  readonly #options: MemberBackendOptions;
+
+  constructor(options: MemberBackendOptions) {
+    this.#options = options;
+  }
+
+  unary({ path }: Method, request: Uint8Array, requester: Requester): Promise<Message> {
+    const call = this.#begin(path, NO_METADATA, requester);
+    call.receive(request);
+    call.halfClose();
+    return call.next() as Promise<Message>;
+  }
+
+  async stream({ path }: StreamMethod, requester: Requester): Promise<EncodedStream> {
+    const call = this.#begin(path, NEEDS_LEADER, requester);
+    return {
+      send: (request) => call.receive(request),
+      end: () => call.halfClose(),
+      next: () => call.next(),
+      cancel: call.cancel,
+      report: () => false,
+    };
+  }
+
+  close(): void {}
+
+  #begin(path: string, metadata: Metadata, requester: Requester): LocalCall {
+    const { onCall, stats } = this.#options;
+    const call = new LocalCall({ path, metadata, requester, stats: stats.get(path) });
+    if (requester.signal.aborted) call.cancel();
+    else onCall(call);
+    return call;
+  }
+}

@@ -1,0 +1,88 @@
+import { quoteBytes, textToBytes } from "../../../common/base/index.ts";
+import {
+  errorNameOf,
+  isTlsRefusal,
+  type StatusError,
+  wasRefused,
+} from "../../../client/core/index.ts";
+import { statusText } from "../../../wire/http1/index.ts";
+import { CODE, type ErrorName, fail } from "../../../wire/proto/index.ts";
+import type { Fields } from "../../grpc-and-json/index.ts";
+
+/** Why a request fails, as its client learns it (RFC 9457). */
+export class Problem extends Error {
+  readonly status: number;
+  readonly fields: Fields;
+
+  constructor(status: number, detail: string, fields: Fields = {}) {
+    super(detail);
+    this.status = status;
+    this.fields = { ...FIELDS_OF_STATUS[status], ...fields };
+  }
+
+  /** Whether the same request may succeed later. */
+  get isPassing(): boolean {
+    return this.status === 429 || this.status === 503;
+  }
+
+  get json(): object {
+    return { title: statusText(this.status), status: this.status, detail: this.message };
+  }
+}
+
+const FIELDS_OF_STATUS: Readonly<Record<number, Fields>> = {
+  401: { "WWW-Authenticate": 'Basic realm="quord", charset="UTF-8", Bearer realm="quord"' },
+  429: { "Retry-After": "1" },
+  503: { "Retry-After": "1" },
+};
+
+/** Errors whose gRPC code says too little, each with a text where etcd's does, too. */
+const BY_NAME: Partial<Record<ErrorName, readonly [status: number, detail?: string]>> = {
+  userEmpty: [401, "the cluster has users: send Basic or Bearer credentials"],
+  authFailed: [401],
+  passwordNotUsed: [401],
+  invalidAuthToken: [401],
+  authOldRevision: [401, "users or roles have changed since the token was made"],
+  permissionDenied: [403],
+  keyNotFound: [404, "ttl=keep needs a key that exists"],
+  compacted: [410],
+  requestTooLarge: [413],
+  tooManyRequests: [429],
+  noSpace: [507],
+  notSupportedForLearner: [503],
+  // The lease of a write has run out between its grant and the write.
+  leaseNotFound: [503],
+};
+
+const BY_CODE: Readonly<Record<number, number>> = {
+  [CODE.invalidArgument]: 400,
+  [CODE.outOfRange]: 400,
+  [CODE.unauthenticated]: 401,
+  [CODE.permissionDenied]: 403,
+  // Other than by name, this code comes only for a message beyond the limit of gRPC.
+  [CODE.resourceExhausted]: 413,
+};
+
+/** The problem of a failed call. */
+export function problemOf(error: StatusError, { isWrite } = { isWrite: false }): Problem {
+  const name = errorNameOf(error);
+  const { code, message } = name === undefined ? error : fail(name);
+  const [status = BY_CODE[code], detail = message] = (name && BY_NAME[name]) ?? [];
+  if (status !== undefined) return new Problem(status, detail);
+  const wasNotBegun = error.isUnprocessed || wasRefused(error);
+  const isOutage = error.isOutage || code === CODE.internal;
+  if (!isOutage && !wasNotBegun) return new Problem(500, message);
+  if (isWrite && !wasNotBegun) return new Problem(504, `${message}; the write may have happened`);
+  return new Problem(503, isTlsRefusal(message) ? message + CERTIFICATE_HINT : message);
+}
+
+const CERTIFICATE_HINT = "; a client certificate is lent only to callers on a Unix socket";
+
+const SHOWN_BYTES_MAX = 200;
+
+/** A caller's key or text for a message: quoted, and cut if it is long. */
+export function shown(text: Uint8Array | string): string {
+  const bytes = typeof text === "string" ? textToBytes(text) : text;
+  const rest = bytes.length > SHOWN_BYTES_MAX ? "…" : "";
+  return quoteBytes(bytes.subarray(0, SHOWN_BYTES_MAX)) + rest;
+}

@@ -1,0 +1,65 @@
+import { compareBytes, equalBytes, keyAfter } from "../../../common/base/index.ts";
+import { FROM_KEY, kv, prefixEnd } from "../../../client/core/index.ts";
+import type { api, KeyRange } from "../../../wire/proto/index.ts";
+import type { Session } from "./session.ts";
+
+/** A read is limited by keys only, so each batch is sized by the bytes of the batch before it. */
+const BATCH = { keysFirst: 8, keysMax: 512, growth: 4, bytes: 1024 * 1024 };
+
+/** All keys with this beginning. The empty prefix takes in every key. */
+export function prefixRange(prefix: Uint8Array): Required<KeyRange> {
+  return { key: prefix.length === 0 ? FROM_KEY : prefix, rangeEnd: prefixEnd(prefix) };
+}
+
+export function bytesOf(pairs: readonly api.KeyValue[]): number {
+  return pairs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+}
+
+/** Reads a range in batches of about a megabyte, all at one revision. */
+export class Scan {
+  /** 0 until the first batch is read, unless a revision was asked for. */
+  revision: number;
+  isDone = false;
+  readonly #session: Session;
+  readonly #rangeEnd: Uint8Array | undefined;
+  readonly #keysOnly: boolean;
+  #from: Uint8Array;
+  #batchKeys = BATCH.keysFirst;
+
+  constructor(session: Session, range: KeyRange, { revision = 0, keysOnly = false } = {}) {
+    this.#session = session;
+    this.#from = range.key;
+    this.#rangeEnd = range.rangeEnd;
+    this.#keysOnly = keysOnly;
+    this.revision = revision;
+  }
+
+  async next(): Promise<api.KeyValue[]> {
+    const { header, kvs, more } = await this.#session.call(kv.range, {
+      key: this.#from,
+      rangeEnd: this.#rangeEnd,
+      limit: this.#batchKeys,
+      revision: this.revision,
+      keysOnly: this.#keysOnly,
+    });
+    this.revision ||= header!.revision;
+    this.isDone = !more;
+    if (more) {
+      this.#from = keyAfter(kvs.at(-1)!.key);
+      const fitting = Math.ceil((kvs.length * BATCH.bytes) / bytesOf(kvs));
+      this.#batchKeys = Math.min(fitting, kvs.length * BATCH.growth, BATCH.keysMax);
+    }
+    return kvs;
+  }
+
+  /** Leaves out the keys before `key`; all keys if it is undefined. */
+  skipTo(key: Uint8Array | undefined): void {
+    const end = this.#rangeEnd!;
+    if (key === undefined || (!equalBytes(end, FROM_KEY) && compareBytes(key, end) >= 0)) {
+      this.isDone = true;
+    } else if (compareBytes(key, this.#from) > 0) {
+      this.#from = key;
+      this.#batchKeys = BATCH.keysFirst;
+    }
+  }
+}

@@ -1,0 +1,107 @@
+import {
+  AUTHENTICATE,
+  isStaleToken,
+  type MessageStream,
+  StatusError,
+  type Unary,
+} from "../../../client/core/index.ts";
+import { decodeMessage, encodeMessage, type Init } from "../../../wire/proto/index.ts";
+import type { Backend, Requester } from "../backends/backend.ts";
+import type { Credentials, Tokens, User } from "./credentials.ts";
+import { problemOf } from "./problem.ts";
+import { decodeInTurns, SLICE_BYTES } from "./turns.ts";
+
+/** A new token can be stale at once only if users or roles change at that moment. */
+const ATTEMPTS_MAX = 3;
+
+export interface SessionOptions extends Omit<Requester, "token"> {
+  readonly backend: Backend;
+  readonly tokens: Tokens;
+  readonly credentials: Credentials;
+}
+
+/** The calls of one HTTP request, with the credentials of its client. */
+export class Session {
+  readonly #options: SessionOptions;
+
+  constructor(options: SessionOptions) {
+    this.#options = options;
+  }
+
+  get signal(): AbortSignal {
+    return this.#options.signal;
+  }
+
+  get isClosed(): boolean {
+    return this.signal.aborted;
+  }
+
+  get canFailOver(): boolean {
+    return this.#options.backend.canFailOver;
+  }
+
+  /** Rejects with `StatusError`; with the `Problem` 504 if a write has failed and may have happened. */
+  async call<Q, R>(method: Unary<Q, R>, request: Init<Q>): Promise<R> {
+    const { credentials } = this.#options;
+    for (let attempt = 1; ; attempt++) {
+      const token =
+        typeof credentials === "object" ? await this.#tokenOf(credentials) : credentials;
+      try {
+        return await this.#callWith(token, method, request);
+      } catch (error) {
+        if (!(error instanceof StatusError)) throw error;
+        if (this.#mayRenew(token, error) && attempt < ATTEMPTS_MAX) continue;
+        const problem = problemOf(error, { isWrite: method.retry === "once" });
+        throw problem.status === 504 ? problem : error;
+      }
+    }
+  }
+
+  async stream<Q, R>(method: Omit<Unary<Q, R>, "retry">): Promise<MessageStream<Q, R>> {
+    const { backend, credentials } = this.#options;
+    const token = typeof credentials === "object" ? await this.#tokenOf(credentials) : credentials;
+    const stream = await backend.stream(method, this.#requester(token));
+    return {
+      ...stream,
+      send: (request) => stream.send(encodeMessage(method.request, request)),
+      next: async () => {
+        const message = await stream.next();
+        return message === undefined ? undefined : decodeInTurns(method.response, message);
+      },
+      report: (error) => stream.report(error) || this.#mayRenew(token, error),
+    };
+  }
+
+  async #callWith<Q, R>(token: string | undefined, method: Unary<Q, R>, request: Init<Q>) {
+    const bytes = encodeMessage(method.request, request);
+    const answer = await this.#options.backend.unary(method, bytes, this.#requester(token));
+    return answer instanceof Uint8Array && answer.length <= SLICE_BYTES
+      ? decodeMessage(method.response, answer)
+      : await decodeInTurns(method.response, answer);
+  }
+
+  /** The token is empty while the cluster has no users. */
+  #tokenOf(user: User): Promise<string> {
+    return this.#options.tokens.of(user, async () => {
+      try {
+        return (await this.#callWith("", AUTHENTICATE, user)).token;
+      } catch (error) {
+        if (error instanceof StatusError && error.is("authNotEnabled")) return "";
+        throw error;
+      }
+    });
+  }
+
+  /** Drops a token that the cluster has refused. Returns whether a sign-in can replace it. */
+  #mayRenew(token: string | undefined, error: StatusError): boolean {
+    const { credentials, tokens } = this.#options;
+    if (typeof credentials !== "object" || !isStaleToken(error.message)) return false;
+    tokens.expire(credentials, token);
+    return true;
+  }
+
+  #requester(token: string | undefined): Requester {
+    const { peer, signal, whenRoom } = this.#options;
+    return { peer, token, signal, whenRoom };
+  }
+}

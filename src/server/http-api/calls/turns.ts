@@ -1,0 +1,45 @@
+import { EMPTY_BYTES } from "../../../common/base/index.ts";
+import type { Message } from "../../../wire/grpc/index.ts";
+import { decodeMessage, type Schema } from "../../../wire/proto/index.ts";
+import { encodedFields, Intake } from "../../grpc-and-json/index.ts";
+import { loopTime } from "../../process/index.ts";
+
+/** Work that can wait begins only so early in a turn of the event loop. */
+const TURN_MS = 2;
+/** Decoding so many bytes of the smallest keys takes about a millisecond. */
+export const SLICE_BYTES = 16 * 1024;
+
+const line = new Intake({
+  turnIsSpent: () => loopTime.turnHasLasted(TURN_MS),
+  soon: (work) => loopTime.soon(work),
+});
+
+/** Runs `work` now if the turn has time, or else after the work of others that waits already. */
+export function inTurn<T>(work: () => T): Promise<T> {
+  return new Promise((resolve, reject) => {
+    line.whenTime(() => {
+      try {
+        resolve(work());
+      } catch (error) {
+        reject(error as Error);
+      }
+    });
+  });
+}
+
+/** Decodes a message of any length without holding the event loop. */
+export async function decodeInTurns<T>(schema: Schema<T>, message: Message): Promise<T> {
+  const fields = encodedFields(message instanceof Uint8Array ? [message] : message);
+  const decoded = decodeMessage(schema, EMPTY_BYTES);
+  const decodeSlice = (): boolean => {
+    for (let bytes = 0; bytes < SLICE_BYTES; ) {
+      const { done, value } = fields.next();
+      if (done === true) return false;
+      decodeMessage(schema, value.field, decoded);
+      bytes += value.field.length;
+    }
+    return true;
+  };
+  while (await inTurn(decodeSlice));
+  return decoded;
+}

@@ -1,0 +1,46 @@
+import { isIP } from "node:net";
+import { keyToBytes } from "../../common/base/index.ts";
+import type { Fields, RequestHead } from "../grpc-and-json/index.ts";
+import { Problem, shown } from "./calls/problem.ts";
+
+/** Which requests of browsers are served. */
+export interface Sites {
+  allowsHost(head: RequestHead): boolean;
+  /** Whether pages of this origin may call. */
+  namesOrigin(origin: string): boolean;
+}
+
+/**
+ * Keeps foreign web pages out. Returns the CORS fields for a page that may call, and throws
+ * `Problem` for others. Browsers send `Origin` with every write, also after DNS rebinding.
+ */
+export function admit(head: RequestHead, sites: Sites): Fields | undefined {
+  if (!sites.allowsHost(head)) {
+    const host = shown(keyToBytes(head.field("host") ?? ""));
+    throw new Problem(421, `the host ${host} is not allowed, as a guard against DNS rebinding`);
+  }
+  const origin = head.field("origin");
+  if (origin !== undefined && sites.namesOrigin(origin)) return corsFields(origin);
+  // A page that embeds a URL, as an image or a script, sends no origin.
+  const site = head.field("sec-fetch-site") ?? "none";
+  if (origin === undefined && (site === "none" || site === "same-origin")) return undefined;
+  throw new Problem(403, "a web page may call only if the setting cors names its origin");
+}
+
+function corsFields(origin: string): Fields {
+  return {
+    "Access-Control-Allow-Origin": origin,
+    "Access-Control-Allow-Methods": "GET, HEAD, PUT, DELETE",
+    "Access-Control-Allow-Headers":
+      "Authorization, Content-Type, If-Match, If-None-Match, Last-Event-ID",
+    "Access-Control-Expose-Headers": "ETag, Retry-After",
+    "Access-Control-Max-Age": "600",
+  };
+}
+
+/** Whether the request names an IP address, `localhost` or one of `names`. No DNS answer changes those. */
+export function hasKnownHost(head: RequestHead, names: readonly string[]): boolean {
+  const host = (head.field("host") ?? "localhost").toLowerCase().replace(/:\d*$/, "");
+  const isAddress = isIP(host.replace(/^\[(.*)\]$/, "$1")) !== 0;
+  return isAddress || host === "localhost" || names.some((name) => name.toLowerCase() === host);
+}

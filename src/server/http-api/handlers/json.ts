@@ -1,0 +1,47 @@
+import { isUtf8 } from "node:buffer";
+import { bytesToBase64, bytesToText } from "../../../common/base/index.ts";
+import type { api } from "../../../wire/proto/index.ts";
+
+/** JSON on one line. It escapes all characters that a terminal, or a reader of lines, would obey. */
+export function jsonText(value: unknown): string {
+  const escaped = (control: string) => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return JSON.stringify(value).replaceAll(/[\u007f-\u009f\u2028\u2029]/g, escaped);
+}
+
+/** The JSON of a list, item by item. */
+export function* jsonList<T>(items: Iterable<T>, toJson: (item: T) => unknown): Generator<string> {
+  let separator = "[";
+  for (const item of items) {
+    yield separator + jsonText(toJson(item));
+    separator = ",";
+  }
+  yield separator === "[" ? "[]" : "]";
+}
+
+/** An object that begins with `start`, and whose last member is a list. */
+export function* listed<T>(start: string, items: Iterable<T>, toJson: (item: T) => object) {
+  yield start;
+  yield* jsonList(items, toJson);
+  yield "}";
+}
+
+export function keyJson(key: Uint8Array): object {
+  return isUtf8(key) ? { key: bytesToText(key) } : { keyBase64: bytesToBase64(key) };
+}
+
+function valueJson(value: Uint8Array): object {
+  return isUtf8(value) ? { value: bytesToText(value) } : { valueBase64: bytesToBase64(value) };
+}
+
+/** A key with its value and its revisions. The lease is in hex, as quordctl takes it. */
+export function pairJson(pair: api.KeyValue, { hasValue } = { hasValue: true }): object {
+  const { key, value, createRevision, modRevision, version, lease } = pair;
+  return {
+    ...keyJson(key),
+    ...(hasValue && valueJson(value)),
+    modRevision,
+    createRevision,
+    version,
+    lease: lease === 0n ? undefined : lease.toString(16),
+  };
+}

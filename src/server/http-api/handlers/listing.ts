@@ -1,0 +1,104 @@
+/** A page of keys and directories, at one revision. */
+import { EMPTY_BYTES, endOfPrefix, equalBytes, keyAfter } from "../../../common/base/index.ts";
+import type { api } from "../../../wire/proto/index.ts";
+import { Problem } from "../calls/problem.ts";
+import { prefixRange, Scan } from "../calls/scan.ts";
+import { jsonList, jsonText, keyJson, pairJson } from "./json.ts";
+import { escapeBytes, type Query } from "./query.ts";
+import type { ApiRequest } from "./request.ts";
+
+export const ENTRIES_MAX = 1000;
+/** A page ends early behind the key with which it reaches so many bytes. */
+const PAGE_BYTES = 4 * 1024 * 1024;
+/** Each large directory costs a read, for which etcd counts the whole range (etcd #16510). */
+const READS_MAX = 100;
+
+/** How keys fall into directories. */
+class Tree {
+  readonly prefix: Uint8Array;
+  readonly #delimiter: Uint8Array;
+
+  constructor(query: Query) {
+    this.prefix = query.bytes("prefix") ?? EMPTY_BYTES;
+    this.#delimiter = query.bytes("delimiter") ?? EMPTY_BYTES;
+  }
+
+  /** The key up to the first delimiter behind the prefix; undefined if there is none. */
+  directoryOf(key: Uint8Array): Uint8Array | undefined {
+    if (this.#delimiter.length === 0) return undefined;
+    const bytes = Buffer.from(key.buffer, key.byteOffset, key.length);
+    const at = bytes.indexOf(this.#delimiter, this.prefix.length);
+    return at < 0 ? undefined : key.subarray(0, at + this.#delimiter.length);
+  }
+
+  /** The lowest key behind an entry; undefined if there is none. */
+  behind(entry: Uint8Array): Uint8Array | undefined {
+    const directory = this.directoryOf(entry);
+    return directory === undefined ? keyAfter(entry) : endOfPrefix(directory);
+  }
+}
+
+interface Page {
+  readonly pairs: api.KeyValue[];
+  readonly directories: Uint8Array[];
+  /** The last entry, if more may follow. */
+  readonly last: Uint8Array | undefined;
+}
+
+export async function listKeys({ query, session, reply }: ApiRequest): Promise<void> {
+  const tree = new Tree(query);
+  const hasValue = query.choice("values", ["true", "false"]) === "true";
+  const limit = query.number("limit", { max: ENTRIES_MAX }) ?? ENTRIES_MAX;
+  const options = { revision: query.number("rev") ?? 0, keysOnly: !hasValue };
+  const scan = new Scan(session, prefixRange(tree.prefix), options);
+  const after = query.bytes("after") ?? tree.prefix;
+  if (!equalBytes(after.subarray(0, tree.prefix.length), tree.prefix)) {
+    throw new Problem(400, "after must begin with the prefix");
+  }
+  if (query.names.includes("after")) scan.skipTo(tree.behind(after));
+  // An empty page needs its revision, and the check of the caller's rights, too.
+  const page = scan.isDone ? await scan.next().then(() => EMPTY) : await read(scan, tree, limit);
+  await reply.jsonInParts(pageJson(page, { query, revision: scan.revision, hasValue }));
+}
+
+const EMPTY: Page = { pairs: [], directories: [], last: undefined };
+
+async function read(scan: Scan, tree: Tree, limit: number): Promise<Page> {
+  const pairs: api.KeyValue[] = [];
+  const directories: Uint8Array[] = [];
+  let last: Uint8Array | undefined;
+  let bytes = 0;
+  for (let reads = 0; reads < READS_MAX && !scan.isDone; reads++) {
+    for (const pair of await scan.next()) {
+      const directory = tree.directoryOf(pair.key);
+      if (directory !== undefined && last !== undefined && equalBytes(directory, last)) continue;
+      const isFull = pairs.length + directories.length === limit || bytes >= PAGE_BYTES;
+      if (isFull) return { pairs, directories, last };
+      if (directory === undefined) pairs.push(pair);
+      else directories.push(directory);
+      last = directory ?? pair.key;
+      // A directory is a view of the pair, and keeps its bytes in memory, too.
+      bytes += pair.key.length + pair.value.length;
+    }
+    if (last !== undefined) scan.skipTo(tree.behind(last));
+  }
+  return { pairs, directories, last: scan.isDone ? undefined : last };
+}
+
+function* pageJson(
+  { pairs, directories, last }: Page,
+  { query, revision, hasValue }: { query: Query; revision: number; hasValue: boolean },
+): Generator<string> {
+  yield `{"revision":${revision},"keys":`;
+  yield* jsonList(pairs, (pair) => pairJson(pair, { hasValue }));
+  yield ',"directories":';
+  yield* jsonList(directories, keyJson);
+  if (last !== undefined) {
+    const same = query.names
+      .filter((name) => name !== "after" && name !== "rev")
+      .map((name) => `${name}=${escapeBytes(query.bytes(name)!)}&`);
+    const next = `/v1/keys?${same.join("")}rev=${revision}&after=${escapeBytes(last)}`;
+    yield `,"next":${jsonText(next)}`;
+  }
+  yield "}";
+}

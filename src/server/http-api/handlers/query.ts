@@ -1,0 +1,74 @@
+import { bytesToKey, keyToBytes } from "../../../common/base/index.ts";
+import { Problem, shown } from "../calls/problem.ts";
+
+/** The bytes of a part of a URL (RFC 3986 §2.1). Keys need not be UTF-8. Throws `Problem`. */
+export function unescapeBytes(text: string): Uint8Array {
+  if (!text.includes("%")) return keyToBytes(text);
+  if (/%(?![0-9a-f]{2})/i.test(text)) throw new Problem(400, "a % in the URL must be written %25");
+  const byte = (_: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16));
+  return keyToBytes(text.replaceAll(/%(..)/g, byte));
+}
+
+export function escapeBytes(bytes: Uint8Array): string {
+  const escaped = (byte: string): string => `%${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
+  return bytesToKey(bytes).replaceAll(/[^\w./~-]/g, escaped);
+}
+
+/** A whole number within limits. `name` is for the message. Throws `Problem`. */
+export function wholeNumber(text: string, name: string, { min = 1, max = 2 ** 53 - 1 }): number {
+  const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN;
+  if (value >= min && value <= max) return value;
+  const range = max < 2 ** 53 - 1 ? `from ${min} to ${max}` : `of at least ${min}`;
+  throw new Problem(400, `${name} must be a whole number ${range}, not ${shown(keyToBytes(text))}`);
+}
+
+/** The parameters of a request. All methods throw `Problem`. */
+export class Query {
+  /** Values have one character for each byte. */
+  readonly #values = new Map<string, string>();
+
+  /** Refuses other names than `known`: a mistyped `ttl` must not store a key for ever. */
+  constructor(rawQuery: string, known: readonly string[]) {
+    for (const pair of rawQuery.split("&")) {
+      if (pair === "") continue;
+      const [rawName, ...rest] = pair.replaceAll("+", " ").split("=");
+      const name = bytesToKey(unescapeBytes(rawName!));
+      if (!known.includes(name)) {
+        const takes = known.length === 0 ? "none" : known.join(", ");
+        const unknown = shown(keyToBytes(name));
+        throw new Problem(400, `unknown parameter ${unknown}; this request takes ${takes}`);
+      }
+      if (this.#values.has(name)) throw new Problem(400, `the parameter ${name} is given twice`);
+      this.#values.set(name, bytesToKey(unescapeBytes(rest.join("="))));
+    }
+  }
+
+  /** The names that are given. */
+  get names(): string[] {
+    return [...this.#values.keys()];
+  }
+
+  is(name: string, value: string): boolean {
+    return this.#values.get(name) === value;
+  }
+
+  bytes(name: string): Uint8Array | undefined {
+    const value = this.#values.get(name);
+    return value === undefined ? undefined : keyToBytes(value);
+  }
+
+  number(name: string, limits: { min?: number; max?: number } = {}): number | undefined {
+    const value = this.#values.get(name);
+    return value === undefined ? undefined : wholeNumber(value, name, limits);
+  }
+
+  /** One of `choices`; the first if the parameter is missing. */
+  choice<const T extends string>(name: string, choices: readonly T[]): T {
+    const value = this.#values.get(name) ?? choices[0]!;
+    if (choices.includes(value as T)) return value as T;
+    throw new Problem(
+      400,
+      `${name} must be ${choices.join(" or ")}, not ${shown(keyToBytes(value))}`,
+    );
+  }
+}

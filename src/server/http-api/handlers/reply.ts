@@ -1,0 +1,108 @@
+import { type Exchange, type Fields, inParts, PartWriter } from "../../grpc-and-json/index.ts";
+import type { Problem } from "../calls/problem.ts";
+import { inTurn } from "../calls/turns.ts";
+import { jsonText } from "./json.ts";
+
+const JSON_TYPE: Fields = { "Content-Type": "application/json" };
+
+/** In every response. A browser neither runs a stored value nor keeps it on its disk. */
+const SAFETY: Fields = {
+  "Cache-Control": "no-store",
+  "Content-Security-Policy": "sandbox; default-src 'none'",
+  "X-Content-Type-Options": "nosniff",
+};
+
+/** The response to one request: whole, or in parts at the pace of the client. */
+export class Reply {
+  /** The CORS fields of every response. */
+  cors: Fields | undefined;
+  readonly #exchange: Exchange;
+  readonly #gone = new AbortController();
+  /** Undefined until a response in parts has begun. */
+  #writer: PartWriter | undefined;
+  #wake: (() => void) | undefined;
+
+  constructor(exchange: Exchange) {
+    this.#exchange = exchange;
+    exchange.onGone = () => this.#abort();
+  }
+
+  /** Aborts when the client has gone. */
+  get signal(): AbortSignal {
+    return this.#gone.signal;
+  }
+
+  get hasBegun(): boolean {
+    return this.#writer !== undefined;
+  }
+
+  /** Whether the client keeps up with the parts. */
+  get hasRoom(): boolean {
+    return this.#writer?.hasRoom ?? true;
+  }
+
+  send(status: number, fields: Fields, body: string | Uint8Array): void {
+    if (!this.signal.aborted) this.#exchange.respond(status, this.#with(fields), body);
+  }
+
+  json(value: object, fields: Fields = {}): void {
+    this.send(200, { ...JSON_TYPE, ...fields }, `${jsonText(value)}\n`);
+  }
+
+  /** JSON of any length, whose texts are made while they are sent. */
+  async jsonInParts(texts: Iterable<string>): Promise<void> {
+    this.begin(JSON_TYPE);
+    await this.write(texts);
+    this.interject("\n");
+    this.end();
+  }
+
+  fail(problem: Problem): void {
+    if (this.hasBegun) return this.end();
+    const fields = { "Content-Type": "application/problem+json", ...problem.fields };
+    this.send(problem.status, fields, `${jsonText(problem.json)}\n`);
+  }
+
+  /** Begins a response with the status 200, whose body follows by `write` and `end`. */
+  begin(fields: Fields): void {
+    this.#writer = new PartWriter(this.#exchange);
+    if (!this.signal.aborted) this.#exchange.begin(200, this.#with(fields));
+  }
+
+  /** Resolves when the texts are written, or the client has gone. Await each call. */
+  async write(texts: Iterable<string>): Promise<void> {
+    const writer = this.#writer!;
+    await inTurn(() => this.signal.aborted || writer.write(inParts(texts)));
+    if (writer.isIdle) return;
+    await new Promise<void>((resolve) => writer.finish((this.#wake = resolve)));
+  }
+
+  /** Writes a short text at once. No `write` may be under way. */
+  interject(text: string): void {
+    if (!this.signal.aborted) this.#exchange.write(text);
+  }
+
+  end(): void {
+    if (!this.signal.aborted) this.#exchange.end();
+  }
+
+  /** A response that never ends by itself takes the end of the client's half for its leaving. */
+  endAtHalfClose(): void {
+    this.#exchange.onHalfClosed = () => {
+      if (!this.hasBegun) this.begin({});
+      this.end();
+      this.#abort();
+    };
+  }
+
+  #abort(): void {
+    // The default reason is an exception, whose stack is of no use here.
+    this.#gone.abort("gone");
+    this.#writer?.stop();
+    this.#wake?.();
+  }
+
+  #with(fields: Fields): Fields {
+    return { ...SAFETY, ...this.cors, ...fields };
+  }
+}

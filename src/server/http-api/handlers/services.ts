@@ -1,0 +1,181 @@
+/** Registering and finding services, in the layout of `client/directory`. */
+import { bytesToText, encodingOf, equalBytes } from "../../../common/base/index.ts";
+import { kv } from "../../../client/core/index.ts";
+import {
+  addressProblem,
+  DIRECTORY,
+  encodeRecord,
+  type Health,
+  keyOf,
+  type Named,
+  nameProblem,
+  type Offer,
+  offerProblem,
+  readTxn,
+  removeTxn,
+  storeTxn,
+  Table,
+} from "../../../client/directory/index.ts";
+import type { api, Init } from "../../../wire/proto/index.ts";
+import { type Granted, KeyLease } from "../calls/key-lease.ts";
+import { Problem, shown } from "../calls/problem.ts";
+import { Scan } from "../calls/scan.ts";
+import type { Session } from "../calls/session.ts";
+import { inTurn } from "../calls/turns.ts";
+import { listed } from "./json.ts";
+import { type ApiRequest, TTL_SECONDS_MAX } from "./request.ts";
+
+/** A transaction that only reads may be repeated at another member. */
+const READ = { ...kv.txn, retry: "repeatable" } as const;
+const RECORDS_PER_SLICE = 100;
+/** The directory has a lower limit, for the fields without their white space. */
+const BODY_BYTES_MAX = 64 * 1024;
+
+export async function listServices({ session, reply }: ApiRequest): Promise<void> {
+  const table = new Table(ignoreBroken);
+  const scan = new Scan(session, DIRECTORY);
+  while (!scan.isDone) await fill(table, await scan.next());
+  const summary = (service: string): object => {
+    const counts: Record<Health, number> = { passing: 0, failing: 0, drained: 0 };
+    for (const { health } of table.listing(service).instances) counts[health]++;
+    return { service, ...counts };
+  };
+  const start = `{"revision":${scan.revision},"services":`;
+  await reply.jsonInParts(listed(start, [...table.changed].sort(), summary));
+}
+
+export async function findService({ parts, query, session, reply }: ApiRequest): Promise<void> {
+  const service = bytesToText(parts[0]!);
+  refuse(nameProblem(service));
+  const wanted = query.choice("health", ["passing", "any"]) === "any" ? "instances" : "healthy";
+  const tagBytes = query.bytes("tag");
+  const tag = tagBytes && bytesToText(tagBytes);
+  const answer = await session.call(READ, readTxn(service));
+  const table = new Table(ignoreBroken);
+  await fill(table, pairsIn(answer));
+  const all = table.listing(service)[wanted];
+  const found = all.filter(({ tags }) => tag === undefined || tags.includes(tag));
+  const start = `{"revision":${answer.header!.revision},"instances":`;
+  await reply.jsonInParts(listed(start, found, (instance) => instance));
+}
+
+/** A request that repeats the one before it only renews the lease: it is a heartbeat. */
+export async function register(request: ApiRequest): Promise<void> {
+  const { query, session, reply } = request;
+  const offer: Offer = { ...descriptionIn(request.body), ...namedIn(request) };
+  refuse(offerProblem(offer));
+  const ttlSeconds = query.number("ttl", { max: TTL_SECONDS_MAX });
+  const leases = new KeyLease(session, keyOf("up", offer));
+  const answer = (revision: number, isDrained: boolean, lease: Granted | undefined): void => {
+    const health = isDrained ? "drained" : (offer.health ?? "passing");
+    reply.json({ revision, ttl: lease?.ttlSeconds, health });
+  };
+  const { record, isDrained } = await findUnchanged(session, offer);
+  if (record !== undefined) {
+    const renewed = ttlSeconds && (await leases.renew(record.lease, ttlSeconds));
+    if (renewed) return answer(record.modRevision, isDrained, renewed);
+    if (!ttlSeconds && record.lease === 0n) return answer(record.modRevision, isDrained, undefined);
+  }
+  const store = async (lease?: Granted): Promise<void> => {
+    const { revision, succeeded } = await replace(session, offer, storeTxn(offer, lease?.id ?? 0n));
+    answer(revision, !succeeded, lease);
+  };
+  await (ttlSeconds === undefined ? store() : leases.withNew(ttlSeconds, store));
+}
+
+export async function deregister(request: ApiRequest): Promise<void> {
+  const named = namedIn(request);
+  const { revision, replaced } = await replace(request.session, named, removeTxn(named));
+  if (replaced === 0) {
+    throw new Problem(404, `${named.service} has no instance at ${named.address}`);
+  }
+  request.reply.json({ revision, deleted: replaced });
+}
+
+/** The record of an instance, if `storeTxn` would write the same bytes to the same key. */
+async function findUnchanged(session: Session, offer: Offer) {
+  const keys = [keyOf("mark", offer), keyOf("up", offer), keyOf("down", offer)];
+  const { responses } = await session.call(READ, { success: keys.map(readOp) });
+  const [mark, up, down] = responses.map(({ responseRange }) => responseRange!.kvs[0]);
+  const isDrained = mark !== undefined;
+  const [there, elsewhere] = isDrained || offer.health === "failing" ? [down, up] : [up, down];
+  const isSame = there !== undefined && equalBytes(there.value, encodeRecord(offer));
+  return { record: isSame && elsewhere === undefined ? there : undefined, isDrained };
+}
+
+/** Runs a transaction that overwrites or deletes the record of an instance, and frees its lease. */
+async function replace(session: Session, named: Named, requestTxn: Init<api.TxnRequest>) {
+  const [up, down] = [keyOf("up", named), keyOf("down", named)];
+  const answer = await session.call(kv.txn, {
+    success: [readOp(up), readOp(down), { requestTxn }],
+  });
+  const records = pairsIn(answer);
+  for (const { lease } of records) await new KeyLease(session, up).release(lease);
+  const { succeeded } = answer.responses[2]!.responseTxn!;
+  return { revision: answer.header!.revision, succeeded, replaced: records.length };
+}
+
+function readOp(key: Uint8Array): Init<api.RequestOp> {
+  return { requestRange: { key } };
+}
+
+function pairsIn({ responses }: api.TxnResponse): api.KeyValue[] {
+  return responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []);
+}
+
+async function fill(table: Table, pairs: readonly api.KeyValue[]): Promise<void> {
+  for (let at = 0; at < pairs.length; at += RECORDS_PER_SLICE) {
+    await inTurn(() => {
+      for (const pair of pairs.slice(at, at + RECORDS_PER_SLICE)) table.put(pair);
+    });
+  }
+}
+
+/** One broken record must not hide the other instances. `quordctl service` and the agent report it. */
+function ignoreBroken(): void {}
+
+function namedIn({ parts }: ApiRequest): Named {
+  const [service, address] = parts.map(bytesToText) as [string, string];
+  refuse(nameProblem(service) ?? addressProblem(address));
+  return { service, address };
+}
+
+const isText = (value: unknown): boolean => typeof value === "string";
+const isObject = (value: unknown): value is object =>
+  typeof value === "object" && value !== null && !Array.isArray(value);
+
+/** The fields of a registration: what each must be, and the test for it. */
+const FIELDS = new Map<string, readonly [string, (value: unknown) => boolean]>([
+  ["tags", ["a list of texts", (value) => Array.isArray(value) && value.every(isText)]],
+  [
+    "metadata",
+    ["an object of texts", (value) => isObject(value) && Object.values(value).every(isText)],
+  ],
+  ["health", ['"passing" or "failing"', (value) => value === "passing" || value === "failing"]],
+  ["reason", ["a text", isText]],
+]);
+
+function descriptionIn(body: Uint8Array): Omit<Offer, keyof Named> {
+  if (body.length === 0) return {};
+  if (body.length > BODY_BYTES_MAX) {
+    throw new Problem(413, `a registration may have ${BODY_BYTES_MAX} bytes`);
+  }
+  let description: unknown;
+  try {
+    description = JSON.parse(new TextDecoder(encodingOf(body), { fatal: true }).decode(body));
+  } catch (error) {
+    throw new Problem(400, `the body is not JSON: ${(error as Error).message}`);
+  }
+  if (!isObject(description)) throw new Problem(400, "the body must be a JSON object, or empty");
+  for (const [name, value] of Object.entries(description)) {
+    const [kind, isValid] = FIELDS.get(name) ?? [];
+    if (isValid === undefined) {
+      refuse(`unknown field ${shown(name)}; the fields are ${[...FIELDS.keys()].join(", ")}`);
+    } else if (!isValid(value)) refuse(`${name} must be ${kind}`);
+  }
+  return description;
+}
+
+function refuse(problem: string | undefined): void {
+  if (problem !== undefined) throw new Problem(400, problem);
+}

@@ -1,0 +1,172 @@
+/** Changes of keys as Server-Sent Events (HTML §9.2). The id of an event is its revision. */
+import { EMPTY_BYTES } from "../../../common/base/index.ts";
+import { every } from "../../../common/timers/index.ts";
+import { kv, StatusError } from "../../../client/core/index.ts";
+import { Watch, whyCanceled } from "../../../client/recipes/index.ts";
+import { api, type KeyRange } from "../../../wire/proto/index.ts";
+import { Problem, problemOf } from "../calls/problem.ts";
+import { prefixRange, Scan } from "../calls/scan.ts";
+import type { Session } from "../calls/session.ts";
+import { jsonText, keyJson, listed, pairJson } from "./json.ts";
+import { type Query, wholeNumber } from "./query.ts";
+import type { Reply } from "./reply.ts";
+import type { ApiRequest } from "./request.ts";
+
+/** Proxies close a connection that is silent for a minute. */
+const KEEP_ALIVE_MS = 15_000;
+/** How long an `EventSource` waits before it connects again. */
+const RETRY_MS = 500;
+
+/** The second field keeps nginx from holding events back. */
+const FIELDS = { "Content-Type": "text/event-stream; charset=utf-8", "X-Accel-Buffering": "no" };
+
+/** Why the reader must forget what it knows. */
+type Reset = "start" | "compacted" | "restored";
+/** The revision up to which the reader has everything, or why it has nothing. */
+type Position = number | Reset;
+
+export async function watchKeys({ head, query, session, reply }: ApiRequest): Promise<void> {
+  const since = query.number("since", { min: 0 });
+  const lastId = head.field("last-event-id") ?? "";
+  const known = lastId === "" ? since : wholeNumber(lastId, "Last-Event-ID", { min: 0 });
+  const stream = new EventStream(session, reply, rangeOf(query));
+  reply.endAtHalfClose();
+  const ticker = every(KEEP_ALIVE_MS, () => stream.keepAlive());
+  try {
+    await stream.run(known);
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error;
+    const problem = problemOf(error);
+    // An `EventSource` gives up for good at any other status than 200.
+    const wouldGiveUp = problem.isPassing && head.field("accept") === "text/event-stream";
+    if (!reply.hasBegun && !wouldGiveUp) throw problem;
+    await stream.send(event("problem", [jsonText(problem.json)]));
+  } finally {
+    ticker.stop();
+  }
+  reply.end();
+}
+
+function rangeOf(query: Query): KeyRange {
+  const [key, prefix] = [query.bytes("key"), query.bytes("prefix")];
+  if (key === undefined) return prefixRange(prefix ?? EMPTY_BYTES);
+  if (prefix !== undefined || key.length === 0) {
+    throw new Problem(400, "name either a key that is not empty, or a prefix");
+  }
+  return { key };
+}
+
+class EventStream {
+  readonly #session: Session;
+  readonly #reply: Reply;
+  readonly #range: KeyRange;
+  #watch: Watch | undefined;
+
+  constructor(session: Session, reply: Reply, range: KeyRange) {
+    this.#session = session;
+    this.#reply = reply;
+    this.#range = range;
+  }
+
+  /** Resolves when the client has gone. Rejects with `StatusError`. */
+  async run(known: number | undefined): Promise<void> {
+    let position: Position = known === undefined ? "start" : await this.#check(known);
+    while (!this.#session.isClosed) {
+      position = await (typeof position === "number"
+        ? this.#follow(position)
+        : this.#reset(position));
+    }
+  }
+
+  /** The response begins with its first event, so that a refusal still gets its own status. */
+  send(pieces: Iterable<string>): Promise<void> {
+    this.#begin();
+    return this.#reply.write(pieces);
+  }
+
+  keepAlive(): void {
+    if (!this.#reply.hasBegun || !this.#reply.hasRoom) return;
+    this.#reply.interject(":\n\n");
+    this.#watch?.requestProgress();
+  }
+
+  #begin(): void {
+    if (this.#reply.hasBegun) return;
+    this.#reply.begin(FIELDS);
+    this.#reply.interject(`retry: ${RETRY_MS}\n\n`);
+  }
+
+  /** A reader that is ahead of a linearizable read knows a history that a restore has undone. */
+  async #check(known: number): Promise<Position> {
+    const { header } = await this.#session.call(kv.range, {
+      key: this.#range.key,
+      countOnly: true,
+    });
+    return known > header!.revision ? "restored" : known;
+  }
+
+  /** Sends all keys of the present revision. */
+  async #reset(reason: Reset): Promise<Position> {
+    const scan = new Scan(this.#session, this.#range);
+    let pairs = await scan.next();
+    // The empty id makes a reader that loses the stream before `ready` begin anew.
+    await this.send(event("reset", [jsonText({ reason })], ""));
+    try {
+      for (; pairs.length > 0; pairs = scan.isDone ? [] : await scan.next()) {
+        await this.send(event("keys", listed('{"keys":', pairs, pairJson)));
+      }
+    } catch (error) {
+      if (error instanceof StatusError && error.is("compacted")) return "compacted";
+      throw error;
+    }
+    return scan.revision;
+  }
+
+  /** Sends the changes behind a revision, for as long as the cluster has them. */
+  async #follow(revision: number): Promise<Position> {
+    const { signal, canFailOver } = this.#session;
+    const options = { signal, endsAfterRestore: true, endsWithoutLeader: !canFailOver };
+    const request = { ...this.#range, startRevision: revision + 1 };
+    const watch = (this.#watch = new Watch(this.#session, request, options));
+    let isReady = false;
+    for await (const answer of watch) {
+      if (answer.canceled) {
+        if (answer.compactRevision === 0) throw whyCanceled(answer);
+        return answer.cancelReason.startsWith("the cluster") ? "restored" : "compacted";
+      }
+      if (!isReady) await this.send(milestone("ready", revision));
+      isReady = true;
+      const reached = watch.nextRevision - 1;
+      if (answer.events.length > 0) await this.send(changes(answer.events));
+      else if (reached > revision) await this.send(milestone("progress", reached));
+      revision = reached;
+    }
+    return revision;
+  }
+}
+
+/** One event for each revision: a reader that resumes must not get half of a transaction. */
+function* changes(events: readonly api.Event[]): Generator<string> {
+  for (let start = 0, end = 0; start < events.length; start = end) {
+    const revision = events[start]!.kv!.modRevision;
+    while (events[end]?.kv!.modRevision === revision) end++;
+    const data = listed(`{"revision":${revision},"changes":`, events.slice(start, end), changeJson);
+    yield* event("change", data, revision);
+  }
+}
+
+function changeJson({ type, kv: pair }: api.Event): object {
+  if (type === api.EVENT_TYPE.DELETE) return { type: "delete", ...keyJson(pair!.key) };
+  return { type: "put", ...pairJson(pair!) };
+}
+
+function milestone(name: "ready" | "progress", revision: number): Generator<string> {
+  return event(name, [`{"revision":${revision}}`], revision);
+}
+
+/** The id comes last, since some readers note it before the event is complete. */
+function* event(name: string, data: Iterable<string>, id?: number | ""): Generator<string> {
+  yield `event: ${name}\ndata: `;
+  yield* data;
+  yield id === undefined ? "\n\n" : `\nid: ${id}\n\n`;
+}

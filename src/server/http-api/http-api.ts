@@ -1,0 +1,94 @@
+import { StatusError } from "../../client/core/index.ts";
+import type { Exchange } from "../grpc-and-json/index.ts";
+import type { Backend } from "./backends/backend.ts";
+import { credentialsOf, Tokens } from "./calls/credentials.ts";
+import { Problem, problemOf } from "./calls/problem.ts";
+import { Session } from "./calls/session.ts";
+import { admit, type Sites } from "./guard.ts";
+import { Conditions } from "./handlers/conditions.ts";
+import { Query } from "./handlers/query.ts";
+import { Reply } from "./handlers/reply.ts";
+import { type Operation, route } from "./routes.ts";
+
+export interface HttpApiOptions {
+  readonly backend: Backend;
+  readonly sites: Sites;
+  /** A longer body is refused. */
+  readonly bodyBytesMax: number;
+  /** Called with an error that no request should cause. Its client gets the status 500. */
+  readonly onBug: (error: unknown) => void;
+}
+
+/** Takes each request below `/v1/` past the guards to its handler, and answers its failure. */
+export class HttpApi {
+  readonly bodyBytesMax: number;
+  readonly #options: HttpApiOptions;
+  readonly #tokens = new Tokens();
+
+  constructor(options: HttpApiOptions) {
+    this.bodyBytesMax = options.bodyBytesMax;
+    this.#options = options;
+  }
+
+  /** `body` is a text if there is none, see `Exchange.readBody`. */
+  serve(exchange: Exchange, body: Uint8Array | string): void {
+    const reply = new Reply(exchange);
+    this.#answer(exchange, body, reply).catch((error: unknown) => {
+      reply.fail(this.#problemOf(error));
+    });
+  }
+
+  /** Closes the connections that the API has opened. */
+  close(): void {
+    this.#options.backend.close();
+  }
+
+  async #answer(head: Exchange, body: Uint8Array | string, reply: Reply): Promise<void> {
+    reply.cors = admit(head, this.#options.sites);
+    if (head.method === "OPTIONS") return reply.send(200, {}, "");
+    const { operations, parts } = route(head);
+    const operation = operationOf(operations, head.method);
+    const query = new Query(head.rawQuery, operation.parameters);
+    if (typeof body === "string") throw new Problem(body.includes("too large") ? 413 : 400, body);
+    if (head.method !== "GET") refuseIgnored(head, operation);
+    const session = new Session({
+      backend: this.#options.backend,
+      tokens: this.#tokens,
+      credentials: credentialsOf(head.field("authorization")),
+      peer: head.peer,
+      signal: reply.signal,
+      // HTTP/2 makes few answers of a connection at a time, and a stream would never give way.
+      whenRoom: operation.isStream ? undefined : (work) => head.whenRoom(work),
+    });
+    await operation.handler({ head, parts, query, body, session, reply });
+  }
+
+  #problemOf(error: unknown): Problem {
+    if (error instanceof Problem) return error;
+    if (error instanceof StatusError) return problemOf(error);
+    this.#options.onBug(error);
+    return new Problem(500, "internal error; the server's log has the cause");
+  }
+}
+
+function operationOf(operations: Readonly<Record<string, Operation>>, method: string): Operation {
+  const isHeadAllowed = "GET" in operations && !operations["GET"]!.isStream;
+  const name = method === "HEAD" && isHeadAllowed ? "GET" : method;
+  if (Object.hasOwn(operations, name)) return operations[name]!;
+  const allowed = [...Object.keys(operations), ...(isHeadAllowed ? ["HEAD"] : [])].join(", ");
+  throw new Problem(405, `this path takes ${allowed}`, { Allow: allowed });
+}
+
+/** A write that ignored one of these fields would do something else than its sender means. */
+function refuseIgnored(head: Exchange, { isConditional }: Operation): void {
+  if (head.method === "HEAD") return;
+  if (!isConditional && !new Conditions(head).isEmpty) {
+    throw new Problem(400, "If-Match and If-None-Match apply only to a single key");
+  }
+  if (head.field("content-range") !== undefined) {
+    throw new Problem(400, "a value is written whole, without Content-Range");
+  }
+  if ((head.field("content-encoding") ?? "identity") !== "identity") {
+    throw new Problem(415, "a body is stored as it is sent, without Content-Encoding");
+  }
+}

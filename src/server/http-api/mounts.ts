@@ -1,0 +1,59 @@
+import type { Client } from "../../client/core/index.ts";
+import { Access } from "../grpc-and-json/index.ts";
+import { ClientBackend } from "./backends/client-backend.ts";
+import { MemberBackend, type MemberBackendOptions } from "./backends/member-backend.ts";
+import { hasKnownHost } from "./guard.ts";
+import { HttpApi, type HttpApiOptions } from "./http-api.ts";
+
+/** The most that etcd advises for `--max-request-bytes`. The cluster applies its own limit. */
+const CLIENT_BODY_BYTES_MAX = 10 * 1024 * 1024;
+
+export interface MemberMount
+  extends MemberBackendOptions,
+    Pick<HttpApiOptions, "bodyBytesMax" | "onBug"> {
+  /** The member's `--host-whitelist` and `--cors`. */
+  readonly access: Access;
+}
+
+/** The API of a member. */
+export function httpApiOfMember({ access, ...options }: MemberMount): HttpApi {
+  return new HttpApi({
+    ...options,
+    backend: new MemberBackend(options),
+    sites: {
+      allowsHost: (head) => access.refuse(head) === undefined,
+      namesOrigin: (origin) => access.namesOrigin(origin),
+    },
+  });
+}
+
+export interface ClientMount extends Pick<HttpApiOptions, "onBug"> {
+  /**
+   * The kind of listener that serves this API; each listener needs an API of its own. Only on a
+   * Unix socket, which the file system guards, does a caller without credentials get the user and
+   * the certificate of the client.
+   */
+  readonly listener: "tcp" | "unix";
+  /** Names by which callers may reach a TCP port, beside `localhost` and IP addresses. */
+  readonly hosts?: readonly string[] | undefined;
+  /** Origins of the web pages that may call, such as `https://shop.example.com`. */
+  readonly cors?: readonly string[] | undefined;
+}
+
+/**
+ * The API in front of a cluster of quord or etcd. Give it to a `Web` as `httpApi`, and `close` it
+ * when the listener is closed.
+ */
+export function httpApiOfClient(client: Client, options: ClientMount): HttpApi {
+  const { listener, hosts = [], cors = [], onBug } = options;
+  const access = new Access({ hostWhitelist: [], cors });
+  return new HttpApi({
+    backend: new ClientBackend(client, { lendsIdentity: listener === "unix" }),
+    sites: {
+      allowsHost: (head) => listener === "unix" || hasKnownHost(head, hosts),
+      namesOrigin: (origin) => access.namesOrigin(origin),
+    },
+    bodyBytesMax: CLIENT_BODY_BYTES_MAX,
+    onBug,
+  });
+}

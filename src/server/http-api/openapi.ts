@@ -1,0 +1,292 @@
+/** The description of the API in OpenAPI 3.1. The tests check every response against it. */
+import { ENTRIES_MAX } from "./handlers/listing.ts";
+import { TTL_SECONDS_MAX } from "./handlers/request.ts";
+
+type Json = Readonly<Record<string, unknown>>;
+
+const TEXT = { type: "string" };
+const COUNT = { type: "integer", minimum: 0 };
+const REVISION = { type: "integer", minimum: 1 };
+const SECONDS = { type: "integer", minimum: 1, maximum: TTL_SECONDS_MAX };
+const BASE64 = { type: "string", contentEncoding: "base64" };
+
+const schema = (name: string): Json => ({ $ref: `#/components/schemas/${name}` });
+const listOf = (items: Json): Json => ({ type: "array", items });
+const oneOf = (...values: string[]): Json => ({ type: "string", enum: values });
+const about = (type: Json, description: string): Json => ({ ...type, description });
+
+/** A name that ends in `?` is optional. */
+function object(fields: Readonly<Record<string, Json>>): Json {
+  const entries = Object.entries(fields);
+  return {
+    type: "object",
+    required: Object.keys(fields).filter((name) => !name.endsWith("?")),
+    properties: Object.fromEntries(entries.map(([name, type]) => [name.replace("?", ""), type])),
+  };
+}
+
+const KEY = { "key?": TEXT, "keyBase64?": about(BASE64, "Instead of key, if that is not UTF-8") };
+const HEALTH = oneOf("passing", "failing", "drained");
+const DESCRIPTION = {
+  tags: listOf(TEXT),
+  metadata: { type: "object", additionalProperties: TEXT },
+};
+const STORED = {
+  revision: about(REVISION, "The revision of the last change; a heartbeat keeps it"),
+  "ttl?": about(SECONDS, "The seconds that were granted"),
+};
+
+const SCHEMAS = {
+  Problem: object({ title: TEXT, status: { type: "integer" }, detail: TEXT }),
+  Pair: object({
+    ...KEY,
+    "value?": TEXT,
+    "valueBase64?": about(BASE64, "Instead of value, if that is not UTF-8"),
+    modRevision: REVISION,
+    createRevision: REVISION,
+    version: REVISION,
+    "lease?": about(TEXT, "The id of the key's lease, in hex"),
+  }),
+  Page: object({
+    revision: REVISION,
+    keys: listOf(schema("Pair")),
+    directories: listOf(object(KEY)),
+    "next?": about(TEXT, "Path and query of the next page, at the same revision"),
+  }),
+  Stored: object(STORED),
+  Deleted: object({ revision: REVISION, deleted: COUNT }),
+  Services: object({
+    revision: REVISION,
+    services: listOf(object({ service: TEXT, passing: COUNT, failing: COUNT, drained: COUNT })),
+  }),
+  Instance: object({ service: TEXT, address: TEXT, ...DESCRIPTION, health: HEALTH, reason: TEXT }),
+  Instances: object({ revision: REVISION, instances: listOf(schema("Instance")) }),
+  Registration: {
+    ...object({
+      "tags?": DESCRIPTION.tags,
+      "metadata?": DESCRIPTION.metadata,
+      "health?": oneOf("passing", "failing"),
+      "reason?": TEXT,
+    }),
+    additionalProperties: false,
+  },
+  Registered: object({ ...STORED, health: HEALTH }),
+};
+
+const parameter =
+  (place: "path" | "query" | "header") =>
+  (name: string, type: Json, description: string): Json => {
+    return { name, in: place, required: place === "path", description, schema: type };
+  };
+const [inPath, inQuery, inHeader] = [parameter("path"), parameter("query"), parameter("header")];
+
+const REV = inQuery("rev", REVISION, "Reads the past, as of this revision");
+const NAME = inPath("name", TEXT, "One DNS label in lower case");
+const BY_QUERY = inQuery("key", TEXT, "Makes this the request to /v1/keys/{key}");
+const KEY_TTL = inQuery(
+  "ttl",
+  { type: "string", pattern: "^([0-9]+|keep)$" },
+  "Seconds until the key is deleted, unless the request is repeated; keep leaves its lease alone",
+);
+const CONDITIONS = [
+  inHeader("If-Match", TEXT, "Only if the key has one of these ETags; * if it exists"),
+  inHeader("If-None-Match", TEXT, "Only if the key has none of these ETags; * if it is missing"),
+];
+
+/** What each status of an error means. */
+const PROBLEMS: Readonly<Record<string, string>> = {
+  400: "The request is malformed, or names a future revision",
+  401: "Credentials are missing or wrong",
+  403: "The user lacks a permission, or a foreign web page has sent the request",
+  404: "The key or the instance does not exist",
+  410: "The revision was compacted",
+  412: "A condition fails; ETag has the key's present tag",
+  413: "The body is too large",
+  415: "The body has a Content-Encoding",
+  421: "The host is not allowed",
+  429: "The member has too much to do",
+  503: "The cluster is away, and nothing was changed",
+  504: "The cluster has not answered, and the write may have happened",
+  507: "The database is full",
+};
+const ALWAYS = [400, 401, 403, 413, 421, 429, 503];
+const WRITING = [415, 504, 507];
+
+const ETAG = { ETag: { description: "The revision of the key's last change", schema: TEXT } };
+const RAW = { "text/plain": { schema: TEXT }, "application/octet-stream": {} };
+
+function answers(successes: Json, statuses: readonly number[] = []): Json {
+  const problems = [...ALWAYS, ...statuses].map((status) => [
+    status,
+    { $ref: `#/components/responses/${status}` },
+  ]);
+  return { ...successes, ...Object.fromEntries(problems) };
+}
+
+function json(name: string, description: string, more: Json = {}): Json {
+  return { description, content: { "application/json": { schema: schema(name) } }, ...more };
+}
+
+const PUT = {
+  requestBody: { description: "The value, whatever its Content-Type", content: RAW },
+  responses: answers({ 200: json("Stored", "Stored", { headers: ETAG }) }, [404, 412, ...WRITING]),
+};
+const DELETED = answers({ 200: json("Deleted", "Deleted") }, [404, 412, ...WRITING]);
+const NOT_MODIFIED = { description: "If-None-Match has the key's ETag", headers: ETAG };
+const PAGE = json("Page", "A page; with key, the value");
+
+const KEYS = {
+  "/v1/keys/{key}": {
+    parameters: [inPath("key", TEXT, "Any bytes, with percent escapes; it may have slashes")],
+    get: {
+      operationId: "getKey",
+      summary: "Read a value",
+      parameters: [REV, ...CONDITIONS],
+      responses: answers(
+        { 200: { description: "The value", headers: ETAG, content: RAW }, 304: NOT_MODIFIED },
+        [404, 410, 412],
+      ),
+    },
+    put: {
+      operationId: "putKey",
+      summary: "Write a value",
+      parameters: [KEY_TTL, ...CONDITIONS],
+      ...PUT,
+    },
+    delete: {
+      operationId: "deleteKey",
+      summary: "Delete a key",
+      parameters: CONDITIONS,
+      responses: DELETED,
+    },
+  },
+  "/v1/keys": {
+    get: {
+      operationId: "listKeys",
+      summary: "List keys and directories",
+      parameters: [
+        inQuery("prefix", TEXT, "Only keys with this beginning"),
+        inQuery("delimiter", TEXT, "Keys that have it behind the prefix fall into directories"),
+        inQuery("after", TEXT, "Begins behind this key or directory"),
+        inQuery("limit", { ...REVISION, maximum: ENTRIES_MAX }, "The most entries of a page"),
+        REV,
+        inQuery("values", { type: "boolean", default: true }, "Whether keys come with values"),
+        BY_QUERY,
+      ],
+      responses: answers(
+        { 200: { ...PAGE, content: { ...(PAGE["content"] as Json), ...RAW } }, 304: NOT_MODIFIED },
+        [404, 410, 412],
+      ),
+    },
+    put: {
+      operationId: "putKeyByQuery",
+      summary: "Write a value whose key is not safe in a path",
+      parameters: [{ ...BY_QUERY, required: true }, KEY_TTL, ...CONDITIONS],
+      ...PUT,
+    },
+    delete: {
+      operationId: "deletePrefix",
+      summary: "Delete all keys with a prefix",
+      parameters: [inQuery("prefix", { ...TEXT, minLength: 1 }, "Needed without key"), BY_QUERY],
+      responses: DELETED,
+    },
+  },
+  "/v1/watch": {
+    get: {
+      operationId: "watch",
+      summary: "Follow keys as Server-Sent Events",
+      description:
+        "The events are reset, keys, ready, change, progress and problem. Their data is JSON, " +
+        "and their id is a revision. A stream that resumes has no reset unless history is lost.",
+      parameters: [
+        inQuery("prefix", TEXT, "Only keys with this beginning"),
+        inQuery("key", TEXT, "Only this key"),
+        inQuery("since", COUNT, "Sends only the changes behind this revision"),
+        inHeader("Last-Event-ID", COUNT, "Takes the place of since"),
+      ],
+      responses: answers({
+        200: { description: "Events", content: { "text/event-stream": { schema: TEXT } } },
+      }),
+    },
+  },
+};
+
+const SERVICES = {
+  "/v1/services": {
+    get: {
+      operationId: "listServices",
+      summary: "List services",
+      responses: answers(
+        { 200: json("Services", "Each service with its instances' health") },
+        [410],
+      ),
+    },
+  },
+  "/v1/services/{name}": {
+    parameters: [NAME],
+    get: {
+      operationId: "findService",
+      summary: "Find the instances of a service",
+      parameters: [
+        inQuery("health", oneOf("passing", "any"), "any adds failing and drained instances"),
+        inQuery("tag", TEXT, "Only instances with this tag"),
+      ],
+      responses: answers({ 200: json("Instances", "The instances, by address; perhaps none") }),
+    },
+  },
+  "/v1/services/{name}/{address}": {
+    parameters: [NAME, inPath("address", TEXT, "host:port or [IPv6]:port")],
+    put: {
+      operationId: "register",
+      summary: "Register an instance",
+      parameters: [inQuery("ttl", SECONDS, "Seconds until it is removed, unless this is repeated")],
+      requestBody: { content: { "application/json": { schema: schema("Registration") } } },
+      responses: answers({ 200: json("Registered", "Registered") }, WRITING),
+    },
+    delete: {
+      operationId: "deregister",
+      summary: "Remove an instance",
+      responses: answers({ 200: json("Deleted", "Removed") }, [404, ...WRITING]),
+    },
+  },
+};
+
+const PROBLEM = { "application/problem+json": { schema: schema("Problem") } };
+
+export const OPENAPI = {
+  openapi: "3.1.0",
+  info: {
+    title: "quord",
+    version: "1",
+    description: "Keys, events and services over plain HTTP.",
+    license: { name: "Apache-2.0", identifier: "Apache-2.0" },
+  },
+  servers: [{ url: "/" }],
+  security: [{}, { basic: [] }, { bearer: [] }],
+  paths: {
+    ...KEYS,
+    ...SERVICES,
+    "/v1/openapi.json": {
+      get: {
+        operationId: "describe",
+        summary: "This description",
+        responses: answers({
+          200: { description: "OpenAPI", content: { "application/json": {} } },
+        }),
+      },
+    },
+  },
+  components: {
+    schemas: SCHEMAS,
+    responses: Object.fromEntries(
+      Object.entries(PROBLEMS).map(([status, description]) => [
+        status,
+        { description, content: PROBLEM },
+      ]),
+    ),
+    securitySchemes: {
+      basic: { type: "http", scheme: "basic" },
+      bearer: { type: "http", scheme: "bearer" },
+    },
+  },
+};

@@ -1,0 +1,84 @@
+import { keyToBytes } from "../../common/base/index.ts";
+import type { RequestHead } from "../grpc-and-json/index.ts";
+import { Problem, shown } from "./calls/problem.ts";
+import { deleteKey, deletePrefix, getKey, putKey } from "./handlers/keys.ts";
+import { listKeys } from "./handlers/listing.ts";
+import { unescapeBytes } from "./handlers/query.ts";
+import type { Handler } from "./handlers/request.ts";
+import { deregister, findService, listServices, register } from "./handlers/services.ts";
+import { watchKeys } from "./handlers/watch.ts";
+
+export interface Operation {
+  readonly handler: Handler;
+  /** The names of its query's parameters. */
+  readonly parameters: readonly string[];
+  /** It obeys `If-Match` and `If-None-Match`. */
+  readonly isConditional?: true;
+  /** Its response never ends by itself. */
+  readonly isStream?: true;
+}
+
+type Operations = Readonly<Record<string, Operation>>;
+
+const KEY: Operations = {
+  GET: { handler: getKey, parameters: ["rev"], isConditional: true },
+  PUT: { handler: putKey, parameters: ["ttl"], isConditional: true },
+  DELETE: { handler: deleteKey, parameters: [], isConditional: true },
+};
+
+/** Clients and proxies rewrite `//` and `..` in a path, but leave the query alone. */
+const KEY_IN_QUERY: Operations = Object.fromEntries(
+  Object.entries(KEY).map(([method, operation]) => [
+    method,
+    { ...operation, parameters: ["key", ...operation.parameters] },
+  ]),
+);
+
+const describe: Handler = async ({ reply }) => reply.json((await import("./openapi.ts")).OPENAPI);
+
+/** The API on one page. `{key}` takes the rest of the path, other variables one segment. */
+export const ROUTES: Readonly<Record<string, Operations>> = {
+  "/v1/keys/{key}": KEY,
+  "/v1/keys": {
+    GET: {
+      handler: listKeys,
+      parameters: ["prefix", "delimiter", "after", "limit", "rev", "values"],
+    },
+    PUT: KEY_IN_QUERY["PUT"]!,
+    DELETE: { handler: deletePrefix, parameters: ["prefix"] },
+  },
+  "/v1/watch": {
+    GET: { handler: watchKeys, parameters: ["prefix", "key", "since"], isStream: true },
+  },
+  "/v1/services": { GET: { handler: listServices, parameters: [] } },
+  "/v1/services/{name}": { GET: { handler: findService, parameters: ["health", "tag"] } },
+  "/v1/services/{name}/{address}": {
+    PUT: { handler: register, parameters: ["ttl"] },
+    DELETE: { handler: deregister, parameters: [] },
+  },
+  "/v1/openapi.json": { GET: { handler: describe, parameters: [] } },
+};
+
+/** The operations of a request's path, and the variable parts of that path. Throws `Problem`. */
+export function route(head: RequestHead): { operations: Operations; parts: Uint8Array[] } {
+  const { rawPath, rawQuery } = head;
+  if (rawPath === "/v1/keys" && /(^|&)key=/.test(rawQuery)) {
+    return { operations: KEY_IN_QUERY, parts: [] };
+  }
+  const { path, variables } = templateOf(rawPath);
+  const operations = ROUTES[path];
+  if (operations !== undefined) return { operations, parts: variables.map(unescapeBytes) };
+  const unknown = shown(keyToBytes(rawPath));
+  throw new Problem(404, `there is no path ${unknown}; /v1/openapi.json describes all paths`);
+}
+
+/** A path as `ROUTES` would have it. */
+function templateOf(rawPath: string): { path: string; variables: string[] } {
+  const [, key] = /^\/v1\/keys\/(.*)$/s.exec(rawPath) ?? [];
+  if (key !== undefined) return { path: "/v1/keys/{key}", variables: [key] };
+  const [, name, address] = /^\/v1\/services\/([^/]+)(?:\/([^/]+))?$/.exec(rawPath) ?? [];
+  if (name === undefined) return { path: rawPath, variables: [] };
+  return address === undefined
+    ? { path: "/v1/services/{name}", variables: [name] }
+    : { path: "/v1/services/{name}/{address}", variables: [name, address] };
+}

@@ -1,0 +1,31 @@
+/** `/v1/` in front of a client, as the agent serves it. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, createServer, type Socket } from "node:net";
+import { join } from "node:path";
+import type { Client } from "../../../../src/client/core/index.ts";
+import { Http1Server, Intake, Web } from "../../../../src/server/grpc-and-json/index.ts";
+import { type ClientMount, httpApiOfClient } from "../../../../src/server/http-api/index.ts";
+import { freshDir } from "../../../lib/processes.ts";
+import { Site } from "./site.ts";
+
+export async function mount(client: Client, options: Partial<ClientMount> = {}) {
+  const onError = assert.ifError;
+  const httpApi = httpApiOfClient(client, { listener: "tcp", onBug: onError, ...options });
+  const web = new Web({ pages: { folders: [], find: () => undefined }, httpApi, onError });
+  const intake = new Intake({ turnIsSpent: () => false, soon: setImmediate });
+  const http = new Http1Server({ web, intake, onError });
+  const sockets: Socket[] = [];
+  const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+    sockets.push(socket.on("error", () => {}));
+    http.accept(socket, new Uint8Array(), () => {});
+  });
+  const path = options.listener === "unix" ? join(freshDir(), "socket") : undefined;
+  await once(server.listen(path ? { path } : { host: "127.0.0.1", port: 0 }), "listening");
+  const close = (): void => {
+    for (const each of [server, http, httpApi]) each.close();
+    for (const socket of sockets) socket.destroy();
+  };
+  const site = new Site(path ?? `127.0.0.1:${(server.address() as AddressInfo).port}`);
+  return { site, [Symbol.dispose]: close };
+}

@@ -1,0 +1,37 @@
+/** Runs the contracts at one place. */
+import { after, before, describe } from "node:test";
+import { Stage } from "../directory/stage.ts";
+import { CONTRACTS, type Place } from "./contract.ts";
+import { mount } from "./mount.ts";
+import { Site } from "./site.ts";
+import { ROOT_USER, usersContract } from "./users-contract.ts";
+
+export interface Cluster {
+  readonly endpoints: string[];
+  close(): Promise<unknown>;
+}
+
+/** A mount is given root's client, whose rights its callers must not get. */
+export function describePlace(
+  name: string,
+  start: () => Promise<Cluster>,
+  { isMounted, contracts = CONTRACTS }: { isMounted: boolean; contracts?: typeof CONTRACTS },
+): void {
+  describe(name, () => {
+    const opened = new AsyncDisposableStack();
+    let place: Place;
+    before(async () => {
+      const { endpoints } = opened.adopt(
+        await start(),
+        async (cluster) => void (await cluster.close()),
+      );
+      const { rpc } = opened.adopt(new Stage({ endpoints, user: ROOT_USER }), (stage) =>
+        stage.close(),
+      );
+      const site = isMounted ? opened.use(await mount(rpc)).site : new Site(endpoints[0]!);
+      place = { site, rpc };
+    });
+    after(() => opened.disposeAsync());
+    for (const contract of [...contracts, usersContract]) contract(() => place);
+  });
+}
