@@ -13,6 +13,8 @@ const BATCH_REVISIONS_MAX = 1000;
 export const PASS_RECORDS_MAX = 10_000;
 /** A pass also ends after so many bytes of events. So its responses are hardly larger. */
 export const PASS_BYTES_MAX = 512 * 1024;
+/** A previous pair counts as at least so long, until it is read. */
+const PREVIOUS_BYTES_GUESS = 1024;
 
 /** What a pass reads. History and revision may change between two slices. */
 export interface PassSource {
@@ -85,8 +87,10 @@ export class EventBuffer {
 export class HistoryPass {
   readonly #index = new WatcherIndex();
   readonly buffers = new Map<WatcherGroup, EventBuffer>();
-  /** Events whose previous pairs are still to be read. */
+  /** Events that need their previous pairs, and how many of those are read. */
   readonly #lookups: { event: WatchEvent; key: Uint8Array }[] = [];
+  #lookedUp = 0;
+  #previousBytes = 0;
   /** The revision being read. After `read`: the first revision that was not read completely. */
   #at: number;
   #records = 0;
@@ -153,7 +157,7 @@ export class HistoryPass {
     }
     if (event === undefined || !wantsPrevious || scan.isCreate) return;
     this.#lookups.push({ event, key: copyBytes(scan.key) });
-    this.#bytes += event.plain.length;
+    this.#bytes += Math.max(event.plain.length, PREVIOUS_BYTES_GUESS);
   }
 
   #encode({ keyValue: record, tombstone: isDelete, main: revision }: HistoryScan): WatchEvent {
@@ -164,14 +168,23 @@ export class HistoryPass {
 
   /**
    * Reads previous pairs; returns true when all are read. This is not part of the scan, because the
-   * scan could not go back to an event after a page miss.
+   * scan could not go back to an event after a page miss. If the pairs are far longer than the scan
+   * has guessed, the pass ends at an earlier revision.
    */
   #lookUpSome(history: History): boolean {
     while (!this.#budget.isSpent()) {
-      const next = this.#lookups.at(-1);
+      const next = this.#lookups[this.#lookedUp];
       if (next === undefined) return true;
-      next.event.addPrevious(history.previousOf(next.key, next.event.revision));
-      this.#lookups.pop();
+      const { event, key } = next;
+      const isNewRevision = event.revision !== this.#lookups[this.#lookedUp - 1]?.event.revision;
+      if (isNewRevision && this.#previousBytes >= PASS_BYTES_MAX) {
+        this.#at = Math.min(this.#at, event.revision);
+        return true;
+      }
+      const previous = history.previousOf(key, event.revision);
+      event.addPrevious(previous);
+      this.#lookedUp++;
+      this.#previousBytes += previous?.length ?? 0;
       this.#budget.spend(RECORD_COST);
     }
     return false;

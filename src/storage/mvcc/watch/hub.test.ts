@@ -408,3 +408,31 @@ test("watchers that start far in the past wait for each other, and share their p
   assert.deepEqual(scene.settle(), ["0 @1501: 2 put a=", "2 @1501: 3 put b="]);
   assert.equal(scan.mock.callCount(), 1);
 });
+
+test("long previous pairs of deletes do not make a response larger than its bound", () => {
+  const scene = new Scene();
+  const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);
+  for (const put of keys) scene.apply({ put, value: "v".repeat(300_000) });
+  for (const key of keys) scene.apply({ delete: key });
+  scene.watch({ key: "k", end: "l", start: 22, prevKv: true });
+  const deletes = scene.settle().map((line) => line.match(/delete k\d+ \(/g)!);
+  assert.deepEqual(
+    deletes.flat(),
+    keys.map((key) => `delete ${key} (`),
+  );
+  assert.equal(Math.max(...deletes.map(({ length }) => length)), 2);
+});
+
+test("watchers of a stream that each long event fills still share their passes", () => {
+  const scene = new Scene();
+  const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);
+  for (const put of keys) scene.apply({ put, value: "v".repeat(1_100_000) });
+  for (const key of keys) scene.watch({ key, start: 2 });
+  for (const key of keys) {
+    scene.sink.room = 1;
+    scene.stream.drained();
+    const lines = scene.settle().map((line) => /put (k\d+)/.exec(line)![1]);
+    assert.deepEqual(lines, [key]);
+  }
+  assert.ok(scene.store.reads <= 2 * keys.length, `${scene.store.reads} reads`);
+});

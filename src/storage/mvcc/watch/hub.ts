@@ -319,7 +319,8 @@ export class WatchHub {
 
   /**
    * Returns the cost. A stream that this pass has filled still takes the rest of the pass, up to a
-   * bound: each watcher that stayed behind its neighbours would need passes of its own.
+   * bound: each watcher that stayed behind its neighbours would need passes of its own. A watcher
+   * without events needs no room.
    */
   #sendBufferTo(
     watcher: Watcher,
@@ -328,12 +329,14 @@ export class WatchHub {
   ): number {
     const { stream } = watcher;
     const sent = sentBytes.get(stream);
-    if (!stream.hasRoom && (sent === undefined || sent > 2 * PASS_BYTES_MAX)) {
-      this.#requeue(watcher);
-      return WATCHER_COST;
-    }
     const batch = buffer.batchOf(watcher);
-    sentBytes.set(stream, (sent ?? 0) + (batch?.byteLength ?? 0));
+    if (batch !== null) {
+      if (!stream.hasRoom && (sent === undefined || sent > 2 * PASS_BYTES_MAX)) {
+        this.#requeue(watcher);
+        return WATCHER_COST;
+      }
+      sentBytes.set(stream, (sent ?? 0) + batch.byteLength);
+    }
     watcher.next = Math.max(watcher.next, buffer.end);
     if (watcher.next > this.#revision) this.#becomeSynced(watcher);
     if (batch !== null) {
