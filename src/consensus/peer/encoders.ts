@@ -1,5 +1,4 @@
 import {
-  type Entry,
   entryBytes,
   MESSAGE_TYPE,
   type Message,
@@ -57,60 +56,9 @@ export class MessageEncoder implements Encoder {
   }
 }
 
-/**
- * Encodes entries for type 1 frames. Several followers often get the same entries, which are
- * encoded once.
- */
-export class EntryBlock {
-  #w = new Writer(BLOCK_BYTES);
-  #firstIndex = 0;
-  #lastIndex = 0;
-  #lastTerm = 0;
-
-  /**
-   * Encodes entries. The result is valid until the next call. Entries with the same index and term
-   * are equal.
-   */
-  encode(entries: readonly Entry[]): Uint8Array {
-    const first = entries[0]!;
-    const last = entries.at(-1)!;
-    if (
-      first.index === this.#firstIndex &&
-      last.index === this.#lastIndex &&
-      last.term === this.#lastTerm
-    ) {
-      return this.#w.view();
-    }
-    const w = this.#w;
-    w.reset();
-    for (const entry of entries) {
-      writeUint64(w, entryBytes(entry));
-      writeEntry(w, entry);
-    }
-    this.#firstIndex = first.index;
-    this.#lastIndex = last.index;
-    this.#lastTerm = last.term;
-    return w.view();
-  }
-
-  /** Discards the encoded entries, because the log may change. */
-  forget(): void {
-    this.#firstIndex = 0;
-    if (this.#w.bytes.length > BLOCK_BYTES) this.#w = new Writer(BLOCK_BYTES);
-  }
-}
-
-/** A larger buffer is not kept. */
-const BLOCK_BYTES = 64 * 1024;
-
 export class MsgAppEncoder implements Encoder {
   #term = 0;
   #index = 0;
-  readonly #block: EntryBlock;
-
-  constructor(block: EntryBlock) {
-    this.#block = block;
-  }
 
   encode(w: Writer, m: Message): void {
     const follows = this.#index === m.index && this.#term === m.logTerm && m.logTerm === m.term;
@@ -122,7 +70,10 @@ export class MsgAppEncoder implements Encoder {
     const { entries } = m;
     writeByte(w, FRAME.entries);
     writeUint64(w, entries.length);
-    if (entries.length > 0) w.raw(this.#block.encode(entries));
+    for (const entry of entries) {
+      writeUint64(w, entryBytes(entry));
+      writeEntry(w, entry);
+    }
     writeUint64(w, m.commit);
     this.#index += entries.length;
   }

@@ -10,7 +10,7 @@ import {
   Writer,
 } from "../../wire/proto/index.ts";
 import { type Decoder, isLinkHeartbeat, MessageDecoder, MsgAppDecoder } from "./decoders.ts";
-import { type Encoder, EntryBlock, MessageEncoder, MsgAppEncoder } from "./encoders.ts";
+import { type Encoder, MessageEncoder, MsgAppEncoder } from "./encoders.ts";
 import { messageOf } from "./testkit.ts";
 
 const IDS = { local: 0xa1n, remote: 0xf000_0000_0000_00b2n };
@@ -82,7 +82,7 @@ const plain = (messages: readonly Message[]) =>
 test("entries survive a msgapp stream however it is cut", () => {
   fc.assert(
     fc.property(apps, cuts, (messages, places) => {
-      const bytes = bytesOf(new MsgAppEncoder(new EntryBlock()), messages);
+      const bytes = bytesOf(new MsgAppEncoder(), messages);
       const out = decoded(new MsgAppDecoder(IDS), bytes, places);
       assert.deepEqual(plain(out), plain(messages));
     }),
@@ -104,7 +104,7 @@ test("an entry larger than what is read at a time arrives whole", () => {
   const m = messageOf({ type: MESSAGE_TYPE.app, to: IDS.local, from: IDS.remote, entries });
   for (const [encoder, decoder] of [
     [new MessageEncoder(), new MessageDecoder()],
-    [new MsgAppEncoder(new EntryBlock()), new MsgAppDecoder(IDS)],
+    [new MsgAppEncoder(), new MsgAppDecoder(IDS)],
   ] as const) {
     const bytes = bytesOf(encoder, [m, m]);
     const places = Array.from({ length: 95 }, (_, i) => i * 65_536);
@@ -116,7 +116,7 @@ test("an entry larger than what is read at a time arrives whole", () => {
 
 test("heartbeats of a link are those of etcd", () => {
   assert.equal(bytesToHex(bytesOf(new MessageEncoder(), ["heartbeat"])), "00000000000000020808");
-  assert.equal(bytesToHex(bytesOf(new MsgAppEncoder(new EntryBlock()), ["heartbeat"])), "00");
+  assert.equal(bytesToHex(bytesOf(new MsgAppEncoder(), ["heartbeat"])), "00");
   const [a] = decoded(new MessageDecoder(), hexToBytes("00000000000000020808"));
   const [b] = decoded(new MsgAppDecoder(IDS), hexToBytes("00"));
   assert.ok(isLinkHeartbeat(a!) && isLinkHeartbeat(b!));
@@ -125,7 +125,7 @@ test("heartbeats of a link are those of etcd", () => {
 test("entries that follow travel without a message around them, also none", () => {
   const entry = { type: 0, term: 2, index: 5, data: Uint8Array.of(1, 2) };
   const fields = { type: MESSAGE_TYPE.app, to: 1n, from: 2n, term: 2, logTerm: 2 };
-  const bytes = bytesOf(new MsgAppEncoder(new EntryBlock()), [
+  const bytes = bytesOf(new MsgAppEncoder(), [
     messageOf({ ...fields, index: 4 }),
     messageOf({ ...fields, index: 4, entries: [entry], commit: 4 }),
     messageOf({ ...fields, index: 5, commit: 5 }),
@@ -136,16 +136,6 @@ test("entries that follow travel without a message around them, also none", () =
     "01 0000000000000000 0000000000000005",
   ];
   assert.equal(bytesToHex(bytes), frames.join("").replaceAll(" ", ""));
-});
-
-test("entries for several followers are encoded once", () => {
-  const block = new EntryBlock();
-  const entries = [{ type: 0, term: 2, index: 5, data: Uint8Array.of(1, 2) }];
-  const first = Uint8Array.from(block.encode(entries));
-  const poisoned = [{ ...entries[0]!, data: Uint8Array.of(9, 9) }];
-  assert.deepEqual(Uint8Array.from(block.encode(poisoned)), first, "the bytes are not looked at");
-  block.forget();
-  assert.notDeepEqual(Uint8Array.from(block.encode(poisoned)), first);
 });
 
 test("a message that says it is too large is refused", () => {
@@ -164,7 +154,7 @@ test("a message that says it is too large is refused", () => {
 test("any bytes are messages or a ProtoError", () => {
   const mangled = fc.tuple(apps, fc.nat(), fc.nat(255), fc.boolean()).map((drawn) => {
     const [messages, at, byte, isApp] = drawn;
-    const encoder = isApp ? new MsgAppEncoder(new EntryBlock()) : new MessageEncoder();
+    const encoder = isApp ? new MsgAppEncoder() : new MessageEncoder();
     const bytes = bytesOf(encoder, messages);
     if (bytes.length > 0) bytes[at % bytes.length] = byte;
     return bytes;

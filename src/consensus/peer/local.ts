@@ -2,7 +2,6 @@ import { networkErrorText } from "../../common/base/index.ts";
 import { tlsText } from "../../wire/tls/index.ts";
 import type { PeerInbox } from "../member/index.ts";
 import type { Identity } from "./dial.ts";
-import type { EntryBlock } from "./encoders.ts";
 import type { PeerMetrics } from "./metrics.ts";
 
 /** The log of the links, in etcd's words. */
@@ -43,7 +42,6 @@ export interface Local extends TransportOptions {
   readonly clusterId: bigint;
   readonly inbox: PeerInbox;
   readonly metrics: PeerMetrics;
-  readonly block: EntryBlock;
 }
 
 /** A peer, as the links to it need to know it. */

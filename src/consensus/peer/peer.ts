@@ -119,8 +119,7 @@ export class Peer {
   attach(kind: StreamKind, socket: Socket): void {
     const { id, status } = this.#remote;
     this.#drop(kind, "close");
-    const encoder =
-      kind === "message" ? new MessageEncoder() : new MsgAppEncoder(this.#local.block);
+    const encoder = kind === "message" ? new MessageEncoder() : new MsgAppEncoder();
     const timeoutMs = this.#local.writeTimeoutMs;
     const writer: StreamWriter = new StreamWriter(
       socket,

@@ -1,5 +1,5 @@
 import type { Socket } from "node:net";
-import { networkErrorText } from "../../common/base/index.ts";
+import { allocBytes, networkErrorText, spareMemory } from "../../common/base/index.ts";
 import { after } from "../../common/timers/index.ts";
 import { type Message, Writer } from "../../wire/proto/index.ts";
 import { resetConnection } from "../../wire/sockets/index.ts";
@@ -12,8 +12,10 @@ export const STREAM_BYTES_MAX = 16 * 1024 * 1024;
 
 /** A chunk of this size is sent before the turn ends. */
 const CHUNK_BYTES = 1024 * 1024;
-/** A larger buffer is not kept. */
-const BUFFER_BYTES = 64 * 1024;
+/** The buffer that a stream keeps. Longer chunks are made in spare memory. */
+const BUFFER_BYTES = 8 * 1024;
+/** More than the fields of a message or of an entry take, beside the data of entries. */
+const FIELDS_BYTES = 128;
 /** Longest write. On a slow network, shorter writes show in time that the peer still reads. */
 const WRITE_BYTES = 256 * 1024;
 
@@ -50,7 +52,8 @@ export class StreamWriter {
   /** Monotonic milliseconds. */
   readonly openedAt = performance.now();
   /** The current chunk. Its first bytes are free for the chunk's length. */
-  #out = new Writer(BUFFER_BYTES / 8);
+  readonly #out = new Writer(BUFFER_BYTES);
+  #buffer = this.#out.bytes;
   #messages = 0;
   /** The rest of a chunk that the socket has not taken yet. */
   #rest: Uint8Array | undefined;
@@ -76,6 +79,7 @@ export class StreamWriter {
   /** Adds a message to the chunk. Returns false if there is no room: the message is not sent. */
   write(m: Message): boolean {
     if (this.#isClosed || this.#isFull()) return false;
+    this.#makeRoomFor(m);
     this.#encoder.encode(this.#out, m);
     this.#messages++;
     if (this.#out.length >= CHUNK_BYTES) this.flush();
@@ -89,10 +93,11 @@ export class StreamWriter {
     this.#messages = 0;
     this.#events.sent(this.#rest.length);
     this.#pump();
-    // The kernel has all bytes, so the buffer can be reused.
+    // If the kernel has all bytes, the buffer can be reused.
     const isFree = this.#rest === undefined && this.#socket.writableLength === 0;
-    if (!isFree || out.bytes.length > BUFFER_BYTES) this.#out = new Writer(BUFFER_BYTES / 8);
-    this.#out.length = CHUNK_HEAD_BYTES;
+    if (!isFree && out.bytes === this.#buffer) this.#buffer = allocBytes(BUFFER_BYTES);
+    out.bytes = this.#buffer;
+    out.length = CHUNK_HEAD_BYTES;
   }
 
   /** Keeps the link alive, and closes it if the peer does not read. Call this at intervals. */
@@ -137,6 +142,17 @@ export class StreamWriter {
     return this.#messages >= STREAM_MESSAGES_MAX || queued >= STREAM_BYTES_MAX;
   }
 
+  #makeRoomFor({ entries }: Message): void {
+    const out = this.#out;
+    let needed = out.length + FIELDS_BYTES;
+    for (const { data } of entries) needed += FIELDS_BYTES + data.length;
+    if (needed <= out.bytes.length) return;
+    const grown = spareMemory.take(Math.max(needed, 2 * out.bytes.length));
+    grown.set(out.view());
+    spareMemory.give(out.bytes);
+    out.bytes = grown;
+  }
+
   #closeChunk(): Uint8Array {
     const out = this.#out;
     let length = out.length - CHUNK_HEAD_BYTES;
@@ -152,7 +168,9 @@ export class StreamWriter {
     while (this.#rest !== undefined && this.#blockedSince === undefined) {
       const rest = this.#rest;
       this.#rest = rest.length > WRITE_BYTES ? rest.subarray(WRITE_BYTES) : undefined;
-      const takesMore = this.#socket.write(rest.subarray(0, WRITE_BYTES));
+      const endsLoan = this.#rest === undefined && rest.buffer !== this.#buffer.buffer;
+      const onSent = endsLoan ? () => spareMemory.give(rest) : undefined;
+      const takesMore = this.#socket.write(rest.subarray(0, WRITE_BYTES), onSent);
       if (!takesMore) this.#blockedSince = performance.now();
     }
   }

@@ -15,7 +15,7 @@ import type {
 import { newAgent } from "./http/call.ts";
 import * as calls from "./calls.ts";
 import { targetOf } from "./dial.ts";
-import { EntryBlock, type StreamKind } from "./encoders.ts";
+import type { StreamKind } from "./encoders.ts";
 import { hex, type Local, PeerStatus, type TransportOptions, UrlPicker } from "./local.ts";
 import { PeerMetrics } from "./metrics.ts";
 import { Peer } from "./peer.ts";
@@ -45,7 +45,6 @@ export class Transport implements NetworkPort {
       ...inbox.ids,
       inbox,
       metrics: new PeerMetrics(),
-      block: new EntryBlock(),
     };
   }
 
@@ -65,7 +64,6 @@ export class Transport implements NetworkPort {
       }
     }
     for (const peer of sentTo) peer.flush();
-    this.local.block.forget();
   }
 
   sendSnapshot(message: Message, image: SnapshotImage): void {

@@ -30,7 +30,10 @@ export interface ServerCall {
   /** The application sets this if it traces the call. The span ends with the call. */
   span?: Span | undefined;
 
-  /** Called with each request message. The bytes are valid during the callback. */
+  /**
+   * Called with each request message. The bytes are valid during the callback. A long message has a
+   * buffer of spare memory to itself, which the callback may give back when it is done with it.
+   */
   onMessage: (message: Uint8Array, call: ServerCall) => void;
   /** The client has sent all its messages. */
   onHalfClose: (call: ServerCall) => void;

@@ -1,4 +1,4 @@
-import { allocBytes, EMPTY_BYTES } from "../../common/base/index.ts";
+import { EMPTY_BYTES, spareMemory } from "../../common/base/index.ts";
 import type { Ownership } from "../http2/index.ts";
 
 /**
@@ -97,7 +97,8 @@ export class MessageReader {
 /**
  * A message that arrives in parts. Anybody can announce a length, so the buffer grows with the
  * bytes that have come, in steps that end exactly at the length. The bytes of an outgrown buffer
- * move over along with the next parts: at once, they could hold the event loop for long.
+ * move over along with the next parts: at once, they could hold the event loop for long. The
+ * buffers are spare memory, and the owner of the message may give the last one back.
  */
 class PartialMessage {
   arrivedBytes = 0;
@@ -127,13 +128,14 @@ class PartialMessage {
     let size = this.#length;
     while (Math.ceil(size / GROWTH) >= least) size = Math.ceil(size / GROWTH);
     this.#unmoved = this.#buffer.subarray(0, this.arrivedBytes);
-    this.#buffer = allocBytes(size);
+    this.#buffer = spareMemory.take(size);
   }
 
   #move(bytesMax: number): void {
     if (this.#unmoved.length === 0) return;
     const left = Math.max(0, this.#unmoved.length - bytesMax);
     this.#buffer.set(this.#unmoved.subarray(left), left);
+    if (left === 0) spareMemory.give(this.#unmoved);
     this.#unmoved = left === 0 ? EMPTY_BYTES : this.#unmoved.subarray(0, left);
   }
 }

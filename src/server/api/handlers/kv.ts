@@ -1,4 +1,4 @@
-import { copyBytes } from "../../../common/base/index.ts";
+import { copyBytes, spareMemory } from "../../../common/base/index.ts";
 import {
   api,
   decodeDeleteRangeRequest,
@@ -20,6 +20,7 @@ export function put(context: HandlerContext, request: Uint8Array, call: UnaryCal
   if (refusal !== undefined) return call.fail(fail(refusal));
   call.span &&= call.span.child("put", { key: decoded.key });
   context.propose(REQUEST.put, request, call);
+  spareMemory.give(request);
 }
 
 /**

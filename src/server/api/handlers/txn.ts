@@ -35,6 +35,7 @@ export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCal
   const isLong = request.length >= LONG_BYTES;
   const kept = isLong ? spareMemory.take(request.length) : context.arena.alloc(request.length);
   kept.set(request);
+  spareMemory.give(request);
   const proceed = (decoded: TxnRequest | undefined): void => {
     if (decoded !== undefined) route(context, kept, decoded, call);
   };
