@@ -18,7 +18,7 @@ export interface MemberConfig {
   readonly batchIntervalMs: number;
   readonly snapshotEntries: number;
   readonly snapshotCatchUpEntries: number;
-  /** How long a compaction rests after each batch of records (`--compaction-sleep-interval`). */
+  /** Least time from one batch of a compaction to the next (`--compaction-sleep-interval`). */
   readonly compactionPauseMs: number;
   readonly warningApplyMs: number;
   readonly warningUnaryMs: number;

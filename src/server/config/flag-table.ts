@@ -216,7 +216,7 @@ const STORAGE = {
     1000,
     "revisions that are removed in one step of a compaction",
   ),
-  "compaction-sleep-interval": flag("duration", "10ms", "pause between two steps of a compaction"),
+  "compaction-sleep-interval": flag("duration", "10ms", "least time for a step of a compaction"),
   "backend-batch-interval": flag(
     "duration",
     "0s",

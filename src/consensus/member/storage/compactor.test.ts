@@ -123,6 +123,19 @@ test("a compaction takes its time while others write, unless somebody waits for 
   assert.ok(calm > 4 * quick && calm <= 10 * quick, `${calm} ms, ${quick} ms when nobody writes`);
 });
 
+test("batches that take longer than the pause follow each other at once", async (t) => {
+  const store = newStore();
+  for (let i = 0; i < FEW_KEYS; i++) put(store, `key ${i}`);
+  const time = new Turns();
+  let now = 0;
+  t.mock.method(time, "now", () => (now += 10));
+  const sleep = t.mock.method(time, "sleep");
+  const compactor = newCompactor(store, time);
+  assert.equal(store.compact(FEW_KEYS), undefined);
+  while (compactor.isDue) await compactor.step(() => {});
+  assert.deepEqual([store.compactionsPending, sleep.mock.callCount()], [0, 0]);
+});
+
 test("a compaction that goes on for long takes no more time than it must", async () => {
   const store = newStore();
   for (let i = 0; i < FEW_KEYS; i++) put(store, `key ${i}`);

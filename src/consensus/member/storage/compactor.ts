@@ -28,6 +28,8 @@ export class Compactor {
   #begunAt = 0;
   /** How long the steps of this compaction have taken so far. */
   #workMs = 0;
+  /** When the last pause after a batch ended, or the compaction began. */
+  #batchBegunAt = 0;
   #job: Job | undefined;
   #isResting = false;
   /** The current revision of the store when the last pause, or the compaction, began. */
@@ -75,7 +77,7 @@ export class Compactor {
   async step(pausing: () => void): Promise<void> {
     const begun = this.#time.now();
     if (this.#job === undefined) {
-      this.#begunAt = begun;
+      this.#begunAt = this.#batchBegunAt = begun;
       this.#workMs = 0;
       this.#revision = this.#store.currentRevision;
       this.#job = this.#store.runCompaction();
@@ -93,9 +95,22 @@ export class Compactor {
     if (step.value === "indexed") this.#metrics.storage.indexCompactionMs.observe(this.#workMs);
     const miss = step.value instanceof PageMiss ? step.value : undefined;
     const mayTakeLong = miss === undefined && this.#mayTakeLong();
-    if (step.value === "batch") this.#rest(this.#pauseMs * (mayTakeLong ? CALM.pauses : 1));
+    const pauseMs = step.value === "batch" ? this.#endBatch({ mayTakeLong }) : 0;
+    if (pauseMs > 0) this.#rest(pauseMs);
     else if (mayTakeLong) this.#rest(CALM.slicePauseMs);
     else await this.#slicer.giveWay(miss, pausing);
+  }
+
+  /**
+   * Returns the pause before the next batch. Requests were served between the slices of this batch,
+   * too, so in a hurry its own time counts as pause.
+   */
+  #endBatch({ mayTakeLong }: { readonly mayTakeLong: boolean }): number {
+    const now = this.#time.now();
+    const restMs = Math.max(0, this.#pauseMs - (now - this.#batchBegunAt));
+    const pauseMs = mayTakeLong ? this.#pauseMs * CALM.pauses : restMs;
+    this.#batchBegunAt = now + pauseMs;
+    return pauseMs;
   }
 
   #measure(result: CompactionResult): void {
