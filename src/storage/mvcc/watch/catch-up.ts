@@ -85,7 +85,8 @@ export class EventBuffer {
  * position. A pass ends between two revisions, when it reaches one of the bounds above.
  */
 export class HistoryPass {
-  readonly #index = new WatcherIndex();
+  readonly #watchers: readonly Watcher[];
+  readonly #index: WatcherIndex;
   readonly buffers = new Map<WatcherGroup, EventBuffer>();
   /** Events that need their previous pairs, and how many of those are read. */
   readonly #lookups: { event: WatchEvent; key: Uint8Array }[] = [];
@@ -101,12 +102,14 @@ export class HistoryPass {
   /** The memory of the events. */
   readonly memory = new Loan(256 * 1024);
 
-  constructor(watchers: readonly Watcher[]) {
+  /** A pass for the same watchers as the `last` one takes over its index. */
+  constructor(watchers: readonly Watcher[], last?: HistoryPass) {
+    this.#watchers = watchers;
     this.#at = Math.min(...watchers.map((watcher) => watcher.next));
-    for (const watcher of watchers) {
-      const group = this.#index.add(watcher);
-      if (!this.buffers.has(group)) this.buffers.set(group, new EventBuffer());
-    }
+    const isSame = last !== undefined && haveSameItems(last.#watchers, watchers);
+    this.#index = isSame ? last.#index : new WatcherIndex();
+    const groups = isSame ? last.buffers.keys() : watchers.map((one) => this.#index.add(one));
+    for (const group of groups) this.buffers.set(group, new EventBuffer());
     this.#open = this.buffers.size;
   }
 
@@ -189,4 +192,9 @@ export class HistoryPass {
     }
     return false;
   }
+}
+
+function haveSameItems<T>(a: readonly T[], b: readonly T[]): boolean {
+  const items = new Set(a);
+  return a.length === b.length && b.every((item) => items.has(item));
 }

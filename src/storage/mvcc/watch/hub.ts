@@ -49,6 +49,7 @@ export class WatchHub {
   /** Groups with a backlog to be sent. */
   readonly #waiting = new Set<WatcherGroup>();
   readonly newcomers = new Newcomers((watcher) => this.queue(watcher));
+  #lastPass: HistoryPass | undefined;
   #isAwake = false;
   #revision: number;
   readonly counters: WatchCounters = { streams: 0, watchers: 0, slowWatchers: 0, events: 0 };
@@ -297,7 +298,7 @@ export class WatchHub {
   *#readPasses(): Slices<void> {
     for (let chosen = this.#choose(); chosen.length > 0; chosen = this.#choose()) {
       yield;
-      const pass = new HistoryPass(chosen);
+      const pass = (this.#lastPass = new HistoryPass(chosen, this.#lastPass));
       yield* pass.read(this);
       yield* this.#sendBuffers(pass);
       pass.memory.end();
@@ -367,7 +368,7 @@ export class WatchHub {
   }
 
   #endBehind(watcher: Watcher): void {
-    this.counters.slowWatchers--;
+    if (--this.counters.slowWatchers === 0) this.#lastPass = undefined;
     watcher.stream.behind--;
     this.#ready.delete(watcher);
     this.newcomers.delete(watcher);
