@@ -1,6 +1,6 @@
 import type { Agent, ClientRequest } from "node:http";
 import { formatBytes } from "../../common/base/index.ts";
-import { after, sleep } from "../../common/timers/index.ts";
+import { after } from "../../common/timers/index.ts";
 import { type Message, Writer } from "../../wire/proto/index.ts";
 import type { SnapshotImage } from "../member/index.ts";
 import { begin, readReply, type Reply } from "./http/call.ts";
@@ -11,8 +11,6 @@ import { checkPosted } from "./post.ts";
 
 /** Bytes of a snapshot that are read and sent in one turn. */
 const PIECE_BYTES = 256 * 1024;
-/** Limit of the rate. A faster transfer would delay the requests of clients. */
-const BYTES_PER_MS_MAX = 128 * 1024;
 /** The limit for reading the answer (etcd: `snapResponseReadTimeout`). */
 const REPLY_TIMEOUT_MS = 5000;
 const REPLY_BYTES_MAX = 64 * 1024;
@@ -111,14 +109,13 @@ async function upload(
   const head = new Writer(4096);
   writeFramedMessage(head, m);
   request.write(head.copy());
-  const begun = performance.now();
   for (let offset = 0; offset < image.sizeBytes && !isAnswered; offset += PIECE_BYTES) {
     const which = (offset / PIECE_BYTES) % 2;
     await Promise.race([left[which], closed, answered]);
     const piece = pieces[which]!.subarray(0, image.sizeBytes - offset);
     await image.read(offset, piece);
     left[which] = written(request, piece);
-    await rest(begun + offset / BYTES_PER_MS_MAX - performance.now());
+    await new Promise(setImmediate);
   }
   if (!isAnswered) request.end();
 }
@@ -142,13 +139,5 @@ function replyTo(request: ClientRequest): Promise<Reply> {
 function written(request: ClientRequest, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve) => {
     request.write(bytes, () => resolve());
-  });
-}
-
-/** Waits for `ms`, but at least until the next turn of the event loop. */
-function rest(ms: number): Promise<void> {
-  if (ms >= 1) return sleep(ms);
-  return new Promise((resolve) => {
-    setImmediate(resolve);
   });
 }

@@ -5,9 +5,9 @@ import { type FileIo, orDiskError, renameFile, writeFully } from "./file-io.ts";
 
 /**
  * A sync after so many bytes keeps the last one short, and other files do not wait long for their
- * syncs.
+ * syncs. The next bytes are written meanwhile.
  */
-const SYNC_BYTES = 32 * 1024 * 1024;
+const SYNC_BYTES = 16 * 1024 * 1024;
 
 /**
  * A database that a leader sends. It has a temporary name until it is complete and synced. One call
@@ -20,6 +20,7 @@ export class ReceivedFile {
   readonly #fd: number;
   #bytes = 0;
   #unsynced = 0;
+  #syncing: Promise<void> = Promise.resolve();
   #isClosed = false;
 
   private constructor(io: FileIo, directory: string, name: string, fd: number) {
@@ -46,12 +47,17 @@ export class ReceivedFile {
     await writeFully(this.#io, { fd: this.#fd, path: this.#path }, bytes, this.#bytes);
     this.#bytes += bytes.length;
     this.#unsynced += bytes.length;
-    if (this.#unsynced >= SYNC_BYTES) await this.#sync();
+    if (this.#unsynced < SYNC_BYTES) return;
+    await this.#syncing;
+    this.#syncing = this.#sync();
+    // The next wait for this sync reports its error.
+    this.#syncing.catch(() => {});
   }
 
   /** Gives the complete file its name. Throws DiskError, and then the file is removed. */
   async finish(index: number): Promise<void> {
     try {
+      await this.#syncing;
       await this.#sync();
       await this.#close();
       const to = snapDatabaseName(index);
@@ -80,6 +86,7 @@ export class ReceivedFile {
   async #close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    await this.#syncing.catch(() => {});
     await this.#io.close(this.#fd);
   }
 }

@@ -63,6 +63,17 @@ test("a database that ends early leaves nothing", async () => {
   assert.deepEqual(await files.readdir("/snap"), []);
 });
 
+test("a sync that fails beside the writes fails the database, though the next one works", async (t) => {
+  const { files, snapshots } = make();
+  const file = await snapshots.createDatabase();
+  t.mock.method(files, "sync", () => Promise.reject(systemError("EIO", "fsync", "file")), {
+    times: 1,
+  });
+  await file.write(new Uint8Array(16 * 1024 * 1024));
+  await assert.rejects(file.finish(9), DiskError);
+  assert.deepEqual(await files.readdir("/snap"), []);
+});
+
 test("a database that the disk fails to keep leaves nothing", async () => {
   const { files, snapshots } = make();
   const file = await snapshots.createDatabase();
