@@ -1,9 +1,10 @@
 /**
- * Takes a member to its limits: a hundred thousand leases, and more requests than fit into the
- * memory of its control group. Each step prints one line.
+ * Takes a member to its limits: a hundred thousand leases, more requests than fit into the
+ * memory of its control group, and a delete of all keys that fit. Each step prints one line.
  *
  *   npm run bench -- limits leases [--leases 100000] [--ttl 60] [--kind quord]
  *   npm run bench -- limits memory [--mb 768]     (Linux, root)
+ *   npm run bench -- limits delete --mb 128
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -12,7 +13,17 @@ import type { Kind } from "../test/lib/binaries.ts";
 import { memoryMib } from "../test/lib/memory.ts";
 import { inMemoryGroup } from "../test/lib/memory-group.ts";
 import { startMember } from "../test/lib/processes.ts";
-import { fill, PUT, putRequest, RANGE, rangeRequest, shuffled, WATCH } from "./lib/data.ts";
+import {
+  ALL,
+  COMPACT,
+  fill,
+  PUT,
+  putRequest,
+  RANGE,
+  rangeRequest,
+  shuffled,
+  WATCH,
+} from "./lib/data.ts";
 import { Wire } from "./lib/wire.ts";
 
 const { values, positionals } = parseArgs({
@@ -28,6 +39,7 @@ const { values, positionals } = parseArgs({
 const GRANT = "/etcdserverpb.Lease/LeaseGrant";
 const KEEP_ALIVE = "/etcdserverpb.Lease/LeaseKeepAlive";
 const LEASES = "/etcdserverpb.Lease/LeaseLeases";
+const DELETE = "/etcdserverpb.KV/DeleteRange";
 const CLIENTS = 100;
 
 const say = (what: object) => console.log(JSON.stringify(what));
@@ -137,7 +149,56 @@ async function memory(): Promise<void> {
   });
 }
 
-const WORKS: Readonly<Record<string, () => Promise<void>>> = { leases, memory };
+const DELETED_KEYS = 650_000;
+const PART_KEYS = 2000;
+
+/** Repeats work that the member refuses, for up to ten seconds. */
+async function insist<T>(work: () => Promise<T>): Promise<T> {
+  for (const began = performance.now(); ; await sleep(200)) {
+    try {
+      return await work();
+    } catch (error) {
+      if (secondsSince(began) > 10) throw error;
+    }
+  }
+}
+
+/** Puts keys until there are enough, or the member takes no more. Returns their number. */
+async function fillUp(wire: Wire): Promise<number> {
+  const order = shuffled(DELETED_KEYS);
+  let count = 0;
+  try {
+    for (; count < DELETED_KEYS; count += PART_KEYS) {
+      const part = Array.from({ length: PART_KEYS }, () => order.next().value as number);
+      await insist(() => fill(wire, part.values()));
+    }
+  } catch (error) {
+    say({ filling: (error as Error).message });
+  }
+  return count;
+}
+
+/** The limit is that of the flag, which a member may exceed for a while. */
+async function deleteAll(): Promise<void> {
+  const flags = [`--memory-limit-bytes=${Number(values.mb) * 1024 * 1024}`];
+  const member = await startMember("quord", { flags });
+  const wire = await Wire.connect(member.endpoint);
+  const heldMib = (): number => Math.round(memoryMib(member.pid).anonymous);
+  say({ keys: await fillUp(wire), heldMib: heldMib() });
+  const reply = await wire.unary(DELETE, encodeMessage(api.DeleteRangeRequest, ALL));
+  const { deleted, header } = decodeMessage(api.DeleteRangeResponse, reply);
+  say({ deleted, heldMib: heldMib() });
+  const compaction = { revision: header!.revision, physical: true };
+  await wire.unary(COMPACT, encodeMessage(api.CompactionRequest, compaction));
+  const began = performance.now();
+  await insist(() => fill(wire, shuffled(PART_KEYS)));
+  await insist(() => wire.unary(RANGE, rangeRequest()));
+  say({ servesListsAfterSeconds: secondsSince(began), heldMib: heldMib() });
+  wire.close();
+  await member.stop();
+}
+
+const WORKS: Readonly<Record<string, () => Promise<void>>> = { leases, memory, delete: deleteAll };
 const chosen = WORKS[positionals[0] ?? ""];
 if (chosen === undefined) throw new Error(`say one of: ${Object.keys(WORKS).join(", ")}`);
 await chosen();

@@ -27,6 +27,10 @@ export interface Limits {
 
 /** How much memory the process may still use. */
 export interface MemoryPort {
+  /** Whether the system kills the process at some amount of memory. */
+  readonly hasHardLimit: boolean;
+  /** Whether so many more bytes would still be below that amount. */
+  survives(bytes: number): boolean;
   /** Whether a request that needs about so many more bytes may begin, or go on if it `hasBegun`. */
   admits(bytes: number, hasBegun?: boolean): boolean;
   /** The same for a request that can wait a moment: true at once, or a promise of whether it may. */

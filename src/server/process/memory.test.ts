@@ -154,3 +154,10 @@ test("a read that has waited is served while there is room below the bound for a
   assert.notEqual(waiting, true);
   assert.equal(await waiting, true);
 });
+
+test("work survives by the limit of the system, whatever the limit of the flag is", () => {
+  const options = { limitBytes: 100 * MIB, heldBytes: () => 90 * MIB };
+  assert.ok(new MemoryGauge(options).survives(1000 * MIB));
+  const gauge = () => new MemoryGauge({ ...options, hardLimitBytes: 200 * MIB });
+  assert.deepEqual([gauge().survives(70 * MIB), gauge().survives(90 * MIB)], [true, false]);
+});

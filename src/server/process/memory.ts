@@ -33,6 +33,8 @@ const AMPLE_BYTES = 1024 * 1024 * 1024;
 export interface MemoryGaugeOptions {
   /** Bytes; infinite when there is no limit. */
   readonly limitBytes: number;
+  /** Bytes at which the system kills the process, if it does. Not less than `limitBytes`. */
+  readonly hardLimitBytes?: number;
   readonly heldBytes?: () => number;
   readonly now?: () => number;
   /** Starts a collection of garbage. */
@@ -44,6 +46,7 @@ export interface MemoryGaugeOptions {
 /** Compares the memory that the process holds with its limit, and refuses requests that do not fit. */
 export class MemoryGauge implements MemoryPort {
   readonly limitBytes: number;
+  readonly #hardLimitBytes: number;
   readonly #heldBytes: () => number;
   readonly #now: () => number;
   readonly #collect: () => void;
@@ -63,6 +66,7 @@ export class MemoryGauge implements MemoryPort {
 
   constructor(options: MemoryGaugeOptions) {
     this.limitBytes = options.limitBytes;
+    this.#hardLimitBytes = options.hardLimitBytes ?? Number.POSITIVE_INFINITY;
     this.#heldBytes = options.heldBytes ?? heldBytes;
     this.#now = options.now ?? (() => performance.now());
     this.#collect = options.collect ?? (() => {});
@@ -75,6 +79,10 @@ export class MemoryGauge implements MemoryPort {
       pageCacheBytes: Math.min(pageCacheBytes, Math.floor(this.limitBytes * CACHE_SHARE)),
       memoryScale: Math.min(1, this.limitBytes / AMPLE_BYTES),
     };
+  }
+
+  get hasHardLimit(): boolean {
+    return Number.isFinite(this.#hardLimitBytes);
   }
 
   get isAmple(): boolean {
@@ -97,6 +105,11 @@ export class MemoryGauge implements MemoryPort {
     if (hasBegun && this.#promised > 0 && !this.#hasRoom(bytes, LIGHT_SHARE)) this.#measure(0);
     const share = hasBegun || bytes <= LIGHT_BYTES ? LIGHT_SHARE : HEAVY_SHARE;
     return this.#fits(bytes, share) || this.#refuse();
+  }
+
+  survives(bytes: number): boolean {
+    const share = (LIGHT_SHARE * this.#hardLimitBytes) / this.limitBytes;
+    return !this.hasHardLimit || this.#fits(bytes, share) || this.#refuse();
   }
 
   waitFor(bytes: number): true | Promise<boolean> {

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { textToBytes } from "../../common/base/index.ts";
 import { api, decodeMessage } from "../../wire/proto/index.ts";
 import { LoopTime } from "../process/time.ts";
 import { HOST, TestServer } from "./testkit.ts";
@@ -81,6 +82,22 @@ test("when memory is scarce, heavy requests are refused and light ones go on", a
   assert.equal(await server.delete("k0"), "done", "what makes room is never refused");
   server.memory.bytes = Number.POSITIVE_INFINITY;
   assert.equal(await server.list(), "done");
+  await server.stop();
+});
+
+test("a delete of more keys than the memory can take is refused, also in a txn", async () => {
+  const server = await start("delete");
+  await Promise.all(Array.from({ length: 5000 }, (_, i) => server.put(`k${i}`)));
+  const range = (end: string) => ({ key: textToBytes("k"), rangeEnd: textToBytes(end) });
+  const remove = (end: string) =>
+    server.call("KV/DeleteRange", [api.DeleteRangeRequest, range(end)], api.DeleteRangeResponse);
+  const nested = { failure: [{ requestTxn: { success: [{ requestDeleteRange: range("l") }] } }] };
+  const refusal = "etcdserver: too many keys for the memory limit; delete in parts";
+  server.memory.bytes = 1000;
+  assert.equal(await remove("l"), refusal);
+  assert.equal(await server.call("KV/Txn", [api.TxnRequest, nested], api.TxnResponse), refusal);
+  assert.partialDeepStrictEqual(await remove("k3"), { deleted: 2223 });
+  assert.partialDeepStrictEqual(await remove("l"), { deleted: 2777 });
   await server.stop();
 });
 

@@ -154,8 +154,10 @@ async function beReady(
 
 /** The lower of two limits counts: the one of the settings and the one of the machine. */
 function newMemoryGauge({ memoryLimitBytes }: Config, logger: Logger): MemoryGauge {
+  const hardLimitBytes = cgroupLimitBytes();
   return new MemoryGauge({
-    limitBytes: Math.min(memoryLimitBytes || Number.POSITIVE_INFINITY, cgroupLimitBytes()),
+    limitBytes: Math.min(memoryLimitBytes || Number.POSITIVE_INFINITY, hardLimitBytes),
+    hardLimitBytes,
     collect: collectGarbage,
     onScarce: (fields) => logger.warn("memory is scarce; refusing requests", fields),
   });

@@ -23,6 +23,11 @@ const QUIET = new Logger({ level: "fatal" });
 /** Bytes that a request may need at most. */
 class Memory {
   bytes = Number.POSITIVE_INFINITY;
+  readonly hasHardLimit = true;
+
+  survives(bytes: number): boolean {
+    return this.admits(bytes);
+  }
 
   admits(bytes: number): boolean {
     return bytes <= this.bytes;

@@ -6,6 +6,7 @@ import type { StoreCounters } from "./counters.ts";
 import { type CompactionResult, Compactions } from "./compaction/compaction.ts";
 import { compareHolds } from "./range/compare.ts";
 import { NO_SLOT } from "./key-index/key-table.ts";
+import { keyRange } from "./key-index/key-walk.ts";
 import { hashAt, type KvHash } from "./compaction/kv-hash.ts";
 import { type RangeQuery, type RangeResult, readRange } from "./range/range.ts";
 import { RecordScan } from "./records/record-scan.ts";
@@ -65,6 +66,11 @@ export class Store {
   /** Existing keys, with the changes of an open transaction. */
   get keyCount(): number {
     return this.#state.index.tree.live;
+  }
+
+  /** Existing keys in the range of a request, with the changes of an open transaction. */
+  count(key: Uint8Array, rangeEnd: Uint8Array): number {
+    return this.#state.index.countLive(keyRange(key, rangeEnd));
   }
 
   get counters(): StoreCounters {

@@ -72,6 +72,7 @@ const TABLE = {
   compacted: row("outOfRange", "mvcc: required revision has been compacted"),
   futureRev: row("outOfRange", "mvcc: required revision is a future revision"),
   noSpace: row("resourceExhausted", "mvcc: database space exceeded"),
+  deleteTooLarge: row("resourceExhausted", "too many keys for the memory limit; delete in parts"),
   replyTooLarge: row("resourceExhausted", "txn response is too large"),
   // Clients take ResourceExhausted for a refusal, and would repeat the writes.
   appliedWithoutReply: row("unknown", "txn was applied, but its response is too large"),

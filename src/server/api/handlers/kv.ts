@@ -10,6 +10,7 @@ import {
 } from "../../../wire/proto/index.ts";
 import { checkDeleteRange, checkPut, costOfPut } from "../../../state/apply/index.ts";
 import type { HandlerContext } from "../context.ts";
+import { deleteFits } from "../load/mass-deletes.ts";
 import { deleteSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
@@ -31,6 +32,9 @@ export function deleteRange(context: HandlerContext, request: Uint8Array, call: 
   const decoded = decodeDeleteRangeRequest(new Reader(request));
   const refusal = checkDeleteRange(decoded);
   if (refusal !== undefined) return call.fail(fail(refusal));
+  if (!deleteFits(decoded, context.state.store, context.memory)) {
+    return call.fail(fail("deleteTooLarge"));
+  }
   call.span &&= deleteSpan(call.span, decoded);
   context.proposeAs(call.caller, REQUEST.deleteRange, request, call);
 }

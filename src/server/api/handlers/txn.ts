@@ -21,6 +21,7 @@ import {
 } from "../../../state/apply/index.ts";
 import { errorText, OPERATION } from "../../../consensus/member/index.ts";
 import type { HandlerContext } from "../context.ts";
+import { deletesFit } from "../load/mass-deletes.ts";
 import { shedding } from "../load/shedding.ts";
 import { malformed } from "../malformed.ts";
 import { countsOfTxn, foundByTxn, UNCOUNTED } from "../stats/slow-requests.ts";
@@ -61,8 +62,11 @@ function* checked(
     const decoded = yield* decodeTxnRequest(new Reader(request));
     if (context.refuseForQuota(yield* costOfTxn(decoded), call)) return undefined;
     const refusal = yield* checkTxn(decoded, context.limits.txnOpsMax);
-    if (refusal === undefined) return decoded;
-    call.fail(fail(refusal));
+    const { memory, state } = context;
+    if (refusal !== undefined) call.fail(fail(refusal));
+    else if (!memory.hasHardLimit || (yield* deletesFit(decoded, state.store, memory)))
+      return decoded;
+    else call.fail(fail("deleteTooLarge"));
   } catch (error) {
     call.fail(malformed(error));
   }

@@ -20,7 +20,7 @@ export function mayRead(
  */
 export function* shedding<T>(
   slices: Slices<T>,
-  memory: MemoryPort,
+  memory: Pick<MemoryPort, "admits">,
   call: UnaryCall,
 ): Slices<T | "tooManyRequests"> {
   try {

@@ -167,7 +167,12 @@ export class Life implements Host, Peer {
     return {
       config,
       logger: new TraceLogger(say),
-      memory: { admits: () => true, waitFor: () => true },
+      memory: {
+        hasHardLimit: false,
+        survives: () => true,
+        admits: () => true,
+        waitFor: () => true,
+      },
       credentials: simulatedCredentials(new Prng(seed ^ 0xa07), (ms) => this.time.sleep(ms)),
       fragmentBytes: FRAGMENT_BYTES,
       onRevision: revised,
