@@ -1,19 +1,25 @@
 import { isDeepStrictEqual } from "node:util";
 import { bytesToAnyText } from "../../common/base/index.ts";
+import { sleep } from "../../common/timers/index.ts";
 import { api } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, Deadline, kv, pagesOf } from "../core/index.ts";
 import { RangeFollower } from "../recipes/index.ts";
 import { CatalogFile } from "./catalog-file.ts";
 import type { Drain, Instance } from "./instance.ts";
+import { LastingFailures } from "./lasting.ts";
 import { DIRECTORY } from "./layout.ts";
-import { type Listing, Table } from "./table.ts";
+import { type Listing, NOTHING, Table } from "./table.ts";
 
 const PAGE_SIZE = 500;
 /** Time for one read. */
 const READ_MS = 5_000;
+/** An ordinary election, or the restart of one member, is over sooner. */
+const OUTAGE_MS = 2_500;
+/** Time for owners to connect after an outage. Each further second must bring more instances. */
+const RETURN_MS = 3_000;
+const RETURN_SECONDS_MAX = 30;
 /** Other work runs after so many milliseconds of decoding. */
 const SLICE_MS = 1;
-const NOTHING: Listing = { instances: [], healthy: [], drains: [] };
 
 /** One watched copy of the whole directory. It always shows the state of one revision. */
 export interface CatalogView {
@@ -58,7 +64,9 @@ export class Catalog implements CatalogView {
   readonly #subscribers = new Set<(services: ReadonlySet<string>) => void>();
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
-  #lastFailure: string | undefined;
+  readonly #failures = new LastingFailures();
+  /** When the present absence of the cluster begins to count as an outage. */
+  #outageAt = Deadline.in(OUTAGE_MS);
 
   /** Begins to follow the cluster, until `close`. */
   constructor(client: Client, { cacheFile, onError }: CatalogOptions) {
@@ -116,11 +124,11 @@ export class Catalog implements CatalogView {
       onStale: () => {
         if (this.isStale) return;
         this.staleSince = Date.now();
+        this.#outageAt = Deadline.in(OUTAGE_MS);
         this.#notify(new Set());
       },
       onError: (error) => {
-        if (error.message !== this.#lastFailure) onError(error);
-        this.#lastFailure = error.message;
+        if (this.#failures.isNews(error)) onError(error);
       },
     });
     await follower.run();
@@ -130,8 +138,25 @@ export class Catalog implements CatalogView {
     return { signal: this.#closing.signal, deadline: Deadline.in(READ_MS), requireLeader: true };
   }
 
+  /**
+   * A cluster that was frozen, restored, or cut off from all owners comes back without leases. The
+   * last state is nearer to the truth than the empty directory of its first seconds.
+   */
+  async #awaitOwners(): Promise<void> {
+    const { signal } = this.#closing;
+    await sleep(RETURN_MS, signal);
+    for (let left = RETURN_SECONDS_MAX, before = -1; left > 0; left--) {
+      const request = { ...DIRECTORY, countOnly: true };
+      const { count } = await this.#client.call(kv.range, request, this.#limits());
+      if (count <= before) return;
+      before = count;
+      await sleep(1_000, signal);
+    }
+  }
+
   /** A list that fails leaves the table half changed. Nothing is published before the next list. */
   async #list(): Promise<number> {
+    if (this.isReady && this.#outageAt.expired) await this.#awaitOwners();
     let revision = 0;
     const pages = pagesOf(DIRECTORY, { pageSize: PAGE_SIZE }, async (rest) => {
       const page = await this.#client.call(kv.range, { ...rest, revision }, this.#limits());
@@ -143,7 +168,7 @@ export class Catalog implements CatalogView {
     for await (const pairs of pages)
       await inTurns(pairs, (pair) => gone.delete(this.#table.put(pair)));
     await inTurns(gone, (key) => this.#table.delete(key));
-    this.#lastFailure = undefined;
+    this.#failures.end();
     await this.#publish(revision, undefined);
     return revision;
   }

@@ -29,4 +29,4 @@ export {
   storeTxn,
 } from "./layout.ts";
 export { Registrar, type RegistrarOptions } from "./registrar.ts";
-export { type Listing, listingOf, Table } from "./table.ts";
+export { type Listing, listingOf, listingsOf, Table } from "./table.ts";

@@ -11,7 +11,8 @@
  *
  * Go's resolver takes every key under `services/NAME/`, so health has to be a place, not a field.
  * `Health` is only the owner's own verdict: it says where the record belongs when a drain ends.
- * `Metadata` stays null because gRPC for Go compares that field with `==`, which panics on a map.
+ * `Metadata` stays null: older resolvers, such as 3.5.16, hand that field to gRPC, which compares it
+ * with `==` and so panics on a map.
  */
 import { bytesToText, textToBytes } from "../../common/base/index.ts";
 import { api, type Init, type KeyRange } from "../../wire/proto/index.ts";

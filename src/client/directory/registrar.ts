@@ -1,17 +1,19 @@
 import { isDeepStrictEqual } from "node:util";
 import { sleep } from "../../common/timers/index.ts";
-import { type api, fail, type Init } from "../../wire/proto/index.ts";
+import type { api, Init } from "../../wire/proto/index.ts";
 import {
   type CallContext,
   canceled,
   type Client,
   Deadline,
+  errorNameOf,
   kv,
   StatusError,
   within,
 } from "../core/index.ts";
 import { keepAliveOnce, StandingLease } from "../recipes/index.ts";
 import { type Offer, offerProblem } from "./instance.ts";
+import { LastingFailures } from "./lasting.ts";
 import { isPassing, type Named, storeTxn } from "./layout.ts";
 import {
   hasRival,
@@ -27,8 +29,6 @@ const BATCH_SIZE = 40;
 /** So often one batch is compared with the cluster, and refused writes are tried again. */
 const AUDIT_MS = 5_000;
 const RETRY_MS = 250;
-/** The pause while the database is full. It is below the least TTL that members grant. */
-const FULL_RETRY_MS = 500;
 /** Time for one call. A write that went to a failed leader would otherwise take many seconds. */
 const CALL_MS = 2_000;
 const RIVAL = "another owner has registered this instance, so this one stands by";
@@ -62,6 +62,8 @@ export class Registrar {
   readonly #client: Client;
   readonly #onError: (error: Error) => void;
   readonly #lease: StandingLease;
+  /** Short enough to keep a borrowed lease alive: see `#makeDo`. */
+  readonly #fullRetryMs: number;
   /** By `idOf`. The audit takes them from the front, and puts them at the end. */
   readonly #charges = new Map<string, Charge>();
   /** Those to compare with the cluster in the next round. */
@@ -70,11 +72,12 @@ export class Registrar {
   readonly #running: Promise<void>;
   #pause = new AbortController();
   #flushes: PromiseWithResolvers<void>[] = [];
-  #lastFailure: string | undefined;
+  readonly #failures = new LastingFailures();
 
   constructor(client: Client, { ttlSeconds, onError }: RegistrarOptions) {
     this.#client = client;
     this.#onError = onError;
+    this.#fullRetryMs = Math.min((ttlSeconds * 1_000) / 3, CALL_MS);
     this.#lease = new StandingLease(client, {
       ttlSeconds,
       onEnd: () => this.#pause.abort(),
@@ -156,7 +159,7 @@ export class Registrar {
       }
       try {
         await this.#round();
-        this.#lastFailure = undefined;
+        this.#failures.end();
         if (this.#flushes.length > 0 && this.#isSettled)
           for (const flush of this.#flushes.splice(0)) flush.resolve();
         await sleep(auditAt.remainingMs!, this.#pause.signal);
@@ -164,7 +167,9 @@ export class Registrar {
         if (!(error instanceof StatusError)) throw error;
         if (error.is("leaseNotFound")) this.#lease.release();
         else if (!signal.aborted) this.#fail(error);
-        await sleep(isFull(error) ? FULL_RETRY_MS : isFleeting(error) ? RETRY_MS : CALL_MS, signal);
+        // A full database may last for hours, but a change must not wait.
+        if (isFull(error)) await sleep(this.#fullRetryMs, this.#pause.signal);
+        else await sleep(isFleeting(error) ? RETRY_MS : CALL_MS, signal);
       }
     }
     this.#closing.abort();
@@ -285,8 +290,7 @@ export class Registrar {
   }
 
   #fail(error: StatusError): void {
-    if (error.message !== this.#lastFailure) this.#onError(error);
-    this.#lastFailure = error.message;
+    if (this.#failures.isNews(error)) this.#onError(error);
     if (!isFleeting(error)) for (const flush of this.#flushes.splice(0)) flush.reject(error);
   }
 
@@ -305,9 +309,8 @@ export class Registrar {
 
 const idOf = ({ service, address }: Named): string => `${service}/${address}`;
 
-/** Behind etcd's proxy, an error has its text but not its code. */
 const isFull = (error: unknown): error is StatusError =>
-  error instanceof StatusError && error.message.endsWith(fail("noSpace").message);
+  error instanceof StatusError && errorNameOf(error) === "noSpace";
 
 /** Whether the same call may succeed in a moment. */
 const isFleeting = (error: StatusError): boolean =>

@@ -13,6 +13,8 @@ export interface Listing {
   readonly drains: readonly Drain[];
 }
 
+export const NOTHING: Listing = { instances: [], healthy: [], drains: [] };
+
 export type Pair = Pick<api.KeyValue, "key" | "value">;
 
 /** The decoded keys of the directory. Only a mark has no `health`. */
@@ -93,15 +95,24 @@ export class Table {
   }
 }
 
+/** The listings of all services that these pairs name, in the order of the names. */
+export function listingsOf(
+  pairs: Iterable<Pair>,
+  onBroken: (error: BrokenRecord) => void,
+): Map<string, Listing> {
+  const table = new Table(onBroken);
+  for (const pair of pairs) table.put(pair);
+  return new Map([...table.changed].sort().map((service) => [service, table.listing(service)]));
+}
+
 /** The listing in the answer to `readTxn(service)`. */
 export function listingOf(
   service: string,
   { responses }: api.TxnResponse,
   onBroken: (error: BrokenRecord) => void = () => {},
 ): Listing {
-  const table = new Table(onBroken);
-  for (const { responseRange } of responses) for (const pair of responseRange!.kvs) table.put(pair);
-  return table.listing(service);
+  const pairs = responses.flatMap(({ responseRange }) => responseRange!.kvs);
+  return listingsOf(pairs, onBroken).get(service) ?? NOTHING;
 }
 
 function sorted<T extends { readonly address: string }>(items: Iterable<T>): T[] {

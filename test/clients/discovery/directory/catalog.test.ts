@@ -65,6 +65,19 @@ describe("a catalog", { concurrency: true }, () => {
     assert.equal(catalog.healthy("api"), api);
   });
 
+  test("waits for the owners when an outage has cost them their leases", async (t) => {
+    const { server, stage } = await staged(t);
+    const empty = await server.snapshot();
+    await stage.owner([A]).flush();
+    const [catalog, seen] = [await stage.catalog(), new Set<string>()];
+    catalog.subscribe(() => seen.add(shown(catalog, "api")));
+    await server.kill();
+    await until(() => Date.now() - (catalog.staleSince ?? Infinity) > 3_000);
+    await server.restore(empty);
+    await until(() => !catalog.isStale);
+    assert.deepEqual([...seen], ["a:1 passing"]);
+  });
+
   test("starts from its file while the cluster is away, and refuses a damaged one", async (t) => {
     const { server, stage } = await staged(t);
     const file = join(freshDir(), "new", "services");
