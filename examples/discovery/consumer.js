@@ -3,6 +3,7 @@ import { connect, discover } from "quord/client";
 
 const client = connect({ endpoints: ["127.0.0.1:2379"] });
 const greeters = await discover(client, "greeter", {
+  directory: true,
   onChange: (instances) => {
     const names = instances.map(({ metadata }) => metadata.name);
     console.log(`greeters: [${names.sort().join(", ")}]`);

@@ -28,9 +28,10 @@ export function decodeEndpoint(
   parse: (json: string) => unknown = JSON.parse,
 ): EndpointRecord | undefined {
   try {
-    const { Addr, Metadata } = parse(bytesToText(value)) as Record<string, unknown>;
+    const { Addr, Metadata, Meta } = parse(bytesToText(value)) as Record<string, unknown>;
     if (typeof Addr !== "string") return undefined;
-    return { address: Addr, metadata: Metadata ?? undefined };
+    // Records of the directory have their metadata in a field that Go does not read.
+    return { address: Addr, metadata: Metadata ?? Meta ?? undefined };
   } catch {
     return undefined;
   }

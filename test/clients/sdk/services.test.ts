@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { drain, undrain } from "../../../src/client/directory/index.ts";
 import { connect, discover, op, register, TimeoutError } from "../../../src/client/sdk/index.ts";
+import { Space } from "../../../src/client/sdk/space.ts";
 import { startTestServer } from "../../../src/server/embedded/index.ts";
 import { Cluster, Lease } from "../../lib/api.ts";
 import { peer } from "../../lib/binaries.ts";
@@ -33,6 +35,36 @@ test("a consumer follows the instances, and picks them in turn", async (t) => {
   await b.close();
   await service.sync();
   assert.deepEqual(told, ["b:1", "ValidationError", "a:1,b:1", "a:1"]);
+});
+
+test("in the directory, an instance stays visible while it fails, and obeys a drain", async (t) => {
+  const [client, directory] = [clientOf(t, member), true];
+  const [metadata, named] = [{ deep: [1] }, { service: "shared", address: "a:1" }];
+  let isWell = true;
+  const check = () => isWell || assert.fail("no disk");
+  const options = { directory, metadata, check, ttl: 3 };
+  const registration = await register(client, "shared", "a:1", options);
+  const service = await discover(client, "shared", { directory });
+  assert.deepEqual(service.instances, [{ address: "a:1", metadata }]);
+  const down = async () => (await client.get("services-down/shared/a:1"))?.text ?? "";
+  isWell = false;
+  await until(async () => (await down()).includes('"Reason":"the check failed: no disk"'));
+  assert.equal(registration.isRegistered, false);
+  const { rpc } = Space.coreOf(client);
+  await drain(rpc, { ...named, reason: "", since: "" }, {});
+  isWell = true;
+  await until(async () => registration.isRegistered && !(await down()).includes("failing"));
+  await service.sync();
+  assert.deepEqual(service.instances, []);
+  await undrain(rpc, named, {});
+  assert.equal((await service.wait()).address, "a:1");
+  await registration.close();
+  assert.deepEqual(await client.range({ prefix: "services" }).toArray(), []);
+
+  await assert.rejects(discover(client, "a/b", { directory }), /name of a service/);
+  await assert.rejects(register(client, "api", "http://a", { directory }), /host:port/);
+  const skydns = { name: "api.test" };
+  await assert.rejects(register(client, "api", "a:1", { directory, skydns }), /conflict/);
 });
 
 test("an instance is withdrawn while its check fails, throws or hangs", async (t) => {

@@ -20,6 +20,8 @@ export interface Instance {
 }
 
 export interface DiscoverOptions {
+  /** Follows the passing instances of the directory under `services/`: see `register`. */
+  readonly directory?: boolean | undefined;
   /** Called after `instances` has changed, but not for the first list. */
   readonly onChange?: ((instances: readonly Instance[]) => void) | undefined;
   /** Called with failed reads and foreign keys. By default all but outages are warnings. */
@@ -48,12 +50,12 @@ export async function discover(
   service: string,
   options: DiscoverOptions = {},
 ): Promise<Service> {
-  checkOptions(options, "onChange", "onError", "checkLeases");
+  checkOptions(options, "directory", "onChange", "onError", "checkLeases");
   flag(options.checkLeases ?? false, "checkLeases");
-  return new Directory(Space.coreOf(client), prefixOf(service), options).start();
+  return new Instances(Space.coreOf(client), prefixOf(service, options), options).start();
 }
 
-class Directory extends Mirror implements Service {
+class Instances extends Mirror implements Service {
   instances: readonly Instance[] = Object.freeze([]);
   readonly #onChange: DiscoverOptions["onChange"];
   readonly #byKey = new Map<string, Instance>();

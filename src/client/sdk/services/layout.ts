@@ -1,9 +1,17 @@
-import { textToBytes } from "../../../common/base/index.ts";
-import { checkNames, text, wrong } from "../arguments.ts";
+import { bytesToText, textToBytes } from "../../../common/base/index.ts";
+import { keyOf, nameProblem } from "../../directory/index.ts";
+import { checkNames, flag, text, wrong } from "../arguments.ts";
 
 /** The instances of a service are the keys `service/address`, as Go's resolver reads them. */
-export function prefixOf(service: string): string {
-  return `${text(service, "the name of the service")}/`;
+export function prefixOf(
+  service: string,
+  { directory = false }: { readonly directory?: boolean | undefined },
+): string {
+  text(service, "the name of the service");
+  if (!flag(directory, "directory")) return `${service}/`;
+  const problem = nameProblem(service);
+  if (problem !== undefined) throw new TypeError(problem);
+  return bytesToText(keyOf("up", { service, address: "" }));
 }
 
 /** The record of an instance for CoreDNS's plugin `etcd`: its key has the labels in reverse. */

@@ -1,0 +1,53 @@
+import { sleep } from "../../../common/timers/index.ts";
+import { type Client, StatusError } from "../../core/index.ts";
+import { type Offer, Registrar } from "../../directory/index.ts";
+
+const CHECKS_PER_TTL = 6;
+
+interface DirectoryKeeperOptions {
+  readonly ttlSeconds: number;
+  /** Resolves to why the instance is ill; undefined if it is well. */
+  readonly diagnose: (() => Promise<string | undefined>) | undefined;
+  /** Called when the first verdict is stored. */
+  onState(): void;
+  /** Called with each failure. Another attempt follows. */
+  onError(error: unknown): void;
+}
+
+/** Keeps one instance in the shared directory, where a failing one stays with its reason. */
+export class DirectoryKeeper {
+  readonly #registrar: Registrar;
+  readonly #closing = new AbortController();
+  #isWell = false;
+
+  constructor(client: Client, offer: Offer, options: DirectoryKeeperOptions) {
+    this.#registrar = new Registrar(client, {
+      ttlSeconds: options.ttlSeconds,
+      // The cluster's own error has the code that the user's program may ask for.
+      onError: (error) => options.onError(error.cause instanceof StatusError ? error.cause : error),
+    });
+    void this.#run(offer, options);
+  }
+
+  get isRegistered(): boolean {
+    return this.#isWell && this.#registrar.isRegistered;
+  }
+
+  close(): Promise<void> {
+    this.#closing.abort();
+    return this.#registrar.close({ withdraw: true });
+  }
+
+  async #run(offer: Offer, options: DirectoryKeeperOptions): Promise<void> {
+    const { signal } = this.#closing;
+    for (let isFirst = true; !signal.aborted; isFirst = false) {
+      const reason = await options.diagnose?.();
+      this.#isWell = reason === undefined;
+      this.#registrar.set({ ...offer, health: this.#isWell ? "passing" : "failing", reason });
+      // A refusal also goes to `onError`.
+      if (isFirst) this.#registrar.flush().then(options.onState, () => {});
+      if (options.diagnose === undefined) return;
+      await sleep((options.ttlSeconds * 1_000) / CHECKS_PER_TTL, signal);
+    }
+  }
+}
