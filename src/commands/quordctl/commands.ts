@@ -185,6 +185,12 @@ const EXTRA_ROWS: readonly Row[] = [
     () => import("./commands/run.ts").then((m) => m.run),
   ],
   [
+    PROGRAMS,
+    "service",
+    "List, drain and register the instances of services",
+    () => import("./commands/service.ts").then((m) => m.service),
+  ],
+  [
     CLUSTER,
     "top",
     "Show members, busy prefixes, watchers and slow requests",

@@ -1,0 +1,50 @@
+import { quoteText } from "../../../common/base/index.ts";
+import { Exit, intFlag, stringsFlag } from "../../../common/command-line/index.ts";
+import { describeError } from "../../../client/core/index.ts";
+import { offerProblem, Registrar } from "../../../client/directory/index.ts";
+import { badArgs, defineSub } from "../define.ts";
+import { readableText } from "../printers/readable.ts";
+import { keepBlocking, launchOf } from "../program/launch.ts";
+import { Supervisor } from "../program/supervisor.ts";
+
+export const serviceRun = defineSub({
+  use: "run <name> <address> [options] -- <program> [arguments]",
+  short: "Run a program, and keep it registered while it lives",
+  long: `
+The program gets quordctl's input, output and signals, and quordctl ends with
+its status. The program goes on while the cluster is away. Nothing checks its
+health: "quord agent" does that.`,
+  example: `
+quordctl service run api 10.0.0.7:80 --tag=v2 --meta=zone=b -- sleep 1`,
+  flags: {
+    ttl: intFlag("seconds until the instance leaves when this machine dies", 10),
+    tag: stringsFlag("tags of the instance, with commas between", []),
+    meta: stringsFlag("metadata of the instance as name=value, with commas between", []),
+  },
+  run: async ({ args: [service = "", address = "", ...command], context: ctl }, flags) => {
+    if (!command[0])
+      badArgs("service run needs a name, an address and a program: api 10.0.0.7:80 -- ./server");
+    if (flags.ttl < 1) badArgs("--ttl must be at least 1");
+    const metadata = flags.meta.length > 0 ? Object.fromEntries(flags.meta.map(fieldOf)) : null;
+    const offer = { service, address, tags: flags.tag, metadata };
+    const problem = offerProblem(offer);
+    if (problem !== undefined) badArgs(problem);
+    const launch = launchOf(command, new Map());
+    ctl.isOutputData = true;
+    const client = await ctl.connect(undefined, { isQuiet: true });
+    if (ctl.hasAskedPassword) keepBlocking(process.stdin);
+    const registrar = new Registrar(client, {
+      ttlSeconds: flags.ttl,
+      onError: (error) => ctl.err(`quordctl: registering: ${readableText(describeError(error))}\n`),
+    });
+    const ended = new Supervisor({ hasOwnGroup: false }).run(launch);
+    registrar.set(offer);
+    throw new Exit(await ended.finally(() => registrar.close({ withdraw: true })));
+  },
+});
+
+function fieldOf(text: string): [string, string] {
+  const equals = text.indexOf("=");
+  if (equals < 1) badArgs(`--meta takes name=value, not ${quoteText(text)}`);
+  return [text.slice(0, equals), text.slice(equals + 1)];
+}
