@@ -22,6 +22,7 @@ const PROGRAMS: readonly (readonly [program: string, module: string, args: reado
   ["e2e.test", "etcd", [...BUILD_TESTS, `${SUITE}/e2e`]],
   ["raft-stories", "etcd", [...BUILD_TESTS, "./stories"]],
   ["objects", "etcd", [...BUILD, "./objects"]],
+  ["resolver", "etcd", [...BUILD, "./resolver"]],
   ["benchmark", "benchmark", [...BUILD, "go.etcd.io/etcd/v3/tools/benchmark"]],
   ["h2spec", "h2spec", [...BUILD, "github.com/summerwind/h2spec/cmd/h2spec"]],
   ["x509-chains", "chains", [...BUILD, "."]],

@@ -27,6 +27,7 @@ export const SAMPLES: readonly string[] = [
   "crash --rounds 12 --seed 1",
   "faults",
   "floods --sample",
+  "directory --quick",
   "chains",
   "guide",
   "traces",

@@ -76,6 +76,7 @@ export const SUITES: Groups = {
   "Do clients and proxies keep their promises?": table("test/clients", [
     ["client", "sdk/main.ts", 30, "etcd", "quord/client with failing clusters"],
     ["recipes", "recipes/main.ts", 3, "", "locks and copies under injected faults"],
+    ["directory", "discovery/directory/main.ts", 14, "etcd", "services, with Go's resolver"],
     ["proxy", "proxy/main.ts", 3, "etcd", "kills and pauses behind a grpc-proxy"],
   ]),
   "Does it work as it is shipped?": table("test/packaging", [
