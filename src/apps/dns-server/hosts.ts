@@ -4,7 +4,14 @@
  * with the dashes that `::1` would give.
  */
 import { bytesToHex, hexToBytes } from "../../common/base/index.ts";
-import { addressRecord, encodeName, type Host, type ResourceRecord } from "../../wire/dns/index.ts";
+import {
+  addressRecord,
+  encodeLabel,
+  encodeName,
+  type Host,
+  type Octets,
+  type ResourceRecord,
+} from "../../wire/dns/index.ts";
 import { isHostName } from "../../client/directory/index.ts";
 import { ipBytes, isMapped } from "../../wire/x509/index.ts";
 
@@ -18,15 +25,12 @@ export function domainProblem(domain: string): string | undefined {
 }
 
 /** The name and address record for an IP address, or for a text of which `isHostName` holds. */
-export function hostOf(text: string, domain: string): Host {
+export function hostOf(text: string, zone: Octets): Host {
   const ip = ipBytes(text);
   if (ip === undefined) return { name: encodeName(text), address: undefined };
-  const bytes = isMapped(ip) ? ip.subarray(-4) : ip;
-  return { name: encodeName(`${labelOf(bytes)}.${ADDR}.${domain}`), address: addressRecord(bytes) };
-}
-
-function labelOf(address: Uint8Array): string {
-  return address.length === 4 ? address.join("-") : bytesToHex(address);
+  const bytes = ip.length === 16 && isMapped(ip) ? ip.subarray(-4) : ip;
+  const label = bytes.length === 4 ? bytes.join("-") : bytesToHex(bytes);
+  return { name: encodeLabel(label) + encodeLabel(ADDR) + zone, address: addressRecord(bytes) };
 }
 
 /** The record of a label below `addr`; undefined if the label spells no address. */

@@ -1,6 +1,6 @@
 /**
  * The agent's DNS server: the healthy instances of a `CatalogView` as A, AAAA and SRV records. It
- * asks the cluster nothing, and no other server. `zone.ts` says what each name means, `service.ts`
+ * asks the cluster nothing, and no other server. `zone.ts` says what each name means, `services.ts`
  * and `hosts.ts` turn instances into records, and `server.ts` joins the zone to `udp.ts` and
  * `tcp.ts`. docs/reference/dns.md is the manual.
  */

@@ -9,17 +9,17 @@ export class RecordSet {
   /** Of equal records one is kept (RFC 2181 §5). */
   constructor(records: readonly ResourceRecord[]) {
     this.#records = [...new Map(records.map((record) => [record.data, record])).values()];
-    this.#turn = Math.floor(Math.random() * this.size);
+    this.#turn = Math.floor(Math.random() * this.#records.length);
   }
 
-  get size(): number {
-    return this.#records.length;
-  }
-
-  *next(countMax: number): Generator<ResourceRecord, void> {
-    const { size } = this;
-    const first = this.#turn++ % size;
-    for (let i = 0; i < Math.min(size, countMax); i++) yield this.#records[(first + i) % size]!;
+  /** The records of the next answer. */
+  next(countMax: number): ResourceRecord[] {
+    const records = this.#records;
+    const first = this.#turn++;
+    const answer: ResourceRecord[] = [];
+    const count = Math.min(records.length, countMax);
+    for (let i = 0; i < count; i++) answer.push(records[(first + i) % records.length]!);
+    return answer;
   }
 }
 

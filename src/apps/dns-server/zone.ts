@@ -1,4 +1,4 @@
-import type { CatalogView, Instance } from "../../client/directory/index.ts";
+import type { CatalogView } from "../../client/directory/index.ts";
 import { assert } from "../../common/base/index.ts";
 import {
   CLASS,
@@ -15,7 +15,7 @@ import {
 } from "../../wire/dns/index.ts";
 import { ADDR, addressOf, domainProblem, hostOf } from "./hosts.ts";
 import { type Node, nodeOf, type RecordSet } from "./record-set.ts";
-import { Service } from "./service.ts";
+import { Services } from "./services.ts";
 
 export interface ZoneOptions {
   /** The zone's name. `domainProblem` must have nothing against it. */
@@ -38,8 +38,7 @@ export class Zone {
   readonly #labels: readonly string[];
   readonly #server: Host;
   readonly #mailbox: Octets;
-  /** A change replaces a service's array in the catalog, so no entry here can be out of date. */
-  readonly #services = new WeakMap<readonly Instance[], Service>();
+  readonly #services: Services;
 
   /** `server` is the address or name by which the zone's NS and SOA records call this server. */
   constructor(options: ZoneOptions, server: string, catalog: CatalogView) {
@@ -49,7 +48,8 @@ export class Zone {
     this.#catalog = catalog;
     this.#name = encodeName(domain);
     this.#labels = domain.toLowerCase().split(".").filter(Boolean);
-    this.#server = hostOf(server, domain);
+    this.#server = hostOf(server, this.#name);
+    this.#services = new Services(catalog, this.#name);
     this.#mailbox = encodeName(`hostmaster.${domain}`);
   }
 
@@ -82,22 +82,12 @@ export class Zone {
     const last = path.at(-1);
     if (last === undefined) return nodeOf([this.#soa(), nsRecord(this.#server)]);
     if (path.length === 1) {
-      return this.#service(last)?.node ?? (last === ADDR || last === TCP ? EMPTY : undefined);
+      return this.#services.find(last) ?? (last === ADDR || last === TCP ? EMPTY : undefined);
     }
     const label = path.length === 2 ? path[0]! : "";
-    if (last === TCP)
-      return label.startsWith("_") ? this.#service(label.slice(1))?.node : undefined;
+    if (last === TCP) return label[0] === "_" ? this.#services.find(label.slice(1)) : undefined;
     const address = last === ADDR ? addressOf(label) : undefined;
-    return address ? nodeOf([address]) : this.#service(last)?.tagged(path.slice(0, -1));
-  }
-
-  /** A service exists while it has an instance, healthy or not. */
-  #service(name: string): Service | undefined {
-    const instances = this.#catalog.instances(name);
-    if (instances.length === 0) return undefined;
-    const service = this.#services.get(instances) ?? new Service(instances, this.#options.domain);
-    this.#services.set(instances, service);
-    return service;
+    return address ? nodeOf([address]) : this.#services.findTagged(last, path.slice(0, -1));
   }
 
   #success(type: number, records: RecordSet): Response {

@@ -7,6 +7,7 @@ export { CLASS, CODE, type CodeName, type Octets, TYPE, UDP_BYTES_MAX } from "./
 export { decodeQuery, type Query, type Question } from "./query.ts";
 export {
   addressRecord,
+  encodeLabel,
   encodeName,
   type Host,
   nsRecord,

@@ -29,7 +29,8 @@ export function encodeName(text: string): Octets {
   return name;
 }
 
-function encodeLabel(label: string): Octets {
+/** A label before an encoded name gives a longer name. */
+export function encodeLabel(label: string): Octets {
   assert(label.length > 0 && label.length <= LABEL_BYTES_MAX, "a label is empty or too long");
   return String.fromCharCode(label.length) + label;
 }
@@ -38,14 +39,18 @@ function encodeLabel(label: string): Octets {
 export function addressRecord(address: Uint8Array): ResourceRecord {
   assert(address.length === 4 || address.length === 16, "an address has 4 or 16 bytes");
   const type = address.length === 4 ? TYPE.A : TYPE.AAAA;
-  return { type, data: String.fromCharCode(...address), glue: undefined };
+  let data = "";
+  for (const byte of address) data += String.fromCharCode(byte);
+  return { type, data, glue: undefined };
 }
 
-/** All have priority 1 and weight 1: HAProxy sends nothing to a server of weight 0. */
+/** HAProxy sends nothing to a server of weight 0. */
+const PRIORITY_AND_WEIGHT = u16(1) + u16(1);
+
 export function srvRecord(host: Host, port: number): ResourceRecord {
   return {
     type: TYPE.SRV,
-    data: [u16(1), u16(1), u16(port), host.name].join(""),
+    data: [PRIORITY_AND_WEIGHT, u16(port), host.name].join(""),
     glue: host.address,
   };
 }

@@ -24,7 +24,7 @@ export interface Response {
   readonly code: CodeName;
   readonly ttlSeconds: number;
   /** Records of the name in the question. Only as many are taken as fit. */
-  readonly answers: Iterable<ResourceRecord>;
+  readonly answers: readonly ResourceRecord[];
   /** For a negative answer: the SOA record, and its zone, with which the question's name ends. */
   readonly authority?: { readonly zone: Octets; readonly soa: ResourceRecord } | undefined;
 }
@@ -33,6 +33,8 @@ export interface Response {
 const PLAIN_BYTES_MAX = 512;
 const TCP_BYTES_MAX = 65_535;
 const OPT_BYTES = 1 + RECORD_HEAD_BYTES;
+/** What a record has before its data, with a pointer as its owner. */
+const OVERHEAD_BYTES = 2 + RECORD_HEAD_BYTES;
 const POINTER_MAX = 0x3fff;
 const COPIED_FLAGS = FLAG.opcode | FLAG.recursionDesired | FLAG.checkingDisabled;
 
@@ -88,21 +90,26 @@ class Writer {
 
   /** Returns whether all answers and the authority have fit. */
   addRecords({ answers, authority }: Response): boolean {
-    // Several ports of one host share an address record.
-    const glues = new Map<Octets, { readonly ownerAt: number; readonly glue: ResourceRecord }>();
-    for (const record of answers) {
-      if (!this.#add(SECTION.answer, HEADER_BYTES, record)) return false;
-      const { type, data, glue } = record;
-      if (glue === undefined) continue;
-      const ownerAt = this.#at - data.length + (type === TYPE.SRV ? SRV_TARGET_AT : 0);
-      if (ownerAt <= POINTER_MAX) glues.set(glue.data, { ownerAt, glue });
-    }
+    if (!answers.every((record) => this.#add(SECTION.answer, HEADER_BYTES, record))) return false;
     if (authority !== undefined) {
       const zoneAt = this.#questionEnd - QUESTION_TAIL_BYTES - authority.zone.length;
       if (!this.#add(SECTION.authority, zoneAt, authority.soa)) return false;
     }
-    for (const { ownerAt, glue } of glues.values()) this.#add(SECTION.additional, ownerAt, glue);
+    if (answers.some(({ glue }) => glue !== undefined)) this.#addGlue(answers);
     return true;
+  }
+
+  /** Adds each host's address once, as far as there is room and a pointer reaches its name. */
+  #addGlue(answers: readonly ResourceRecord[]): void {
+    const added = new Set<Octets>();
+    let end = this.#questionEnd;
+    for (const { type, data, glue } of answers) {
+      const hostAt = end + OVERHEAD_BYTES + (type === TYPE.SRV ? SRV_TARGET_AT : 0);
+      end += OVERHEAD_BYTES + data.length;
+      if (glue === undefined || added.has(glue.data)) continue;
+      if (hostAt > POINTER_MAX || !this.#add(SECTION.additional, hostAt, glue)) return;
+      added.add(glue.data);
+    }
   }
 
   /** The room for this record is not part of `bytesMax`. */
@@ -119,10 +126,11 @@ class Writer {
   }
 
   #add(section: number, ownerAt: number, { type, data }: ResourceRecord): boolean {
-    if (this.#at + 2 + RECORD_HEAD_BYTES + data.length > this.#bytesMax) return false;
+    if (this.#at + OVERHEAD_BYTES + data.length > this.#bytesMax) return false;
     this.#u16(POINTER | ownerAt);
     this.#head(type, CLASS.IN, this.#ttlSeconds, data.length);
-    for (let i = 0; i < data.length; i++) scratch[this.#at + i] = data.charCodeAt(i);
+    const at = this.#at;
+    for (let i = 0; i < data.length; i++) scratch[at + i] = data.charCodeAt(i);
     this.#at += data.length;
     count(section);
     return true;

@@ -1,0 +1,99 @@
+/**
+ * The records of services. They are made when the first query needs them, and kept as long as the
+ * catalog keeps the objects that they were made from. So none can be out of date.
+ */
+import { type CatalogView, hostPortOf, type Instance } from "../../client/directory/index.ts";
+import { type Octets, type ResourceRecord, srvRecord } from "../../wire/dns/index.ts";
+import { hostOf } from "./hosts.ts";
+import { type Node, nodeOf } from "./record-set.ts";
+
+/** Instances that one name stands for, in any health. */
+interface Group {
+  readonly instances: readonly Instance[];
+  node: Node | undefined;
+}
+
+interface Service extends Group {
+  tags: Map<string, Tag> | undefined;
+}
+
+interface Tag extends Group {
+  readonly instances: Instance[];
+}
+
+/** A query can spell any tag of printable ASCII that fits into a name. */
+const TAG = /^[!-~]{1,253}$/;
+
+export class Services {
+  readonly #catalog: CatalogView;
+  readonly #zone: Octets;
+  readonly #services = new WeakMap<readonly Instance[], Service>();
+  /** These outlive a change of the service's other instances. */
+  readonly #records = new WeakMap<Instance, ResourceRecord>();
+
+  constructor(catalog: CatalogView, zone: Octets) {
+    this.#catalog = catalog;
+    this.#zone = zone;
+  }
+
+  /** The node of a service; undefined if it has no instance, healthy or not. */
+  find(name: Octets): Node | undefined {
+    return this.#nodeOf(this.#service(name));
+  }
+
+  /** The same for the instances with the tag that these labels spell. */
+  findTagged(name: Octets, labels: readonly Octets[]): Node | undefined {
+    const service = this.#service(name);
+    if (service === undefined || labels.some((label) => label.includes("."))) return undefined;
+    service.tags ??= tagsOf(service.instances);
+    return this.#nodeOf(service.tags.get(labels.join(".")));
+  }
+
+  #service(name: Octets): Service | undefined {
+    const instances = this.#catalog.instances(name);
+    if (instances.length > 0 && !this.#services.has(instances)) {
+      this.#services.set(instances, { instances, node: undefined, tags: undefined });
+    }
+    return this.#services.get(instances);
+  }
+
+  #nodeOf(group: Group | undefined): Node | undefined {
+    if (group === undefined || group.node !== undefined) return group?.node;
+    const records = group.instances.map((instance) => this.#recordOf(instance));
+    const addresses = records.map((record) => record?.glue);
+    return (group.node = nodeOf([...addresses, ...records].filter((one) => one !== undefined)));
+  }
+
+  /** The catalog reports and drops faulty addresses. Packets do not depend on that. */
+  #recordOf(instance: Instance): ResourceRecord | undefined {
+    if (instance.health !== "passing") return undefined;
+    if (!this.#records.has(instance)) {
+      const place = hostPortOf(instance.address);
+      if (place) this.#records.set(instance, srvRecord(hostOf(place.host, this.#zone), place.port));
+    }
+    return this.#records.get(instance);
+  }
+}
+
+function tagsOf(instances: readonly Instance[]): Map<string, Tag> {
+  const tags = new Map<string, Tag>();
+  for (const instance of instances) {
+    for (const name of instance.tags) {
+      if (TAG.test(name)) addTag(tags, name.toLowerCase()).instances.push(instance);
+    }
+  }
+  return tags;
+}
+
+/**
+ * Finds or adds a tag. With `v1.2` the name `2` exists too: a resolver that gets NXDOMAIN for a
+ * name may deny all names below it (RFC 8020).
+ */
+function addTag(tags: Map<string, Tag>, name: string): Tag {
+  const known = tags.get(name);
+  if (known !== undefined) return known;
+  const tag = { instances: [], node: undefined };
+  tags.set(name, tag);
+  if (name.includes(".")) addTag(tags, name.slice(name.indexOf(".") + 1));
+  return tag;
+}
