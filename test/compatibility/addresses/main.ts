@@ -9,7 +9,7 @@ import { parseArgs } from "node:util";
 import { EXIT_SKIPPED, needPeer } from "../../lib/binaries.ts";
 import { addLink, prepare, SCENES } from "./scenes.ts";
 import { Side } from "./side.ts";
-import { isWithin, Machine, runWithin } from "./machine.ts";
+import { isWithin, Machine, runWithin } from "../../lib/machine.ts";
 
 async function main(): Promise<number> {
   const { values } = parseArgs({ options: { only: { type: "string", default: "" } } });

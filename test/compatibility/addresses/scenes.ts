@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { serveDns } from "../../lib/dns.ts";
 import { startProxy } from "../../lib/proxy.ts";
 import { askAndEnd, isOpen, type Side } from "./side.ts";
-import { type Machine, must } from "./machine.ts";
+import { type Machine, must } from "../../lib/machine.ts";
 import { writeOverSlowLine } from "./slow-line.ts";
 
 export interface Scene {

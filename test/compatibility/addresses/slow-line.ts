@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { ctlProgram, serverProgram } from "../../lib/binaries.ts";
 import { endWithUs, freshDir, run } from "../../lib/processes.ts";
-import { type Machine, must } from "./machine.ts";
+import { type Machine, must } from "../../lib/machine.ts";
 
 const ONE_WAY_MS = 150;
 const MEMBERS = [1, 2, 3];

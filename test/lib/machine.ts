@@ -5,7 +5,7 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { freshDir } from "../../lib/processes.ts";
+import { freshDir } from "./processes.ts";
 
 const WITHIN = "QUORD_TEST_MACHINE";
 const FILES = { hosts: "/etc/hosts", resolver: "/etc/resolv.conf" } as const;
