@@ -22,6 +22,7 @@ export const SAMPLES: readonly string[] = [
   "install-check",
   "addresses",
   "files",
+  "dns",
   "users",
   "proxy --quick",
   "crash --rounds 12 --seed 1",

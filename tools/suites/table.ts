@@ -77,6 +77,7 @@ export const SUITES: Groups = {
     ["client", "sdk/main.ts", 30, "etcd", "quord/client with failing clusters"],
     ["recipes", "recipes/main.ts", 3, "", "locks and copies under injected faults"],
     ["directory", "discovery/directory/main.ts", 14, "etcd", "services, with Go's resolver"],
+    ["dns", "discovery/dns/main.ts", 1, "root, dig, dnsmasq, haproxy", "the agent's DNS"],
     ["proxy", "proxy/main.ts", 3, "etcd", "kills and pauses behind a grpc-proxy"],
   ]),
   "Does it work as it is shipped?": table("test/packaging", [
@@ -96,6 +97,7 @@ export const BENCHMARKS: Groups = {
     ["storage", "storage.ts", 5, "etcd", "a file that shrinks, big values, restarts"],
     ["snapshot", "snapshot.ts", 5, "etcd", "a gigabyte reaches an empty member"],
     ["memory", "memory.ts", 8, "etcd", "memory of an empty and a small store"],
+    ["dns", "dns/main.ts", 4, "etcd, root, dnsperf, micromamba", "beside Consul and CoreDNS"],
     ["client", "client.ts", 3, "etcd", "CPU time of quord/client beside etcd3"],
   ]),
   "What does quord cost by itself?": table("bench", [

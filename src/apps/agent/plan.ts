@@ -9,6 +9,7 @@ import { Setting } from "./setting.ts";
  * order, so that an agent whose port is taken has not yet written anything.
  */
 const SECTIONS: Readonly<Record<string, () => Promise<{ readonly read: Section }>>> = {
+  dns: () => import("./sections/dns.ts"),
   http: () => import("./sections/http.ts"),
   proxy: () => import("./sections/proxy.ts"),
   templates: () => import("./sections/templates.ts"),
