@@ -116,9 +116,9 @@ export class Client {
   }
 
   /** A fork that has neither the user nor the certificate of this client. */
-  forkAnonymous(): Client {
+  forkAnonymous(changes: Partial<ClientOptions>): Client {
     const nobody = { username: "", password: "", token: "", askCredentials: undefined };
-    return this.fork({ ...nobody, hidesCertificate: true, onConnection: undefined });
+    return this.fork({ ...changes, ...nobody, hidesCertificate: true });
   }
 
   /** Signs in, if there are a user name and a password. Otherwise the first call does that. */

@@ -22,6 +22,7 @@ export interface Requester {
 export interface Backend {
   /** Whether a call can move to another member when its own has no leader. */
   readonly canFailOver: boolean;
+  readonly isClosed: boolean;
   unary(method: Method, request: Uint8Array, requester: Requester): Promise<Message>;
   stream(method: StreamMethod, requester: Requester): Promise<EncodedStream>;
   close(): void;

@@ -3,6 +3,8 @@ import type { Backend, EncodedStream, Method, Requester, StreamMethod } from "./
 
 /** Time for one call, with its retries. A member gives up a write after 7 s by default. */
 const CALL_MS = 10_000;
+/** A caller learns soon that no member takes the connection, and the owner's log does not. */
+const STRANGER = { connectWaitMs: 2000, onConnection: undefined };
 
 /**
  * Calls a cluster, quord or etcd, over the network. Calls go over connections that carry no
@@ -30,7 +32,11 @@ export class ClientBackend implements Backend {
     return this.#clientFor(requester).forwardStream(method, context);
   }
 
-  /** Leaves the given client open. */
+  get isClosed(): boolean {
+    return this.#own.isClosed || this.#anonymous?.isClosed === true;
+  }
+
+  /** Leaves the given client open. A late request finds a closed client, and dials nothing. */
   close(): void {
     this.#stranger().close();
   }
@@ -40,7 +46,7 @@ export class ClientBackend implements Backend {
   }
 
   #stranger(): Client {
-    return (this.#anonymous ??= this.#own.forkAnonymous());
+    return (this.#anonymous ??= this.#own.forkAnonymous(STRANGER));
   }
 }
 

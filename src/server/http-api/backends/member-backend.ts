@@ -19,6 +19,8 @@ export interface MemberBackendOptions {
 /** Calls the member's own dispatcher, so that rights, limits and metrics are those of gRPC. */
 export class MemberBackend implements Backend {
   readonly canFailOver = false;
+  /** A member that stops ends the connections of its clients. */
+  readonly isClosed = false;
   readonly #options: MemberBackendOptions;
 
   constructor(options: MemberBackendOptions) {

@@ -33,7 +33,7 @@ export class Session {
   }
 
   get isClosed(): boolean {
-    return this.signal.aborted;
+    return this.signal.aborted || this.#options.backend.isClosed;
   }
 
   get canFailOver(): boolean {

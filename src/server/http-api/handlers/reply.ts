@@ -52,8 +52,10 @@ export class Reply {
   /** JSON of any length, whose texts are made while they are sent. */
   async jsonInParts(texts: Iterable<string>): Promise<void> {
     this.begin(JSON_TYPE);
-    await this.write(texts);
-    this.interject("\n");
+    if (this.#exchange.method !== "HEAD") {
+      await this.write(texts);
+      this.interject("\n");
+    }
     this.end();
   }
 

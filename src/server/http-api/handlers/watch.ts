@@ -132,7 +132,8 @@ class EventStream {
     for await (const answer of watch) {
       if (answer.canceled) {
         if (answer.compactRevision === 0) throw whyCanceled(answer);
-        return answer.cancelReason.startsWith("the cluster") ? "restored" : "compacted";
+        // `Watch` finds a restore out when a member confirms the watch; a compaction comes later.
+        return answer.created ? "restored" : "compacted";
       }
       if (!isReady) await this.send(milestone("ready", revision));
       isReady = true;
