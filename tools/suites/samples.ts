@@ -27,6 +27,8 @@ export const SAMPLES: readonly string[] = [
   "proxy --quick",
   "crash --rounds 12 --seed 1",
   "faults",
+  "events --kills 2",
+  "http --quick --seed 1",
   "floods --sample",
   "directory --quick",
   "chains",

@@ -79,6 +79,8 @@ export const SUITES: Groups = {
     ["directory", "discovery/directory/main.ts", 14, "etcd", "services, with Go's resolver"],
     ["dns", "discovery/dns/main.ts", 1, "root, dig, dnsmasq, haproxy", "the agent's DNS"],
     ["proxy", "proxy/main.ts", 3, "etcd", "kills and pauses behind a grpc-proxy"],
+    ["http", "discovery/http/main.ts", 2, "etcd, curl, openssl", "/v1/, also with random requests"],
+    ["events", "discovery/http/kills.ts", 3, "etcd, chromium", "streams of /v1/ through 50 kills"],
   ]),
   "Does it work as it is shipped?": table("test/packaging", [
     ["install-check", "install.ts", 1, "", "installation from git and from a package"],
@@ -105,5 +107,6 @@ export const BENCHMARKS: Groups = {
     ["small", "small.ts", 10, "", "writes and lists with 128 MiB of memory"],
     ["limits", "limits.ts", 3, "root", "100,000 leases; too little memory"],
     ["copies", "copies.ts", 1, "", "services at rest; a configuration in a burst"],
+    ["http", "http.ts", 1, "etcd", "a read through /v1/, beside /v3/"],
   ]),
 };

@@ -40,7 +40,7 @@ async function fill(rpc: Client, keys: readonly string[], value = "v"): Promise<
 const numbered = (count: number, name: (n: string) => string): string[] =>
   Array.from({ length: count }, (_, n) => name(String(n).padStart(4, "0")));
 
-export function keysContract(place: () => Place): void {
+function keysContract(place: () => Place): void {
   claim(
     place,
     "a value comes back byte for byte, and is never read as a form",
@@ -138,7 +138,7 @@ export function keysContract(place: () => Place): void {
   });
 }
 
-export function listingContract(place: () => Place): void {
+function listingContract(place: () => Place): void {
   claim(place, "all pages show one revision", async ({ site, rpc }) => {
     const keys = numbered(250, (n) => `pages/${n}`);
     await fill(rpc, keys);
@@ -166,23 +166,9 @@ export function listingContract(place: () => Place): void {
       }
     },
   );
-
-  claim(place, "a page ends early for its bytes, and for its reads", async ({ site, rpc }) => {
-    const big = numbered(7, (n) => `big/${n}`);
-    for (const key of big) await fill(rpc, [key], "x".repeat(1_000_000));
-    const byBytes = await site.pages("prefix=big/");
-    assert.deepEqual([byBytes.names, byBytes.pages.length], [big, 2]);
-    const directories = numbered(110, (n) => `wide/${n}/`);
-    await fill(
-      rpc,
-      directories.flatMap((directory) => numbered(9, (n) => directory + n)),
-    );
-    const byReads = await site.pages("prefix=wide/&delimiter=/");
-    assert.deepEqual([byReads.names, byReads.pages.length], [directories, 2]);
-  });
 }
 
-export function ttlContract(place: () => Place): void {
+function ttlContract(place: () => Place): void {
   claim(
     place,
     "a repeated put renews its one lease, and changes nothing",
@@ -234,7 +220,7 @@ export function ttlContract(place: () => Place): void {
   });
 }
 
-export function watchContract(place: () => Place): void {
+function watchContract(place: () => Place): void {
   claim(place, "a stream has the present keys, then one event for each revision", async (at) => {
     const { site, rpc } = at;
     await fill(
@@ -279,19 +265,9 @@ export function watchContract(place: () => Place): void {
       assert.equal((await events.until("ready"))[0]!.data.keys[0].value, "c");
     }
   });
-
-  claim(place, "a reader that pauses misses nothing", async ({ site }) => {
-    using events = await site.events("key=slow");
-    await events.until("ready");
-    const ids: string[] = [];
-    for (let n = 0; n < 60; n++) {
-      ids.push(String((await site.put("keys/slow", "x".repeat(200_000))).json.revision));
-    }
-    for (const id of ids) assert.equal((await events.next())!.id, id);
-  });
 }
 
-export function servicesContract(place: () => Place): void {
+function servicesContract(place: () => Place): void {
   const found = async (site: Site, path: string): Promise<string[]> =>
     (await site.get(`services/${path}`)).json.instances.map((i: any) => `${i.address} ${i.health}`);
 
@@ -354,7 +330,7 @@ export function servicesContract(place: () => Place): void {
   });
 }
 
-export function guardContract(place: () => Place): void {
+function guardContract(place: () => Place): void {
   claim(place, "a foreign page can neither write nor read", async ({ site }) => {
     const own = `http://${site.address}`;
     for (const origin of ["https://shop.example", "null", "*", own]) {
@@ -365,6 +341,33 @@ export function guardContract(place: () => Place): void {
     }
     assert.equal(await statusOf(site.with({ "sec-fetch-site": "cross-site" }).get("keys")), 403);
     assert.equal(await statusOf(site.with({ "sec-fetch-site": "none" }).get("keys/guarded")), 404);
+  });
+}
+
+/** Moves many megabytes, so only the suite runs it. */
+export function sizesContract(place: () => Place): void {
+  claim(place, "a page ends early for its bytes, and for its reads", async ({ site, rpc }) => {
+    const big = numbered(7, (n) => `big/${n}`);
+    for (const key of big) await fill(rpc, [key], "x".repeat(1_000_000));
+    const byBytes = await site.pages("prefix=big/");
+    assert.deepEqual([byBytes.names, byBytes.pages.length], [big, 2]);
+    const directories = numbered(110, (n) => `wide/${n}/`);
+    await fill(
+      rpc,
+      directories.flatMap((directory) => numbered(9, (n) => directory + n)),
+    );
+    const byReads = await site.pages("prefix=wide/&delimiter=/");
+    assert.deepEqual([byReads.names, byReads.pages.length], [directories, 2]);
+  });
+
+  claim(place, "a reader that pauses misses nothing", async ({ site }) => {
+    using events = await site.events("key=slow");
+    await events.until("ready");
+    const ids: string[] = [];
+    for (let n = 0; n < 60; n++) {
+      ids.push(String((await site.put("keys/slow", "x".repeat(200_000))).json.revision));
+    }
+    for (const id of ids) assert.equal((await events.next())!.id, id);
   });
 }
 

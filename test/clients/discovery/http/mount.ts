@@ -27,5 +27,5 @@ export async function mount(client: Client, options: Partial<ClientMount> = {}) 
     for (const socket of sockets) socket.destroy();
   };
   const site = new Site(path ?? `127.0.0.1:${(server.address() as AddressInfo).port}`);
-  return { site, [Symbol.dispose]: close };
+  return { site, httpApi, [Symbol.dispose]: close };
 }

@@ -1,0 +1,195 @@
+/** `/v1/` where members and mounts differ, and when the cluster fails. */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { connect } from "node:http2";
+import { text } from "node:stream/consumers";
+import { test } from "node:test";
+import { kv } from "../../../../src/client/core/index.ts";
+import { cluster, startTestServer } from "../../../../src/server/embedded/index.ts";
+import { OPENAPI } from "../../../../src/server/http-api/openapi.ts";
+import { ROUTES } from "../../../../src/server/http-api/routes.ts";
+import { metrics } from "../../../lib/cluster/metrics.ts";
+import { until } from "../../../lib/until.ts";
+import { staged } from "../directory/stage.ts";
+import { leaseCount, statusOf } from "./contract.ts";
+import { fuzz } from "./fuzz.ts";
+import { mount } from "./mount.ts";
+import { basic, Site } from "./site.ts";
+
+const siteOf = ({ endpoints }: { endpoints: string[] }): Site => new Site(endpoints[0]!);
+
+test("the description has the operations and parameters of the handlers, and no others", async () => {
+  await using server = await startTestServer();
+  const { paths } = (await siteOf(server).get("openapi.json")).json as typeof OPENAPI;
+  const described = Object.entries(paths).flatMap(([path, operations]) =>
+    Object.entries<any>(operations)
+      .filter(([method]) => method !== "parameters")
+      .map(([method, { parameters = [] }]) => {
+        const names = parameters
+          .filter((each: any) => each.in === "query")
+          .map((each: any) => each.name);
+        return `${method.toUpperCase()} ${path} ${names.sort()}`;
+      }),
+  );
+  const served = Object.entries(ROUTES).flatMap(([path, operations]) =>
+    Object.entries(operations).map(([method, { parameters }]) => {
+      const names = new Set([...parameters, ...(path === "/v1/keys" ? ["key"] : [])]);
+      return `${method} ${path} ${[...names].sort()}`;
+    }),
+  );
+  assert.deepEqual(described.sort(), served.sort());
+});
+
+test("random requests get answers that the description allows", async () => {
+  await using server = await startTestServer();
+  const statuses = await fuzz(siteOf(server), 1, 300);
+  for (const status of [200, 400, 404, 405, 412]) assert.ok(statuses.has(status), String(status));
+});
+
+test("the flag turns the API off, and follows the gateway unless it is set", async () => {
+  for (const [status, ...flags] of [
+    [404, "--enable-http-api=false"],
+    [404, "--enable-grpc-gateway=false"],
+    [200, "--enable-grpc-gateway=false", "--enable-http-api"],
+  ] as const) {
+    await using server = await startTestServer({ flags });
+    assert.equal((await siteOf(server).open("GET", "keys")).resume().statusCode, status);
+  }
+});
+
+test("only named origins and hosts may call", async (t) => {
+  const cors = ["https://shop.example:443"];
+  const { server, stage } = await staged(t, {
+    flags: [`--cors=${cors}`, "--host-whitelist=127.0.0.1,kv.example"],
+  });
+  using mounted = await mount(stage.rpc, { cors, hosts: ["KV.example"] });
+  for (const site of [siteOf(server), mounted.site]) {
+    for (const method of ["OPTIONS", "PUT", "POST"]) {
+      const { headers } = await site.with({ origin: "https://shop.example" }).ask(method, "keys/a");
+      assert.equal(headers["access-control-allow-origin"], "https://shop.example");
+    }
+    assert.equal(await statusOf(site.with({ origin: "http://shop.example" }).put("keys/a")), 403);
+    assert.equal(await statusOf(site.with({ host: "kv.example:80" }).get("keys/a")), 200);
+    for (const host of ["rebound.example", "localhost.example:80", "127.0.0.1.example"]) {
+      assert.equal(await statusOf(site.with({ host }).get("keys/a")), 421);
+    }
+  }
+  for (const host of ["localhost:9", "[::1]", "[::1]:9"]) {
+    assert.equal(await statusOf(mounted.site.with({ host }).get("keys/a")), 200);
+  }
+});
+
+test("a Unix socket lends the client's user, but only to callers without their own", async (t) => {
+  const users = { root: "secret", ann: { password: "hers", read: ["shop/"] } };
+  const { stage } = await staged(t, { users }, { user: { name: "root", password: "secret" } });
+  using mounted = await mount(stage.rpc, { listener: "unix" });
+  const { site } = mounted;
+  assert.equal(await statusOf(site.with({ host: "any" }).put("keys/a")), 200);
+  assert.equal(await statusOf(site.with(basic("ann:hers")).get("keys/a")), 403);
+  assert.equal(await statusOf(site.with(basic("ann:wrong")).get("keys/a")), 401);
+});
+
+test("over HTTP/2, many streams hold up no answer, and end with their client", async () => {
+  await using server = await startTestServer();
+  const { address } = siteOf(server);
+  const watchers = async () => (await metrics(address)).get("etcd_debugging_mvcc_watcher_total");
+  const session = connect(`http://${address}`);
+  const ask = (method: string, path: string, body?: string) =>
+    session.request({ ":method": method, ":path": `/v1/${path}` }).end(body);
+  const streams = Array.from({ length: 20 }, () => ask("GET", "watch?key=a"));
+  await Promise.all(streams.map((stream) => once(stream, "response")));
+  assert.equal(await text(ask("PUT", "keys/a", "1")), '{"revision":2}\n');
+  assert.deepEqual([await text(ask("GET", "keys/a")), await text(ask("HEAD", "keys"))], ["1", ""]);
+  assert.match(await text(ask("GET", "keys/%zz")), /"status":400/);
+  const events = await siteOf(server).events("key=a");
+  await until(async () => (await watchers()) === 21);
+  events[Symbol.dispose]();
+  session.destroy();
+  await until(async () => (await watchers()) === 0);
+});
+
+test("the member keeps only the position of a reader that stops", async (t) => {
+  const { server, stage } = await staged(t);
+  const site = siteOf(server);
+  using events = await site.events("key=slow");
+  await events.until("ready");
+  const slow = async () =>
+    (await metrics(site.address)).get("etcd_debugging_mvcc_slow_watcher_total");
+  let revision = 0;
+  for (let megabytes = 0; (await slow()) === 0; megabytes += 4) {
+    assert.ok(megabytes < 100);
+    for (let n = 0; n < 4; n++) await site.put("keys/slow", "x".repeat(1_000_000));
+  }
+  for (const value of "ab") revision = (await site.put("keys/slow", value)).json.revision;
+  await stage.rpc.call(kv.compact, { revision });
+  assert.deepEqual((await events.until("reset")).at(-1)!.data, { reason: "compacted" });
+  assert.equal((await events.next())!.data.keys[0].value, "b");
+});
+
+test("heartbeats keep a key alive with a full database, and their end removes it", async (t) => {
+  const { server, stage } = await staged(t);
+  const site = siteOf(server);
+  const beat = () => Promise.all([site.put("keys/a?ttl=100"), site.put("services/a/a:1?ttl=100")]);
+  const first = (await beat()).map(({ json }) => json);
+  await server.fillDatabase();
+  assert.equal(await statusOf(site.put("keys/b")), 507);
+  for (let round = 0; round < 3; round++) {
+    await server.clock.advance(60_000);
+    assert.deepEqual(
+      (await beat()).map(({ json }) => json),
+      first,
+    );
+  }
+  await server.clock.advance(101_000);
+  await until(async () => (await leaseCount(stage.rpc)) === 0);
+  assert.equal(await statusOf(site.get("keys/a")), 404);
+});
+
+test("a TTL below the cluster's minimum has heartbeats, too", async () => {
+  await using server = await startTestServer({ flags: ["--election-timeout=40000"] });
+  const { json } = await siteOf(server).put("keys/a?ttl=1");
+  assert.equal(json.ttl, 60);
+  assert.deepEqual((await siteOf(server).put("keys/a?ttl=1")).json, json);
+});
+
+test("a mount's stream resets after a restore, and ends when the mount closes", async (t) => {
+  const { server, stage } = await staged(t);
+  using mounted = await mount(stage.rpc);
+  await mounted.site.put("keys/a", "saved");
+  const backup = await server.snapshot();
+  using events = await mounted.site.events("");
+  await events.until("ready");
+  await mounted.site.put("keys/a", "lost");
+  await events.until("change");
+  await server.restore(backup);
+  const [reset, keys] = await events.until("ready");
+  assert.deepEqual([reset!.data.reason, keys!.data.keys[0].value], ["restored", "saved"]);
+  mounted.httpApi.close();
+  assert.equal((await events.next())!.data.status, 503);
+  assert.equal(await events.next(), undefined);
+});
+
+test("a member that is cut off says what may have happened, and ends its streams", async () => {
+  await using members = await cluster(3);
+  const leader = await members.leader();
+  const site = new Site(leader.endpoint);
+  using events = await site.events("");
+  await events.until("ready");
+  await members.partition([leader]);
+  const answers = Promise.all([
+    statusOf(site.put("keys/a")),
+    statusOf(site.get("keys/a")),
+    statusOf(site.get("watch")),
+    site
+      .with({ accept: "text/event-stream" })
+      .events("")
+      .then((each) => each.next()),
+    events.next(),
+  ]);
+  let isAnswered = false;
+  void answers.finally(() => (isAnswered = true));
+  await until(async () => (await members.clock.advance(1000), isAnswered));
+  const [put, get, watch, forBrowser, ended] = await answers;
+  assert.deepEqual([get, watch, forBrowser!.data.status, ended!.data.status], [503, 503, 503, 503]);
+  assert.equal(put, 504);
+});
