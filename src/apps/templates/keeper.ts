@@ -4,7 +4,7 @@ import { Inputs, type Sources } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
 import { causeOf, Target } from "./target.ts";
 
-const DELAY_MS = 100;
+const DELAY_MS = 50;
 /** The pause after a reload. nginx, for one, starts a new set of workers with each. */
 const RELOAD_PAUSE_MS = 1_000;
 /** The pause after a failure doubles between these two. */

@@ -26,34 +26,6 @@ export const QUOTING_FILTERS = { json, yaml: json, shell, nginx };
 
 type Handler = Extract<FilterImplOptions, (...args: never[]) => unknown>;
 
-export function newLiquid(): Liquid {
-  const liquid = new Liquid({
-    strictVariables: true,
-    strictFilters: true,
-    // `if` and `default` may ask for a key that is missing.
-    lenientIf: true,
-    ownPropertyOnly: true,
-    globals: dictionary(),
-    outputEscape: counted(plain),
-    renderLimit: RENDER_MS_MAX,
-    memoryLimit: ITEMS_MAX,
-    // Without a locale, Liquid loads the tables of Intl to find one.
-    locale: "en-US",
-  });
-  for (const name of REMOVED_TAGS) delete liquid.tags[name];
-  for (const name of REMOVED_FILTERS) liquid.unregisterFilter(name);
-  liquid.registerTag("assign", StrictAssignTag);
-  // After a filter that is marked `raw`, Liquid does not call `outputEscape`.
-  for (const [name, write] of Object.entries({ ...QUOTING_FILTERS, raw })) {
-    liquid.registerFilter(name, { raw: true, handler: counted(write) });
-  }
-  liquid.registerFilter("escape", { raw: true, handler: filters["escape"] as Handler });
-  liquid.registerFilter("number", counted(number));
-  liquid.registerFilter("under", under);
-  liquid.registerFilter("size", size);
-  return liquid;
-}
-
 /** With `lenientIf`, Liquid's own `assign` turns a missing key into nil. */
 class StrictAssignTag extends AssignTag {
   override *render(context: Context): Generator<unknown, void, unknown> {
@@ -61,6 +33,32 @@ class StrictAssignTag extends AssignTag {
     (context.bottom() as Dictionary)[name!.content] = yield (value as Value).value(context, false);
   }
 }
+
+export const liquid = new Liquid({
+  strictVariables: true,
+  strictFilters: true,
+  // `if` and `default` may ask for a key that is missing.
+  lenientIf: true,
+  ownPropertyOnly: true,
+  globals: dictionary(),
+  outputEscape: counted(plain),
+  renderLimit: RENDER_MS_MAX,
+  memoryLimit: ITEMS_MAX,
+  // Without a locale, Liquid loads the tables of Intl to find one.
+  locale: "en-US",
+});
+for (const name of REMOVED_TAGS) delete liquid.tags[name];
+for (const name of REMOVED_FILTERS) liquid.unregisterFilter(name);
+liquid.registerTag("assign", StrictAssignTag);
+// After a filter that is marked `raw`, Liquid does not call `outputEscape`.
+for (const [name, write] of Object.entries({ ...QUOTING_FILTERS, raw })) {
+  liquid.registerFilter(name, { raw: true, handler: counted(write) });
+}
+liquid.registerFilter("escape", { raw: true, handler: filters["escape"] as Handler });
+liquid.registerFilter("number", counted(number));
+liquid.registerFilter("under", under);
+liquid.registerFilter("size", size);
+liquid.registerFilter("split", split);
 
 /** Counts the text that a filter makes against the limit of memory. */
 function counted(write: (value: unknown, option?: number) => string): Handler {
@@ -84,4 +82,10 @@ function under(map: unknown, prefix: unknown): Dictionary {
 function size(value: unknown): number {
   if (isDictionary(value)) return Object.keys(value).length;
   return Array.isArray(value) ? value.length : raw(value).length;
+}
+
+/** For the separator " ", Liquid's own filter takes quadratic time on a long run of spaces. */
+function split(this: ThisParameterType<Handler>, value: unknown, separator: unknown): unknown {
+  const text = separator === " " ? raw(value).replace(/[ \t-\r]+/g, " ") : value;
+  return (filters["split"] as Handler).call(this, text, separator);
 }

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { folderPrefix } from "../../client/core/index.ts";
 import { errnoText } from "../../common/base/index.ts";
 import { type Owner, ownerOf } from "./owner.ts";
 import { Template } from "./template.ts";
@@ -12,7 +13,7 @@ export interface TemplateOptions {
   readonly source: string;
   /** The path of the file to write. A symbolic link stays, and its file is replaced. */
   readonly target: string;
-  /** The template sees these keys as `keys`, without the prefix. Default: no keys. */
+  /** The template sees these keys as `keys`, without the prefix. `shop` stands for `shop/`. */
   readonly prefix?: string | undefined;
   /** The template sees their healthy instances as `services.NAME`. */
   readonly services?: readonly string[] | undefined;
@@ -30,7 +31,7 @@ export interface TemplateOptions {
   readonly reload?: readonly string[] | undefined;
   /** The time for one run of `check` or `reload`. Default: 30 s. */
   readonly timeoutMs?: number | undefined;
-  /** Changes within this time after a first one make one file. Default: 100 ms. */
+  /** Changes within this time after a first one make one file. Default: 50 ms. */
   readonly delayMs?: number | undefined;
   /** The working directory of `check` and `reload`. Default: that of this process. */
   readonly cwd?: string | undefined;
@@ -48,12 +49,17 @@ export interface LoadedTemplate {
  * user; one in the template's text begins with `FILE:LINE:COLUMN: `.
  */
 export function loadTemplate(options: TemplateOptions): LoadedTemplate {
-  const { source, prefix, check, owner = "" } = options;
+  const { source, target, prefix, check, owner = "" } = options;
+  if (source === target) throw new Error("the target would replace the template");
   if (prefix === "") throw new Error("prefix is empty: leave it out, or name the keys to follow");
   if (check !== undefined && !check.some((argument) => argument.includes(FILE_MARK))) {
     throw new Error(`check needs ${FILE_MARK} in an argument, or it would check the old file`);
   }
-  return { options, template: new Template(source, read(source)), owner: ownerOf(owner) };
+  return {
+    options: { ...options, prefix: prefix && folderPrefix(prefix) },
+    template: new Template(source, read(source), options),
+    owner: ownerOf(owner),
+  };
 }
 
 function read(source: string): Uint8Array {

@@ -38,6 +38,8 @@ export class Target {
   readonly #options: TemplateOptions;
   readonly #owner: Owner;
   readonly #signal: AbortSignal | undefined;
+  /** Two processes must not share a new file. One name for all attempts keeps errors equal. */
+  readonly #id = randomBytes(6).toString("hex");
 
   /** The signal kills a command that runs. */
   constructor({ options, owner }: LoadedTemplate, signal?: AbortSignal) {
@@ -61,7 +63,7 @@ export class Target {
     const { check, reload } = this.#options;
     makeDirectories(dirname(path), NEW_FOLDER_MODE);
     await removeLeftovers(path);
-    const next = beside(path, `new-${randomBytes(6).toString("hex")}`);
+    const next = beside(path, `new-${this.#id}`);
     try {
       await create(next, after);
       if (check !== undefined) {

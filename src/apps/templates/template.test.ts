@@ -19,8 +19,11 @@ async function render(
     key: Buffer.from(`shöp/${name}`),
     value: Buffer.from(value),
   }));
+  const given = { prefix: "shöp/", services: ["api"] };
   const snapshot = { prefix: "shöp/", pairs, services: new Map([["api", api]]) };
-  return Buffer.from(await new Template("t", Buffer.from(source)).render(snapshot)).toString();
+  return Buffer.from(
+    await new Template("t", Buffer.from(source), given).render(snapshot),
+  ).toString();
 }
 
 test("values stay as they were typed", async () => {
@@ -73,7 +76,6 @@ test("only `if` and `default` may ask for a missing key", async () => {
     "{{ keys.x | json }}",
     "{% assign x = keys.x %}",
     "{% for x in keys.x %}{% endfor %}",
-    "{% for i in services.other %}{% endfor %}",
   ]) {
     await assert.rejects(render(source), /^Error: t:1:\d+: undefined variable: /, source);
   }
@@ -125,11 +127,22 @@ test("errors name the file, the line and the column", async () => {
     ["a\r\n\t{% for i in keys %}", /^t:2:2: tag .* not closed$/],
     ["\n\n {{ 1 | jsno }}", /^t:3:2: undefined filter: jsno$/],
     ["{% if true %}\n  {{ keys.port }}{% endif %}", /^t:2:6: undefined variable: keys.port$/],
+    ["\ufeff\r\n", /^t:1:1: the template is empty$/],
     ["\n {{ keys }}", /^t:2:2: a list or a map is not text/],
     ['{{ "007" | number }}', /^t:1:1: the value is not a number/],
     ["{{ 1 | under: 2 }}", /^t:1:1: under takes a map/],
   ] as const;
   for (const [source, message] of cases) await assert.rejects(render(source), { message });
+});
+
+test("names that cannot exist are found without a cluster", () => {
+  const parse = (source: string): Template => new Template("t", Buffer.from(source), {});
+  assert.throws(() => parse("{{ key.x | default: 1 }}"), /t:1:4: undefined variable: key; /);
+  assert.throws(() => parse("\n{% if keys.x %}{% endif %}"), /t:2:7: a template without a prefix/);
+  assert.throws(() => parse("{{ services.db | size }}"), /t:1:4: db is not among the services/);
+  parse(
+    "{% for i in (1..2) offset: continue %}{% if last %}{{ forloop.index }}{% endif %}{% assign last = i %}{% endfor %}",
+  );
 });
 
 test("a template reaches no other file", async () => {
@@ -146,14 +159,22 @@ test("a template is read as people save it", async () => {
   for (const file of [text, `\ufeff${text}`, ...lineEnds, utf16(), utf16().swap16()]) {
     assert.equal(await render(file, { x: "ü" }), "é ü\nb\n");
   }
-  const cause = "the file is neither UTF-8 nor UTF-16 with a byte order mark";
-  await assert.rejects(render(Buffer.from("a\nbé", "latin1")), { message: `t:2:2: ${cause}` });
-  await assert.rejects(render(Buffer.from("ab", "utf16le")), { message: `t:1:2: ${cause}` });
+  const cause = "a template is UTF-8, or UTF-16 with a byte order mark";
+  await assert.rejects(render(Buffer.from("a\nbé", "latin1")), {
+    message: `t:2:2: an invalid character: ${cause}`,
+  });
+  await assert.rejects(render(Buffer.from("ab", "utf16le")), { message: `t:1:2: NUL: ${cause}` });
 });
 
 test("stored values cannot make a rendering grow without bound", async () => {
   const values = { n: "1000000000", big: "x".repeat(2 ** 20) };
   await assert.rejects(render("{% for i in (1..keys.n) %}{% endfor %}", values), /memory/);
+  await assert.rejects(
+    render("{% for i in (keys.a..keys.b) %}{% endfor %}"),
+    /begins with a number/,
+  );
+  const spaces = { list: `a${" ".repeat(2 ** 20)}b ` };
+  assert.equal(await render('{{ keys.list | split: " " | json }}', spaces), '["a","b"]');
   const repeated = "{% for i in (1..99) %}{{ keys.big | raw }}{% endfor %}";
   await assert.rejects(render(repeated, values), /^Error: t:1:23: the file would have more/);
   await assert.rejects(render(`{% capture x %}${repeated}{% endcapture %}`, values), /memory/);

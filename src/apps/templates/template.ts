@@ -1,21 +1,12 @@
 /** The text of a template: how it is read and checked, and how it becomes the bytes of a file. */
-import {
-  Context,
-  type Emitter,
-  LiquidError,
-  type Template as Part,
-  type Token,
-  Tokenizer,
-  TypeGuards,
-} from "liquidjs";
+import { Context, type Emitter, LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
-import { newLiquid, QUOTING_FILTERS } from "./language.ts";
+import { liquid } from "./language.ts";
+import { type Given, type Mistake, mistakesOf } from "./mistakes.ts";
 import { runInSlices } from "./slices.ts";
 import { type Snapshot, variablesOf } from "./variables.ts";
 
 const OUTPUT_CHARACTERS_MAX = 2 ** 23;
-
-const liquid = newLiquid();
 
 /** A parsed template. All its errors begin with `FILE:LINE:COLUMN: `. */
 export class Template {
@@ -25,7 +16,7 @@ export class Template {
   readonly #parts: Part[];
 
   /** Takes UTF-8, or UTF-16 with a byte order mark. All line ends become LF. */
-  constructor(file: string, bytes: Uint8Array) {
+  constructor(file: string, bytes: Uint8Array, given: Given) {
     this.#file = file;
     this.text = decode(file, bytes);
     try {
@@ -33,8 +24,8 @@ export class Template {
     } catch (error) {
       throw this.#placed(error);
     }
-    const token = findQuotedTwice(this.text);
-    if (token !== undefined) throw this.#errorAt(token, QUOTED_TWICE);
+    const [mistake] = mistakesOf(this.text, this.#parts, given);
+    if (mistake !== undefined) throw errorOf(file, mistake);
   }
 
   /** Rejects on a missing key, on a value that its place cannot hold, and at the limits. */
@@ -52,12 +43,13 @@ export class Template {
 
   #placed(error: unknown): unknown {
     if (!LiquidError.is(error)) return error;
-    return this.#errorAt(error.token, error.message.replace(/, line:\d+, col:\d+$/, ""));
+    const cause = error.message.replace(/, line:\d+, col:\d+$/, "");
+    return errorOf(this.#file, { place: error.token.getPosition(), cause });
   }
+}
 
-  #errorAt(token: Token, cause: string): Error {
-    return new Error(`${this.#file}:${token.getPosition().join(":")}: ${cause}`);
-  }
+function errorOf(file: string, { place, cause }: Mistake): Error {
+  return new Error(`${file}:${place.join(":")}: ${cause}`);
 }
 
 class Output implements Emitter {
@@ -76,34 +68,7 @@ function decode(file: string, bytes: Uint8Array): string {
   const at = text.search(/[\0\ufffd]/);
   if (at < 0) return text;
   const lines = text.slice(0, at).split("\n");
-  const place = `${file}:${lines.length}:${lines.at(-1)!.length + 1}`;
-  throw new Error(`${place}: the file is neither UTF-8 nor UTF-16 with a byte order mark`);
-}
-
-const QUOTED_TWICE =
-  "the filter writes its own quotes, which protect nothing inside other quotes or a comment; " +
-  "remove those, or add | raw if this is neither";
-
-/** Finds `"{{ keys.x | shell }}"`, where a shell would run a `$(…)` of the value. */
-function findQuotedTwice(text: string): Token | undefined {
-  let open = "";
-  for (const token of new Tokenizer(text).readTopLevelTokens(liquid.options)) {
-    if (TypeGuards.isHTMLToken(token)) open = openAfter(open, token.getText());
-    if (!TypeGuards.isOutputToken(token)) continue;
-    const filter = new Tokenizer(token.content).readFilteredValue().filters.at(-1)?.name ?? "";
-    // Only the shell's quotes hold a line end as it is, which would end a comment.
-    const isUnsafe = open === "#" ? filter === "shell" : Object.hasOwn(QUOTING_FILTERS, filter);
-    if (open !== "" && isUnsafe) return token;
-  }
-  return undefined;
-}
-
-/** The quote or the `#` that is open in the last line of a text; "" if there is none. */
-function openAfter(before: string, text: string): string {
-  let open = before;
-  for (const [mark] of text.matchAll(/\\.|["'\n]|(?<!\S)#/g)) {
-    if (mark === "\n" || (mark === open && mark !== "#")) open = "";
-    else if (open === "" && mark.length === 1) open = mark;
-  }
-  return open;
+  const found = text[at] === "\0" ? "NUL" : "an invalid character";
+  const cause = `${found}: a template is UTF-8, or UTF-16 with a byte order mark`;
+  throw errorOf(file, { place: [lines.length, lines.at(-1)!.length + 1], cause });
 }

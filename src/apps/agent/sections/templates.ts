@@ -1,4 +1,3 @@
-import { readFile } from "../../../wire/tls/index.ts";
 import { nameProblem } from "../../../client/directory/index.ts";
 import {
   loadTemplate,
@@ -16,11 +15,10 @@ export const read: Section = (setting) => partsOfList(setting, readTemplate);
 
 function readTemplate(setting: Setting): Part {
   const options = readOptions(setting);
-  const text = setting.blame(() => readFile(options.source));
   const loaded = setting.blame(() => loadTemplate(options));
   return {
     name: `the template for ${options.target}`,
-    settings: { options, text },
+    settings: { options, text: loaded.template.text },
     start: ({ cluster, logger }) => asRunning(startTemplate(loaded, cluster, logger), options),
     once: async ({ cluster }, once) => {
       const { diff } = await renderOnce(loaded, cluster, once);

@@ -23,3 +23,8 @@ export const FROM_KEY: Uint8Array = Uint8Array.of(0);
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   return endOfPrefix(prefix) ?? FROM_KEY;
 }
+
+/** The prefix of a folder of keys: `shop` stands for `shop/`, so that it leaves out `shopping/`. */
+export function folderPrefix(prefix: string): string {
+  return /[\p{L}\p{N}]$/u.test(prefix) ? `${prefix}/` : prefix;
+}

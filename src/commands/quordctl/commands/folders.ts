@@ -1,4 +1,5 @@
 /** How `export`, `import` and `run` map a prefix to the names in a file or an environment. */
+import { folderPrefix } from "../../../client/core/index.ts";
 import { quoteBytes } from "../../../common/base/index.ts";
 import { EXIT, Exit, stringsFlag } from "../../../common/command-line/index.ts";
 import { type Entry, KEY_FILE_FORMATS, KeyFileError } from "../../../wire/key-files/index.ts";
@@ -12,9 +13,8 @@ export const allowFlag = stringsFlag(
   ["*"],
 );
 
-/** As for `watchConfig`, `shop` stands for `shop/`, so that it does not take in `shopping/`. */
 export function folderOf(prefix: string): Uint8Array {
-  return argBytes(/[\p{L}\p{N}]$/u.test(prefix) ? `${prefix}/` : prefix);
+  return argBytes(folderPrefix(prefix));
 }
 
 export function entriesOf(folder: Uint8Array, pairs: readonly api.KeyValue[]): Entry[] {

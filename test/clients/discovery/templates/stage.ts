@@ -11,16 +11,16 @@ import {
   type Sources,
   startTemplate,
   type TemplateOptions,
-} from "../../../src/apps/templates/index.ts";
-import type { Client } from "../../../src/client/core/index.ts";
-import { Catalog } from "../../../src/client/directory/index.ts";
-import type { KeySpace } from "../../../src/client/sdk/index.ts";
-import { Space } from "../../../src/client/sdk/space.ts";
-import { Logger } from "../../../src/common/observe/index.ts";
-import type { Seat } from "../../lib/cluster/seat.ts";
-import { freshDir } from "../../lib/processes.ts";
-import { until } from "../../lib/until.ts";
-import { clientOf } from "../sdk/stage.ts";
+} from "../../../../src/apps/templates/index.ts";
+import type { Client } from "../../../../src/client/core/index.ts";
+import { Catalog } from "../../../../src/client/directory/index.ts";
+import type { KeySpace } from "../../../../src/client/sdk/index.ts";
+import { Space } from "../../../../src/client/sdk/space.ts";
+import { Logger } from "../../../../src/common/observe/index.ts";
+import type { Seat } from "../../../lib/cluster/seat.ts";
+import { freshDir } from "../../../lib/processes.ts";
+import { until } from "../../../lib/until.ts";
+import { clientOf } from "../../sdk/stage.ts";
 
 /** Adds the file `out` to the file `reloads`, unless the file `broken` exists. */
 export const RELOAD = ["sh", "-c", "test ! -e broken && cat out >> reloads"];

@@ -11,9 +11,9 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { op } from "../../../src/client/sdk/index.ts";
-import { until } from "../../lib/until.ts";
-import { oneMember } from "../sdk/stage.ts";
+import { op } from "../../../../src/client/sdk/index.ts";
+import { until } from "../../../lib/until.ts";
+import { oneMember } from "../../sdk/stage.ts";
 import { fails, RELOAD, Stage } from "./stage.ts";
 
 const member = await oneMember();
@@ -179,6 +179,14 @@ describe("one rendering", () => {
     assert.equal((await stage.once({ check })).isChanged, false);
   });
 
+  test("takes `shop` for `shop/`, which leaves out `shopping/`", async (t) => {
+    const stage = new Stage(t, member);
+    stage.write("source", "{{ keys | json }}");
+    await Promise.all([stage.keys.put("shop/a", "1"), stage.keys.put("shopping/b", "2")]);
+    await stage.once({ prefix: `${stage.prefix}shop` });
+    assert.equal(stage.read("out"), '{"a":"1"}');
+  });
+
   test("keeps the mode, and a new mode alone is a change", async (t) => {
     const stage = new Stage(t, member);
     const mode = (): number => statSync(stage.target).mode & 0o7777;
@@ -265,6 +273,7 @@ test("wrong options are refused without a cluster", (t) => {
   assert.throws(() => stage.load({ check: ["nginx", "-t"] }), /check needs \{file\}/);
   assert.throws(() => stage.load({ owner: "no-such-user" }), /"no-such-user" is not in/);
   assert.throws(() => stage.load({ prefix: "" }), /prefix is empty/);
+  assert.throws(() => stage.load({ source: stage.target }), /would replace the template/);
   const source = join(stage.dir, "missing");
   assert.throws(() => stage.load({ source }), /missing: no such file or directory$/);
 });
