@@ -16,6 +16,7 @@ export const SAMPLES: readonly string[] = [
   "release-check",
   "examples",
   "sim --seeds 100",
+  "templates --quick",
   "flags",
   "endpoints",
   "tls",

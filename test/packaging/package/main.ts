@@ -5,7 +5,7 @@
  * with each kind of TLS on the oldest supported Node.js, on the checkout's, and on the newest.
  */
 import assert from "node:assert/strict";
-import { cpSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { skip } from "../../lib/cluster/command.ts";
 import { ROOT } from "../../lib/binaries.ts";
@@ -15,7 +15,10 @@ import { blocksOf, hasNamespaces, quoted, runBlocks } from "./readme.ts";
 /** Pinned, so that a release of Node.js does not change the result for a commit. */
 const NODE_NEWEST = "26.15.1";
 const CONSUMER = join(import.meta.dirname, "consumer");
-const EXAMPLES = readdirSync(join(ROOT, "examples")).map((name) => join(ROOT, "examples", name));
+/** Examples without Node.js have suites of their own. */
+const EXAMPLES = readdirSync(join(ROOT, "examples"))
+  .map((name) => join(ROOT, "examples", name))
+  .filter((folder) => existsSync(join(folder, "package.json")));
 
 if (!(await hasNamespaces())) skip("needs ip and namespaces");
 // The commands get the shell of a user, without the settings of this `npm run`.
