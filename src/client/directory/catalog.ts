@@ -57,6 +57,8 @@ export class Catalog implements CatalogView {
   revision = 0;
   /** When the copy ceased to follow the cluster, as `Date.now()`. Undefined while it follows. */
   staleSince: number | undefined = Date.now();
+  /** Resolves when the cache file is in, or there is none to use. */
+  readonly cacheLoaded: Promise<void>;
   readonly #client: Client;
   readonly #table: Table;
   readonly #file: CatalogFile | undefined;
@@ -73,6 +75,7 @@ export class Catalog implements CatalogView {
     this.#client = client;
     this.#table = new Table(onError);
     this.#file = cacheFile === undefined ? undefined : new CatalogFile(cacheFile, this, onError);
+    this.cacheLoaded = this.#loadCache();
     this.#running = this.#run(onError);
   }
 
@@ -110,12 +113,15 @@ export class Catalog implements CatalogView {
     await this.#file?.close();
   }
 
-  async #run(onError: (error: Error) => void): Promise<void> {
+  async #loadCache(): Promise<void> {
     const cached = await this.#file?.load();
-    if (cached !== undefined) {
-      await inTurns(cached.pairs, (pair) => this.#table.put(pair));
-      await this.#publish(cached.revision, cached.savedAt);
-    }
+    if (cached === undefined) return;
+    await inTurns(cached.pairs, (pair) => this.#table.put(pair));
+    await this.#publish(cached.revision, cached.savedAt);
+  }
+
+  async #run(onError: (error: Error) => void): Promise<void> {
+    await this.cacheLoaded;
     const follower = new RangeFollower(this.#client, DIRECTORY, {
       signal: this.#closing.signal,
       limits: () => this.#limits(),

@@ -89,7 +89,7 @@ export class Registrar {
 
   /** Whether all that was set is stored, and the lease is sure to live. */
   get isRegistered(): boolean {
-    return this.#lease.isAlive && this.#isSettled;
+    return this.#charges.size === 0 || (this.#lease.isAlive && this.#isSettled);
   }
 
   /**
