@@ -1,5 +1,6 @@
 import { systemErrorText } from "../../common/base/index.ts";
 import {
+  boolFlag,
   calledName,
   type Command,
   type CommandBody,
@@ -9,6 +10,7 @@ import {
   lazy,
   type Output,
   runProgram,
+  stringFlag,
 } from "../../common/command-line/index.ts";
 
 function group(
@@ -30,10 +32,24 @@ function commandsOf(name: string): Command<Output>[] {
     group("grpc-proxy", "Forward calls to a cluster, and share watches among clients", () =>
       import("../../apps/grpc-proxy/index.ts").then((m) => m.startGrpcProxy),
     ),
-    lazy("completion", "Print the script that lets a shell complete these commands", async () =>
+    lazy("completion", "Print the script that lets a shell complete command lines", async () =>
       completionCommand(name, (stdout: Output, text) => stdout.write(text)),
     ),
   ];
+}
+
+/** `server.ts` reads its command lines itself. They are described here only for completion. */
+async function withServer(root: Command<Output>): Promise<Command<Output>> {
+  const { FLAG_GROUPS } = await import("../../server/config/index.ts");
+  const flags = Object.values(FLAG_GROUPS)
+    .flatMap((group) => Object.entries(group))
+    .map(([name, { kind, help }]) => [name, kind === "bool" ? boolFlag(help) : stringFlag(help)]);
+  const commands = [
+    { use: "dev", short: "Start a cluster on this machine", flags: {} },
+    { use: "preflight", short: "Say whether a member of etcd can move", flags: {} },
+    { use: "shims", short: "Make links with the names of etcd's programs", flags: {} },
+  ];
+  return { ...root, flags: Object.fromEntries(flags), commands: [...root.commands!, ...commands] };
 }
 
 /**
@@ -43,8 +59,14 @@ function commandsOf(name: string): Command<Output>[] {
 export async function runApp(argv: readonly string[]): Promise<void> {
   const [stdout, stderr] = [new Descriptor(1), new Descriptor(2)];
   const name = calledName(process.env, "quord");
+  const root = {
+    use: name,
+    short: "Run an agent or a proxy",
+    flags: {},
+    commands: commandsOf(name),
+  };
   const program = {
-    root: { use: name, short: "Run an agent or a proxy", flags: {}, commands: commandsOf(name) },
+    root: argv[0]!.startsWith("__complete") ? await withServer(root) : root,
     ownName: "quord",
     groups: [],
     rootFlagsShown: false,

@@ -14,6 +14,7 @@ export {
 export { GATES } from "./features.ts";
 export { type FileFlags, readConfigFile } from "./file/config-file.ts";
 export { decodeYaml } from "./file/yaml-text.ts";
+export { FLAG_GROUPS } from "./flag-table.ts";
 export {
   checkAtStart,
   configFileOf,
