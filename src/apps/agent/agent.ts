@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { systemErrorText } from "../../common/base/index.ts";
 import type { Family, Logger } from "../../common/observe/index.ts";
+import { sleep } from "../../common/timers/index.ts";
 import { Cluster } from "./cluster.ts";
 import { gauge, joinFamilies } from "./metrics.ts";
 import type { Part, Running, Surroundings } from "./part.ts";
@@ -21,8 +22,7 @@ export class Agent implements Surroundings {
   /** A reload waits and has not read the file yet, so it stands for later requests, too. */
   #isReloadDue = false;
   #isClosed = false;
-  /** Why the last reload has failed. */
-  #reloadFailure: string | undefined;
+  #hasReloadFailed = false;
 
   /** Opens nothing before `start`. */
   constructor(plan: Plan, logger: Logger) {
@@ -44,11 +44,11 @@ export class Agent implements Surroundings {
       this.#isReloadDue = false;
       try {
         await this.#changeTo(await read());
-        this.#reloadFailure = undefined;
+        this.#hasReloadFailed = false;
         this.logger.info("reloaded the file");
       } catch (error) {
-        this.#reloadFailure = systemErrorText(error as Error);
-        this.logger.warn(NOT_RELOADED, { error: this.#reloadFailure });
+        this.#hasReloadFailed = true;
+        this.logger.warn(NOT_RELOADED, { error: systemErrorText(error as Error) });
       }
     });
   }
@@ -66,19 +66,19 @@ export class Agent implements Surroundings {
     const reloaded = gauge(
       "quord_agent_last_reload_successful",
       "Whether the agent runs by the file as it was last read.",
-      this.#reloadFailure === undefined,
+      !this.#hasReloadFailed,
     );
     const ofParts = [...this.#running.values()].flatMap(({ running }) => running.metrics?.() ?? []);
     return [reloaded, ...this.cluster.metrics(), ...joinFamilies(ofParts)];
   }
 
   problems(): string[] {
-    const ofParts = Array.from(this.#running, ([name, { running }]) => {
-      const problem = running.problem?.();
-      return problem && `${name}: ${problem}`;
-    });
-    const ofReload = this.#reloadFailure && `reload: ${this.#reloadFailure}`;
-    return [this.cluster.problem(), ofReload, ...ofParts].filter((one) => one !== undefined);
+    const failing = [...this.#running].filter(([, { running }]) => running.isFailing?.());
+    return [
+      ...this.cluster.problems(),
+      ...(this.#hasReloadFailed ? ["the last reload has failed"] : []),
+      ...failing.map(([name]) => `${name} is failing`),
+    ];
   }
 
   #inTurn(work: () => Promise<void>): Promise<void> {
@@ -113,6 +113,8 @@ export class Agent implements Surroundings {
       } catch (cause) {
         throw new Error(`${part.name}: ${systemErrorText(cause as Error)}`, { cause });
       }
+      // Each first check may start a process, and DNS has to answer in between.
+      await sleep(0);
     }
     const wanted = new Set(parts.map(({ name }) => name));
     const gone = [...this.#running.keys()].filter((name) => !wanted.has(name));

@@ -74,6 +74,12 @@ export class Cluster {
     }));
   }
 
+  /** For a server. If its port opened before the stored copy is in, it would answer with errors. */
+  async loadedCatalog(): Promise<Catalog> {
+    await this.catalog().cacheLoaded;
+    return this.catalog();
+  }
+
   /** A new TTL needs a new lease. The old one holds the instances until they have moved. */
   registrar(ttlSeconds: number): Registrar {
     if (this.#owner?.ttlSeconds === ttlSeconds) return this.#owner.registrar;
@@ -96,11 +102,11 @@ export class Cluster {
     this.client.reconnect(settings.endpoints);
   }
 
-  problem(): string | undefined {
-    if (this.#catalog?.isStale === true) return "the copy of the services is not current";
-    return this.#owner?.registrar.isRegistered === false
-      ? "not all instances are stored"
-      : undefined;
+  problems(): string[] {
+    return [
+      ...(this.#catalog?.isStale ? ["the copy of the services is not current"] : []),
+      ...(this.#owner?.registrar.isRegistered === false ? ["not all instances are stored"] : []),
+    ];
   }
 
   metrics(): Family[] {

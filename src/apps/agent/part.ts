@@ -24,8 +24,8 @@ export interface Part {
 
 export interface Running {
   metrics?(): readonly Family[];
-  /** Why the part cannot do its work at present, for `/health`. */
-  problem?(): string | undefined;
+  /** Whether the part cannot do its work at present. It has logged the cause. */
+  isFailing?(): boolean;
   /** Stops the part. What it has stored stays, for the part or the agent that comes next. */
   close(): Promise<void>;
   /** Called after `close` if the file no longer has the part. */
@@ -38,7 +38,7 @@ export interface Surroundings {
   readonly logger: Logger;
   /** The metrics of the whole agent. */
   metrics(): Family[];
-  /** Why the agent is not healthy; empty if it is. */
+  /** What is wrong, for `/health`. The causes are left out, since they may quote stored values. */
   problems(): string[];
 }
 

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { ROOT } from "../../../test/lib/binaries.ts";
+import { Pki } from "../../../test/lib/pki.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
 import { passwordOf } from "./cluster-settings.ts";
 import { type Plan, readPlan } from "./plan.ts";
@@ -66,11 +68,28 @@ test("services can share a check by an alias, each for its own address", async (
   ]);
 });
 
-test("the proxy has the cluster's endpoints, and paths begin at the file", async () => {
-  const text = "cluster: {endpoints: 'a:1, b:2'}\nproxy: {listen-addr: 'h:3', cert-file: a.crt}";
+test("the proxy has the cluster's endpoints and TLS, and paths begin at the file", async () => {
+  const text = "cluster: {endpoints: 'a:1, b:2', tls: }\nproxy: {listen-addr: 'h:3', data-dir: d}";
+  const endpoints = ["https://a:1", "https://b:2"];
   assert.partialDeepStrictEqual(await settingsOf(text), [
-    { endpoints: ["a:1", "b:2"], "advertise-client-url": "h:3", "cert-file": join(dir, "a.crt") },
+    { endpoints, "advertise-client-url": "h:3", "data-dir": join(dir, "d") },
   ]);
+});
+
+test("the proxy does not lend its callers the name in the agent's certificate", async () => {
+  const pki = new Pki();
+  pki.issue("ada");
+  const cluster = `cluster: {tls: {cert: ${pki.path("ada.crt")}, key: ${pki.path("ada.key")}}}`;
+  assert.match(await errorOf(`${cluster}\nproxy:`), /:2: proxy: cert has non empty Common Name/);
+  assert.equal(await errorOf(`${cluster}\nproxy: {cert: "", key: ""}`), "accepted");
+});
+
+test("the files in the manual and in the Debian package are valid", async () => {
+  const read = (path: string): string => readFileSync(join(ROOT, path), "utf8");
+  const manual = read("docs/reference/agent.md") + read("docs/guides/discovery.md");
+  const blocks = Array.from(manual.matchAll(/^```yaml\n(?!scrape)([^`]*)/gm), ([, text]) => text!);
+  assert.equal(blocks.length, 3);
+  for (const text of [...blocks, read("tools/release/debian/agent.yaml")]) await planOf(text);
 });
 
 test("a password file may have a byte order mark and a line end", async () => {
@@ -85,6 +104,7 @@ const MISTAKES: readonly (readonly [text: string, error: string])[] = [
   [`${API}    tag: a`, "4: services[0].tag: unknown key; the keys here are name, address, tags,"],
   [`${API}    name: b`, "4: services[0].name: this key occurs twice"],
   [`${API}\ttags: a`, "4: YAML is indented with spaces, not with tabs"],
+  [API.replace("name: ", "name:\u00a0"), "2: a no-break space (U+00A0) stands in place of a space"],
   [`${API}---\n${API}`, "4: the file has more than one document"],
   [API + API.slice(10), "4: services[1]: the service api at 10.0.0.7:80 occurs twice"],
   ["services:\n  name: api", "1: services: expected a list, found a map"],
@@ -109,6 +129,11 @@ const MISTAKES: readonly (readonly [text: string, error: string])[] = [
   [`${API}cluster: {user: ada}`, "4: cluster.user: the key password or password-file is missing"],
   [`${API}cluster: {user: a, password-file: no}`, "4: cluster.password-file: open no: no such"],
   [`${API}log-level: loud`, "4: log-level: expected debug or info or warn or error"],
+  ["http:\n  listen: [':1', '8500']", '2: http.listen[1]: expected host:port, found "8500"'],
+  ["http:\n  listen: unix:agent.yaml", "2: http.listen: agent.yaml exists, and is no socket"],
+  ["http:\n  cors: '*'", "2: http.cors: expected an origin"],
+  ["templates:\n  - {source: no, target: b}", "2: templates[0]: no: no such file"],
+  ["templates:\n  - {source: a, target: b, mode: 999}", "2: templates[0].mode: expected perm"],
   ["proxy:\n  auto-tls: maybe", '2: proxy.auto-tls: expected true or false, found "maybe"'],
   ["proxy:\n  resolver-prefix: a", "1: proxy: invalid resolver-ttl 0"],
 ];

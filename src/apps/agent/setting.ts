@@ -43,7 +43,8 @@ export class Setting {
   /** The whole of a file. Throws `FileError` if the bytes are not one document of YAML. */
   static parse(file: string, bytes: Uint8Array): Setting {
     const lines = new LineCounter();
-    const document = parseDocument(textOf(file, bytes), {
+    const text = textOf(file, bytes);
+    const document = parseDocument(text, {
       schema: "failsafe",
       resolveKnownTags: false,
       lineCounter: lines,
@@ -51,11 +52,14 @@ export class Setting {
       uniqueKeys: false,
     });
     const source = { file, document, lines };
+    const refuse = (offset: number, problem: string): never =>
+      new Setting(source, null, "", offset).fail(problem);
+    const pasted = text.search(PASTED_SPACE);
+    if (pasted >= 0) refuse(pasted, "a no-break space (U+00A0) stands in place of a space");
     const [error] = [...document.errors, ...document.warnings];
     if (error === undefined) return new Setting(source, document.contents, "", 0);
     // Behind a colon the library quotes the file, where a password may stand.
-    const problem = SYNTAX_ERRORS[error.code] ?? error.message.split(": ")[0]!;
-    return new Setting(source, null, "", error.pos[0]).fail(problem);
+    return refuse(error.pos[0], SYNTAX_ERRORS[error.code] ?? error.message.split(": ")[0]!);
   }
 
   /** The folder of the file. Relative paths begin there, and commands run there. */
@@ -221,6 +225,9 @@ export class Setting {
     return new Setting(this.#source, node, key, offset);
   }
 }
+
+/** Text that is copied from a web page may have these in its indentation, or behind a key. */
+const PASTED_SPACE = /^[ -]*(?:\w[\w-]*:)?\u00a0/m;
 
 /** Texts for the library's errors that speak of its own functions, or do not say what to do. */
 const SYNTAX_ERRORS: Readonly<Record<string, string>> = {

@@ -4,3 +4,4 @@
  */
 export { checkProxyFlags, type ProxyFlags, proxyFlags } from "./start/flags.ts";
 export { openGrpcProxy, startGrpcProxy } from "./start/start.ts";
+export { checkProxyTls } from "./start/tls.ts";

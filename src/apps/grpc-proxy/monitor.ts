@@ -6,7 +6,7 @@ import { type Client, Deadline, health, StatusError } from "../../client/core/in
 
 const LOOK_MS = 500;
 /** While all is well and no stream needs a leader, only the log and a metric wait for a look. */
-const TURNS_AT_REST = 5;
+const TURNS_AT_REST = 10;
 const ATTEMPT_MS = 1_000;
 const ANSWER_MS = 5_000;
 /** Members wait as long before they end streams: an election alone ends none. */

@@ -66,6 +66,14 @@ test("an HTTPS check verifies the service, and shows its own certificate", async
   assert.match(await run(withoutOwn, port), /certificate required/);
 });
 
+test("an answer that is no usual HTTP fails the check at once", async (t) => {
+  const upgrade = "HTTP/1.1 101 Yes\r\nConnection: upgrade\r\nUpgrade: other\r\n\r\n";
+  for (const text of ["", "SSH-2.0\r\n", upgrade]) {
+    const server = createTcpServer((socket) => socket.once("data", () => socket.end(text)));
+    assert.match(await run("http: /", await listen(t, server)), /EOF|Parse Error|status 101/);
+  }
+});
+
 test("a service that says nothing is left at the signal, and its connection closed", async (t) => {
   for (const check of ["http: /", "http: /, tls: {}", "grpc: true"]) {
     const server = createTcpServer();

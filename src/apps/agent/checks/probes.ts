@@ -2,6 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { networkErrorText } from "../../../common/base/index.ts";
+import { after } from "../../../common/timers/index.ts";
 import { api, decodeMessage, encodeMessage } from "../../../wire/proto/index.ts";
 import { dial, type HostPort, joinHostPort, parseTcpAddress } from "../../../wire/sockets/index.ts";
 import { clientSide, followTlsFiles, handshake, tlsText } from "../../../wire/tls/index.ts";
@@ -35,6 +36,7 @@ type TargetOf<Kind> = Extract<Target, { kind: Kind }>;
 const NO_TIMEOUT = { timeoutMs: Infinity };
 /** A reason has this much of a command's output. */
 const OUTPUT_CHARS_MAX = 200;
+const BODY_MS_MAX = 100;
 const GRPC_MESSAGE_BYTES_MAX = 4096;
 
 /** Throws if a file of TLS cannot be used. */
@@ -59,7 +61,7 @@ function inPlainWords(error: Error): never {
   throw new Error(tlsText(error) ?? networkErrorText(error));
 }
 
-/** Passes on a status of 2xx. Follows no redirect, and reads no body. */
+/** Passes on a status of 2xx. Follows no redirect, and ignores the body. */
 function httpProbe({ url, headers, tls }: TargetOf<"http">): Probe {
   const { host: authority, origin, pathname, search } = new URL(url);
   const place = parseTcpAddress(origin);
@@ -76,20 +78,32 @@ function httpProbe({ url, headers, tls }: TargetOf<"http">): Probe {
       : raw;
     const options = { ...request, signal, createConnection: () => socket };
     return new Promise((resolve, reject) => {
-      process.getBuiltinModule("node:http").get(options, resolve).on("error", reject);
+      process
+        .getBuiltinModule("node:http")
+        .get(options, resolve)
+        .on("error", reject)
+        .on("close", () => reject(new Error("EOF")));
     });
   };
   return async (signal) => {
     const raw = await connect(place, signal);
     try {
       const response = await ask(raw, signal).catch(inPlainWords);
-      const { statusCode: status = 0 } = response.destroy();
+      await drain(response);
+      const { statusCode: status = 0 } = response;
       // The query is left out, because it may hold a token.
       if (status < 200 || status > 299) throw new Error(`GET ${pathname}: status ${status}`);
     } finally {
       raw.destroy();
     }
   };
+}
+
+/** A service that is cut off in the middle of its answer would log an error at each run. */
+async function drain(response: IncomingMessage): Promise<void> {
+  const timer = after(BODY_MS_MAX, () => response.destroy());
+  await new Promise((resolve) => response.resume().once("close", resolve));
+  timer.stop();
 }
 
 /** Passes on SERVING. See https://github.com/grpc/grpc/blob/master/doc/health-checking.md. */

@@ -1,6 +1,7 @@
 import { type Address, Listener, placeOf, type Secure } from "../../../wire/sockets/index.ts";
 import { TlsIdentity, tlsServer, type TlsSettings } from "../../../wire/tls/index.ts";
-import { Http1Server, Intake, type Pages, Web } from "../../../server/grpc-and-json/index.ts";
+import { Http1Server, Intake, Web } from "../../../server/grpc-and-json/index.ts";
+import { hasKnownHost, httpApiOfClient } from "../../../server/http-api/index.ts";
 import { clientTurns } from "../../../server/serve/index.ts";
 import type { Running, Surroundings } from "../part.ts";
 import { agentPages } from "./pages.ts";
@@ -12,21 +13,25 @@ export interface HttpOptions {
   readonly listen: readonly Address[];
   /** For the TCP ports. The file system guards a Unix socket. */
   readonly tls: TlsSettings | undefined;
+  /** Names by which callers of `/v1/` may reach a TCP port, beside `localhost` and addresses. */
+  readonly hosts: readonly string[];
+  /** Origins of the web pages that may call `/v1/`. */
+  readonly cors: readonly string[];
 }
 
 /** Serves HTTP/1.1 on the addresses of the section `http`. */
 export class HttpServer implements Running {
   readonly #agent: Surroundings;
-  readonly #pages: Pages;
+  readonly #options: HttpOptions;
   readonly #secure: Secure | undefined;
   readonly #intake = new Intake(clientTurns({ pendingProposals: 0 }));
   readonly #open: { close(): void }[] = [];
 
-  private constructor({ tls }: HttpOptions, agent: Surroundings) {
+  private constructor(options: HttpOptions, agent: Surroundings) {
     const { logger: lines } = agent;
-    const identity = tls && new TlsIdentity(tls, lines);
+    const identity = options.tls && new TlsIdentity(options.tls, lines);
     this.#agent = agent;
-    this.#pages = agentPages(agent);
+    this.#options = options;
     this.#secure =
       identity &&
       tlsServer({ identity, endpoint: "client", checksAddresses: false, isHttp1Only: true, lines });
@@ -34,6 +39,7 @@ export class HttpServer implements Running {
 
   /** If an address is not available, it closes the others and rejects. */
   static async open(options: HttpOptions, agent: Surroundings): Promise<HttpServer> {
+    await agent.cluster.loadedCatalog();
     const server = new HttpServer(options, agent);
     try {
       for (const address of options.listen) await server.#listen(address);
@@ -49,9 +55,16 @@ export class HttpServer implements Running {
   }
 
   async #listen(address: Address): Promise<void> {
-    const { logger } = this.#agent;
+    const { cluster, logger } = this.#agent;
+    const { hosts, cors } = this.#options;
     const onError = (error: unknown): void => logger.error("serving HTTP failed", { error });
-    const web = new Web({ pages: this.#pages, onError });
+    const mount = { listener: address.kind, hosts, cors, onBug: onError };
+    const httpApi = httpApiOfClient(cluster.client, mount);
+    const pages = agentPages(
+      this.#agent,
+      (head) => address.kind === "unix" || hasKnownHost(head, hosts),
+    );
+    const web = new Web({ pages, httpApi, onError });
     const http1 = new Http1Server({ web, intake: this.#intake, onError });
     const listener = new Listener({
       secure: address.kind === "tcp" ? this.#secure : undefined,
@@ -60,7 +73,7 @@ export class HttpServer implements Running {
       onHttp2: (socket) => socket.destroy(),
       onError,
     });
-    this.#open.push(listener, http1);
+    this.#open.push(listener, http1, httpApi);
     await listener.listen(address);
     const bound = address.kind === "tcp" ? { ...address, port: listener.port } : address;
     logger.info("serving HTTP", { address: placeOf(bound) });

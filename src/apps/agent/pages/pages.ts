@@ -1,5 +1,11 @@
 import { metricsPage } from "../../../common/observe/index.ts";
-import type { Page, PageMaker, Pages } from "../../../server/grpc-and-json/index.ts";
+import {
+  errorPage,
+  type Page,
+  type PageMaker,
+  type Pages,
+  type RequestHead,
+} from "../../../server/grpc-and-json/index.ts";
 import {
   Coalesced,
   healthPage,
@@ -7,12 +13,13 @@ import {
   readProcess,
 } from "../../../server/monitoring/index.ts";
 import type { Surroundings } from "../part.ts";
-import { targetsPage } from "./prometheus.ts";
+import { NOT_READY, targetsPage } from "./prometheus.ts";
 
 const METRICS_FIELDS = { "Content-Type": "text/plain; version=0.0.4" };
+const OTHER_HOST = errorPage(421, "http.hosts lacks this host; that guards against DNS rebinding");
 
 /** The pages that the agent has beside the API of `/v1/`. None of them calls the cluster. */
-export function agentPages(agent: Surroundings): Pages {
+export function agentPages(agent: Surroundings, allowsHost: (head: RequestHead) => boolean): Pages {
   const { logger } = agent;
   const catalog = agent.cluster.catalog();
   const usage = new Coalesced(readProcess);
@@ -25,7 +32,10 @@ export function agentPages(agent: Surroundings): Pages {
     ["/health", async () => healthPage(agent.problems().join("; ") || undefined, logger)],
     ["/readyz", async () => healthPage(catalog.isReady ? undefined : NOT_READY, logger)],
     ["/metrics", metrics],
-    ["/v1/prometheus", async ({ query }) => targetsPage(catalog, query)],
+    [
+      "/v1/prometheus",
+      async (head) => (allowsHost(head) ? targetsPage(catalog, head.query) : OTHER_HOST),
+    ],
   ]);
   return {
     folders: [],
@@ -35,5 +45,3 @@ export function agentPages(agent: Surroundings): Pages {
     },
   };
 }
-
-const NOT_READY = "the services have not been read yet";

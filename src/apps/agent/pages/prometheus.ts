@@ -5,6 +5,7 @@ import { errorPage, type Page } from "../../../server/grpc-and-json/index.ts";
 /** Other work runs after each part of so many characters. */
 const PART_CHARS = 32 * 1024;
 const FIELDS = { "Content-Type": "application/json", "X-Content-Type-Options": "nosniff" };
+export const NOT_READY = "the services have not been read yet";
 
 /**
  * All instances, or those of each `service` in the query. Failing ones are listed too, or an alert
@@ -15,7 +16,7 @@ export function targetsPage(catalog: CatalogView, query: URLSearchParams): Page 
     return errorPage(400, "the only parameter is service");
   }
   // Prometheus keeps its targets after an error, but drops them after an empty list.
-  if (!catalog.isReady) return errorPage(503, "the services have not been read yet");
+  if (!catalog.isReady) return errorPage(503, NOT_READY);
   const names = new Set(query.has("service") ? query.getAll("service") : catalog.names());
   // A change replaces a service's array, so the page shows one revision however slowly it is sent.
   const services = Array.from(names, (name) => catalog.instances(name));

@@ -32,7 +32,7 @@ function readTtlSeconds(setting: Setting): number {
 }
 
 async function start(options: DnsOptions, { cluster, logger }: Surroundings): Promise<Running> {
-  const server = await startDns(options, cluster.catalog(), logger);
+  const server = await startDns(options, await cluster.loadedCatalog(), logger);
   return { close: server.close, metrics: () => metricsOf(server) };
 }
 

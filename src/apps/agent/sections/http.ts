@@ -11,15 +11,22 @@ const LISTEN: Address = { kind: "tcp", secure: false, host: "127.0.0.1", port: 8
 
 /** `http`: the API of `/v1/`, targets for Prometheus, health and metrics. */
 export const read: Section = (setting, cluster) => {
-  const keys = setting.keys({ optional: ["listen", "tls"] });
+  const keys = setting.keys({ optional: ["listen", "tls", "hosts", "cors"] });
   const options: HttpOptions = {
     listen: keys.listen?.oneOrMore().map(readAddress) ?? [LISTEN],
     tls: keys.tls && readServerTls(keys.tls),
+    hosts: keys.hosts?.texts() ?? [],
+    cors: keys.cors?.oneOrMore().map((origin) => origin.checked(originProblem)) ?? [],
   };
   // The API has connections of its own, for callers without the agent's identity.
   const settings = { options, cluster };
   return [{ name: "http", settings, start: (agent) => HttpServer.open(options, agent) }];
 };
+
+function originProblem(text: string): string | undefined {
+  const isOrigin = URL.parse(text)?.origin === text;
+  return isOrigin ? undefined : "expected an origin without a path, such as https://shop.example";
+}
 
 function readAddress(setting: Setting): Address {
   const name = /^unix:(?:\/\/)?(.+)/.exec(setting.text())?.[1];

@@ -1,6 +1,8 @@
 import type { Flag } from "../../../common/command-line/index.ts";
+import { parseEndpoint } from "../../../client/core/index.ts";
 import {
   checkProxyFlags,
+  checkProxyTls,
   openGrpcProxy,
   type ProxyFlags,
   proxyFlags,
@@ -19,7 +21,7 @@ export const read: Section = (setting, { endpoints, tls }) => {
   const keys = setting.keys({ optional: NAMES });
   keys["listen-addr"]?.hostPort();
   const inherited: Partial<ProxyFlags> = {
-    endpoints,
+    endpoints: tls === undefined ? endpoints : endpoints.map(withTls),
     ...(tls && { cacert: tls.caFile, cert: tls.certFile, key: tls.keyFile }),
     ...(tls && { "insecure-skip-tls-verify": tls.unverified }),
     ...(keys["listen-addr"] && { "advertise-client-url": keys["listen-addr"].text() }),
@@ -30,8 +32,15 @@ export const read: Section = (setting, { endpoints, tls }) => {
   });
   const flags = Object.fromEntries(values) as ProxyFlags;
   setting.blame(() => checkProxyFlags(flags));
+  setting.blame(() => checkProxyTls(flags));
   return [{ name: "proxy", settings: flags, start: ({ logger }) => openGrpcProxy(flags, logger) }];
 };
+
+/** Without a file of TLS, only the scheme tells the proxy to use it. */
+function withTls(endpoint: string): string {
+  const { socket, target } = parseEndpoint(endpoint);
+  return socket ? endpoint.replace(/^unix:/, "unixs:") : `https://${target}`;
+}
 
 function valueOf(setting: Setting, name: string, { kind }: Flag): unknown {
   switch (kind) {

@@ -65,7 +65,7 @@ function asRunning(template: RunningTemplate, { target }: TemplateOptions): Runn
   ];
   return {
     metrics: () => metrics(template),
-    problem: () => template.problem,
+    isFailing: () => template.problem !== undefined,
     close: () => template.close(),
   };
 }

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { Logger } from "../../../common/observe/index.ts";
+import { Logger } from "../../../common/observe/index.ts";
 import type { Secure } from "../../../wire/sockets/index.ts";
 import {
   followTlsFiles,
@@ -15,6 +15,13 @@ import { tlsFields } from "../../../server/monitoring/index.ts";
 import { selfSigned } from "../../../server/serve/index.ts";
 import { TLS_DEFAULTS } from "../../shared/index.ts";
 import type { ProxyFlags } from "./flags.ts";
+
+/** Throws what a start would throw for the files of TLS, but logs nothing and makes no file. */
+export function checkProxyTls(flags: ProxyFlags): void {
+  const silent = new Logger({ level: "fatal" });
+  tlsForClients({ ...flags, "auto-tls": false }, silent);
+  tlsForMembers(flags, silent);
+}
 
 /** TLS with clients; undefined if no flag asks for it. Throws with etcd's texts. */
 export function tlsForClients(flags: ProxyFlags, logger: Logger): Secure | undefined {

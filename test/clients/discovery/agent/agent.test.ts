@@ -1,13 +1,15 @@
 /** `quord agent` as a process, beside one member. The suite in `main.ts` has the long stories. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { get } from "node:http";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { connect } from "../../../../src/client/sdk/index.ts";
 import { AgentProcess } from "../../../lib/agent.ts";
 import { serverProgram } from "../../../lib/binaries.ts";
+import { metric } from "../../../lib/cluster/metrics.ts";
 import { freePort, run, startMember } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
 
@@ -98,6 +100,57 @@ test("the agent starts without its cluster, and a reload leads it there", async 
   await until(() => up("late"));
 });
 
+test("Prometheus gets 503 before the first read, and then failing instances too", async () => {
+  const address = `127.0.0.1:${await freePort()}`;
+  const more = { tags: ["a", "b"], metadata: { "rack-name": "r1" }, ...script("false") };
+  const file = { http: { listen: address }, services: [instance("target", more)] };
+  const nowhere = { endpoints: [`127.0.0.1:${await freePort()}`] };
+  await using agent = await new AgentProcess({ ...file, cluster: nowhere }).start();
+  const status = (path: string, headers = {}) =>
+    new Promise((resolve, reject) => {
+      const options = { headers, agent: false };
+      get(`http://${address}${path}`, options, (answer) => resolve(answer.resume().statusCode)).on(
+        "error",
+        reject,
+      );
+    });
+  for (const path of ["/v1/prometheus", "/readyz", "/health"])
+    assert.equal(await status(path), 503);
+  await agent.reload({ ...file, cluster });
+  await until(async () => (await down("target")) && (await status("/health")) === 200);
+  const targets = async () =>
+    (await fetch(`http://${address}/v1/prometheus?service=target`)).json();
+  await until(async () => String(await targets()) !== "");
+  const labels = {
+    __meta_quord_service: "target",
+    __meta_quord_health: "failing",
+    __meta_quord_tags: ",a,b,",
+    __meta_quord_metadata_rack_name: "r1",
+  };
+  assert.deepEqual(await targets(), [{ targets: ["10.0.0.7:80"], labels }]);
+  assert.equal(await status("/v1/prometheus?services=target"), 400);
+  assert.equal(await status("/v1/prometheus", { Host: "rebound.example" }), 421);
+  assert.equal(await status("/v1/services/target"), 200);
+  assert.ok((await metric(address, /^quord_agent_check_runs_total.*"failing"/)) > 0);
+});
+
+test("--dry-run shows a template's change, --once makes it, and SIGHUP reads it anew", async () => {
+  await client.put("shop/workers", "8");
+  const templates = [{ source: "in", target: "out", prefix: "shop/", reload: ["touch", "told"] }];
+  await using agent = new AgentProcess({ cluster, templates });
+  const [source, target] = [join(agent.dir, "in"), join(agent.dir, "out")];
+  writeFileSync(source, "workers={{ keys.workers }}\n");
+  assert.match((await agent.run("--dry-run")).stdout, /^\+workers=8$/m);
+  assert.equal(existsSync(target), false);
+  assert.deepEqual(await agent.run("--once"), { code: 0, stdout: "", stderr: "" });
+  assert.equal(readFileSync(target, "utf8"), "workers=8\n");
+  assert.ok(existsSync(join(agent.dir, "told")));
+  await agent.start();
+  writeFileSync(source, "{{ keys.workers }} workers");
+  await agent.reload();
+  await until(() => readFileSync(target, "utf8") === "8 workers");
+});
+
 test("--check starts nothing, and its status says whether the file is valid", async () => {
   const agent = new AgentProcess({ cluster, services: [instance("dry", script("touch ran"))] });
   const valid = { code: 0, stdout: `${agent.file} is valid\n`, stderr: "" };
@@ -108,7 +161,9 @@ test("--check starts nothing, and its status says whether the file is valid", as
   assert.deepEqual(await agent.run("--check"), { code: 1, stdout: "", stderr });
 });
 
-test("a shell can complete the agent's flags", async () => {
-  const { stdout } = await run(serverProgram("quord"), ["__completeNoDesc", "agent", "--d"]);
-  assert.match(stdout, /^--dry-run$/m);
+test("a shell can complete the flags of the agent and of a member", async () => {
+  const offers = async (...words: string[]): Promise<string> =>
+    (await run(serverProgram("quord"), ["__completeNoDesc", ...words])).stdout;
+  assert.match(await offers("agent", "--d"), /^--dry-run$/m);
+  assert.match(await offers("--name", "m1", "--d"), /^--data-dir$/m);
 });
