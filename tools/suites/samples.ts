@@ -26,6 +26,7 @@ export const SAMPLES: readonly string[] = [
   "dns",
   "users",
   "proxy --quick",
+  "agent --quick --server quord",
   "crash --rounds 12 --seed 1",
   "faults",
   "events --kills 2",
