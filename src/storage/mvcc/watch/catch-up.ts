@@ -80,12 +80,28 @@ export class EventBuffer {
   }
 }
 
+/** The watchers of a pass. Passes for the same watchers share it, so it holds no events. */
+export class Audience {
+  readonly watchers: readonly Watcher[];
+  readonly index = new WatcherIndex();
+  readonly groups: ReadonlySet<WatcherGroup>;
+
+  constructor(watchers: readonly Watcher[]) {
+    this.watchers = watchers;
+    this.groups = new Set(watchers.map((watcher) => this.index.add(watcher)));
+  }
+
+  consistsOf(watchers: readonly Watcher[]): boolean {
+    const own = new Set(this.watchers);
+    return own.size === watchers.length && watchers.every((watcher) => own.has(watcher));
+  }
+}
+
 /**
  * Reads a part of the history once for many watchers that are behind. Each watcher joins at its own
  * position. A pass ends between two revisions, when it reaches one of the bounds above.
  */
 export class HistoryPass {
-  readonly #watchers: readonly Watcher[];
   readonly #index: WatcherIndex;
   readonly buffers = new Map<WatcherGroup, EventBuffer>();
   /** Events that need their previous pairs, and how many of those are read. */
@@ -102,13 +118,9 @@ export class HistoryPass {
   /** The memory of the events. */
   readonly memory = new Loan(256 * 1024);
 
-  /** A pass for the same watchers as the `last` one takes over its index. */
-  constructor(watchers: readonly Watcher[], last?: HistoryPass) {
-    this.#watchers = watchers;
+  constructor({ watchers, index, groups }: Audience) {
     this.#at = Math.min(...watchers.map((watcher) => watcher.next));
-    const isSame = last !== undefined && haveSameItems(last.#watchers, watchers);
-    this.#index = isSame ? last.#index : new WatcherIndex();
-    const groups = isSame ? last.buffers.keys() : watchers.map((one) => this.#index.add(one));
+    this.#index = index;
     for (const group of groups) this.buffers.set(group, new EventBuffer());
     this.#open = this.buffers.size;
   }
@@ -192,9 +204,4 @@ export class HistoryPass {
     }
     return false;
   }
-}
-
-function haveSameItems<T>(a: readonly T[], b: readonly T[]): boolean {
-  const items = new Set(a);
-  return a.length === b.length && b.every((item) => items.has(item));
 }

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { textToBytes } from "../../../common/base/index.ts";
 import { WatchHub } from "./hub.ts";
 import { WatcherIndex } from "./watcher-index.ts";
-import type { WatchRefusal, WatchStream } from "./stream.ts";
+import type { WatchRefusal, WatchSink, WatchStream } from "./stream.ts";
 import { NaiveStore, type Op, options, Recorder } from "./testkit.ts";
 import type { Watcher } from "./watcher.ts";
 
@@ -435,4 +438,25 @@ test("watchers of a stream that each long event fills still share their passes",
     assert.deepEqual(lines, [key]);
   }
   assert.ok(scene.store.reads <= 2 * keys.length, `${scene.store.reads} reads`);
+});
+
+test("a client that does not read keeps no events of the last pass in memory", async () => {
+  const scene = new Scene();
+  for (const put of ["a", "b"]) scene.apply({ put, value: "v".repeat(600_000) });
+  const sent: WeakRef<Uint8Array>[] = [];
+  const events: WatchSink["events"] = (_watcher, _revision, { fields }) => {
+    sent.push(new WeakRef(fields[0]!));
+    return false;
+  };
+  const stream = scene.hub.open({ events, compacted: () => false, progress: () => false });
+  scene.watch({ key: "a", end: "c", start: 2 }, stream);
+  scene.settle();
+  await nextTurn();
+  setFlagsFromString("--expose-gc");
+  runInNewContext("gc()");
+  assert.deepEqual(
+    sent.map((event) => event.deref() === undefined),
+    [true],
+  );
+  assert.equal(scene.hub.counters.slowWatchers, 1);
 });

@@ -1,6 +1,12 @@
 import { assert, SliceBudget, type Slices } from "../../../common/base/index.ts";
 import { Backlog } from "./backlog.ts";
-import { type EventBuffer, HistoryPass, PASS_BYTES_MAX, PASS_RECORDS_MAX } from "./catch-up.ts";
+import {
+  Audience,
+  type EventBuffer,
+  HistoryPass,
+  PASS_BYTES_MAX,
+  PASS_RECORDS_MAX,
+} from "./catch-up.ts";
 import { Batches } from "./events.ts";
 import { gatherEvents } from "./gather-events.ts";
 import type { Changes, History } from "./history.ts";
@@ -49,7 +55,8 @@ export class WatchHub {
   /** Groups with a backlog to be sent. */
   readonly #waiting = new Set<WatcherGroup>();
   readonly newcomers = new Newcomers((watcher) => this.queue(watcher));
-  #lastPass: HistoryPass | undefined;
+  /** The watchers of the last pass. */
+  #audience: Audience | undefined;
   #isAwake = false;
   #revision: number;
   readonly counters: WatchCounters = { streams: 0, watchers: 0, slowWatchers: 0, events: 0 };
@@ -298,7 +305,8 @@ export class WatchHub {
   *#readPasses(): Slices<void> {
     for (let chosen = this.#choose(); chosen.length > 0; chosen = this.#choose()) {
       yield;
-      const pass = (this.#lastPass = new HistoryPass(chosen, this.#lastPass));
+      if (this.#audience?.consistsOf(chosen) !== true) this.#audience = new Audience(chosen);
+      const pass = new HistoryPass(this.#audience);
       yield* pass.read(this);
       yield* this.#sendBuffers(pass);
       pass.memory.end();
@@ -368,7 +376,7 @@ export class WatchHub {
   }
 
   #endBehind(watcher: Watcher): void {
-    if (--this.counters.slowWatchers === 0) this.#lastPass = undefined;
+    if (--this.counters.slowWatchers === 0) this.#audience = undefined;
     watcher.stream.behind--;
     this.#ready.delete(watcher);
     this.newcomers.delete(watcher);
