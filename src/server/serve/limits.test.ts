@@ -101,6 +101,51 @@ test("a delete of more keys than the memory can take is refused, also in a txn",
   await server.stop();
 });
 
+test("long keys need more memory for their delete", async () => {
+  const server = await start("delete-long");
+  await Promise.all(Array.from({ length: 5000 }, (_, i) => server.put(`k${i}`.padEnd(200))));
+  const all = { key: textToBytes("k"), rangeEnd: textToBytes("l") };
+  server.memory.bytes = 5000 * 600;
+  const schema = api.DeleteRangeRequest;
+  const answer = await server.call("KV/DeleteRange", [schema, all], api.DeleteRangeResponse);
+  await server.stop();
+  assert.equal(answer, "etcdserver: too many keys for the memory limit; delete in parts");
+});
+
+test("the refusal of a large delete tells a caller without rights nothing of the keys", async () => {
+  const server = await start("delete-rights");
+  await Promise.all(Array.from({ length: 5000 }, (_, i) => server.put(`k${i}`)));
+  const root = { name: "root", options: { noPassword: true } };
+  await server.call("Auth/UserAdd", [api.AuthUserAddRequest, root], api.AuthUserAddResponse);
+  await server.call(
+    "Auth/UserGrantRole",
+    [api.AuthUserGrantRoleRequest, { user: "root", role: "root" }],
+    api.AuthUserGrantRoleResponse,
+  );
+  await server.call("Auth/AuthEnable", [api.AuthEnableRequest, {}], api.AuthEnableResponse);
+  server.memory.bytes = 500_000;
+  const range = (key: string, end = "") => ({ key: textToBytes(key), rangeEnd: textToBytes(end) });
+  const remove = (end: string) =>
+    server.call(
+      "KV/DeleteRange",
+      [api.DeleteRangeRequest, range("k", end)],
+      api.DeleteRangeResponse,
+    );
+  // One key, if it exists, counts as 8,000.
+  const probe = (key: string) => {
+    const times = <T>(length: number, op: T) => ({ success: Array.from({ length }, () => op) });
+    const inner = times(20, { requestDeleteRange: range(key) });
+    const request = times(20, { requestTxn: times(20, { requestTxn: inner }) });
+    return server.call("KV/Txn", [api.TxnRequest, request], api.TxnResponse);
+  };
+  const answers = [await remove("l"), await remove("k1"), await probe("k7"), await probe("none")];
+  await server.stop();
+  assert.deepEqual(
+    answers,
+    answers.map(() => "etcdserver: user name is empty"),
+  );
+});
+
 test("with StopGRPCServiceOnDefrag, the server is not serving while it defragments", async () => {
   const server = await start("defragment", "--feature-gates=StopGRPCServiceOnDefrag=true");
   const watching = server.begin("/grpc.health.v1.Health/Watch", [api.HealthCheckRequest, {}]);

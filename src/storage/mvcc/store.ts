@@ -68,6 +68,12 @@ export class Store {
     return this.#state.index.tree.live;
   }
 
+  /** What a key takes in the index on average: its length, and about 16 bytes. */
+  get meanKeyBytes(): number {
+    const { keys, tree } = this.#state.index;
+    return Math.ceil(keys.usedBytes / Math.max(1, tree.size));
+  }
+
   /** Existing keys in the range of a request, with the changes of an open transaction. */
   count(key: Uint8Array, rangeEnd: Uint8Array): number {
     return this.#state.index.countLive(keyRange(key, rangeEnd));

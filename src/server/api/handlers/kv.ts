@@ -32,9 +32,7 @@ export function deleteRange(context: HandlerContext, request: Uint8Array, call: 
   const decoded = decodeDeleteRangeRequest(new Reader(request));
   const refusal = checkDeleteRange(decoded);
   if (refusal !== undefined) return call.fail(fail(refusal));
-  if (!deleteFits(decoded, context.state.store, context.memory)) {
-    return call.fail(fail("deleteTooLarge"));
-  }
+  if (!deleteFits(context, decoded, call.caller)) return call.fail(fail("deleteTooLarge"));
   call.span &&= deleteSpan(call.span, decoded);
   context.proposeAs(call.caller, REQUEST.deleteRange, request, call);
 }

@@ -62,9 +62,8 @@ function* checked(
     const decoded = yield* decodeTxnRequest(new Reader(request));
     if (context.refuseForQuota(yield* costOfTxn(decoded), call)) return undefined;
     const refusal = yield* checkTxn(decoded, context.limits.txnOpsMax);
-    const { memory, state } = context;
     if (refusal !== undefined) call.fail(fail(refusal));
-    else if (!memory.hasHardLimit || (yield* deletesFit(decoded, state.store, memory)))
+    else if (!context.memory.hasHardLimit || (yield* deletesFit(context, decoded, call.caller)))
       return decoded;
     else call.fail(fail("deleteTooLarge"));
   } catch (error) {

@@ -4,40 +4,62 @@
  * fit is refused before it goes into the log.
  */
 import { deeper, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import type { Caller } from "../../../wire/grpc/index.ts";
 import type { DeleteRangeRequest, TxnRequest } from "../../../wire/proto/index.ts";
-import type { Store } from "../../../storage/mvcc/index.ts";
-import type { MemoryPort } from "../context.ts";
+import type { HandlerContext } from "../context.ts";
 
-/** A tombstone in the index, the list of changes, the open transaction and its page. */
-const TOMBSTONE_BYTES = 256;
+/** A tombstone in the index, the list of changes, the open transaction and its page... */
+const TOMBSTONE_BYTES = 160;
+/** ...of which all but the index have a copy of the key. */
+const KEY_COPIES = 3;
 /** So many keys may always be deleted: that is the way out when memory is scarce. */
 const FEW_KEYS = 4096;
 /** To count the keys of one range. */
 const COUNT_NANOSECONDS = 2000;
 
-type Keys = Pick<Store, "count" | "keyCount">;
+type Count = (request: DeleteRangeRequest) => number;
 
-export function deleteFits(request: DeleteRangeRequest, store: Keys, memory: MemoryPort): boolean {
-  return !memory.hasHardLimit || fits(store.count(request.key, request.rangeEnd), memory);
+export function deleteFits(
+  context: HandlerContext,
+  request: DeleteRangeRequest,
+  caller: Caller,
+): boolean {
+  return !context.memory.hasHardLimit || fits(context, counter(context, caller)(request));
 }
 
-export function* deletesFit(request: TxnRequest, store: Keys, memory: MemoryPort): Slices<boolean> {
-  const count = yield* countDeleted(request, store, new SliceBudget());
-  return fits(Math.min(count, store.keyCount), memory);
+export function* deletesFit(
+  context: HandlerContext,
+  request: TxnRequest,
+  caller: Caller,
+): Slices<boolean> {
+  const count = yield* countDeleted(request, counter(context, caller), new SliceBudget());
+  return fits(context, Math.min(count, context.state.store.keyCount));
 }
 
-function fits(count: number, memory: MemoryPort): boolean {
-  return count <= FEW_KEYS || memory.survives(count * TOMBSTONE_BYTES);
+/**
+ * Keys that the caller may not delete do not count: the refusal would tell anybody which keys
+ * exist. `apply` denies such a request.
+ */
+function counter(context: HandlerContext, caller: Caller): Count {
+  return (request) =>
+    context.check(caller).deleteRange(request) === undefined
+      ? context.state.store.count(request.key, request.rangeEnd)
+      : 0;
+}
+
+function fits({ memory, state }: HandlerContext, count: number): boolean {
+  if (count <= FEW_KEYS) return true;
+  return memory.survives(count * (TOMBSTONE_BYTES + KEY_COPIES * state.store.meanKeyBytes));
 }
 
 /** Counts for the branch that deletes more, whichever will run. */
-function* countDeleted(request: TxnRequest, store: Keys, budget: SliceBudget): Slices<number> {
+function* countDeleted(request: TxnRequest, countOf: Count, budget: SliceBudget): Slices<number> {
   let most = 0;
   for (const branch of [request.success, request.failure]) {
     let count = 0;
     for (const op of branch) {
-      if (op.kind === "delete") count += store.count(op.delete.key, op.delete.rangeEnd);
-      else if (op.kind === "txn") count += yield* deeper(countDeleted(op.txn, store, budget));
+      if (op.kind === "delete") count += countOf(op.delete);
+      else if (op.kind === "txn") count += yield* deeper(countDeleted(op.txn, countOf, budget));
       budget.spend(COUNT_NANOSECONDS);
       if (budget.isSpent()) yield;
     }

@@ -50,6 +50,11 @@ export class KeyTable {
     return total;
   }
 
+  /** Bytes of the slots in use. While keys are packed, only of those that have moved. */
+  get usedBytes(): number {
+    return this.#used * 2 ** GRANULE_SHIFT;
+  }
+
   /** Whether so few slots are in use that `packKeys` should run. */
   get isSparse(): boolean {
     const granules = this.#granules;
