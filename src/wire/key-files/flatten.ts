@@ -7,8 +7,9 @@ import type { Source } from "./source.ts";
 /** Levels of maps and lists. A deeper file is refused. */
 export const DEPTH_MAX = 100;
 export const TOO_DEEP = `maps and lists nest more than ${DEPTH_MAX} deep`;
-/** Of all keys and values. A file can be far smaller, since keys repeat the names above them. */
-const CHARACTERS_MAX = 2 ** 28;
+/** Keys repeat the names above them, and aliases repeat values, so a small file can fill memory. */
+const GROWTH_MAX = 64;
+const CHARACTERS_OF_ANY_FILE = 2 ** 22;
 
 /** A number, `true`, `false` or `null` (RFC 8259, §3 and §6). */
 export const JSON_LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
@@ -31,12 +32,12 @@ export function flatten(source: Source, root: Tree | undefined): Map<string, str
   if (root === undefined) return texts;
   if (root.kind !== "map") source.fail(root.at, "expected a map of names to values");
   const claim = source.uniqueNames();
-  let characters = 0;
+  let charactersLeft = CHARACTERS_OF_ANY_FILE + GROWTH_MAX * source.text.length;
 
   const counted = (text: string, at: number): string => {
-    characters += text.length;
-    if (characters <= CHARACTERS_MAX) return text;
-    return source.fail(at, `the keys and values have more than ${CHARACTERS_MAX} characters`);
+    charactersLeft -= text.length;
+    if (charactersLeft >= 0) return text;
+    return source.fail(at, `the keys and values are over ${GROWTH_MAX} times as long as the file`);
   };
 
   const quoted = (text: string, at: number): string => {

@@ -152,6 +152,18 @@ test("a bad file is refused with its line and column", () => {
   }
 });
 
+test("a small file cannot stand for huge keys, and no export is such a file", () => {
+  const folder = "k".repeat(5000);
+  const names = Array.from({ length: 2000 }, (_, i) => `n${i}`);
+  assert.throws(() => read(`{"${folder}": {${names.map((name) => `"${name}":1`)}}}`), /64 times/);
+  const texts = Object.fromEntries(names.slice(0, 1200).map((name) => [`${folder}/${name}`, "1"]));
+  assert.deepEqual(read(written(texts, "json")), texts);
+});
+
+test("YAML whose first name has a = is not taken for .env", () => {
+  assert.deepEqual(read(written({ "a=b": "c" }, "yaml")), { "a=b": "c" });
+});
+
 test("a file of nothing, or of comments, has no keys", () => {
   for (const file of ["", "\n", "# a\n", "---\n", "{}"]) assert.deepEqual(read(file), {});
 });

@@ -2,7 +2,7 @@
 import { isAlias, isMap, isScalar, type ParsedNode, parseAllDocuments } from "yaml";
 import type { Scalar, YAMLMap } from "yaml";
 import { base64ToBytes, bytesToAnyText, quoteText } from "../../common/base/index.ts";
-import { JSON_LITERAL, type Member, type Tree } from "./flatten.ts";
+import { JSON_LITERAL, type Member, TOO_DEEP, type Tree } from "./flatten.ts";
 import type { Source } from "./source.ts";
 
 /** Nodes that all aliases together stand for. Nine lines of aliases can stand for a billion. */
@@ -20,6 +20,7 @@ export function readYaml(source: Source, document: number): Tree | undefined {
     uniqueKeys: false,
   });
   const [error] = "empty" in documents ? documents.errors : documents.flatMap((one) => one.errors);
+  if (error?.code === "RESOURCE_EXHAUSTION") source.fail(error.pos[0], TOO_DEEP);
   // Some messages go on to quote the file, which may hold secrets or steer a terminal.
   if (error !== undefined) source.fail(error.pos[0], error.message.split(/: |[^ -~]/)[0]!);
   const filled = documents.filter(({ contents }) => !isNothing(contents));

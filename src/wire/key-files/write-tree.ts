@@ -4,6 +4,8 @@ import { type Entry, refuseKey } from "./entry.ts";
 
 /** Below so many folders, the rest of a key is one name. A list with more levels is a text. */
 const LEVELS_MAX = 32;
+/** The same behind so many characters: `flatten` bounds how much of its keys a file leaves out. */
+const PATH_CHARACTERS_MAX = 256;
 /** A longer name needs a question mark before it (YAML 1.2, §7.4.2). */
 const IMPLICIT_NAME_MAX = 1000;
 /** Characters that steer a terminal, or that YAML forbids or takes for the end of a line. */
@@ -18,11 +20,11 @@ export function writeJson(entries: readonly Entry[]): string[] {
   const leaves = entries.map(leafOf);
   const binary = leaves.findIndex((leaf) => !leaf.every((text) => text.isWellFormed()));
   if (binary >= 0) refuseKey(entries[binary]!, "or its value is not UTF-8, which only YAML holds");
-  return ["{", ...jsonLines(nest(leaves, 1), "  "), "}"];
+  return ["{", ...jsonLines(nest(leaves), "  "), "}"];
 }
 
 export function writeYaml(entries: readonly Entry[]): string[] {
-  return entries.length === 0 ? ["{}"] : [...yamlLines(nest(entries.map(leafOf), 1), "")];
+  return entries.length === 0 ? ["{}"] : [...yamlLines(nest(entries.map(leafOf)), "")];
 }
 
 function leafOf({ name, value }: Entry): Leaf {
@@ -30,15 +32,17 @@ function leafOf({ name, value }: Entry): Leaf {
 }
 
 /** Slashes at the beginning of a name stay in it, so `/a//b` is `/b` in the folder `/a`. */
-function nest(leaves: readonly Leaf[], level: number): Branch[] {
+function nest(leaves: readonly Leaf[], level = 1, pathLength = 0): Branch[] {
   if (level === LEVELS_MAX) return [...leaves];
   const groups = Map.groupBy(leaves, ([name]) => /^\/*[^/]*/.exec(name)![0]);
   return [...groups].flatMap(([folder, group]): Branch[] => {
+    const innerLength = pathLength + folder.length + 1;
+    if (innerLength > PATH_CHARACTERS_MAX) return group;
     const own = group.find(([name]) => name === folder);
     const inner = group
       .filter((leaf) => leaf !== own)
       .map(([name, value]): Leaf => [name.slice(folder.length + 1), value]);
-    const below = nest(inner, level + 1);
+    const below = nest(inner, level + 1, innerLength);
     if (own === undefined) return [[folder, below]];
     // One name cannot be a value and a folder, so the folder's members stand beside the value.
     return [own as Branch].concat(below.map(([name, content]) => [`${folder}/${name}`, content]));
@@ -101,7 +105,7 @@ function isShallow(value: unknown, level: number): boolean {
 /** Has quotes wherever a reader of YAML 1.1 or 1.2 might see something else than this text. */
 function yamlText(text: string): string {
   if (!text.isWellFormed()) return `!!binary ${bytesToBase64(anyTextToBytes(text))}`;
-  const isWords = /^[\p{L}_/][\p{L}\p{N}_ ./:@=+-]*$/u.test(text) && !/: |[: ]$/.test(text);
+  const isWords = /^[\p{L}_/][\p{L}\p{N}_ ./:@+-]*$/u.test(text) && !/: |[: ]$/.test(text);
   return isWords && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(text) ? text : quoted(text);
 }
 
