@@ -1,5 +1,6 @@
 /** Scenes of an operator's commands: members, alarms, users and roles, locks and elections. */
 import { FORMS, inAllForms, inReadableForms, type Line, type Scene, stores } from "./side.ts";
+import { CANDIDATE_GIVES_UP, untilShown, waitersFor } from "./waits.ts";
 
 const BAD_URLS = [
   "notaurl",
@@ -325,18 +326,17 @@ const LOCKS: Scene = {
     { line: "lock b --hex", until: "2f" },
     "lock b -w table",
     "get b --prefix --keys-only",
-    "lock c -- sh -c '$CTL lock c --ttl 3 -- echo inner & sleep 0.5; echo outer'",
-    { line: "lock d -- sh -c '$CTL lock d & p=$!; sleep 0.5; kill -INT $p; wait $p; echo $?'" },
-    {
-      line:
-        "lock x -- sh -c '$CTL lock s --ttl 2 & sleep 0.5; " +
-        "$CTL lease revoke $($CTL get s/ --prefix --keys-only | cut -c 3-18); wait'",
-    },
+    ...waitersFor("c"),
+    `lock x -- sh -c '$CTL lock s --ttl 2 >{dir}/s & ${untilShown("s", "s/")}; ` +
+      "$CTL lease revoke $($CTL get s/ --prefix --keys-only | cut -c 3-18) >{dir}/r; wait; " +
+      "cat {dir}/s {dir}/r'",
     { line: "elect e value", until: "value" },
     { line: "elect e value -w json", until: "}\n", signal: "SIGINT" },
     { line: "elect e value -w fields", until: "Count" },
     "elect e value -w table",
     "get e --prefix --keys-only",
+    // The failed command has left its key, which would lead until its lease ends.
+    "del e/ --prefix",
     { line: "elect e -l", silent: true },
     "put e/x first",
     { line: "elect e -l", until: "first" },
@@ -344,13 +344,12 @@ const LOCKS: Scene = {
     { line: "elect e second", silent: true, signal: "SIGINT" },
     "get e --prefix --print-value-only",
     "del e/x",
-    {
-      line:
-        "lock x -- sh -c '$CTL elect h one & p=$!; sleep 0.5; $CTL elect -l h & o=$!; sleep 0.5; " +
-        "kill $p; wait $p; $CTL elect h two & q=$!; sleep 0.5; kill $o $q; wait'",
-      sorted: true,
-    },
-    { line: "lock g -- sh -c '$CTL elect g v & p=$!; sleep 0.5; kill $p; wait $p; echo $?'" },
+    `lock x -- sh -c '$CTL elect h one >{dir}/one & p=$!; ${untilShown("one", "one")}; ` +
+      `$CTL elect -l h >{dir}/h & o=$!; ${untilShown("h", "one")}; kill $p; wait $p; ` +
+      `$CTL elect h two >{dir}/two & q=$!; ${untilShown("two", "two")}; ` +
+      `${untilShown("h", "two")}; ` +
+      "kill $o; wait $o; kill $q; wait; cat {dir}/one {dir}/two {dir}/h'",
+    CANDIDATE_GIVES_UP,
   ],
 };
 

@@ -1,5 +1,6 @@
 /** Scenes of clusters: commands to several endpoints, members that come, go and fail. */
 import { inReadableForms, type Line, NOBODY, type Scene, stores } from "./side.ts";
+import { CANDIDATE_GIVES_UP, untilShown, untilWatchers, waitersFor } from "./waits.ts";
 
 /** Answers that come in no order. */
 const inAnyOrder = (lines: readonly string[]): Line[] =>
@@ -59,18 +60,18 @@ const ASKED: readonly (string | Line)[] = [
 const FAILING: readonly (string | Line)[] = [
   `get a --endpoints ${NOBODY},{e2}`,
   `put a 5 --endpoints {e3},${NOBODY}`,
-  `endpoint status --endpoints ${NOBODY},{e2} --command-timeout 500ms`,
-  `endpoint status --endpoints {e2},${NOBODY} --command-timeout 500ms -w json`,
-  { line: `endpoint health --endpoints ${NOBODY},{e2} --command-timeout 500ms`, sorted: true },
+  `endpoint status --endpoints ${NOBODY},{e2} --command-timeout 2s`,
+  `endpoint status --endpoints {e2},${NOBODY} --command-timeout 2s -w json`,
+  { line: `endpoint health --endpoints ${NOBODY},{e2} --command-timeout 2s`, sorted: true },
   {
-    line: `endpoint health --endpoints ${NOBODY},{e2} --command-timeout 500ms -w table`,
+    line: `endpoint health --endpoints ${NOBODY},{e2} --command-timeout 2s -w table`,
     sorted: true,
   },
-  `endpoint hashkv --endpoints ${NOBODY},{e2} --command-timeout 500ms --rev 4`,
-  `defrag --endpoints ${NOBODY},{e2} --command-timeout 500ms`,
+  `endpoint hashkv --endpoints ${NOBODY},{e2} --command-timeout 2s --rev 4`,
+  `defrag --endpoints ${NOBODY},{e2} --command-timeout 2s`,
   `endpoint status --cluster --endpoints ${NOBODY},{e2}`,
   `member list --endpoints ${NOBODY},{e2}`,
-  `move-leader {m1} --endpoints ${NOBODY},{e1} --command-timeout 500ms`,
+  `move-leader {m1} --endpoints ${NOBODY},{e1} --command-timeout 2s`,
   `lock x echo held --endpoints ${NOBODY},{e2}`,
 ];
 
@@ -92,8 +93,7 @@ const LEADERS: readonly (string | Line)[] = [
 const MEETING: readonly (string | Line)[] = [
   "lock a echo held",
   "lock a -- sh -c 'exit 7'",
-  "lock a -- sh -c '$CTL lock a --ttl 3 -- echo inner & sleep 0.5; echo outer'",
-  "lock a -- sh -c '$CTL lock a & p=$!; sleep 0.5; kill -INT $p; wait $p; echo $?'",
+  ...waitersFor("a"),
   { line: "lock b", until: "b/" },
   { line: "elect e value", until: "value" },
   { line: "elect e value -w json --endpoints {e2}", until: "}\n", signal: "SIGINT" },
@@ -102,7 +102,7 @@ const MEETING: readonly (string | Line)[] = [
   { line: "elect e -l --endpoints {e3}", until: "first" },
   { line: "elect e second", silent: true, signal: "SIGINT" },
   "del e/x",
-  "lock g -- sh -c '$CTL elect g v & p=$!; sleep 0.5; kill $p; wait $p; echo $?'",
+  CANDIDATE_GIVES_UP,
 ];
 
 const CHANGES: readonly (string | Line)[] = [
@@ -205,18 +205,20 @@ const ALONE: readonly (string | Line)[] = [
 /** What waits on a member that dies goes on with another one. Quotes are for the shell within. */
 const MOVING: readonly Line[] = [
   {
+    // The tools must outlast the lock's TTL behind the kill, so that sleep may be any longer.
     line:
-      "lock x -- sh -c '$CTL watch a & w=$!; $CTL lock k --ttl 2 & l=$!; $CTL elect e v & e=$!; " +
-      "$CTL elect -l e & o=$!; sleep 5; $CTL put a 1; sleep 2; exec 2>/dev/null; kill $w $l $e $o; " +
-      "wait $w; echo watch $?; wait $l; echo lock $?; wait $e; echo elect $?'",
-    killsMeanwhile: 3,
-    sorted: true,
+      "lock x -- sh -c 'cd {dir}; $CTL watch a >w & w=$!; $CTL lock k --ttl 3 >l & l=$!; " +
+      `$CTL elect e leads >e & e=$!; ${untilShown("l", "k/")}; ${untilShown("e", "leads")}; ` +
+      `$CTL elect -l e >o & o=$!; ${untilWatchers(2)}; kill -9 {p3}; sleep 4; ` +
+      `$CTL put a last; ${untilShown("w", "last")}; exec 2>/dev/null; kill $w $l $e $o; ` +
+      "wait $w; echo watch $?; wait $l; echo lock $?; wait $e; echo elect $?; cat w l e o'",
   },
   { line: "get k --prefix", sorted: true },
   {
     line:
-      "lock x -- sh -c '$CTL lock k & l=$!; sleep 0.5; " +
-      "$CTL lock k -- echo next & n=$!; sleep 5; kill $l; wait $l; echo $?; wait $n; echo $?'",
+      `lock x -- sh -c '$CTL lock k >{dir}/k & l=$!; ${untilShown("k", "k/")}; ` +
+      `$CTL lock k -- echo next & n=$!; ${untilWatchers(1)}; ` +
+      "kill $l; wait $l; echo $?; wait $n; echo $?; cat {dir}/k'",
     sorted: true,
   },
 ];

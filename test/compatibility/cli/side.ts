@@ -1,6 +1,7 @@
 /** One side of the comparison of command lines: a tool, and the server it talks to. */
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
+import { isRunnable } from "../../lib/cpu.ts";
 import { endWithUs, freshDir, type Member } from "../../lib/processes.ts";
 import { atTerminal, textOfTerminal } from "../../lib/terminal.ts";
 import { candidateNames, helpOutline } from "./help-outline.ts";
@@ -10,11 +11,9 @@ const EXTRAS =
   /^ *(diff|export|import|run|top|--human|restore(?=\n *save\n)|(?<=save\n {0,2})status)\n/gm;
 
 const TIMEOUT_MS = 20_000;
-/** How long a command has run when something happens to it. */
-const MEANWHILE_MS = 2_500;
 /** Behind what is waited for the rest of a text may still be on its way. */
 const REST_MS = 50;
-/** How long a command that should say nothing is given to say something. */
+/** How long a command that should say nothing is given to say something, while it rests. */
 const SILENCE_MS = 1_500;
 /** What takes its time is looked for this often. */
 const LOOK_MS = 100;
@@ -25,7 +24,8 @@ export interface Line {
    * Words after the program's name; a word in single quotes may hold spaces. `{lease}` stands for
    * the lease granted last, `{dir}` for a directory of the side's own, `{learner}` for the id of
    * the member that was added last, `{endpoint}` for the server's address. In a cluster `{e2}`
-   * stands for the second member's address, `{m2}` for its id, `{endpoints}` for all addresses.
+   * stands for the second member's address, `{m2}` for its id, `{p2}` for its process id,
+   * `{endpoints}` for all addresses.
    */
   readonly line: string;
   /** What the command reads from standard input. */
@@ -38,8 +38,6 @@ export interface Line {
   readonly silent?: true;
   /** The member of a cluster, from 1 on, that is killed before. */
   readonly kills?: number;
-  /** The same, while the command runs. */
-  readonly killsMeanwhile?: number;
   /** What another command shows in the end; it is asked until then, for what takes its time. */
   readonly settles?: { readonly line: string; readonly shows: string };
   /** What comes in no order, or in the order of ids that cannot be made equal. */
@@ -125,10 +123,6 @@ export class Side {
 
   async run(line: Line): Promise<Shown> {
     if (line.kills !== undefined) await this.#served.members[line.kills - 1]!.kill();
-    const { killsMeanwhile } = line;
-    if (killsMeanwhile !== undefined) {
-      setTimeout(() => this.#served.members[killsMeanwhile - 1]!.kill(), MEANWHILE_MS);
-    }
     const shown = await this.#execute(line);
     const granted = /lease ([0-9a-f]{16}) granted/.exec(shown.stdout);
     const added = memberIn(shown.stdout);
@@ -166,6 +160,7 @@ export class Side {
       .replaceAll("{endpoints}", this.#endpoints)
       .replaceAll(/\{e(\d)\}/g, (_, n) => this.#served.members[n - 1]!.endpoint)
       .replaceAll(/\{m(\d)\}/g, (_, n) => this.#served.ids![n - 1]!)
+      .replaceAll(/\{p(\d)\}/g, (_, n) => String(this.#served.members[n - 1]!.pid))
       .match(/'[^']*'|\S+/g)!
       .map((word) => word.replace(/^'(.*)'$/s, "$1"));
     return line.includes("--endpoints") ? words : ["--endpoints", this.#endpoints, ...words];
@@ -207,7 +202,8 @@ export class Side {
     child.stdin.write(input);
     // A command that is to be ended from here must not end because its input does.
     if (until === undefined && !silent) child.stdin.end();
-    const timeout = setTimeout(() => child.kill(signal), silent ? SILENCE_MS : TIMEOUT_MS);
+    const timeout = setTimeout(() => child.kill(signal), TIMEOUT_MS);
+    if (silent) void endAfterSilence(child, signal);
     const code = await new Promise<string>((resolve) => {
       child.once("error", (error) => resolve(String(error)));
       child.once("close", (status, ended) => resolve(`${status ?? ended}`));
@@ -231,6 +227,16 @@ export class Side {
         .replaceAll(/ +NEW\b/g, " NEW")
     );
   }
+}
+
+/** Time in which a command works, or waits for a core, is no silence: it may still be starting. */
+async function endAfterSilence(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
+  for (let silentMs = 0; silentMs < SILENCE_MS; ) {
+    await sleep(LOOK_MS);
+    if (child.exitCode !== null || child.signalCode !== null) return;
+    if (!isRunnable(child.pid!)) silentMs += LOOK_MS;
+  }
+  child.kill(signal);
 }
 
 /** The id, in hexadecimal, of the member that an answer is about. */

@@ -1,0 +1,36 @@
+/**
+ * Commands of the shell that wait until a tool in the background has got somewhere. The first of
+ * them runs this file: `node waits.ts COUNT ENDPOINTS` ends when the servers have so many watchers.
+ */
+import { metric } from "../../lib/cluster/metrics.ts";
+import { until } from "../../lib/until.ts";
+
+/** A tool that waits for a lock, or for a change, has a watcher. */
+export const untilWatchers = (count: number): string =>
+  `"${process.execPath}" "${import.meta.filename}" ${count} {endpoints}`;
+
+/** The file, in the side's folder, takes a tool's output. Giving up shows as a difference. */
+export const untilShown = (file: string, text: string): string =>
+  `timeout 15 sh -c "until grep -qs ${text} {dir}/${file}; do sleep 0.05; done" || ` +
+  `echo never ${text} in $$`;
+
+/** A candidate waits behind the lock of the same name, and is ended there. */
+export const CANDIDATE_GIVES_UP = `lock g -- sh -c '$CTL elect g v & p=$!; ${untilWatchers(1)}; kill $p; wait $p; echo $?'`;
+
+/** One line in which a second holder follows the first, and one in which it gives up. */
+export const waitersFor = (lock: string): string[] => [
+  `lock ${lock} -- sh -c '$CTL lock ${lock} -- echo inner & ${untilWatchers(1)}; echo outer'`,
+  `lock ${lock} -- sh -c '$CTL lock ${lock} & p=$!; ${untilWatchers(1)}; ` +
+    "kill -INT $p; wait $p; echo $?'",
+];
+
+if (import.meta.main) {
+  const [count, endpoints] = process.argv.slice(2);
+  // A member that was killed has no watchers.
+  const watchersAt = (endpoint: string): Promise<number> =>
+    metric(endpoint, "etcd_debugging_mvcc_watcher_total").catch(() => 0);
+  await until(async () => {
+    const counts = await Promise.all(endpoints!.split(",").map(watchersAt));
+    return counts.reduce((sum, one) => sum + one) === Number(count);
+  }, 15_000);
+}
