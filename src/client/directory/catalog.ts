@@ -5,7 +5,7 @@ import { api } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, Deadline, kv, pagesOf } from "../core/index.ts";
 import { RangeFollower } from "../recipes/index.ts";
 import { CatalogFile } from "./catalog-file.ts";
-import type { Drain, Instance } from "./instance.ts";
+import type { Instance } from "./instance.ts";
 import { LastingFailures } from "./lasting.ts";
 import { DIRECTORY } from "./layout.ts";
 import { type Listing, NOTHING, Table } from "./table.ts";
@@ -83,8 +83,8 @@ export class Catalog implements CatalogView {
     return this.staleSince !== undefined;
   }
 
-  *names(): Iterable<string> {
-    for (const [name, { instances }] of this.#listings) if (instances.length > 0) yield name;
+  names(): Iterable<string> {
+    return this.#listings.keys();
   }
 
   instances(service: string): readonly Instance[] {
@@ -95,11 +95,6 @@ export class Catalog implements CatalogView {
     return (this.#listings.get(service) ?? NOTHING).healthy;
   }
 
-  /** All drains, also those of addresses at which nothing is registered. */
-  *drains(): Iterable<Drain> {
-    for (const { drains } of this.#listings.values()) yield* drains;
-  }
-
   subscribe(onChange: (services: ReadonlySet<string>) => void): () => void {
     this.#subscribers.add(onChange);
     return () => void this.#subscribers.delete(onChange);
@@ -108,6 +103,8 @@ export class Catalog implements CatalogView {
   /** Resolves when the cache file has the last state. The client stays open. */
   async close(): Promise<void> {
     this.#subscribers.clear();
+    // The next start counts the age of its state from this save.
+    if (!this.isStale) this.#file?.saveSoon();
     this.#closing.abort();
     await this.#running;
     await this.#file?.close();
@@ -192,13 +189,13 @@ export class Catalog implements CatalogView {
     const fresh = new Map<string, Listing>();
     await inTurns(this.#table.changed, (service) => {
       const [old, now] = [this.#listings.get(service) ?? NOTHING, this.#table.listing(service)];
-      if (isDeepStrictEqual(old, now)) return;
+      if (isDeepStrictEqual(old.instances, now.instances)) return;
       const isSameHealthy = isDeepStrictEqual(old.healthy, now.healthy);
       fresh.set(service, isSameHealthy ? { ...now, healthy: old.healthy } : now);
     });
     this.#table.changed.clear();
     for (const [service, listing] of fresh) {
-      if (listing.instances.length + listing.drains.length === 0) this.#listings.delete(service);
+      if (listing.instances.length === 0) this.#listings.delete(service);
       else this.#listings.set(service, listing);
     }
     const wasStale = this.isStale;

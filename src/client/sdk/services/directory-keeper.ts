@@ -24,7 +24,8 @@ export class DirectoryKeeper {
     this.#registrar = new Registrar(client, {
       ttlSeconds: options.ttlSeconds,
       // The cluster's own error has the code that the user's program may ask for.
-      onError: (error) => options.onError(error.cause instanceof StatusError ? error.cause : error),
+      onError: (error) =>
+        options.onError(error instanceof StatusError ? error : (error.cause ?? error)),
     });
     void this.#run(offer, options);
   }

@@ -7,6 +7,8 @@ import { readableText } from "../printers/readable.ts";
 import { keepBlocking, launchOf } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
 
+const TRYING = "quordctl: cannot register, and goes on trying";
+
 export const serviceRun = defineSub({
   use: "run <name> <address> [options] -- <program> [arguments]",
   short: "Run a program, and keep it registered while it lives",
@@ -35,7 +37,7 @@ quordctl service run api 10.0.0.7:80 --tag=v2 --meta=zone=b -- sleep 1`,
     if (ctl.hasAskedPassword) keepBlocking(process.stdin);
     const registrar = new Registrar(client, {
       ttlSeconds: flags.ttl,
-      onError: (error) => ctl.err(`quordctl: registering: ${readableText(describeError(error))}\n`),
+      onError: (error) => ctl.err(`${TRYING}: ${readableText(describeError(error))}\n`),
     });
     const ended = new Supervisor({ hasOwnGroup: false }).run(launch);
     registrar.set(offer);

@@ -132,7 +132,7 @@ describe("a drain", { concurrency: true }, () => {
     }
     await first.close({ withdraw: true });
     await until(() => shown(catalog, "api") === "");
-    assert.deepEqual([...catalog.drains()], [ORDER]);
+    assert.deepEqual(await stage.keys(), ["services-drained/api/a:1"]);
 
     const elsewhere = new Stage({ endpoints: server.endpoints });
     t.after(() => elsewhere.close());
