@@ -5,7 +5,7 @@
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { build, type BuildOptions } from "esbuild";
+import { build, type BuildOptions, type Plugin } from "esbuild";
 import { callers } from "./callers.ts";
 import { SNAPSHOT_FLAGS } from "./launcher.ts";
 import { buildLibraries } from "./library/build.ts";
@@ -38,6 +38,20 @@ const BUNDLE: BuildOptions = {
   logLevel: "warning",
 };
 
+/**
+ * V8 keeps the text of a bundle in memory, with two bytes for each character if one of them needs
+ * that. esbuild escapes such characters in strings, but liquidjs has some in regular expressions.
+ */
+const asciiLiquid: Plugin = {
+  name: "ascii-liquid",
+  setup({ onLoad }) {
+    const escape = (unit: string) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+    onLoad({ filter: /\/node_modules\/liquidjs\/.*js$/ }, ({ path }) => ({
+      contents: readFileSync(path, "utf8").replace(/[\u0080-\uffff]/g, escape),
+    }));
+  },
+};
+
 /** The bundles contain these libraries, whose licenses have to come with them. */
 const LICENSES = {
   yaml: "LICENSE",
@@ -54,7 +68,7 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
     ...BUNDLE,
     entryPoints: [entry],
     outfile: `dist/${name}.main.cjs`,
-    plugins: name === "quord" ? [callers] : [],
+    plugins: name === "quord" ? [callers, asciiLiquid] : [],
   });
   // The launcher is the same file for all commands: it starts the command whose name it has.
   if (name !== "quord") copyFileSync(`${root}bin/quord`, `${root}bin/${name}`);
