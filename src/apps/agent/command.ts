@@ -70,7 +70,9 @@ async function serve(file: string): Promise<void> {
   logger.info("started the agent", { file, parts: plan.parts.length });
   // An agent whose lists are empty has no port or timer, and waits for a reload.
   after(Infinity, () => {});
-  runUntilSignal(logger, () => agent.close());
+  // Only the proxy carries traffic that needs all speed.
+  const isLean = plan.parts.every(({ name }) => name !== "proxy");
+  runUntilSignal(logger, () => agent.close(), { isLean });
 }
 
 /** A template that fails does not keep the others from being rendered. */

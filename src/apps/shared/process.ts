@@ -22,8 +22,15 @@ export function openPort(place: HostPort, logger: Logger): Promise<Port> {
   return Port.open({ kind: "tcp", secure: false, ...place }, { onError });
 }
 
-/** Tells systemd that the program serves, and has SIGTERM and SIGINT call `stop`. */
-export function runUntilSignal(logger: Logger, stop: () => Promise<void>): void {
+/**
+ * Tells systemd that the program serves, and has SIGTERM and SIGINT call `stop`.
+ * `isLean` saves memory at the price of the highest rate.
+ */
+export function runUntilSignal(
+  logger: Logger,
+  stop: () => Promise<void>,
+  { isLean = false } = {},
+): void {
   const die = (error: unknown): never => {
     logger.fatal("stopping: the program cannot continue", { error });
     process.exit(1);
@@ -31,5 +38,5 @@ export function runUntilSignal(logger: Logger, stop: () => Promise<void>): void 
   process.on("uncaughtException", die);
   stopOnSignals({ logger, stop, die });
   notifySystemd(process.env, logger);
-  settleEngine();
+  settleEngine({ isLean });
 }

@@ -8,8 +8,11 @@ import { FOLD_BYTES_MAX, Folder, REST_BYTES } from "./crc32c-fold.ts";
 /** Tables are as fast for shorter inputs. */
 const FOLD_BYTES_MIN = 640;
 
-/** At `256 * k + byte`: the register after this byte and k bytes of zeros. */
-const TABLES = makeTables();
+/**
+ * At `256 * k + byte`: the register after this byte and k bytes of zeros. Made for the first input,
+ * because the loops wake V8's last compiler, whose memory a program without checksums can save.
+ */
+let madeTables: Int32Array | undefined;
 
 /** Made for the first long input; false where it cannot be made. */
 let folder: Folder | false | undefined;
@@ -39,7 +42,7 @@ function newFolder(): Folder | false {
 }
 
 function byTables(register: number, bytes: Uint8Array, start: number, end: number): number {
-  const tables = TABLES;
+  const tables = (madeTables ??= makeTables());
   let crc = register;
   let i = start;
   for (const last = end - 7; i < last; i += 8) {

@@ -23,6 +23,17 @@ const FREEING = {
  */
 const GROWTH = { ample: "--heap-growing-percent=300", usual: "--heap-growing-percent=0" };
 
+/**
+ * For a process on every machine, whose memory counts more than its highest rate. V8 collects the
+ * young generation when a tenth is used, so the rest is never touched. And Maglev stays the last
+ * compiler, where Node has it: TurboFan's own code is 5 MiB.
+ */
+const HAS_MAGLEV = Boolean(Reflect.get(process.config.variables, "v8_enable_maglev"));
+const SIZE = {
+  lean: `--minor-gc-task-trigger=10 ${HAS_MAGLEV ? "--no-turbofan" : "--turbofan"}`,
+  usual: "--minor-gc-task-trigger=80 --turbofan",
+};
+
 /** New buffers of this size together make V8 collect garbage. */
 const OUTSIDE_BYTES = 65 * 1024 * 1024;
 
@@ -33,10 +44,13 @@ const REST_MS = 4000;
  * Sets V8 up for a long life, once the program is loaded: V8 takes compiled code from a file only
  * under the settings that it was written under, and these must be the usual ones.
  */
-export function settleEngine({ isMemoryAmple = false } = {}): void {
-  const own = `${FREEING.atOnce} ${isMemoryAmple ? GROWTH.ample : GROWTH.usual}`;
-  const usual = `${FREEING.late} ${GROWTH.usual}`;
+export function settleEngine({ isMemoryAmple = false, isLean = false } = {}): void {
+  const growth = isMemoryAmple ? GROWTH.ample : GROWTH.usual;
+  const own = `${FREEING.atOnce} ${growth} ${isLean ? SIZE.lean : SIZE.usual}`;
+  const usual = `${FREEING.late} ${GROWTH.usual} ${SIZE.usual}`;
   setFlagsFromString(own);
+  // V8 reads the new trigger only after a collection.
+  if (isLean) collectGarbage();
   after(COMPILE_CACHE_MS, () => {
     setFlagsFromString(usual);
     flushCompileCache();
