@@ -109,11 +109,8 @@ class Connection {
 
   #answerSome(): Buffer {
     const parts: Uint8Array[] = [];
-    for (
-      let answers = 0, bytes = 0;
-      answers < TURN.answersMax && bytes < TURN.bytesMax;
-      answers++
-    ) {
+    let bytes = 0;
+    for (let left = TURN.answersMax; left > 0 && bytes < TURN.bytesMax; left--) {
       const response = this.#answerNext();
       if (response === undefined) break;
       parts.push(Uint8Array.of(response.length >>> 8, response.length & 0xff), response);

@@ -91,10 +91,13 @@ export class HaProxy {
       .sort();
   }
 
-  /** The different bodies of twelve requests, sorted. */
+  /**
+   * The different bodies of many requests, sorted. A new server waits for the end of the present
+   * round, which can have a request for each of the backend's places.
+   */
   async reached(): Promise<string[]> {
     const bodies = new Set<string>();
-    for (let i = 0; i < 12; i++)
+    for (let i = 0; i < 110; i++)
       bodies.add(await (await fetch(`http://127.0.0.1:${FRONT_PORT}`)).text());
     return [...bodies].sort();
   }
