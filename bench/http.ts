@@ -14,7 +14,7 @@ import { startMember } from "../test/lib/processes.ts";
 import { table, times } from "./lib/report.ts";
 
 const { isQuick } = readArguments([]);
-const [ROUNDS, REQUESTS] = isQuick ? [3, 8_000] : [7, 16_000];
+const [ROUNDS, REQUESTS] = isQuick ? [3, 4_000] : [5, 10_000];
 const CONNECTIONS = 16;
 const KEY = "shop/workers";
 const FIELDS = "Host: localhost\r\nUser-Agent: bench\r\nAccept: */*\r\n";
