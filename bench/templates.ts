@@ -32,6 +32,7 @@ const client = connect({ endpoints: endpoint });
 const LOADS = [
   { keys: 100, pauseMs: 310 },
   { keys: 100, pauseMs: 5 },
+  { keys: 1_000, pauseMs: 5 },
   { keys: 10_000, pauseMs: 310 },
   { keys: 10_000, pauseMs: 5 },
 ];
@@ -59,7 +60,7 @@ async function measure(prefix: string, keys: number, pauseMs: number): Promise<n
     const shown = Number.parseInt(readFileSync(file, "utf8"), 10);
     while (times.length < shown) times.push(performance.now() - sentAt[times.length]!);
   });
-  for (const end = performance.now() + (isQuick ? 2_000 : 10_000); performance.now() < end; ) {
+  for (const end = performance.now() + (isQuick ? 2_000 : 9_000); performance.now() < end; ) {
     await client.put(`${prefix}counter`, `${sentAt.push(performance.now())}`);
     await sleep(pauseMs);
   }

@@ -11,8 +11,6 @@ import {
 import { json, nginx, number, plain, raw, shell } from "./quoting.ts";
 import { type Dictionary, dictionary, isDictionary } from "./variables.ts";
 
-/** Liquid checks the time between tags. The pauses between slices count, too. */
-const RENDER_MS_MAX = 10_000;
 /** Characters and items of lists that all filters and ranges of one rendering may make. */
 const ITEMS_MAX = 2 ** 24;
 
@@ -42,7 +40,6 @@ export const liquid = new Liquid({
   ownPropertyOnly: true,
   globals: dictionary(),
   outputEscape: counted(plain),
-  renderLimit: RENDER_MS_MAX,
   memoryLimit: ITEMS_MAX,
   // Without a locale, Liquid loads the tables of Intl to find one.
   locale: "en-US",

@@ -45,7 +45,9 @@ export function number(value: unknown): string {
 /** JSON that is also YAML 1.1 and 1.2. Stored text is always a string. */
 export function json(value: unknown, indent?: number): string {
   checkPresent(value);
-  return JSON.stringify(value, checkUnicode, indent).replace(
+  // Most values are one text, for which a replacer would double the time.
+  const isText = typeof value === "string" && value.isWellFormed();
+  return (isText ? JSON.stringify(value) : JSON.stringify(value, checkUnicode, indent)).replace(
     ESCAPED_IN_JSON,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Context } from "liquidjs";
 import type { Instance } from "../../client/directory/index.ts";
+import { liquid } from "./language.ts";
+import { runInSlices } from "./slices.ts";
 import { Template } from "./template.ts";
 
 type Values = Readonly<Record<string, string | Uint8Array>>;
@@ -178,6 +181,15 @@ test("stored values cannot make a rendering grow without bound", async () => {
   const repeated = "{% for i in (1..99) %}{{ keys.big | raw }}{% endfor %}";
   await assert.rejects(render(repeated, values), /^Error: t:1:23: the file would have more/);
   await assert.rejects(render(`{% capture x %}${repeated}{% endcapture %}`, values), /memory/);
+});
+
+test("a rendering ends at its limit of time, with its place", async () => {
+  const loops = liquid.parse(
+    "{% for i in (1..3000) %}{% for j in (1..3000) %}{% endfor %}{% endfor %}",
+  );
+  const context = new Context({}, liquid.options, {}, { liquid });
+  const work = liquid.renderer.renderTemplates(loops, context);
+  await assert.rejects(runInSlices(work, 3), /the rendering takes more than 3ms, line:1/);
 });
 
 test("other work runs during a long rendering", async () => {
