@@ -1,10 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
 import { bytesToAnyText } from "../../common/base/index.ts";
-import { sleep } from "../../common/timers/index.ts";
+import { eachInTurns } from "../../common/timers/index.ts";
 import { api } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, Deadline, kv, pagesOf } from "../core/index.ts";
 import { RangeFollower } from "../recipes/index.ts";
 import { CatalogFile } from "./catalog-file.ts";
+import { Grace } from "./grace.ts";
 import type { Instance } from "./instance.ts";
 import { LastingFailures } from "./lasting.ts";
 import { DIRECTORY } from "./layout.ts";
@@ -15,13 +16,11 @@ const PAGE_SIZE = 500;
 const READ_MS = 5_000;
 /** An ordinary election, or the restart of one member, is over sooner. */
 const OUTAGE_MS = 2_500;
-/** Time for owners to connect after an outage. Each further second must bring more instances. */
-const RETURN_MS = 3_000;
-const RETURN_SECONDS_MAX = 30;
-/** Other work runs after so many milliseconds of decoding. */
-const SLICE_MS = 1;
 
-/** One watched copy of the whole directory. It always shows the state of one revision. */
+/**
+ * One watched copy of the whole directory. It shows the state of one revision, and for some seconds
+ * after an outage also the instances whose owners may still return.
+ */
 export interface CatalogView {
   /** False until the first read, or the cache file, is in. */
   readonly isReady: boolean;
@@ -65,10 +64,12 @@ export class Catalog implements CatalogView {
   readonly #listings = new Map<string, Listing>();
   readonly #subscribers = new Set<(services: ReadonlySet<string>) => void>();
   readonly #closing = new AbortController();
+  readonly #follower: RangeFollower;
   readonly #running: Promise<void>;
   readonly #failures = new LastingFailures();
   /** When the present absence of the cluster begins to count as an outage. */
   #outageAt = Deadline.in(OUTAGE_MS);
+  #grace: Grace | undefined;
 
   /** Begins to follow the cluster, until `close`. */
   constructor(client: Client, { cacheFile, onError }: CatalogOptions) {
@@ -76,7 +77,8 @@ export class Catalog implements CatalogView {
     this.#table = new Table(onError);
     this.#file = cacheFile === undefined ? undefined : new CatalogFile(cacheFile, this, onError);
     this.cacheLoaded = this.#loadCache();
-    this.#running = this.#run(onError);
+    this.#follower = this.#followerOf(onError);
+    this.#running = this.cacheLoaded.then(() => this.#follower.run());
   }
 
   get isStale(): boolean {
@@ -113,13 +115,12 @@ export class Catalog implements CatalogView {
   async #loadCache(): Promise<void> {
     const cached = await this.#file?.load();
     if (cached === undefined) return;
-    await inTurns(cached.pairs, (pair) => this.#table.put(pair));
+    await eachInTurns(cached.pairs, (pair) => this.#table.put(pair));
     await this.#publish(cached.revision, cached.savedAt);
   }
 
-  async #run(onError: (error: Error) => void): Promise<void> {
-    await this.cacheLoaded;
-    const follower = new RangeFollower(this.#client, DIRECTORY, {
+  #followerOf(onError: (error: Error) => void): RangeFollower {
+    return new RangeFollower(this.#client, DIRECTORY, {
       signal: this.#closing.signal,
       limits: () => this.#limits(),
       list: () => this.#list(),
@@ -134,32 +135,29 @@ export class Catalog implements CatalogView {
         if (this.#failures.isNews(error)) onError(error);
       },
     });
-    await follower.run();
   }
 
   #limits(): CallContext {
     return { signal: this.#closing.signal, deadline: Deadline.in(READ_MS), requireLeader: true };
   }
 
-  /**
-   * A cluster that was frozen, restored, or cut off from all owners comes back without leases. The
-   * last state is nearer to the truth than the empty directory of its first seconds.
-   */
-  async #awaitOwners(): Promise<void> {
-    const { signal } = this.#closing;
-    await sleep(RETURN_MS, signal);
-    for (let left = RETURN_SECONDS_MAX, before = -1; left > 0; left--) {
-      const request = { ...DIRECTORY, countOnly: true };
-      const { count } = await this.#client.call(kv.range, request, this.#limits());
-      if (count <= before) return;
-      before = count;
-      await sleep(1_000, signal);
-    }
+  /** What changes the table. */
+  get #editor(): Grace | Table {
+    return this.#grace ?? this.#table;
+  }
+
+  /** Another list drops the records that are still missing. */
+  async #endLater(grace: Grace): Promise<void> {
+    await grace.awaitOwners(this.#closing.signal);
+    if (this.#grace !== grace) return;
+    this.#grace = undefined;
+    if (grace.hasMissing) this.#follower.restart();
   }
 
   /** A list that fails leaves the table half changed. Nothing is published before the next list. */
   async #list(): Promise<number> {
-    if (this.isReady && this.#outageAt.expired) await this.#awaitOwners();
+    const grace = this.isReady && this.#outageAt.expired ? new Grace(this.#table) : undefined;
+    this.#grace = grace ?? this.#grace;
     let revision = 0;
     const pages = pagesOf(DIRECTORY, { pageSize: PAGE_SIZE }, async (rest) => {
       const page = await this.#client.call(kv.range, { ...rest, revision }, this.#limits());
@@ -167,19 +165,20 @@ export class Catalog implements CatalogView {
       return page;
     });
     const gone = new Set<string>();
-    await inTurns(this.#table.keys(), (key) => gone.add(key));
+    await eachInTurns(this.#table.keys(), (key) => gone.add(key));
     for await (const pairs of pages)
-      await inTurns(pairs, (pair) => gone.delete(this.#table.put(pair)));
-    await inTurns(gone, (key) => this.#table.delete(key));
+      await eachInTurns(pairs, (pair) => gone.delete(this.#editor.put(pair)));
+    await eachInTurns(gone, (key) => this.#editor.delete(key));
     this.#failures.end();
     await this.#publish(revision, undefined);
+    if (grace !== undefined) void this.#endLater(grace);
     return revision;
   }
 
   async #apply(events: readonly api.Event[]): Promise<void> {
-    await inTurns(events, ({ type, kv: pair }) => {
-      if (type === api.EVENT_TYPE.DELETE) this.#table.delete(bytesToAnyText(pair!.key));
-      else this.#table.put(pair!);
+    await eachInTurns(events, ({ type, kv: pair }) => {
+      if (type === api.EVENT_TYPE.DELETE) this.#editor.delete(bytesToAnyText(pair!.key));
+      else this.#editor.put(pair!);
     });
     await this.#publish(events.at(-1)!.kv!.modRevision, undefined);
   }
@@ -187,7 +186,7 @@ export class Catalog implements CatalogView {
   /** Prepares the new listings in slices, and shows them all at once. */
   async #publish(revision: number, staleSince: number | undefined): Promise<void> {
     const fresh = new Map<string, Listing>();
-    await inTurns(this.#table.changed, (service) => {
+    await eachInTurns(this.#table.changed, (service) => {
       const [old, now] = [this.#listings.get(service) ?? NOTHING, this.#table.listing(service)];
       if (isDeepStrictEqual(old.instances, now.instances)) return;
       const isSameHealthy = isDeepStrictEqual(old.healthy, now.healthy);
@@ -208,16 +207,5 @@ export class Catalog implements CatalogView {
   /** A subscriber that throws is an uncaught exception, as with any listener. */
   #notify(services: ReadonlySet<string>): void {
     for (const onChange of this.#subscribers) queueMicrotask(() => onChange(services));
-  }
-}
-
-/** Lets other work run between slices of the loop. */
-async function inTurns<T>(items: Iterable<T>, work: (item: T) => unknown): Promise<void> {
-  let sliceEnd = performance.now() + SLICE_MS;
-  for (const item of items) {
-    work(item);
-    if (performance.now() < sliceEnd) continue;
-    await new Promise(setImmediate);
-    sliceEnd = performance.now() + SLICE_MS;
   }
 }

@@ -1,4 +1,4 @@
-import { bytesToAnyText, equalBytes } from "../../common/base/index.ts";
+import { bytesToAnyText, equalBytes, textToBytes } from "../../common/base/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, kv } from "../core/index.ts";
 import type { Drain, Instance } from "./instance.ts";
@@ -10,6 +10,7 @@ import {
   type Named,
   placeOf,
   readTxn,
+  twinOf,
 } from "./layout.ts";
 
 /** A record at the address, and the key that it has on the other shelf. */
@@ -79,15 +80,15 @@ async function change(
 }
 
 /** Undefined for a mark, a broken record, and the record of another address. */
-function recordAt({ service, address }: Named, pair: api.KeyValue): Found | undefined {
-  const place = placeOf(bytesToAnyText(pair.key))!;
+function recordAt({ address }: Named, pair: api.KeyValue): Found | undefined {
+  const key = bytesToAnyText(pair.key);
+  const place = placeOf(key)!;
   if (place.shelf === "mark") return undefined;
   try {
     const instance = decodeRecord(place, pair.value);
     if (instance.address !== address) return undefined;
-    const isUp = place.shelf === "up";
-    const twin = keyOf(isUp ? "down" : "up", { service, address: place.id });
-    return { pair, isUp, verdict: instance.health, twin };
+    const twin = textToBytes(twinOf(key)!);
+    return { pair, isUp: place.shelf === "up", verdict: instance.health, twin };
   } catch {
     return undefined;
   }

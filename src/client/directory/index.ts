@@ -3,7 +3,7 @@
  * and Go's gRPC resolver share. docs/reference/services.md describes it. In reading order:
  * `instance.ts` has the types and the rules for names; `layout.ts` the keys, records and
  * transactions; `table.ts` joins records to instances. Owners use `registrar.ts`, consumers
- * `catalog.ts`, and operators `drain.ts`.
+ * `catalog.ts` with its `grace.ts`, and operators `drain.ts`.
  */
 export { Catalog, type CatalogOptions, type CatalogView } from "./catalog.ts";
 export { drain, undrain } from "./drain.ts";

@@ -73,6 +73,12 @@ export function placeOf(key: string): Place | undefined {
   return { shelf, service, id: rest.join("/") };
 }
 
+/** The key that a record has on the other shelf. Undefined for a key that holds no record. */
+export function twinOf(key: string): string | undefined {
+  if (key.startsWith(ROOTS.up)) return ROOTS.down + key.slice(ROOTS.up.length);
+  return key.startsWith(ROOTS.down) ? ROOTS.up + key.slice(ROOTS.down.length) : undefined;
+}
+
 export function encodeRecord(offer: Offer): Uint8Array {
   const { address, tags = [], metadata, health = "passing", reason = "" } = offer;
   const record = {

@@ -36,6 +36,10 @@ export class Table {
     yield* this.#broken.keys();
   }
 
+  has(key: string): boolean {
+    return this.#rows.get(placeOf(key)?.service ?? "")?.has(key) === true;
+  }
+
   /** A broken value is reported once, and the key keeps its last good one. Returns the key's text. */
   put(pair: Pair): string {
     const key = bytesToAnyText(pair.key);

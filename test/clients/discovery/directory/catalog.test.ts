@@ -74,8 +74,34 @@ describe("a catalog", { concurrency: true }, () => {
     await server.kill();
     await until(() => Date.now() - (catalog.staleSince ?? Infinity) > 3_000);
     await server.restore(empty);
-    await until(() => !catalog.isStale);
+    await until(async () => !catalog.isStale && (await stage.keys()).length === 1);
+    const revision = await stage.revision();
+    await until(() => catalog.revision >= revision);
     assert.deepEqual([...seen], ["a:1 passing"]);
+  });
+
+  test("shows verdicts and newcomers while it waits, and then drops the missing", async (t) => {
+    const { server, stage } = await staged(t);
+    await stage.client.put("services-down/api/ill:1", '{"Addr":"ill:1","Health":"failing"}');
+    await stage.client.put("services/api/new:1", '{"Addr":"new:1"}');
+    const later = await server.snapshot();
+    await stage.client.delete({ prefix: "services" });
+    for (const address of ["gone:1", "ill:1"])
+      await stage.client.put(`services/api/${address}`, `{"Addr":"${address}"}`);
+    const [catalog, seen] = [await stage.catalog(), new Set<string>()];
+    catalog.subscribe(() => seen.add(shown(catalog, "api")));
+    await server.kill();
+    await until(() => Date.now() - (catalog.staleSince ?? Infinity) > 3_000);
+    await server.restore(later);
+    await until(() => !shown(catalog, "api").includes("gone"));
+    assert.deepEqual(
+      [...seen],
+      [
+        "gone:1 passing, ill:1 passing",
+        "gone:1 passing, ill:1 failing, new:1 passing",
+        "ill:1 failing, new:1 passing",
+      ],
+    );
   });
 
   test("starts from its file while the cluster is away, and refuses a damaged one", async (t) => {

@@ -1,0 +1,57 @@
+import { sleep } from "../../common/timers/index.ts";
+import { twinOf } from "./layout.ts";
+import type { Pair, Table } from "./table.ts";
+
+/** Time for owners to connect. Each further second must bring instances back. */
+const RETURN_MS = 3_000;
+const RETURN_SECONDS_MAX = 30;
+
+/**
+ * The first seconds after an outage. A cluster that was frozen, restored, or cut off from all
+ * owners comes back without leases. So a record that has vanished without a trace stays in the
+ * table while its owner may still return. All other changes, such as a failed check, count at once.
+ */
+export class Grace {
+  readonly #table: Table;
+  /** The keys that only the table still has. */
+  readonly #missing = new Set<string>();
+  #hasReturns = false;
+
+  constructor(table: Table) {
+    this.#table = table;
+  }
+
+  /** Whether the table has records that the cluster lacks. */
+  get hasMissing(): boolean {
+    return this.#missing.size > 0;
+  }
+
+  /** As `Table.put`. An owner may return with another verdict, and so under the other key. */
+  put(pair: Pair): string {
+    const key = this.#table.put(pair);
+    const twin = twinOf(key);
+    if (twin !== undefined && this.#missing.delete(twin)) {
+      this.#table.delete(twin);
+      this.#hasReturns = true;
+    }
+    if (this.#missing.delete(key)) this.#hasReturns = true;
+    return key;
+  }
+
+  /** As `Table.delete` for a mark, and for a record that has moved. Keeps any other record. */
+  delete(key: string): void {
+    const twin = twinOf(key);
+    if (twin === undefined || this.#table.has(twin)) this.#table.delete(key);
+    else this.#missing.add(key);
+  }
+
+  /** Resolves when owners have ceased to return, or the signal aborts. */
+  async awaitOwners(signal: AbortSignal): Promise<void> {
+    await sleep(RETURN_MS, signal);
+    let secondsLeft = RETURN_SECONDS_MAX;
+    do {
+      this.#hasReturns = false;
+      await sleep(1_000, signal);
+    } while (this.#hasReturns && --secondsLeft > 0);
+  }
+}

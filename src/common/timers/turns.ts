@@ -1,0 +1,16 @@
+import { SLICE } from "../base/index.ts";
+
+/** Calls `work` for each item, and lets other work run after each slice of the loop. */
+export async function eachInTurns<T>(
+  items: Iterable<T>,
+  work: (item: T) => unknown,
+): Promise<void> {
+  const sliceMs = SLICE.nanoseconds / 1e6;
+  let sliceEnd = performance.now() + sliceMs;
+  for (const item of items) {
+    work(item);
+    if (performance.now() < sliceEnd) continue;
+    await new Promise(setImmediate);
+    sliceEnd = performance.now() + sliceMs;
+  }
+}
