@@ -68,6 +68,8 @@ export class Registrar {
   readonly #charges = new Map<string, Charge>();
   /** Those to compare with the cluster in the next round. */
   readonly #due = new Set<string>();
+  /** Those that may be on the lease. A refused removal of one of them is tried again. */
+  readonly #written = new Set<string>();
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
   #pause = new AbortController();
@@ -226,7 +228,8 @@ export class Registrar {
         return this.#reconcileApart(batch.slice(half));
       }
       const charge = batch[0]!;
-      if (charge.offer === undefined) return this.#settle(charge);
+      if (this.#charges.get(idOf(charge)) !== charge) return;
+      if (!charge.offer && !this.#written.has(idOf(charge))) return this.#settle(charge);
       this.#report(charge, error);
       for (const flush of this.#flushes.splice(0)) flush.reject(error);
     }
@@ -248,7 +251,10 @@ export class Registrar {
         this.#report(charge, new Error(RIVAL));
       else unstored.set(charge, standing);
     }
-    for (const charge of unstored.keys()) charge.isSettled = false;
+    for (const charge of unstored.keys()) {
+      charge.isSettled = false;
+      this.#written.add(idOf(charge));
+    }
     try {
       if (lease === undefined) return await this.#makeDo(unstored);
       await this.#write(Array.from(unstored.keys(), ({ offer }) => storeTxn(offer!, lease)));
@@ -280,7 +286,9 @@ export class Registrar {
   #settle(charge: Charge): void {
     [charge.isSettled, charge.problem] = [true, undefined];
     const id = idOf(charge);
-    if (charge.offer === undefined && this.#charges.get(id) === charge) this.#charges.delete(id);
+    if (charge.offer !== undefined || this.#charges.get(id) !== charge) return;
+    this.#charges.delete(id);
+    this.#written.delete(id);
   }
 
   #report(charge: Charge, cause: Error): void {

@@ -114,6 +114,23 @@ describe("a registrar", { concurrency: true }, () => {
     const stored = () => stage.client.range({ prefix: "services/api/" }).toArray();
     await until(async () => (await stored()).length === 50);
     assert.deepEqual(stage.errors, ["web at w:1: etcdserver: permission denied"]);
+    owner.remove("web", "w:1");
+    await owner.flush();
+  });
+
+  test("removes an instance when the cluster no longer refuses that", async (t) => {
+    const users = { root: "secret", owner: { password: "secret", readWrite: ["services"] } };
+    const as = (name: string) => ({ user: { name, password: "secret" } });
+    const { server, stage } = await staged(t, { users }, as("owner"));
+    const root = new Stage({ endpoints: server.endpoints, ...as("root") });
+    t.after(() => root.close());
+    const owner = stage.owner([A, B]);
+    await owner.flush();
+    await root.client.users.revokeRole("owner", "owner");
+    owner.remove("api", "a:1");
+    await assert.rejects(owner.flush(), /permission denied/);
+    await root.client.users.grantRole("owner", "owner");
+    await until(async () => (await root.keys()).join() === "services/api/b:1");
   });
 });
 
