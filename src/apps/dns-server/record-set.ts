@@ -1,4 +1,4 @@
-import type { ResourceRecord } from "../../wire/dns/index.ts";
+import type { Octets, ResourceRecord } from "../../wire/dns/index.ts";
 
 /** The records of one name and type. Each answer begins one record later than the last. */
 export class RecordSet {
@@ -6,9 +6,8 @@ export class RecordSet {
   /** Begins by chance, or every agent would favour the first address after every change. */
   #turn: number;
 
-  /** Of equal records one is kept (RFC 2181 §5). */
   constructor(records: readonly ResourceRecord[]) {
-    this.#records = [...new Map(records.map((record) => [record.data, record])).values()];
+    this.#records = records;
     this.#turn = Math.floor(Math.random() * this.#records.length);
   }
 
@@ -26,7 +25,23 @@ export class RecordSet {
 /** What a name that exists holds. It may be nothing. */
 export type Node = ReadonlyMap<number, RecordSet>;
 
+/** Gathers the records of one name. Of equal records one is kept (RFC 2181 §5). */
+export class NodeBuilder {
+  readonly #byType = new Map<number, Map<Octets, ResourceRecord>>();
+
+  add(record: ResourceRecord): void {
+    const byData = this.#byType.get(record.type) ?? new Map<Octets, ResourceRecord>();
+    this.#byType.set(record.type, byData.set(record.data, record));
+  }
+
+  build(): Node {
+    const types = [...this.#byType];
+    return new Map(types.map(([type, byData]) => [type, new RecordSet([...byData.values()])]));
+  }
+}
+
 export function nodeOf(records: readonly ResourceRecord[]): Node {
-  const byType = Map.groupBy(records, ({ type }) => type);
-  return new Map([...byType].map(([type, ofType]) => [type, new RecordSet(ofType)]));
+  const builder = new NodeBuilder();
+  for (const record of records) builder.add(record);
+  return builder.build();
 }

@@ -4,6 +4,7 @@ import {
   decodeQuery,
   encodeResponse,
   isTruncated,
+  TOO_MANY_ANSWERS,
   type Transport,
 } from "../../wire/dns/index.ts";
 import type { Zone } from "./zone.ts";
@@ -32,7 +33,7 @@ export class Responder {
   respond(message: Uint8Array, transport: Transport): Uint8Array | undefined {
     const query = decodeQuery(message);
     if (query === undefined) return this.drop();
-    const response = this.#zone.answer(query);
+    const response = this.#zone.answer(query, TOO_MANY_ANSWERS[transport]);
     const bytes = encodeResponse(query, response, transport);
     this.counts.responses[response.code]++;
     if (isTruncated(bytes)) this.counts.truncated++;

@@ -43,9 +43,10 @@ export async function startDns(
   logger: Logger,
 ): Promise<DnsServer> {
   const places = await Promise.all(options.listen.map(resolve));
-  const responder = new Responder(new Zone(options, ownHost(places[0]!), catalog));
+  const zone = new Zone(options, ownHost(places[0]!), catalog);
+  const responder = new Responder(zone);
   const connections = new TcpConnections(responder);
-  const closers: (() => unknown)[] = [() => connections.close()];
+  const closers: (() => unknown)[] = [await zone.keepPrepared(), () => connections.close()];
   const close = async (): Promise<void> => {
     await Promise.all(closers.splice(0).map((closer) => closer()));
   };

@@ -1,11 +1,13 @@
 /**
  * The records of services. They are made when the first query needs them, and kept as long as the
- * catalog keeps the objects that they were made from. So none can be out of date.
+ * catalog keeps the objects that they were made from. That would hold a query for a large service
+ * too long, so `prepare` makes its node in slices, and the node before it answers meanwhile.
  */
 import { type CatalogView, hostPortOf, type Instance } from "../../client/directory/index.ts";
+import { eachInTurns } from "../../common/timers/index.ts";
 import { type Octets, type ResourceRecord, srvRecord } from "../../wire/dns/index.ts";
 import { hostOf } from "./hosts.ts";
-import { type Node, nodeOf } from "./record-set.ts";
+import { type Node, NodeBuilder } from "./record-set.ts";
 
 /** Instances that one name stands for, in any health. */
 interface Group {
@@ -24,12 +26,19 @@ interface Tag extends Group {
 /** A query can spell any tag of printable ASCII that fits into a name. */
 const TAG = /^[!-~]{1,253}$/;
 
+/** A query makes so many records in about a millisecond. */
+const SMALL_SERVICE = 100;
+
 export class Services {
   readonly #catalog: CatalogView;
   readonly #zone: Octets;
   readonly #services = new WeakMap<readonly Instance[], Service>();
   /** These outlive a change of the service's other instances. */
   readonly #records = new WeakMap<Instance, ResourceRecord>();
+  /** The latest nodes of the large services. */
+  readonly #prepared = new Map<string, Node>();
+  readonly #unprepared = new Set<string>();
+  #preparing = Promise.resolve();
 
   constructor(catalog: CatalogView, zone: Octets) {
     this.#catalog = catalog;
@@ -38,7 +47,7 @@ export class Services {
 
   /** The node of a service; undefined if it has no instance, healthy or not. */
   find(name: Octets): Node | undefined {
-    return this.#nodeOf(this.#service(name));
+    return this.#prepared.get(name) ?? this.#nodeOf(this.#service(name));
   }
 
   /** The same for the instances with the tag that these labels spell. */
@@ -47,6 +56,29 @@ export class Services {
     if (service === undefined || labels.some((label) => label.includes("."))) return undefined;
     service.tags ??= tagsOf(service.instances);
     return this.#nodeOf(service.tags.get(labels.join(".")));
+  }
+
+  /** Takes note of services that have changed. Resolves when all nodes are up to date. */
+  prepare(names: Iterable<string>): Promise<void> {
+    for (const name of names) {
+      if (!this.#isLarge(name)) this.#prepared.delete(name);
+      else if (!this.#unprepared.has(name)) {
+        this.#unprepared.add(name);
+        this.#preparing = this.#preparing.then(() => this.#prepareLarge(name));
+      }
+    }
+    return this.#preparing;
+  }
+
+  async #prepareLarge(name: string): Promise<void> {
+    this.#unprepared.delete(name);
+    const builder = new NodeBuilder();
+    await eachInTurns(this.#catalog.instances(name), (instance) => this.#add(builder, instance));
+    if (this.#isLarge(name)) this.#prepared.set(name, builder.build());
+  }
+
+  #isLarge(name: string): boolean {
+    return this.#catalog.instances(name).length > SMALL_SERVICE;
   }
 
   #service(name: Octets): Service | undefined {
@@ -59,9 +91,15 @@ export class Services {
 
   #nodeOf(group: Group | undefined): Node | undefined {
     if (group === undefined || group.node !== undefined) return group?.node;
-    const records = group.instances.map((instance) => this.#recordOf(instance));
-    const addresses = records.map((record) => record?.glue);
-    return (group.node = nodeOf([...addresses, ...records].filter((one) => one !== undefined)));
+    const builder = new NodeBuilder();
+    for (const instance of group.instances) this.#add(builder, instance);
+    return (group.node = builder.build());
+  }
+
+  #add(builder: NodeBuilder, instance: Instance): void {
+    const record = this.#recordOf(instance);
+    if (record?.glue !== undefined) builder.add(record.glue);
+    if (record !== undefined) builder.add(record);
   }
 
   /** The catalog reports and drops faulty addresses. Packets do not depend on that. */

@@ -15,6 +15,7 @@ export class FixedCatalog implements CatalogView {
   isStale = false;
   revision = 7;
   readonly #services = new Map<string, readonly Instance[]>();
+  readonly #subscribers = new Set<(services: ReadonlySet<string>) => void>();
 
   constructor(services: Readonly<Record<string, readonly Given[]>>) {
     for (const [name, instances] of Object.entries(services)) this.set(name, instances);
@@ -27,12 +28,16 @@ export class FixedCatalog implements CatalogView {
       ...(typeof one === "string" ? { address: one } : one),
     });
     this.#services.set(service, given.map(whole));
+    for (const onChange of this.#subscribers) onChange(new Set([service]));
   }
 
   names = () => this.#services.keys();
   instances = (service: string) => this.#services.get(service) ?? [];
   healthy = (service: string) => this.instances(service).filter((one) => one.health === "passing");
-  subscribe = () => () => {};
+  subscribe: CatalogView["subscribe"] = (onChange) => {
+    this.#subscribers.add(onChange);
+    return () => void this.#subscribers.delete(onChange);
+  };
 }
 
 /** Different addresses, with port 80. */

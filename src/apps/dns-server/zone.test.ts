@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import dnsPacket from "dns-packet";
-import { domainProblem } from "./index.ts";
+import { until } from "../../../test/lib/until.ts";
+import { DNS_DEFAULTS, domainProblem } from "./index.ts";
+import { Responder } from "./responder.ts";
 import { addresses, ask, FixedCatalog, queryOf, replyOf, responderOf } from "./testkit.ts";
+import { Zone } from "./zone.ts";
 
 const V6 = "20010db8000000000000000000000007";
 const SOA = [
@@ -187,4 +191,31 @@ test("responses, truncations and dropped messages are counted", () => {
   responder.respond(Buffer.alloc(3), "udp");
   const { responses, truncated, dropped } = responder.counts;
   assert.deepEqual([responses.NOERROR, responses.REFUSED, truncated, dropped], [1, 2, 1, 1]);
+});
+
+test("no query makes the records of a large service", async (t) => {
+  const catalog = new FixedCatalog({});
+  catalog.isReady = false;
+  const zone = new Zone(DNS_DEFAULTS, "127.0.0.1", catalog);
+  t.after(await zone.keepPrepared());
+  const responder = new Responder(zone);
+  catalog.isReady = true;
+  catalog.set("a", addresses(2_000));
+  assert.equal(ask(responder, "A a.service.internal").code, "SERVFAIL");
+  await until(() => ask(responder, "SOA service.internal").code === "NOERROR");
+  for (const instance of catalog.instances("a"))
+    Object.defineProperty(instance, "address", { get: () => assert.fail("a record is made") });
+  const { answers, packet } = ask(responder, "A a.service.internal", { edns: {} });
+  assert.deepEqual([answers.length, packet.flag_tc], [74, true]);
+
+  const fresh = addresses(2_000).map((address) => address.replace("10.0.", "10.1."));
+  const first = () => ask(responder, "A a.service.internal").answers[0]!;
+  catalog.set("a", fresh);
+  assert.match(first(), /^10\.0\./);
+  await until(() => first().startsWith("10.1."));
+  catalog.set("a", addresses(2_000));
+  await setImmediate();
+  catalog.set("a", []);
+  await zone.keepPrepared();
+  assert.equal(ask(responder, "A a.service.internal").code, "NXDOMAIN");
 });

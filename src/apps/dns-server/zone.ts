@@ -39,6 +39,8 @@ export class Zone {
   readonly #server: Host;
   readonly #mailbox: Octets;
   readonly #services: Services;
+  /** True between the catalog's first state and the end of `Services.prepare` for it. */
+  #isLoading = false;
 
   /** `server` is the address or name by which the zone's NS and SOA records call this server. */
   constructor(options: ZoneOptions, server: string, catalog: CatalogView) {
@@ -53,7 +55,24 @@ export class Zone {
     this.#mailbox = encodeName(`hostmaster.${domain}`);
   }
 
-  answer({ problem, question }: Query): Response {
+  /**
+   * Keeps the records of large services made, so that no query has to make them. Resolves, when
+   * those of the present state are, to the function that ends this.
+   */
+  async keepPrepared(): Promise<() => void> {
+    let hadState = this.#catalog.isReady;
+    const stop = this.#catalog.subscribe((names) => {
+      const prepared = this.#services.prepare(names);
+      if (hadState) return;
+      hadState = this.#isLoading = true;
+      void prepared.then(() => (this.#isLoading = false));
+    });
+    await this.#services.prepare(this.#catalog.names());
+    return stop;
+  }
+
+  /** The response has at most `recordsMax` answers. */
+  answer({ problem, question }: Query, recordsMax: number): Response {
     if (problem !== undefined) return failure(problem);
     const { type } = question;
     const path = this.#pathOf(question.labels);
@@ -61,13 +80,14 @@ export class Zone {
     const isTransfer = type === TYPE.AXFR || type === TYPE.IXFR;
     if (path === undefined || !isInternet || isTransfer) return failure("REFUSED");
     // Resolvers would keep an NXDOMAIN, and load balancers would drop their servers for it.
-    if (!this.#catalog.isReady) return failure("SERVFAIL");
+    if (!this.#catalog.isReady || this.#isLoading) return failure("SERVFAIL");
     const node = this.#find(path);
     if (node === undefined) return this.#denial("NXDOMAIN");
     // One set of records is enough for ANY (RFC 8482 §4.1).
     const found = type === TYPE.ANY ? (node.keys().next().value ?? type) : type;
     const records = node.get(found);
-    return records === undefined ? this.#denial("NOERROR") : this.#success(found, records);
+    if (records === undefined) return this.#denial("NOERROR");
+    return this.#success(found, records, recordsMax);
   }
 
   /** The labels before the zone's; undefined for a name outside the zone. */
@@ -90,10 +110,10 @@ export class Zone {
     return address ? nodeOf([address]) : this.#services.findTagged(last, path.slice(0, -1));
   }
 
-  #success(type: number, records: RecordSet): Response {
+  #success(type: number, records: RecordSet, recordsMax: number): Response {
     const { ttlSeconds, addressesMax } = this.#options;
     const countMax = type === TYPE.A || type === TYPE.AAAA ? addressesMax : Infinity;
-    return { code: "NOERROR", ttlSeconds, answers: records.next(countMax) };
+    return { code: "NOERROR", ttlSeconds, answers: records.next(Math.min(countMax, recordsMax)) };
   }
 
   /** The SOA record tells a resolver how long the denial holds (RFC 2308 §3). */

@@ -15,4 +15,10 @@ export {
   soaRecord,
   srvRecord,
 } from "./records.ts";
-export { encodeResponse, isTruncated, type Response, type Transport } from "./response.ts";
+export {
+  encodeResponse,
+  isTruncated,
+  type Response,
+  TOO_MANY_ANSWERS,
+  type Transport,
+} from "./response.ts";

@@ -38,6 +38,12 @@ const OVERHEAD_BYTES = 2 + RECORD_HEAD_BYTES;
 const POINTER_MAX = 0x3fff;
 const COPIED_FLAGS = FLAG.opcode | FLAG.recursionDesired | FLAG.checkingDisabled;
 
+/** Not even A records fit in this number, so further ones would change nothing in a response. */
+export const TOO_MANY_ANSWERS: Readonly<Record<Transport, number>> = {
+  udp: Math.ceil(UDP_BYTES_MAX / (OVERHEAD_BYTES + 4)),
+  tcp: Math.ceil(TCP_BYTES_MAX / (OVERHEAD_BYTES + 4)),
+};
+
 /** Where the header counts the records of each section. */
 const SECTION = { question: 4, answer: 6, authority: 8, additional: 10 } as const;
 
