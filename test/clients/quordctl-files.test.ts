@@ -7,9 +7,10 @@ import { join } from "node:path";
 import { after, before, describe, test, type TestContext } from "node:test";
 import { planImport } from "../../src/commands/quordctl/commands/import-plan.ts";
 import { commit } from "../../src/commands/quordctl/commands/import-txn.ts";
-import { reader } from "../../src/commands/quordctl/commands/stored-keys.ts";
+import { list, reader } from "../../src/commands/quordctl/commands/stored-keys.ts";
 import { Ctl } from "../../src/commands/quordctl/ctl.ts";
 import { globalFlags } from "../../src/commands/quordctl/global-flags.ts";
+import { prefixRange } from "../../src/commands/quordctl/key-range.ts";
 import { type Run, runCtl } from "../../src/commands/quordctl/testkit.ts";
 import { FlagSet } from "../../src/common/command-line/index.ts";
 import { ctlProgram, type Kind, peer } from "../lib/binaries.ts";
@@ -113,6 +114,8 @@ async function checkLimits(): Promise<void> {
   await out("import - --prefix=many/", numbered(2500, "a"));
   assert.equal(new Set((await pairs("many/")).map((pair) => pair.mod_revision)).size, 1);
   assert.equal((await out("export many/ --format=yaml")).length, numbered(2500, "a").length);
+  const oneMore = await out("import - --prefix=many/", numbered(2501, "a"));
+  assert.match(oneMore, /1 added, 0 changed, 0 deleted, 2500 unchanged/);
   for (const [kilobytes, whose] of [
     [400, "the"],
     [1000, "the"],
@@ -139,6 +142,16 @@ async function checkConcurrentWrites(): Promise<void> {
     const stored = await pairs("race/");
     assert.equal(await commit(context, client, plan), undefined, meanwhile);
     assert.deepEqual(await pairs("race/"), stored);
+  }
+  // Another import that only prunes must not leave a mix of both files.
+  for (const count of [2, 100]) {
+    await out("import - --prefix=race/ --prune", numbered(count, "v"));
+    const same = (await list(reader(context, client), prefixRange(Buffer.from("race/")))).pairs;
+    const file = [...wanted, ...same];
+    const plan = await planImport(reader(context, client), file, Buffer.from("race/"));
+    await out("import - --prefix=race/ --prune", numbered(count - 1, "v"));
+    assert.equal(await commit(context, client, plan), undefined);
+    assert.deepEqual(await pairs("race/a"), []);
   }
   context.close();
   const files = [1, 2, 3, 4].map((n) => numbered(20 * n, `v${n}`));
@@ -281,7 +294,7 @@ test("an import that no nesting fits into --max-txn-ops is refused with what it 
   access = [`--endpoints=${strict.endpoint}`, "--command-timeout=1m"];
   assert.equal(
     await refusal("import - --prefix=a/", numbered(9, "v")),
-    "1 Error: nothing was imported: one transaction of 9 changes needs --max-txn-ops=6 or more on the servers",
+    "1 Error: nothing was imported: one transaction of 9 keys needs --max-txn-ops=6 or more on the servers",
   );
   await out("import - --prefix=a/", numbered(6, "v"));
   await strict.stop();

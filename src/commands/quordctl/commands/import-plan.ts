@@ -12,14 +12,14 @@ import { list, type Read } from "./stored-keys.ts";
 
 type Pair = Pick<api.KeyValue, "key" | "value">;
 
-/** What an import has to change, as long as nobody writes into `range` after `revision`. */
+/** What an import has to change, as long as `range` stays as it was at `revision`. */
 export interface Plan {
   readonly range: KeyRange;
   readonly revision: number;
   /** In key order. */
   readonly changes: readonly KeyChange[];
   /** Keys that have their value already. */
-  readonly unchanged: number;
+  readonly unchanged: readonly Uint8Array[];
   /** Keys that only their leases save from pruning: they belong to programs that are running. */
   readonly leased: number;
 }
@@ -28,7 +28,7 @@ const NOTHING: Plan = {
   range: prefixRange(EMPTY_BYTES),
   revision: 0,
   changes: [],
-  unchanged: 0,
+  unchanged: [],
   leased: 0,
 };
 
@@ -42,13 +42,16 @@ export async function planImport(
   if (range === undefined) return NOTHING;
   const { revision, pairs } = await list(read, range);
   const others = new Map(pairs.map((pair) => [bytesToKey(pair.key), pair]));
-  const puts = wanted.flatMap((pair): KeyChange[] => {
+  const puts: KeyChange[] = [];
+  const unchanged: Uint8Array[] = [];
+  for (const pair of wanted) {
     const before = others.get(bytesToKey(pair.key));
     others.delete(bytesToKey(pair.key));
-    if (before !== undefined && equalBytes(before.value, pair.value)) return [];
     const lease = before?.lease ?? 0n;
-    return [{ before, after: { ...pair, lease, createRevision: 0, modRevision: 0, version: 0 } }];
-  });
+    const after = { ...pair, lease, createRevision: 0, modRevision: 0, version: 0 };
+    if (before !== undefined && equalBytes(before.value, pair.value)) unchanged.push(pair.key);
+    else puts.push({ before, after });
+  }
   const strays = pruned === undefined ? [] : [...others.values()];
   const deletes = strays
     .filter(({ lease }) => lease === 0n)
@@ -57,7 +60,7 @@ export async function planImport(
     range,
     revision,
     changes: [...puts, ...deletes].toSorted((a, b) => compareBytes(keyOf(a), keyOf(b))),
-    unchanged: wanted.length - puts.length,
+    unchanged,
     leased: strays.length - deletes.length,
   };
 }

@@ -15,35 +15,38 @@ const REFUSALS: ReadonlySet<number> = new Set([
 ]);
 
 type Operation = Init<api.RequestOp>;
+/** An operation, or a key that must still exist. */
+type Step = Operation | Uint8Array;
 
 /**
  * Makes all changes in one revision, and returns it. Undefined if others have written first:
  * then nothing was changed, and a new plan is needed. Throws `Exit`.
  *
- * The comparison sees every put into the range since the plan, but no delete. A deleted key that
- * was to change fails its put. Any other delete has the same result before and after the import.
+ * The comparison of the range sees every put since the plan, but no delete. So each key of the
+ * file is checked too: by its put, which keeps its lease, or else by a comparison of its own.
  */
 export async function commit(ctl: Ctl, client: Client, plan: Plan): Promise<number | undefined> {
   const { MOD: target } = api.COMPARE_TARGET;
   const { LESS: result } = api.COMPARE_RESULT;
-  const compare = [{ ...plan.range, target, result, modRevision: plan.revision + 1 }];
-  const operations = plan.changes.map(operationOf);
-  const shapes = shapesFor(operations.length);
+  const noPuts = { ...plan.range, target, result, modRevision: plan.revision + 1 };
+  const steps = [...plan.unchanged, ...plan.changes.map(operationOf)];
+  const shapes = shapesFor(steps.length);
   for (const { width } of shapes) {
-    const request = { compare, success: nested(operations, width) };
+    const { compare = [], ...branches } = nested(steps, width);
+    const request = { compare: [noPuts, ...compare], ...branches };
     const deadline = await commandDeadline(ctl);
     try {
       const answer = await client.call(kv.txn, request, { deadline });
       return answer.succeeded ? answer.header!.revision : undefined;
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
-      if (error.is("keyNotFound")) return undefined;
+      if (error.is("keyNotFound") || error.is("futureRev")) return undefined;
       if (error.is("tooManyOps")) continue;
       throw new Exit(EXIT.error, explain(error, describeError(error, deadline), request));
     }
   }
   const need = `--max-txn-ops=${shapes.at(-1)!.opsMax} or more on the servers`;
-  const what = `one transaction of ${operations.length} changes`;
+  const what = `one transaction of ${steps.length} keys`;
   throw new Exit(EXIT.error, `nothing was imported: ${what} needs ${need}`);
 }
 
@@ -53,14 +56,14 @@ function operationOf({ before, after }: KeyChange): Operation {
 }
 
 interface Shape {
-  /** The operations of one transaction, on any level. */
+  /** The steps of one transaction, on any level. */
   readonly width: number;
   /** The lowest `--max-txn-ops` that takes this shape. */
   readonly opsMax: number;
 }
 
 /**
- * Ever deeper ways to nest so many operations. etcd bounds the sum of the widths on the way to an
+ * Ever deeper ways to nest so many steps. etcd bounds the sum of the widths on the way to an
  * operation, so its default of 128 takes 64 × 64 operations in two levels, and 42³ in three. No
  * call tells a server's bound. A refused transaction has done nothing, so each is tried in turn.
  */
@@ -75,12 +78,25 @@ function shapesFor(count: number): Shape[] {
   return shapes;
 }
 
-function nested(operations: Operation[], width: number): Operation[] {
-  if (operations.length <= width) return operations;
-  const groups = Array.from({ length: Math.ceil(operations.length / width) }, (_, i) => ({
-    requestTxn: { success: operations.slice(i * width, (i + 1) * width) },
+function nested(steps: readonly Step[], width: number): Init<api.TxnRequest> {
+  if (steps.length <= width) return transactionOf(steps);
+  const groups = Array.from({ length: Math.ceil(steps.length / width) }, (_, i) => ({
+    requestTxn: transactionOf(steps.slice(i * width, (i + 1) * width)),
   }));
   return nested(groups, width);
+}
+
+function transactionOf(steps: readonly Step[]): Init<api.TxnRequest> {
+  const { VERSION: target } = api.COMPARE_TARGET;
+  const { GREATER: result } = api.COMPARE_RESULT;
+  const keys = steps.filter((step) => step instanceof Uint8Array);
+  // A false comparison stops only its own transaction. An error stops those around it too.
+  const readFuture = { requestRange: { key: keys[0]!, revision: Number.MAX_SAFE_INTEGER } };
+  return {
+    compare: keys.map((key) => ({ key, target, result, version: 0 })),
+    success: steps.filter((step): step is Operation => !(step instanceof Uint8Array)),
+    failure: keys.length > 0 ? [readFuture] : [],
+  };
 }
 
 function explain(error: StatusError, reason: string, request: Init<api.TxnRequest>): string {

@@ -101,7 +101,7 @@ async function show(
   title: string,
   { keysOnly }: { keysOnly: boolean },
 ): Promise<void> {
-  const counts = { added: 0, changed: 0, deleted: 0, unchanged: plan.unchanged };
+  const counts = { added: 0, changed: 0, deleted: 0, unchanged: plan.unchanged.length };
   for (const change of plan.changes) {
     counts[kindOf(change)]++;
     ctl.show(changeView(change, { hex: ctl.flags.hex, keysOnly }));
