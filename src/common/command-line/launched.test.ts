@@ -79,6 +79,16 @@ test("a signal that is ignored at the start stays so: nohup, and a shell's backg
   assert.deepEqual(await echo.endBy("SIGTERM"), [null, "SIGTERM"]);
 });
 
+test("a command starts although its parent blocks signals, as Java does with SIGQUIT", (t) => {
+  const blocking = ["--default-signal", "--block-signal=HUP,INT,QUIT,PIPE"];
+  if (spawnSync("env", [...blocking, "true"]).status !== 0) return t.skip("needs GNU's env");
+  program("");
+  for (const command of ["get", "run"]) {
+    const { status, signal } = spawnSync("env", [...blocking, launcher, command], { env });
+    assert.deepEqual([status, signal], [0, null]);
+  }
+});
+
 test("process 1 of a container ends by a signal without a handler", async (t) => {
   const asFirst = ["--pid", "--fork", "--mount-proc", "--kill-child"];
   if (spawnSync("unshare", [...asFirst, "true"]).status !== 0) return t.skip("needs namespaces");
