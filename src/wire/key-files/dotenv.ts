@@ -32,7 +32,7 @@ export function readDotenv(source: Source): Map<string, string> {
     const { name, value, end } = assignmentAt(source, at);
     if (key !== undefined && variableName(key) !== name)
       source.fail(at, `the quord-key comment above belongs to another variable than ${name}`);
-    claim(name, at);
+    for (const each of new Set([name, key ?? name])) claim(each, at);
     texts.set(key ?? name, value);
     key = undefined;
     at = end;

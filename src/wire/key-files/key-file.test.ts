@@ -134,6 +134,7 @@ const BAD_FILES: readonly (readonly [KeyFileFormat, file: string | Uint8Array, e
   ["yaml", `a: &a x\n${BOMB}`, "line 7, column 29: the aliases stand for more than 1000000"],
   ["yaml", `a: ${"[".repeat(200)}${"]".repeat(200)}`, "line 1, column 104: maps and lists nest"],
   ["env", "A=1\nexport A=2", 'line 2, column 1: "A" is set in line 1 already'],
+  ["env", "# quord-key: a\nA=1\na=2", 'line 3, column 1: "a" is set in line 2 already'],
   ["env", "A=1\nB", "line 2, column 2: expected NAME=VALUE"],
   ["env", 'A="1\nB=2', "line 1, column 3: the quote is not closed"],
   ["env", "A='it's'", "line 1, column 7: text follows the closing quote"],
@@ -171,6 +172,7 @@ test("a file of nothing, or of comments, has no keys", () => {
 test("a file's name shows its format", () => {
   const names = ["a.json", "A.YML", "env.yaml", ".env", ".env.local", "prod.env", "a.toml", "envy"];
   assert.equal(names.map(formatOfName).join(), "json,yaml,yaml,env,env,env,,");
+  assert.equal(formatOfName("env.properties"), undefined);
 });
 
 test("YAML nests what it can, and quotes what other readers would change", () => {
@@ -212,6 +214,7 @@ const BAD_KEYS: readonly (readonly [KeyFileFormat, Texts, error: RegExp])[] = [
   ["env", { "a/b": "", a_b: "" }, /^the key "a_b" and the key "a\/b" both set A_B$/],
   ["env", { "ld/preload": "" }, /^the key "ld\/preload" would set LD_PRELOAD/],
   ["env", { random: "a[$(id)]" }, /^the key "random" would set RANDOM/],
+  ["env", { lines: "path[$(id)]" }, /^the key "lines" would set LINES/],
   ["env", { "a;id": "" }, /^the key "a;id" makes no variable/],
   ["env", { "": "" }, /^the key "" makes no variable/],
   ["env", { a: "\0" }, /^the key "a" has a NUL byte/],

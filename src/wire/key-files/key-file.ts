@@ -15,7 +15,7 @@ export type KeyFileFormat = (typeof KEY_FILE_FORMATS)[number];
 export function formatOfName(name: string): KeyFileFormat | undefined {
   if (/\.json$/i.test(name)) return "json";
   if (/\.ya?ml$/i.test(name)) return "yaml";
-  return /(^|\.)env($|\.)/i.test(name) ? "env" : undefined;
+  return /^env$|\.env($|\.)/i.test(name) ? "env" : undefined;
 }
 
 /**
