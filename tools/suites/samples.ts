@@ -47,6 +47,8 @@ export async function runSamples(names: readonly string[]): Promise<boolean> {
   const isWanted = (sample: string): boolean => names.includes(sample.split(" ")[0]!);
   const waiting = SAMPLES.filter((sample) => names.length === 0 || isWanted(sample));
   const failed = names.filter((name) => !waiting.some((one) => one.split(" ")[0] === name));
+  // Each lane listens for the signals that end this process.
+  process.setMaxListeners(process.getMaxListeners() + LANES);
   const lane = async (): Promise<void> => {
     for (let sample = waiting.shift(); sample !== undefined; sample = waiting.shift()) {
       if (!(await passes(sample))) failed.push(sample);
