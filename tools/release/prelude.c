@@ -58,16 +58,21 @@ static void note_ignored_signals(void) {
   setenv("QUORD_IGNORED", names, 1);
 }
 
-/* Node raises the limit of open files, and lets no program inherit the descriptors from 3 to 16. */
+/*
+ * Node raises the limit of open files, and lets no program inherit the descriptors up to the first
+ * gap from 16 on.
+ */
 static void note_inheritance(void) {
-  char words[256];
+  char words[2 * KIB];
   struct rlimit64 limit;
   if (getrlimit64(RLIMIT_NOFILE, &limit) != 0) return;
   int end = snprintf(words, sizeof words, "files=%llu%s%s", (unsigned long long)limit.rlim_cur,
                      is_ignored(SIGQUIT) ? " ignored=SIGQUIT" : "",
                      is_ignored(SIGPIPE) ? " ignored=SIGPIPE" : "");
-  for (int fd = 3; fd <= 16; fd++) {
-    if (fcntl64(fd, F_GETFD) == 0) end += snprintf(words + end, sizeof words - end, " fd=%d", fd);
+  for (int fd = 3; end + sizeof " fd=999" <= sizeof words; fd++) {
+    int flags = fcntl64(fd, F_GETFD);
+    if (flags < 0 && fd >= 16) break;
+    if (flags == 0) end += snprintf(words + end, sizeof words - end, " fd=%d", fd);
   }
   setenv("QUORD_INHERITED", words, 1);
 }

@@ -89,6 +89,14 @@ test("a command starts although its parent blocks signals, as Java does with SIG
   }
 });
 
+test("run learns of all descriptors that Node would close", () => {
+  program("process.stdout.write(launched.inheritanceOf(process.env).descriptors.join());");
+  const passed = Array.from({ length: 20 }, (_, i) => i + 3);
+  const stdio = Array<"pipe">(3 + passed.length).fill("pipe");
+  const { stdout } = spawnSync(launcher, ["run"], { env, stdio, encoding: "utf8" });
+  assert.equal(stdout, passed.join());
+});
+
 test("process 1 of a container ends by a signal without a handler", async (t) => {
   const asFirst = ["--pid", "--fork", "--mount-proc", "--kill-child"];
   if (spawnSync("unshare", [...asFirst, "true"]).status !== 0) return t.skip("needs namespaces");

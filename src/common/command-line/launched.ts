@@ -80,7 +80,7 @@ export function ignoredSignals(env: NodeJS.ProcessEnv): readonly NodeJS.Signals[
 export interface Inheritance {
   /** The soft limit of open files, as `ulimit` takes it. Node has raised it to the hard limit. */
   readonly filesMax: string | undefined;
-  /** Those from 3 to 16, which Node has marked to be closed by `exec`. */
+  /** Those that Node has marked to be closed by `exec`: from 3 to the first gap from 16 on. */
   readonly descriptors: readonly number[];
   /** Of SIGHUP, SIGINT, SIGQUIT and SIGPIPE. */
   readonly ignored: readonly NodeJS.Signals[];
