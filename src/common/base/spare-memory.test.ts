@@ -53,3 +53,12 @@ test("the pieces of a loan do not overlap, and the next loan gets their memory",
   const { buffer } = loan.alloc(1);
   assert.ok(pieces.some((piece) => piece.buffer === buffer));
 });
+
+test("buffers of an earlier load make room for those of the next", () => {
+  const memory = new SpareMemory();
+  memory.bytesMax = 128 * KIB;
+  for (const bytes of [memory.take(64 * KIB), memory.take(64 * KIB)]) memory.give(bytes);
+  const larger = memory.take(128 * KIB);
+  memory.give(larger);
+  assert.equal(memory.take(128 * KIB).buffer, larger.buffer);
+});

@@ -39,9 +39,19 @@ export class SpareMemory {
     if (!this.#taken.delete(buffer)) return;
     const size = buffer.byteLength;
     if (this.spoils) new Uint8Array(buffer).fill(0xdb);
-    if (this.#bytes + size > this.bytesMax) return;
+    if (!this.#makeRoom(size)) return;
     this.#bytes += size;
     if (this.#spare.get(size)?.push(buffer) === undefined) this.#spare.set(size, [buffer]);
+  }
+
+  /** Drops buffers of other sizes: those of an earlier load would keep out those of the next. */
+  #makeRoom(size: number): boolean {
+    const fits = (): boolean => this.#bytes + size <= this.bytesMax;
+    if (fits()) return true;
+    for (const [other, buffers] of this.#spare) {
+      while (other !== size && !fits() && buffers.pop() !== undefined) this.#bytes -= other;
+    }
+    return fits();
   }
 
   /** Drops all spare buffers, unless one was taken since the last call. */
