@@ -123,6 +123,7 @@ if (!given.isQuick && given.text("only") === undefined) {
   const what = `${count.toLocaleString("en")} objects of ${size.toLocaleString("en")} bytes`;
   const heading = `${what}, ${members} member${members > 1 ? "s" : ""}${pki ? ", TLS" : ""}`;
   const command = ["npm run bench -- objects", ...process.argv.slice(2)].join(" ");
-  const body = `Written by \`${command}\`; medians of ${rounds} rounds.\n\n${report(results)}`;
+  const basis = rounds === 1 ? "one round" : `medians of ${rounds} rounds`;
+  const body = `Written by \`${command}\`; ${basis}.\n\n${report(results)}`;
   writeSection(heading, body, OBJECTS_PAGE);
 }
