@@ -112,7 +112,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     },
     "tcp-gateway": {
       kind: "edge",
-      imports: "base timers observe command-line sockets core serve shared",
+      imports: "base timers observe command-line sockets core process serve shared",
     },
     "grpc-proxy": { kind: "edge", imports: "*", folders: ". start" },
     agent: { kind: "edge", imports: "*" },

@@ -11,6 +11,7 @@ import {
   UsageError,
 } from "../../common/command-line/index.ts";
 import { after } from "../../common/timers/index.ts";
+import { settleEngine } from "../../server/process/index.ts";
 import { openLog, runUntilSignal } from "../shared/index.ts";
 import { Agent } from "./agent.ts";
 import type { OnceOptions } from "./part.ts";
@@ -64,15 +65,16 @@ async function serve(file: string): Promise<void> {
   process.on("SIGHUP", () => started.promise.then((agent) => agent.reload(() => readPlan(file))));
   const plan = await readPlan(file);
   const logger = openLog(plan.logLevel);
+  // Only the proxy carries traffic that needs all speed. The start reads the stored copy, and what
+  // V8 takes for that under its usual settings it does not give back.
+  settleEngine({ isLean: plan.parts.every(({ name }) => name !== "proxy") });
   const agent = new Agent(plan, logger);
   await agent.start();
   started.resolve(agent);
   logger.info("started the agent", { file, parts: plan.parts.length });
   // An agent whose lists are empty has no port or timer, and waits for a reload.
   after(Infinity, () => {});
-  // Only the proxy carries traffic that needs all speed.
-  const isLean = plan.parts.every(({ name }) => name !== "proxy");
-  runUntilSignal(logger, () => agent.close(), { isLean });
+  runUntilSignal(logger, () => agent.close());
 }
 
 /** A template that fails does not keep the others from being rendered. */

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { Logger, type LogLevel } from "../../common/observe/index.ts";
 import { type HostPort, Port, systemLookUp } from "../../wire/sockets/index.ts";
-import { notifySystemd, settleEngine, stopOnSignals } from "../../server/process/index.ts";
+import { notifySystemd, stopOnSignals } from "../../server/process/index.ts";
 
 /** The addresses of a host, where "" is every address; none if the host is unknown. */
 export async function addressesOf(host: string): Promise<string[]> {
@@ -22,15 +22,8 @@ export function openPort(place: HostPort, logger: Logger): Promise<Port> {
   return Port.open({ kind: "tcp", secure: false, ...place }, { onError });
 }
 
-/**
- * Tells systemd that the program serves, and has SIGTERM and SIGINT call `stop`.
- * `isLean` saves memory at the price of the highest rate.
- */
-export function runUntilSignal(
-  logger: Logger,
-  stop: () => Promise<void>,
-  { isLean = false } = {},
-): void {
+/** Tells systemd that the program serves, and has SIGTERM and SIGINT call `stop`. */
+export function runUntilSignal(logger: Logger, stop: () => Promise<void>): void {
   const die = (error: unknown): never => {
     logger.fatal("stopping: the program cannot continue", { error });
     process.exit(1);
@@ -38,5 +31,4 @@ export function runUntilSignal(
   process.on("uncaughtException", die);
   stopOnSignals({ logger, stop, die });
   notifySystemd(process.env, logger);
-  settleEngine({ isLean });
 }

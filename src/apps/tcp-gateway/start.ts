@@ -12,6 +12,7 @@ import {
 import { joinHostPort, splitHostPort } from "../../wire/sockets/index.ts";
 import { parseEndpoint } from "../../client/core/index.ts";
 import { logRunning } from "../../server/serve/index.ts";
+import { settleEngine } from "../../server/process/index.ts";
 import {
   addressesOf,
   endpointFlags,
@@ -75,6 +76,7 @@ async function start(
   const listener = await openPort(own, logger);
   listener.serve((socket) => void gateway.serve(socket));
   runUntilSignal(logger, async () => listener.close());
+  settleEngine();
   const endpoints = targets.map(({ host, port }) => joinHostPort(host, port));
   logger.info("ready to proxy client requests", { endpoints });
 }

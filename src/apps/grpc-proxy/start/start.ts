@@ -23,6 +23,7 @@ import {
   parseEndpoint,
 } from "../../../client/core/index.ts";
 import { callType } from "../../../server/grpc-and-json/index.ts";
+import { settleEngine } from "../../../server/process/index.ts";
 import {
   addressesOf,
   findEndpoints,
@@ -58,6 +59,7 @@ with the same token share watches, renewals of leases and serializable reads.`,
     const proxy = await openGrpcProxy(flags, logger);
     await proxy.serving;
     runUntilSignal(logger, proxy.close);
+    settleEngine();
   },
 });
 
