@@ -15,11 +15,13 @@ class Subject {
   /** The output so far. */
   sent = "";
   answers = true;
+  /** Bytes that wait in the socket. */
+  unsent = 0;
   readonly connection = new Http1Connection({
     onRequest: (request) => this.#serve(request),
     wantsFlush: () => {},
     date: () => DATE,
-    unsentBytes: () => 0,
+    unsentBytes: () => this.unsent,
   });
 
   #serve(request: Http1Request): void {
@@ -260,6 +262,29 @@ test("an answer in parts has chunks for HTTP/1.1, and ends with the connection f
   assert.deepEqual(answer("1.1"), [`${chunked}2\r\nab\r\n0\r\n\r\n`, false]);
   assert.deepEqual(answer("1.0"), [`${head("1.0", "")}ab`, true]);
   assert.deepEqual(answer("1.1", "HEAD"), [head("1.1", ""), false]);
+});
+
+test("a writer whose small parts have piled up in the socket hears when they have left", () => {
+  const subject = new Subject();
+  subject.answers = false;
+  const request = subject.feed(get("/")).requests[0]!;
+  let drains = 0;
+  request.onDrain = () => drains++;
+  request.begin(200, {});
+  while (request.bufferedBytes < 1024 * 1024) {
+    request.write(new Uint8Array(1024));
+    subject.unsent += subject.connection.takeOutput().length;
+  }
+  subject.unsent = 0;
+  subject.flush();
+  assert.equal(drains, 1);
+});
+
+test("a 304 names no length", () => {
+  const subject = new Subject();
+  subject.answers = false;
+  subject.feed(get("/")).requests[0]!.respond(304, {}, new Uint8Array(0));
+  assert.equal(subject.flush(), `HTTP/1.1 304 Not Modified\r\nDate: ${DATE}\r\n\r\n`);
 });
 
 test("the connection ends when the client wants it to, and goes on with HTTP/1.0 when asked", () => {
