@@ -30,8 +30,10 @@ export interface WatchOptions extends Pick<CallContext, "signal" | "metadata"> {
   readonly endsWithStream?: boolean;
 }
 
-type Watched = Pick<Client, "call" | "stream" | "isClosed">;
 type WatchStream = MessageStream<api.WatchRequest, api.WatchResponse>;
+interface Watched extends Pick<Client, "call" | "isClosed"> {
+  stream(method: typeof WATCH, context: CallContext): Promise<WatchStream>;
+}
 
 /**
  * One watch that outlives its connections: it resumes at any member behind the last revision that

@@ -99,7 +99,7 @@ function* namedPieces(info: FieldInfo, payload: Uint8Array): Generator<string, v
   yield* jsonPieces(info.of!() as Schema<object>, payload);
 }
 
-interface EncodedField {
+export interface EncodedField {
   readonly number: number;
   /** The field with its tag. */
   readonly field: Uint8Array;

@@ -197,12 +197,12 @@ const KEYS = {
       summary: "Follow keys as Server-Sent Events",
       description:
         "The events are reset, keys, ready, change, progress and problem. Their data is JSON, " +
-        "and their id is a revision. A stream that resumes has no reset unless history is lost.",
+        "and their id says where to resume. A resumed stream has a reset only if it needs one.",
       parameters: [
         inQuery("prefix", TEXT, "Only keys with this beginning"),
         inQuery("key", TEXT, "Only this key"),
         inQuery("since", COUNT, "Sends only the changes behind this revision"),
-        inHeader("Last-Event-ID", COUNT, "Takes the place of since"),
+        inHeader("Last-Event-ID", TEXT, "The id of the last event; takes the place of since"),
       ],
       responses: answers({
         200: { description: "Events", content: { "text/event-stream": { schema: TEXT } } },

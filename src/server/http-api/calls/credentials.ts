@@ -30,27 +30,34 @@ export function credentialsOf(field: string | undefined): Credentials {
 }
 
 /** At the bound the oldest token is dropped, and its user signs in again. */
-const TOKENS_MAX = 4096;
+const TOKENS_MAX = 16_384;
 
 /**
  * The tokens of users who send their password with each request. A sign-in costs a bcrypt and an
  * entry of the log, so its token is used until the cluster refuses it. The cluster does that as
  * soon as the password has changed.
+ *
+ * A kept token answers at once, so a guesser could skip bcrypt by dropping each slow attempt. A
+ * token therefore serves only the host that has signed in, until that host tries another password.
  */
 export class Tokens {
-  /** Maps are keyed by salted digests, so that no password stays in memory. */
+  /** Only salted digests are kept, so that no password stays in memory. */
   readonly #salt = randomBytes(32).toString("base64");
-  readonly #tokens = new Map<string, string>();
+  /** By host and name. */
+  readonly #tokens = new Map<string, { readonly proof: string; readonly token: string }>();
+  /** By host, name and password. */
   readonly #signingIn = new Map<string, Promise<string>>();
 
-  /** Requests with the same credentials share one `signIn`. Rejects with its error. */
-  async of(user: User, signIn: () => Promise<string>): Promise<string> {
-    const key = this.#keyOf(user);
+  /** Requests of a `peer` with the same credentials share one `signIn`. Rejects with its error. */
+  async of(user: User, peer: string, signIn: () => Promise<string>): Promise<string> {
+    const key = this.#digest(peer, user.name);
+    const proof = this.#digest(key, user.password);
     for (;;) {
-      const token = this.#tokens.get(key);
-      if (token !== undefined) return token;
-      const shared = this.#signingIn.get(key);
-      if (shared === undefined) return await this.#fetch(key, signIn);
+      const kept = this.#tokens.get(key);
+      if (kept?.proof === proof) return kept.token;
+      this.#tokens.delete(key);
+      const shared = this.#signingIn.get(proof);
+      if (shared === undefined) return await this.#fetch(key, proof, signIn);
       try {
         return await shared;
       } catch (error) {
@@ -61,25 +68,26 @@ export class Tokens {
   }
 
   /** Drops a token that the cluster has refused. */
-  expire(user: User, token: string | undefined): void {
-    const key = this.#keyOf(user);
-    if (this.#tokens.get(key) === token) this.#tokens.delete(key);
+  expire(user: User, peer: string, token: string | undefined): void {
+    const key = this.#digest(peer, user.name);
+    if (this.#tokens.get(key)?.token === token) this.#tokens.delete(key);
   }
 
-  async #fetch(key: string, signIn: () => Promise<string>): Promise<string> {
+  async #fetch(key: string, proof: string, signIn: () => Promise<string>): Promise<string> {
     const signingIn = signIn();
-    this.#signingIn.set(key, signingIn);
+    this.#signingIn.set(proof, signingIn);
     try {
       const token = await signingIn;
-      this.#tokens.set(key, token);
+      this.#tokens.set(key, { proof, token });
       if (this.#tokens.size > TOKENS_MAX) this.#tokens.delete(this.#tokens.keys().next().value!);
       return token;
     } finally {
-      this.#signingIn.delete(key);
+      this.#signingIn.delete(proof);
     }
   }
 
-  #keyOf({ name, password }: User): string {
-    return hash("sha256", `${this.#salt}${name}:${password}`, "base64");
+  /** `first` has no space. */
+  #digest(first: string, second: string): string {
+    return hash("sha256", `${this.#salt} ${first} ${second}`, "base64");
   }
 }

@@ -11,8 +11,8 @@ export function prefixRange(prefix: Uint8Array): Required<KeyRange> {
   return { key: prefix.length === 0 ? FROM_KEY : prefix, rangeEnd: prefixEnd(prefix) };
 }
 
-export function bytesOf(pairs: readonly api.KeyValue[]): number {
-  return pairs.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+export function bytesOf({ key, value }: api.KeyValue): number {
+  return key.length + value.length;
 }
 
 /** Reads a range in batches of about a megabyte, all at one revision. */
@@ -46,7 +46,8 @@ export class Scan {
     this.isDone = !more;
     if (more) {
       this.#from = keyAfter(kvs.at(-1)!.key);
-      const fitting = Math.ceil((kvs.length * BATCH.bytes) / bytesOf(kvs));
+      const bytes = kvs.reduce((sum, pair) => sum + bytesOf(pair), 0);
+      const fitting = Math.ceil((kvs.length * BATCH.bytes) / bytes);
       this.#batchKeys = Math.min(fitting, kvs.length * BATCH.growth, BATCH.keysMax);
     }
     return kvs;

@@ -5,11 +5,12 @@ import {
   StatusError,
   type Unary,
 } from "../../../client/core/index.ts";
-import { decodeMessage, encodeMessage, type Init } from "../../../wire/proto/index.ts";
-import type { Backend, Requester } from "../backends/backend.ts";
+import { api, decodeMessage, encodeMessage, type Init } from "../../../wire/proto/index.ts";
+import type { Backend, Requester, StreamMethod } from "../backends/backend.ts";
 import type { Credentials, Tokens, User } from "./credentials.ts";
 import { problemOf } from "./problem.ts";
 import { decodeInTurns, SLICE_BYTES } from "./turns.ts";
+import { decodeWatchAnswer, type WatchAnswer } from "./watch-answer.ts";
 
 /** A new token can be stale at once only if users or roles change at that moment. */
 const ATTEMPTS_MAX = 3;
@@ -57,16 +58,17 @@ export class Session {
     }
   }
 
-  async stream<Q, R>(method: Omit<Unary<Q, R>, "retry">): Promise<MessageStream<Q, R>> {
+  /** Opens a stream for a `Watch`, which yields these answers. */
+  async stream(method: StreamMethod): Promise<MessageStream<api.WatchRequest, WatchAnswer>> {
     const { backend, credentials } = this.#options;
     const token = typeof credentials === "object" ? await this.#tokenOf(credentials) : credentials;
     const stream = await backend.stream(method, this.#requester(token));
     return {
       ...stream,
-      send: (request) => stream.send(encodeMessage(method.request, request)),
+      send: (request) => stream.send(encodeMessage(api.WatchRequest, request)),
       next: async () => {
         const message = await stream.next();
-        return message === undefined ? undefined : decodeInTurns(method.response, message);
+        return message === undefined ? undefined : decodeWatchAnswer(message);
       },
       report: (error) => stream.report(error) || this.#mayRenew(token, error),
     };
@@ -82,7 +84,7 @@ export class Session {
 
   /** The token is empty while the cluster has no users. */
   #tokenOf(user: User): Promise<string> {
-    return this.#options.tokens.of(user, async () => {
+    return this.#options.tokens.of(user, this.#options.peer, async () => {
       try {
         return (await this.#callWith("", AUTHENTICATE, user)).token;
       } catch (error) {
@@ -94,9 +96,9 @@ export class Session {
 
   /** Drops a token that the cluster has refused. Returns whether a sign-in can replace it. */
   #mayRenew(token: string | undefined, error: StatusError): boolean {
-    const { credentials, tokens } = this.#options;
+    const { credentials, tokens, peer } = this.#options;
     if (typeof credentials !== "object" || !isStaleToken(error.message)) return false;
-    tokens.expire(credentials, token);
+    tokens.expire(credentials, peer, token);
     return true;
   }
 

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import type { Message } from "../../../wire/grpc/index.ts";
 import { decodeMessage, type Schema } from "../../../wire/proto/index.ts";
-import { encodedFields, Intake } from "../../grpc-and-json/index.ts";
+import { type EncodedField, encodedFields, Intake } from "../../grpc-and-json/index.ts";
 import { loopTime } from "../../process/index.ts";
 
 /** Work that can wait begins only so early in a turn of the event loop. */
@@ -27,19 +27,36 @@ export function inTurn<T>(work: () => T): Promise<T> {
   });
 }
 
-/** Decodes a message of any length without holding the event loop. */
-export async function decodeInTurns<T>(schema: Schema<T>, message: Message): Promise<T> {
-  const fields = encodedFields(message instanceof Uint8Array ? [message] : message);
-  const decoded = decodeMessage(schema, EMPTY_BYTES);
-  const decodeSlice = (): boolean => {
+/** Visits any number of items without holding the event loop. */
+export async function eachInTurns<T>(
+  items: Iterable<T>,
+  bytesOf: (item: T) => number,
+  visit: (item: T) => void,
+): Promise<void> {
+  const rest = items[Symbol.iterator]();
+  const visitSlice = (): boolean => {
     for (let bytes = 0; bytes < SLICE_BYTES; ) {
-      const { done, value } = fields.next();
+      const { done, value } = rest.next();
       if (done === true) return false;
-      decodeMessage(schema, value.field, decoded);
-      bytes += value.field.length;
+      visit(value);
+      bytes += bytesOf(value);
     }
     return true;
   };
-  while (await inTurn(decodeSlice));
+  while (await inTurn(visitSlice));
+}
+
+export function fieldsOf(message: Message): Iterable<EncodedField> {
+  return encodedFields(message instanceof Uint8Array ? [message] : message);
+}
+
+export function visitInTurns(message: Message, visit: (each: EncodedField) => void): Promise<void> {
+  return eachInTurns(fieldsOf(message), ({ field }) => field.length, visit);
+}
+
+/** Decodes a message of any length without holding the event loop. */
+export async function decodeInTurns<T>(schema: Schema<T>, message: Message): Promise<T> {
+  const decoded = decodeMessage(schema, EMPTY_BYTES);
+  await visitInTurns(message, ({ field }) => decodeMessage(schema, field, decoded));
   return decoded;
 }

@@ -8,11 +8,40 @@ export function jsonText(value: unknown): string {
   return JSON.stringify(value).replaceAll(/[\u007f-\u009f\u2028\u2029]/g, escaped);
 }
 
-/** The JSON of a list, item by item. */
-export function* jsonList<T>(items: Iterable<T>, toJson: (item: T) => unknown): Generator<string> {
+/** Escaping so many characters takes a millisecond if each of them needs it. */
+export const PIECE_CHARS = 4096;
+
+const isLong = (value: unknown): value is string =>
+  typeof value === "string" && value.length > PIECE_CHARS;
+
+/** The JSON of an object, with its long texts in pieces. */
+function* jsonPieces(object: object): Generator<string> {
+  if (!Object.values(object).some(isLong)) return yield jsonText(object);
+  let separator = "{";
+  for (const [name, value] of Object.entries(object)) {
+    if (value === undefined) continue;
+    yield `${separator}${jsonText(name)}:`;
+    yield* isLong(value) ? textPieces(value) : [jsonText(value)];
+    separator = ",";
+  }
+  yield "}";
+}
+
+/** A cut surrogate pair becomes two escapes, which a parser joins again (RFC 8259 §7). */
+function* textPieces(text: string): Generator<string> {
+  yield '"';
+  for (let at = 0; at < text.length; at += PIECE_CHARS) {
+    yield jsonText(text.slice(at, at + PIECE_CHARS)).slice(1, -1);
+  }
+  yield '"';
+}
+
+/** The JSON of a list, in short pieces. */
+export function* jsonList<T>(items: Iterable<T>, toJson: (item: T) => object): Generator<string> {
   let separator = "[";
   for (const item of items) {
-    yield separator + jsonText(toJson(item));
+    yield separator;
+    yield* jsonPieces(toJson(item));
     separator = ",";
   }
   yield separator === "[" ? "[]" : "]";

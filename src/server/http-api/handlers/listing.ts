@@ -2,8 +2,8 @@
 import { EMPTY_BYTES, endOfPrefix, equalBytes, keyAfter } from "../../../common/base/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
 import { Problem } from "../calls/problem.ts";
-import { prefixRange, Scan } from "../calls/scan.ts";
-import { jsonList, jsonText, keyJson, pairJson } from "./json.ts";
+import { bytesOf, prefixRange, Scan } from "../calls/scan.ts";
+import { jsonList, keyJson, pairJson, PIECE_CHARS } from "./json.ts";
 import { escapeBytes, type Query } from "./query.ts";
 import type { ApiRequest } from "./request.ts";
 
@@ -78,7 +78,7 @@ async function read(scan: Scan, tree: Tree, limit: number): Promise<Page> {
       else directories.push(directory);
       last = directory ?? pair.key;
       // A directory is a view of the pair, and keeps its bytes in memory, too.
-      bytes += pair.key.length + pair.value.length;
+      bytes += bytesOf(pair);
     }
     if (last !== undefined) scan.skipTo(tree.behind(last));
   }
@@ -97,8 +97,12 @@ function* pageJson(
     const same = query.names
       .filter((name) => name !== "after" && name !== "rev")
       .map((name) => `${name}=${escapeBytes(query.bytes(name)!)}&`);
-    const next = `/v1/keys?${same.join("")}rev=${revision}&after=${escapeBytes(last)}`;
-    yield `,"next":${jsonText(next)}`;
+    // An escaped URL has no character that JSON would escape.
+    yield `,"next":"/v1/keys?${same.join("")}rev=${revision}&after=`;
+    for (let at = 0; at < last.length; at += PIECE_CHARS) {
+      yield escapeBytes(last.subarray(at, at + PIECE_CHARS));
+    }
+    yield '"';
   }
   yield "}";
 }

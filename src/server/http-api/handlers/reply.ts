@@ -5,10 +5,14 @@ import { jsonText } from "./json.ts";
 
 const JSON_TYPE: Fields = { "Content-Type": "application/json" };
 
-/** In every response. A browser neither runs a stored value nor keeps it on its disk. */
+/**
+ * In every response. A browser neither runs a stored value, nor keeps it on its disk, nor embeds it
+ * in a foreign page: over plain HTTP, such a request has no field by which the guard could tell.
+ */
 const SAFETY: Fields = {
   "Cache-Control": "no-store",
   "Content-Security-Policy": "sandbox; default-src 'none'",
+  "Cross-Origin-Resource-Policy": "same-origin",
   "X-Content-Type-Options": "nosniff",
 };
 

@@ -19,15 +19,14 @@ import {
 import type { api, Init } from "../../../wire/proto/index.ts";
 import { type Granted, KeyLease } from "../calls/key-lease.ts";
 import { Problem, shown } from "../calls/problem.ts";
-import { Scan } from "../calls/scan.ts";
+import { bytesOf, Scan } from "../calls/scan.ts";
 import type { Session } from "../calls/session.ts";
-import { inTurn } from "../calls/turns.ts";
+import { eachInTurns } from "../calls/turns.ts";
 import { listed } from "./json.ts";
 import { type ApiRequest, TTL_SECONDS_MAX } from "./request.ts";
 
 /** A transaction that only reads may be repeated at another member. */
 const READ = { ...kv.txn, retry: "repeatable" } as const;
-const RECORDS_PER_SLICE = 100;
 /** The directory has a lower limit, for the fields without their white space. */
 const BODY_BYTES_MAX = 64 * 1024;
 
@@ -123,12 +122,8 @@ function pairsIn({ responses }: api.TxnResponse): api.KeyValue[] {
   return responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []);
 }
 
-async function fill(table: Table, pairs: readonly api.KeyValue[]): Promise<void> {
-  for (let at = 0; at < pairs.length; at += RECORDS_PER_SLICE) {
-    await inTurn(() => {
-      for (const pair of pairs.slice(at, at + RECORDS_PER_SLICE)) table.put(pair);
-    });
-  }
+function fill(table: Table, pairs: readonly api.KeyValue[]): Promise<void> {
+  return eachInTurns(pairs, bytesOf, (pair) => table.put(pair));
 }
 
 /** One broken record must not hide the other instances. `quordctl service` and the agent report it. */

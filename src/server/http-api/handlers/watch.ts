@@ -7,6 +7,7 @@ import { api, type KeyRange } from "../../../wire/proto/index.ts";
 import { Problem, problemOf } from "../calls/problem.ts";
 import { prefixRange, Scan } from "../calls/scan.ts";
 import type { Session } from "../calls/session.ts";
+import type { WatchAnswer } from "../calls/watch-answer.ts";
 import { jsonText, keyJson, listed, pairJson } from "./json.ts";
 import { type Query, wholeNumber } from "./query.ts";
 import type { Reply } from "./reply.ts";
@@ -20,15 +21,16 @@ const RETRY_MS = 500;
 /** The second field keeps nginx from holding events back. */
 const FIELDS = { "Content-Type": "text/event-stream; charset=utf-8", "X-Accel-Buffering": "no" };
 
+/** With an empty id, a reader that loses the stream before `ready` would fall back to `since`. */
+const RESET_ID = "reset";
+
 /** Why the reader must forget what it knows. */
 type Reset = "start" | "compacted" | "restored";
 /** The revision up to which the reader has everything, or why it has nothing. */
 type Position = number | Reset;
 
 export async function watchKeys({ head, query, session, reply }: ApiRequest): Promise<void> {
-  const since = query.number("since", { min: 0 });
-  const lastId = head.field("last-event-id") ?? "";
-  const known = lastId === "" ? since : wholeNumber(lastId, "Last-Event-ID", { min: 0 });
+  const known = knownRevision(query, head.field("last-event-id") ?? "");
   const stream = new EventStream(session, reply, rangeOf(query));
   reply.endAtHalfClose();
   const ticker = every(KEEP_ALIVE_MS, () => stream.keepAlive());
@@ -45,6 +47,13 @@ export async function watchKeys({ head, query, session, reply }: ApiRequest): Pr
     ticker.stop();
   }
   reply.end();
+}
+
+/** Undefined if the reader has no complete copy. */
+function knownRevision(query: Query, lastId: string): number | undefined {
+  const since = query.number("since", { min: 0 });
+  if (lastId === "") return since;
+  return lastId === RESET_ID ? undefined : wholeNumber(lastId, "Last-Event-ID", { min: 0 });
 }
 
 function rangeOf(query: Query): KeyRange {
@@ -109,8 +118,7 @@ class EventStream {
   async #reset(reason: Reset): Promise<Position> {
     const scan = new Scan(this.#session, this.#range);
     let pairs = await scan.next();
-    // The empty id makes a reader that loses the stream before `ready` begin anew.
-    await this.send(event("reset", [jsonText({ reason })], ""));
+    await this.send(event("reset", [jsonText({ reason })], RESET_ID));
     try {
       for (; pairs.length > 0; pairs = scan.isDone ? [] : await scan.next()) {
         await this.send(event("keys", listed('{"keys":', pairs, pairJson)));
@@ -138,7 +146,7 @@ class EventStream {
       if (!isReady) await this.send(milestone("ready", revision));
       isReady = true;
       const reached = watch.nextRevision - 1;
-      if (answer.events.length > 0) await this.send(changes(answer.events));
+      if (answer.events.length > 0) await this.send(changes(answer as WatchAnswer));
       else if (reached > revision) await this.send(milestone("progress", reached));
       revision = reached;
     }
@@ -147,11 +155,17 @@ class EventStream {
 }
 
 /** One event for each revision: a reader that resumes must not get half of a transaction. */
-function* changes(events: readonly api.Event[]): Generator<string> {
-  for (let start = 0, end = 0; start < events.length; start = end) {
-    const revision = events[start]!.kv!.modRevision;
-    while (events[end]?.kv!.modRevision === revision) end++;
-    const data = listed(`{"revision":${revision},"changes":`, events.slice(start, end), changeJson);
+function* changes(answer: WatchAnswer): Generator<string> {
+  const events = answer.allEvents();
+  let next = events.next();
+  function* eventsAt(revision: number): Generator<api.Event> {
+    for (; !next.done && next.value.kv!.modRevision === revision; next = events.next()) {
+      yield next.value;
+    }
+  }
+  while (!next.done) {
+    const revision = next.value.kv!.modRevision;
+    const data = listed(`{"revision":${revision},"changes":`, eventsAt(revision), changeJson);
     yield* event("change", data, revision);
   }
 }
@@ -166,7 +180,7 @@ function milestone(name: "ready" | "progress", revision: number): Generator<stri
 }
 
 /** The id comes last, since some readers note it before the event is complete. */
-function* event(name: string, data: Iterable<string>, id?: number | ""): Generator<string> {
+function* event(name: string, data: Iterable<string>, id?: number | string): Generator<string> {
   yield `event: ${name}\ndata: `;
   yield* data;
   yield id === undefined ? "\n\n" : `\nid: ${id}\n\n`;

@@ -229,7 +229,7 @@ function watchContract(place: () => Place): void {
     );
     using events = await site.events("prefix=seen/");
     const start = await events.until("ready");
-    assert.deepEqual(start[0], { event: "reset", data: { reason: "start" }, id: "" });
+    assert.deepEqual(start[0], { event: "reset", data: { reason: "start" }, id: "reset" });
     assert.equal(start.flatMap(({ data }) => data.keys ?? []).length, 50);
     assert.ok(start.slice(1, -1).every(({ id }) => id === undefined));
     const forged = "a\r\n\nevent: reset\ndata: {}\u2028";
@@ -264,6 +264,15 @@ function watchContract(place: () => Place): void {
       assert.deepEqual((await events.until("reset")).at(-1)!.data, { reason });
       assert.equal((await events.until("ready"))[0]!.data.keys[0].value, "c");
     }
+  });
+
+  claim(place, "a stream that was lost before ready begins anew, whatever its URL", async (at) => {
+    const { revision } = (await at.site.put("keys/anew")).json;
+    const from = (id: string) =>
+      at.site.with({ "last-event-id": id }).events(`key=anew&since=${revision}`);
+    using lost = await from(String(revision + 1000));
+    using again = await from((await lost.next())!.id!);
+    assert.equal((await again.next())!.event, "reset");
   });
 }
 

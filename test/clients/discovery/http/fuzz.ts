@@ -54,7 +54,8 @@ const ROUTES = [
 const FIELDS_SENT = new Set(
   (
     "allow cache-control connection content-length content-security-policy content-type date etag " +
-    "retry-after transfer-encoding www-authenticate x-accel-buffering x-content-type-options"
+    "cross-origin-resource-policy retry-after transfer-encoding www-authenticate " +
+    "x-accel-buffering x-content-type-options"
   ).split(" "),
 );
 

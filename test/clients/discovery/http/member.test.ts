@@ -14,7 +14,7 @@ import { staged } from "../directory/stage.ts";
 import { leaseCount, statusOf } from "./contract.ts";
 import { fuzz } from "./fuzz.ts";
 import { mount } from "./mount.ts";
-import { basic, Site } from "./site.ts";
+import { basic, Site, SOCKETS_MEGABYTES } from "./site.ts";
 
 const siteOf = ({ endpoints }: { endpoints: string[] }): Site => new Site(endpoints[0]!);
 
@@ -116,7 +116,8 @@ test("the member keeps only the position of a reader that stops", async (t) => {
   const slow = async () =>
     (await metrics(site.address)).get("etcd_debugging_mvcc_slow_watcher_total");
   let revision = 0;
-  for (let megabytes = 0; (await slow()) === 0; megabytes += 4) {
+  // A watcher is also slow for the moment in which a long value becomes JSON.
+  for (let megabytes = 0; megabytes < SOCKETS_MEGABYTES || (await slow()) === 0; megabytes += 4) {
     assert.ok(megabytes < 100);
     for (let n = 0; n < 4; n++) await site.put("keys/slow", "x".repeat(1_000_000));
   }

@@ -23,6 +23,9 @@ export interface ServerEvent {
   readonly id: string | undefined;
 }
 
+/** More than the sockets and buffers take for a reader that has stopped. */
+export const SOCKETS_MEGABYTES = 16;
+
 export const basic = (user: string): Headers => ({
   authorization: `Basic ${Buffer.from(user).toString("base64")}`,
 });
@@ -98,6 +101,11 @@ export class Events {
     this.#chunks = response.setEncoding("utf8")[Symbol.asyncIterator]();
   }
 
+  /** Whether a part of the next event has arrived. */
+  get hasUnread(): boolean {
+    return this.#text !== "" || this.#response.readableLength > 0;
+  }
+
   /** Undefined at the end of the response. Rejects if the connection is lost. */
   async next(): Promise<ServerEvent | undefined> {
     for (;;) {
@@ -111,7 +119,7 @@ export class Events {
       const block = this.#text.slice(0, end);
       this.#text = this.#text.slice(end + 2);
       if (block === ":" || /^retry: \d+$/.test(block)) continue;
-      const [, event, data, id] = /^event: (\w+)\ndata: (.*)(?:\nid: (\d*))?$/.exec(block)!;
+      const [, event, data, id] = /^event: (\w+)\ndata: (.*)(?:\nid: (\w*))?$/.exec(block)!;
       if (event !== "progress") return { event: event!, data: JSON.parse(data!), id };
     }
   }
@@ -154,6 +162,7 @@ function checkAnswer(method: string, target: string, answer: Answer): void {
   const asked = `${method} ${target.slice(0, 200)}: ${status} ${text.slice(0, 200)}`;
   assert.equal(headers["x-content-type-options"], "nosniff", asked);
   assert.match(String(headers["content-security-policy"]), /^sandbox;/, asked);
+  assert.equal(headers["cross-origin-resource-policy"], "same-origin", asked);
   if (method === "OPTIONS" && status === 200) return;
   const path = PATHS.find(({ pattern }) => pattern.test(target.split("?")[0]!));
   const operation = path?.operations[method === "HEAD" ? "get" : method.toLowerCase()];

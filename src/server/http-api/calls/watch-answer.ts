@@ -1,0 +1,32 @@
+import { EMPTY_BYTES } from "../../../common/base/index.ts";
+import type { Message } from "../../../wire/grpc/index.ts";
+import { api, decodeMessage } from "../../../wire/proto/index.ts";
+import { fieldsOf, visitInTurns } from "./turns.ts";
+
+const EVENTS_FIELD = 11;
+
+/**
+ * A response of a watch whose events stay encoded until they are written. One revision may delete
+ * a million keys, and each reader that stops would keep them on the heap, at many times their size.
+ */
+export interface WatchAnswer extends api.WatchResponse {
+  /** Only the last event, which tells `Watch` how far it has come. */
+  events: api.Event[];
+  allEvents(): Generator<api.Event>;
+}
+
+export async function decodeWatchAnswer(message: Message): Promise<WatchAnswer> {
+  const answer = decodeMessage(api.WatchResponse, EMPTY_BYTES);
+  let last: Uint8Array = EMPTY_BYTES;
+  await visitInTurns(message, ({ number, field }) => {
+    if (number === EVENTS_FIELD) last = field;
+    else decodeMessage(api.WatchResponse, field, answer);
+  });
+  return { ...decodeMessage(api.WatchResponse, last, answer), allEvents: () => eventsOf(message) };
+}
+
+function* eventsOf(message: Message): Generator<api.Event> {
+  for (const { number, payload } of fieldsOf(message)) {
+    if (number === EVENTS_FIELD) yield decodeMessage(api.Event, payload);
+  }
+}

@@ -1,0 +1,92 @@
+/** What one caller of `/v1/` can cost the others. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
+import { textToBytes } from "../../../../src/common/base/index.ts";
+import { kv } from "../../../../src/client/core/index.ts";
+import { Tokens } from "../../../../src/server/http-api/calls/credentials.ts";
+import { jsonList } from "../../../../src/server/http-api/handlers/json.ts";
+import { metrics } from "../../../lib/cluster/metrics.ts";
+import { until } from "../../../lib/until.ts";
+import { staged } from "../directory/stage.ts";
+import { mount } from "./mount.ts";
+import { Site, SOCKETS_MEGABYTES } from "./site.ts";
+
+function heapBytes(): number {
+  setFlagsFromString("--expose-gc");
+  runInNewContext("gc")();
+  return process.memoryUsage().heapUsed;
+}
+
+test("a kept token answers no guess after a wrong one, and none from another host", async () => {
+  const tokens = new Tokens();
+  let signIns = 0;
+  const ask = (peer: string, password: string) =>
+    tokens.of({ name: "ann", password }, peer, async () => {
+      signIns++;
+      if (password !== "right") throw new Error("wrong");
+      return "token";
+    });
+  await ask("home", "right");
+  await assert.rejects(ask("abroad", "wrong"));
+  await ask("home", "right");
+  assert.equal(signIns, 2);
+  await ask("abroad", "right");
+  assert.equal(signIns, 3);
+  await assert.rejects(ask("home", "wrong"));
+  await ask("home", "right");
+  assert.equal(signIns, 5);
+});
+
+test("a long text becomes JSON in short pieces", () => {
+  const item = { key: "a", value: "\x7f\0😀é".repeat(20_000), lease: undefined, version: 1 };
+  const pieces = [...jsonList([item, item], (each) => each)];
+  assert.ok(pieces.every(({ length }) => length < 64 * 1024));
+  const sent = Buffer.concat(pieces.map(textToBytes)).toString();
+  assert.deepEqual(JSON.parse(sent), JSON.parse(JSON.stringify([item, item])));
+});
+
+test("a page may end with a long key", async (t) => {
+  const { server } = await staged(t);
+  const site = new Site(server.endpoints[0]!);
+  const keys = ["é".repeat(3000), "ü"];
+  for (const key of keys) await site.put(`keys/${encodeURIComponent(key)}`);
+  assert.deepEqual((await site.pages("limit=1")).names, keys);
+});
+
+test("a transaction of many keys stays encoded while it waits for a reader", async (t) => {
+  const { server, stage } = await staged(t, { flags: ["--max-txn-ops=20000"] });
+  const site = new Site(server.endpoints[0]!);
+  const count = 20_000;
+  // These keys are long as JSON, so that no socket takes the whole event.
+  const success = Array.from({ length: count }, (_, n) => ({
+    requestPut: { key: textToBytes(`${n}`.padEnd(60, "\0")) },
+  }));
+  const { revision } = (await stage.rpc.call(kv.txn, { success })).header!;
+  await site.get("keys/warm");
+  const before = heapBytes();
+  using events = await site.events(`since=${revision - 1}`);
+  await events.until("ready");
+  await until(() => events.hasUnread);
+  const held = heapBytes() - before;
+  assert.ok(held < count * 200, `${held} bytes`);
+  assert.equal((await events.next())!.data.changes.length, count);
+});
+
+test("a mount gives up the watch of a reader that stops, and resumes it later", async (t) => {
+  const { server, stage } = await staged(t);
+  const site = new Site(server.endpoints[0]!);
+  using mounted = await mount(stage.rpc);
+  using events = await mounted.site.events("key=slow");
+  await events.until("ready");
+  const watchers = async () =>
+    (await metrics(site.address)).get("etcd_debugging_mvcc_watcher_total");
+  const ids: string[] = [];
+  while (ids.length < SOCKETS_MEGABYTES) {
+    ids.push(String((await site.put("keys/slow", "x".repeat(1_000_000))).json.revision));
+  }
+  await until(async () => (await watchers()) === 0);
+  ids.push(String((await site.put("keys/slow", "last")).json.revision));
+  for (const id of ids) assert.equal((await events.next())!.id, id);
+});
