@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { basename, extname } from "node:path";
-import { concatBytes } from "../../../common/base/index.ts";
+import { concatBytes, readableText } from "../../../common/base/index.ts";
 import {
   boolFlag,
   EXIT,
@@ -20,7 +20,6 @@ import {
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
 import { changeView, kindOf } from "../printers/key-change.ts";
-import { readableText } from "../printers/readable.ts";
 import { folderOf, formatOf, orInvalid } from "./folders.ts";
 import { type Plan, planImport } from "./import-plan.ts";
 import { commit } from "./import-txn.ts";

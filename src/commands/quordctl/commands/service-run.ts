@@ -1,9 +1,8 @@
-import { quoteText } from "../../../common/base/index.ts";
+import { quoteText, readableText } from "../../../common/base/index.ts";
 import { Exit, intFlag, stringsFlag } from "../../../common/command-line/index.ts";
 import { describeError } from "../../../client/core/index.ts";
 import { offerProblem, Registrar } from "../../../client/directory/index.ts";
 import { badArgs, defineSub } from "../define.ts";
-import { readableText } from "../printers/readable.ts";
 import { keepBlocking, launchOf } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
 

@@ -2,8 +2,6 @@
 import { isUtf8 } from "node:buffer";
 import { bytesToHex, bytesToText, quoteBytes, readableText } from "../../../common/base/index.ts";
 
-export { readableText };
-
 const DUMP_LINE_BYTES = 16;
 /** Binary values are cut here, unless the whole value is asked for. */
 const DUMP_BYTES_MAX = 256;

@@ -1,6 +1,6 @@
 /** The directory of services, for people and for scripts. */
+import { readableText } from "../../../common/base/index.ts";
 import type { Health, Instance, Listing } from "../../../client/directory/index.ts";
-import { readableText } from "./readable.ts";
 import type { AnswerView } from "./view.ts";
 
 /** "absent" is a drained address at which nothing is registered. */

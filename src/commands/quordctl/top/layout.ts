@@ -1,6 +1,6 @@
-import { formatBytes, formatDuration } from "../../../common/base/index.ts";
+import { formatBytes, formatDuration, readableText } from "../../../common/base/index.ts";
 import { columnsOf } from "../../../common/command-line/index.ts";
-import { readableText, readableTime } from "../printers/readable.ts";
+import { readableTime } from "../printers/readable.ts";
 import type { MemberRow, PrefixRow, Report, SlowRow, WatcherRow } from "./report.ts";
 
 /** A line of the output. Terminals highlight headings. */
