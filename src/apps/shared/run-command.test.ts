@@ -60,6 +60,19 @@ test("the children of a killed command die with it", async (t) => {
   await until(() => !isRunning(Number(output)));
 });
 
+test("a command that cannot be killed fails in time, and does not pile up", async (t) => {
+  const command = ["sleep", "90"];
+  // The system answers so for a command that sudo has started.
+  const kill = t.mock.method(process, "kill", () => assert.fail("EPERM"));
+  assert.equal((await runCommand(command, { timeoutMs: 1 })).failure, "timed out after 1ms");
+  assert.match((await runCommand(command, LONG)).failure!, /^its last run cannot be killed/);
+  const [group] = kill.mock.calls[0]!.arguments;
+  kill.mock.restore();
+  process.kill(group!, "SIGKILL");
+  const next = async () => (await runCommand(command, { timeoutMs: 1 })).failure;
+  await until(async () => (await next()) === "timed out after 1ms");
+});
+
 test("a daemon that a command starts neither delays the result nor is killed", async () => {
   const { failure, output } = await shell("sleep 600 & echo $!");
   assert.equal(failure, undefined);

@@ -7,13 +7,19 @@ import {
   quoteText,
 } from "../../common/base/index.ts";
 import { userEnvironment } from "../../common/command-line/index.ts";
-import { after } from "../../common/timers/index.ts";
+import { after, sleep } from "../../common/timers/index.ts";
 
 /** Output beyond this is read and dropped, so the command never waits for a reader. */
 const OUTPUT_BYTES_MAX = 4096;
 
 /** A program that the command has left in the background may hold its outputs open for ever. */
 const OUTPUT_AFTER_EXIT_MS = 100;
+
+/** A process outlasts SIGKILL in a disk wait, or if it belongs to another user, as after sudo. */
+const EXIT_AFTER_KILL_MS = 1_000;
+
+/** The commands whose process has outlasted its kill. Each further run would leave one more. */
+const survivors = new Set<string>();
 
 /** What bin/quord and systemd have set for this process alone. */
 const OWN_VARIABLES: ReadonlySet<string> = new Set([
@@ -45,12 +51,15 @@ export interface CommandResult {
 /**
  * Runs a program with its arguments: without a shell, without input, in a process group of its own.
  * Never rejects. Programs that the command leaves in the background live on, but lose its outputs.
+ * A command that cannot be killed fails all the same, and does not run again before it has ended.
  */
 export async function runCommand(
   [program = "", ...args]: readonly string[],
   options: CommandOptions,
 ): Promise<CommandResult> {
   if (options.signal?.aborted === true) return { failure: "canceled", output: "" };
+  const id = JSON.stringify([options.cwd, program, ...args]);
+  if (survivors.has(id)) return { failure: "its last run cannot be killed", output: "" };
   try {
     const child = spawn(program, args, {
       cwd: options.cwd,
@@ -58,8 +67,13 @@ export async function runCommand(
       stdio: ["ignore", "pipe", "pipe"],
       detached: true,
     });
-    const [failure, output] = await Promise.all([endOf(child, options), outputOf(child)]);
-    return { failure, output };
+    const takeOutput = collectOutput(child);
+    const failure = await endOf(child, options);
+    if (child.exitCode === null && child.signalCode === null) {
+      survivors.add(id);
+      child.once("exit", () => survivors.delete(id));
+    }
+    return { failure, output: await takeOutput() };
   } catch (error) {
     const failure = `cannot run ${quoteText(program)}: ${errnoText(error as Error)}`;
     return { failure, output: "" };
@@ -76,23 +90,23 @@ function endOf(
   child: ChildProcess,
   { timeoutMs, signal }: CommandOptions,
 ): Promise<string | undefined> {
-  const ended = new Promise<string | undefined>((resolve, reject) => {
-    child.once("error", reject).once("exit", (status, by) => {
-      resolve(status === 0 ? undefined : by === null ? `exit status ${status}` : `killed by ${by}`);
-    });
+  const { promise: ended, resolve, reject } = Promise.withResolvers<string | undefined>();
+  child.once("error", reject).once("exit", (status, by) => {
+    resolve(status === 0 ? undefined : by === null ? `exit status ${status}` : `killed by ${by}`);
   });
-  // A process in a disk wait outlasts SIGKILL. Waiting for it keeps callers from starting more.
   let killedFor: string | undefined;
   const kill = (why: string): void => {
     killedFor ??= why;
+    timer.stop();
+    timer = after(EXIT_AFTER_KILL_MS, () => resolve(why));
     try {
       process.kill(-child.pid!, "SIGKILL");
     } catch {
-      // The group has just ended, or belongs to another user, as after sudo.
+      // The group has just ended, or belongs to another user.
     }
   };
   const cancel = (): void => kill("canceled");
-  const timer = after(timeoutMs, () => kill(`timed out after ${formatDuration(timeoutMs)}`));
+  let timer = after(timeoutMs, () => kill(`timed out after ${formatDuration(timeoutMs)}`));
   signal?.addEventListener("abort", cancel);
   return ended
     .then((failure) => failure && (killedFor ?? failure))
@@ -102,7 +116,8 @@ function endOf(
     });
 }
 
-function outputOf(child: ChildProcess): Promise<string> {
+/** Returns a function that waits a moment for the rest of the output, and resolves with all. */
+function collectOutput(child: ChildProcess): () => Promise<string> {
   const output = new ByteCollector();
   // The streams are missing if the process had no file descriptors left for them.
   const streams = [child.stdout, child.stderr];
@@ -111,11 +126,11 @@ function outputOf(child: ChildProcess): Promise<string> {
       output.add(piece.subarray(0, OUTPUT_BYTES_MAX - output.length)),
     );
   }
-  child.once("exit", () => {
-    const timer = after(OUTPUT_AFTER_EXIT_MS, () => streams.forEach((one) => one?.destroy()));
-    child.once("close", () => timer.stop());
-  });
-  return new Promise((resolve) => {
-    child.once("close", () => resolve(bytesToText(output.take()).trim()));
-  });
+  const closed = new AbortController();
+  child.once("close", () => closed.abort());
+  return async () => {
+    await sleep(OUTPUT_AFTER_EXIT_MS, closed.signal);
+    for (const stream of streams) stream?.destroy();
+    return bytesToText(output.take()).trim();
+  };
 }
