@@ -48,13 +48,23 @@ function* unknownNames(parts: Part[], { prefix, services = [] }: Given): Generat
 function* quotedTwice(tokens: readonly TopLevelToken[]): Generator<Mistake> {
   let open = "";
   for (const token of tokens) {
-    if (TypeGuards.isHTMLToken(token)) open = openAfter(open, token.getText());
-    if (open === "" || !TypeGuards.isOutputToken(token)) continue;
-    const filter = token.content.split("|").slice(1).at(-1)?.split(":")[0]!.trim() ?? "";
-    // Only the shell's quotes hold a line end as it is, which would end a comment.
-    const isUnsafe = open === "#" ? filter === "shell" : Object.hasOwn(QUOTING_FILTERS, filter);
-    if (isUnsafe) yield { place: token.getPosition(), cause: QUOTED_TWICE };
+    // The content lacks the line ends that `{%-` and `-%}` remove.
+    if (TypeGuards.isHTMLToken(token)) open = openAfter(open, token.getContent());
+    if (open === "") continue;
+    for (const output of outputsOf(token)) {
+      const filter = output.split("|").slice(1).at(-1)?.split(":")[0]!.trim() ?? "";
+      // Only the shell's quotes hold a line end as it is, which would end a comment.
+      const isUnsafe = open === "#" ? filter === "shell" : Object.hasOwn(QUOTING_FILTERS, filter);
+      if (isUnsafe) yield { place: token.getPosition(), cause: QUOTED_TWICE };
+    }
   }
+}
+
+/** The expressions, with their filters, that a token writes into the file. */
+function outputsOf(token: TopLevelToken): readonly string[] {
+  if (!TypeGuards.isTagToken(token)) return TypeGuards.isOutputToken(token) ? [token.content] : [];
+  if (token.name === "liquid") return token.args.match(/^[ \t]*echo .*/gm) ?? [];
+  return token.name === "echo" ? [token.args] : [];
 }
 
 /** The quote or the `#` that is open in the last line of a text; "" if there is none. */

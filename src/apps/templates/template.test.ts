@@ -117,8 +117,11 @@ test("a quoting filter inside quotes or a shell's comment is refused", async () 
     '{"a": "{{ keys.x | json: 2 }}"}',
     'a "\\"{% if true %}{{ keys.x | nginx }}{% endif %}";',
     "a=1 # was {{ keys.x | shell }}",
+    "# made by quord\n{%- if true -%}\na={{ keys.x | shell }}{% endif %}",
+    'a="{% echo keys.x | shell %}"',
+    'a="{% liquid\n  echo keys.x | shell\n  echo 1 %}"',
   ]) {
-    await assert.rejects(render(source), /^Error: t:1:\d+: the filter writes its own/, source);
+    await assert.rejects(render(source), /^Error: t:\d:\d+: the filter writes its own/, source);
   }
   const fine = `# it's {{ keys.x | json }}\n"it's": {{ keys.x | json }}, it's {{ keys.x | json | raw }}`;
   assert.equal(await render(fine, { x: "" }), `# it's ""\n"it's": "", it's ""`);
