@@ -152,6 +152,9 @@ test("no error quotes a password", async () => {
     `${API}cluster: {endpoints: ["http://ada:s3cret@db:2379"]}`,
     `${API}cluster: {tls: {cert: a, key: "-----BEGIN s3cret"}}`,
     withCheck("{http: 'http://ada:s3cret@db/'}"),
+    `${API}cluster: {user: ada, password:s3cret}`,
+    withCheck("{http: /, headers: {Authorization:Bearer s3cret}}"),
+    withCheck("{command: [mysqladmin -ps3cret ping]}"),
   ];
   for (const text of texts) {
     const error = await errorOf(text);

@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from "yaml";
 import type { Document } from "yaml";
@@ -111,7 +112,9 @@ export class Setting {
     if (!isMap(this.#node)) this.fail(`expected lines of "key: value", found ${this.#kind}`);
     for (const { key, value } of this.#node.items) {
       const name = this.#child(key, this.#key, key).text();
-      const child = this.#child(value, this.#key === "" ? name : `${this.#key}.${name}`, key);
+      // Without a space behind the colon, YAML takes `password:secret` for one key.
+      const shown = name.replace(/:.+/s, ":…");
+      const child = this.#child(value, this.#key === "" ? shown : `${this.#key}.${shown}`, key);
       if (entries.has(name)) child.fail("this key occurs twice");
       entries.set(name, child);
     }
@@ -203,7 +206,10 @@ export class Setting {
   /** A program and its arguments. */
   command(): string[] {
     const words = isSeq(this.#node) ? this.list().map((word) => word.text()) : [];
-    if (words.length > 0) return words;
+    const [program] = words;
+    // Without commas the whole line is the program, which a failure names, secrets and all.
+    const isLine = program?.includes(" ") && !existsSync(resolve(this.folder, program));
+    if (program !== undefined && !isLine) return words;
     return this.fail('expected a program and its arguments as a list, such as [sh, -c, "…"]');
   }
 
