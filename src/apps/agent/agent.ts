@@ -91,7 +91,9 @@ export class Agent implements Surroundings {
     try {
       await this.#run(plan);
     } catch (error) {
-      await this.#run(this.#plan);
+      await this.#run(this.#plan).catch((cause: Error) => {
+        this.logger.error(NOT_RESTORED, { error: systemErrorText(cause) });
+      });
       throw error;
     }
     this.#plan = plan;
@@ -132,3 +134,4 @@ export class Agent implements Surroundings {
 }
 
 const NOT_RELOADED = "failed to reload the file; its previous contents stay in force";
+const NOT_RESTORED = "a part that the reload has stopped does not start again; reload once more";
