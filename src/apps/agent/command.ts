@@ -11,8 +11,8 @@ import {
   UsageError,
 } from "../../common/command-line/index.ts";
 import { after } from "../../common/timers/index.ts";
-import { settleEngine } from "../../server/process/index.ts";
-import { openLog, runUntilSignal } from "../shared/index.ts";
+import { notifySystemd, settleEngine } from "../../server/process/index.ts";
+import { openLog, stopAtSignal } from "../shared/index.ts";
 import { Agent } from "./agent.ts";
 import type { OnceOptions } from "./part.ts";
 import { readPlan } from "./plan.ts";
@@ -69,24 +69,30 @@ async function serve(file: string): Promise<void> {
   // V8 takes for that under its usual settings it does not give back.
   settleEngine({ isLean: plan.parts.every(({ name }) => name !== "proxy") });
   const agent = new Agent(plan, logger);
+  // Checks run before the start is over, and a sudden end would leave their processes behind.
+  stopAtSignal(logger, () => agent.close());
   await agent.start();
   started.resolve(agent);
   logger.info("started the agent", { file, parts: plan.parts.length });
   // An agent whose lists are empty has no port or timer, and waits for a reload.
   after(Infinity, () => {});
-  runUntilSignal(logger, () => agent.close());
+  notifySystemd(process.env, logger);
 }
 
 /** A template that fails does not keep the others from being rendered. */
-async function runOnce(file: string, options: OnceOptions): Promise<void> {
+async function runOnce(file: string, options: Omit<OnceOptions, "signal">): Promise<void> {
   const plan = await readPlan(file);
   const parts = plan.parts.filter(({ once }) => once !== undefined);
   if (parts.length === 0) throw new Exit(EXIT.error, `${file} has no templates`);
   // A running agent may own the state, and a stored copy could be old.
   const agent = new Agent({ ...plan, stateDir: undefined }, openLog("warn"));
   const failures: string[] = [];
+  // A command has a process group of its own, which Ctrl-C does not reach.
+  const stop = new AbortController();
+  for (const name of ["SIGINT", "SIGTERM"]) process.on(name, () => stop.abort());
+  const once = { ...options, signal: stop.signal };
   for (const part of parts) {
-    await part.once!(agent, options).catch(({ message }: Error) => failures.push(message));
+    await part.once!(agent, once).catch(({ message }: Error) => failures.push(message));
   }
   await agent.close();
   if (failures.length > 0) throw new Exit(EXIT.error, failures.join("\n"));

@@ -47,6 +47,8 @@ export interface OnceOptions {
   /** Only print what would change. */
   readonly isDryRun: boolean;
   readonly stdout: Output;
+  /** Ends the work early, with a failure. */
+  readonly signal: AbortSignal;
 }
 
 /** One part for each item of a list. Refuses two of one name. */

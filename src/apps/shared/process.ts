@@ -24,11 +24,16 @@ export function openPort(place: HostPort, logger: Logger): Promise<Port> {
 
 /** Tells systemd that the program serves, and has SIGTERM and SIGINT call `stop`. */
 export function runUntilSignal(logger: Logger, stop: () => Promise<void>): void {
+  stopAtSignal(logger, stop);
+  notifySystemd(process.env, logger);
+}
+
+/** Has SIGTERM and SIGINT call `stop`, and logs an exception that ends the program. */
+export function stopAtSignal(logger: Logger, stop: () => Promise<void>): void {
   const die = (error: unknown): never => {
     logger.fatal("stopping: the program cannot continue", { error });
     process.exit(1);
   };
   process.on("uncaughtException", die);
   stopOnSignals({ logger, stop, die });
-  notifySystemd(process.env, logger);
 }

@@ -16,6 +16,8 @@ export interface OnceOptions {
   readonly timeoutMs: number;
   /** Writes nothing, and runs no command. */
   readonly isDryRun?: boolean | undefined;
+  /** Ends the wait, and kills a command that runs. */
+  readonly signal?: AbortSignal | undefined;
 }
 
 export interface Rendered {
@@ -32,13 +34,14 @@ export interface Rendered {
 export async function renderOnce(
   loaded: LoadedTemplate,
   from: Sources,
-  { timeoutMs, isDryRun = false }: OnceOptions,
+  options: OnceOptions,
 ): Promise<Rendered> {
+  const { isDryRun, signal } = options;
   const reading = new AbortController();
   const inputs = new Inputs(loaded.options, from, reading.signal, () => {});
-  const target = new Target(loaded);
+  const target = new Target(loaded, signal);
   try {
-    const snapshot = await snapshotOf(inputs, timeoutMs).finally(() => reading.abort());
+    const snapshot = await snapshotOf(inputs, options).finally(() => reading.abort());
     const change = await target.changeTo(await loaded.template.render(snapshot));
     const isChanged = change !== undefined;
     if (isDryRun) return { isChanged, diff: isChanged ? readableLines(diffOf(change)) : "" };
@@ -50,8 +53,9 @@ export async function renderOnce(
   }
 }
 
-async function snapshotOf(inputs: Inputs, timeoutMs: number): Promise<Snapshot> {
+async function snapshotOf(inputs: Inputs, { timeoutMs, signal }: OnceOptions): Promise<Snapshot> {
   for (const end = performance.now() + timeoutMs; ; await sleep(POLL_MS)) {
+    if (signal?.aborted) throw new Error("canceled");
     const reading = inputs.read();
     if (reading.kind === "ready") return reading.snapshot;
     if (performance.now() < end) continue;

@@ -1,7 +1,7 @@
 /** `quord agent` as a process, beside one member. The suite in `main.ts` has the long stories. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { get } from "node:http";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -149,6 +149,23 @@ test("--dry-run shows a template's change, --once makes it, and SIGHUP reads it 
   writeFileSync(source, "{{ keys.workers }} workers");
   await agent.reload();
   await until(() => readFileSync(target, "utf8") === "8 workers");
+});
+
+test("a signal to --once ends its check, and leaves no new file", async () => {
+  const check = ["sh", "-c", "kill $PPID; exec sleep 20", "{file}"];
+  const agent = new AgentProcess({ cluster, templates: [{ source: "in", target: "out", check }] });
+  writeFileSync(join(agent.dir, "in"), "text");
+  const stderr = `Error: ${join(agent.dir, "out")}: check: canceled\n`;
+  assert.deepEqual(await agent.run("--once"), { code: 1, stdout: "", stderr });
+  assert.deepEqual(readdirSync(agent.dir).sort(), ["agent.yaml", "in"]);
+});
+
+test("a signal during the start stops the agent in order, with its checks", async () => {
+  const others = Array.from({ length: 300 }, (_, at) => instance(`other-${at}`));
+  const services = [instance("first", script("kill $PPID; exec sleep 20")), ...others];
+  const nowhere = { endpoints: [`127.0.0.1:${await freePort()}`] };
+  const { stderr } = await new AgentProcess({ cluster: nowhere, services }).run();
+  assert.ok(stderr.includes("received signal; shutting down"));
 });
 
 test("--check starts nothing, and its status says whether the file is valid", async () => {
