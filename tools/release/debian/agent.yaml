@@ -9,6 +9,7 @@ cluster:
   #tls: {cacert: /etc/quord/ca.crt}
   #user: agent
   #password-file: /etc/quord/agent.password
+
 # The services of this machine. ":8080" is that port at the machine's own address.
 #services:
 #  - name: api
@@ -23,7 +24,7 @@ dns:
 #http:
 #  listen: 127.0.0.1:8500
 
-# The user quord-agent must be able to write the target's folder, and to run the commands.
+# The user quord-agent must own the target, write to its folder, and be able to run the commands.
 #templates:
 #  - source: /etc/quord/shop.env.liquid
 #    target: /var/lib/shop/shop.env
