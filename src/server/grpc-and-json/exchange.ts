@@ -249,7 +249,8 @@ export class Http2Exchange implements Exchange {
 
   field(name: string): string | undefined {
     const wanted = name === "host" ? ":authority" : name;
-    return this.#call.fields.find((field) => field.name === wanted)?.value;
+    const lines = this.#call.fields.filter((field) => field.name === wanted);
+    return lines.length === 0 ? undefined : lines.map(({ value }) => value).join(", ");
   }
 
   *fields(): Iterable<readonly [string, string]> {

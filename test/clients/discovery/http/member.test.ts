@@ -89,6 +89,17 @@ test("a Unix socket lends the client's user, but only to callers without their o
   assert.equal(await statusOf(site.with(basic("ann:wrong")).get("keys/a")), 401);
 });
 
+test("over HTTP/2, each line of a repeated field counts", async () => {
+  await using server = await startTestServer();
+  const session = connect(`http://${siteOf(server).address}`, { strictSingleValueFields: false });
+  const put = (fields: object) =>
+    text(session.request({ ":method": "PUT", ":path": "/v1/keys/a", ...fields }).end("1"));
+  await put({});
+  const lines = { "if-none-match": ['"1"', '"2"'] };
+  assert.match(await put(lines), /"status":412/);
+  session.destroy();
+});
+
 test("over HTTP/2, many streams hold up no answer, and end with their client", async () => {
   await using server = await startTestServer();
   const { address } = siteOf(server);
