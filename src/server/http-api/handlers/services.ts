@@ -17,6 +17,7 @@ import {
   Table,
 } from "../../../client/directory/index.ts";
 import type { api, Init } from "../../../wire/proto/index.ts";
+import { HostLines } from "../calls/host-lines.ts";
 import { type Granted, KeyLease } from "../calls/key-lease.ts";
 import { Problem, shown } from "../calls/problem.ts";
 import { bytesOf, Scan } from "../calls/scan.ts";
@@ -29,18 +30,35 @@ import { type ApiRequest, TTL_SECONDS_MAX } from "./request.ts";
 const READ = { ...kv.txn, retry: "repeatable" } as const;
 /** The directory has a lower limit, for the fields without their white space. */
 const BODY_BYTES_MAX = 64 * 1024;
+/** The usual length of a record. */
+const INSTANCE_BYTES = 100;
 
-export async function listServices({ session, reply }: ApiRequest): Promise<void> {
+/** Counting holds the whole directory in memory. */
+const countings = new HostLines();
+
+export async function listServices({ head, session, reply }: ApiRequest): Promise<void> {
+  const { revision, summaries } = await countings.run(head.peer, () => countServices(session));
+  const start = `{"revision":${revision},"services":`;
+  await reply.jsonInParts(listed(start, summaries, (summary) => summary));
+}
+
+async function countServices(session: Session): Promise<{ revision: number; summaries: object[] }> {
   const table = new Table(ignoreBroken);
   const scan = new Scan(session, DIRECTORY);
   while (!scan.isDone) await fill(table, await scan.next());
-  const summary = (service: string): object => {
-    const counts: Record<Health, number> = { passing: 0, failing: 0, drained: 0 };
-    for (const { health } of table.listing(service).instances) counts[health]++;
-    return { service, ...counts };
-  };
-  const start = `{"revision":${scan.revision},"services":`;
-  await reply.jsonInParts(listed(start, [...table.changed].sort(), summary));
+  const names = [...table.changed].sort();
+  const listings = names.values().map((service) => ({ service, ...table.listing(service) }));
+  const summaries: object[] = [];
+  await eachInTurns(
+    listings,
+    ({ instances }) => instances.length * INSTANCE_BYTES,
+    ({ service, instances }) => {
+      const counts: Record<Health, number> = { passing: 0, failing: 0, drained: 0 };
+      for (const { health } of instances) counts[health]++;
+      summaries.push({ service, ...counts });
+    },
+  );
+  return { revision: scan.revision, summaries };
 }
 
 export async function findService({ parts, query, session, reply }: ApiRequest): Promise<void> {
