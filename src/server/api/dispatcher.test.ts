@@ -91,6 +91,7 @@ test("unary calls, streams and the requests behind a lock all carry their caller
     proposeAs: (caller: Caller) => keep({ caller }),
     watches: { serve: keep },
     recipeCalls: new RecipeCalls(),
+    memory: { hasHardLimit: false },
   };
   const dispatcher = new Dispatcher(context as unknown as HandlerContext);
   const begin = (path: string, request: Uint8Array) => {

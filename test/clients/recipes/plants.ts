@@ -61,7 +61,7 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     fault: "restore-caught-up",
     edits: [
       {
-        file: "client/sdk/mirror.ts",
+        file: "client/recipes/range-follower.ts",
         find: "endsWithStream: true",
         replace: "endsWithStream: false",
       },
@@ -73,7 +73,7 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     fault: "full-restart",
     edits: [
       {
-        file: "client/recipes/registration.ts",
+        file: "client/recipes/standing-lease.ts",
         find: "if (ID !== undefined) held =",
         replace: "if (false) held =",
       },
@@ -98,7 +98,7 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     edits: [
       {
         file: "client/recipes/registration.ts",
-        find: "if (kvs[0]?.lease !== this.#leaseId)",
+        find: "if (kvs[0]?.lease !== this.#lease.id)",
         replace: "if (false)",
       },
     ],
@@ -107,6 +107,6 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     name: "lease-taken-for-granted",
     what: "a registration keeps a lease that a restore has undone",
     fault: "restore",
-    edits: [{ file: "client/recipes/registration.ts", find: " || held.TTL < 0", replace: "" }],
+    edits: [{ file: "client/recipes/standing-lease.ts", find: " || held.TTL < 0", replace: "" }],
   },
 ];
