@@ -28,6 +28,6 @@ export function findProgram(name: string): string | undefined {
 export function needProgram(name: SystemProgram): string {
   const path = findProgram(name);
   if (path !== undefined) return path;
-  console.log(`skipped: ${name} not found; run as root: node tools/system-programs.ts`);
+  console.log(`skipped: ${name} not found; run as root: npx node tools/system-programs.ts`);
   process.exit(EXIT_SKIPPED);
 }
