@@ -5,10 +5,10 @@
 #   systemctl reload quord-agent        # after a change
 
 cluster:
-  endpoints: [127.0.0.1:2379]
   #tls: {cacert: /etc/quord/ca.crt}
   #user: agent
   #password-file: /etc/quord/agent.password
+  endpoints: [127.0.0.1:2379]
 
 # The services of this machine. ":8080" is that port at the machine's own address.
 #services:

@@ -46,11 +46,9 @@ async function countServices(session: Session): Promise<{ revision: number; summ
   const table = new Table(ignoreBroken);
   const scan = new Scan(session, DIRECTORY);
   while (!scan.isDone) await fill(table, await scan.next());
-  const names = [...table.changed].sort();
-  const listings = names.values().map((service) => ({ service, ...table.listing(service) }));
   const summaries: object[] = [];
   await eachInTurns(
-    listings,
+    instancesByService(table),
     ({ instances }) => instances.length * INSTANCE_BYTES,
     ({ service, instances }) => {
       const counts: Record<Health, number> = { passing: 0, failing: 0, drained: 0 };
@@ -59,6 +57,12 @@ async function countServices(session: Session): Promise<{ revision: number; summ
     },
   );
   return { revision: scan.revision, summaries };
+}
+
+function* instancesByService(table: Table) {
+  for (const service of [...table.changed].sort()) {
+    yield { service, instances: table.listing(service).instances };
+  }
 }
 
 export async function findService({ parts, query, session, reply }: ApiRequest): Promise<void> {

@@ -91,7 +91,9 @@ test("a Unix socket lends the client's user, but only to callers without their o
 
 test("over HTTP/2, each line of a repeated field counts", async () => {
   await using server = await startTestServer();
-  const session = connect(`http://${siteOf(server).address}`, { strictSingleValueFields: false });
+  // Node's types know this option only for servers.
+  const lenient: object = { strictSingleValueFields: false };
+  const session = connect(`http://${siteOf(server).address}`, lenient);
   const put = (fields: object) =>
     text(session.request({ ":method": "PUT", ":path": "/v1/keys/a", ...fields }).end("1"));
   await put({});
