@@ -95,7 +95,8 @@ async function checkPages(
   assert.match(String(await put(script)), /^"\d+"$/);
   await page.goto(origins.foreign);
   assert.equal(await put("forged"), "refused");
-  await page.evaluate(`fetch("${url}", { method: "POST", mode: "no-cors", body: "forged" })`);
+  const post = `fetch("${url}", { method: "POST", mode: "no-cors", body: "forged" })`;
+  await assert.rejects(page.evaluate(post), /Failed to fetch/);
   await site.put("keys/page.js", "window.hasRun = true");
   await assert.rejects(page.addScriptTag({ url: url.replace(".html", ".js") }));
   await page.goto(url);
