@@ -99,8 +99,8 @@ function said(output: string): string[] {
     if (!line.startsWith("{")) return [];
     const { level, ts: _ts, caller: _caller, stacktrace: _stack, ...rest } = JSON.parse(line);
     if (level === "info" && !OF_SETTINGS.test(rest.msg)) return [];
-    // On a busy machine raft may warn that its first election has to wait.
-    if (rest.logger === "raft") return [];
+    // On a busy machine raft may warn that its first election has to wait, and others of slow work.
+    if (rest.logger === "raft" || /took too long|^slow /.test(rest.msg)) return [];
     return ELSEWHERE.has(rest.msg) ? [] : [JSON.stringify({ level, ...rest })];
   });
   // etcd checks, and warns, twice.
