@@ -240,7 +240,7 @@ class SocketConnection implements Worker {
     const socket = this.#socket;
     const server = this.#server;
     socket.on("data", (chunk) => this.#receive(chunk));
-    socket.on("drain", () => server.intake.wake(this));
+    socket.on("drain", () => server.intake.drained(this));
     socket.on("end", () => server.intake.whenTime(() => this.#abort("connection ended")));
     socket.on("error", (error) => this.#abort(error.message));
     socket.on("close", () => {

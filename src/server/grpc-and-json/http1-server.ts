@@ -142,7 +142,7 @@ class SocketConnection implements Worker {
     this.#server.options.intake.wake(this, bytes.length);
   };
 
-  readonly #onDrain = (): void => this.#server.options.intake.wake(this);
+  readonly #onDrain = (): void => this.#server.options.intake.drained(this);
 
   readonly #onEnd = (): void => {
     const { intake } = this.#server.options;

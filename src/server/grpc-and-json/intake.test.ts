@@ -109,3 +109,19 @@ test("a thousand clients that go at once are closed over many turns", () => {
   }
   assert.deepEqual([closed, turns.length], [1000, 99]);
 });
+
+test("a socket that drains again and again does not keep a turn going", () => {
+  const turns = new CountedTurns(4);
+  const intake = new Intake(turns);
+  const goOn = (): boolean => {
+    turns.done();
+    writes++;
+    return false;
+  };
+  const reader = { goOn, pause: () => {} };
+  let writes = 0;
+  for (let i = 0; i < 100; i++) intake.drained(reader);
+  assert.equal(writes, 4);
+  turns.next();
+  assert.equal(writes, 5);
+});

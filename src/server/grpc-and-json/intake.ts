@@ -57,6 +57,15 @@ export class Intake {
   }
 
   /**
+   * Serves a connection whose socket takes output again. With TLS, Node reports that within the
+   * turn of the write, so a client that reads fast could keep one turn going.
+   */
+  drained(worker: Worker): void {
+    if (this.hasTime) this.wake(worker);
+    else this.wait(worker);
+  }
+
+  /**
    * Does the last work for a connection whose client has gone: now, or when a turn has time.
    * Closing a thousand connections with TLS in one turn would delay the heartbeats.
    */
