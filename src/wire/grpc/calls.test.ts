@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
+import { mock, test } from "node:test";
+import { AnswerQueue } from "./answer-queue.ts";
 import { gunzipSync, gzipSync } from "node:zlib";
 import fc from "fast-check";
 import { BufferPool } from "../http2/index.ts";
@@ -429,6 +430,19 @@ test("unfinished messages of one connection are bounded", () => {
   const request = literalRequest({}, [[0, partial]], { announcedBytes: 2 ** 30, repeats: 75_000 });
   const { lists } = rawConversation(wide, request);
   assert.equal(lists.at(-1)?.get("grpc-message"), "grpc: too many unfinished messages");
+});
+
+test("a plain request that is refused for a full queue is canceled", () => {
+  let canceled = 0;
+  const plain = (call: PlainCall): void => {
+    call.onCancel = () => canceled++;
+    call.onEnd = () => call.whenRoom(() => assert.fail("served"));
+  };
+  const isFull = mock.getter(AnswerQueue.prototype, "isFull", () => true);
+  const request = literalRequest({ "content-type": "text/plain", ":path": "/x" }, [[0, text("a")]]);
+  rawConversation(service(echo), request, { onPlain: plain });
+  isFull.mock.restore();
+  assert.equal(canceled, 1);
 });
 
 test("a request that is not gRPC goes to the plain handler", () => {

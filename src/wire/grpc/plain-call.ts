@@ -56,8 +56,10 @@ export class PlainStream implements PlainCall, StreamHandler {
   whenRoom(work: () => void): void {
     if (!this.isOpen) return;
     const { answers } = this.#connection;
-    if (answers.isFull) this.#http.reset(this.#stream, ErrorCode.refusedStream);
-    else answers.add(this, work);
+    if (!answers.isFull) return answers.add(this, work);
+    // The connection tells a handler only of the resets that others make.
+    this.#http.reset(this.#stream, ErrorCode.refusedStream);
+    this.reset();
   }
 
   respond(
