@@ -51,6 +51,7 @@ export class HttpApi {
     const query = new Query(head.rawQuery, operation.parameters);
     if (typeof body === "string") throw new Problem(body.includes("too large") ? 413 : 400, body);
     if (head.method !== "GET") refuseIgnored(head, operation);
+    const waitsForRoom = !operation.isStream && !operation.holdsLine;
     const session = new Session({
       backend: this.#options.backend,
       tokens: this.#tokens,
@@ -58,7 +59,7 @@ export class HttpApi {
       peer: head.peer,
       signal: reply.signal,
       // HTTP/2 makes few answers of a connection at a time, and a stream would never give way.
-      whenRoom: operation.isStream ? undefined : (work) => head.whenRoom(work),
+      whenRoom: waitsForRoom ? (work) => head.whenRoom(work) : undefined,
     });
     await operation.handler({ head, parts, query, body, session, reply });
   }

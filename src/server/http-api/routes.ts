@@ -16,6 +16,8 @@ export interface Operation {
   readonly isConditional?: true;
   /** Its response never ends by itself. */
   readonly isStream?: true;
+  /** Other connections wait for its calls, so these must not wait for their own client to read. */
+  readonly holdsLine?: true;
 }
 
 type Operations = Readonly<Record<string, Operation>>;
@@ -50,7 +52,7 @@ export const ROUTES: Readonly<Record<string, Operations>> = {
   "/v1/watch": {
     GET: { handler: watchKeys, parameters: ["prefix", "key", "since"], isStream: true },
   },
-  "/v1/services": { GET: { handler: listServices, parameters: [] } },
+  "/v1/services": { GET: { handler: listServices, parameters: [], holdsLine: true } },
   "/v1/services/{name}": { GET: { handler: findService, parameters: ["health", "tag"] } },
   "/v1/services/{name}/{address}": {
     PUT: { handler: register, parameters: ["ttl"] },

@@ -102,6 +102,21 @@ test("over HTTP/2, each line of a repeated field counts", async () => {
   session.destroy();
 });
 
+test("a connection that reads nothing holds up no listing of its host", async () => {
+  await using server = await startTestServer();
+  const site = siteOf(server);
+  await site.put("keys/a", "v".repeat(100_000));
+  const session = connect(`http://${site.address}`, { settings: { initialWindowSize: 0 } });
+  const ask = (path: string) => session.request({ ":path": `/v1/${path}` }).end();
+  await Promise.all([1, 2, 3].map(() => once(ask("keys/a"), "response")));
+  ask("services");
+  await new Promise((resolve) => session.ping(resolve));
+  const signal = AbortSignal.timeout(20_000);
+  const listing = fetch(`http://${site.address}/v1/services`, { signal });
+  const { status } = await listing.finally(() => session.destroy());
+  assert.equal(status, 200);
+});
+
 test("over HTTP/2, many streams hold up no answer, and end with their client", async () => {
   await using server = await startTestServer();
   const { address } = siteOf(server);
