@@ -3,13 +3,13 @@ import { isDeepStrictEqual } from "node:util";
 import { systemErrorText } from "../../common/base/index.ts";
 import type { Family, Logger } from "../../common/observe/index.ts";
 import { CODE } from "../../wire/proto/index.ts";
-import { systemLookUp } from "../../wire/sockets/index.ts";
 import type { Reloaded } from "../../wire/tls/index.ts";
 import {
   Client,
   type ClientTls,
   type ConnectionEvent,
   dial,
+  LASTING_CLIENT,
   StatusError,
 } from "../../client/core/index.ts";
 import { Catalog, Registrar } from "../../client/directory/index.ts";
@@ -17,22 +17,7 @@ import { type ClusterSettings, passwordOf } from "./cluster-settings.ts";
 import { gauge } from "./metrics.ts";
 import { followTls } from "./tls.ts";
 
-/** The limits of messages are left to the members. */
-const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
-
-const CLIENT_OPTIONS = {
-  tls: undefined,
-  lookUp: systemLookUp,
-  timeoutMs: 5_000,
-  silenceMs: 5_000,
-  prefersLeader: true,
-  // An ordinary election is over sooner, and makes no agent connect again.
-  leaderlessMs: 3_000,
-  keepAliveMs: 0,
-  keepAliveTimeoutMs: 0,
-  sendBytesMax: MESSAGE_BYTES_MAX,
-  receiveBytesMax: MESSAGE_BYTES_MAX,
-};
+const CLIENT_OPTIONS = { ...LASTING_CLIENT, timeoutMs: 5_000, silenceMs: 5_000 };
 
 interface ClusterOptions {
   readonly stateDir: string | undefined;

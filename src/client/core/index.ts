@@ -34,3 +34,4 @@ export { Deadline } from "./deadline.ts";
 export { errorNameOf, wasRefused } from "./failure.ts";
 export { type Credentials, isStaleToken } from "./login.ts";
 export { type Page, pagesOf } from "./pages.ts";
+export { LASTING_CLIENT } from "./settings.ts";

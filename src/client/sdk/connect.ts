@@ -1,5 +1,4 @@
-import { systemLookUp } from "../../wire/sockets/index.ts";
-import { dial, Client as RpcClient } from "../core/index.ts";
+import { dial, LASTING_CLIENT, Client as RpcClient } from "../core/index.ts";
 import type { Client } from "./api/client.ts";
 import type { ClientOptions, ConnectionState } from "./api/connection.ts";
 import type { QuordError } from "./api/errors.ts";
@@ -22,21 +21,6 @@ const OPTIONS: readonly (keyof ClientOptions)[] = [
   "onStateChange",
   "log",
 ];
-/** The limits of messages are left to the members. */
-const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
-
-const SETTINGS = {
-  tls: undefined,
-  lookUp: systemLookUp,
-  attemptsMax: Infinity,
-  prefersLeader: true,
-  // An ordinary election is over sooner, and makes no client connect again.
-  leaderlessMs: 3_000,
-  keepAliveMs: 0,
-  keepAliveTimeoutMs: 0,
-  sendBytesMax: MESSAGE_BYTES_MAX,
-  receiveBytesMax: MESSAGE_BYTES_MAX,
-};
 
 /**
  * Makes a client of quord, or of etcd 3.5 to 3.7. It connects with its first call. Throws if an
@@ -52,7 +36,8 @@ export function connect(options: ClientOptions): Client {
   const limits = { timeoutMs: duration(timeoutMs, "timeoutMs"), signal: () => rpc.closed };
   const tls = tlsOf(options, limits);
   const rpc: RpcClient = new RpcClient({
-    ...SETTINGS,
+    ...LASTING_CLIENT,
+    attemptsMax: Infinity,
     ...loginOf(options, limits, (message) => monitor.failed("error", message)),
     endpoints,
     dial: async (endpoint, settings) => dial(endpoint, { ...settings, tls: await tls() }),
