@@ -108,7 +108,7 @@ test("a connection that reads nothing holds up no listing of its host", async ()
   await site.put("keys/a", "v".repeat(100_000));
   const session = connect(`http://${site.address}`, { settings: { initialWindowSize: 0 } });
   const ask = (path: string) => session.request({ ":path": `/v1/${path}` }).end();
-  await Promise.all([1, 2, 3].map(() => once(ask("keys/a"), "response")));
+  await Promise.all(Array.from({ length: 8 }, () => once(ask("keys/a"), "response")));
   ask("services");
   await new Promise((resolve) => session.ping(resolve));
   const signal = AbortSignal.timeout(20_000);
