@@ -30,6 +30,8 @@ export interface ApiServerOptions {
 
 /** How often the server samples its revision, and looks for notices and reports that are due. */
 const TICK_MS = 100;
+/** A progress notice waits for the next tick, so a short interval needs shorter ticks. */
+const TICKS_PER_NOTICE_MIN = 10;
 
 /** Memory that a watch may need. It makes a watch a heavy request, which is refused first. */
 const WATCH_BYTES = 128 * 1024;
@@ -82,8 +84,9 @@ export class ApiServer {
     const dispatcher = new Dispatcher(this.#context);
     this.requests = dispatcher.requests;
     this.serve = (call) => dispatcher.serve(call);
+    const noticeTickMs = Math.min(TICK_MS, options.progressIntervalMs / TICKS_PER_NOTICE_MIN);
+    member.every(noticeTickMs, () => watches.tick(member.now()));
     member.every(TICK_MS, () => {
-      watches.tick(member.now());
       activity.tick();
       revisionTimes.tick();
     });
