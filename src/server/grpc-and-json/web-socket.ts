@@ -66,6 +66,8 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   /** The first frame of a message was sent, and not its last. */
   #isInMessage = false;
   #isOver = false;
+  /** The socket takes output again, and the call has not been told. */
+  #hasDrained = false;
 
   constructor(head: Http1Head, socket: Socket, { accept, protocol }: Handshake) {
     super(head.request, head.peer, "POST");
@@ -76,8 +78,8 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
         `Sec-WebSocket-Accept: ${accept}\r\n${line}\r\n`,
     );
     socket.on("drain", () => {
-      this.onDrain();
-      this.#intake?.wake(this);
+      this.#hasDrained = true;
+      this.#intake?.drained(this);
     });
     socket.on("error", () => socket.destroy());
     socket.on("end", () => this.#finish());
@@ -106,6 +108,10 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
 
   /** Reads some messages, unless the client does not read the answers to earlier ones. */
   goOn(): boolean {
+    if (this.#hasDrained) {
+      this.#hasDrained = false;
+      this.onDrain();
+    }
     if (this.#isOver) return false;
     if (this.bufferedBytes >= BUFFERED_BYTES_MAX) {
       this.#socket.pause();
