@@ -42,6 +42,8 @@ const LANES = availableParallelism() + 1;
 /** A sample that hangs fails after this time. The longest takes about six minutes. */
 const DEADLINE_MS = 20 * 60_000;
 
+const FAILURE_LINES = 8;
+
 /** Runs the samples of these names, or all. Resolves with whether none failed. */
 export async function runSamples(names: readonly string[]): Promise<boolean> {
   const isWanted = (sample: string): boolean => names.includes(sample.split(" ")[0]!);
@@ -51,16 +53,21 @@ export async function runSamples(names: readonly string[]): Promise<boolean> {
   process.setMaxListeners(process.getMaxListeners() + LANES);
   const lane = async (): Promise<void> => {
     for (let sample = waiting.shift(); sample !== undefined; sample = waiting.shift()) {
-      if (!(await passes(sample))) failed.push(sample);
+      const lastLines = await failureOf(sample);
+      if (lastLines !== undefined) failed.push(`${sample}\n${lastLines}`);
     }
   };
   await Promise.all(Array.from({ length: LANES }, lane));
+  // A reader of a cut log sees its end, so the end says what failed and how.
   for (const sample of failed) console.log(`FAILED: npm run suite -- ${sample}`);
   return failed.length === 0;
 }
 
-/** Prints the sample's output in one piece. A sample that lacks its tools is skipped, and passes. */
-async function passes(sample: string): Promise<boolean> {
+/**
+ * Prints the sample's output in one piece, and resolves with its last lines if it failed. A sample
+ * that lacks its tools is skipped, and passes.
+ */
+async function failureOf(sample: string): Promise<string | undefined> {
   const [name = "", ...args] = sample.split(" ");
   const startedAt = performance.now();
   const argv = [process.execPath, findSuite(SUITES, name)!.file, ...args];
@@ -68,5 +75,6 @@ async function passes(sample: string): Promise<boolean> {
   const verdict = status === 0 ? "passed" : status === EXIT_SKIPPED ? "skipped" : "FAILED";
   const seconds = Math.round((performance.now() - startedAt) / 1_000);
   process.stdout.write(`== ${sample}: ${verdict} in ${seconds} s\n${output}`);
-  return verdict !== "FAILED";
+  if (verdict !== "FAILED") return undefined;
+  return output.trimEnd().split("\n").slice(-FAILURE_LINES).join("\n");
 }
