@@ -8,7 +8,10 @@ export const SHORT_BYTES = 4096;
 export interface Worker {
   /** Does one piece of work. Returns whether there is more to do now. */
   goOn(): boolean;
-  /** The rest waits for a later turn. Sends the output so far, and stops reading the socket. */
+  /**
+   * Its part of this turn is over, also if no work is left. Sends the output so far, and stops
+   * reading the socket if input waits.
+   */
   pause(): void;
 }
 

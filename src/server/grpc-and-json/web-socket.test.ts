@@ -32,15 +32,19 @@ class SlowSocket extends EventEmitter {
   }
 }
 
+function exchangeOn(socket: SlowSocket): WebSocketExchange {
+  const request = { head: { method: "GET", target: "/v3/watch", fields: [] } };
+  const head = new Http1Head(request as unknown as Http1Request, "");
+  const handshake = { accept: "", protocol: undefined };
+  return new WebSocketExchange(head, socket as unknown as Socket, handshake);
+}
+
 /** A masked message of two characters. */
 const MESSAGE = Buffer.from([0x81, 0x82, 0, 0, 0, 0, 0x7b, 0x7d]);
 
 test("messages of a client that leaves the answers unread stay in its socket", () => {
   const socket = new SlowSocket();
-  const request = { head: { method: "GET", target: "/v3/watch", fields: [] } };
-  const head = new Http1Head(request as unknown as Http1Request, "");
-  const handshake = { accept: "", protocol: undefined };
-  const exchange = new WebSocketExchange(head, socket as unknown as Socket, handshake);
+  const exchange = exchangeOn(socket);
   let messages = 0;
   exchange.readStream(1000, (bytes) => {
     if (bytes[0] !== 0x0a) return;
@@ -58,3 +62,18 @@ test("messages of a client that leaves the answers unread stay in its socket", (
   }
   assert.ok(socket.isReading, "with a client that reads all are answered");
 });
+
+for (const [cause, act] of Object.entries({
+  "it has drained": (socket: SlowSocket) => socket.emit("drain"),
+  "much input": (socket: SlowSocket) => socket.emit("data", Buffer.alloc(8000, MESSAGE)),
+})) {
+  test(`a socket that has waited for a turn after ${cause} is read again`, () => {
+    const socket = new SlowSocket();
+    const turns: (() => void)[] = [];
+    const intake = new Intake({ turnIsSpent: () => true, soon: (work) => turns.push(work) });
+    exchangeOn(socket).start(new Uint8Array(0), intake);
+    act(socket);
+    for (const turn of turns) turn();
+    assert.ok(socket.isReading);
+  });
+}

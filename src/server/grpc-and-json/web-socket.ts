@@ -125,7 +125,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   }
 
   pause(): void {
-    this.#socket.pause();
+    if (this.#input.length > 0) this.#socket.pause();
   }
 
   get bufferedBytes(): number {
