@@ -3,7 +3,7 @@
  * addresses and paths. Member n has the ports #n for clients, #n+3 for peers and #n+6 for metrics.
  */
 import { as, body, ctl, curl, grpc, JSON_RANGE, sClient } from "./probes.ts";
-import type { Case, Scene } from "./stage.ts";
+import { type Case, PATIENT, type Scene } from "./stage.ts";
 
 const NUMBERS = [1, 2, 3] as const;
 const clientUrl = (n: number): string => `https://127.0.0.1:#${n}`;
@@ -42,7 +42,7 @@ const bitnami = (n: number): string => `${variables(n)}
   ETCD_INITIAL_CLUSTER_TOKEN=etcd-cluster-k8s ETCD_PEER_AUTO_TLS=true ETCD_ROOT_PASSWORD=secret
   ETCD_AUTH_TOKEN=jwt,priv-key=@/pkcs1.key,sign-method=RS256,ttl=10m`;
 
-const FIRST = `CTL ${as("client")} --endpoints 127.0.0.1:#1`;
+const FIRST = `CTL ${PATIENT} ${as("client")} --endpoints 127.0.0.1:#1`;
 const ALL = `${FIRST},127.0.0.1:#2,127.0.0.1:#3`;
 const HEALTHY = "0 #1 is healthy #2 is healthy #3 is healthy";
 
@@ -80,7 +80,7 @@ const WEB_SOCKET = `--http1.1 -H Connection:Upgrade -H Upgrade:websocket -H Sec-
 /** bitnami's container turns authentication on at its first start. */
 const WITH_USERS: readonly Case[] = [
   ["auth enable", (stage) => stage.enableAuth(), "Authentication Enabled\n"],
-  ["a password", ctl(`${ALL} --user root:secret put a b`), "0 OK"],
+  ["a password", ctl(`${ALL} --user root:secret put a b`, /^OK$|^Error.*/gm), "0 OK"],
   ["a certificate of root", grpc("root"), "served"],
   ["a certificate of no user", grpc("client"), DENIED],
   ["a certificate without a name", grpc("nameless"), DENIED],

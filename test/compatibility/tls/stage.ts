@@ -33,6 +33,9 @@ export interface Scene {
 
 const START_MS_MAX = 60_000;
 
+/** Flags of both command line clients. A login on a full machine takes longer than the usual 2 s. */
+export const PATIENT = "--dial-timeout=25s --command-timeout=25s";
+
 export class Stage {
   readonly kind: Kind;
   readonly members: Member[] = [];
@@ -86,7 +89,7 @@ export class Stage {
   async enableAuth(): Promise<string> {
     const flags = [`--endpoints=${this.fill("127.0.0.1:#1")}`, ...pki.clientFlags("root")];
     const ctl = (...words: string[]): Promise<Ran> =>
-      run(ctlProgram(this.kind), [...flags, ...words]);
+      run(ctlProgram(this.kind), [...PATIENT.split(" "), ...flags, ...words]);
     await ctl("user", "add", "root:secret");
     await ctl("user", "grant-role", "root", "root");
     return (await ctl("auth", "enable")).stdout;
