@@ -1,8 +1,9 @@
-import { ByteCollector, bytesToText, textToBytes } from "../../common/base/index.ts";
+import { bytesToText, textToBytes } from "../../common/base/index.ts";
 import type { PlainCall } from "../../wire/grpc/index.ts";
 import type { Fields, Http1Request } from "../../wire/http1/index.ts";
 import { plainAddress, splitHostPort } from "../../wire/sockets/index.ts";
 import type { TlsClient } from "../../wire/tls/index.ts";
+import { Body } from "./body.ts";
 
 export type { Fields } from "../../wire/http1/index.ts";
 
@@ -37,7 +38,7 @@ export interface Exchange extends RequestHead {
   onHalfClosed: () => void;
   /**
    * Collects the body. `done` is called with the body, or with a text that says why there is none,
-   * for example that it is longer than `bytesMax`.
+   * for example that it is longer than `bytesMax`, or `TOO_MANY_BODIES`.
    */
   readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void;
   /**
@@ -65,27 +66,6 @@ export interface Exchange extends RequestHead {
 
 function bytesOf(part: string | Uint8Array): Uint8Array {
   return typeof part === "string" ? textToBytes(part) : part;
-}
-
-/** Collects a body, up to a limit. */
-class Body {
-  readonly #chunks = new ByteCollector();
-  readonly #bytesMax: number;
-  #length = 0;
-
-  constructor(bytesMax: number) {
-    this.#bytesMax = bytesMax;
-  }
-
-  add(chunk: Uint8Array): void {
-    this.#length += chunk.length;
-    if (this.#length <= this.#bytesMax) this.#chunks.add(chunk);
-  }
-
-  whole(): Uint8Array | string {
-    if (this.#length <= this.#bytesMax) return this.#chunks.take();
-    return `http: request body too large (limit ${this.#bytesMax})`;
-  }
 }
 
 /** The parts of a request's target. */
@@ -164,12 +144,16 @@ export class Http1Exchange extends Http1Head implements Exchange {
 
   readonly tls: TlsClient | undefined;
   readonly whenRoom: Exchange["whenRoom"];
+  #body: Body | undefined;
 
   constructor(request: Http1Request, options: Pick<Exchange, "peer" | "tls" | "whenRoom">) {
     super(request, options.peer);
     this.tls = options.tls;
     this.whenRoom = options.whenRoom;
-    request.onGone = () => this.onGone();
+    request.onGone = () => {
+      this.#body?.release();
+      this.onGone();
+    };
     request.onDrain = () => this.onDrain();
     request.onHalfClosed = () => this.onHalfClosed();
   }
@@ -179,7 +163,7 @@ export class Http1Exchange extends Http1Head implements Exchange {
   }
 
   readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void {
-    const body = new Body(bytesMax);
+    const body = (this.#body = new Body(bytesMax));
     this.request.onData = (bytes) => body.add(bytes);
     this.request.onEnd = (problem) => done(problem ?? body.whole());
     this.request.read();
@@ -198,10 +182,12 @@ export class Http1Exchange extends Http1Head implements Exchange {
   }
 
   respond(status: number, fields: Fields, body: string | Uint8Array): void {
+    this.#body?.release();
     this.request.respond(status, fields, bytesOf(body));
   }
 
   begin(status: number, fields: Fields): void {
+    this.#body?.release();
     this.request.begin(status, fields);
   }
 
@@ -224,13 +210,17 @@ export class Http2Exchange implements Exchange {
   onHalfClosed = (): void => {};
   readonly tls: TlsClient | undefined;
   readonly #call: PlainCall;
+  #body: Body | undefined;
 
   constructor(call: PlainCall, tls?: TlsClient) {
     this.tls = tls;
     this.method = call.method;
     ({ path: this.path, rawPath: this.rawPath, rawQuery: this.rawQuery } = new Target(call.path));
     this.#call = call;
-    call.onCancel = () => this.onGone();
+    call.onCancel = () => {
+      this.#body?.release();
+      this.onGone();
+    };
     call.onDrain = () => this.onDrain();
   }
 
@@ -258,7 +248,7 @@ export class Http2Exchange implements Exchange {
   }
 
   readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void {
-    const body = new Body(bytesMax);
+    const body = (this.#body = new Body(bytesMax));
     this.#call.onData = (bytes) => body.add(bytes);
     this.#call.onEnd = () => done(body.whole());
   }
@@ -285,6 +275,7 @@ export class Http2Exchange implements Exchange {
   }
 
   begin(status: number, fields: Fields): void {
+    this.#body?.release();
     const lower = Object.entries(fields).map(
       ([name, value]) => [name.toLowerCase(), value] as const,
     );

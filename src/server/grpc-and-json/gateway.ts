@@ -6,6 +6,7 @@ import {
   type MethodStats,
 } from "../../wire/grpc/index.ts";
 import { CODE, fail, jsonToProtobuf } from "../../wire/proto/index.ts";
+import { TOO_MANY_BODIES } from "./body.ts";
 import type { Exchange, Fields } from "./exchange.ts";
 import { GatewayCall } from "./gateway-call.ts";
 import { gatewayMetadata, gatewayTimeoutMs } from "./gateway-metadata.ts";
@@ -142,7 +143,8 @@ export class Gateway {
 }
 
 function refuseBody(reply: JsonReply, message: string): void {
-  reply.fail({ code: CODE.invalidArgument, message });
+  const code = message === TOO_MANY_BODIES ? CODE.resourceExhausted : CODE.invalidArgument;
+  reply.fail({ code, message });
 }
 
 function refuseTimeout(exchange: Exchange, reply: JsonReply): void {

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Socket } from "node:net";
-import { ByteCollector } from "../../common/base/index.ts";
 import { destroyAfter } from "../../wire/sockets/index.ts";
+import { Body } from "./body.ts";
 import { type Exchange, type Fields, Http1Head, type RequestHead } from "./exchange.ts";
 import type { Intake, Worker } from "./intake.ts";
 import { BUFFERED_BYTES_MAX } from "./part-writer.ts";
@@ -61,6 +61,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   /** Bytes that were received and not read yet. */
   #input: Uint8Array = new Uint8Array(0);
   #intake: Intake | undefined;
+  #body: Body | undefined;
   #onData: (bytes: Uint8Array) => void = () => {};
   #onMessageEnd: () => void = () => {};
   /** The first frame of a message was sent, and not its last. */
@@ -157,15 +158,11 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   /** The first message is the body of a method that takes one request. */
   readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void {
     if (bytesMax === 0) return done(new Uint8Array(0));
-    const pieces = new ByteCollector();
-    let length = 0;
-    this.#onData = (piece) => {
-      length += piece.length;
-      if (length <= bytesMax) pieces.add(piece);
-    };
+    const body = (this.#body = new Body(bytesMax));
+    this.#onData = (piece) => body.add(piece);
     this.#onMessageEnd = () => {
       this.#onData = this.#onMessageEnd = () => {};
-      done(length <= bytesMax ? pieces.take() : "websocket: read limit exceeded");
+      done(body.whole("websocket: read limit exceeded"));
     };
   }
 
@@ -223,6 +220,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   }
 
   #gone(): void {
+    this.#body?.release();
     this.#isOver = true;
     this.onGone();
   }

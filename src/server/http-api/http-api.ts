@@ -1,5 +1,5 @@
 import { StatusError } from "../../client/core/index.ts";
-import type { Exchange } from "../grpc-and-json/index.ts";
+import { type Exchange, TOO_MANY_BODIES } from "../grpc-and-json/index.ts";
 import type { Backend } from "./backends/backend.ts";
 import { credentialsOf, Tokens } from "./calls/credentials.ts";
 import { Problem, problemOf } from "./calls/problem.ts";
@@ -49,6 +49,7 @@ export class HttpApi {
     const { operations, parts } = route(head);
     const operation = operationOf(operations, head.method);
     const query = new Query(head.rawQuery, operation.parameters);
+    if (body === TOO_MANY_BODIES) throw new Problem(429, body);
     if (typeof body === "string") throw new Problem(body.includes("too large") ? 413 : 400, body);
     if (head.method !== "GET") refuseIgnored(head, operation);
     const waitsForRoom = !operation.isStream && !operation.holdsLine;
