@@ -16,7 +16,7 @@ export interface Operation {
   readonly isConditional?: true;
   /** Its response never ends by itself. */
   readonly isStream?: true;
-  /** Other connections wait for its calls, so these must not wait for their own client to read. */
+  /** Other connections wait for its calls, so it waits for its own client to read before them. */
   readonly holdsLine?: true;
 }
 

@@ -117,6 +117,51 @@ test("a connection that reads nothing holds up no listing of its host", async ()
   assert.equal(status, 200);
 });
 
+test("a connection that reads nothing gets only a few listings", async (t) => {
+  const { server, stage } = await staged(t);
+  const { address } = siteOf(server);
+  const services = Array.from({ length: 400 }, (_, at) => `s${at}`.padEnd(60, "s"));
+  await stage.owner(services.map((service) => ({ service, address: "a:1" }))).flush();
+  const session = connect(`http://${address}`, { settings: { initialWindowSize: 0 } });
+  const ping = () => new Promise((resolve) => session.ping(resolve));
+  await once(session, "connect");
+  let begun = 0;
+  for (let i = 0; i < 40; i++) {
+    const request = session.request({ ":path": "/v1/services" }).end();
+    request.on("response", () => begun++);
+  }
+  await until(() => begun > 0);
+  await ping();
+  // This one is the last in the line of the host.
+  await fetch(`http://${address}/v1/services`);
+  await ping();
+  session.destroy();
+  assert.ok(begun <= 16, `${begun} listings`);
+});
+
+test("long bodies beyond the bound for all requests get 429", async () => {
+  await using server = await startTestServer();
+  const session = connect(`http://${siteOf(server).address}`, { maxSessionMemory: 1000 });
+  const blanks = Buffer.alloc(1024 * 1024, " ");
+  const targets = [
+    { ":method": "PUT", ":path": "/v1/services/a/b:1" },
+    { ":method": "POST", ":path": "/v3/kv/range" },
+  ];
+  const upload = async (target: Record<string, string>) => {
+    const request = session.request(target);
+    await new Promise((resolve) => request.write(blanks, resolve));
+    return request;
+  };
+  for (let i = 0; i < 128; i++) await upload(targets[0]!);
+  const statuses = [];
+  for (const target of targets) {
+    const [fields] = await once((await upload(target)).end(), "response");
+    statuses.push(fields[":status"]);
+  }
+  session.destroy();
+  assert.deepEqual(statuses, [429, 429]);
+});
+
 test("over HTTP/2, many streams hold up no answer, and end with their client", async () => {
   await using server = await startTestServer();
   const { address } = siteOf(server);
