@@ -64,12 +64,12 @@ export class Catalog implements CatalogView {
   readonly #listings = new Map<string, Listing>();
   readonly #subscribers = new Set<(services: ReadonlySet<string>) => void>();
   readonly #closing = new AbortController();
-  readonly #follower: RangeFollower;
   readonly #running: Promise<void>;
   readonly #failures = new LastingFailures();
   /** When the present absence of the cluster begins to count as an outage. */
   #outageAt = Deadline.in(OUTAGE_MS);
   #grace: Grace | undefined;
+  #lastChange: Promise<unknown> = Promise.resolve();
 
   /** Begins to follow the cluster, until `close`. */
   constructor(client: Client, { cacheFile, onError }: CatalogOptions) {
@@ -77,8 +77,7 @@ export class Catalog implements CatalogView {
     this.#table = new Table(onError);
     this.#file = cacheFile === undefined ? undefined : new CatalogFile(cacheFile, this, onError);
     this.cacheLoaded = this.#loadCache();
-    this.#follower = this.#followerOf(onError);
-    this.#running = this.cacheLoaded.then(() => this.#follower.run());
+    this.#running = this.cacheLoaded.then(() => this.#followerOf(onError).run());
   }
 
   get isStale(): boolean {
@@ -109,6 +108,7 @@ export class Catalog implements CatalogView {
     if (!this.isStale) this.#file?.saveSoon();
     this.#closing.abort();
     await this.#running;
+    await this.#lastChange;
     await this.#file?.close();
   }
 
@@ -116,15 +116,15 @@ export class Catalog implements CatalogView {
     const cached = await this.#file?.load();
     if (cached === undefined) return;
     await eachInTurns(cached.pairs, (pair) => this.#table.put(pair));
-    await this.#publish(cached.revision, cached.savedAt);
+    await this.#publish({ revision: cached.revision, staleSince: cached.savedAt });
   }
 
   #followerOf(onError: (error: Error) => void): RangeFollower {
     return new RangeFollower(this.#client, DIRECTORY, {
       signal: this.#closing.signal,
       limits: () => this.#limits(),
-      list: () => this.#list(),
-      apply: (events) => this.#apply(events),
+      list: () => this.#inOrder(() => this.#list()),
+      apply: (events) => this.#inOrder(() => this.#apply(events)),
       onStale: () => {
         if (this.isStale) return;
         this.staleSince = Date.now();
@@ -146,12 +146,24 @@ export class Catalog implements CatalogView {
     return this.#grace ?? this.#table;
   }
 
-  /** Another list drops the records that are still missing. */
+  /** Runs a change of the table after those before it, so that none is published in part. */
+  #inOrder<T>(change: () => Promise<T>): Promise<T> {
+    const result = this.#lastChange.then(change);
+    this.#lastChange = result.catch(() => {});
+    return result;
+  }
+
+  /** Drops the records that are still missing. If the copy is stale by then, the next list does. */
   async #endLater(grace: Grace): Promise<void> {
-    await grace.awaitOwners(this.#closing.signal);
-    if (this.#grace !== grace) return;
-    this.#grace = undefined;
-    if (grace.hasMissing) this.#follower.restart();
+    const { signal } = this.#closing;
+    await grace.awaitOwners(signal);
+    await this.#inOrder(async () => {
+      if (this.#grace !== grace || signal.aborted) return;
+      this.#grace = undefined;
+      if (this.isStale) return;
+      await eachInTurns(grace.missing, (key) => this.#table.delete(key));
+      await this.#publish();
+    });
   }
 
   /** A list that fails leaves the table half changed. Nothing is published before the next list. */
@@ -170,7 +182,7 @@ export class Catalog implements CatalogView {
       await eachInTurns(pairs, (pair) => gone.delete(this.#editor.put(pair)));
     await eachInTurns(gone, (key) => this.#editor.delete(key));
     this.#failures.end();
-    await this.#publish(revision, undefined);
+    await this.#publish({ revision, staleSince: undefined });
     if (grace !== undefined) void this.#endLater(grace);
     return revision;
   }
@@ -180,11 +192,11 @@ export class Catalog implements CatalogView {
       if (type === api.EVENT_TYPE.DELETE) this.#editor.delete(bytesToAnyText(pair!.key));
       else this.#editor.put(pair!);
     });
-    await this.#publish(events.at(-1)!.kv!.modRevision, undefined);
+    await this.#publish({ revision: events.at(-1)!.kv!.modRevision, staleSince: undefined });
   }
 
-  /** Prepares the new listings in slices, and shows them all at once. */
-  async #publish(revision: number, staleSince: number | undefined): Promise<void> {
+  /** Prepares the new listings in slices, and shows them all at once, with a new `state`. */
+  async #publish(state?: Pick<Catalog, "revision" | "staleSince">): Promise<void> {
     const fresh = new Map<string, Listing>();
     await eachInTurns(this.#table.changed, (service) => {
       const [old, now] = [this.#listings.get(service) ?? NOTHING, this.#table.listing(service)];
@@ -198,6 +210,7 @@ export class Catalog implements CatalogView {
       else this.#listings.set(service, listing);
     }
     const wasStale = this.isStale;
+    const { revision, staleSince } = state ?? this;
     [this.isReady, this.revision, this.staleSince] = [true, revision, staleSince];
     if (fresh.size === 0 && !wasStale) return;
     if (!this.isStale) this.#file?.saveSoon();

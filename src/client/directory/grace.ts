@@ -21,9 +21,9 @@ export class Grace {
     this.#table = table;
   }
 
-  /** Whether the table has records that the cluster lacks. */
-  get hasMissing(): boolean {
-    return this.#missing.size > 0;
+  /** The keys of the records that the table has and the cluster lacks. */
+  get missing(): ReadonlySet<string> {
+    return this.#missing;
   }
 
   /** As `Table.put`. An owner may return with another verdict, and so under the other key. */

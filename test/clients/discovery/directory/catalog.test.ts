@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { Catalog } from "../../../../src/client/directory/index.ts";
+import { sleep } from "../../../../src/common/timers/index.ts";
 import { freshDir } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
 import { offers, shown, staged } from "./stage.ts";
@@ -102,6 +103,25 @@ describe("a catalog", { concurrency: true }, () => {
         "ill:1 failing, new:1 passing",
       ],
     );
+  });
+
+  test("waits only once for the missing, also on a slow cluster", async (t) => {
+    const { server, stage } = await staged(t);
+    const empty = await server.snapshot();
+    await stage.client.put("services/api/gone:1", '{"Addr":"gone:1"}');
+    const catalog = await stage.catalog();
+    await server.kill();
+    await until(() => Date.now() - (catalog.staleSince ?? Infinity) > 3_000);
+    await server.restore(empty);
+    await until(() => !catalog.isStale);
+    const call = stage.rpc.call.bind(stage.rpc);
+    t.mock.method(stage.rpc, "call", async (...args: Parameters<typeof call>) => {
+      await sleep(2_600);
+      return call(...args);
+    });
+    await until(() => catalog.isStale || shown(catalog, "api") === "");
+    await until(() => !catalog.isStale);
+    assert.equal(shown(catalog, "api"), "");
   });
 
   test("starts from its file while the cluster is away, and refuses a damaged one", async (t) => {
