@@ -15,7 +15,7 @@ export {
   StatusError,
 } from "./calls/connection.ts";
 export { insight } from "./calls/insight.ts";
-export { folderPrefix, FROM_KEY, kv, prefixEnd } from "./calls/kv.ts";
+export { folderPrefix, FROM_KEY, kv, prefixEnd, prefixRange } from "./calls/kv.ts";
 export { lease } from "./calls/lease.ts";
 export { health, maintenance } from "./calls/maintenance.ts";
 export { dial } from "./channel/dial.ts";

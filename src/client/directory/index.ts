@@ -21,7 +21,6 @@ export {
 export {
   BrokenRecord,
   DIRECTORY,
-  encodeRecord,
   keyOf,
   type Named,
   readTxn,
@@ -29,4 +28,5 @@ export {
   storeTxn,
 } from "./layout.ts";
 export { Registrar, type RegistrarOptions } from "./registrar.ts";
+export { standingsOf, standingsTxn, unchangedRecord } from "./standing.ts";
 export { type Listing, listingOf, listingsOf, Table } from "./table.ts";

@@ -20,11 +20,18 @@ export function standingsOf({ responses }: api.TxnResponse): Standing[] {
   });
 }
 
-/** Whether `storeTxn` would change nothing. */
-export function isStored(offer: Offer, { up, down, mark }: Standing, lease?: bigint): boolean {
+/** The record to which `storeTxn` would write the same bytes, on whatever lease it is. */
+export function unchangedRecord(offer: Offer, standing: Standing): api.KeyValue | undefined {
+  const { up, down, mark } = standing;
   const [here, there] = isPassing(offer) && mark === undefined ? [up, down] : [down, up];
-  if (here === undefined || there !== undefined) return false;
-  return here.lease === lease && equalBytes(here.value, encodeRecord(offer));
+  if (here === undefined || there !== undefined) return undefined;
+  return equalBytes(here.value, encodeRecord(offer)) ? here : undefined;
+}
+
+/** Whether `storeTxn` would change nothing. */
+export function isStored(offer: Offer, standing: Standing, lease?: bigint): boolean {
+  const record = unchangedRecord(offer, standing);
+  return record !== undefined && record.lease === lease;
 }
 
 /** Whether another owner has stored the instance. A key without a lease has no owner. */

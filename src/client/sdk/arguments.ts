@@ -1,7 +1,7 @@
 /** Turns arguments into fields of requests. Programs in JavaScript get a TypeError for wrong ones. */
 import { compareBytes, textToBytes } from "../../common/base/index.ts";
 import type { api, Init, KeyRange } from "../../wire/proto/index.ts";
-import { FROM_KEY, prefixEnd } from "../core/index.ts";
+import { FROM_KEY, prefixRange } from "../core/index.ts";
 import type { Bytes, KeepLease, Keys, PutOptions } from "./api/keys.ts";
 
 const TTL_SECONDS = 10;
@@ -23,10 +23,7 @@ export function rangeOf(keys: Keys): KeyRange {
     const given = Object.keys(fields).join(", ");
     throw new TypeError(`keys are { prefix }, { from } or { from, to }, not { ${given} }`);
   }
-  if (isPrefix) {
-    const prefix = bytesOf(fields.prefix, "prefix");
-    return { key: orFirst(prefix), rangeEnd: prefixEnd(prefix) };
-  }
+  if (isPrefix) return prefixRange(bytesOf(fields.prefix, "prefix"));
   const key = orFirst(bytesOf(fields.from, "prefix or from"));
   if (!("to" in keys)) return { key, rangeEnd: FROM_KEY };
   const rangeEnd = bytesOf(fields.to, "to");

@@ -1,5 +1,6 @@
-import { EMPTY_BYTES, endOfPrefix } from "../../common/base/index.ts";
+import { EMPTY_BYTES } from "../../common/base/index.ts";
 import type { KeyRange } from "../../wire/proto/index.ts";
+import { FROM_KEY, prefixRange } from "../../client/core/index.ts";
 import { badArgs } from "./define.ts";
 import { argBytes } from "./raw-args.ts";
 
@@ -7,9 +8,6 @@ export interface RangeFlags {
   readonly prefix: boolean;
   readonly "from-key": boolean;
 }
-
-/** The lowest key. As the end of a range, it stands for "no end". */
-const ZERO = Uint8Array.of(0);
 
 /** The range that `<key> [range_end]`, `--prefix` and `--from-key` name. Throws `Exit`. */
 export function keyRange(args: readonly string[], flags: RangeFlags): KeyRange {
@@ -23,11 +21,5 @@ export function keyRange(args: readonly string[], flags: RangeFlags): KeyRange {
   const key = argBytes(args[0]!);
   if (!open) return { key, rangeEnd: args.length > 1 ? argBytes(args[1]!) : EMPTY_BYTES };
   if (flags.prefix) return prefixRange(key);
-  return { key: key.length === 0 ? ZERO : key, rangeEnd: ZERO };
-}
-
-/** All keys that begin with `key`; all keys if it is empty. */
-export function prefixRange(key: Uint8Array): KeyRange {
-  if (key.length === 0) return { key: ZERO, rangeEnd: ZERO };
-  return { key, rangeEnd: endOfPrefix(key) ?? ZERO };
+  return { key: key.length === 0 ? FROM_KEY : key, rangeEnd: FROM_KEY };
 }

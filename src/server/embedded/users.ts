@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { assert, textToBytes } from "../../common/base/index.ts";
 import { api } from "../../wire/proto/index.ts";
-import { FROM_KEY, prefixEnd } from "../../client/core/index.ts";
+import { prefixRange } from "../../client/core/index.ts";
 import { inlinePasswords } from "../credentials/index.ts";
 import { checkObject, checkOptions, checkStrings } from "./arguments.ts";
 import type { TestOptions, TestUser } from "./types.ts";
@@ -48,8 +48,7 @@ async function readUser(name: string, user: string | TestUser): Promise<User> {
 }
 
 function permission(permType: number, prefix: string): api.Permission {
-  const key = textToBytes(prefix);
-  return { permType, key: prefix === "" ? FROM_KEY : key, rangeEnd: prefixEnd(key) };
+  return { permType, ...prefixRange(textToBytes(prefix)) };
 }
 
 async function hashOf(name: string, password: string): Promise<string> {

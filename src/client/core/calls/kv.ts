@@ -1,5 +1,5 @@
 import { endOfPrefix } from "../../../common/base/index.ts";
-import { api } from "../../../wire/proto/index.ts";
+import { api, type KeyRange } from "../../../wire/proto/index.ts";
 import { streaming, unary } from "./call.ts";
 
 /** Calls on keys. */
@@ -22,6 +22,11 @@ export const FROM_KEY: Uint8Array = Uint8Array.of(0);
 /** The `rangeEnd` that takes in exactly the keys with this beginning. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   return endOfPrefix(prefix) ?? FROM_KEY;
+}
+
+/** All keys with this beginning. The empty prefix takes in every key. */
+export function prefixRange(prefix: Uint8Array): Required<KeyRange> {
+  return { key: prefix.length === 0 ? FROM_KEY : prefix, rangeEnd: prefixEnd(prefix) };
 }
 
 /** The prefix of a folder of keys: `shop` stands for `shop/`, so that it leaves out `shopping/`. */

@@ -1,7 +1,8 @@
 import { EMPTY_BYTES, quoteText } from "../../../common/base/index.ts";
 import { boolFlag } from "../../../common/command-line/index.ts";
+import { prefixRange } from "../../../client/core/index.ts";
 import { badArgs, define } from "../define.ts";
-import { keyRange, prefixRange } from "../key-range.ts";
+import { keyRange } from "../key-range.ts";
 import { changeView, kindOf } from "../printers/key-change.ts";
 import { changedKeys, changedPairs } from "./diff-changes.ts";
 import { reader } from "./stored-keys.ts";

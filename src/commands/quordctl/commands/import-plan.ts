@@ -6,7 +6,7 @@ import {
   keyAfter,
 } from "../../../common/base/index.ts";
 import type { api, KeyRange } from "../../../wire/proto/index.ts";
-import { prefixRange } from "../key-range.ts";
+import { prefixRange } from "../../../client/core/index.ts";
 import type { KeyChange } from "../printers/key-change.ts";
 import { list, type Read } from "./stored-keys.ts";
 

@@ -1,8 +1,7 @@
 import { textToBytes } from "../../../common/base/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
-import { type Client, kv, pagesOf } from "../../../client/core/index.ts";
+import { type Client, kv, pagesOf, prefixRange } from "../../../client/core/index.ts";
 import { WatchClient } from "../../../client/recipes/index.ts";
-import { prefixRange } from "../key-range.ts";
 
 const PAGE_KEYS = 1000;
 /** Read to learn the revision of the store, for which any key will do. */

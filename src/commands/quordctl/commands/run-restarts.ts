@@ -1,10 +1,9 @@
 import { readableText } from "../../../common/base/index.ts";
 import { Exit } from "../../../common/command-line/index.ts";
 import { sleep } from "../../../common/timers/index.ts";
-import { type Client, Deadline, describeError } from "../../../client/core/index.ts";
+import { type Client, Deadline, describeError, prefixRange } from "../../../client/core/index.ts";
 import { RangeFollower } from "../../../client/recipes/index.ts";
 import type { Ctl } from "../ctl.ts";
-import { prefixRange } from "../key-range.ts";
 import type { Launch } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
 

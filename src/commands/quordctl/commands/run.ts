@@ -8,8 +8,8 @@ import {
   stringsFlag,
 } from "../../../common/command-line/index.ts";
 import { variablesOf } from "../../../wire/key-files/index.ts";
+import { prefixRange } from "../../../client/core/index.ts";
 import { badArgs, define } from "../define.ts";
-import { prefixRange } from "../key-range.ts";
 import { become, keepBlocking, launchOf } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
 import { allowFlag, below, entriesOf, folderOf, orInvalid } from "./folders.ts";

@@ -11,11 +11,11 @@ import {
 } from "../../../common/command-line/index.ts";
 import { api, encodeMessage, type Init } from "../../../wire/proto/index.ts";
 import type { WatchAnswer, WatchClient } from "../../../client/recipes/index.ts";
+import { prefixRange } from "../../../client/core/index.ts";
 import { runChild } from "../child.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
 import { splitArguments } from "../go-scan.ts";
-import { prefixRange } from "../key-range.ts";
 import { messageJson } from "../printers/json.ts";
 import { keyValueLines } from "../printers/simple.ts";
 import { argBytes } from "../raw-args.ts";

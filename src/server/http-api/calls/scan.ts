@@ -1,15 +1,10 @@
 import { compareBytes, equalBytes, keyAfter } from "../../../common/base/index.ts";
-import { FROM_KEY, kv, prefixEnd } from "../../../client/core/index.ts";
+import { FROM_KEY, kv } from "../../../client/core/index.ts";
 import type { api, KeyRange } from "../../../wire/proto/index.ts";
 import type { Session } from "./session.ts";
 
 /** A read is limited by keys only, so each batch is sized by the bytes of the batch before it. */
 const BATCH = { keysFirst: 8, keysMax: 512, growth: 4, bytes: 1024 * 1024 };
-
-/** All keys with this beginning. The empty prefix takes in every key. */
-export function prefixRange(prefix: Uint8Array): Required<KeyRange> {
-  return { key: prefix.length === 0 ? FROM_KEY : prefix, rangeEnd: prefixEnd(prefix) };
-}
 
 export function bytesOf({ key, value }: api.KeyValue): number {
   return key.length + value.length;

@@ -27,8 +27,8 @@ export function inTurn<T>(work: () => T): Promise<T> {
   });
 }
 
-/** Visits any number of items without holding the event loop. */
-export async function eachInTurns<T>(
+/** Visits any number of items in slices. All requests share the time of a turn for theirs. */
+export async function eachInSharedTurns<T>(
   items: Iterable<T>,
   bytesOf: (item: T) => number,
   visit: (item: T) => void,
@@ -51,7 +51,7 @@ export function fieldsOf(message: Message): Iterable<EncodedField> {
 }
 
 export function visitInTurns(message: Message, visit: (each: EncodedField) => void): Promise<void> {
-  return eachInTurns(fieldsOf(message), ({ field }) => field.length, visit);
+  return eachInSharedTurns(fieldsOf(message), ({ field }) => field.length, visit);
 }
 
 /** Decodes a message of any length without holding the event loop. */

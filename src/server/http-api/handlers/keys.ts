@@ -1,11 +1,10 @@
 /** Reading, writing and deleting one key, and deleting a prefix. */
 import { isUtf8 } from "node:buffer";
 import { equalBytes } from "../../../common/base/index.ts";
-import { kv, StatusError } from "../../../client/core/index.ts";
+import { kv, prefixRange, StatusError } from "../../../client/core/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
 import { KeyLease } from "../calls/key-lease.ts";
 import { Problem, shown } from "../calls/problem.ts";
-import { prefixRange } from "../calls/scan.ts";
 import type { Session } from "../calls/session.ts";
 import { Conditions, etagOf } from "./conditions.ts";
 import { type ApiRequest, TTL_SECONDS_MAX } from "./request.ts";

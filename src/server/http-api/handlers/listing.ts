@@ -1,8 +1,9 @@
 /** A page of keys and directories, at one revision. */
 import { EMPTY_BYTES, endOfPrefix, equalBytes, keyAfter } from "../../../common/base/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
+import { prefixRange } from "../../../client/core/index.ts";
 import { Problem } from "../calls/problem.ts";
-import { bytesOf, prefixRange, Scan } from "../calls/scan.ts";
+import { bytesOf, Scan } from "../calls/scan.ts";
 import { jsonList, keyJson, pairJson, PIECE_CHARS } from "./json.ts";
 import { escapeBytes, type Query } from "./query.ts";
 import type { ApiRequest } from "./request.ts";

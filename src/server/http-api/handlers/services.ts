@@ -1,10 +1,9 @@
 /** Registering and finding services, in the layout of `client/directory`. */
-import { bytesToText, encodingOf, equalBytes } from "../../../common/base/index.ts";
+import { bytesToText, encodingOf } from "../../../common/base/index.ts";
 import { kv } from "../../../client/core/index.ts";
 import {
   addressProblem,
   DIRECTORY,
-  encodeRecord,
   type Health,
   keyOf,
   type Named,
@@ -13,8 +12,11 @@ import {
   offerProblem,
   readTxn,
   removeTxn,
+  standingsOf,
+  standingsTxn,
   storeTxn,
   Table,
+  unchangedRecord,
 } from "../../../client/directory/index.ts";
 import type { api, Init } from "../../../wire/proto/index.ts";
 import { HostLines } from "../calls/host-lines.ts";
@@ -22,7 +24,7 @@ import { type Granted, KeyLease } from "../calls/key-lease.ts";
 import { Problem, shown } from "../calls/problem.ts";
 import { bytesOf, Scan } from "../calls/scan.ts";
 import type { Session } from "../calls/session.ts";
-import { eachInTurns } from "../calls/turns.ts";
+import { eachInSharedTurns } from "../calls/turns.ts";
 import { listed } from "./json.ts";
 import { type ApiRequest, TTL_SECONDS_MAX } from "./request.ts";
 
@@ -47,7 +49,7 @@ async function countServices(session: Session): Promise<{ revision: number; summ
   const scan = new Scan(session, DIRECTORY);
   while (!scan.isDone) await fill(table, await scan.next());
   const summaries: object[] = [];
-  await eachInTurns(
+  await eachInSharedTurns(
     instancesByService(table),
     ({ instances }) => instances.length * INSTANCE_BYTES,
     ({ service, instances }) => {
@@ -91,7 +93,8 @@ export async function register(request: ApiRequest): Promise<void> {
     const health = isDrained ? "drained" : (offer.health ?? "passing");
     reply.json({ revision, ttl: lease?.ttlSeconds, health });
   };
-  const { record, isDrained } = await findUnchanged(session, offer);
+  const standing = standingsOf(await session.call(READ, standingsTxn([offer])))[0]!;
+  const [record, isDrained] = [unchangedRecord(offer, standing), standing.mark !== undefined];
   if (record !== undefined) {
     const renewed = ttlSeconds && (await leases.renew(record.lease, ttlSeconds));
     if (renewed) return answer(record.modRevision, isDrained, renewed);
@@ -111,17 +114,6 @@ export async function deregister(request: ApiRequest): Promise<void> {
     throw new Problem(404, `${named.service} has no instance at ${named.address}`);
   }
   request.reply.json({ revision, deleted: replaced });
-}
-
-/** The record of an instance, if `storeTxn` would write the same bytes to the same key. */
-async function findUnchanged(session: Session, offer: Offer) {
-  const keys = [keyOf("mark", offer), keyOf("up", offer), keyOf("down", offer)];
-  const { responses } = await session.call(READ, { success: keys.map(readOp) });
-  const [mark, up, down] = responses.map(({ responseRange }) => responseRange!.kvs[0]);
-  const isDrained = mark !== undefined;
-  const [there, elsewhere] = isDrained || offer.health === "failing" ? [down, up] : [up, down];
-  const isSame = there !== undefined && equalBytes(there.value, encodeRecord(offer));
-  return { record: isSame && elsewhere === undefined ? there : undefined, isDrained };
 }
 
 /** Runs a transaction that overwrites or deletes the record of an instance, and frees its lease. */
@@ -145,7 +137,7 @@ function pairsIn({ responses }: api.TxnResponse): api.KeyValue[] {
 }
 
 function fill(table: Table, pairs: readonly api.KeyValue[]): Promise<void> {
-  return eachInTurns(pairs, bytesOf, (pair) => table.put(pair));
+  return eachInSharedTurns(pairs, bytesOf, (pair) => table.put(pair));
 }
 
 /** One broken record must not hide the other instances. `quordctl service` and the agent report it. */

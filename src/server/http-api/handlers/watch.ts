@@ -1,11 +1,11 @@
 /** Changes of keys as Server-Sent Events (HTML §9.2). The id of an event is its revision. */
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import { every } from "../../../common/timers/index.ts";
-import { kv, StatusError } from "../../../client/core/index.ts";
+import { kv, prefixRange, StatusError } from "../../../client/core/index.ts";
 import { Watch, whyCanceled } from "../../../client/recipes/index.ts";
 import { api, type KeyRange } from "../../../wire/proto/index.ts";
 import { Problem, problemOf } from "../calls/problem.ts";
-import { prefixRange, Scan } from "../calls/scan.ts";
+import { Scan } from "../calls/scan.ts";
 import type { Session } from "../calls/session.ts";
 import type { WatchAnswer } from "../calls/watch-answer.ts";
 import { jsonText, keyJson, listed, pairJson } from "./json.ts";
