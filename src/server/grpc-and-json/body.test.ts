@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PlainCall } from "../../wire/grpc/index.ts";
 import { Http1Connection } from "../../wire/http1/index.ts";
+import { Body, TOO_MANY_BODIES } from "./body.ts";
 import { type Exchange, Http1Exchange, Http2Exchange } from "./exchange.ts";
 
 const LONG = Buffer.alloc(10 * 1024 * 1024);
@@ -57,3 +58,16 @@ for (const upload of [overHttp1, overHttp2]) {
     assert.deepEqual([LONG, LONG, LONG, LONG].map(takes), [true, true, true, false]);
   });
 }
+
+test("uploads that have stalled give way to one that moves", (t) => {
+  const bodies = Array.from({ length: 13 }, () => new Body(2 * LONG.length));
+  t.after(() => bodies.forEach((body) => body.release()));
+  for (const body of bodies.slice(0, 12)) body.add(LONG);
+  bodies[0]!.add(LONG.subarray(0, 1));
+  bodies[12]!.add(LONG);
+  const refused = bodies.filter((body) => body.whole() === TOO_MANY_BODIES);
+  assert.deepEqual(
+    refused.map((body) => bodies.indexOf(body)),
+    [1],
+  );
+});

@@ -9,6 +9,8 @@ const SHORT_BODY_BYTES = 16 * 1024;
 export const TOO_MANY_BODIES = "too many long request bodies are under way";
 
 let heldBytes = 0;
+/** Long bodies that are still arriving. The first has been silent for the longest time. */
+const arriving = new Set<Body>();
 
 /** Collects a body, up to its own limit and the bound for all. The rest is read and dropped. */
 export class Body {
@@ -32,22 +34,31 @@ export class Body {
 
   /** The body, or a text that says why there is none. */
   whole(tooLong = `http: request body too large (limit ${this.#bytesMax})`): Uint8Array | string {
+    arriving.delete(this);
     if (this.#length > this.#bytesMax) return tooLong;
     return this.#chunks?.take() ?? TOO_MANY_BODIES;
   }
 
   /** Call when the request is answered or gone: until then, its handler holds the bytes. */
   release(): void {
+    arriving.delete(this);
     heldBytes -= this.#held;
     this.#held = 0;
     this.#chunks = undefined;
   }
 
-  /** Counts what has arrived. Returns whether there is room for it. */
+  /** Counts what has arrived. Returns whether there is room for it. Stalled uploads give way. */
   #hold(): boolean {
     if (this.#length <= SHORT_BODY_BYTES) return true;
     heldBytes += this.#length - this.#held;
     this.#held = this.#length;
-    return heldBytes <= Math.max(HELD_BYTES_MAX, this.#bytesMax);
+    arriving.delete(this);
+    const hasRoom = (): boolean => heldBytes <= Math.max(HELD_BYTES_MAX, this.#bytesMax);
+    for (const other of arriving) {
+      if (hasRoom()) break;
+      other.release();
+    }
+    arriving.add(this);
+    return hasRoom();
   }
 }
