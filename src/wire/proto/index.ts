@@ -34,6 +34,7 @@ export {
 } from "./wire.ts";
 export {
   encodeInternalRequest,
+  entryTimeMs,
   type Identity,
   InternalRequest,
   REQUEST,

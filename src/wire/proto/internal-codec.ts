@@ -6,12 +6,15 @@ import {
   equalBytes,
 } from "../../common/base/index.ts";
 import { message, string } from "./schema.ts";
-import { BYTES, Reader, VARINT, varintBytes, Writer } from "./wire.ts";
+import { BYTES, ProtoError, Reader, VARINT, varintBytes, Writer } from "./wire.ts";
 
 /**
  * The content of a normal log entry, etcdserverpb.InternalRaftRequest: one request, with the bytes
  * that the client has sent, and a header with an id and the user. This codec is written by hand,
  * because each write needs it.
+ *
+ * quord adds two fields to the header, which etcd and older versions of quord skip: the time, and
+ * the cause of a change. At the top of an entry, an unknown field would stop them.
  */
 
 /** Field numbers of the requests inside (etcdserverpb/raft_internal.proto). */
@@ -58,6 +61,8 @@ export const V2Request = message("etcdserverpb.Request", {
 });
 
 const HEADER_FIELD = REQUEST.header * 8 + BYTES;
+const TIME_FIELD = 1000 * 8 + VARINT;
+const CAUSE_FIELD = 1001 * 8 + VARINT;
 
 /**
  * A request id of 64 bits. The upper 16 identify the member that has created it, the lower 48 are a
@@ -73,6 +78,8 @@ export interface Identity {
   readonly user: string;
   /** The revision of the users and roles at which the user was recognized; 0 without a user. */
   readonly authRevision: number;
+  /** `api.CAUSE.ROLLBACK` or `LEASE_EXPIRED`, which the request itself does not show. */
+  readonly cause?: number;
 }
 
 const scratch = new Writer(64);
@@ -95,12 +102,13 @@ function nameOf(bytes: Uint8Array): string {
 
 /** The fields of a RequestHeader after its id. A view until the next call. */
 function encodeIdentity(identity: Identity | undefined): Uint8Array {
-  if (identity === undefined || (identity.user === "" && identity.authRevision === 0)) {
-    return EMPTY_BYTES;
-  }
+  if (identity === undefined) return EMPTY_BYTES;
+  const { user, authRevision, cause = 0 } = identity;
+  if (user === "" && authRevision === 0 && cause === 0) return EMPTY_BYTES;
   scratch.reset();
-  scratch.bytesField(2, nameToBytes(identity.user));
-  scratch.intField(3, identity.authRevision);
+  scratch.bytesField(2, nameToBytes(user));
+  scratch.intField(3, authRevision);
+  scratch.intField(CAUSE_FIELD >> 3, cause);
   return scratch.view();
 }
 
@@ -184,6 +192,9 @@ export class InternalRequest implements Identity {
   sequence = 0;
   user = "";
   authRevision = 0;
+  cause = 0;
+  /** When the entry was proposed, in milliseconds since 1970; 0 if it has no stamp. */
+  timeMs = 0;
 
   /** Decodes an entry. Throws ProtoError if it is malformed. */
   decode(data: Uint8Array): this {
@@ -193,6 +204,8 @@ export class InternalRequest implements Identity {
     this.sequence = 0;
     this.user = "";
     this.authRevision = 0;
+    this.cause = 0;
+    this.timeMs = 0;
     let hasHeader = false;
     while (r.next()) {
       if (r.tag === HEADER_FIELD) {
@@ -219,7 +232,23 @@ export class InternalRequest implements Identity {
         this.sequence = (r.high & 0xffff) * 0x1_0000_0000 + r.low;
       } else if (r.tag === 16 + BYTES) this.user = nameOf(r.view());
       else if (r.tag === 24 + VARINT) this.authRevision = r.uint();
+      else if (r.tag === TIME_FIELD) this.timeMs = r.uint();
+      else if (r.tag === CAUSE_FIELD) this.cause = r.uint();
       else r.skip();
     }
+  }
+}
+
+/**
+ * The time in the data of a normal entry, in milliseconds since 1970. It is 0 for an entry that has
+ * no stamp, is empty, or is malformed.
+ */
+export function entryTimeMs(data: Uint8Array): number {
+  if (data.length === 0) return 0;
+  try {
+    return new InternalRequest().decode(data).timeMs;
+  } catch (error) {
+    if (error instanceof ProtoError) return 0;
+    throw error;
   }
 }

@@ -2,6 +2,7 @@
 export * from "./auth.ts";
 export * from "./cluster.ts";
 export * from "./health.ts";
+export * from "./history.ts";
 export * from "./insight.ts";
 export * from "./internal.ts";
 export * from "./kv.ts";
