@@ -23,6 +23,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     files: { kind: "edge", imports: "" },
     observe: { kind: "edge", imports: "base timers files" },
     "command-line": { kind: "edge", imports: "base timers" },
+    points: { kind: "edge", imports: "base" },
   },
   wire: {
     proto: { kind: "pure", imports: "base" },
