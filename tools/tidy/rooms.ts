@@ -55,6 +55,8 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       folders: "records key-index range compaction watch",
     },
     disk: { kind: "edge", imports: "base timers files proto wal bolt" },
+    "object-store": { kind: "edge", imports: "base timers files command-line" },
+    archive: { kind: "edge", imports: "base command-line proto object-store" },
   },
   state: {
     lease: { kind: "pure", imports: "base proto bolt" },

@@ -1,0 +1,44 @@
+import { type FlagValues, stringFlag } from "../../common/command-line/index.ts";
+import {
+  type ObjectStore,
+  openStore,
+  STORE_FLAGS,
+  type StoreOptions,
+} from "../object-store/index.ts";
+import { type Key, readKeys } from "./keys.ts";
+
+/** A destination of backups. */
+export interface Archive {
+  readonly store: ObjectStore;
+  /** The first key encrypts, and all decrypt. With a key, plain objects are refused. */
+  readonly keys: readonly Key[];
+  /** Ends all work on the archive, which then fails with the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** The flags of every command that opens an archive. */
+export const ARCHIVE_FLAGS = {
+  ...STORE_FLAGS,
+  "encryption-key-file": stringFlag(
+    "file with the key of the backups, from `openssl rand -hex 32` (or QUORD_BACKUP_KEY_FILE)",
+  ),
+};
+
+export interface ArchiveOptions extends StoreOptions {
+  readonly flags: Partial<FlagValues<typeof ARCHIVE_FLAGS>>;
+  /** The flags that the command line has. An empty key file among them is refused. */
+  readonly given?: ReadonlySet<string>;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/**
+ * Opens a path, `file:///path` or `s3://bucket/prefix`, without a request. Throws a `StoreError` or
+ * an `ArchiveError` for settings that cannot work.
+ */
+export function openArchive(url: string, options: ArchiveOptions): Archive {
+  const { flags, env, given, signal } = options;
+  const flag = flags["encryption-key-file"];
+  // An empty name is a shell's variable that was not set. It must not turn the encryption off.
+  const file = flag || given?.has("encryption-key-file") ? flag : env.QUORD_BACKUP_KEY_FILE;
+  return { store: openStore(url, options), keys: file === undefined ? [] : readKeys(file), signal };
+}

@@ -1,0 +1,76 @@
+import { equalBytes } from "../../common/base/index.ts";
+import type { Entry } from "../../wire/proto/index.ts";
+import type { Archive } from "./archive.ts";
+import { ArchiveError } from "./errors.ts";
+import type { Run, Segment } from "./names.ts";
+import { readSegment } from "./segment.ts";
+import type { Timeline } from "./timeline.ts";
+
+/** A reader fetches ahead, since a request to S3 takes longer than the replay of a small segment. */
+const AHEAD_SEGMENTS_MAX = 8;
+const AHEAD_STORED_BYTES_MAX = 4 * 1024 * 1024;
+
+/**
+ * The entries behind `afterIndex`, each once and in order, in one checked batch for each segment.
+ * `segments` are in the order of their first indexes, and may overlap. Fails with an `ArchiveError`
+ * or a `StoreError` when the reader gets to the cause, not before.
+ */
+export async function* readEntries(
+  archive: Archive,
+  segments: readonly Segment[],
+  afterIndex: number,
+): AsyncIterable<readonly Entry[]> {
+  const needed = advancing(segments, afterIndex);
+  const ahead: Promise<Entry[]>[] = [];
+  let aheadBytes = 0;
+  let last = afterIndex;
+  for (const [at, segment] of needed.entries()) {
+    if (segment.firstIndex > last + 1) {
+      const what = `the entries ${last + 1} to ${segment.firstIndex - 1} are missing`;
+      throw new ArchiveError("missing", `${what} before ${archive.store.url}/${segment.name}`);
+    }
+    for (const next of needed.slice(at + ahead.length, at + AHEAD_SEGMENTS_MAX)) {
+      if (aheadBytes >= AHEAD_STORED_BYTES_MAX) break;
+      aheadBytes += next.bytes;
+      ahead.push(readSegment(archive, next));
+      // The failure is thrown in its turn, or never if the reader stops before.
+      ahead.at(-1)!.catch(() => {});
+    }
+    aheadBytes -= segment.bytes;
+    yield (await ahead.shift()!).slice(last + 1 - segment.firstIndex);
+    last = segment.lastIndex;
+  }
+}
+
+/** Leaves out the segments that add no entry to those before them. */
+export function advancing(segments: readonly Segment[], afterIndex: number): Segment[] {
+  let last = afterIndex;
+  return segments.filter(({ lastIndex }) => {
+    const adds = lastIndex > last;
+    if (adds) last = lastIndex;
+    return adds;
+  });
+}
+
+/** The last entry with data that a timeline has. Empty entries look alike in different logs. */
+export interface Tip {
+  readonly run: Run;
+  readonly entry: Entry;
+}
+
+/** Undefined if the timeline has no such entry, or no snapshot from which a replay gets to it. */
+export async function readTip(archive: Archive, timeline: Timeline): Promise<Tip | undefined> {
+  const span = timeline.spans.at(-1);
+  if (span === undefined || span.lastIndex < timeline.lastIndex) return undefined;
+  for (const segment of advancing(timeline.segments, span.first.index - 1).toReversed()) {
+    const entry = (await readSegment(archive, segment)).findLast(({ data }) => data.length > 0);
+    if (entry !== undefined) return { run: segment.run, entry };
+  }
+  return undefined;
+}
+
+export function isSameEntry(a: Entry, b: Entry): boolean {
+  return (
+    a.index === b.index && a.term === b.term && a.type === b.type && equalBytes(a.data, b.data)
+  );
+}

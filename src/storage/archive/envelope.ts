@@ -1,0 +1,121 @@
+/**
+ * What every object has around its content. The content is compressed with Zstandard (RFC 8878).
+ * Then it is encrypted (`encryption.ts`), or else followed by the SHA-256 of the object's name, a
+ * zero byte and the compressed bytes. Either way a changed, cut or renamed object is noticed.
+ */
+import { createHash } from "node:crypto";
+import { pipeline, type Transform } from "node:stream";
+import { constants, createZstdCompress, createZstdDecompress } from "node:zlib";
+import { concatBytes, EMPTY_BYTES, equalBytes } from "../../common/base/index.ts";
+import { type Chunks, StoreError } from "../object-store/index.ts";
+import type { Archive } from "./archive.ts";
+import { decrypt, encrypt } from "./encryption.ts";
+import { ArchiveError, Damage } from "./errors.ts";
+import type { Key } from "./keys.ts";
+import type { Piece } from "./names.ts";
+
+const DIGEST_BYTES = 32;
+const CHUNK_BYTES = 64 * 1024;
+/** A reader gives a frame at most 8 MiB of window. The writer's level needs 512 KiB. */
+const WINDOW_LOG_MAX = 23;
+
+/** Stores an object, and returns its size. */
+export async function writeObject(
+  { store, keys: [key], signal }: Archive,
+  name: string,
+  content: Chunks | Iterable<Uint8Array>,
+): Promise<number> {
+  let bytes = 0;
+  async function* sealed(): Chunks {
+    const params = { [constants.ZSTD_c_compressionLevel]: 1 };
+    const packed = through(content, createZstdCompress({ params, chunkSize: CHUNK_BYTES }));
+    for await (const chunk of key ? encrypt(packed, key.secret, name) : withDigest(packed, name)) {
+      bytes += chunk.length;
+      yield chunk;
+    }
+  }
+  await store.put(name, sealed(), signal);
+  return bytes;
+}
+
+/** The content of an object. Only the end of the stream proves that all of it was right. */
+export async function* readObject(archive: Archive, piece: Piece): Chunks {
+  const key = keyFor(archive, piece);
+  const stored = archive.store.get(piece.name, archive.signal);
+  const packed = key ? decrypt(stored, key.secret, piece.name) : checked(stored, piece.name);
+  const params = { [constants.ZSTD_d_windowLogMax]: WINDOW_LOG_MAX };
+  try {
+    yield* through(packed, createZstdDecompress({ params, chunkSize: CHUNK_BYTES }));
+  } catch (error) {
+    if (error instanceof Damage) throw damaged(archive, piece, error.message);
+    if (/^Z(STD)?_/.test(String((error as NodeJS.ErrnoException).code))) {
+      throw damaged(archive, piece, `it cannot be decompressed (${(error as Error).message})`);
+    }
+    const isMissing = error instanceof StoreError && error.problem === "missing";
+    throw isMissing ? new ArchiveError("missing", error.message) : error;
+  }
+}
+
+export function damaged({ store }: Archive, { name }: Piece, why: string): ArchiveError {
+  return new ArchiveError("damaged", `${store.url}/${name} is damaged: ${why}`);
+}
+
+/** The key of an object; undefined for a plain one. Throws unless the archive's keys fit. */
+export function keyFor({ store, keys }: Archive, { name, run }: Piece): Key | undefined {
+  const key = keys.find(({ id }) => id === run.keyId);
+  if (key !== undefined || (run.keyId === undefined && keys.length === 0)) return key;
+  const ids = keys.map(({ id }) => id).join(", ");
+  const why =
+    run.keyId === undefined
+      ? "is not encrypted, but a key was given; encrypted backups need a destination of their own"
+      : keys.length === 0
+        ? "is encrypted: give its key with --encryption-key-file"
+        : `needs the key with the id ${run.keyId}, but the key file has a wrong key (${ids})`;
+  throw new ArchiveError("key", `${store.url}/${name} ${why}`);
+}
+
+/** Ends only when the source has ended too, since the source's last step may be a check. */
+async function* through(source: Chunks | Iterable<Uint8Array>, transform: Transform): Chunks {
+  let failure: unknown;
+  const fed = new Promise<void>((resolve) => {
+    pipeline(source, transform, (error) => {
+      failure = error;
+      resolve();
+    });
+  });
+  try {
+    yield* transform.iterator({ destroyOnReturn: false });
+    await fed;
+    if (failure) throw failure;
+  } finally {
+    transform.destroy();
+  }
+}
+
+async function* withDigest(chunks: Chunks, name: string): Chunks {
+  const hash = createHash("sha256").update(`${name}\0`);
+  for await (const chunk of chunks) {
+    hash.update(chunk);
+    yield chunk;
+  }
+  yield hash.digest();
+}
+
+/** Holds the last chunk back until the digest is checked. */
+async function* checked(chunks: Chunks, name: string): Chunks {
+  const hash = createHash("sha256").update(`${name}\0`);
+  let held = EMPTY_BYTES;
+  for await (const chunk of chunks) {
+    if (chunk.length <= DIGEST_BYTES) held = concatBytes([held, chunk]);
+    else {
+      hash.update(held);
+      if (held.length > 0) yield held;
+      held = chunk;
+    }
+  }
+  const last = held.subarray(0, -DIGEST_BYTES);
+  if (!equalBytes(hash.update(last).digest(), held.subarray(-DIGEST_BYTES))) {
+    throw new Damage("its checksum is wrong, so it was changed, cut or renamed");
+  }
+  yield last;
+}

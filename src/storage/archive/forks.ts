@@ -1,0 +1,80 @@
+/**
+ * Runs of one timeline overlap when two backup processes work at once. Nearly always they ship the
+ * same log. But a copy of a data directory, or `--force-new-cluster`, lets two clusters go on from
+ * one entry, and both may be backed up. A replay must never mix those.
+ */
+import type { Archive } from "./archive.ts";
+import { isSameEntry } from "./entries.ts";
+import { ArchiveError } from "./errors.ts";
+import type { Piece, Run, Segment } from "./names.ts";
+import { readSegment } from "./segment.ts";
+import { type Timeline, timelineOf } from "./timeline.ts";
+
+/** The timeline itself; if its runs disagree, one timeline for each branch. */
+export async function splitAtForks(archive: Archive, timeline: Timeline): Promise<Timeline[]> {
+  for (const [a, b] of lastOverlaps(timeline.segments)) {
+    if (await disagree(archive, a, b)) return branchesOf(timeline);
+  }
+  return [timeline];
+}
+
+/** For each two runs the last segments that overlap. Logs that agree there agree before, too. */
+function lastOverlaps(segments: readonly Segment[]): Iterable<readonly [Segment, Segment]> {
+  const overlaps = new Map<string, readonly [Segment, Segment]>();
+  let open: Segment[] = [];
+  for (const segment of segments) {
+    open = open.filter(({ lastIndex }) => lastIndex >= segment.firstIndex);
+    for (const other of open.filter(({ run }) => run !== segment.run)) {
+      overlaps.set([other.run.id, segment.run.id].toSorted().join(), [other, segment]);
+    }
+    open.push(segment);
+  }
+  return overlaps.values();
+}
+
+async function disagree(archive: Archive, a: Segment, b: Segment): Promise<boolean> {
+  try {
+    const [ours, theirs] = [await readSegment(archive, a), await readSegment(archive, b)];
+    return ours.some((entry) => {
+      const other = theirs[entry.index - b.firstIndex];
+      return other !== undefined && !isSameEntry(entry, other);
+    });
+  } catch (error) {
+    // One bad object must not close the whole archive. A restore that needs it will name it.
+    if (error instanceof ArchiveError) return false;
+    throw error;
+  }
+}
+
+function branchesOf({ snapshots, segments }: Timeline): Timeline[] {
+  const byRun = Map.groupBy([...snapshots, ...segments], ({ run }) => run.id);
+  const runs = new Map([...byRun].map(([id, pieces]) => [id, pieces[0]!.run]));
+  const lineage = (leaf: Run): Piece[] => {
+    const parts = [byRun.get(leaf.id)!];
+    const seen = new Set([leaf.id]);
+    for (
+      let { parent } = leaf;
+      parent && !seen.has(parent.id);
+      parent = runs.get(parent.id)?.parent
+    ) {
+      const { id, index } = parent;
+      seen.add(id);
+      // The segment with the common entry has only empty entries behind it: see `Tip`.
+      const isShared = (piece: Piece): boolean =>
+        piece.kind === "snapshot" ? piece.index <= index : piece.firstIndex <= index;
+      parts.push((byRun.get(id) ?? []).filter(isShared));
+    }
+    return parts.flat();
+  };
+  // Children stand first, so a run gets a timeline only for pieces that no later run has taken.
+  const order = [...runs.values()].toSorted(
+    (a, b) => (b.parent?.index ?? 0) - (a.parent?.index ?? 0),
+  );
+  const taken = new Set<Piece>();
+  return order.flatMap((run) => {
+    if (byRun.get(run.id)!.every((piece) => taken.has(piece))) return [];
+    const pieces = lineage(run);
+    for (const piece of pieces) taken.add(piece);
+    return [timelineOf(run.id, pieces)];
+  });
+}

@@ -1,0 +1,43 @@
+import { createHmac } from "node:crypto";
+import { readFileSync } from "node:fs";
+import { base64ToBytes, hexToBytes, systemErrorText } from "../../common/base/index.ts";
+import { ArchiveError } from "./errors.ts";
+
+export interface Key {
+  /** Eight hexadecimal digits that stand in names of objects, and tell nothing of the secret. */
+  readonly id: string;
+  readonly secret: Uint8Array;
+}
+
+const KEY_BYTES = 32;
+
+export function keyOf(secret: Uint8Array): Key {
+  const id = createHmac("sha256", secret).update("quord backup key id").digest("hex").slice(0, 8);
+  return { id, secret };
+}
+
+/**
+ * Reads a key from each line: 32 bytes in hexadecimal or base64. Skips empty lines and comments
+ * (`#`). Throws an `ArchiveError`, which never shows the content, unless there is a key.
+ */
+export function readKeys(path: string): Key[] {
+  const refuse = (why: string): never => {
+    const hint = "make a key with `openssl rand -hex 32`";
+    throw new ArchiveError("key", `cannot use the key file "${path}": ${why}; ${hint}`);
+  };
+  let text = "";
+  try {
+    text = readFileSync(path, "utf8");
+  } catch (error) {
+    refuse(path === "" ? "its name is empty" : systemErrorText(error as Error));
+  }
+  if (text.includes("\0") || text.includes("\ufffd")) refuse("it is not text in UTF-8");
+  const keys = text.split(/\r\n?|\n/).flatMap((raw, at) => {
+    const line = raw.trim();
+    if (line === "" || line.startsWith("#")) return [];
+    const secret = /^[\da-f]{64}$/i.test(line) ? hexToBytes(line) : base64ToBytes(line);
+    if (secret?.length === KEY_BYTES) return [keyOf(secret)];
+    return refuse(`line ${at + 1} is not ${KEY_BYTES} bytes in hexadecimal or base64`);
+  });
+  return keys.length > 0 ? keys : refuse("it has no key");
+}

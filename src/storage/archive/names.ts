@@ -1,0 +1,125 @@
+/**
+ * The names of objects. They hold all that the catalog needs, so that a list replaces a request for
+ * each object. The content of an object is bound to its name: see `envelope.ts`.
+ *
+ *   quord-v1/CLUSTER/TIMELINE/RUN/INDEX-REVISION-TIME.snapshot
+ *   quord-v1/CLUSTER/TIMELINE/RUN/FIRST-LAST-REVISION-EARLIEST-LATEST-{next,start}.log
+ *   RUN = ID-{plain,KEY}[-PARENT-INDEX]
+ */
+import type { StoredObject } from "../object-store/index.ts";
+import { ArchiveError } from "./errors.ts";
+
+/** What the names of all versions begin with. Other objects are never read or deleted. */
+export const PREFIX = "quord-v";
+const VERSION = "1";
+
+/** What one backup process wrote of one log. No other process writes below its id. */
+export interface Run {
+  readonly clusterId: bigint;
+  /** The id of the run that began the timeline. */
+  readonly timeline: string;
+  readonly id: string;
+  /** Undefined: the objects are not encrypted. */
+  readonly keyId: string | undefined;
+  /** The run that this one continues, and the entry that the member had in common with it. */
+  readonly parent: { readonly id: string; readonly index: number } | undefined;
+}
+
+export interface SnapshotPosition {
+  /** The last applied entry and the revision, as the snapshot itself has them. */
+  readonly index: number;
+  readonly revision: number;
+  /** When the snapshot was taken, in milliseconds since 1970. */
+  readonly timeMs: number;
+}
+
+export interface SegmentPosition {
+  readonly firstIndex: number;
+  readonly lastIndex: number;
+  /** The revision after the last entry; where the writer did not know it, a lower one. */
+  readonly revision: number;
+  /** The lowest and the highest time of the entries. */
+  readonly earliestMs: number;
+  readonly latestMs: number;
+  /** The run has not shipped the entry before this segment, so no object is missing there. */
+  readonly isStart: boolean;
+}
+
+export interface Snapshot extends StoredObject, SnapshotPosition {
+  readonly kind: "snapshot";
+  readonly run: Run;
+}
+
+/** Consecutive entries of the log. */
+export interface Segment extends StoredObject, SegmentPosition {
+  readonly kind: "segment";
+  readonly run: Run;
+}
+
+export type Piece = Snapshot | Segment;
+
+/** Indexes have one width, so that `ls` shows objects in order. */
+const padded = (index: number): string => String(index).padStart(16, "0");
+
+function folderOf({ clusterId, timeline, id, keyId = "plain", parent }: Run): string {
+  const run = `${id}-${keyId}${parent === undefined ? "" : `-${parent.id}-${parent.index}`}`;
+  return `${PREFIX}${VERSION}/${clusterId.toString(16)}/${timeline}/${run}`;
+}
+
+export function snapshotName(run: Run, { index, revision, timeMs }: SnapshotPosition): string {
+  return `${folderOf(run)}/${padded(index)}-${revision}-${timeMs}.snapshot`;
+}
+
+export function segmentName(run: Run, at: SegmentPosition): string {
+  const indexes = `${padded(at.firstIndex)}-${padded(at.lastIndex)}`;
+  const rest = `${at.revision}-${at.earliestMs}-${at.latestMs}-${at.isStart ? "start" : "next"}`;
+  return `${folderOf(run)}/${indexes}-${rest}.log`;
+}
+
+const FOLDER =
+  /^quord-v1\/([\da-f]{1,16})\/([\da-f]{12})\/([\da-f]{12})-(plain|[\da-f]{8})(?:-([\da-f]{12})-(\d{1,16}))?$/;
+const SNAPSHOT = /^(\d{16})-(\d{1,16})-(\d{1,15})\.snapshot$/;
+const SEGMENT = /^(\d{16})-(\d{16})-(\d{1,16})-(\d{1,15})-(\d{1,15})-(start|next)\.log$/;
+
+/**
+ * Undefined for a name that quord does not write. Throws for a name of another version. Pieces of
+ * one folder share the `Run` in `runs`.
+ */
+export function parseName(
+  { name, bytes }: StoredObject,
+  runs = new Map<string, Run | undefined>(),
+): Piece | undefined {
+  const slash = name.lastIndexOf("/");
+  const [folder, file] = [name.slice(0, slash), name.slice(slash + 1)];
+  if (!runs.has(folder)) runs.set(folder, parseFolder(folder));
+  const run = runs.get(folder);
+  const match = SEGMENT.exec(file) ?? SNAPSHOT.exec(file);
+  if (run === undefined || match === null) return undefined;
+  const numbers = match.slice(1, 6).map(Number);
+  if (!numbers.every(Number.isSafeInteger)) return undefined;
+  if (file.endsWith(".snapshot")) {
+    const [index = 0, revision = 0, timeMs = 0] = numbers;
+    return { kind: "snapshot", name, bytes, run, index, revision, timeMs };
+  }
+  const [firstIndex = 0, lastIndex = 0, revision = 0, earliestMs = 0, latestMs = 0] = numbers;
+  if (firstIndex > lastIndex) return undefined;
+  const position = { firstIndex, lastIndex, revision, earliestMs, latestMs };
+  return { kind: "segment", name, bytes, run, ...position, isStart: match[6] === "start" };
+}
+
+function parseFolder(folder: string): Run | undefined {
+  const version = /^quord-v(\d+)(?:\/|$)/.exec(folder)?.[1];
+  if (version !== undefined && version !== VERSION) {
+    const what = `the destination has backups of format version ${version}`;
+    throw new ArchiveError("version", `${what}, but this quord reads only version ${VERSION}`);
+  }
+  const [, cluster, timeline = "", id = "", key, parent, index] = FOLDER.exec(folder) ?? [];
+  if (cluster === undefined) return undefined;
+  return {
+    clusterId: BigInt(`0x${cluster}`),
+    timeline,
+    id,
+    keyId: key === "plain" ? undefined : key,
+    parent: parent === undefined ? undefined : { id: parent, index: Number(index) },
+  };
+}

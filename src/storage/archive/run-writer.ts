@@ -1,0 +1,76 @@
+import { randomBytes } from "node:crypto";
+import { assert } from "../../common/base/index.ts";
+import type { Entry } from "../../wire/proto/index.ts";
+import type { Chunks } from "../object-store/index.ts";
+import type { Archive } from "./archive.ts";
+import type { Tip } from "./entries.ts";
+import { writeObject } from "./envelope.ts";
+import {
+  parseName,
+  type Run,
+  type Segment,
+  type SegmentPosition,
+  segmentName,
+  type Snapshot,
+  type SnapshotPosition,
+  snapshotName,
+} from "./names.ts";
+import { encodeSegment } from "./segment.ts";
+import { encodeSnapshot, type ReplaySettings } from "./snapshot.ts";
+
+export interface SnapshotFacts extends SnapshotPosition {
+  /** Undefined for a server that ships no log. */
+  readonly settings: ReplaySettings | undefined;
+}
+
+/** Times are whole milliseconds. For entries without a stamp, the writer takes its own clock. */
+export type SegmentFacts = Pick<SegmentPosition, "revision" | "earliestMs" | "latestMs">;
+
+/**
+ * Writes one run. After a failure a call may be repeated, also with more entries. A snapshot may be
+ * written while segments are; segments go one after the other.
+ */
+export class RunWriter {
+  readonly run: Run;
+  readonly #archive: Archive;
+  /** The last entry that this run, or the one that it continues, has shipped. */
+  #shipped: number | undefined;
+
+  /**
+   * Begins a timeline, which needs a snapshot first. With `tip` it continues that timeline instead:
+   * the caller has seen that the member has the tip's entry (`isSameEntry`).
+   */
+  constructor(archive: Archive, clusterId: bigint, tip?: Tip) {
+    const id = randomBytes(6).toString("hex");
+    const parent = tip && { id: tip.run.id, index: tip.entry.index };
+    const timeline = tip?.run.timeline ?? id;
+    this.run = { clusterId, timeline, id, keyId: archive.keys[0]?.id, parent };
+    this.#archive = archive;
+    this.#shipped = parent?.index;
+  }
+
+  /** `file` is what `snapshot save` writes. If it throws, no object appears. */
+  async putSnapshot(file: Chunks, facts: SnapshotFacts): Promise<Snapshot> {
+    const name = snapshotName(this.run, facts);
+    return (await this.#put(name, encodeSnapshot(file, facts.settings))) as Snapshot;
+  }
+
+  /**
+   * Stores consecutive entries, at least one. If they do not follow the last ones, their name notes
+   * the gap; a restore can use them only after a snapshot of the index before them, or a later one.
+   */
+  async putSegment(entries: readonly Entry[], facts: SegmentFacts): Promise<Segment> {
+    const [firstIndex, lastIndex] = [entries[0]!.index, entries.at(-1)!.index];
+    const isStart = this.#shipped === undefined || firstIndex > this.#shipped + 1;
+    const name = segmentName(this.run, { ...facts, firstIndex, lastIndex, isStart });
+    const segment = await this.#put(name, [encodeSegment(entries)]);
+    this.#shipped = lastIndex;
+    return segment as Segment;
+  }
+
+  async #put(name: string, content: Chunks | Uint8Array[]): Promise<Snapshot | Segment> {
+    const piece = parseName({ name, bytes: 0 });
+    assert(piece !== undefined, `the catalog could not read the name ${name}`);
+    return { ...piece, bytes: await writeObject(this.#archive, name, content) };
+  }
+}

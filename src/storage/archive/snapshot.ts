@@ -1,0 +1,66 @@
+/**
+ * The content of a snapshot:
+ *
+ *   0   u32be  length of the description
+ *   4   ...    the description, JSON: { "settings": ReplaySettings }, or {} for etcd
+ *   ... ...    the file that `snapshot save` writes
+ */
+import { bytesToText, textToBytes } from "../../common/base/index.ts";
+import { ByteStream, type Chunks } from "../object-store/index.ts";
+import type { Archive } from "./archive.ts";
+import { damaged, readObject } from "./envelope.ts";
+import type { Snapshot } from "./names.ts";
+
+/** The flags of the member that decide what an entry does. */
+export interface ReplaySettings {
+  readonly leaseTtlSecondsMin: number;
+  readonly learnersMax: number;
+  readonly quotaBytes: number;
+  readonly persistCheckpoints: boolean;
+}
+
+const SETTING_TYPES: Readonly<Record<keyof ReplaySettings, string>> = {
+  leaseTtlSecondsMin: "number",
+  learnersMax: "number",
+  quotaBytes: "number",
+  persistCheckpoints: "boolean",
+};
+
+const DESCRIPTION_BYTES_MAX = 64 * 1024;
+
+export async function* encodeSnapshot(file: Chunks, settings: ReplaySettings | undefined): Chunks {
+  const description = textToBytes(JSON.stringify({ settings }));
+  const length = Buffer.alloc(4);
+  length.writeUInt32BE(description.length);
+  yield Buffer.concat([length, description]);
+  yield* file;
+}
+
+export interface OpenedSnapshot {
+  /** Undefined for a snapshot of a server that ships no log. */
+  readonly settings: ReplaySettings | undefined;
+  /** Use nothing of the snapshot before this stream has ended: only then all is checked. */
+  readonly file: Chunks;
+}
+
+/** This call and the stream fail with an `ArchiveError` or a `StoreError`. */
+export async function readSnapshot(archive: Archive, snapshot: Snapshot): Promise<OpenedSnapshot> {
+  const stream = new ByteStream(readObject(archive, snapshot));
+  const head = Buffer.from(await stream.take(4));
+  const length = head.length === 4 ? Math.min(head.readUInt32BE(), DESCRIPTION_BYTES_MAX) : 0;
+  const description = parseDescription(await stream.take(length));
+  if (description !== undefined) return { settings: description.settings, file: stream.rest() };
+  await stream.close();
+  throw damaged(archive, snapshot, "it does not begin with the description of a snapshot");
+}
+
+function parseDescription(bytes: Uint8Array): { settings?: ReplaySettings } | undefined {
+  try {
+    const { settings } = JSON.parse(bytesToText(bytes));
+    if (settings === undefined) return {};
+    const types = Object.entries(SETTING_TYPES);
+    return types.every(([name, type]) => typeof settings[name] === type) ? { settings } : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,97 @@
+import type { Piece, Segment, Snapshot } from "./names.ts";
+
+/** Snapshots and segments of one log. Several runs may have written them, also twice. */
+export interface Timeline {
+  readonly id: string;
+  /** In the order of their indexes. */
+  readonly snapshots: readonly Snapshot[];
+  /** In the order of their first indexes. */
+  readonly segments: readonly Segment[];
+  /** What can be restored, in order. */
+  readonly spans: readonly Span[];
+  /** What cannot be restored behind the first snapshot, in order. */
+  readonly gaps: readonly Gap[];
+  /** The highest index, revision and time in any object. */
+  readonly lastIndex: number;
+  readonly lastRevision: number;
+  readonly lastMs: number;
+}
+
+/** A snapshot, and the log behind it as far as no entry lacks. */
+export interface Span {
+  readonly first: Snapshot;
+  readonly lastIndex: number;
+  readonly lastRevision: number;
+  readonly lastMs: number;
+}
+
+/** The entries behind a span, up to the next snapshot or to the end of the timeline. */
+export interface Gap {
+  readonly after: Span;
+  readonly until: Snapshot | undefined;
+  /**
+   * Set if the entries were stored, and their object is gone. Otherwise the backup never got them:
+   * it was away for too long, or the server ships no log.
+   */
+  readonly missingBefore: Segment | undefined;
+}
+
+export const lastIndexOf = (piece: Piece): number =>
+  piece.kind === "snapshot" ? piece.index : piece.lastIndex;
+
+export const lastMsOf = (piece: Piece): number =>
+  piece.kind === "snapshot" ? piece.timeMs : piece.latestMs;
+
+/** The index that a replay must have reached to go on with this piece. */
+export const startOf = (piece: Piece): number =>
+  piece.kind === "snapshot" ? piece.index : piece.firstIndex - 1;
+
+export function timelineOf(id: string, unsorted: readonly Piece[]): Timeline {
+  // A snapshot stands before the segment that follows it.
+  const rank = (piece: Piece): number => (piece.kind === "snapshot" ? 0 : 1);
+  const pieces = unsorted.toSorted(
+    (a, b) => startOf(a) - startOf(b) || rank(a) - rank(b) || lastMsOf(a) - lastMsOf(b),
+  );
+  const snapshots = pieces.filter((piece) => piece.kind === "snapshot");
+  const segments = pieces.filter((piece) => piece.kind === "segment");
+  const spans = spansOf(pieces);
+  const highest = (of: (piece: Piece) => number): number =>
+    pieces.reduce((most, piece) => Math.max(most, of(piece)), 0);
+  const lastIndex = highest(lastIndexOf);
+  const gaps = spans
+    .filter((span) => span.lastIndex < lastIndex)
+    .map((after, at): Gap => {
+      const until = spans[at + 1]?.first;
+      const next = segments.find((segment) => segment.lastIndex > after.lastIndex);
+      return { after, until, missingBefore: next?.isStart === false ? next : undefined };
+    });
+  const [lastRevision, lastMs] = [highest((piece) => piece.revision), highest(lastMsOf)];
+  return { id, snapshots, segments, spans, gaps, lastIndex, lastRevision, lastMs };
+}
+
+function spansOf(pieces: readonly Piece[]): Span[] {
+  const spans: Span[] = [];
+  /** The segment that reaches furthest. It may begin before a span's snapshot, and end behind it. */
+  let furthest: Segment | undefined;
+  for (const piece of pieces) {
+    const span = spans.at(-1);
+    if (span !== undefined && startOf(piece) <= span.lastIndex) {
+      spans[spans.length - 1] = extended(span, piece);
+    } else if (piece.kind === "snapshot") {
+      const { index: lastIndex, revision: lastRevision, timeMs: lastMs } = piece;
+      const begun = { first: piece, lastIndex, lastRevision, lastMs };
+      spans.push(furthest && furthest.lastIndex > lastIndex ? extended(begun, furthest) : begun);
+    }
+    if (piece.kind === "segment" && piece.lastIndex > (furthest?.lastIndex ?? 0)) furthest = piece;
+  }
+  return spans;
+}
+
+function extended({ first, lastIndex, lastRevision, lastMs }: Span, piece: Piece): Span {
+  return {
+    first,
+    lastIndex: Math.max(lastIndex, lastIndexOf(piece)),
+    lastRevision: Math.max(lastRevision, piece.revision),
+    lastMs: Math.max(lastMs, lastMsOf(piece)),
+  };
+}

@@ -1,0 +1,44 @@
+/** An object in a list. */
+export interface StoredObject {
+  readonly name: string;
+  readonly bytes: number;
+}
+
+/**
+ * Named bytes. A name is a relative path with `/` between its parts. All calls fail with a
+ * `StoreError`, with the error of `body`, or with the reason of their signal.
+ */
+export interface ObjectStore {
+  /** The destination, for messages. It holds no secret. */
+  readonly url: string;
+  /**
+   * Resolves when the object is durable. Nobody ever sees a part of it, but after a failure it may
+   * exist whole. The chunks of `body` must not change afterwards.
+   */
+  put(name: string, body: AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void>;
+  get(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array>;
+  /** The objects whose names begin with `prefix`, at any depth, in no certain order. */
+  list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject>;
+  /** A name that does not exist is no error. */
+  delete(names: readonly string[], signal?: AbortSignal): Promise<void>;
+  /** Removes what killed processes left of uploads below `prefix` that began before `beforeMs`. */
+  sweep(prefix: string, beforeMs: number, signal?: AbortSignal): Promise<void>;
+}
+
+/**
+ * - `missing`: no such object
+ * - `full`: no space, or a quota
+ * - `refused`: wrong settings, credentials or rights; another try would fail in the same way
+ * - `unavailable`: no answer, or a failure that may pass
+ */
+export type StoreProblem = "missing" | "full" | "refused" | "unavailable";
+
+/** The message is for the user, and names the object and the cause. */
+export class StoreError extends Error {
+  readonly problem: StoreProblem;
+
+  constructor(problem: StoreProblem, message: string) {
+    super(message);
+    this.problem = problem;
+  }
+}
