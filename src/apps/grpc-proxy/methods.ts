@@ -1,5 +1,6 @@
 import {
   auth,
+  backup,
   cluster,
   health,
   insight,
@@ -17,7 +18,7 @@ export type Method = Unary<unknown, unknown>;
 function* allMethods(): Iterable<Method> {
   for (const { method, request, response } of ROUTES.values())
     yield unary(method, request, response);
-  for (const service of [kv, lease, cluster, maintenance, auth, insight, { health }]) {
+  for (const service of [kv, lease, cluster, maintenance, auth, backup, insight, { health }]) {
     for (const method of Object.values(service)) yield { retry: "once", ...method };
   }
 }

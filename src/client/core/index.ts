@@ -5,6 +5,7 @@
  */
 export { type ConnectionEvent, UNREACHABLE } from "./balancer.ts";
 export { auth } from "./calls/auth.ts";
+export { backup } from "./calls/backup.ts";
 export { type MessageStream, streaming, type Unary, unary } from "./calls/call.ts";
 export { cluster } from "./calls/cluster.ts";
 export {

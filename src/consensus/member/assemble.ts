@@ -1,4 +1,5 @@
 import type { Failure } from "../../wire/proto/index.ts";
+import { AppliedLog } from "./storage/applied-log.ts";
 import { Applier } from "./writes/applier.ts";
 import { ClusterLines } from "./membership/cluster-lines.ts";
 import { Compactor } from "./storage/compactor.ts";
@@ -81,6 +82,7 @@ interface WriteParts {
 interface StorageParts {
   readonly pages: PageCommitter;
   readonly logSnapshotter: LogSnapshotter;
+  readonly appliedLog: AppliedLog;
   readonly compactor: Compactor;
   readonly sentSnapshots: SentSnapshots;
   readonly receivedSnapshots: ReceivedSnapshots;
@@ -241,6 +243,7 @@ function newStorageParts(base: Base, { applier }: WriteParts): StorageParts {
     logSnapshotter,
     sentSnapshots,
     storageLines,
+    appliedLog: new AppliedLog(base),
     maintenance: new Maintenance({ ...base, pages, compactor, storageLines, applier }),
     receivedSnapshots: new ReceivedSnapshots({
       ...base,

@@ -90,7 +90,8 @@ export class Events implements LoopEvents, ApplierEvents {
   }
 
   applied(): void {
-    const { clusterLines, versions, reads, leaseExpiry } = this.#parts();
+    const { clusterLines, versions, reads, leaseExpiry, appliedLog } = this.#parts();
+    appliedLog.applied();
     clusterLines.applied();
     versions.applied();
     reads.release();

@@ -11,6 +11,7 @@ import type { Db } from "../../storage/bolt/index.ts";
 import type { State } from "../../state/apply/index.ts";
 import type { RawNode } from "../raft/index.ts";
 import { assemble, type Parts } from "./assemble.ts";
+import type { AppliedLog } from "./storage/applied-log.ts";
 import type { HashedImage } from "./storage/image.ts";
 import type { Leadership } from "./leader/leadership.ts";
 import type { LeaseExpiry } from "./leases/lease-expiry.ts";
@@ -45,6 +46,7 @@ export class Member {
   readonly metrics: MemberMetrics;
   readonly requestLog: RequestLog;
   readonly storageLines: StorageLines;
+  readonly appliedLog: AppliedLog;
   readonly leadership: Leadership;
   readonly membership: Membership;
   readonly versions: VersionMonitor;
@@ -65,6 +67,7 @@ export class Member {
     this.metrics = context.metrics;
     this.requestLog = context.requestLog;
     this.storageLines = parts.storageLines;
+    this.appliedLog = parts.appliedLog;
     this.leadership = parts.leadership;
     this.membership = parts.membership;
     this.versions = parts.versions;

@@ -32,6 +32,11 @@ export interface LogPort {
    * state that commits it. After a crash, the log has both or neither.
    */
   installSnapshot(snapshot: Snapshot, hardState: HardState): Promise<void>;
+  /**
+   * The committed entries from an index on, in parts that may be empty, as far as the files have
+   * them. It never rejects.
+   */
+  readCommitted(from: number): AsyncIterable<readonly Entry[]>;
   /** Segments with only earlier entries may be removed. */
   release(index: number): Promise<void>;
   close(): Promise<void>;

@@ -3,6 +3,7 @@ import { CODE } from "../../wire/proto/index.ts";
 import type { Need } from "./access/authorizer.ts";
 import type { HandlerContext } from "./context.ts";
 import * as auth from "./handlers/auth.ts";
+import * as backup from "./handlers/backup.ts";
 import * as cluster from "./handlers/cluster.ts";
 import * as election from "./handlers/election.ts";
 import * as health from "./handlers/health.ts";
@@ -147,6 +148,7 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/v3electionpb.Election/Observe": serverStream("keys", election.observe),
     "/v3electionpb.Election/Resign": waiting("keys", election.resign),
 
+    "/quordpb.Backup/Entries": serverStream("root", backup.entries),
     "/quordpb.Insight/Activity": { ...waiting("root", insight.activity), learner: true },
     "/quordpb.Insight/RevisionAges": unary("user", insight.revisionAges),
 

@@ -224,6 +224,7 @@ const STREAMS: ReadonlyMap<string, CallType> = new Map([
   ["/etcdserverpb.KV/RangeStream", "server_stream"],
   ["/etcdserverpb.Maintenance/Snapshot", "server_stream"],
   ["/v3electionpb.Election/Observe", "server_stream"],
+  ["/quordpb.Backup/Entries", "server_stream"],
   ["/grpc.health.v1.Health/Watch", "server_stream"],
   ["/grpc.reflection.v1.ServerReflection/ServerReflectionInfo", "bidi_stream"],
   ["/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo", "bidi_stream"],

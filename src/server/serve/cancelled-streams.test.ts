@@ -26,6 +26,7 @@ const REQUESTS: Readonly<Record<string, Uint8Array>> = {
   "/v3lockpb.Lock/Lock": encodeMessage(api.LockRequest, { name }),
   "/v3electionpb.Election/Campaign": encodeMessage(api.CampaignRequest, { name }),
   "/v3electionpb.Election/Observe": encodeMessage(api.LeaderRequest, { name }),
+  "/quordpb.Backup/Entries": encodeMessage(api.EntriesRequest, { fromIndex: 1 }),
   "/grpc.health.v1.Health/Watch": EMPTY,
 };
 

@@ -168,6 +168,15 @@ export class State {
     return isRead;
   }
 
+  /** The settings that decide what an entry does. A replay elsewhere needs the same. */
+  get replaySettings(): api.ReplaySettings {
+    return {
+      ttlSecondsMin: this.lessor.ttlSecondsMin,
+      learnersMax: this.#learnersMax,
+      persistCheckpoints: this.#persistCheckpoints,
+    };
+  }
+
   /** Index of the last entry that the page file holds. */
   get storedIndex(): number {
     return this.#stored.index;

@@ -53,7 +53,7 @@ export interface LessorOptions {
 /** Holds all leases. Only the room `apply` may call `grant`, `remove`, `attach` and `detach`. */
 export class Lessor {
   #bucket: Bucket;
-  readonly #ttlSecondsMin: number;
+  readonly ttlSecondsMin: number;
   readonly #checkpointSeconds: number;
   #leases = new Map<bigint, Lease>();
   #leaseOfKey = new Map<string, Lease>();
@@ -69,7 +69,7 @@ export class Lessor {
 
   constructor(options: LessorOptions) {
     this.#bucket = options.bucket;
-    this.#ttlSecondsMin = options.ttlSecondsMin;
+    this.ttlSecondsMin = options.ttlSecondsMin;
     this.#checkpointSeconds = options.checkpointSeconds ?? FOREVER;
   }
 
@@ -90,7 +90,7 @@ export class Lessor {
         const isFound = isBegun ? cursor.next() : cursor.first();
         if (!isFound) return true;
         isBegun = true;
-        const lease = decodeLease(cursor.value, this.#ttlSecondsMin);
+        const lease = decodeLease(cursor.value, this.ttlSecondsMin);
         this.#leases.set(lease.id, lease);
       }
       return false;
@@ -122,7 +122,7 @@ export class Lessor {
     if (id === 0n) return "leaseNotFound";
     if (ttlSeconds > LEASE_TTL_SECONDS_MAX) return "leaseTtlTooLarge";
     if (this.#leases.has(id)) return "leaseExist";
-    const lease = newLease(id, Math.max(ttlSeconds, this.#ttlSecondsMin), 0);
+    const lease = newLease(id, Math.max(ttlSeconds, this.ttlSecondsMin), 0);
     // First, because this may throw PageMiss, and then nothing else has changed.
     this.#persist(lease);
     this.#leases.set(id, lease);

@@ -37,6 +37,10 @@ export class DurableLog {
     await this.#snapshots.purge(snapshot.meta);
   }
 
+  readCommitted(from: number): AsyncIterable<readonly Entry[]> {
+    return this.#wal.readCommitted(from);
+  }
+
   release(index: number): Promise<void> {
     return this.#wal.release(index);
   }

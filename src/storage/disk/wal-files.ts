@@ -26,7 +26,7 @@ import {
 } from "./file-io.ts";
 import { SegmentFile, type SegmentPort, type SegmentTime } from "./segment-file.ts";
 import { SegmentReader } from "./segment-reader.ts";
-import { readEntries, readWal, type WalContent, walExists } from "./wal-reader.ts";
+import { readCommitted, readEntries, readWal, type WalContent, walExists } from "./wal-reader.ts";
 
 /** Prepared space after the records of the last segment. */
 const AHEAD_BYTES = 8 * 1024 * 1024;
@@ -241,6 +241,15 @@ export class WalFiles {
   installSnapshot(meta: SnapshotMeta, hardState: HardState): Promise<void> {
     assert(hardState.commit >= meta.index, "the hard state commits the snapshot");
     return this.#submit({ ...SYNC_ONLY, hardState }, meta);
+  }
+
+  /** The committed entries from an index on, see `readCommitted`. When this fails, it only warns. */
+  async *readCommitted(from: number): AsyncGenerator<readonly Entry[], void, undefined> {
+    try {
+      yield* readCommitted(this.#io, this.#options.directory, { segments: this.#segments, from });
+    } catch (error) {
+      this.#warn(`cannot read the log for a backup: ${systemErrorText(error as Error)}`);
+    }
   }
 
   /** Removes old segments without entries above `index`. When this fails, it only warns. */

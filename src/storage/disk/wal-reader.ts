@@ -1,7 +1,9 @@
 import { join } from "node:path";
 import type { Entry } from "../../wire/proto/index.ts";
 import {
+  CommittedEntries,
   findIntactRecord,
+  type FrameStatus,
   holdsLog,
   isOneTornWrite,
   lacksPart,
@@ -116,6 +118,48 @@ export async function* readEntries(
       await file.close();
     }
   }
+}
+
+/**
+ * The committed entries from an index on, while the log is being written. A part, which may be
+ * empty, is the work of about a millisecond. The parts end at the end of the log, at damage, and
+ * where entries were removed or never written. Throws DiskError, also for a segment that was just
+ * removed or completed.
+ */
+export async function* readCommitted(
+  io: FileIo,
+  directory: string,
+  { segments, from }: { readonly segments: readonly SegmentName[]; readonly from: number },
+): AsyncGenerator<readonly Entry[], void, undefined> {
+  const first = segments.findLastIndex(({ index }) => index <= from);
+  if (first < 0) return;
+  const entries = new CommittedEntries(from);
+  for (const segment of segments.slice(first)) {
+    const file = await SegmentReader.open(io, join(directory, segment.file));
+    try {
+      for (let status = "short"; status === "short" && (await file.load()); ) {
+        do {
+          status = acceptSome(file, entries);
+          yield entries.take();
+        } while (status === "record");
+        if (status === "malformed") return;
+      }
+    } finally {
+      await file.close();
+    }
+  }
+}
+
+const PART_RECORDS = 2048;
+
+/** Returns "record" if the window has more, and "malformed" also for a record that is refused. */
+function acceptSome(file: SegmentReader, entries: CommittedEntries): FrameStatus {
+  for (let count = 0; count < PART_RECORDS; count++) {
+    const status = file.next();
+    if (status !== "record") return status;
+    if (!entries.accept(file.frame, file.window)) return "malformed";
+  }
+  return "record";
 }
 
 async function replaySegments(

@@ -41,6 +41,7 @@ export {
   type RequestId,
   V2Request,
 } from "./internal-codec.ts";
+export { packEntries, unpackEntries } from "./backup-codec.ts";
 /** The tables and types of all messages of the API, for example `api.RangeResponse`. */
 export * as api from "./api/index.ts";
 export {

@@ -24,6 +24,7 @@ import * as health from "./gen/grpc/health/v1/health_pb.ts";
 import * as reflection from "./gen/grpc/reflection/v1/reflection_pb.ts";
 import * as membership from "./gen/membershippb/membership_pb.ts";
 import * as mvccpb from "./gen/mvccpb/kv_pb.ts";
+import * as backup from "./gen/quordpb/backup_pb.ts";
 import * as history from "./gen/quordpb/history_pb.ts";
 import * as insight from "./gen/quordpb/insight_pb.ts";
 import * as election from "./gen/v3electionpb/election_pb.ts";
@@ -44,9 +45,8 @@ import type { FieldInfo, Kind } from "./schema.ts";
 // files.
 const FILES = [
   [authpb, auth, cluster, header, internal, kv, lease, maintenance, watch].flatMap(filesOf),
-  [health, reflection, membership, mvccpb, election, leasepb, lock, history, insight].flatMap(
-    filesOf,
-  ),
+  [health, reflection, membership, mvccpb, election, leasepb, lock].flatMap(filesOf),
+  [backup, history, insight].flatMap(filesOf),
 ].flat();
 
 function filesOf(module: object): DescFile[] {

@@ -60,6 +60,7 @@ const TABLE: Record<string, [answers: string[], request: object, served?: string
   Defragment: [ROOT, {}],
   MoveLeader: [ROOT, { targetID: 1n }, "bad leader transferee"],
   Downgrade: [ROOT, { version: "x" }, "wrong downgrade target version format"],
+  Entries: [ROOT, {}],
   Activity: [ROOT, { durationMs: 1 }],
   RevisionAges: [USER, {}],
   "Health/Check": [OPEN, {}],

@@ -1,5 +1,6 @@
 /** Every message of the API as a table, with a type of the same name. */
 export * from "./auth.ts";
+export * from "./backup.ts";
 export * from "./cluster.ts";
 export * from "./health.ts";
 export * from "./history.ts";

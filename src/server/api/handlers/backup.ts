@@ -1,0 +1,95 @@
+import type { ServerCall } from "../../../wire/grpc/index.ts";
+import {
+  api,
+  CODE,
+  decodeMessage,
+  encodeBriefly,
+  type Entry,
+  fail,
+  packEntries,
+  Writer,
+} from "../../../wire/proto/index.ts";
+import type { HandlerContext } from "../context.ts";
+import { sendPaced, whileOpen } from "../streams.ts";
+
+/** Entries gather for this time, so a backup adds no work to a write. */
+const ROUND_MS = 200;
+
+/** Streams applied entries from an index on. `proto/quordpb/backup.proto` has the contract. */
+export function entries(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
+  const { fromIndex } = decodeMessage(api.EntriesRequest, bytes);
+  const stream = new EntryStream(context, call, fromIndex || Infinity);
+  context.member.spawn(context.slots.serve(call, () => stream.run()));
+}
+
+class EntryStream {
+  readonly #context: HandlerContext;
+  readonly #call: ServerCall;
+  readonly #packed = new Writer();
+  #next: number;
+  #isFirst = true;
+  #isAsking = false;
+  /** The result of the last question to the quorum, until it is sent; otherwise 0. */
+  #confirmedIndex = 0;
+
+  constructor(context: HandlerContext, call: ServerCall, from: number) {
+    this.#context = context;
+    this.#call = call;
+    this.#next = from;
+  }
+
+  async run(): Promise<void> {
+    const { member } = this.#context;
+    while (this.#call.isOpen && !member.isStopped) {
+      await this.#round();
+      await whileOpen(this.#call, member.sleep(ROUND_MS));
+    }
+    if (this.#call.isOpen) this.#call.end(fail("stopped"));
+  }
+
+  /** Sends what is applied now. A member without a quorum does that, too: it may be the last one. */
+  async #round(): Promise<void> {
+    const { member } = this.#context;
+    const { index: last, revision } = member.appliedLog.end;
+    if (this.#next > last) return this.#send([], 0);
+    for await (const slice of member.appliedLog.read({ from: this.#next, last })) {
+      this.#next += slice.length;
+      await this.#send(slice, this.#next > last ? revision : 0);
+      if (!this.#call.isOpen) return;
+      await member.nextTurn();
+    }
+    if (this.#next > last || !this.#call.isOpen) return;
+    const message = `the log of this member no longer has entry ${this.#next}`;
+    this.#call.end({ code: CODE.outOfRange, message });
+  }
+
+  async #send(slice: readonly Entry[], revision: number): Promise<void> {
+    const [context, call, packed] = [this.#context, this.#call, this.#packed];
+    if (!call.isOpen) return;
+    // The stream may outlive the caller's role or token.
+    const refusal = context.authorizer.refusal(call.caller, "root");
+    if (refusal !== undefined) return call.end(fail(refusal));
+    packed.reset();
+    packEntries(packed, slice);
+    const response = encodeBriefly(api.EntriesResponse, {
+      header: context.header(),
+      settings: this.#isFirst ? context.state.replaySettings : undefined,
+      entries: packed.view(),
+      revision,
+      confirmedIndex: this.#confirmedIndex,
+    });
+    this.#isFirst = false;
+    this.#confirmedIndex = 0;
+    const sending = sendPaced(call, response, "copy");
+    if (!this.#isAsking) context.member.spawn(this.#askQuorum());
+    await sending;
+  }
+
+  /** To the client, a member that is cut off would look like a cluster in which nobody writes. */
+  async #askQuorum(): Promise<void> {
+    const { member } = this.#context;
+    this.#isAsking = true;
+    if ((await member.caughtUp()) === undefined) this.#confirmedIndex = member.state.appliedIndex;
+    this.#isAsking = false;
+  }
+}

@@ -1,0 +1,70 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { api, decodeMessage, unpackEntries } from "../../wire/proto/index.ts";
+import { TestServer } from "./testkit.ts";
+
+async function start(t: TestContext, flags: readonly string[] = []): Promise<TestServer> {
+  const directory = mkdtempSync(join(tmpdir(), "backup-entries-"));
+  const server = await TestServer.start(directory, flags);
+  t.after(async () => {
+    await server.stop();
+    rmSync(directory, { recursive: true });
+  });
+  return server;
+}
+
+function follow(server: TestServer, fromIndex: number) {
+  const call = server.begin("/quordpb.Backup/Entries", [api.EntriesRequest, { fromIndex }]);
+  const responses = () => call.sent.map((bytes) => decodeMessage(api.EntriesResponse, bytes));
+  const entries = () => responses().flatMap((response) => unpackEntries(response.entries));
+  const until = async (holds: (response: api.EntriesResponse) => boolean): Promise<void> => {
+    while (!responses().some(holds)) await sleep(10);
+  };
+  return { call, responses, entries, until };
+}
+
+const putMany = (server: TestServer, count: number): Promise<unknown> =>
+  Promise.all(Array.from({ length: count }, (_, at) => server.put(`key${at}`, 1000)));
+
+test("entries come in order from the files, from memory, and as they are applied", async (t) => {
+  const server = await start(t, ["--snapshot-count=50", "--snapshot-catchup-entries=10"]);
+  for (let round = 0; round < 6; round++) await putMany(server, 100);
+  await server.member.committed();
+  const stream = follow(server, 1);
+  await stream.until(({ revision }) => revision === 601);
+  await server.put("late");
+  await stream.until(({ revision }) => revision === 602);
+  const length = server.member.state.appliedIndex;
+  const indices = stream.entries().map(({ index }) => index);
+  assert.deepEqual(
+    indices,
+    Array.from({ length }, (_, at) => at + 1),
+  );
+  assert.ok(stream.call.sent.every((bytes) => bytes.length < 300_000));
+});
+
+test("a stream without entries tells the settings once, and how far the log goes", async (t) => {
+  const server = await start(t, ["--max-learners=3", "--election-timeout=3000"]);
+  const stream = follow(server, 0);
+  await stream.until(({ confirmedIndex }) => confirmedIndex === server.member.state.appliedIndex);
+  const [first, second] = stream.responses();
+  const settings = { ttlSecondsMin: 5, learnersMax: 3, persistCheckpoints: false };
+  assert.deepEqual([{ ...first!.settings }, second!.settings], [settings, undefined]);
+  assert.deepEqual(stream.entries(), []);
+});
+
+test("a client that does not read gets one response, and writes go on", async (t) => {
+  const server = await start(t, ["--snapshot-count=50", "--snapshot-catchup-entries=10"]);
+  const stream = follow(server, 1);
+  stream.call.bytesMax = 1;
+  for (let round = 0; round < 3; round++) await putMany(server, 100);
+  assert.equal(stream.call.sent.length, 1);
+  stream.call.bytesMax = Infinity;
+  stream.call.onDrain(stream.call);
+  await stream.until(({ revision }) => revision === 301);
+  assert.equal(stream.entries().length, server.member.state.appliedIndex);
+});

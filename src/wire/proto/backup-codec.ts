@@ -1,0 +1,48 @@
+/** Entries of the log as they leave a member for a backup: `EntriesResponse.entries`. */
+import { InternalAuthenticateRequest } from "./api/internal.ts";
+import { REQUEST } from "./internal-codec.ts";
+import { ENTRY_TYPE, type Entry } from "./raft-types.ts";
+import { entryBytes, readEntry, writeEntry } from "./raftpb.ts";
+import { decodeMessage, encodeMessage, withAnyText } from "./schema.ts";
+import { BYTES, Reader, Writer } from "./wire.ts";
+
+const AUTHENTICATE_TAG = REQUEST.authenticate * 8 + BYTES;
+
+/** Appends applied entries, each behind its length, and without the secrets of log-ins. */
+export function packEntries(w: Writer, entries: readonly Entry[]): void {
+  for (const each of entries) {
+    const entry = isLogin(each) ? { ...each, data: withoutToken(each.data) } : each;
+    w.varint(entryBytes(entry));
+    writeEntry(w, entry);
+  }
+}
+
+/** Throws ProtoError. The data of the entries are views. */
+export function unpackEntries(bytes: Uint8Array): Entry[] {
+  const entries: Entry[] = [];
+  for (const r = new Reader(bytes); r.at < r.end; ) entries.push(readEntry(r.nested()));
+  return entries;
+}
+
+function isLogin({ type, data }: Entry): boolean {
+  if (type !== ENTRY_TYPE.normal) return false;
+  for (const r = new Reader(data); r.next(); r.skip()) if (r.tag === AUTHENTICATE_TAG) return true;
+  return false;
+}
+
+/** Keeps only the name of a log-in. Applied like that, the entry makes no token. */
+function withoutToken(data: Uint8Array): Uint8Array {
+  const schema = withAnyText(InternalAuthenticateRequest);
+  const w = new Writer(data.length);
+  const r = new Reader(data);
+  for (let start = 0; r.next(); start = r.at) {
+    if (r.tag === AUTHENTICATE_TAG) {
+      const { name } = decodeMessage(schema, r.view());
+      w.messageField(REQUEST.authenticate, encodeMessage(schema, { name }));
+    } else {
+      r.skip();
+      w.raw(data.subarray(start, r.at));
+    }
+  }
+  return w.view();
+}
