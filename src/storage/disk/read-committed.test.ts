@@ -24,8 +24,13 @@ async function save(wal: WalFiles, entries: Entry[], commit: number): Promise<vo
   await wal.append({ entries: [], hardState: undefined, mustSync: true });
 }
 
-const read = async (wal: WalFiles, from: number): Promise<Entry[]> =>
-  (await Array.fromAsync(wal.readCommitted(from))).flat();
+async function collect(parts: AsyncIterable<readonly Entry[]>): Promise<Entry[]> {
+  const entries: Entry[] = [];
+  for await (const part of parts) entries.push(...part);
+  return entries;
+}
+
+const read = (wal: WalFiles, from: number): Promise<Entry[]> => collect(wal.readCommitted(from));
 
 test("from any index, the files give the committed entries and none that was replaced", async () => {
   for (let seed = 1; seed <= 5; seed++) {
@@ -73,7 +78,7 @@ test("a reader ends at a damaged entry, and at a segment that was removed under 
   writeFileSync(path, readFileSync(path, "latin1").replace("entry 3", "Entry 3"), "latin1");
   assert.deepEqual(await read(wal, 1), [entry(1), entry(2)]);
   await wal.release(40);
-  assert.deepEqual(await Array.fromAsync(reader), []);
+  assert.deepEqual(await collect(reader), []);
   assert.match(warnings.join(), /cannot read the log for a backup/);
   assert.deepEqual(await read(wal, 1), []);
   await wal.close();
