@@ -71,7 +71,7 @@ async function checkRefusals(): Promise<void> {
   await assertRefused(ctl, [
     ["diff 4..6", 1, `cannot read revision 4: ${required} has been compacted`],
     ["diff 5..99", 1, `cannot read revision 99: ${required} is a future revision`],
-    ["diff 0..3", 128, 'bad revisions "0..3": expected FROM..TO or FROM.., with numbers from 1 on'],
+    ["diff ..3", 128, 'bad revisions "..3": expected FROM..TO or FROM.., as in 5..9 or 10:05..'],
     ["diff 5..5 -w table", 4, "table not supported as output format"],
     ["get a --human -w json", 128, "--human is only for `--write-out=simple`"],
     ["top --interval=2m", 128, "--interval must be from 100ms to 1m0s"],

@@ -43,8 +43,12 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       folders: "calls channel .",
     },
     recipes: { kind: "edge", imports: "base timers proto core" },
+    history: { kind: "edge", imports: "base timers points proto core recipes" },
     directory: { kind: "edge", imports: "base timers files proto sockets core recipes" },
-    sdk: { kind: "edge", imports: "base timers files proto sockets tls core recipes directory" },
+    sdk: {
+      kind: "edge",
+      imports: "base timers files points proto sockets tls core recipes history directory",
+    },
   },
   storage: {
     wal: { kind: "pure", imports: "base proto" },
@@ -86,7 +90,8 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     },
     "http-api": {
       kind: "edge",
-      imports: "base timers proto http1 grpc core recipes directory grpc-and-json process",
+      imports:
+        "base timers points proto http1 grpc core recipes history directory grpc-and-json process",
       folders: "backends calls handlers",
     },
     bootstrap: { kind: "edge", imports: "*" },
@@ -129,7 +134,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordctl: {
       kind: "edge",
       imports:
-        "base timers command-line proto sockets tls key-files core recipes directory quordutl",
+        "base timers command-line points proto sockets tls key-files core recipes history directory quordutl",
       folders: "printers top program commands",
     },
   },

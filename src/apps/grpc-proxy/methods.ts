@@ -3,6 +3,7 @@ import {
   backup,
   cluster,
   health,
+  history,
   insight,
   kv,
   lease,
@@ -18,7 +19,8 @@ export type Method = Unary<unknown, unknown>;
 function* allMethods(): Iterable<Method> {
   for (const { method, request, response } of ROUTES.values())
     yield unary(method, request, response);
-  for (const service of [kv, lease, cluster, maintenance, auth, backup, insight, { health }]) {
+  const ofQuord = [backup, history, insight];
+  for (const service of [kv, lease, cluster, maintenance, auth, ...ofQuord, { health }]) {
     for (const method of Object.values(service)) yield { retry: "once", ...method };
   }
 }

@@ -15,6 +15,7 @@ export {
   type DialOptions,
   StatusError,
 } from "./calls/connection.ts";
+export { history } from "./calls/history.ts";
 export { insight } from "./calls/insight.ts";
 export { folderPrefix, FROM_KEY, kv, prefixEnd, prefixRange } from "./calls/kv.ts";
 export { lease } from "./calls/lease.ts";
@@ -35,4 +36,5 @@ export { Deadline } from "./deadline.ts";
 export { errorNameOf, wasRefused } from "./failure.ts";
 export { type Credentials, isStaleToken } from "./login.ts";
 export { type Page, pagesOf } from "./pages.ts";
+export { pipelined } from "./pipelined.ts";
 export { LASTING_CLIENT } from "./settings.ts";

@@ -26,7 +26,9 @@ const FIELD_NANOSECONDS = 400;
 const BYTE_NANOSECONDS = 0.5;
 
 /** The services whose keys are in the namespace. Permissions of roles name whole keys. */
-const SERVICES = /^\/etcdserverpb\.(KV|Watch|Lease)\//;
+const SERVICES = /^\/(etcdserverpb\.(KV|Watch|Lease)|quordpb\.History)\//;
+/** In these services, all other fields of bytes hold keys. */
+const NOT_KEYS = new Set(["value", "cursor"]);
 
 /** Returns the new value of a field with a key; undefined drops the field. */
 type Rename = (key: Uint8Array, field: FieldInfo) => Uint8Array | undefined;
@@ -116,7 +118,7 @@ function* renameKeys(
         yield* copy(field.of(), nested, depth + 1);
         if (isLong) closeLong(writer, opened);
         else writer.close(opened);
-      } else if (field?.kind === "bytes" && field.name !== "value") {
+      } else if (field?.kind === "bytes" && !NOT_KEYS.has(field.name)) {
         const key = reader.view();
         if (key.length > 0) writeKey(key, field);
       } else {

@@ -11,4 +11,4 @@ export { attemptMsFor, Session } from "./session.ts";
 export { StandingLease } from "./standing-lease.ts";
 export { oldestOf, queueOf, waitForDelete, waitWhile } from "./waiting.ts";
 export { type WatchAnswer, WatchClient } from "./watch-client.ts";
-export { NO_RESUME, Watch, whyCanceled } from "./watch.ts";
+export { NO_RESUME, WATCH, Watch, whyCanceled } from "./watch.ts";

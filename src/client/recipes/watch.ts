@@ -10,7 +10,7 @@ import {
   streaming,
 } from "../core/index.ts";
 
-const WATCH = streaming("/etcdserverpb.Watch/Watch", api.WatchRequest, api.WatchResponse);
+export const WATCH = streaming("/etcdserverpb.Watch/Watch", api.WatchRequest, api.WatchResponse);
 /** The pause before a watch resumes grows by one step with each failure in a row. */
 const RESUME_STEP_MS = 25;
 const RESUME_MAX_MS = 250;

@@ -162,8 +162,14 @@ const ROWS: readonly Row[] = [
 const EXTRA_ROWS: readonly Row[] = [
   [
     KEYS,
+    "history",
+    "List the changes of keys: when, by whom, and what",
+    () => import("./commands/history.ts").then((m) => m.history),
+  ],
+  [
+    KEYS,
     "diff",
-    "Show what changed between two revisions",
+    "Show what changed between two revisions or times",
     () => import("./commands/diff.ts").then((m) => m.diff),
   ],
   [

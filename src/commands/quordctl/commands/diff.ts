@@ -1,10 +1,12 @@
 import { EMPTY_BYTES, quoteText } from "../../../common/base/index.ts";
 import { boolFlag } from "../../../common/command-line/index.ts";
+import type { Point } from "../../../common/points/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
+import { changedKeys, changedPairs, kindOf } from "../../../client/history/index.ts";
 import { badArgs, define } from "../define.ts";
 import { keyRange } from "../key-range.ts";
-import { changeView, kindOf } from "../printers/key-change.ts";
-import { changedKeys, changedPairs } from "./diff-changes.ts";
+import { pointOf, revisionOf } from "../points.ts";
+import { changeView } from "../printers/key-change.ts";
 import { reader } from "./stored-keys.ts";
 
 export const diff = define({
@@ -13,6 +15,8 @@ export const diff = define({
 Compares the keys at revision <from> with those at revision <to>, or at the
 latest one. Without <key>, it compares all keys. Revision 1 is the empty store;
 revisions before the last compaction are gone.
+
+Each end may be a time instead: 10:05, '15m ago', '2026-03-01 10:05' or RFC 3339.
 
 With --write-out=json, each key that differs is one line of JSON.`,
   example: `
@@ -27,13 +31,19 @@ quordctl diff 1.. app/ --prefix --keys-only`,
   },
   run: async ({ args: [revisions, ...keys], context: ctl }, flags) => {
     if (revisions === undefined || keys.length > 2) {
-      badArgs("diff command needs two revisions, as in 5..9, and takes a key and a range_end");
+      badArgs(
+        "diff command needs two revisions or times, as in 5..9, and takes a key and a range_end",
+      );
     }
-    const [from, given] = parseRevisions(revisions);
+    const [start, end] = parsePoints(revisions);
     const range = keys.length === 0 ? prefixRange(EMPTY_BYTES) : keyRange(keys, flags);
     ctl.requireFormat("simple", "json");
-    const read = reader(ctl, await ctl.connect(undefined, { isQuiet: true }));
-    const to = given ?? (await read({ key: range.key, countOnly: true })).header!.revision;
+    const client = await ctl.connect(undefined, { isQuiet: true });
+    const read = reader(ctl, client);
+    const from = await revisionOf(ctl, client, start);
+    const to = end
+      ? await revisionOf(ctl, client, end)
+      : (await read({ key: range.key, countOnly: true })).header!.revision;
     const keysOnly = flags["keys-only"];
     const counts = { added: 0, changed: 0, deleted: 0 };
     for await (const change of (keysOnly ? changedKeys : changedPairs)({ read, range, from, to })) {
@@ -46,13 +56,11 @@ quordctl diff 1.. app/ --prefix --keys-only`,
   },
 });
 
-/** Reads `5..9` or `5..`. Throws `Exit`. */
-function parseRevisions(text: string): [from: number, to: number | undefined] {
-  const [, from, to] = /^([1-9]\d{0,15})\.\.([1-9]\d{0,15})?$/.exec(text) ?? [];
-  if (from === undefined) {
-    badArgs(
-      `bad revisions ${quoteText(text)}: expected FROM..TO or FROM.., with numbers from 1 on`,
-    );
+/** Reads `5..9`, `5..` or `10:05..10:07:30.5`: no point has two dots in a row. Throws `Exit`. */
+function parsePoints(text: string): [from: Point, to: Point | undefined] {
+  const [from, to, ...more] = text.split("..");
+  if (!from || to === undefined || more.length > 0) {
+    badArgs(`bad revisions ${quoteText(text)}: expected FROM..TO or FROM.., as in 5..9 or 10:05..`);
   }
-  return [Number(from), to === undefined ? undefined : Number(to)];
+  return [pointOf(from), to === "" ? undefined : pointOf(to)];
 }

@@ -1,9 +1,8 @@
 import { formatBytes } from "../../../common/base/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
-import { type Client, insight, lease, StatusError } from "../../../client/core/index.ts";
+import { type Client, insight, lease, pipelined, StatusError } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { commandDeadline } from "../define.ts";
-import { pipelined } from "../pipelined.ts";
 import { ageText } from "../printers/age.ts";
 import { leaseHex } from "../printers/fields.ts";
 import { readableKey, readableTime, valueLines } from "../printers/readable.ts";

@@ -9,6 +9,7 @@ import {
 } from "../../../common/command-line/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
 import type { Client, Deadline } from "../../../client/core/index.ts";
+import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, commandDeadline, define } from "../define.ts";
 import { keyRange } from "../key-range.ts";
 import { showRange } from "../printers/range.ts";
@@ -53,12 +54,18 @@ is not read itself. Each key and each value is printed on a line of its own.`,
 quordctl put greeting hello
 quordctl get greeting
 quordctl get greeting --human`,
-  flags: { ...getFlags, human: boolFlag("show values readably, with revision, age and lease") },
+  flags: {
+    ...getFlags,
+    at: stringFlag("read the keys as they were at a time, such as 10:05 or '15m ago'"),
+    human: boolFlag("show values readably, with revision, age and lease"),
+  },
   run: async ({ args, context: ctl }, flags) => {
-    const request = rangeRequest(args, flags);
+    let request = rangeRequest(args, flags);
+    const findRevision = flags.at === "" ? undefined : await revisionFinder(flags);
     const deadline = await commandDeadline(ctl);
     if (flags.human && ctl.format !== "simple") badArgs("--human is only for `--write-out=simple`");
-    const client = await ctl.connect(undefined, { isQuiet: flags.human });
+    const client = await ctl.connect(undefined, { isQuiet: flags.human || flags.at !== "" });
+    if (findRevision) request = { ...request, revision: await findRevision(ctl, client) };
     const answer = flags.stream
       ? await readStream(client, request, deadline)
       : await range(client, request, deadline);
@@ -73,6 +80,14 @@ quordctl get greeting --human`,
     await showHuman(ctl, client, answer, flags);
   },
 });
+
+/** Checks `--at` before the command connects. Only this flag loads the code for times. */
+async function revisionFinder({ at, rev }: { at: string; rev: number }) {
+  if (rev !== 0) badArgs("`--at` and `--rev` cannot be set at the same time, choose one");
+  const { pointOf, revisionOf } = await import("../points.ts");
+  const point = pointOf(at);
+  return (ctl: Ctl, client: Client) => revisionOf(ctl, client, point);
+}
 
 async function range(
   client: Client,

@@ -7,8 +7,8 @@ import {
 } from "../../../common/base/index.ts";
 import type { api, KeyRange } from "../../../wire/proto/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
-import type { KeyChange } from "../printers/key-change.ts";
-import { list, type Read } from "./stored-keys.ts";
+import type { KeyChange, Read } from "../../../client/history/index.ts";
+import { list } from "./stored-keys.ts";
 
 type Pair = Pick<api.KeyValue, "key" | "value">;
 

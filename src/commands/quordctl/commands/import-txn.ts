@@ -2,9 +2,9 @@ import { formatBytes } from "../../../common/base/index.ts";
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
 import { api, CODE, encodeMessage, type Init } from "../../../wire/proto/index.ts";
 import { type Client, describeError, kv, StatusError } from "../../../client/core/index.ts";
+import type { KeyChange } from "../../../client/history/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { commandDeadline } from "../define.ts";
-import type { KeyChange } from "../printers/key-change.ts";
 import type { Plan } from "./import-plan.ts";
 
 /** Codes with which a server says that it has not applied a request. */

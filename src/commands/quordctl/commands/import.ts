@@ -17,9 +17,10 @@ import {
   KEY_FILE_FORMATS,
   readKeyFile,
 } from "../../../wire/key-files/index.ts";
+import { kindOf } from "../../../client/history/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
-import { changeView, kindOf } from "../printers/key-change.ts";
+import { changeView } from "../printers/key-change.ts";
 import { folderOf, formatOf, orInvalid } from "./folders.ts";
 import { type Plan, planImport } from "./import-plan.ts";
 import { commit } from "./import-txn.ts";

@@ -9,11 +9,12 @@ import {
 } from "../../../common/command-line/index.ts";
 import { variablesOf } from "../../../wire/key-files/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
+import type { Read } from "../../../client/history/index.ts";
 import { badArgs, define } from "../define.ts";
 import { become, keepBlocking, launchOf } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
 import { allowFlag, below, entriesOf, folderOf, orInvalid } from "./folders.ts";
-import { list, type Read, reader } from "./stored-keys.ts";
+import { list, reader } from "./stored-keys.ts";
 
 export const run = define({
   use: "run [options] --env <prefix> -- <program> [arguments]",

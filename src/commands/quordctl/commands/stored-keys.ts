@@ -1,15 +1,16 @@
 /** Reads many keys at one revision, for `diff`, `export`, `import` and `run`. */
-import { type api, fail, type Init, type KeyRange } from "../../../wire/proto/index.ts";
+import { type api, fail, type KeyRange } from "../../../wire/proto/index.ts";
 import { type Client, kv, pagesOf } from "../../../client/core/index.ts";
+import type { Read } from "../../../client/history/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { callOrExit, commandDeadline } from "../define.ts";
 
 const PAGE_KEYS = 1000;
 
-/** Throws `Exit`. */
-export type Read = (request: Init<api.RangeRequest>) => Promise<api.RangeResponse>;
-
-/** Each read has its own `--command-timeout`, and its error names the revision if that is at fault. */
+/**
+ * Each read has its own `--command-timeout`. It throws `Exit`, which names the revision if that is
+ * at fault.
+ */
 export function reader(ctl: Ctl, client: Client): Read {
   const ofRevision = new Set([fail("compacted").message, fail("futureRev").message]);
   return async (request) =>

@@ -1,6 +1,7 @@
 import { structuredPatch } from "diff";
 import { equalBytes } from "../../../common/base/index.ts";
 import { api } from "../../../wire/proto/index.ts";
+import { type KeyChange, kindOf } from "../../../client/history/index.ts";
 import { leaseHex } from "./fields.ts";
 import { messageJson } from "./json.ts";
 import { readableKey, valueLines } from "./readable.ts";
@@ -11,20 +12,9 @@ const CONTEXT_LINES = 3;
 /** Values that differ in more lines are shown whole: the search takes quadratic time. */
 const EDITS_MAX = 1000;
 
-/** A key at two revisions. It exists at one of them at least. A planned pair has revision 0. */
-export interface KeyChange {
-  readonly before: api.KeyValue | undefined;
-  readonly after: api.KeyValue | undefined;
-}
-
 export interface ChangeStyle {
   readonly hex: boolean;
   readonly keysOnly: boolean;
-}
-
-export function kindOf({ before, after }: KeyChange): "added" | "changed" | "deleted" {
-  if (before === undefined) return "added";
-  return after === undefined ? "deleted" : "changed";
 }
 
 /** A change as lines for people, or as one JSON object with pairs in the form of `get`. */
@@ -35,7 +25,7 @@ export function changeView(change: KeyChange, { hex, keysOnly }: ChangeStyle): A
       const title = `${kindOf(change).padEnd(7)} ${readableKey((after ?? before)!.key)}`;
       if (keysOnly) return void page.line(title);
       page.line(title, after?.modRevision ? `  (revision ${after.modRevision})` : "");
-      for (const line of [...leaseLines(change), ...valueDiff(change, hex)]) page.line(`  ${line}`);
+      for (const line of changeLines(change, hex)) page.line(`  ${line}`);
     },
     json: () => ({
       change: kindOf(change),
@@ -43,6 +33,11 @@ export function changeView(change: KeyChange, { hex, keysOnly }: ChangeStyle): A
       after: after && messageJson(api.KeyValue, after),
     }),
   };
+}
+
+/** How the lease and the value differ. */
+export function changeLines(change: KeyChange, hex: boolean): string[] {
+  return [...leaseLines(change), ...valueDiff(change, hex)];
 }
 
 function leaseLines({ before, after }: KeyChange): string[] {

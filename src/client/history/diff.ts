@@ -1,0 +1,91 @@
+/**
+ * Compares two revisions by merging their lists of keys, page by page. A watch would replay every
+ * write between the two, and its events would have to be collected in memory.
+ */
+import { compareBytes, keyAfter } from "../../common/base/index.ts";
+import type { api, Init, KeyRange } from "../../wire/proto/index.ts";
+import { pipelined } from "../core/index.ts";
+
+/** Pages have no values. They are long, because etcd counts the rest of the range for each one. */
+const PAGE_KEYS = 5000;
+
+export type Read = (request: Init<api.RangeRequest>) => Promise<api.RangeResponse>;
+
+/** A key at two revisions. It exists at one of them at least. A planned pair has revision 0. */
+export interface KeyChange {
+  readonly before: api.KeyValue | undefined;
+  readonly after: api.KeyValue | undefined;
+}
+
+export interface Comparison {
+  readonly read: Read;
+  readonly range: KeyRange;
+  readonly from: number;
+  readonly to: number;
+}
+
+export function kindOf({ before, after }: KeyChange): "added" | "changed" | "deleted" {
+  if (before === undefined) return "added";
+  return after === undefined ? "deleted" : "changed";
+}
+
+/** The keys that differ between two revisions, in key order and without values. */
+export async function* changedKeys(comparison: Comparison): AsyncGenerator<KeyChange, void> {
+  for (let { range } = comparison; ; ) {
+    const { changes, last } = await comparePage({ ...comparison, range }, PAGE_KEYS);
+    yield* changes;
+    if (last === undefined) return;
+    range = { ...range, key: keyAfter(last) };
+  }
+}
+
+/** The same with values. Only the values of changed keys are read. */
+export function changedPairs(comparison: Comparison): AsyncGenerator<KeyChange, void> {
+  return withValues(comparison, changedKeys(comparison));
+}
+
+export function withValues(
+  { read, from, to }: Comparison,
+  changes: AsyncIterable<KeyChange> | Iterable<KeyChange>,
+): AsyncGenerator<KeyChange, void> {
+  const whole = async (pair: api.KeyValue | undefined, revision: number) =>
+    pair && (await read({ key: pair.key, revision })).kvs[0];
+  return pipelined(changes, async ({ before, after }) => ({
+    before: await whole(before, from),
+    after: await whole(after, to),
+  }));
+}
+
+/**
+ * Compares the first `limit` keys of both revisions, without values. `last` is the last key that
+ * was compared, if more follow.
+ */
+export async function comparePage(
+  { read, range, from, to }: Comparison,
+  limit: number,
+): Promise<{ changes: KeyChange[]; last: Uint8Array | undefined }> {
+  const olds = await read({ ...range, limit, revision: from, keysOnly: true });
+  const news = await read({ ...range, limit, revision: to, keysOnly: true });
+  const ends = [olds, news].filter(({ more }) => more).map(({ kvs }) => kvs.at(-1)!.key);
+  const [last] = ends.toSorted(compareBytes);
+  const changes: KeyChange[] = [];
+  for (const change of merged(olds.kvs, news.kvs)) {
+    const { before, after } = change;
+    if (last !== undefined && compareBytes((after ?? before)!.key, last) > 0) break;
+    if (before?.modRevision !== after?.modRevision) changes.push(change);
+  }
+  return { changes, last };
+}
+
+function* merged(olds: api.KeyValue[], news: api.KeyValue[]): Generator<KeyChange> {
+  for (let i = 0, j = 0; i < olds.length || j < news.length; ) {
+    const order = keyOrder(olds[i], news[j]);
+    yield { before: order <= 0 ? olds[i++] : undefined, after: order >= 0 ? news[j++] : undefined };
+  }
+}
+
+/** The end of a list comes behind all keys. */
+function keyOrder(a: api.KeyValue | undefined, b: api.KeyValue | undefined): number {
+  if (a === undefined) return 1;
+  return b === undefined ? -1 : compareBytes(a.key, b.key);
+}

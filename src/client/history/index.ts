@@ -1,0 +1,27 @@
+/**
+ * The past of keys, for quordctl, `quord/client` and `/v1/`. In reading order: `source.ts` is the
+ * way to a cluster; `times.ts` turns times into revisions and back; `diff.ts` compares two
+ * revisions; `changes.ts` lists changes, newest first. etcd and older quord know no times, and have
+ * no call that lists changes: for them `replay.ts` finds the changes with watches.
+ */
+export {
+  type ChangesQuery,
+  type ChangesPage,
+  causeOf,
+  changePages,
+  changesPage,
+  isDeletion,
+} from "./changes.ts";
+export { isCursor } from "./cursor.ts";
+export {
+  type Comparison,
+  changedKeys,
+  changedPairs,
+  comparePage,
+  type KeyChange,
+  kindOf,
+  type Read,
+  withValues,
+} from "./diff.ts";
+export { type Source, sourceOf } from "./source.ts";
+export { type Moment, resolvePoint, TimesUnknown, timeOf } from "./times.ts";

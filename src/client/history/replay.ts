@@ -1,0 +1,163 @@
+/**
+ * Lists changes with etcd's own API. A watch replays them oldest first, so a page watches a window
+ * of revisions and keeps the newest changes. The windows go back in time, and grow while they have
+ * few changes. Behind the last window come the values that the compaction has left.
+ */
+import { EMPTY_BYTES, equalBytes, keyAfter } from "../../common/base/index.ts";
+import { api, type KeyRange } from "../../wire/proto/index.ts";
+import { kv, pipelined } from "../core/index.ts";
+import { type Cursor, cursorAt } from "./cursor.ts";
+import { pastEvents } from "./past-events.ts";
+import type { Source } from "./source.ts";
+
+/** A page ends at the change with which it reaches one of these. Each page costs etcd a scan. */
+const PAGE = { changes: 5000, bytes: 8 * 1024 * 1024 };
+/** etcd sends 1,000 revisions every 100 ms (`watchBatchMaxRevs`), so a smaller start saves nothing. */
+const SPAN = { first: 1000, growth: 8 };
+
+interface ReplayQuery {
+  readonly range: KeyRange;
+  /** 0 is no bound. */
+  readonly minRevision: number;
+  readonly maxRevision: number | undefined;
+  readonly limit: number;
+  readonly keysOnly: boolean | undefined;
+  readonly prevKv: boolean | undefined;
+}
+
+export interface Replayed {
+  readonly changes: api.Change[];
+  readonly next: Cursor | undefined;
+  readonly compactRevision: number;
+}
+
+export async function replayPage(
+  source: Source,
+  query: ReplayQuery,
+  from: Cursor | undefined,
+): Promise<Replayed> {
+  const bounded = { ...query, limit: Math.min(query.limit, PAGE.changes) };
+  let cursor = from ?? cursorAt(await newestRevision(source, query));
+  // An empty page would cost a caller of `/v1/` a request. Empty windows grow, so they are few.
+  while (cursor.compactRevision === 0) {
+    const page = await replayWindow(source, bounded, cursor);
+    if (page.changes.length > 0 || page.next === undefined) return page;
+    cursor = page.next;
+  }
+  return leftValues(source, bounded, cursor);
+}
+
+/** The read fails for a revision that is compacted or in the future. */
+async function newestRevision(source: Source, query: ReplayQuery): Promise<number> {
+  const { range, maxRevision } = query;
+  const { header } = await source.call(kv.range, {
+    key: range.key,
+    revision: maxRevision,
+    countOnly: true,
+  });
+  return maxRevision ?? header!.revision;
+}
+
+async function replayWindow(source: Source, query: ReplayQuery, at: Cursor): Promise<Replayed> {
+  // Revision 1 is the empty store.
+  const oldest = Math.max(query.minRevision, 2);
+  if (at.revision < oldest) return { changes: [], next: undefined, compactRevision: 0 };
+  const first = Math.max(oldest, at.revision - (at.span || SPAN.first) + 1);
+  const newest = new Newest(query.limit);
+  const window = { ...query.range, prevKv: query.prevKv, first, last: at.revision };
+  const compactRevision = await pastEvents(source, window, (event) => {
+    const isListed = event.kv!.modRevision === at.revision && equalBytes(event.kv!.key, at.key);
+    if (!isListed) newest.add(event);
+    return !isListed;
+  });
+  if (compactRevision >= at.revision) {
+    return { changes: [], next: { ...cursorAt(at.revision), compactRevision }, compactRevision };
+  }
+  if (compactRevision > 0) {
+    const next = { ...cursorAt(at.revision), key: at.key, span: at.revision - compactRevision };
+    return { changes: [], next, compactRevision };
+  }
+  const changes = newest.list().map((event) => changeOf(event, query));
+  if (newest.hasDropped) {
+    const last = changes.at(-1)!.kv!;
+    const span = 2 * (at.revision - last.modRevision + 1);
+    return {
+      changes,
+      next: { ...cursorAt(last.modRevision), key: last.key, span },
+      compactRevision,
+    };
+  }
+  const span = Math.ceil((at.revision - first + 1) * Math.min(SPAN.growth, 1 / newest.fullness));
+  const next = first > oldest ? { ...cursorAt(first - 1), span } : undefined;
+  return { changes, next, compactRevision };
+}
+
+/** In the order of keys: for the order of revisions, etcd would load the whole range for each page. */
+async function leftValues(source: Source, query: ReplayQuery, at: Cursor): Promise<Replayed> {
+  const { compactRevision } = at;
+  const { range, limit, minRevision, keysOnly } = query;
+  const read = (keys: KeyRange, options = {}) =>
+    source.call(kv.range, { ...keys, ...options, revision: compactRevision });
+  const key = at.key.length > 0 ? keyAfter(at.key) : range.key;
+  const { kvs, more } = await read({ ...range, key }, { limit, keysOnly: true });
+  const wanted = kvs.filter(
+    ({ modRevision }) => modRevision >= minRevision && modRevision <= at.revision,
+  );
+  const pairs = keysOnly
+    ? wanted
+    : pipelined(wanted, async (one) => (await read({ key: one.key })).kvs[0]!);
+  const changes: api.Change[] = [];
+  let last = more ? kvs.at(-1) : undefined;
+  let bytes = 0;
+  for await (const pair of pairs) {
+    const event = { type: api.EVENT_TYPE.PUT, kv: pair, prevKv: undefined };
+    changes.push(changeOf(event, query));
+    bytes += bytesOf(event);
+    if (bytes < PAGE.bytes || changes.length === wanted.length) continue;
+    last = pair;
+    break;
+  }
+  return { changes, next: last && { ...at, key: last.key }, compactRevision };
+}
+
+/** The last events that were added, as many as make a page. */
+class Newest {
+  hasDropped = false;
+  readonly #limit: number;
+  readonly #events: api.Event[] = [];
+  #bytes = 0;
+
+  constructor(limit: number) {
+    this.#limit = limit;
+  }
+
+  /** The share of a page that the events fill. */
+  get fullness(): number {
+    return Math.max(this.#events.length / this.#limit, this.#bytes / PAGE.bytes);
+  }
+
+  add(event: api.Event): void {
+    const events = this.#events;
+    events.push(event);
+    this.#bytes += bytesOf(event);
+    while (events.length > this.#limit || this.#bytes - bytesOf(events[0]!) >= PAGE.bytes) {
+      this.#bytes -= bytesOf(events.shift()!);
+      this.hasDropped = true;
+    }
+  }
+
+  list(): api.Event[] {
+    return this.#events.toReversed();
+  }
+}
+
+function bytesOf({ kv: pair, prevKv }: api.Event): number {
+  return pair!.key.length + pair!.value.length + (prevKv?.value.length ?? 0);
+}
+
+function changeOf({ type, kv: pair, prevKv }: api.Event, { keysOnly }: ReplayQuery): api.Change {
+  const shown = (one: api.KeyValue | undefined) =>
+    one && keysOnly ? { ...one, value: EMPTY_BYTES } : one;
+  const unknown = { timeMs: 0, author: "", cause: api.CAUSE.UNKNOWN };
+  return { type, kv: shown(pair), prevKv: shown(prevKv), ...unknown };
+}

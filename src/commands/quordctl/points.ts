@@ -1,0 +1,55 @@
+/** Revisions and times in arguments. All functions throw `Exit`. */
+import { EXIT, Exit } from "../../common/command-line/index.ts";
+import {
+  describeTime,
+  formatTime,
+  type Point,
+  PointError,
+  parsePoint,
+  shownZone,
+} from "../../common/points/index.ts";
+import { CODE } from "../../wire/proto/index.ts";
+import { type Client, Deadline, describeError, StatusError } from "../../client/core/index.ts";
+import { resolvePoint, type Source, sourceOf } from "../../client/history/index.ts";
+import type { Ctl } from "./ctl.ts";
+import { badArgs } from "./define.ts";
+
+export function pointOf(text: string): Point {
+  try {
+    return parsePoint(text);
+  } catch (error) {
+    if (error instanceof PointError) badArgs(error.message);
+    throw error;
+  }
+}
+
+/** Each call has its own `--command-timeout`. */
+export function historyOf(ctl: Ctl, client: Client): Source {
+  return sourceOf(client, () => ({ deadline: Deadline.in(ctl.flags["command-timeout"]) }));
+}
+
+/** The revision of a point. For a time, standard error says how it was understood. */
+export async function revisionOf(ctl: Ctl, client: Client, point: Point): Promise<number> {
+  if (point.kind === "revision") return point.revision;
+  const { zone = shownZone() } = point;
+  const asked = describeTime(point.timeMs, zone);
+  try {
+    const { revision, timeMs, clockWentBack } = await resolvePoint(historyOf(ctl, client), point);
+    const written = timeMs > 0 ? `, written ${formatTime(timeMs, zone)}` : "";
+    ctl.err(`${asked} is revision ${revision}${written}\n`);
+    if (clockWentBack) {
+      ctl.err("Warning: a clock went back over that time, so an earlier revision had it, too.\n");
+    }
+    return revision;
+  } catch (error) {
+    throw new Exit(EXIT.error, `cannot find the revision of ${asked}: ${reasonOf(error)}`);
+  }
+}
+
+/** The refusals of history are sentences for people, which need no gRPC code. */
+export function reasonOf(error: unknown): string {
+  const isRefusal =
+    error instanceof StatusError &&
+    (error.code === CODE.failedPrecondition || error.code === CODE.outOfRange);
+  return isRefusal ? error.message : describeError(error);
+}

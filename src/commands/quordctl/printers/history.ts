@@ -1,0 +1,75 @@
+import { textToBytes } from "../../../common/base/index.ts";
+import { formatTime, type Zone } from "../../../common/points/index.ts";
+import { api } from "../../../wire/proto/index.ts";
+import { causeOf, isDeletion } from "../../../client/history/index.ts";
+import { messageJson } from "./json.ts";
+import { type ChangeStyle, changeLines } from "./key-change.ts";
+import { readableKey } from "./readable.ts";
+import type { AnswerView } from "./view.ts";
+
+const CAUSE_WORDS = {
+  request: "",
+  "lease-revoked": "lease revoked",
+  "lease-expired": "lease expired",
+  rollback: "rollback",
+};
+
+/** Shows changes in the manner of `diff`, with a heading for each revision. */
+export class HistoryPrinter {
+  readonly #style: ChangeStyle & { readonly zone: Zone };
+  /** The revision of the last heading. */
+  #revision = 0;
+
+  constructor(style: ChangeStyle & { readonly zone: Zone }) {
+    this.#style = style;
+  }
+
+  view(change: api.Change): AnswerView {
+    const { key, modRevision } = change.kv!;
+    return {
+      simple: (page) => {
+        if (modRevision !== this.#revision) page.line(this.#heading(change));
+        this.#revision = modRevision;
+        page.line(`  ${kindOf(change).padEnd(7)} ${readableKey(key)}`);
+        if (!this.#style.keysOnly)
+          for (const line of this.#values(change)) page.line(`    ${line}`);
+      },
+      json: () => ({
+        revision: modRevision,
+        time: change.timeMs > 0 ? new Date(change.timeMs).toISOString() : undefined,
+        author: change.author || undefined,
+        cause: causeOf(change),
+        change: kindOf(change),
+        key,
+        before: change.prevKv && messageJson(api.KeyValue, change.prevKv),
+        after: isDeletion(change) ? undefined : messageJson(api.KeyValue, change.kv!),
+      }),
+    };
+  }
+
+  #heading(change: api.Change): string {
+    const { kv, timeMs, author } = change;
+    const facts = [
+      `revision ${kv!.modRevision}`,
+      timeMs > 0 ? formatTime(timeMs, this.#style.zone) : "time unknown",
+      CAUSE_WORDS[causeOf(change) ?? "request"],
+      author && `by ${readableKey(textToBytes(author))}`,
+    ];
+    return facts.filter((fact) => fact !== "").join("  ");
+  }
+
+  #values(change: api.Change): string[] {
+    const [before, after] = [change.prevKv, isDeletion(change) ? undefined : change.kv];
+    const isLost = before === undefined && kindOf(change) !== "added";
+    return [
+      ...(isLost ? ["(the value before is compacted)"] : []),
+      ...((before ?? after) ? changeLines({ before, after }, this.#style.hex) : []),
+    ];
+  }
+}
+
+/** Goes by the version, since the value before may be compacted, or not asked for. */
+function kindOf(change: api.Change): "added" | "changed" | "deleted" {
+  if (isDeletion(change)) return "deleted";
+  return change.kv!.version === 1 ? "added" : "changed";
+}
