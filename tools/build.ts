@@ -59,6 +59,7 @@ const LICENSES = {
   jose: "LICENSE.md",
   diff: "LICENSE",
   liquidjs: "LICENSE",
+  aws4fetch: "LICENSE",
 };
 
 rmSync(`${root}dist`, { recursive: true, force: true });

@@ -59,7 +59,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       folders: "records key-index range compaction watch",
     },
     disk: { kind: "edge", imports: "base timers files proto wal bolt" },
-    "object-store": { kind: "edge", imports: "base timers files command-line" },
+    "object-store": { kind: "edge", imports: "base timers files command-line tls" },
     archive: { kind: "edge", imports: "base command-line proto object-store" },
   },
   state: {

@@ -4,6 +4,7 @@ import { open, readdir, rename, rmdir, stat, unlink, writeFile } from "node:fs/p
 import { dirname, join, resolve } from "node:path";
 import { type SystemError, systemErrorText } from "../../common/base/index.ts";
 import { makeDirectories } from "../../common/files/index.ts";
+import type { Chunks } from "./byte-stream.ts";
 import { type ObjectStore, type StoredObject, StoreError, type StoreProblem } from "./store.ts";
 
 /** The end of the name of a file that is still being written. */
@@ -29,7 +30,7 @@ export class FolderStore implements ObjectStore {
     this.url = resolve(path);
   }
 
-  async put(name: string, body: AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void> {
+  async put(name: string, body: Chunks, signal?: AbortSignal): Promise<void> {
     const path = join(this.url, name);
     const part = `${path}.${randomUUID()}${UNFINISHED}`;
     try {
@@ -48,7 +49,7 @@ export class FolderStore implements ObjectStore {
     }
   }
 
-  async *get(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array> {
+  async *get(name: string, signal?: AbortSignal): Chunks {
     const path = join(this.url, name);
     try {
       signal?.throwIfAborted();

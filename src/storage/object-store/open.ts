@@ -2,6 +2,8 @@ import { fileURLToPath } from "node:url";
 import { quoteText } from "../../common/base/index.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../../common/command-line/index.ts";
 import { FolderStore } from "./folder.ts";
+import { s3Settings } from "./s3-settings.ts";
+import { S3Store } from "./s3.ts";
 import { type ObjectStore, StoreError } from "./store.ts";
 
 /** The flags of every command that opens a store. Secrets have none: `ps` would show them. */
@@ -27,9 +29,10 @@ export interface StoreOptions {
  * Opens a path, `file:///path` or `s3://bucket/prefix`, without a request. Throws a `StoreError`
  * for settings that cannot work.
  */
-export function openStore(url: string, _options: StoreOptions): ObjectStore {
+export function openStore(url: string, options: StoreOptions): ObjectStore {
   const scheme = /^([a-z][a-z\d+]*):\//i.exec(url)?.[1]?.toLowerCase();
   if (scheme === undefined && url !== "") return new FolderStore(url);
+  if (scheme === "s3") return new S3Store(s3Settings(url, options));
   if (scheme === "file" && URL.parse(url)?.host === "") return new FolderStore(fileURLToPath(url));
   const forms = "a path, file:///path or s3://bucket/prefix";
   throw new StoreError("refused", `the destination ${quoteText(url)} is not ${forms}`);

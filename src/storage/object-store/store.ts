@@ -1,3 +1,5 @@
+import type { Chunks } from "./byte-stream.ts";
+
 /** An object in a list. */
 export interface StoredObject {
   readonly name: string;
@@ -15,8 +17,8 @@ export interface ObjectStore {
    * Resolves when the object is durable. Nobody ever sees a part of it, but after a failure it may
    * exist whole. The chunks of `body` must not change afterwards.
    */
-  put(name: string, body: AsyncIterable<Uint8Array>, signal?: AbortSignal): Promise<void>;
-  get(name: string, signal?: AbortSignal): AsyncIterable<Uint8Array>;
+  put(name: string, body: Chunks, signal?: AbortSignal): Promise<void>;
+  get(name: string, signal?: AbortSignal): Chunks;
   /** The objects whose names begin with `prefix`, at any depth, in no certain order. */
   list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject>;
   /** A name that does not exist is no error. */

@@ -1,0 +1,129 @@
+/** Where a bucket is and who asks. Only flags and variables say so: nothing is searched for. */
+import { readFileSync } from "node:fs";
+import { quoteText, systemErrorText } from "../../common/base/index.ts";
+import { readUsableAuthorities } from "../../wire/tls/index.ts";
+import type { StoreOptions } from "./open.ts";
+import { StoreError } from "./store.ts";
+
+export interface Credentials {
+  readonly accessKeyId: string;
+  readonly secretAccessKey: string;
+  readonly sessionToken?: string;
+}
+
+export interface S3Settings {
+  /** `s3://bucket/prefix` */
+  readonly url: string;
+  /** The bucket at its server, without a slash at the end. */
+  readonly bucketUrl: string;
+  /** Empty, or with a slash at its end, so that `prod` never touches `prod-eu`. */
+  readonly prefix: string;
+  readonly region: string;
+  /** PEM certificates; undefined for Node's. */
+  readonly authorities: string[] | undefined;
+  /** Called for each request, since keys of a session expire. */
+  credentials(): Credentials;
+}
+
+type Variables = StoreOptions["env"];
+
+function refuse(message: string): never {
+  throw new StoreError("refused", message);
+}
+
+export function s3Settings(url: string, { flags, env }: StoreOptions): S3Settings {
+  const [bucket = "", ...rest] = url.slice("s3://".length).split("/");
+  // The URL is not shown, since it may hold keys.
+  if (url.slice(2, 5) !== "://" || !/^[\w.-]+$/.test(bucket) || /[?#]/.test(url)) {
+    refuse("an S3 destination is s3://bucket/prefix, without keys, host or parameters");
+  }
+  const folders = rest.filter((part) => part !== "");
+  if ([bucket, ...folders].some((part) => part === "." || part === "..")) {
+    refuse(`the destination ${quoteText(url)} has "." or ".." in its path`);
+  }
+  const region = flags["s3-region"] || env.AWS_REGION || env.AWS_DEFAULT_REGION || "us-east-1";
+  if (!/^[\w-]+$/.test(region)) refuse(`${quoteText(region)} is not the name of a region`);
+  const endpoint = flags["s3-endpoint"] || env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL;
+  const file = flags["s3-credentials-file"];
+  const credentials = (): Credentials =>
+    file
+      ? credentialsIn(readVariables(file, env.AWS_PROFILE || "default"), file)
+      : credentialsIn(env, "the environment");
+  credentials();
+  const caFile = flags["s3-cacert"] || env.AWS_CA_BUNDLE;
+  return {
+    url: ["s3:/", bucket, ...folders].join("/"),
+    bucketUrl: endpoint
+      ? bucketAt(endpoint, bucket, flags["s3-virtual-host"] === true)
+      : // Amazon's certificate does not cover a name with further dots.
+        bucketAt(amazon(region), bucket, /^[a-z\d-]+$/.test(bucket)),
+    prefix: folders.map((folder) => `${folder}/`).join(""),
+    region,
+    authorities: caFile ? readAuthorities(caFile) : undefined,
+    credentials,
+  };
+}
+
+function amazon(region: string): string {
+  return `https://s3.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`;
+}
+
+function bucketAt(endpoint: string, bucket: string, isInHost: boolean): string {
+  const url = URL.parse(endpoint);
+  if (url === null || !/^https?:$/.test(url.protocol) || url.username + url.password !== "") {
+    refuse("the S3 endpoint must be a URL with http:// or https://, and without keys");
+  }
+  const path = url.pathname.endsWith("/") ? url.pathname.slice(0, -1) : url.pathname;
+  if (!isInHost) return `${url.origin}${path}/${bucket}`;
+  const named = `${url.protocol}//${bucket}.${url.host}${path}`;
+  return URL.canParse(named) ? named : refuse(`a bucket cannot stand before the host ${url.host}`);
+}
+
+function credentialsIn(variables: Variables, source: string): Credentials {
+  const read = (name: string): string | undefined => {
+    const value = variables[name]?.trim() || undefined;
+    if (/[^!-~]/.test(value ?? "")) refuse(`${name} in ${source} has a character that no key has`);
+    return value;
+  };
+  const needed = (name: string): string =>
+    read(name) ??
+    refuse(
+      `${name} is not set in ${source}; S3 needs keys in variables or in --s3-credentials-file`,
+    );
+  const sessionToken = read("AWS_SESSION_TOKEN");
+  return {
+    accessKeyId: needed("AWS_ACCESS_KEY_ID"),
+    secretAccessKey: needed("AWS_SECRET_ACCESS_KEY"),
+    ...(sessionToken !== undefined && { sessionToken }),
+  };
+}
+
+/** Reads lines of `NAME=value`: a file for a shell or systemd, or one profile of Amazon's file. */
+function readVariables(path: string, profile: string): Variables {
+  const text = orRefuse("the S3 credentials", () => readFileSync(path, "utf8"));
+  if (text.includes("\0")) refuse(`cannot read the S3 credentials: ${path} is not text in UTF-8`);
+  const variables = new Map<string, string>();
+  let section = profile;
+  for (const line of text.split(/[\r\n]/).map((raw) => raw.trim())) {
+    if (line.startsWith("[")) section = line.slice(1, -1).trim();
+    const equals = line.indexOf("=");
+    if (section !== profile || equals < 0) continue;
+    const name = line.slice(0, equals).replace(/^export /, "");
+    const value = line.slice(equals + 1).trim();
+    variables.set(name.trim().toUpperCase(), /^["']/.test(value) ? value.slice(1, -1) : value);
+  }
+  return Object.fromEntries(variables);
+}
+
+function readAuthorities(path: string): string[] {
+  const authorities = orRefuse("the CA bundle", () => readUsableAuthorities(path));
+  return authorities.length > 0 ? authorities : refuse(`the CA bundle ${path} has no certificate`);
+}
+
+function orRefuse<T>(what: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    return refuse(`cannot read ${what}: ${systemErrorText(error as Error)}`);
+  }
+}
