@@ -29,6 +29,7 @@ export const SAMPLES: readonly string[] = [
   "http --quick --seed 1",
   "floods --sample",
   "directory --quick",
+  "replace --quick",
   "chains",
   "guide",
   "traces",

@@ -64,6 +64,7 @@ export const SUITES: Groups = {
     ["snapshots", "cluster/snapshots.ts", 3, "etcd", "kills while a snapshot arrives"],
     ["corruption", "cluster/corruption.ts", 2, "etcd", "a changed store is found out"],
     ["recovery", "cluster/recovery.ts", 1, "etcd", "the ways back from lost members"],
+    ["replace", "cluster/replace.ts", 4, "etcd, openssl", "member replace, killed at each step"],
     ["soak", "cluster/soak.ts", 30, "etcd", "load, with a kill every 20 seconds"],
   ]),
   "Can a stranger get in, or hold others up?": table("test/security", [

@@ -135,7 +135,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       kind: "edge",
       imports:
         "base timers command-line points proto sockets tls key-files core recipes history directory quordutl",
-      folders: "printers top program commands",
+      folders: "printers top replace program commands",
     },
   },
 };

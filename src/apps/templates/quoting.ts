@@ -2,7 +2,7 @@
  * How a value gets into a file. Each function returns text that the file's reader takes for one
  * value and nothing else, or throws. Errors name a character, never the value: it may be a secret.
  */
-import { quoteText } from "../../common/base/index.ts";
+import { quoteForShell, quoteText } from "../../common/base/index.ts";
 
 /** What the shell, nginx, YAML and a string in quotes all take as a part of one word. */
 const NOT_PLAIN = /[^\p{L}\p{M}\p{N}_.,:/@%+=-]/u;
@@ -58,7 +58,7 @@ export function shell(value: unknown): string {
   if (Array.isArray(value)) return value.map(shell).join(" ");
   const text = raw(value);
   if (text.includes("\0")) throw new Error("the value contains NUL, which a shell cannot hold");
-  return `'${text.replaceAll("'", "'\\''")}'`;
+  return quoteForShell(text);
 }
 
 /** One argument of a directive of nginx, without variables. */

@@ -57,7 +57,7 @@ const ROWS: readonly Row[] = [
   [
     CLUSTER,
     "member",
-    "List, add, update, promote and remove members",
+    "List, add, promote, replace and remove members",
     () => import("./commands/member.ts").then((m) => m.member),
   ],
   [

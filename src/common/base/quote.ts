@@ -47,6 +47,11 @@ export function quoteText(text: string): string {
   return `${quoted}"`;
 }
 
+/** One word of a POSIX shell, in single quotes. The text must not contain NUL. */
+export function quoteForShell(text: string): string {
+  return `'${text.replaceAll("'", "'\\''")}'`;
+}
+
 /** Escapes control and format characters, as in `\x1b` and `\u202e`. Tabs stay. */
 export function readableText(text: string): string {
   return text.replace(/(?!\t)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, (rune) => quoteText(rune).slice(1, -1));

@@ -1,12 +1,14 @@
 import { urlProblem } from "../../../common/base/index.ts";
 import {
   boolFlag,
+  durationFlag,
   EXIT,
   Exit,
   GoTextError,
   parseUint64,
   stringFlag,
   type Table,
+  uintFlag,
 } from "../../../common/command-line/index.ts";
 import { api, type Schema } from "../../../wire/proto/index.ts";
 import type { Ctl } from "../ctl.ts";
@@ -187,6 +189,41 @@ The learner must be running, and must have received nearly all of the data.`,
   },
 });
 
+const replace = defineSub({
+  use: "replace <name or ID> [options]",
+  short: "Replace a member by a new server, step by step",
+  long: `
+Adds a learner, prints how to start it, waits, promotes it, and removes the old
+member: first if it is down or has the same peer URL, otherwise last. Refuses if
+a step would lose the quorum. If the command is interrupted, run it again, on
+any machine. To replace a running member at the same URL, give its ID.`,
+  example: `
+id=$(quordctl member list | cut -d, -f1)
+quordctl member replace $id --peer-urls=http://127.0.0.1:2382 --dry-run`,
+  flags: {
+    "peer-urls": stringFlag("where other members reach the new one, if not at the old URLs"),
+    name: stringFlag("name of the new member, if not the old name"),
+    "dry-run": boolFlag("print the steps, and change nothing"),
+    wait: durationFlag("how long the new member may take to start and catch up", 30 * 60_000),
+    resume: boolFlag("go on although the old member is not listed"),
+    "max-learners": uintFlag("the servers' flag of this name", 1),
+  },
+  run: async ({ args, context: ctl }, flags) => {
+    if (args.length !== 1 || args[0] === "") badArgs("give the name or the ID of one member");
+    if (flags["max-learners"] === 0) badArgs("--max-learners must be at least 1");
+    ctl.requireFormat("simple", "json");
+    const urls = flags["peer-urls"].split(",").map((url) => url.trim());
+    const peerUrls = flags["peer-urls"] === "" ? undefined : [...new Set(urls)];
+    checkUrls(peerUrls ?? []);
+    const { replace: run } = await import("../replace/replacement.ts");
+    await run(
+      ctl,
+      { old: args[0]!, name: flags.name || undefined, peerUrls, isResumed: flags.resume },
+      { isDryRun: flags["dry-run"], waitMs: flags.wait, learnersMax: flags["max-learners"] },
+    );
+  },
+});
+
 /** `--hex` changes the JSON of answers about members only. */
 function membersView<T extends MembersAnswer>(
   ctl: Ctl,
@@ -263,5 +300,5 @@ const clusterOf = (answer: MembersAnswer) => wide(answer.header?.clusterId ?? 0n
 
 export const member = define({
   use: "member <subcommand>",
-  commands: [add, remove, update, list, promote],
+  commands: [add, remove, update, list, promote, { ...replace, isExtra: true }],
 });

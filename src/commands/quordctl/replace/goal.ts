@@ -1,0 +1,104 @@
+/** Finds the old member and the new one, also when an earlier run has done a part of the work. */
+import { quoteText } from "../../../common/base/index.ts";
+import { hasUrls, hexId, label, type Member, Refusal, sharesUrl, votersOf } from "./roster.ts";
+
+/** What the command line says. */
+export interface Wish {
+  /** The name or the id of the old member. */
+  readonly old: string;
+  /** Of the new member; by default those of the old one. */
+  readonly name?: string | undefined;
+  readonly peerUrls?: readonly string[] | undefined;
+  /** The user knows that the old member has been removed. */
+  readonly isResumed?: boolean;
+}
+
+export interface Goal {
+  /** Undefined if the old member is gone. */
+  readonly oldId: bigint | undefined;
+  readonly name: string;
+  /** The new member is the one that has these URLs, and is not the old one. */
+  readonly peerUrls: readonly string[];
+}
+
+/** The names that `--initial-cluster` can hold: it has no quotes. */
+export const NAME = /^[^\s\p{C},=]+$/u;
+
+/** Ids are printed without leading zeros, so some have fewer than 16 digits. */
+const ID = /^[0-9a-f]{12,16}$/i;
+
+/** Throws `Refusal` if the wish is ambiguous, or looks like a mistake. */
+export function goalOf(wish: Wish, members: readonly Member[]): Goal {
+  const named = findNamed(wish, members);
+  const name = wish.name ?? named?.name ?? (ID.test(wish.old) ? "" : wish.old);
+  const old = named !== undefined && isNewMember(named, wish) ? undefined : named;
+  const peerUrls = wish.peerUrls ?? named?.peerUrls ?? urlsOfWaitingLearner(members);
+  if (old?.isLearner === true) {
+    throw new Refusal(`${label(old)} is a learner: use "member remove" and "member add --learner"`);
+  }
+  if (old === undefined) checkRemoved(wish, members);
+  if (name === "") throw new Refusal("give the name of the new member with --name");
+  if (!NAME.test(name)) {
+    throw new Refusal(`--initial-cluster cannot hold the name ${quoteText(name)}: give a --name`);
+  }
+  if (peerUrls === undefined) {
+    throw new Refusal(`${quoteText(wish.old)} is no member any more: give --peer-urls`);
+  }
+  const goal = { oldId: old?.id, name, peerUrls };
+  for (const member of members) if (member !== old) checkBystander(member, goal);
+  return goal;
+}
+
+function findNamed({ old, peerUrls }: Wish, members: readonly Member[]): Member | undefined {
+  const byId = members.find((member) => hexId(member) === old.toLowerCase().replace(/^0+/, ""));
+  if (byId !== undefined) return byId;
+  const named = members.filter(({ name }) => name === old);
+  if (named.length < 2) return named[0];
+  // The new member has the name of the old one, and both are listed for a while.
+  const others = named.filter((member) => !hasUrls(member, peerUrls ?? []));
+  if (others.length === 1) return others[0];
+  const list = named.map(label).join(", ");
+  throw new Refusal(`several members have that name, so give an ID: ${list}`);
+}
+
+/**
+ * After a replacement the name leads to the new member, which a second run must leave alone. An id
+ * is never used twice, so it always means the old member.
+ */
+function isNewMember(member: Member, { old, name = old, peerUrls }: Wish): boolean {
+  const isAsWished = member.name === name && hasUrls(member, peerUrls ?? member.peerUrls);
+  if (member.name !== old || !isAsWished) return false;
+  const { health } = member;
+  if (member.isLearner || health.kind === "up") return true;
+  if (health.kind === "down") return false;
+  throw new Refusal(`${label(member)} may be running (${health.why}); to replace it, give its ID`);
+}
+
+function urlsOfWaitingLearner(members: readonly Member[]): readonly string[] | undefined {
+  const waiting = members.filter(({ isLearner, name }) => isLearner && name === "");
+  return waiting.length === 1 ? waiting[0]!.peerUrls : undefined;
+}
+
+/**
+ * The list does not tell a removed member from a typing mistake, which would make the cluster grow.
+ * Signs of an earlier run are a member at the given URLs, and an even number of voters.
+ */
+function checkRemoved({ old, peerUrls = [], isResumed }: Wish, members: readonly Member[]): void {
+  const voters = votersOf(members);
+  if (isResumed === true || voters.length % 2 === 0) return;
+  if (members.some((member) => hasUrls(member, peerUrls))) return;
+  if (voters.some(({ name }) => name === old)) return;
+  throw new Refusal(
+    `no voter has the name or ID ${quoteText(old)}; the voters are ` +
+      `${voters.map(label).join(", ")}\nIf an earlier run has removed it, add --resume.`,
+  );
+}
+
+function checkBystander(member: Member, { name, peerUrls }: Goal): void {
+  const isWaiting = member.isLearner && member.name === "";
+  if (hasUrls(member, peerUrls) && (member.name === name || isWaiting)) return;
+  if (sharesUrl(member, peerUrls)) {
+    throw new Refusal(`${label(member)} has the peer URLs ${member.peerUrls.join()} already`);
+  }
+  if (member.name === name) throw new Refusal(`the new name is taken by ${label(member)}`);
+}
