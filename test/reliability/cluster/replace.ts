@@ -150,6 +150,7 @@ async function refusals(program: Program): Promise<string[]> {
   const url = `--peer-urls=http://127.0.0.1:${await freePort()}`;
   await third.kill();
   assertFails(await replaceAt(first, secondId), /would lose the quorum.*\n.*m3.*refused/);
+  assertFails(await replaceAt(first, "m2", url), /to add a member: 2 of 3 voters up, 3 needed/);
   assertFails(await replaceAt(first, "m33", url), /no voter has the name/);
   assert.equal(await listAt(first), before);
 
@@ -218,8 +219,8 @@ const SCENES: Readonly<Record<string, (program: Program) => Promise<string[]>>> 
   "two, follower, same URL": story({ size: 2, old: "follower", isSameUrl: true }),
   "three, leader, same URL": story({ size: 3, old: "leader", isSameUrl: true }),
   "three, leader, new URL": story({ size: 3, old: "leader", isSameUrl: false }),
-  "three, follower, second down": story({
-    size: 3,
+  "five, follower, second down": story({
+    size: 5,
     old: "follower",
     isSameUrl: false,
     hasSecondDown: true,

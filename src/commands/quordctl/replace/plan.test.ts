@@ -22,11 +22,10 @@ const NEW = [urlOf("new")];
 /** `m1:leads m2 m3@host:down ?@new`: name, host and health of each member. `?` marks a learner. */
 function roster(text: string): Member[] {
   return text.split(" ").map((word, at) => {
-    const [, mark, name = "", host = name, health = ""] = /^(\??)(\w*)(?:@(\w+))?:?(\w*)$/.exec(
-      word,
-    )!;
-    const state = { isLearner: mark === "?", health: name === "" ? UNSTARTED : HEALTHS[health]! };
-    return { id: idOf(at + 1), name, peerUrls: [urlOf(host)], ...state };
+    const parts = /^(\??)(\w*)(?:@(\w+))?:?(\w*)$/.exec(word)!;
+    const [, mark, name = "", host = name, state = ""] = parts;
+    const health = name === "" ? UNSTARTED : HEALTHS[state]!;
+    return { id: idOf(at + 1), name, peerUrls: [urlOf(host)], isLearner: mark === "?", health };
   });
 }
 
@@ -100,10 +99,10 @@ const STORIES: readonly (readonly [claim: string, string, Wish, outcome: string 
     /removing m3 .* lose the quorum: 1 of 2 voters up, 2 needed\n {2}m2 .*: refused/,
   ],
   [
-    "unless the new one votes first",
+    "and servers would add no learner",
     "m1:leads m2:down m3",
     { old: "m3", peerUrls: NEW },
-    "add start promote remove",
+    /to add a member: 2 of 3 voters up, 3 needed/,
   ],
   [
     "another learner is found before anybody leaves",
@@ -196,7 +195,8 @@ test("in every cluster, a run that is killed after each step keeps the quorum, a
         const isResumed = first.length % 2 === 0;
         const wish = { old: hexId(old), name: old.name, peerUrls, isResumed };
         const others = first.filter((member) => member !== old);
-        if (peerUrls !== NEW && !hasQuorum(others)) {
+        // A single member can only move. Elsewhere the others must be a quorum among themselves.
+        if (first.length === 1 ? peerUrls !== NEW : !hasQuorum(others)) {
           assert.throws(() => stepsOf(first, wish), Refusal);
           continue;
         }

@@ -41,7 +41,7 @@ export function plan(goal: Goal, members: readonly Member[], learnersMax: number
     const step = nextStep(goal, now);
     if (step === undefined) return steps;
     if (step.kind !== "start") checkQuorum(now, "too few voters answer");
-    if (step.kind === "add") checkLearners(now, learnersMax);
+    if (step.kind === "add") checkRoom(now, learnersMax);
     now = after(step, now);
     if (step.kind === "remove") {
       checkQuorum(now, `removing ${label(step.member)} would lose the quorum`);
@@ -103,9 +103,9 @@ function after(step: Step, members: readonly Member[]): readonly Member[] {
 }
 
 /** Servers check this too, but only with `--strict-reconfig-check`, and one step at a time. */
-function checkQuorum(members: readonly Member[], problem: string): void {
+function checkQuorum(members: readonly Member[], problem: string, { joining = 0 } = {}): void {
   const voters = votersOf(members);
-  const quorum = Math.floor(voters.length / 2) + 1;
+  const quorum = Math.floor((voters.length + joining) / 2) + 1;
   const up = voters.filter(isUp).length;
   if (up >= quorum) return;
   const missing = voters.flatMap((member) =>
@@ -117,7 +117,11 @@ function checkQuorum(members: readonly Member[], problem: string): void {
   );
 }
 
-function checkLearners(members: readonly Member[], learnersMax: number): void {
+/** Servers add even a learner only if the voters that are up would be a quorum with one more. */
+function checkRoom(members: readonly Member[], learnersMax: number): void {
+  if (votersOf(members).length > 1) {
+    checkQuorum(members, "too few voters answer to add a member", { joining: 1 });
+  }
   const learners = members.filter(({ isLearner }) => isLearner);
   if (learners.length < learnersMax) return;
   throw new Refusal(
