@@ -188,6 +188,11 @@ function hasQuorum(members: readonly Member[]): boolean {
   return 2 * voters.filter(isUp).length > voters.length;
 }
 
+/** The strict reconfiguration check of servers (etcd: `mayAddMember`). */
+function takeLearner(voters: readonly Member[]): boolean {
+  return voters.length === 1 || 2 * voters.filter(isUp).length > voters.length + 1;
+}
+
 test("in every cluster, a run that is killed after each step keeps the quorum, and ends", () => {
   for (const first of clusters()) {
     for (const old of first) {
@@ -195,8 +200,8 @@ test("in every cluster, a run that is killed after each step keeps the quorum, a
         const isResumed = first.length % 2 === 0;
         const wish = { old: hexId(old), name: old.name, peerUrls, isResumed };
         const others = first.filter((member) => member !== old);
-        // A single member can only move. Elsewhere the others must be a quorum among themselves.
-        if (first.length === 1 ? peerUrls !== NEW : !hasQuorum(others)) {
+        const hosts = peerUrls === NEW && isUp(old) ? first : others;
+        if (!takeLearner(hosts)) {
           assert.throws(() => stepsOf(first, wish), Refusal);
           continue;
         }

@@ -1,8 +1,8 @@
 /**
  * The steps from a member list to the goal.
  *
- * A member that is down leaves first: with it, the promotion would raise the quorum, and etcd
- * before 3.7 adds nobody while a voter is down. So does a member whose URL the new one needs. Any
+ * A member that is down leaves first: with it, the promotion would raise the quorum, and older
+ * etcd adds nobody while a voter is down. So does a member whose URL the new one needs. Any
  * other member votes until the new one does, so that the cluster bears as many failures as before.
  */
 import type { Goal } from "./goal.ts";
@@ -120,7 +120,7 @@ function checkQuorum(members: readonly Member[], problem: string, { joining = 0 
 /** Servers add even a learner only if the voters that are up would be a quorum with one more. */
 function checkRoom(members: readonly Member[], learnersMax: number): void {
   if (votersOf(members).length > 1) {
-    checkQuorum(members, "too few voters answer to add a member", { joining: 1 });
+    checkQuorum(members, "too few voters would be up to add a member", { joining: 1 });
   }
   const learners = members.filter(({ isLearner }) => isLearner);
   if (learners.length < learnersMax) return;

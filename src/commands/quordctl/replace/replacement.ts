@@ -167,7 +167,7 @@ class End extends Refusal {}
 
 const UNHEALTHY =
   "the leader has not been connected to enough members for 5s (unhealthy cluster)\n" +
-  "etcd before 3.7 adds no member while a voter is down: start that voter, or remove it.";
+  "Older releases of etcd add no member while a voter is down: start that voter, or remove it.";
 
 function isFinal(error: StatusError): boolean {
   const codes: readonly number[] = [CODE.permissionDenied, CODE.invalidArgument];
