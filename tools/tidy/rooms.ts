@@ -67,7 +67,8 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     auth: { kind: "pure", imports: "base proto bolt" },
     cluster: { kind: "pure", imports: "base proto bolt" },
     "member-ids": { kind: "edge", imports: "" },
-    apply: { kind: "pure", imports: "base proto bolt mvcc lease auth cluster" },
+    times: { kind: "pure", imports: "base proto bolt mvcc" },
+    apply: { kind: "pure", imports: "base proto bolt mvcc lease auth cluster times" },
   },
   consensus: {
     raft: { kind: "pure", imports: "base proto" },
@@ -75,7 +76,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     peer: { kind: "edge", imports: "base timers proto http1 sockets tls", types: "member" },
   },
   server: {
-    api: { kind: "ported", imports: "base proto grpc mvcc lease auth cluster apply member" },
+    api: { kind: "ported", imports: "base proto grpc mvcc lease auth cluster times apply member" },
     "grpc-and-json": {
       kind: "edge",
       imports: "base timers proto http1 http2 grpc sockets tls api",

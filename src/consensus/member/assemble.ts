@@ -194,6 +194,7 @@ function newWriteParts(base: Base): WriteParts {
     member: Number(memberId & 0xffffn),
     firstSequence: base.firstSequence,
     requestBytesMax: base.requestBytesMax,
+    wallMs: base.wallMs,
     metrics: base.metrics,
     slowMs: requestLog.limitMs,
   });

@@ -164,6 +164,11 @@ export class Member {
     return this.#parts.context.time.now();
   }
 
+  /** Milliseconds since 1970, by a clock that can jump. */
+  wallMs(): number {
+    return this.#parts.context.wallMs();
+  }
+
   /** Runs work in the background. An error in it stops the process. */
   spawn(work: Promise<unknown>): void {
     this.#parts.tasks.spawn(work);

@@ -296,6 +296,8 @@ export interface Ports {
   /** Creates the links to the other members. They call this member through the inbox. */
   readonly connect: (inbox: PeerInbox) => NetworkPort;
   readonly time: TimePort;
+  /** Milliseconds since 1970. This clock can jump, so it only stamps entries. */
+  readonly wallMs: () => number;
   readonly lines: AllLines;
   readonly text: TextPort;
   readonly sha256: () => HashPort;

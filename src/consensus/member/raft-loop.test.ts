@@ -85,6 +85,7 @@ class Bench {
       storage,
       memberId: 1n,
       electionMs: 1000,
+      wallMs: () => 1_700_000_000_000 + this.now,
       prioritizesRevokes: false,
       state: this.#state,
       logSize: new LogSize(),
@@ -106,6 +107,7 @@ class Bench {
       member: 1,
       firstSequence: 0,
       requestBytesMax: 1000,
+      wallMs: base.wallMs,
       slowMs: 100,
     });
     this.forwarded = new ForwardedProposals(base);

@@ -1,5 +1,6 @@
 import { deferred } from "../../common/base/index.ts";
 import {
+  api,
   type ConfChange,
   type Failure,
   fail,
@@ -143,8 +144,9 @@ export class RaftLoop {
   /** The same for requests that only the leader may make, such as to revoke an expired lease. */
   proposeAsLeader(field: number, request: Uint8Array, waiter: ProposalWaiter): void {
     const term = this.#ledTerm();
-    if (term === undefined) waiter.fail(fail("notLeader"));
-    else this.propose(field, request, waiter, this.#options.state.auth.ownIdentity, term);
+    if (term === undefined) return waiter.fail(fail("notLeader"));
+    const cause = field === REQUEST.leaseRevoke ? api.CAUSE.LEASE_EXPIRED : 0;
+    this.propose(field, request, waiter, { ...this.#options.state.auth.ownIdentity, cause }, term);
   }
 
   #refusal(field: number): Failure | undefined {

@@ -10,7 +10,6 @@ import { Dispatcher } from "./dispatcher.ts";
 import type { Health } from "./handlers/health.ts";
 import { gatherNewcomers, WatchService } from "./handlers/watch.ts";
 import { Activity } from "./insight/activity.ts";
-import { RevisionTimes } from "./insight/revision-times.ts";
 import { METHODS } from "./methods.ts";
 import type { ClientRequests } from "./stats/client-requests.ts";
 
@@ -28,7 +27,7 @@ export interface ApiServerOptions {
   readonly fragmentBytes: number;
 }
 
-/** How often the server samples its revision, and looks for notices and reports that are due. */
+/** How often the server looks for notices and reports that are due. */
 const TICK_MS = 100;
 /** A progress notice waits for the next tick, so a short interval needs shorter ticks. */
 const TICKS_PER_NOTICE_MIN = 10;
@@ -70,14 +69,12 @@ export class ApiServer {
       fragmentBytes: options.fragmentBytes,
     });
     const activity = new Activity(member, this.hub, () => this.requests.total);
-    const revisionTimes = new RevisionTimes(member, () => member.state.store.currentRevision);
     this.#context = new HandlerContext({
       ...options,
       authorizer,
       logins: new Logins(member, credentials, lines),
       watches,
       activity,
-      revisionTimes,
       serviceNames: SERVICE_NAMES,
     });
     this.health = this.#context.health;
@@ -86,10 +83,7 @@ export class ApiServer {
     this.serve = (call) => dispatcher.serve(call);
     const noticeTickMs = Math.min(TICK_MS, options.progressIntervalMs / TICKS_PER_NOTICE_MIN);
     member.every(noticeTickMs, () => watches.tick(member.now()));
-    member.every(TICK_MS, () => {
-      activity.tick();
-      revisionTimes.tick();
-    });
+    member.every(TICK_MS, () => activity.tick());
     member.every(electionMs, () => dispatcher.lookForLeader());
     member.every(electionMs, () => member.state.auth.tokens.expire());
   }
@@ -103,11 +97,6 @@ export class ApiServer {
     return failure ?? (refusal && fail(refusal));
   }
 
-  /** Call when the member has applied a request of its own, and so all earlier writes. */
-  started(): void {
-    this.#context.revisionTimes.caughtUp();
-  }
-
   /** Tells the watches what a write has changed. */
   publish(changes: ChangeList): void {
     this.hub.publish(changes);
@@ -117,7 +106,6 @@ export class ApiServer {
   /** Call when a snapshot has replaced the store: the watches continue from its history. */
   restored(): void {
     this.hub.restored(this.#context.state.store);
-    this.#context.revisionTimes.fellBehind();
   }
 
   /** Ends calls that wait for a lock, an election or a report. Watches end with their connections. */

@@ -9,7 +9,6 @@ import { RecipeCalls } from "./concurrency/recipe-calls.ts";
 import { Health } from "./handlers/health.ts";
 import type { WatchService } from "./handlers/watch.ts";
 import type { Activity } from "./insight/activity.ts";
-import type { RevisionTimes } from "./insight/revision-times.ts";
 import { ClientSlots } from "./load/client-slots.ts";
 import { LongChecks } from "./load/long-checks.ts";
 import { SharedWork } from "./load/shared-work.ts";
@@ -43,7 +42,6 @@ export interface ContextOptions {
   readonly logins: Logins;
   readonly watches: WatchService;
   readonly activity: Activity;
-  readonly revisionTimes: RevisionTimes;
   readonly limits: Limits;
   readonly memory: MemoryPort;
   readonly lines: LogLines;
@@ -65,7 +63,6 @@ export class HandlerContext {
   readonly lines: LogLines;
   readonly health: Health;
   readonly activity: Activity;
-  readonly revisionTimes: RevisionTimes;
   readonly serviceNames: readonly string[];
   readonly sharedWork = new SharedWork();
   readonly slots = new ClientSlots();
@@ -85,7 +82,6 @@ export class HandlerContext {
     this.limits = options.limits;
     this.watches = options.watches;
     this.activity = options.activity;
-    this.revisionTimes = options.revisionTimes;
     this.memory = options.memory;
     this.lines = options.lines;
     this.health = new Health(options.lines);

@@ -7,6 +7,7 @@ import * as backup from "./handlers/backup.ts";
 import * as cluster from "./handlers/cluster.ts";
 import * as election from "./handlers/election.ts";
 import * as health from "./handlers/health.ts";
+import * as history from "./handlers/history.ts";
 import * as insight from "./handlers/insight.ts";
 import * as kv from "./handlers/kv.ts";
 import * as lease from "./handlers/lease.ts";
@@ -149,6 +150,10 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/v3electionpb.Election/Resign": waiting("keys", election.resign),
 
     "/quordpb.Backup/Entries": serverStream("root", backup.entries),
+    "/quordpb.History/Changes": unary("keys", history.changes),
+    "/quordpb.History/RevisionAt": unary("user", history.revisionAt),
+    "/quordpb.History/Times": unary("user", history.times),
+
     "/quordpb.Insight/Activity": { ...waiting("root", insight.activity), learner: true },
     "/quordpb.Insight/RevisionAges": unary("user", insight.revisionAges),
 

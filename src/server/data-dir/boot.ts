@@ -162,6 +162,7 @@ function portsOf(
     ...disk,
     connect: connect ?? (() => NO_NETWORK),
     time,
+    wallMs,
     lines: logger,
     text: {
       duration: formatDuration,

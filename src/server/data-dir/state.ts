@@ -93,6 +93,7 @@ export async function restoreState(
   await slicer.run(state.auth.restore());
   await slicer.run(state.lessor.restore());
   await slicer.run(state.store.restore((key, lease) => state.lessor.attach(lease, key)));
+  await slicer.run(state.times.restore());
   await withPages(pageFile, () => state.restore());
 }
 

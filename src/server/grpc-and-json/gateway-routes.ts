@@ -214,6 +214,14 @@ const TABLE: readonly (readonly [string, string, Schema<object>, Schema<object>]
   ["election/leader", "v3electionpb.Election/Leader", api.LeaderRequest, api.LeaderResponse],
   ["election/resign", "v3electionpb.Election/Resign", api.ResignRequest, api.ResignResponse],
   ["election/observe", "v3electionpb.Election/Observe", api.LeaderRequest, api.LeaderResponse],
+  ["quord/changes", "quordpb.History/Changes", api.ChangesRequest, api.ChangesResponse],
+  [
+    "quord/revision-at",
+    "quordpb.History/RevisionAt",
+    api.RevisionAtRequest,
+    api.RevisionAtResponse,
+  ],
+  ["quord/times", "quordpb.History/Times", api.TimesRequest, api.TimesResponse],
   ["quord/activity", "quordpb.Insight/Activity", api.ActivityRequest, api.ActivityResponse],
   ["quord/ages", "quordpb.Insight/RevisionAges", api.RevisionAgesRequest, api.RevisionAgesResponse],
 ];

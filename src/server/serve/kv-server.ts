@@ -73,7 +73,6 @@ export class KvServer {
     this.member.start();
     const { name, advertiseClientUrls: clientUrls } = this.#config;
     await this.member.publish({ name, clientUrls });
-    this.api.started();
   }
 
   /**

@@ -24,12 +24,14 @@ import { type ChangeList, type Store, type WriteTxn } from "../../storage/mvcc/i
 import type { AuthStore, ChangeLines } from "../auth/index.ts";
 import { type Members, versionOf } from "../cluster/index.ts";
 import type { Lessor } from "../lease/index.ts";
+import { Times, TIMES_BUCKET } from "../times/index.ts";
 import { Alarms } from "./alarms.ts";
 import { type Applied, NO_SPACE, NOTHING, outOfRoom, outOfRoomLater, refuse } from "./applied.ts";
 import { AuthRequests } from "./auth-requests.ts";
 import { applyClusterRequest } from "./cluster-requests.ts";
 import { changeMembers, type MemberChange } from "./member-change.ts";
 import type { Correction } from "./audit.ts";
+import { originOf } from "./origin.ts";
 import { PermissionCheck } from "./permissions.ts";
 import { costOfPut, costOfTxn, LEASE_COST, Quota } from "./quota.ts";
 import { Replies, writeFrames } from "./replies.ts";
@@ -100,6 +102,7 @@ export class State {
   readonly auth: AuthStore;
   readonly alarms: Alarms;
   readonly quota: Quota;
+  readonly times: Times;
   /** The request that is being applied, or was applied last. */
   readonly request = new InternalRequest();
   /** Index and term of the last completely applied entry. */
@@ -124,6 +127,7 @@ export class State {
     this.#authRequests = new AuthRequests(options.auth, options.lines);
     this.alarms = new Alarms(options.db.bucket("alarm"));
     this.quota = new Quota(options.db, options.quotaBytes);
+    this.times = new Times(options.db.bucket(TIMES_BUCKET), options.store);
     this.#persistCheckpoints = options.persistCheckpoints;
     this.#learnersMax = options.learnersMax;
     this.#stored = new StoredPosition(options.db.bucket("meta"));
@@ -162,6 +166,7 @@ export class State {
     this.members.replaceWith(other.members);
     this.auth.replaceWith(other.auth);
     this.alarms.replaceWith(other.alarms);
+    this.times.replaceWith(other.times);
     this.#stored.replaceWith(other.#stored);
     this.appliedIndex = position.index;
     this.appliedTerm = position.term;
@@ -407,7 +412,10 @@ export class State {
 
   #end(txn: WriteTxn): void {
     const { changes } = txn.end();
-    if (changes.length > 0) this.#onRevision(changes);
+    if (changes.length > 0) {
+      this.times.add(changes.revision, originOf(this.request));
+      this.#onRevision(changes);
+    }
     changes.clear(changes.revision);
   }
 
@@ -449,6 +457,7 @@ export class State {
 
   /** Call this right before a commit: it stores how much of the log the page file will hold. */
   beforeCommit(): void {
+    this.times.beforeCommit();
     this.#stored.store({ index: this.appliedIndex, term: this.appliedTerm });
   }
 }

@@ -3,14 +3,14 @@
  *
  *   records/     how revisions and key-value pairs are stored in the page file
  *   key-index/   which revisions each key has, with a worked example
- *   store.ts     the store: reads, write transactions, compaction, hashes
+ *   store.ts     the store: reads, write transactions, past changes, compaction, hashes
  *   range/       how a range of keys is found, sorted, counted, compared and written into a reply
  *   compaction/  how old revisions are removed, and the hashes by which members compare stores
  *   watch/       how changes reach the clients that watch
  */
 export type { ChangeList } from "./change-list.ts";
 export type { CompactionResult } from "./compaction/compaction.ts";
-export { hashAll } from "./compaction/file-hash.ts";
+export { hashAll, OWN_BUCKET_PREFIX } from "./compaction/file-hash.ts";
 export type { KeyValueList } from "./range/key-value-list.ts";
 export {
   decodeKeyValue,
@@ -18,6 +18,7 @@ export {
   KeyValueReader,
 } from "./records/key-value.ts";
 export type { KvHash } from "./compaction/kv-hash.ts";
+export type { PastChange, Place } from "./past-changes.ts";
 export type { RangeQuery, RangeResult } from "./range/range.ts";
 export type { RecordScan } from "./records/record-scan.ts";
 export {

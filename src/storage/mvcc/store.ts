@@ -8,6 +8,7 @@ import { compareHolds } from "./range/compare.ts";
 import { NO_SLOT } from "./key-index/key-table.ts";
 import { keyRange } from "./key-index/key-walk.ts";
 import { hashAt, type KvHash } from "./compaction/kv-hash.ts";
+import { type ChangeQuery, type PastChange, type Place, pastChanges } from "./past-changes.ts";
 import { type RangeQuery, type RangeResult, readRange } from "./range/range.ts";
 import { RecordScan } from "./records/record-scan.ts";
 import { restore } from "./restore.ts";
@@ -114,6 +115,15 @@ export class Store {
    */
   scan(fromMain: number): RecordScan {
     return new RecordScan(this.#state, fromMain);
+  }
+
+  /**
+   * Gives `take` the changes of a range, newest first, until it refuses one or the work for a page
+   * is done. Returns the `before` of the next page; undefined at the end. Of compacted changes, only
+   * those count that made the pairs at the compaction. `take` is repeated if it throws PageMiss.
+   */
+  changes(query: ChangeQuery, take: (change: PastChange) => boolean): Slices<Place | undefined> {
+    return pastChanges(this.#state, query, take);
   }
 
   /**

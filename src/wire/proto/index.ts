@@ -39,7 +39,10 @@ export {
   InternalRequest,
   REQUEST,
   type RequestId,
+  STAMP_BYTES,
   V2Request,
+  withStamp,
+  writeStamp,
 } from "./internal-codec.ts";
 export { packEntries, unpackEntries } from "./backup-codec.ts";
 /** The tables and types of all messages of the API, for example `api.RangeResponse`. */

@@ -2,7 +2,16 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { Arena } from "../../common/base/index.ts";
-import { encodeInternalRequest, InternalRequest, ProtoError, REQUEST } from "./index.ts";
+import {
+  api,
+  encodeInternalRequest,
+  entryText,
+  entryTimeMs,
+  InternalRequest,
+  ProtoError,
+  REQUEST,
+  withStamp,
+} from "./index.ts";
 
 const arena = new Arena();
 const sequence = fc.nat({ max: 2 ** 48 - 1 });
@@ -47,4 +56,29 @@ test("bytes that are no entry are refused and nothing else happens", () => {
       }
     }),
   );
+});
+
+test("the last stamp wins, and leaves the rest of the entry as it is", () => {
+  const identity = { user: "ann", authRevision: 3, cause: api.CAUSE.ROLLBACK };
+  const id = { member: 7, sequence: 9 };
+  const plain = encodeInternalRequest(arena, REQUEST.put, Uint8Array.of(10, 1, 97), id, identity);
+  assert.equal(entryTimeMs(plain), 0);
+  for (const timeMs of [1, 2 ** 28, 1_700_000_000_123, 2 ** 49 - 1]) {
+    const data = withStamp(arena, withStamp(arena, plain, 5), timeMs + 0.5);
+    const { user, cause, sequence, field } = new InternalRequest().decode(data);
+    assert.deepEqual([user, cause, sequence, field], ["ann", identity.cause, 9, REQUEST.put]);
+    assert.equal(entryTimeMs(data), timeMs);
+    assert.equal(entryText(data), entryText(plain));
+  }
+  for (const timeMs of [-1, 2 ** 49, Number.NaN]) {
+    assert.equal(entryTimeMs(withStamp(arena, plain, timeMs)), 0);
+  }
+});
+
+test("data without a header gets no stamp", () => {
+  const v2 = Uint8Array.of(0x12, 3, 80, 85, 84);
+  for (const data of [new Uint8Array(0), Uint8Array.of(255), v2]) {
+    assert.equal(withStamp(arena, data, 5), data);
+    assert.equal(entryTimeMs(data), 0);
+  }
 });

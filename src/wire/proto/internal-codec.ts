@@ -112,13 +112,17 @@ function encodeIdentity(identity: Identity | undefined): Uint8Array {
   return scratch.view();
 }
 
-/** Encodes an entry's data into the arena. `request` is the encoded request message. */
+/**
+ * Encodes an entry's data into the arena. `request` is the encoded request message. The caller must
+ * fill the `spareBytes` at the end.
+ */
 export function encodeInternalRequest(
   arena: Arena,
   field: number,
   request: Uint8Array,
   id: RequestId,
   identity?: Identity,
+  spareBytes = 0,
 ): Uint8Array {
   const length = request.length;
   const low = id.sequence % 0x1_0000_0000;
@@ -127,7 +131,9 @@ export function encodeInternalRequest(
   const tag = field * 8 + BYTES;
   const user = encodeIdentity(identity);
   const headerBytes = 1 + idBytes + user.length;
-  const out = arena.alloc(fieldBytes(tag, length) + fieldBytes(HEADER_FIELD, headerBytes));
+  const out = arena.alloc(
+    fieldBytes(tag, length) + fieldBytes(HEADER_FIELD, headerBytes) + spareBytes,
+  );
   // The fields are in ascending order, as in etcd: the header (100) comes after the old requests
   // and before the newer ones.
   let at = 0;
@@ -179,6 +185,35 @@ function writeVarint(out: Uint8Array, at: number, value: number): number {
   }
   out[at++] = value;
   return at;
+}
+
+export const STAMP_BYTES = 12;
+
+/**
+ * Writes a time into the last `STAMP_BYTES` of an entry's data, as a further header. Protobuf merges
+ * the headers of an entry, and the last time wins. A time that does not fit becomes 0, unknown.
+ */
+export function writeStamp(data: Uint8Array, timeMs: number): void {
+  let at = writeVarint(data, data.length - STAMP_BYTES, HEADER_FIELD);
+  data[at] = data.length - at - 1;
+  at = writeVarint(data, at + 1, TIME_FIELD);
+  // The varint always has 7 bytes, so that the length of an entry is known before its time.
+  const time = timeMs > 0 && timeMs < 2 ** 49 ? timeMs : 0;
+  const high = Math.floor(time / 2 ** 28);
+  const low = time - high * 2 ** 28;
+  for (let shift = 0; shift < 28; shift += 7) data[at++] = (low >>> shift) | 0x80;
+  data[at++] = high | 0x80;
+  data[at++] = (high >>> 7) | 0x80;
+  data[at] = high >>> 14;
+}
+
+/** A copy of an entry's data with a new time. Data without a header is returned as it is. */
+export function withStamp(arena: Arena, data: Uint8Array, timeMs: number): Uint8Array {
+  if (requestIn(data) === undefined) return data;
+  const stamped = arena.alloc(data.length + STAMP_BYTES);
+  stamped.set(data);
+  writeStamp(stamped, timeMs);
+  return stamped;
 }
 
 /** A decoded entry. The object is reused: read its fields before the next `decode`. */
@@ -244,11 +279,17 @@ export class InternalRequest implements Identity {
  * no stamp, is empty, or is malformed.
  */
 export function entryTimeMs(data: Uint8Array): number {
-  if (data.length === 0) return 0;
+  return requestIn(data)?.timeMs ?? 0;
+}
+
+/** Undefined for data that is empty, malformed, or a request of the v2 API. */
+function requestIn(data: Uint8Array): InternalRequest | undefined {
+  if (data.length === 0) return undefined;
   try {
-    return new InternalRequest().decode(data).timeMs;
+    const request = new InternalRequest().decode(data);
+    return request.field === REQUEST.v2 ? undefined : request;
   } catch (error) {
-    if (error instanceof ProtoError) return 0;
+    if (error instanceof ProtoError) return undefined;
     throw error;
   }
 }

@@ -92,7 +92,9 @@ export class PageCommitter {
   /** Asks for a commit, and returns whether anything is pending. */
   requestCommit(): boolean {
     const { pendingOperations, canShrink } = this.#db;
-    this.#due = pendingOperations > 0 || canShrink || this.isCutDue || this.#state.hasUnstoredIndex;
+    const { hasUnstoredIndex, times } = this.#state;
+    const canTidy = canShrink || this.isCutDue || times.wantsPruning;
+    this.#due = pendingOperations > 0 || hasUnstoredIndex || canTidy;
     return this.#due;
   }
 

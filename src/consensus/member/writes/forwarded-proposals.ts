@@ -1,4 +1,5 @@
-import type { Message } from "../../../wire/proto/index.ts";
+import { Arena } from "../../../common/base/index.ts";
+import { ENTRY_TYPE, type Message, withStamp } from "../../../wire/proto/index.ts";
 import type { RawNode } from "../../raft/index.ts";
 import type { TimePort } from "../ports.ts";
 import { sizeOf } from "./received-messages.ts";
@@ -11,6 +12,7 @@ const WAITING_BYTES_MAX = 16 * 1024 * 1024;
 export interface ForwardedProposalsOptions {
   readonly node: RawNode;
   readonly time: Pick<TimePort, "now">;
+  readonly wallMs: () => number;
   readonly electionMs: number;
 }
 
@@ -18,6 +20,8 @@ export interface ForwardedProposalsOptions {
 export class ForwardedProposals {
   readonly #node: RawNode;
   readonly #time: Pick<TimePort, "now">;
+  readonly #wallMs: () => number;
+  readonly #arena = new Arena();
   /** How long a proposal may wait for a leader. */
   readonly #waitMs: number;
   #waiting: { readonly message: Message; readonly until: number }[] = [];
@@ -25,9 +29,10 @@ export class ForwardedProposals {
   /** The log indices of each member's proposals that it does not know to be committed. */
   readonly #uncommitted = new Map<bigint, { from: number; readonly to: number }>();
 
-  constructor({ node, time, electionMs }: ForwardedProposalsOptions) {
+  constructor({ node, time, wallMs, electionMs }: ForwardedProposalsOptions) {
     this.#node = node;
     this.#time = time;
+    this.#wallMs = wallMs;
     // A proposal must not be written after its client was told of a timeout: it could overwrite a
     // later write of that client. It was sent up to an election timeout ago.
     this.#waitMs = requestTimeoutMs(electionMs) - electionMs;
@@ -36,12 +41,24 @@ export class ForwardedProposals {
   /** Gives a proposal to raft. If there is no leader, the proposal waits. */
   propose(m: Message): void {
     const before = this.#node.lastIndex;
-    const refusal = this.#node.step(m);
+    const refusal = this.#node.step(this.#stamped(m));
     if (refusal !== undefined) this.#wait(m);
     else if (this.#node.lastIndex > before) {
       const from = this.#uncommitted.get(m.from)?.from ?? before + 1;
       this.#uncommitted.set(m.from, { from, to: this.#node.lastIndex });
     }
+  }
+
+  /** The leader adds its own time, so that a term has one clock, and etcd's proposals a time. */
+  #stamped(m: Message): Message {
+    if (this.#node.status().softState.role !== "leader") return m;
+    const timeMs = this.#wallMs();
+    const entries = m.entries.map((entry) =>
+      entry.type === ENTRY_TYPE.normal
+        ? { ...entry, data: withStamp(this.#arena, entry.data, timeMs) }
+        : entry,
+    );
+    return { ...m, entries };
   }
 
   #wait(m: Message): void {

@@ -1,19 +1,21 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EMPTY_BYTES, textToBytes } from "../../../common/base/index.ts";
-import { fail, InternalRequest, REQUEST } from "../../../wire/proto/index.ts";
+import { fail, InternalRequest, REQUEST, STAMP_BYTES } from "../../../wire/proto/index.ts";
 import type { Applied } from "../../../state/apply/index.ts";
 import type { Refusal } from "../../raft/index.ts";
 import { recorder } from "../testkit.ts";
 import { Proposals } from "./proposals.ts";
 
 const TIMEOUT_MS = 7000;
+const WALL_MS = 1_700_000_000_000;
 
 function newProposals(requestBytesMax = 1000): Proposals {
   return new Proposals({
     member: 7,
     firstSequence: 100,
     requestBytesMax,
+    wallMs: () => WALL_MS,
     timeoutMs: TIMEOUT_MS,
     slowMs: 100,
     timeoutOf: () => fail("timeoutDueToLeaderFail"),
@@ -152,4 +154,15 @@ test("only a proposal that took long is told to have, before its answer", () => 
     proposals.settle(member, sequence, APPLIED, EMPTY_BYTES);
   }
   assert.deepEqual(told, ["slow: 101 ms", "settled well", "settled well"]);
+});
+
+test("an entry gets the time of its proposal, which does not count towards its limit", () => {
+  const addTo = (proposals: Proposals) => proposals.add(REQUEST.put, EMPTY_BYTES, undefined, 0);
+  const proposals = newProposals();
+  addTo(proposals);
+  const [entry] = take(proposals);
+  assert.equal(new InternalRequest().decode(entry!).timeMs, WALL_MS);
+  const bytes = entry!.length - STAMP_BYTES;
+  assert.equal(addTo(newProposals(bytes)), undefined);
+  assert.equal(addTo(newProposals(bytes - 1)), fail("requestTooLarge"));
 });

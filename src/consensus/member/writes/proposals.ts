@@ -4,6 +4,8 @@ import {
   type Failure,
   fail,
   type Identity,
+  STAMP_BYTES,
+  writeStamp,
 } from "../../../wire/proto/index.ts";
 import type { Applied } from "../../../state/apply/index.ts";
 import type { Refusal } from "../../raft/index.ts";
@@ -54,7 +56,9 @@ export interface ProposalOptions {
   readonly member: number;
   /** The first sequence number: wall-clock milliseconds shifted by 8 bits (etcd: `pkg/idutil`). */
   readonly firstSequence: number;
+  /** The stamp does not count: a request that fits in etcd fits here. */
   readonly requestBytesMax: number;
+  readonly wallMs: () => number;
   readonly timeoutMs: number;
   /** The error for a request of that time that was proposed and has no result. */
   readonly timeoutOf: (since: number) => Failure;
@@ -115,8 +119,8 @@ export class Proposals {
     }
     const sequence = this.#nextSequence();
     const id = { member: this.#options.member, sequence };
-    const data = encodeInternalRequest(this.#arena, field, request, id, identity);
-    if (data.length > this.#options.requestBytesMax) return fail("requestTooLarge");
+    const data = encodeInternalRequest(this.#arena, field, request, id, identity, STAMP_BYTES);
+    if (data.length - STAMP_BYTES > this.#options.requestBytesMax) return fail("requestTooLarge");
     const pending = { sequence, field, waiter, since: now, inTerm, data };
     this.#pending.add(sequence, pending);
     this.#gathered.push(pending);
@@ -138,6 +142,9 @@ export class Proposals {
       else if (pending.data !== undefined) datas.push(pending.data);
       pending.data = undefined;
     }
+    // Stamped only now, so that the times in the log rise as long as the clock does.
+    const timeMs = this.#options.wallMs();
+    for (const data of datas) writeStamp(data, timeMs);
     if (datas.length === 0 || propose(datas) === undefined) return;
     for (const pending of taken) this.#fail(pending, fail("proposalDropped"));
   }

@@ -68,7 +68,10 @@ export class Authorizer {
   }
 
   /** Why the caller may not read the range; undefined if it may. */
-  refusalToRead(caller: Caller, { key, rangeEnd }: RangeRequest): ErrorName | undefined {
+  refusalToRead(
+    caller: Caller,
+    { key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">,
+  ): ErrorName | undefined {
     if (!this.#auth.isEnabled) return undefined;
     return this.rightsOf(caller).refusalToRead(key, rangeEnd) ?? this.refusalOfRevision(caller);
   }

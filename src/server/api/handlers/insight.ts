@@ -1,5 +1,6 @@
 import type { ServerCall } from "../../../wire/grpc/index.ts";
 import { api, CODE, decodeMessage, encodeMessage, fail } from "../../../wire/proto/index.ts";
+import { revisionAges as agesAt } from "../../../state/times/index.ts";
 import type { HandlerContext } from "../context.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
@@ -26,7 +27,10 @@ export function activity(context: HandlerContext, bytes: Uint8Array, call: Serve
 /** Every user may ask: the answer names no key, and the header of any reply shows the revision. */
 export function revisionAges(context: HandlerContext, _: Uint8Array, call: UnaryCall): void {
   call.whenRoom(() => {
-    const spans = context.revisionTimes.ages();
-    context.reply(call, api.RevisionAgesResponse, { header: context.header(), spans });
+    const { times, store } = context.state;
+    const header = context.header();
+    context.run(call, agesAt(times, store, context.member.wallMs()), (spans) => {
+      context.reply(call, api.RevisionAgesResponse, { header, spans });
+    });
   });
 }

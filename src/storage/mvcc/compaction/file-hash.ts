@@ -15,11 +15,15 @@ import { SCAN_COST } from "../costs.ts";
 /** Entries of the bucket `meta` that differ between members with the same state. */
 const IGNORED = ["consistent_index", "term", "storageVersion"];
 
-/** Checksum over all buckets. What is written while it runs may be included or not. */
+/** Buckets that etcd does not have begin with this. They can differ between members, too. */
+export const OWN_BUCKET_PREFIX = "quord_";
+
+/** Checksum over etcd's buckets. What is written while it runs may be included or not. */
 export function* hashAll(db: Db): Slices<number> {
   const names = yield* retry(() => db.bucketNames());
   let hash = 0;
   for (const name of names) {
+    if (name.startsWith(OWN_BUCKET_PREFIX)) continue;
     // Called in each slice: the Db may be replaced between two slices.
     const bucket = () => db.bucket(name);
     const hasher = new BucketHasher(bucket, crc32c(hash, textToBytes(name)), {

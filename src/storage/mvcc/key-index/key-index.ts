@@ -64,6 +64,16 @@ export class KeyIndex {
     return row === NO_ROW || this.rows.isTombstone(row) ? NO_ROW : row;
   }
 
+  /** The newest row of a key before `(main, sub)`, which may be a tombstone, or NO_ROW. */
+  rowBefore(slot: number, main: number, sub: number): number {
+    const { rows } = this;
+    let row = this.#lastUpTo(slot, main);
+    while (row !== NO_ROW && rows.main(row) === main && rows.sub(row) >= sub) {
+      row = rows.previous(row);
+    }
+    return row;
+  }
+
   /** The newest row of a key, or NO_ROW when the key is deleted or unknown. */
   liveRow(slot: number): number {
     if (slot === NO_SLOT) return NO_ROW;

@@ -1,0 +1,193 @@
+import {
+  copyBytes,
+  EMPTY_BYTES,
+  retry,
+  SliceBudget,
+  type Slices,
+} from "../../../common/base/index.ts";
+import {
+  api,
+  CODE,
+  decodeMessage,
+  encodeMessage,
+  type ErrorName,
+  type Failure,
+  fail,
+  type Init,
+  ProtoError,
+  Reader,
+  type Schema,
+  Writer,
+} from "../../../wire/proto/index.ts";
+import { decodeKeyValue, type PastChange, type Place } from "../../../storage/mvcc/index.ts";
+import type { State } from "../../../state/apply/index.ts";
+import { revisionAt as momentAt, revisionSince, ROW_COST } from "../../../state/times/index.ts";
+import type { HandlerContext } from "../context.ts";
+import { shedding } from "../load/shedding.ts";
+import type { UnaryCall } from "../unary-call.ts";
+
+/** A page ends with the change that brings its keys, values and authors to so many bytes. */
+const PAGE_BYTES_MAX = 512 * 1024;
+
+/** The reply gets its header later. */
+type Answer<T> = { readonly reply: Init<T> & object } | Failure | ErrorName;
+
+export function changes(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  // The read waits, and the buffer behind `bytes` is used again after this function.
+  const request = decodeMessage(api.ChangesRequest, copyBytes(bytes));
+  answer(context, call, api.ChangesResponse, function* () {
+    if (request.key.length === 0) return "emptyKey";
+    const denial = context.authorizer.refusalToRead(call.caller, request);
+    return denial ?? (yield* shedding(readChanges(context.state, request), context.memory, call));
+  });
+}
+
+/** Every user may ask: the answer names no key, and the header of any reply shows the revision. */
+export function revisionAt(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { timeMs } = decodeMessage(api.RevisionAtRequest, bytes);
+  answer(context, call, api.RevisionAtResponse, () =>
+    retry(() => findRevision(context.state, timeMs)),
+  );
+}
+
+/** Every user may ask, as for `revisionAt`. */
+export function times(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const { revisions: revisionsMax } = api.HISTORY_LIMITS;
+  const tooMany = invalid(`a request may name at most ${revisionsMax} revisions`);
+  // A number takes at most 11 bytes. A million of them would take too long to decode.
+  if (bytes.length > 11 * revisionsMax) return call.fail(tooMany);
+  const { revisions } = decodeMessage(api.TimesRequest, bytes);
+  if (revisions.length > revisionsMax) return call.fail(tooMany);
+  answer(context, call, api.TimesResponse, function* () {
+    const budget = new SliceBudget();
+    const timesMs: number[] = [];
+    for (const revision of revisions) {
+      timesMs.push(yield* retry(() => context.state.times.of(revision)?.timeMs ?? 0));
+      budget.spend(ROW_COST);
+      if (budget.isSpent()) yield;
+    }
+    return { reply: { timesMs } };
+  });
+}
+
+/** Runs a linearizable read in slices, and replies with the revision at which it began. */
+function answer<T>(
+  context: HandlerContext,
+  call: UnaryCall,
+  schema: Schema<T>,
+  read: () => Slices<Answer<T>>,
+): void {
+  context.linearizable(call, () => {
+    const header = context.header();
+    context.run(call, read(), (result) => {
+      if (typeof result === "string") call.fail(fail(result));
+      else if ("reply" in result) call.reply(encodeMessage(schema, { ...result.reply, header }));
+      else call.fail(result);
+    });
+  });
+}
+
+function invalid(message: string): Failure {
+  return { code: CODE.invalidArgument, message };
+}
+
+function findRevision(
+  { times: table, store }: State,
+  timeMs: number,
+): Answer<api.RevisionAtResponse> {
+  const moment = momentAt(table, store, timeMs);
+  switch (moment.kind) {
+    case "found":
+      return { reply: moment };
+    case "before": {
+      const since = new Date(table.of(moment.oldest)!.timeMs).toISOString();
+      const message = `the history begins later, with revision ${moment.oldest} at ${since}`;
+      return { code: CODE.outOfRange, message };
+    }
+    case "hole": {
+      const { first, last } = moment;
+      const which = first === last ? `revision ${first} has` : `revisions ${first} to ${last} have`;
+      const message = `the revision at that time is unknown: ${which} no time on this member`;
+      return { code: CODE.failedPrecondition, message };
+    }
+  }
+}
+
+function* readChanges(
+  state: State,
+  request: api.ChangesRequest,
+): Slices<Answer<api.ChangesResponse>> {
+  const { key, rangeEnd, minRevision, maxRevision, sinceMs, limit, cursor } = request;
+  if (Math.min(minRevision, maxRevision, sinceMs, limit) < 0) {
+    return invalid("revisions, since_ms and limit must not be negative");
+  }
+  const { store } = state;
+  const newest = maxRevision || store.currentRevision;
+  const before = cursor.length === 0 ? { main: newest + 1, sub: 0 } : decodeCursor(cursor);
+  if (before === undefined) return invalid("the cursor is not from an earlier page");
+  const since = sinceMs === 0 ? 0 : yield* retry(() => revisionSince(state.times, sinceMs));
+  const compactRevision = Math.max(0, store.compactedRevision);
+  if (maxRevision > store.currentRevision) return "futureRev";
+  if (maxRevision > 0 && maxRevision < compactRevision) return "compacted";
+  const page = new Page(state, request);
+  const query = { key, rangeEnd, minRevision: Math.max(minRevision, since), before };
+  const rest = yield* store.changes(query, (change) => page.take(change));
+  return { reply: { changes: page.changes, cursor: rest && encodeCursor(rest), compactRevision } };
+}
+
+/** Gathers the changes that a request asks for. */
+class Page {
+  readonly changes: Init<api.Change>[] = [];
+  readonly #state: State;
+  readonly #request: api.ChangesRequest;
+  readonly #limit: number;
+  #bytes = 0;
+
+  constructor(state: State, request: api.ChangesRequest) {
+    const { changes: limitMax, changesDefault } = api.HISTORY_LIMITS;
+    this.#state = state;
+    this.#request = request;
+    this.#limit = Math.min(request.limit || changesDefault, limitMax);
+  }
+
+  /** False if there is no room for the change. Throws PageMiss. */
+  take({ main, isDelete, pair }: PastChange): boolean {
+    const { sinceMs, author, keysOnly, prevKv } = this.#request;
+    const origin = this.#state.times.of(main);
+    if (origin !== undefined && origin.timeMs < sinceMs) return true;
+    if (author !== "" && origin?.author !== author) return true;
+    if (this.changes.length >= this.#limit || this.#bytes >= PAGE_BYTES_MAX) return false;
+    const record = prevKv ? this.#state.store.previousOf(pair.key, main) : undefined;
+    const previous = record && decodeKeyValue(copyBytes(record));
+    const without = keysOnly && { value: EMPTY_BYTES };
+    this.changes.push({
+      type: isDelete ? api.EVENT_TYPE.DELETE : api.EVENT_TYPE.PUT,
+      kv: { ...pair, modRevision: main, ...without },
+      prevKv: previous && { ...previous, ...without },
+      ...origin,
+    });
+    // Values count in a page of keys, too: they were read, and are in memory.
+    this.#bytes += pair.key.length + pair.value.length + (record?.length ?? 0);
+    this.#bytes += origin?.author.length ?? 0;
+    return true;
+  }
+}
+
+/** A cursor is the place of the last change that a page has looked at, as two varints. */
+function encodeCursor({ main, sub }: Place): Uint8Array {
+  const writer = new Writer(20);
+  writer.varint(main);
+  writer.varint(sub);
+  return writer.view();
+}
+
+function decodeCursor(cursor: Uint8Array): Place | undefined {
+  const reader = new Reader(cursor);
+  try {
+    const place = { main: reader.counter(), sub: reader.counter() };
+    return reader.at === reader.end ? place : undefined;
+  } catch (error) {
+    if (error instanceof ProtoError) return undefined;
+    throw error;
+  }
+}

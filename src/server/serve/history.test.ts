@@ -1,0 +1,179 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type TestContext, test } from "node:test";
+import { bytesToText, concatBytes, textToBytes } from "../../common/base/index.ts";
+import {
+  api,
+  decodeMessage,
+  encodeMessage,
+  type Init,
+  REQUEST,
+  type Schema,
+  STAMP_BYTES,
+  writeStamp,
+} from "../../wire/proto/index.ts";
+import { FakeCall } from "../api/testkit.ts";
+import { HOST, TestServer } from "./testkit.ts";
+
+const BEGIN_MS = Date.UTC(2026, 2, 1, 10);
+const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
+
+/** A server whose wall clock the test sets. */
+class Scene {
+  server!: TestServer;
+  seconds = 0;
+  readonly #dir = mkdtempSync(join(tmpdir(), "quord-history-"));
+
+  static async start(t: TestContext): Promise<Scene> {
+    const scene = new Scene();
+    await scene.open();
+    // The timers of a server do not keep the process alive.
+    const alive = setInterval(() => {}, 60_000);
+    t.after(async () => {
+      await scene.server.stop();
+      clearInterval(alive);
+      rmSync(scene.#dir, { recursive: true });
+    });
+    return scene;
+  }
+
+  async open(): Promise<void> {
+    const wallMs = () => BEGIN_MS + this.seconds * 1000;
+    const flags = ["--heartbeat-interval=10", "--election-timeout=100"];
+    this.server = await TestServer.start(this.#dir, flags, { ...HOST, wallMs });
+  }
+
+  async putAt(seconds: number, key: string, bytes = 1): Promise<void> {
+    this.seconds = seconds;
+    assert.equal(await this.server.put(key, bytes), "done");
+  }
+
+  /** A request in the name of a user, as the handlers propose it. */
+  as<T>(user: string, field: number, schema: Schema<T>, request: Init<T>): Promise<unknown> {
+    return new Promise((settle, fail) => {
+      const identity = { user, authRevision: 0 };
+      this.server.member.propose(field, encodeMessage(schema, request), { settle, fail }, identity);
+    });
+  }
+
+  /** Rejects with the code and text of a refusal. */
+  async ask<Q, R>(method: string, request: [Schema<Q>, Init<Q>], reply: Schema<R>): Promise<R> {
+    const call = this.server.begin(`/quordpb.History/${method}`, request);
+    const { code, message } = await call.over;
+    if (code !== 0) throw new Error(`${code} ${message}`);
+    return decodeMessage(reply, concatBytes(call.sent));
+  }
+
+  page(request: Init<api.ChangesRequest>): Promise<api.ChangesResponse> {
+    return this.ask("Changes", [api.ChangesRequest, request], api.ChangesResponse);
+  }
+
+  async lines(request: Init<api.ChangesRequest>): Promise<string[]> {
+    return (await this.page(request)).changes.map(({ type, kv, timeMs, author, cause }) => {
+      const what = `${kv!.modRevision} ${type === 0 ? "put" : "delete"} ${bytesToText(kv!.key)}`;
+      const why = Object.keys(api.CAUSE)[cause];
+      return `${what} at ${(timeMs - BEGIN_MS) / 1000} by ${author || "nobody"}: ${why}`;
+    });
+  }
+
+  at(seconds: number): Promise<api.RevisionAtResponse> {
+    const request = { timeMs: BEGIN_MS + seconds * 1000 };
+    return this.ask("RevisionAt", [api.RevisionAtRequest, request], api.RevisionAtResponse);
+  }
+
+  async times(revisions: number[]): Promise<number[]> {
+    return (await this.ask("Times", [api.TimesRequest, { revisions }], api.TimesResponse)).timesMs;
+  }
+}
+
+test("changes tell when, who and why, also after a restart", async (t) => {
+  const scene = await Scene.start(t);
+  const key = textToBytes("a");
+  await scene.as("ann", REQUEST.put, api.PutRequest, { key });
+  for (const [ID, TTL] of [
+    [1n, 1000],
+    [2n, 1],
+  ] as const) {
+    scene.seconds++;
+    await scene.as("bob", REQUEST.leaseGrant, api.LeaseGrantRequest, { ID, TTL });
+    await scene.as("bob", REQUEST.put, api.PutRequest, { key, lease: ID });
+    if (TTL > 1) await scene.as("ann", REQUEST.leaseRevoke, api.LeaseRevokeRequest, { ID });
+  }
+  while (scene.server.member.state.lessor.size > 0) await scene.server.member.sleep(20);
+  await scene.server.stop();
+  scene.seconds = 100;
+  await scene.open();
+  const all = await scene.lines({ key });
+  assert.deepEqual(all, [
+    "6 delete a at 2 by nobody: LEASE_EXPIRED",
+    "5 put a at 2 by bob: REQUEST",
+    "4 delete a at 1 by ann: LEASE_REVOKED",
+    "3 put a at 1 by bob: REQUEST",
+    "2 put a at 0 by ann: REQUEST",
+  ]);
+  assert.deepEqual(await scene.lines({ key, author: "ann" }), [all[2], all[4]]);
+  assert.deepEqual(await scene.lines({ key, sinceMs: BEGIN_MS + 1000 }), all.slice(0, 4));
+  assert.deepEqual(await scene.lines({ key, minRevision: 3, maxRevision: 4 }), all.slice(2, 4));
+  assert.deepEqual(await scene.times([3, 1, 7, -1]), [BEGIN_MS + 1000, 0, 0, 0]);
+});
+
+test("pages end at their limit and at half a mebibyte, and the last has no cursor", async (t) => {
+  const scene = await Scene.start(t);
+  for (const bytes of [1, 2, 3, 600_000]) await scene.putAt(0, "a", bytes);
+  const pages: string[] = [];
+  let cursor: Uint8Array = new Uint8Array(0);
+  do {
+    const page = await scene.page({ ...ALL, limit: 2, prevKv: true, cursor });
+    pages.push(
+      page.changes.map((one) => `${one.prevKv?.value.length}>${one.kv!.value.length}`).join(),
+    );
+    cursor = page.cursor;
+  } while (cursor.length > 0);
+  assert.deepEqual(pages, ["3>600000", "2>3,1>2", "undefined>1"]);
+  const { kv, prevKv } = (await scene.page({ ...ALL, keysOnly: true, prevKv: true })).changes[0]!;
+  assert.deepEqual([kv!.version, kv!.value.length, prevKv!.value.length], [4, 0, 0]);
+});
+
+test("a time names the newest revision up to it, or is refused with the reason", async (t) => {
+  const scene = await Scene.start(t);
+  assert.equal((await scene.at(0)).revision, 1);
+  // The clock goes back once, and once it is before 1970, which leaves revision 7 without a time.
+  for (const seconds of [10, 20, 30, 25, 40, -BEGIN_MS, 50]) await scene.putAt(seconds, "a");
+  const found = async (seconds: number) => {
+    const { revision, timeMs, clockWentBack } = await scene.at(seconds);
+    return [revision, (timeMs - BEGIN_MS) / 1000, clockWentBack];
+  };
+  assert.deepEqual(await found(20), [3, 20, false]);
+  assert.deepEqual(await found(27), [5, 25, true]);
+  assert.deepEqual(await found(99), [8, 50, false]);
+  await assert.rejects(scene.at(45), /: 9 .*revision 7 has no time/);
+  await assert.rejects(scene.at(9), /: 11 .*revision 2 at 2026-03-01T10:00:10.000Z/);
+  await scene.as("", REQUEST.compaction, api.CompactionRequest, { revision: 3 });
+  await assert.rejects(scene.at(19), /: 11 .*revision 3 at 2026-03-01T10:00:20.000Z/);
+  await assert.rejects(scene.page({ ...ALL, maxRevision: 2 }), /compacted/);
+  assert.equal((await scene.page(ALL)).compactRevision, 3);
+});
+
+test("bad requests are refused with their cause", async (t) => {
+  const scene = await Scene.start(t);
+  await assert.rejects(scene.page({}), /key is not provided/);
+  await assert.rejects(scene.page({ ...ALL, limit: -1 }), /must not be negative/);
+  await assert.rejects(scene.page({ ...ALL, maxRevision: 9 }), /future revision/);
+  await assert.rejects(scene.page({ ...ALL, cursor: Uint8Array.of(255) }), /the cursor/);
+  await assert.rejects(scene.times(Array.from({ length: 10_001 }, () => 2)), /at most 10000/);
+});
+
+test("a header inside a client's request sets neither time nor author", async (t) => {
+  const scene = await Scene.start(t);
+  const stamp = new Uint8Array(STAMP_BYTES);
+  writeStamp(stamp, 5);
+  const header = encodeMessage(api.InternalRaftRequest, { header: { username: "root" } });
+  const call = new FakeCall("/etcdserverpb.KV/Put");
+  scene.server.api.serve(call);
+  const put = encodeMessage(api.PutRequest, { key: textToBytes("a") });
+  call.onMessage(concatBytes([put, header, stamp]), call);
+  await call.over;
+  assert.deepEqual(await scene.lines(ALL), ["2 put a at 0 by nobody: REQUEST"]);
+});

@@ -1,0 +1,158 @@
+/**
+ * Times are stored as they were stamped, so they need not rise: forcing them to would let one wrong
+ * clock spoil all later ones. Searches therefore go through the bounds of all rows, which memory
+ * has, and decode only the rows that decide.
+ */
+import { inSlices, SliceBudget, type Slices } from "../../common/base/index.ts";
+import type { api } from "../../wire/proto/index.ts";
+import type { Store } from "../../storage/mvcc/index.ts";
+import { ROW_COST, type Times } from "./times.ts";
+
+type Revisions = Pick<Store, "currentRevision" | "compactedRevision">;
+
+/** Revision 1 is the empty store, which no entry makes. */
+const FIRST_CHANGE = 2;
+
+/** What the store was at a time. */
+export type Moment =
+  | {
+      readonly kind: "found";
+      readonly revision: number;
+      /** 0 for a store that was never changed. */
+      readonly timeMs: number;
+      /** An older revision has a time after the one that was asked for. */
+      readonly clockWentBack: boolean;
+    }
+  /** The oldest revision that can be read is later. */
+  | { readonly kind: "before"; readonly oldest: number }
+  /** It may be any of these revisions, whose times are unknown. */
+  | { readonly kind: "hole"; readonly first: number; readonly last: number };
+
+/** The newest revision that can be read and is not later than `timeMs`. Throws PageMiss. */
+export function revisionAt(times: Times, store: Revisions, timeMs: number): Moment {
+  const { currentRevision } = store;
+  if (currentRevision < FIRST_CHANGE) {
+    return { kind: "found", revision: currentRevision, timeMs: 0, clockWentBack: false };
+  }
+  const oldest = Math.max(store.compactedRevision, FIRST_CHANGE);
+  const revision = lastUpTo(times, oldest, timeMs);
+  const next = Math.max(revision + 1, oldest);
+  const nextKnown = times.rows[times.seek(next)]?.first ?? currentRevision + 1;
+  if (nextKnown > next) return { kind: "hole", first: next, last: nextKnown - 1 };
+  if (revision < oldest) return { kind: "before", oldest };
+  const clockWentBack = firstFrom(times, oldest, timeMs + 1) < revision;
+  return { kind: "found", revision, timeMs: times.of(revision)!.timeMs, clockWentBack };
+}
+
+/** The oldest revision that may be from `timeMs` or later. Throws PageMiss. */
+export function revisionSince(times: Times, timeMs: number): number {
+  const known = firstFrom(times, 0, timeMs);
+  const at = times.seek(known);
+  // A hole right before that revision may reach over the time.
+  const isInRow = known > (times.rows[at]?.first ?? known);
+  return isInRow ? known : (times.rows[at - 1]?.last ?? 0) + 1;
+}
+
+/** The newest revision from `oldest` on whose time is at most `timeMs`; without one, a lower one. */
+function lastUpTo(times: Times, oldest: number, timeMs: number): number {
+  const row = times.rows.findLast(({ last, minMs }) => minMs <= timeMs || last < oldest);
+  if (row === undefined || row.last < oldest) return 0;
+  return row.first + times.originsOf(row).findLastIndex((origin) => origin.timeMs <= timeMs);
+}
+
+/** The first revision from `oldest` on whose time is at least `timeMs`; without one, infinity. */
+function firstFrom(times: Times, oldest: number, timeMs: number): number {
+  const { rows } = times;
+  for (let at = times.seek(oldest); at < rows.length; at++) {
+    const row = rows[at]!;
+    if (row.maxMs < timeMs) continue;
+    const found = times
+      .originsOf(row)
+      .findIndex((origin, i) => origin.timeMs >= timeMs && row.first + i >= oldest);
+    if (found >= 0) return row.first + found;
+  }
+  return Number.POSITIVE_INFINITY;
+}
+
+/** The ages in a span differ by at most this share of the least, or by so many milliseconds. */
+const SPREAD = { share: 0.02, ms: 100 };
+/** The last span takes all older revisions. Only clocks that jump often lead to so many. */
+const SPANS_MAX = 2000;
+
+/**
+ * The ages of all revisions at `nowMs`, in ascending spans: old revisions have coarser ones. Of a
+ * revision without a time they say that it lies between its neighbours.
+ */
+export function* revisionAges(
+  times: Times,
+  store: Revisions,
+  nowMs: number,
+): Slices<api.RevisionSpan[]> {
+  const spans = new Spans(nowMs, store.currentRevision);
+  const budget = new SliceBudget();
+  yield* inSlices(() => {
+    while (!budget.isSpent()) {
+      const at = times.seek(spans.next);
+      const found = times.rows[at];
+      const row = found !== undefined && found.first <= spans.next ? found : times.rows[at - 1];
+      if (row === undefined) return true;
+      const isWhole = row.last <= spans.next && spans.isNarrow(row.minMs, row.maxMs);
+      budget.spend(isWhole ? ROW_COST / 50 : 2 * ROW_COST);
+      if (isWhole) spans.add(row.first, row.last, row.minMs, row.maxMs);
+      else {
+        const origins = times.originsOf(row);
+        for (let revision = Math.min(row.last, spans.next); revision >= row.first; revision--) {
+          const { timeMs } = origins[revision - row.first]!;
+          spans.add(revision, revision, timeMs, timeMs);
+        }
+      }
+    }
+    return false;
+  });
+  return spans.finish();
+}
+
+/** Joins revisions into spans, from the newest to the oldest. */
+class Spans {
+  /** The newest revision that no span has yet. */
+  next: number;
+  readonly #nowMs: number;
+  readonly #spans: { readonly last: number; minMs: number; maxMs: number }[] = [];
+  /** The time of the revisions that were added last. */
+  #laterMs: number;
+
+  constructor(nowMs: number, currentRevision: number) {
+    this.#nowMs = this.#laterMs = nowMs;
+    this.next = currentRevision;
+  }
+
+  isNarrow(minMs: number, maxMs: number): boolean {
+    const spreadMax = Math.max(SPREAD.ms, (this.#nowMs - maxMs) * SPREAD.share);
+    return maxMs - minMs <= spreadMax || this.#spans.length >= SPANS_MAX;
+  }
+
+  add(first: number, last: number, minMs: number, maxMs: number): void {
+    if (last < this.next) this.#join(this.next, minMs, Math.max(maxMs, this.#laterMs));
+    this.#join(last, minMs, maxMs);
+    this.next = first - 1;
+    this.#laterMs = maxMs;
+  }
+
+  #join(last: number, minMs: number, maxMs: number): void {
+    const span = this.#spans.at(-1);
+    const joined = span && {
+      minMs: Math.min(span.minMs, minMs),
+      maxMs: Math.max(span.maxMs, maxMs),
+    };
+    if (joined && this.isNarrow(joined.minMs, joined.maxMs)) Object.assign(span, joined);
+    else this.#spans.push({ last, minMs, maxMs });
+  }
+
+  finish(): api.RevisionSpan[] {
+    const age = (timeMs: number) => Math.max(0, Math.floor(this.#nowMs - timeMs));
+    const known = this.#spans.toReversed().map(({ last, minMs, maxMs }) => {
+      return { lastRevision: last, minAgeMs: age(maxMs), maxAgeMs: age(minMs) + 1 };
+    });
+    return [{ lastRevision: this.next, minAgeMs: age(this.#laterMs), maxAgeMs: 0 }, ...known];
+  }
+}

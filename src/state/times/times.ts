@@ -1,0 +1,184 @@
+import {
+  copyBytes,
+  EMPTY_BYTES,
+  inSlices,
+  keyAfter,
+  SliceBudget,
+  type Slices,
+} from "../../common/base/index.ts";
+import type { Bucket } from "../../storage/bolt/index.ts";
+import { OWN_BUCKET_PREFIX, type Store } from "../../storage/mvcc/index.ts";
+import { decodeRow, isTime, type Origin, type Row, readRow, RowWriter, rowKey } from "./row.ts";
+
+export const TIMES_BUCKET = `${OWN_BUCKET_PREFIX}times`;
+
+/** Nanoseconds to find and decode a row, and to find the next record of the store. */
+export const ROW_COST = 15_000;
+const SEEK_COST = 4000;
+
+/** If compaction leaves so few revisions of a row, each gets a row of its own, which is smaller. */
+const SURVIVORS_MAX = 4;
+
+/** The origins of the store's revisions, in rows. Memory has only the bounds of each row. */
+export class Times {
+  readonly #store: Store;
+  #bucket: Bucket;
+  /** Ascending, without overlaps. */
+  #rows: Row[] = [];
+  /** The newest row. A start begins a new one. */
+  #open: RowWriter | undefined;
+  /** Rows that have grown since the last commit. */
+  #unstored = new Map<Row, RowWriter>();
+  /** The row that was read last. Its revisions are usually asked for one after the other. */
+  #decoded: { readonly row: Row; readonly origins: readonly Origin[] } | undefined;
+  /** The compaction for which rows are, or were last, pruned, and the next row to look at. */
+  #pruning = { revision: -1, next: Number.POSITIVE_INFINITY };
+
+  constructor(bucket: Bucket, store: Store) {
+    this.#bucket = bucket;
+    this.#store = store;
+    // New rows come at the end only.
+    bucket.fillPercent = 1;
+  }
+
+  /** Reads the bounds of the rows. The store must be restored before. */
+  restore(): Slices<void> {
+    const budget = new SliceBudget();
+    let from = EMPTY_BYTES;
+    return inSlices(() => {
+      const cursor = this.#bucket.cursor({ passing: true });
+      while (cursor.seek(from)) {
+        const key = copyBytes(cursor.key);
+        const row = readRow(key, cursor.value);
+        // A tool has taken revisions back, and other changes will get their numbers.
+        if (row !== undefined && row.last > this.#store.currentRevision) this.#bucket.delete(key);
+        else if (row !== undefined && row.first > (this.#rows.at(-1)?.last ?? 0)) {
+          this.#rows.push(row);
+        }
+        from = keyAfter(key);
+        budget.spend(ROW_COST);
+        if (budget.isSpent()) return false;
+      }
+      return true;
+    });
+  }
+
+  /** Replaces the content by that of `other`, which must not be used afterwards. */
+  replaceWith(other: Times): void {
+    this.#bucket = other.#bucket;
+    this.#rows = other.#rows;
+    this.#open = other.#open;
+    this.#unstored = other.#unstored;
+    this.#pruning = other.#pruning;
+  }
+
+  /** Records the store's newest revision. Without a time it stays unknown. */
+  add(revision: number, origin: Origin): void {
+    if (!isTime(origin.timeMs)) return;
+    let open = this.#open;
+    if (open !== undefined && open.row.last === revision - 1 && !open.isFull) open.add(origin);
+    else {
+      open = this.#open = new RowWriter(revision, origin);
+      this.#rows.push(open.row);
+    }
+    this.#unstored.set(open.row, open);
+  }
+
+  // ---- reading
+
+  /** Ascending. Valid until the next write or commit. */
+  get rows(): readonly Row[] {
+    return this.#rows;
+  }
+
+  /** The position in `rows` of the row that has this revision, or else of the first later one. */
+  seek(revision: number): number {
+    let [low, high] = [0, this.#rows.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#rows[middle]!.last < revision) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** Undefined if the origin is unknown. Throws PageMiss. */
+  of(revision: number): Origin | undefined {
+    const row = this.#rows[this.seek(revision)];
+    if (row === undefined || revision < row.first) return undefined;
+    return this.originsOf(row)[revision - row.first];
+  }
+
+  /** One for each revision of the row. Throws PageMiss. */
+  originsOf(row: Row): readonly Origin[] {
+    const decoded = this.#decoded;
+    if (decoded?.row === row && decoded.origins.length > row.last - row.first) {
+      return decoded.origins;
+    }
+    const value = this.#unstored.get(row)?.value ?? this.#bucket.get(rowKey(row.first));
+    this.#decoded = { row, origins: decodeRow(value ?? EMPTY_BYTES) };
+    return this.#decoded.origins;
+  }
+
+  // ---- commits
+
+  /** Puts new rows into the next commit, and prunes some old ones. Throws PageMiss: call again. */
+  beforeCommit(): void {
+    for (const [row, { value }] of this.#unstored) {
+      this.#bucket.put(rowKey(row.first), value);
+      this.#unstored.delete(row);
+    }
+    if (this.wantsPruning) this.#prune();
+  }
+
+  /** Whether there are rows to look at after a compaction, which may have been one of etcd. */
+  get wantsPruning(): boolean {
+    const { compactedRevision, compactionsPending } = this.#store;
+    const { revision, next } = this.#pruning;
+    return next < revision || (compactedRevision > revision && compactionsPending === 0);
+  }
+
+  /** Removes, for one slice, the origins of revisions of which compaction has left no record. */
+  #prune(): void {
+    if (this.#pruning.next >= this.#pruning.revision) {
+      this.#pruning = { revision: this.#store.compactedRevision, next: 0 };
+    }
+    const pruning = this.#pruning;
+    const rows = this.#rows;
+    const from = this.seek(pruning.next);
+    const budget = new SliceBudget();
+    const kept: Row[] = [];
+    let at = from;
+    try {
+      for (; !budget.isSpent(); at++) {
+        const row = rows[at];
+        if (row === undefined || row.last >= pruning.revision) {
+          pruning.next = pruning.revision;
+          return;
+        }
+        kept.push(...this.#thin(row, budget));
+        pruning.next = row.last + 1;
+      }
+    } finally {
+      rows.splice(from, at - from, ...kept);
+    }
+  }
+
+  /** The rows that replace a compacted one. The row itself changes last, since PageMiss repeats. */
+  #thin(row: Row, budget: SliceBudget): Row[] {
+    const survivors: number[] = [];
+    for (let next = row.first; next <= row.last; ) {
+      const records = this.#store.scan(next);
+      budget.spend(SEEK_COST);
+      if (!records.next() || records.main > row.last) break;
+      if (survivors.push(records.main) > SURVIVORS_MAX) return [row];
+      next = records.main + 1;
+    }
+    if (survivors.length > row.last - row.first) return [row];
+    budget.spend(ROW_COST);
+    const singles = survivors.map((revision) => new RowWriter(revision, this.of(revision)!));
+    for (const one of singles.toReversed()) this.#bucket.put(rowKey(one.row.first), one.value);
+    if (survivors[0] !== row.first) this.#bucket.delete(rowKey(row.first));
+    return singles.map((one) => one.row);
+  }
+}
