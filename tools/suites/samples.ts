@@ -19,6 +19,7 @@ export const SAMPLES: readonly string[] = [
   "install-check",
   "addresses",
   "files",
+  "times --quick --seed 1",
   "dns",
   "users",
   "proxy --quick",

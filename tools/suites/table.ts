@@ -48,6 +48,7 @@ export const SUITES: Groups = {
     ["joining", "mixed/joining.ts", 3, "etcd", "how soon a cluster serves"],
     ["mixed", "mixed/main.ts", 8, "etcd", "members are replaced under load"],
     ["downgrade", "mixed/downgrade.ts", 2, "etcd", "down to etcd 3.6, and up again"],
+    ["times", "mixed/times.ts", 1, "etcd, git", "times beside etcd and an earlier quord"],
     ["users", "mixed/users.ts", 1, "etcd", "users in mixed clusters and files"],
     ["old", "files/old.ts", 3, "etcd, apt", "Debian's etcd 3.3 to 3.5"],
     ["move", "moving/main.ts", 3, "etcd, apt, micromamba", "a move under Kubernetes"],
@@ -111,6 +112,7 @@ export const BENCHMARKS: Groups = {
     ["limits", "limits.ts", 3, "root", "100,000 leases; too little memory"],
     ["templates", "templates.ts", 1, "", "how soon a put reaches the agent's file"],
     ["copies", "copies.ts", 1, "", "services at rest; a configuration in a burst"],
+    ["history", "history.ts", 1, "etcd", "pages of changes among a million keys"],
     ["http", "http.ts", 1, "etcd", "a read through /v1/, beside /v3/"],
   ]),
 };

@@ -16,9 +16,9 @@ import { ProtoError, Reader, Writer } from "../../wire/proto/index.ts";
 const VERSION = 1;
 const KEY_BYTES = 8;
 
-/** A row ends at either bound. Longer rows repeat fewer names, shorter ones are decoded sooner. */
-const REVISIONS_MAX = 256;
-const BYTES_MAX = 2048;
+/** A row ends at either bound. A leaf has at least two rows, and two of this size fill a page. */
+const REVISIONS_MAX = 1024;
+const BYTES_MAX = 1960;
 
 /** Who or what has made a revision. */
 interface Source {
@@ -43,9 +43,11 @@ export interface Row {
   readonly maxMs: number;
 }
 
-/** A row that grows. */
+type GrowingRow = { -readonly [Field in keyof Row]: number };
+
+/** Writes a row, revision by revision. */
 export class RowWriter {
-  readonly row: { -readonly [Field in keyof Row]: number };
+  readonly row: GrowingRow;
   readonly #bytes = new Writer(512);
   readonly #sources: Source[] = [];
   #source: Source | undefined;
@@ -68,16 +70,13 @@ export class RowWriter {
 
   /** Adds the next revision. */
   add(origin: Origin): void {
-    const { row } = this;
     const { timeMs } = origin;
     const step = timeMs - this.#timeMs;
     const isOther = this.#source === undefined || !isSame(this.#source, origin);
     this.#bytes.varint(4 * Math.abs(step) + (step < 0 ? 2 : 0) + (isOther ? 1 : 0));
     if (isOther) this.#writeSource(origin);
     this.#timeMs = timeMs;
-    row.last++;
-    if (timeMs < row.minMs) row.minMs = timeMs;
-    if (timeMs > row.maxMs) row.maxMs = timeMs;
+    extend(this.row, timeMs);
   }
 
   #writeSource(source: Source): void {
@@ -97,36 +96,52 @@ function isSame(a: Source, b: Source): boolean {
   return a.author === b.author && a.cause === b.cause;
 }
 
-/** The origins in a row's value. A row of another version, or a damaged one, has none. */
-export function decodeRow(value: Uint8Array): Origin[] {
-  if (value[0] !== VERSION) return [];
-  try {
-    return readOrigins(new Reader(value, 1));
-  } catch (error) {
-    if (error instanceof ProtoError) return [];
-    throw error;
+/** Goes through the revisions in a row's value, without making an object for each. */
+export class RowReader {
+  timeMs = 0;
+  readonly #reader: Reader;
+  /** Where the sources begin in the value, and the present one. */
+  readonly #sources: number[] = [];
+  #source: number | undefined;
+
+  constructor(value: Uint8Array) {
+    this.#reader = new Reader(value, 1);
+  }
+
+  /** Moves to the next revision; false after the last. Throws ProtoError. */
+  next(): boolean {
+    const reader = this.#reader;
+    if (reader.at >= reader.end) return false;
+    const head = reader.uint();
+    const distance = Math.floor(head / 4);
+    this.timeMs += (head & 2) === 0 ? distance : -distance;
+    if ((head & 1) === 1) this.#readSource();
+    if (this.#source === undefined || !isTime(this.timeMs)) reader.fail("a row is damaged");
+    return true;
+  }
+
+  #readSource(): void {
+    const reader = this.#reader;
+    const number = reader.uint();
+    if (number === this.#sources.length) {
+      this.#sources.push(reader.at);
+      reader.uint();
+      reader.view();
+    }
+    this.#source = this.#sources[number];
+  }
+
+  get origin(): Origin {
+    const source = new Reader(this.#reader.bytes, this.#source);
+    return { timeMs: this.timeMs, cause: source.uint(), author: bytesToAnyText(source.view()) };
   }
 }
 
-function readOrigins(reader: Reader): Origin[] {
-  const origins: Origin[] = [];
-  const sources: Source[] = [];
-  let source: Source | undefined;
-  let timeMs = 0;
-  while (reader.at < reader.end) {
-    const head = reader.uint();
-    timeMs += Math.floor(head / 4) * (head % 4 >= 2 ? -1 : 1);
-    if (head % 2 === 1) {
-      const number = reader.uint();
-      if (number === sources.length) {
-        sources.push({ cause: reader.uint(), author: bytesToAnyText(reader.view()) });
-      }
-      source = sources[number];
-    }
-    if (source === undefined || !isTime(timeMs)) return reader.fail("a row is damaged");
-    origins.push({ timeMs, author: source.author, cause: source.cause });
-  }
-  return origins;
+/** The time of each revision in a row's value. Throws ProtoError. */
+export function timesIn(value: Uint8Array): number[] {
+  const times: number[] = [];
+  for (const reader = new RowReader(value); reader.next(); ) times.push(reader.timeMs);
+  return times;
 }
 
 /** Whether a row can hold this time. */
@@ -140,16 +155,22 @@ export function rowKey(first: number): Uint8Array {
   return key;
 }
 
-/** The row that is stored under this key; undefined if this version cannot read it. */
+/** The row that is stored under this key; undefined if it has another version, or is damaged. */
 export function readRow(key: Uint8Array, value: Uint8Array): Row | undefined {
-  const origins = key.length === KEY_BYTES ? decodeRow(value) : [];
-  if (origins.length === 0) return undefined;
+  if (key.length !== KEY_BYTES || value[0] !== VERSION || value.length === 1) return undefined;
   const first = Number(new DataView(key.buffer, key.byteOffset).getBigUint64(0));
-  let minMs = Number.POSITIVE_INFINITY;
-  let maxMs = 0;
-  for (const { timeMs } of origins) {
-    minMs = Math.min(minMs, timeMs);
-    maxMs = Math.max(maxMs, timeMs);
+  const row = { first, last: first - 1, minMs: Number.POSITIVE_INFINITY, maxMs: 0 };
+  try {
+    for (const reader = new RowReader(value); reader.next(); ) extend(row, reader.timeMs);
+    return row;
+  } catch (error) {
+    if (error instanceof ProtoError) return undefined;
+    throw error;
   }
-  return { first, last: first + origins.length - 1, minMs, maxMs };
+}
+
+function extend(row: GrowingRow, timeMs: number): void {
+  row.last++;
+  if (timeMs < row.minMs) row.minMs = timeMs;
+  if (timeMs > row.maxMs) row.maxMs = timeMs;
 }

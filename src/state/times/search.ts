@@ -57,7 +57,7 @@ export function revisionSince(times: Times, timeMs: number): number {
 function lastUpTo(times: Times, oldest: number, timeMs: number): number {
   const row = times.rows.findLast(({ last, minMs }) => minMs <= timeMs || last < oldest);
   if (row === undefined || row.last < oldest) return 0;
-  return row.first + times.originsOf(row).findLastIndex((origin) => origin.timeMs <= timeMs);
+  return row.first + times.timesOf(row).findLastIndex((ms) => ms <= timeMs);
 }
 
 /** The first revision from `oldest` on whose time is at least `timeMs`; without one, infinity. */
@@ -66,9 +66,7 @@ function firstFrom(times: Times, oldest: number, timeMs: number): number {
   for (let at = times.seek(oldest); at < rows.length; at++) {
     const row = rows[at]!;
     if (row.maxMs < timeMs) continue;
-    const found = times
-      .originsOf(row)
-      .findIndex((origin, i) => origin.timeMs >= timeMs && row.first + i >= oldest);
+    const found = times.timesOf(row).findIndex((ms, i) => ms >= timeMs && row.first + i >= oldest);
     if (found >= 0) return row.first + found;
   }
   return Number.POSITIVE_INFINITY;
@@ -97,12 +95,12 @@ export function* revisionAges(
       const row = found !== undefined && found.first <= spans.next ? found : times.rows[at - 1];
       if (row === undefined) return true;
       const isWhole = row.last <= spans.next && spans.isNarrow(row.minMs, row.maxMs);
-      budget.spend(isWhole ? ROW_COST / 50 : 2 * ROW_COST);
+      budget.spend(isWhole ? ROW_COST / 50 : 5 * ROW_COST);
       if (isWhole) spans.add(row.first, row.last, row.minMs, row.maxMs);
       else {
-        const origins = times.originsOf(row);
+        const timesMs = times.timesOf(row);
         for (let revision = Math.min(row.last, spans.next); revision >= row.first; revision--) {
-          const { timeMs } = origins[revision - row.first]!;
+          const timeMs = timesMs[revision - row.first]!;
           spans.add(revision, revision, timeMs, timeMs);
         }
       }

@@ -5,7 +5,7 @@ import { EMPTY_BYTES, Prng, textToBytes } from "../../common/base/index.ts";
 import type { Store } from "../../storage/mvcc/index.ts";
 import { TestFile } from "../../storage/mvcc/testkit.ts";
 import { type Moment, type Origin, revisionAges, revisionAt, revisionSince } from "./index.ts";
-import { decodeRow, RowWriter, rowKey } from "./row.ts";
+import { readRow, RowWriter, rowKey } from "./row.ts";
 import { Times, TIMES_BUCKET } from "./times.ts";
 
 const BEGIN_MS = 1_700_000_000_000;
@@ -151,12 +151,12 @@ test("a compaction leaves the origins of its survivors, and no others", () => {
   while (scene.times.wantsPruning) scene.commit();
   scene.restart();
   const bounds = scene.times.rows.map(({ first, last }) => `${first}-${last}`);
-  assert.deepEqual(bounds, ["9-9", "1009-1009", "2009-2009", "2818-3001"]);
+  assert.deepEqual(bounds, ["9-9", "1009-1009", "2009-2009", "2050-3001"]);
   assert.equal(scene.of(1009)?.timeMs, BEGIN_MS + 1007);
 });
 
 for (const [what, stepMs, users, bytesMax] of [
-  ["a busy cluster", 1, 1, 1.5],
+  ["a busy cluster", 1, 1, 2.2],
   ["ten users that take turns each second", 1000, 10, 4],
   ["one write in five minutes", 300_000, 1, 4],
 ] as const) {
@@ -195,7 +195,7 @@ test("a row has the documented bytes, and no bytes make its decoder throw", () =
   writer.add({ timeMs: 7, author: "", cause: 3 });
   writer.add({ timeMs: 8, author: "a", cause: 1 });
   assert.deepEqual([...writer.value], [1, 41, 0, 1, 1, 97, 14, 1, 1, 3, 0, 5, 0]);
-  const decodes = (bytes: Uint8Array) =>
-    decodeRow(Uint8Array.of(1, ...bytes)).length <= bytes.length;
-  fc.assert(fc.property(fc.uint8Array(), decodes));
+  const fits = (bytes: Uint8Array) =>
+    (readRow(rowKey(1), Uint8Array.of(1, ...bytes))?.last ?? 0) <= bytes.length;
+  fc.assert(fc.property(fc.uint8Array(), fits));
 });

@@ -8,7 +8,16 @@ import {
 } from "../../common/base/index.ts";
 import type { Bucket } from "../../storage/bolt/index.ts";
 import { OWN_BUCKET_PREFIX, type Store } from "../../storage/mvcc/index.ts";
-import { decodeRow, isTime, type Origin, type Row, readRow, RowWriter, rowKey } from "./row.ts";
+import {
+  isTime,
+  type Origin,
+  type Row,
+  readRow,
+  RowReader,
+  RowWriter,
+  rowKey,
+  timesIn,
+} from "./row.ts";
 
 export const TIMES_BUCKET = `${OWN_BUCKET_PREFIX}times`;
 
@@ -17,7 +26,7 @@ export const ROW_COST = 15_000;
 const SEEK_COST = 4000;
 
 /** If compaction leaves so few revisions of a row, each gets a row of its own, which is smaller. */
-const SURVIVORS_MAX = 4;
+const SURVIVORS_MAX = 16;
 
 /** The origins of the store's revisions, in rows. Memory has only the bounds of each row. */
 export class Times {
@@ -29,8 +38,6 @@ export class Times {
   #open: RowWriter | undefined;
   /** Rows that have grown since the last commit. */
   #unstored = new Map<Row, RowWriter>();
-  /** The row that was read last. Its revisions are usually asked for one after the other. */
-  #decoded: { readonly row: Row; readonly origins: readonly Origin[] } | undefined;
   /** The compaction for which rows are, or were last, pruned, and the next row to look at. */
   #pruning = { revision: -1, next: Number.POSITIVE_INFINITY };
 
@@ -106,18 +113,18 @@ export class Times {
   of(revision: number): Origin | undefined {
     const row = this.#rows[this.seek(revision)];
     if (row === undefined || revision < row.first) return undefined;
-    return this.originsOf(row)[revision - row.first];
+    const reader = new RowReader(this.#valueOf(row));
+    for (let at = row.first; at <= revision; at++) reader.next();
+    return reader.origin;
   }
 
-  /** One for each revision of the row. Throws PageMiss. */
-  originsOf(row: Row): readonly Origin[] {
-    const decoded = this.#decoded;
-    if (decoded?.row === row && decoded.origins.length > row.last - row.first) {
-      return decoded.origins;
-    }
-    const value = this.#unstored.get(row)?.value ?? this.#bucket.get(rowKey(row.first));
-    this.#decoded = { row, origins: decodeRow(value ?? EMPTY_BYTES) };
-    return this.#decoded.origins;
+  /** The time of each revision of the row. Throws PageMiss. */
+  timesOf(row: Row): number[] {
+    return timesIn(this.#valueOf(row));
+  }
+
+  #valueOf(row: Row): Uint8Array {
+    return this.#unstored.get(row)?.value ?? this.#bucket.get(rowKey(row.first))!;
   }
 
   // ---- commits
@@ -175,7 +182,7 @@ export class Times {
       next = records.main + 1;
     }
     if (survivors.length > row.last - row.first) return [row];
-    budget.spend(ROW_COST);
+    budget.spend((1 + survivors.length) * ROW_COST);
     const singles = survivors.map((revision) => new RowWriter(revision, this.of(revision)!));
     for (const one of singles.toReversed()) this.#bucket.put(rowKey(one.row.first), one.value);
     if (survivors[0] !== row.first) this.#bucket.delete(rowKey(row.first));

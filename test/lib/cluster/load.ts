@@ -103,7 +103,7 @@ export class Load {
   async #send(): Promise<void> {
     const seat = this.#choose();
     if (seat === undefined) return;
-    await this.#perform(seat, this.#options.isPutsOnly === true ? this.#put() : this.#draw());
+    await this.perform(seat, this.#options.isPutsOnly === true ? this.#put() : this.#draw());
   }
 
   /** Few ask a member that is only just starting: clients go around those that do not answer. */
@@ -114,7 +114,8 @@ export class Load {
     return chosen[this.#prng.below(Math.max(1, chosen.length))];
   }
 
-  async #perform(seat: Seat, request: Request): Promise<void> {
+  /** Makes a request that counts as part of the load. Never rejects. */
+  async perform(seat: Seat, request: Request): Promise<Operation> {
     const operation: Operation = { by: seat.name, calledAt: performance.now(), request };
     this.operations.push(operation);
     this.#count++;
@@ -126,10 +127,11 @@ export class Load {
       this.#failed(kindOf(outcome.failure), seat);
       operation.isVoid = isVoid(outcome.failure);
       if (/lease not found/.test(outcome.failure.text)) this.#forgetLease(request);
-      return;
+      return operation;
     }
     operation.answer = outcome.answer;
     this.#learn(operation);
+    return operation;
   }
 
   #learn({ request, answer, endedAt }: Operation): void {

@@ -4,12 +4,19 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { peer, serverProgram } from "../binaries.ts";
 import { debianEtcd } from "../debian-etcd.ts";
+import { earlierQuord } from "../earlier-quord.ts";
 import { Client } from "../grpc.ts";
 import { dropDir, endWithUs, freePort, freshDir } from "../processes.ts";
 import { Cluster as ClusterApi, KV, Maintenance, type StatusResponse } from "../api.ts";
 
 /** A program that can have a seat. */
-export type Program = "quord" | "etcd" | "etcd-3.6" | "etcd-3.5" | keyof typeof DEBIAN;
+export type Program =
+  | "quord"
+  | "quord-349ef9c"
+  | "etcd"
+  | "etcd-3.6"
+  | "etcd-3.5"
+  | keyof typeof DEBIAN;
 
 /** Releases of etcd that Debian ships. */
 const DEBIAN = {
@@ -48,6 +55,7 @@ export interface Birth {
 
 export function pathOf(program: Program): string | undefined {
   if (program === "quord" || program === "etcd") return serverProgram(program);
+  if (program === "quord-349ef9c") return join(earlierQuord("349ef9c"), "quord");
   if (program === "etcd-3.5" || program === "etcd-3.6") return peer(program);
   return join(debianEtcd(DEBIAN[program]), "etcd");
 }

@@ -4,6 +4,7 @@ import type { Entry } from "../../../../src/wire/proto/index.ts";
 import type { Change, Told, Watched } from "../../../lib/history/index.ts";
 import { EntryHistory } from "../entry-history.ts";
 import * as model from "../model.ts";
+import { Stamps } from "./stamps.ts";
 
 type Say = (violation: string) => void;
 
@@ -12,6 +13,7 @@ type Say = (violation: string) => void;
  * leader of each term. A model computes the right state from the entries, once for all members.
  */
 export class Agreement {
+  readonly stamps: Stamps;
   readonly #say: Say;
   readonly #now: () => number;
   /** Entries that found the cluster. All members know them from the start. */
@@ -25,6 +27,7 @@ export class Agreement {
   constructor(options: { now: () => number; founders: number; say: Say }) {
     this.#now = options.now;
     this.#say = options.say;
+    this.stamps = new Stamps(options.say);
     this.#founders = options.founders;
   }
 
@@ -112,6 +115,7 @@ export class Agreement {
     const before = this.#model.revision;
     this.#model.apply(entry);
     if (this.#model.revision === before) return;
+    this.stamps.made(this.#model.revision, entry);
     const changes: Change[] = [];
     for (let at = this.#model.history.length - 1; at >= 0; at--) {
       const change = this.#model.history[at]!;

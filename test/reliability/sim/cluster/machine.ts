@@ -71,7 +71,7 @@ export class Machine {
       config: cluster.configOf(this.name),
       bootstrap: this.#bootstrap,
       seed: this.#random.next(),
-      wallMs: () => Math.floor(WALL_MS + cluster.clock.now + this.wallOffset),
+      wallMs: () => this.#wallMs(),
       bornAt: cluster.clock.now,
       say,
       links: (life, inbox) => cluster.link(life, inbox),
@@ -122,6 +122,13 @@ export class Machine {
     void life.stop();
     this.#cluster.clock.after(STOP_MS, () => life.end("killed"));
     this.#cluster.clock.after(STOP_MS + ms, () => this.#up());
+  }
+
+  #wallMs(): number {
+    const { clock, agreement } = this.#cluster;
+    const timeMs = Math.floor(WALL_MS + clock.now + this.wallOffset);
+    agreement.stamps.read(this.life?.member, timeMs);
+    return timeMs;
   }
 
   #up(): void {

@@ -95,6 +95,9 @@ class Run {
     await operator.finish();
     await changing;
     await this.#compare();
+    for (const { name, host } of cluster.machines) {
+      if (host?.member !== undefined) await cluster.agreement.stamps.compare(name, host.member);
+    }
     await users.check();
     await this.#awaitWatchers();
     this.#isOver = true;

@@ -420,12 +420,37 @@ const AUTH_PLANTS: readonly Plant[] = [
   ),
 ];
 
+const TIME_PLANTS: readonly Plant[] = [
+  plant(
+    "time-of-follower",
+    "a forwarded proposal keeps the time of the follower's clock",
+    "consensus/member/writes/forwarded-proposals.ts",
+    "this.#node.step(this.#stamped(m))",
+    "this.#node.step(m)",
+  ),
+  plant(
+    "time-only-rises",
+    "a step back of the clock is stored as a step forward",
+    "state/times/row.ts",
+    " + (step < 0 ? 2 : 0)",
+    "",
+  ),
+  plant(
+    "times-behind-snapshot",
+    "a member keeps its own times when a snapshot replaces its store",
+    "state/apply/state.ts",
+    "    this.times.replaceWith(other.times);",
+    "",
+  ),
+];
+
 export const PLANTS: readonly Plant[] = [
   ...RAFT_PLANTS,
   ...STATE_PLANTS,
   ...SNAPSHOT_PLANTS,
   ...API_PLANTS,
   ...AUTH_PLANTS,
+  ...TIME_PLANTS,
 ];
 
 /** Faults that bring out a bug that the simulation looks for; without, kills. */
@@ -454,6 +479,9 @@ export const FOCUS: Readonly<Record<string, string>> = {
   "read-without-index": "isolate",
   "users-behind-snapshot": "isolate",
   "tokens-behind-snapshot": "isolate",
+  "time-of-follower": "wallJump",
+  "time-only-rises": "wallJump,move",
+  "times-behind-snapshot": "isolate",
 };
 
 /**

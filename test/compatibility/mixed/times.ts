@@ -1,0 +1,173 @@
+/**
+ * Times beside servers that know none. Under load, a cluster of quord 349ef9c is upgraded member by
+ * member, etcd visits it, snapshots travel both ways, and the cluster goes back. The members check
+ * each other for corruption all the while.
+ *
+ *   npm run suite -- times [--quick] [--seed N]
+ */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { History } from "../../../src/wire/proto/gen/quordpb/history_pb.ts";
+import { KV, Maintenance } from "../../lib/api.ts";
+import { ctlProgram, utlProgram } from "../../lib/binaries.ts";
+import { Cluster } from "../../lib/cluster/cluster.ts";
+import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
+import { Load } from "../../lib/cluster/load.ts";
+import { type Program, pathOf, type Seat } from "../../lib/cluster/seat.ts";
+import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
+import { freshDir, run } from "../../lib/processes.ts";
+
+const OLD = "quord-349ef9c";
+const FLAGS = [
+  ["--snapshot-count", "100", "--snapshot-catchup-entries", "10"],
+  ["--corrupt-check-time", "1s", "--feature-gates", "InitialCorruptCheck=true"],
+].flat();
+
+const args = readArguments([]);
+const WRITES_BETWEEN = args.isQuick ? 10 : 300;
+
+const within = () => ({ deadline: Date.now() + 60_000 });
+
+class Scene {
+  readonly cluster: Cluster;
+  readonly load: Load;
+  /** Each time that any member has ever told, by revision. */
+  readonly #told = new Map<bigint, bigint>();
+
+  constructor(cluster: Cluster) {
+    this.cluster = cluster;
+    const perSecond = args.isQuick ? 100 : 300;
+    this.load = new Load({ seats: () => cluster.running(), seed: args.seed, perSecond });
+  }
+
+  async writes(count: number): Promise<void> {
+    const until = this.load.revision + count;
+    while (this.load.revision < until) await new Promise((go) => setTimeout(go, 20));
+  }
+
+  /** `writesMissed`: enough of them make the leader send a snapshot. */
+  async replace(seat: Seat, program: Program, writesMissed = 0): Promise<void> {
+    await seat.stop();
+    await this.writes(writesMissed);
+    seat.start(program);
+    await seat.serving();
+    await this.writes(WRITES_BETWEEN);
+    const hash = await equalHashes(this.cluster);
+    await this.#compareTimes();
+    say(`${this.cluster.seats.map((one) => one.program).join(", ")}: hash ${hash}`);
+  }
+
+  async #compareTimes(): Promise<void> {
+    const newest = this.load.revision;
+    const revisions = Array.from({ length: Math.min(newest, 10_000) }, (_, i) =>
+      BigInt(newest - i),
+    );
+    for (const seat of this.cluster.seats.filter(({ program }) => program === "quord")) {
+      for (const [i, timeMs] of (await timesAt(seat, revisions)).entries()) {
+        if (timeMs === 0n) continue;
+        const revision = revisions[i]!;
+        assert.equal(timeMs, this.#told.get(revision) ?? timeMs, `${seat.name}, ${revision}`);
+        this.#told.set(revision, timeMs);
+      }
+    }
+  }
+
+  /** Puts a key through one member while another leads. Resolves to the revision. */
+  async put(options: { through: Seat; leader: Seat; isTimed: boolean }): Promise<bigint> {
+    const { through, leader, isTimed } = options;
+    const { revision, from, to } = await this.#putInOneTerm(through, leader);
+    for (const seat of this.cluster.seats.filter(({ program }) => program === "quord")) {
+      const [timeMs = 0n] = await timesAt(seat, [revision]);
+      // A member's clock may be a few milliseconds from the system's.
+      const isRight = isTimed ? from - 100 <= timeMs && timeMs <= to + 100 : timeMs === 0n;
+      assert.ok(isRight, `through ${through.program} to ${leader.program}: time ${timeMs}`);
+    }
+    return revision;
+  }
+
+  /** A busy machine can cause an election, after which the put says nothing about this leader. */
+  async #putInOneTerm(through: Seat, leader: Seat) {
+    for (let tries = 1; ; tries++) {
+      await this.cluster.lead(leader);
+      const before = await leader.status(60_000);
+      const from = Date.now();
+      const request = { kind: "put", key: "timed", value: `${from}` } as const;
+      const { answer } = await this.load.perform(through, request);
+      const to = Date.now();
+      const isLeader = before !== undefined && before.leader === before.header!.memberId;
+      const isSameTerm = (await through.status(60_000))?.raftTerm === before?.raftTerm;
+      if (answer && isLeader && isSameTerm) return { revision: BigInt(answer.revision), from, to };
+      assert.ok(tries < 20, "no put is made within one term");
+    }
+  }
+}
+
+async function timesAt(seat: Seat, revisions: bigint[]): Promise<bigint[]> {
+  for (let tries = 1; ; tries++) {
+    try {
+      return (await seat.client.call(History.method.times, { revisions }, within())).timesMs;
+    } catch (error) {
+      if (tries === 5) throw error;
+    }
+  }
+}
+
+/** The tools of another server restore a snapshot with times, it serves that, and the times stay. */
+async function restoreBy(program: Program, utl: string, file: string, revision: bigint) {
+  const cluster = await Cluster.start({ programs: [program] });
+  const seat = cluster.seats[0]!;
+  await seat.kill();
+  seat.forget();
+  const { code, stderr } = await run(utl, [
+    ...["snapshot", "restore", file, "--data-dir", seat.dir, "--name", seat.name],
+    ...["--initial-cluster", `${seat.name}=${seat.peerUrl}`],
+    ...["--initial-advertise-peer-urls", seat.peerUrl],
+  ]);
+  assert.equal(code, 0, stderr);
+  seat.start(program);
+  await seat.serving();
+  const { header } = await seat.client.call(KV.method.put, { key: Buffer.from("k") }, within());
+  await seat.client.call(Maintenance.method.defragment, {}, within());
+  await seat.stop();
+  seat.start("quord");
+  await seat.serving();
+  const times = await timesAt(seat, [revision, header!.revision]);
+  assert.deepEqual(times.map(Boolean), [true, false]);
+  await cluster.stop();
+  say(`${program} has restored and served a snapshot, whose times are still there`);
+}
+
+await runCommand("times", async () => {
+  say(`seed ${args.seed}`);
+  const scene = new Scene(await Cluster.start({ programs: [OLD, OLD, OLD], flags: FLAGS }));
+  const { cluster, load } = scene;
+  const [a, b, c] = cluster.seats as [Seat, Seat, Seat];
+  load.start();
+  await scene.replace(a, "quord");
+  await scene.put({ through: c, leader: b, isTimed: false });
+  await scene.put({ through: a, leader: b, isTimed: true });
+  await scene.put({ through: c, leader: a, isTimed: true });
+  await scene.replace(b, "quord");
+  await scene.replace(c, "quord");
+  const revision = await scene.put({ through: b, leader: a, isTimed: true });
+
+  const file = join(freshDir(), "snapshot.db");
+  const save = ["--endpoints", a.endpoint, "--dial-timeout=60s", "snapshot", "save", file];
+  assert.equal((await run(ctlProgram("quord"), save)).code, 0);
+
+  // etcd gets a snapshot with times, and later sends one.
+  await scene.replace(c, "etcd", 150);
+  await scene.put({ through: c, leader: a, isTimed: true });
+  await scene.put({ through: a, leader: c, isTimed: true });
+  await scene.put({ through: c, leader: c, isTimed: false });
+  await scene.replace(b, "quord", 150);
+  for (const seat of [c, b, a]) await scene.replace(seat, OLD);
+
+  const problems = await judge(cluster, load);
+  const { alarms } = await a.client.call(Maintenance.method.alarm, {}, within());
+  if (alarms.length > 0) problems.push(`${alarms.length} alarms\n${cluster.logs()}`);
+  await cluster.stop();
+  await restoreBy(OLD, `${pathOf(OLD)}utl`, file, revision);
+  await restoreBy("etcd", utlProgram("etcd"), file, revision);
+  return problems;
+});
