@@ -19,6 +19,8 @@ import { judge } from "../../lib/cluster/verdict.ts";
 import { until } from "../../lib/until.ts";
 
 const PATIENT = ["--dial-timeout=30s", "--command-timeout=30s"];
+/** A slow machine must cause no election: the command refuses to begin during one. */
+const CALM = "--election-timeout=5000";
 const RUNS_MAX = 12;
 const CHANGE = /^(Moved|Removed|Added|Promoted) /;
 
@@ -93,7 +95,7 @@ interface Story {
 
 async function underLoad(program: Program, story: Story): Promise<string[]> {
   const { size, isSameUrl } = story;
-  const cluster = await Cluster.start({ programs: Array(size).fill(program) });
+  const cluster = await Cluster.start({ programs: Array(size).fill(program), flags: [CALM] });
   const seats = () => cluster.running();
   const load = new Load({ seats, seed: args.seed, perSecond: 100 });
   load.start();
@@ -103,7 +105,7 @@ async function underLoad(program: Program, story: Story): Promise<string[]> {
   const oldId = await idOf(old);
   if (story.old === "dead") await old.kill();
   if (story.hasSecondDown === true) await second!.kill();
-  const fresh = isSameUrl ? old : await Seat.make({ name: old.name, flags: [] });
+  const fresh = isSameUrl ? old : await Seat.make({ name: old.name, flags: [CALM] });
   const byName = [old.name, `--peer-urls=${fresh.peerUrl}`];
   const needsId = isSameUrl && story.old !== "dead";
   const wish = needsId ? [oldId, `--name=${old.name}`, byName[1]!] : byName;
@@ -142,7 +144,7 @@ function assertFails({ code, stderr }: Ran, why: RegExp): void {
 
 /** The servers' own check is off, so that only the command keeps the quorum. */
 async function refusals(program: Program): Promise<string[]> {
-  const flags = ["--strict-reconfig-check=false"];
+  const flags = ["--strict-reconfig-check=false", CALM];
   const cluster = await Cluster.start({ programs: [program, program, program], flags });
   const [first, second, third] = cluster.seats as [Seat, Seat, Seat];
   await cluster.lead(first);
@@ -182,7 +184,7 @@ async function withUsers(program: Program): Promise<string[]> {
   for (const name of ["server", "root", "nobody"]) pki.issue(name);
   const urls: string[] = [];
   while (urls.length < 3) urls.push(`https://127.0.0.1:${await freePort()}`);
-  const flags = [...pki.serverFlags("server"), "--bcrypt-cost=4"];
+  const flags = [...pki.serverFlags("server"), "--bcrypt-cost=4", CALM];
   const cluster = await Cluster.start({
     programs: [program, program, program],
     seat: (at) => ({
@@ -232,7 +234,7 @@ const SCENES: Readonly<Record<string, (program: Program) => Promise<string[]>>> 
 
 await runCommand("replace", async () => {
   const programs = args.text("programs") ?? (args.isQuick ? "quord" : "quord,etcd");
-  const wanted = new RegExp(args.text("scenes") ?? (args.isQuick ? "three, dead|refusals" : ""));
+  const wanted = new RegExp(args.text("scenes") ?? (args.isQuick ? "three, dead" : ""));
   const problems: string[] = [];
   for (const program of programs.split(",") as Program[]) {
     for (const [name, scene] of Object.entries(SCENES)) {

@@ -188,8 +188,8 @@ function endpointOfLeader(members: readonly Member[]): string {
 function refuseWithoutList(error: unknown): never {
   const { message, isOutage } = asStatusError(error);
   const advice =
-    "\nA replacement needs a running majority. If that is lost for good, start a member with " +
-    "--force-new-cluster, or restore a backup.";
+    "\nCheck that --endpoints names a member that runs. A replacement needs a running majority;" +
+    "\nonly if that is lost for good, use --force-new-cluster or a backup.";
   throw new Refusal(`cannot list the members: ${message}${isOutage ? advice : ""}`);
 }
 

@@ -10,7 +10,7 @@ export type Health =
   | { readonly kind: "up"; readonly endpoint: string; readonly isLeader: boolean }
   | { readonly kind: "down" | "unclear" | "unstarted"; readonly why: string };
 
-export const UNSTARTED: Health = { kind: "unstarted", why: "it has not started yet" };
+export const UNSTARTED: Health = { kind: "unstarted", why: "it has not started, or not caught up" };
 
 export interface Member {
   readonly id: bigint;
