@@ -31,6 +31,7 @@ export const SAMPLES: readonly string[] = [
   "floods --sample",
   "directory --quick",
   "replace --quick",
+  "backup-store --quick",
   "chains",
   "guide",
   "traces",

@@ -66,6 +66,7 @@ export const SUITES: Groups = {
     ["corruption", "cluster/corruption.ts", 2, "etcd", "a changed store is found out"],
     ["recovery", "cluster/recovery.ts", 1, "etcd", "the ways back from lost members"],
     ["replace", "cluster/replace.ts", 4, "etcd, openssl", "member replace, killed at each step"],
+    ["backup-store", "backup-store/main.ts", 1, "micromamba, root", "backups in a real S3 server"],
     ["soak", "cluster/soak.ts", 30, "etcd", "load, with a kill every 20 seconds"],
   ]),
   "Can a stranger get in, or hold others up?": table("test/security", [

@@ -51,6 +51,7 @@ function decodeSegment(bytes: Uint8Array, { firstIndex, lastIndex }: Segment): E
     const start = at + HEAD_BYTES;
     if (start > bytes.length) return undefined;
     const term = view.getUint32(at) * 2 ** 32 + view.getUint32(at + 4);
+    if (!Number.isSafeInteger(term)) return undefined;
     const end = start + view.getUint32(at + 9);
     entries.push({ term, index, type: bytes[at + 8]!, data: bytes.subarray(start, end) });
     at = end;

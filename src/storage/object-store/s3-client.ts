@@ -1,6 +1,6 @@
 /**
  * Requests to S3: signed by aws4fetch, sent by Node's client, and repeated. Node's `fetch` would
- * take no CA bundle. Redirections are not followed, so requests go to the endpoint and nowhere else.
+ * take no CA bundle. Redirections are not followed, so requests go only to the endpoint.
  */
 import { createHash } from "node:crypto";
 import type { Agent, IncomingMessage } from "node:http";

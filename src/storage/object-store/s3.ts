@@ -41,6 +41,7 @@ export class S3Store implements ObjectStore {
     const uploadId = textOf(expect(begun.xml, "InitiateMultipartUploadResult", object), "UploadId");
     try {
       const parts: string[] = [];
+      // The lists are emptied, so that a part that is sent can be collected while the next is read.
       for (let body = first.splice(0); body.length > 0; body = await rest.takeChunks(PART_BYTES)) {
         if (parts.length === PARTS_MAX) {
           throw new StoreError("refused", `${object.what}: it has more than ${PARTS_MAX} parts`);
@@ -136,17 +137,22 @@ export class S3Store implements ObjectStore {
     for await (const page of pages) {
       for (const upload of elementsOf(page, "Upload")) {
         const [key, uploadId] = [textOf(upload, "Key"), textOf(upload, "UploadId")];
-        if (key.startsWith(query.prefix) && Date.parse(textOf(upload, "Initiated")) < beforeMs) {
-          await this.#remove({ ...bucket, key, query: { uploadId } });
-        }
+        if (!key.startsWith(query.prefix)) continue;
+        const subject = { ...bucket, key, query: { uploadId } };
+        const begun = textOf(upload, "Initiated") || (await this.#dateOfFirstPart(subject));
+        if (Date.parse(begun) < beforeMs) await this.#remove(subject);
       }
     }
   }
 
+  /** SeaweedFS lists uploads without their dates. Empty for an upload without a part. */
+  async #dateOfFirstPart(upload: Subject): Promise<string> {
+    const answer = await this.#client.call({ ...upload, method: "GET" }).catch(unlessGone);
+    return textOf(answer?.xml ?? "", "LastModified");
+  }
+
   async #remove(subject: Subject): Promise<void> {
-    await this.#client.call({ ...subject, method: "DELETE" }).catch((error: unknown) => {
-      if (!(error instanceof S3Error && /^NoSuch(Key|Upload)$/.test(error.code))) throw error;
-    });
+    await this.#client.call({ ...subject, method: "DELETE" }).catch(unlessGone);
   }
 
   /** `cursors` has the parameters that ask for the next page, and the elements with their values. */
@@ -172,6 +178,11 @@ export class S3Store implements ObjectStore {
 }
 
 type Subject = Omit<S3Request, "method">;
+
+/** Throws the error, unless another process was faster with the removal. */
+function unlessGone(error: unknown): undefined {
+  if (!(error instanceof S3Error && /^NoSuch(Key|Upload)$/.test(error.code))) throw error;
+}
 
 /** The page of a proxy, or half a list, must not pass for an empty bucket. */
 function expect(xml: string, root: string, { what }: Subject): string {

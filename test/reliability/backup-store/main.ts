@@ -1,0 +1,221 @@
+/**
+ * `npm run suite -- backup-store [--quick | --large]`: archives in a real S3 server, behind a relay that lets
+ * requests fail, and on full disks. Everything runs in a network of its own. `--large` only sends
+ * 2 GiB there and back, and prints the memory that this took.
+ */
+import assert from "node:assert/strict";
+import { createHash, randomBytes } from "node:crypto";
+import { readdirSync } from "node:fs";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import {
+  type Archive,
+  type ArchiveOptions,
+  openArchive,
+  prune,
+  readCatalog,
+  readSnapshot,
+  readTip,
+  RunWriter,
+} from "../../../src/storage/archive/index.ts";
+import { chunksOf, CLUSTER, restored, ship, snap } from "../../../src/storage/archive/testkit.ts";
+import { EXIT_SKIPPED } from "../../lib/binaries.ts";
+import { freshFile } from "../../lib/daemon.ts";
+import { isWithin, Machine, must, runWithin } from "../../lib/machine.ts";
+import { Pki } from "../../lib/pki.ts";
+import { freshDir } from "../../lib/processes.ts";
+import { needS3Server, startS3Server } from "../../lib/s3-server.ts";
+import { type Fault, Relay } from "./relay.ts";
+
+needS3Server();
+if (!isWithin()) {
+  const status = runWithin();
+  if (status === undefined) console.log("skipped: a network of its own needs root");
+  process.exit(status ?? EXIT_SKIPPED);
+}
+
+const MIB = 1024 * 1024;
+const isLarge = process.argv.includes("--large");
+new Machine().hosts = ["127.0.0.1 localhost s3.test backups.s3.test"];
+const volumes = smallDisk(isLarge ? 2400 : 160);
+const server = await startS3Server(volumes, ["-s3.domainName=s3.test"]);
+const relay = await new Relay(server.port).listen();
+const KEY_FILE = freshFile("key", randomBytes(32).toString("hex"));
+
+function smallDisk(mebibytes: number): string {
+  const dir = `${freshDir()}/disk`;
+  must(`mount --mkdir -t tmpfs -o size=${mebibytes}m tmpfs ${dir}`);
+  process.prependListener("exit", () => must(`umount --lazy ${dir}`));
+  return dir;
+}
+
+function open(prefix: string, flags: ArchiveOptions["flags"] = {}, more = {}): Archive {
+  const env = { ...server.env, AWS_ENDPOINT_URL_S3: `http://127.0.0.1:${relay.port}`, ...more };
+  return openArchive(`s3://backups/${prefix}`, { flags, env });
+}
+
+/** Bytes that do not compress. */
+async function* noise(mebibytes: number, hash = createHash("sha1")): AsyncIterable<Uint8Array> {
+  for (let left = mebibytes * 16; left > 0; left--) {
+    const chunk = randomBytes(MIB / 16);
+    hash.update(chunk);
+    yield chunk;
+  }
+}
+
+async function thereAndBack(archive: Archive, mebibytes: number): Promise<void> {
+  const [sent, received] = [createHash("sha1"), createHash("sha1")];
+  const snapshot = await snap(new RunWriter(archive, CLUSTER), 1, noise(mebibytes, sent));
+  for await (const chunk of (await readSnapshot(archive, snapshot)).file) received.update(chunk);
+  assert.equal(received.digest("hex"), sent.digest("hex"));
+}
+
+const count = (pattern: RegExp): number => relay.requests.filter((one) => pattern.test(one)).length;
+
+/** How many uploads in parts the server still has below a prefix. Removes them. */
+async function unfinishedUploads({ store }: Archive): Promise<number> {
+  const before = count(/^DELETE.*uploadId/);
+  await store.sweep("", Date.now() + 3_600_000);
+  return count(/^DELETE.*uploadId/) - before;
+}
+
+const CHECKS: Record<string, () => Promise<void>> = {
+  async "2 GiB go there and back, encrypted"() {
+    await thereAndBack(open("large", { "encryption-key-file": KEY_FILE }), 2048);
+    const peak = process.resourceUsage().maxRSS / 1024;
+    console.log(`peak memory, with the relay: ${peak.toFixed(0)} MiB`);
+    assert.ok(peak < 200);
+  },
+
+  async "1,101 objects are listed in two requests, restored and pruned"() {
+    const [archive, neighbour] = [open("a b+c&ü/prod"), open("a b+c&ü/prod-eu")];
+    await snap(new RunWriter(neighbour, 0xeen), 1);
+    const writer = new RunWriter(archive, CLUSTER);
+    await snap(writer, 1);
+    for (let index = 2; index <= 1101; index++) await ship(writer, index, index);
+    relay.requests.length = 0;
+    const { timelines } = await readCatalog(archive);
+    assert.deepEqual([timelines[0]!.segments.length, relay.requests.length], [1100, 2]);
+    assert.equal((await restored(archive)).split(" ").length, 1101);
+    const next = new RunWriter(archive, CLUSTER, await readTip(archive, timelines[0]!));
+    await snap(next, 1101);
+    await ship(next, 1102, 1103);
+    await prune(archive, await readCatalog(archive), { keepMs: 1000, nowMs: Date.now() });
+    assert.equal(count(/^POST.*delete/), 3);
+    assert.equal((await Readable.from(archive.store.list("")).toArray()).length, 3);
+    assert.equal(await restored(archive), "state1101 a1102 a1103");
+    assert.equal(await restored(neighbour), "state1");
+  },
+
+  async "a snapshot in parts survives 503s, lost answers and broken downloads"() {
+    const faults: Record<string, (Fault | undefined)[]> = {
+      POST: ["503", undefined, "503"],
+      PUT: ["503", "503", undefined, "lost", undefined, "503"],
+      GET: ["503", "cut", "cut", "lost", "cut"],
+    };
+    relay.fault = (request) => faults[request.split(" ")[0]!]?.shift();
+    await thereAndBack(open("parts", { "encryption-key-file": KEY_FILE }), 20);
+    assert.deepEqual(Object.values(faults).flat(), []);
+    assert.equal(count(/partNumber/), 3 + 4);
+  },
+
+  async "a failed upload leaves no object and no parts, and a killed one is swept"() {
+    const archive = open("failed");
+    async function* breaking(): AsyncIterable<Uint8Array> {
+      yield* noise(10);
+      throw new Error("the member went away");
+    }
+    const upload = () => snap(new RunWriter(archive, CLUSTER), 1, breaking());
+    await assert.rejects(upload, /the member went away/);
+    assert.equal(await unfinishedUploads(archive), 0);
+    relay.fault = (request) => (request.startsWith("DELETE") ? "503" : undefined);
+    await assert.rejects(upload, /the member went away/);
+    relay.fault = () => undefined;
+    assert.deepEqual([await unfinishedUploads(archive), await unfinishedUploads(archive)], [1, 0]);
+    assert.deepEqual((await readCatalog(archive)).timelines, []);
+  },
+
+  async "a flipped bit, a missing object, a wrong key and a second cluster are named"() {
+    const archive = open("damage", { "encryption-key-file": KEY_FILE });
+    const writer = new RunWriter(archive, CLUSTER);
+    await snap(writer, 1);
+    const [segment, last] = [await ship(writer, 2, 3), await ship(writer, 4, 5)];
+    const bytes = await buffer(archive.store.get(segment.name));
+    bytes[50]! ^= 1;
+    await archive.store.put(segment.name, chunksOf(bytes));
+    await assert.rejects(restored(archive), { message: new RegExp(`${segment.name} is damaged`) });
+    await archive.store.delete([segment.name]);
+    await assert.rejects(restored(archive), { message: new RegExp(`missing before ${last.name}`) });
+    await assert.rejects(buffer(archive.store.get(segment.name)), { problem: "missing" });
+    const wrong = { "encryption-key-file": freshFile("key", randomBytes(32).toString("base64")) };
+    await assert.rejects(restored(open("damage", wrong)), /wrong key/);
+    await snap(new RunWriter(archive, 0xeen), 1);
+    await assert.rejects(restored(archive), /2 clusters \(c1, ee\)/);
+  },
+
+  async "wrong keys and a wrong bucket are refused at the first try"() {
+    const wrong = open("any", {}, { AWS_SECRET_ACCESS_KEY: "wrong" });
+    await assert.rejects(readCatalog(wrong), /403 SignatureDoesNotMatch/);
+    assert.equal(relay.requests.length, 1);
+    const absent = openArchive("s3://absent", { flags: {}, env: server.env });
+    await assert.rejects(readCatalog(absent), /404 NoSuchBucket/);
+  },
+
+  async "TLS needs the CA bundle, and the bucket may stand in the host"() {
+    const pki = new Pki();
+    pki.issue("s3", { hosts: "DNS:backups.s3.test" });
+    const tls = await new Relay(server.port).listen({
+      key: pki.read("s3.key"),
+      cert: pki.read("s3.crt"),
+    });
+    const flags = { "s3-endpoint": `https://s3.test:${tls.port}`, "s3-virtual-host": true };
+    await assert.rejects(readCatalog(open("tls", flags)), /certificate/);
+    const archive = open("tls", flags, { AWS_CA_BUNDLE: pki.path("ca.crt") });
+    await snap(new RunWriter(archive, CLUSTER), 1);
+    assert.equal(await restored(archive), "state1");
+    assert.match(tls.requests[0]!, /^PUT \/tls\/quord-v1/);
+  },
+
+  async "a full folder says so, keeps nothing of the object, and takes the next one"() {
+    const disk = smallDisk(1);
+    const archive = openArchive(disk, { flags: {}, env: {} });
+    const writer = new RunWriter(archive, CLUSTER);
+    await snap(writer, 1);
+    await assert.rejects(snap(writer, 2, noise(2)), /destination is full.*no space left/);
+    const files = readdirSync(disk, { recursive: true, withFileTypes: true });
+    assert.equal(files.filter((file) => file.isFile()).length, 1);
+    await ship(writer, 2, 2);
+    assert.equal(await restored(archive), "state1 a2");
+  },
+
+  async "a full S3 server fails the upload, and keeps what it has"() {
+    const archive = open("full");
+    const writer = new RunWriter(archive, CLUSTER);
+    await snap(writer, 1);
+    const failure = await snap(writer, 2, noise(400)).then(assert.fail as () => never, String);
+    console.log(failure);
+    assert.match(failure, /cannot write s3:.*\.snapshot: .*S3 answered/);
+    assert.equal(await restored(archive), "state1");
+  },
+};
+
+let failed = 0;
+const skipped = isLarge
+  ? /^(?!2 GiB)/
+  : process.argv.includes("--quick")
+    ? /^[12]|full S3/
+    : /^2 GiB/;
+const checks = Object.entries(CHECKS).filter(([claim]) => !skipped.test(claim));
+for (const [claim, check] of checks) {
+  relay.requests.length = 0;
+  relay.fault = () => undefined;
+  const startMs = performance.now();
+  const error = await check().catch((thrown: unknown) => thrown);
+  const seconds = ((performance.now() - startMs) / 1000).toFixed(1);
+  console.log(`${error === undefined ? "ok    " : "FAILED"} ${claim} (${seconds} s)`);
+  if (error !== undefined) console.log(error);
+  if (error !== undefined) failed++;
+}
+await server.daemon.stop("SIGKILL");
+console.log(`${checks.length - failed} passed, ${failed} failed`);
+process.exit(failed === 0 ? 0 : 1);
