@@ -15,14 +15,12 @@ import type { Snapshot } from "./names.ts";
 export interface ReplaySettings {
   readonly leaseTtlSecondsMin: number;
   readonly learnersMax: number;
-  readonly quotaBytes: number;
   readonly persistCheckpoints: boolean;
 }
 
 const SETTING_TYPES: Readonly<Record<keyof ReplaySettings, string>> = {
   leaseTtlSecondsMin: "number",
   learnersMax: "number",
-  quotaBytes: "number",
   persistCheckpoints: "boolean",
 };
 

@@ -17,7 +17,6 @@ export const CLUSTER = 0xc1n;
 export const SETTINGS: ReplaySettings = {
   leaseTtlSecondsMin: 2,
   learnersMax: 1,
-  quotaBytes: 2 ** 31,
   persistCheckpoints: false,
 };
 

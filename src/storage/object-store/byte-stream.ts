@@ -21,20 +21,25 @@ export class ByteStream {
     return false;
   }
 
-  /** The next `count` bytes, without a copy; fewer only at the end. */
-  async takeChunks(count: number): Promise<Uint8Array[]> {
+  /** The next `count` bytes; fewer only at the end. */
+  async take(count: number): Promise<Uint8Array> {
     const chunks: Uint8Array[] = [];
     for (let left = count; left > 0 && !(await this.isOver()); left -= chunks.at(-1)!.length) {
       chunks.push(this.#unread.subarray(0, left));
       this.#unread = this.#unread.subarray(left);
     }
-    return chunks;
+    return chunks.length === 1 ? chunks[0]! : concatBytes(chunks);
   }
 
-  /** The next `count` bytes in one piece; fewer only at the end. */
-  async take(count: number): Promise<Uint8Array> {
-    const chunks = await this.takeChunks(count);
-    return chunks.length === 1 ? chunks[0]! : concatBytes(chunks);
+  /** Copies the next bytes into `buffer`, and returns the part of it that they fill. */
+  async fill(buffer: Uint8Array): Promise<Uint8Array> {
+    let at = 0;
+    while (at < buffer.length && !(await this.isOver())) {
+      const chunk = await this.take(Math.min(buffer.length - at, this.#unread.length));
+      buffer.set(chunk, at);
+      at += chunk.length;
+    }
+    return buffer.subarray(0, at);
   }
 
   async *rest(): Chunks {

@@ -6,7 +6,12 @@ import { createHash } from "node:crypto";
 import type { Agent, IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { AwsV4Signer } from "aws4fetch";
-import { bytesToText, networkErrorText, readableText } from "../../common/base/index.ts";
+import {
+  bytesToText,
+  EMPTY_BYTES,
+  networkErrorText,
+  readableText,
+} from "../../common/base/index.ts";
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
 import { ByteStream, type Chunks } from "./byte-stream.ts";
 import type { S3Settings } from "./s3-settings.ts";
@@ -31,7 +36,7 @@ export interface S3Request {
   readonly key?: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: readonly Uint8Array[];
+  readonly body?: Uint8Array;
   readonly signal: AbortSignal | undefined;
   /** The request is not repeated. */
   readonly isOnce?: true;
@@ -74,6 +79,9 @@ function problemOf(status: number, code: string, message: string): StoreProblem 
 
 /** A list of 1,000 objects with the longest names has 1.5 MB. */
 const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
+
+/** A body leaves in pieces, so that a slow line is not taken for a silent one. */
+const WRITE_BYTES = 128 * 1024;
 
 export class S3Client {
   readonly #settings: S3Settings;
@@ -127,13 +135,13 @@ export class S3Client {
     throw new S3Error(request.what, response, await readText(response).catch(() => ""));
   }
 
-  async #sign({ method, key, query = {}, headers, body = [] }: S3Request) {
+  async #sign({ method, key, query = {}, headers, body = EMPTY_BYTES }: S3Request) {
     const { bucketUrl, region, credentials } = this.#settings;
     const path = key === undefined ? "" : `/${key.split("/").map(escape).join("/")}`;
     const pairs = Object.entries(query).map(([name, value]) => `${name}=${escape(value)}`);
     const url = `${bucketUrl}${path}${pairs.length > 0 ? "?" : ""}${pairs.join("&")}`;
     // With the hash in the signature, the server refuses a body that was damaged on its way.
-    const hash = body.reduce((sum, chunk) => sum.update(chunk), createHash("sha256"));
+    const hash = createHash("sha256").update(body);
     if (this.#signingKeys.size > 8) this.#signingKeys.clear();
     const signed = await new AwsV4Signer({
       ...credentials(),
@@ -144,13 +152,13 @@ export class S3Client {
       region,
       cache: this.#signingKeys,
     }).sign();
-    const length = body.reduce((sum, chunk) => sum + chunk.length, 0);
-    if (method === "PUT" || method === "POST") signed.headers.set("content-length", `${length}`);
+    if (method === "PUT" || method === "POST")
+      signed.headers.set("content-length", `${body.length}`);
     return { url: signed.url, headers: Object.fromEntries(signed.headers) };
   }
 
   #exchange(url: URL, headers: Record<string, string>, request: S3Request): Promise<S3Response> {
-    const { what, method, body = [], signal } = request;
+    const { what, method, body = EMPTY_BYTES, signal } = request;
     const { silenceMs } = this.#patience;
     signal?.throwIfAborted();
     const outgoing = this.#http.request(url, { method, headers, agent: this.#agent, signal });
@@ -166,8 +174,8 @@ export class S3Client {
       return new StoreError(isUntrusted ? "refused" : "unavailable", `${what}: ${cause}`);
     };
     function* sent(): Iterable<Uint8Array> {
-      for (const chunk of body) {
-        yield chunk;
+      for (let at = 0; at < body.length; at += WRITE_BYTES) {
+        yield body.subarray(at, at + WRITE_BYTES);
         if (!isAnswered && !outgoing.destroyed) watch(outgoing);
       }
     }

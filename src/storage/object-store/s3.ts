@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { readableText, textToBytes } from "../../common/base/index.ts";
+import { allocBytes, readableText, textToBytes } from "../../common/base/index.ts";
 import { ByteStream, type Chunks } from "./byte-stream.ts";
 import { PATIENCE, S3Client, S3Error, type S3Request } from "./s3-client.ts";
 import type { S3Settings } from "./s3-settings.ts";
@@ -28,7 +28,7 @@ export class S3Store implements ObjectStore {
     const object = { what: `cannot write ${this.url}/${name}`, key: this.#prefix + name, signal };
     const stream = new ByteStream(body);
     try {
-      const first = await stream.takeChunks(PART_BYTES);
+      const first = await stream.take(PART_BYTES);
       if (await stream.isOver()) await this.#client.call({ ...object, method: "PUT", body: first });
       else await this.#putInParts(object, first, stream);
     } finally {
@@ -36,13 +36,14 @@ export class S3Store implements ObjectStore {
     }
   }
 
-  async #putInParts(object: Subject, first: Uint8Array[], rest: ByteStream): Promise<void> {
+  async #putInParts(object: Subject, first: Uint8Array, rest: ByteStream): Promise<void> {
     const begun = await this.#client.call({ ...object, method: "POST", query: { uploads: "" } });
     const uploadId = textOf(expect(begun.xml, "InitiateMultipartUploadResult", object), "UploadId");
     try {
       const parts: string[] = [];
-      // The lists are emptied, so that a part that is sent can be collected while the next is read.
-      for (let body = first.splice(0); body.length > 0; body = await rest.takeChunks(PART_BYTES)) {
+      // Chunks that waited for their request would grow old, and be collected only much later.
+      const buffer = allocBytes(PART_BYTES);
+      for (let body = first; body.length > 0; body = await rest.fill(buffer)) {
         if (parts.length === PARTS_MAX) {
           throw new StoreError("refused", `${object.what}: it has more than ${PARTS_MAX} parts`);
         }
@@ -51,10 +52,9 @@ export class S3Store implements ObjectStore {
         parts.push(
           `<Part>${element("PartNumber", query.partNumber)}${element("ETag", etag)}</Part>`,
         );
-        body.length = 0;
       }
       const list = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
-      const end = { ...object, query: { uploadId }, body: [textToBytes(list)] };
+      const end = { ...object, query: { uploadId }, body: textToBytes(list) };
       const { xml } = await this.#client.call({ ...end, method: "POST" });
       expect(xml, "CompleteMultipartUploadResult", object);
     } catch (error) {
@@ -121,7 +121,7 @@ export class S3Store implements ObjectStore {
     const objects = keys.map((key) => `<Object>${element("Key", key)}</Object>`).join("");
     const list = textToBytes(`<Delete><Quiet>true</Quiet>${objects}</Delete>`);
     const headers = { "content-md5": createHash("md5").update(list).digest("base64") };
-    const request = { ...bucket, query: { delete: "" }, headers, body: [list] };
+    const request = { ...bucket, query: { delete: "" }, headers, body: list };
     const { xml } = await this.#client.call({ ...request, method: "POST" });
     const failed = elementsOf(xml, "Error").find((one) => textOf(one, "Code") !== "NoSuchKey");
     if (failed === undefined) return;

@@ -4,17 +4,17 @@
  * 2 GiB there and back, and prints the memory that this took.
  */
 import assert from "node:assert/strict";
-import { createHash, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
+import { build } from "esbuild";
 import {
   type Archive,
   type ArchiveOptions,
   openArchive,
   prune,
   readCatalog,
-  readSnapshot,
   readTip,
   RunWriter,
 } from "../../../src/storage/archive/index.ts";
@@ -23,9 +23,10 @@ import { EXIT_SKIPPED } from "../../lib/binaries.ts";
 import { freshFile } from "../../lib/daemon.ts";
 import { isWithin, Machine, must, runWithin } from "../../lib/machine.ts";
 import { Pki } from "../../lib/pki.ts";
-import { freshDir } from "../../lib/processes.ts";
+import { freshDir, run } from "../../lib/processes.ts";
 import { needS3Server, startS3Server } from "../../lib/s3-server.ts";
 import { type Fault, Relay } from "./relay.ts";
+import { noise, thereAndBack } from "./transfer.ts";
 
 needS3Server();
 if (!isWithin()) {
@@ -34,7 +35,6 @@ if (!isWithin()) {
   process.exit(status ?? EXIT_SKIPPED);
 }
 
-const MIB = 1024 * 1024;
 const isLarge = process.argv.includes("--large");
 new Machine().hosts = ["127.0.0.1 localhost s3.test backups.s3.test"];
 const volumes = smallDisk(isLarge ? 2400 : 160);
@@ -54,22 +54,6 @@ function open(prefix: string, flags: ArchiveOptions["flags"] = {}, more = {}): A
   return openArchive(`s3://backups/${prefix}`, { flags, env });
 }
 
-/** Bytes that do not compress. */
-async function* noise(mebibytes: number, hash = createHash("sha1")): AsyncIterable<Uint8Array> {
-  for (let left = mebibytes * 16; left > 0; left--) {
-    const chunk = randomBytes(MIB / 16);
-    hash.update(chunk);
-    yield chunk;
-  }
-}
-
-async function thereAndBack(archive: Archive, mebibytes: number): Promise<void> {
-  const [sent, received] = [createHash("sha1"), createHash("sha1")];
-  const snapshot = await snap(new RunWriter(archive, CLUSTER), 1, noise(mebibytes, sent));
-  for await (const chunk of (await readSnapshot(archive, snapshot)).file) received.update(chunk);
-  assert.equal(received.digest("hex"), sent.digest("hex"));
-}
-
 const count = (pattern: RegExp): number => relay.requests.filter((one) => pattern.test(one)).length;
 
 /** How many uploads in parts the server still has below a prefix. Removes them. */
@@ -81,10 +65,20 @@ async function unfinishedUploads({ store }: Archive): Promise<number> {
 
 const CHECKS: Record<string, () => Promise<void>> = {
   async "2 GiB go there and back, encrypted"() {
-    await thereAndBack(open("large", { "encryption-key-file": KEY_FILE }), 2048);
-    const peak = process.resourceUsage().maxRSS / 1024;
-    console.log(`peak memory, with the relay: ${peak.toFixed(0)} MiB`);
-    assert.ok(peak < 200);
+    // The compiler of TypeScript and the relay would count too, so a bundle runs on its own.
+    const outfile = `${freshDir()}/large.mjs`;
+    const options = { flags: { "encryption-key-file": KEY_FILE }, env: server.env };
+    const contents = `
+      import { openArchive } from "../../../src/storage/archive/index.ts";
+      import { thereAndBack } from "./transfer.ts";
+      await thereAndBack(openArchive("s3://backups/large", ${JSON.stringify(options)}), 2048);
+      console.log(process.resourceUsage().maxRSS / 1024);`;
+    const stdin = { contents, resolveDir: import.meta.dirname };
+    await build({ stdin, outfile, bundle: true, platform: "node", format: "esm" });
+    const { code, stdout, stderr } = await run(process.execPath, [outfile], { timeoutMs: 900_000 });
+    assert.equal(code, 0, stderr);
+    console.log(`peak memory: ${Number(stdout).toFixed(0)} MiB`);
+    assert.ok(Number(stdout) < 200);
   },
 
   async "1,101 objects are listed in two requests, restored and pruned"() {
