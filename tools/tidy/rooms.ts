@@ -103,6 +103,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       kind: "edge",
       imports: "base command-line proto sockets wal bolt mvcc disk cluster member-ids",
     },
+    replay: { kind: "edge", imports: "base proto bolt mvcc disk cluster apply" },
     embedded: { kind: "edge", imports: "*" },
   },
   apps: {
@@ -130,7 +131,8 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quord: { kind: "edge", imports: "*" },
     quordutl: {
       kind: "edge",
-      imports: "base timers files command-line proto wal bolt mvcc disk cluster restore",
+      imports:
+        "base timers files points command-line proto key-files wal bolt mvcc disk archive cluster member-ids restore replay",
     },
     quordctl: {
       kind: "edge",

@@ -29,6 +29,9 @@ quordutl snapshot status backup.db`,
         lazy("snapshot", "Check a backup, or make a data directory out of it", () =>
           import("./commands/snapshot.ts").then((m) => m.snapshot),
         ),
+        lazy("backup", 'List, verify, restore or read what "quord backup" has stored', () =>
+          import("./commands/backup.ts").then((m) => m.backup),
+        ),
         lazy("hashkv", "Print a hash of the keys in a backup or a database file", () =>
           import("./commands/hashkv.ts").then((m) => m.hashKv),
         ),
@@ -52,7 +55,7 @@ quordutl snapshot status backup.db`,
     rootFlagsShown: true,
     helpFooter: "",
     repeatsUsageErrors: true,
-    context: (flags) => new Utl(flags.values as FlagValues<typeof globalFlags>, io),
+    context: (flags) => new Utl(flags.values as FlagValues<typeof globalFlags>, io, env),
     out: (text) => io.stdout.write(text),
     err: (text) => io.stderr.write(text),
   };

@@ -3,10 +3,21 @@ import { createReadStream } from "node:fs";
 import { open, readdir, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { errnoText } from "../../common/base/index.ts";
-import { EXIT, Exit } from "../../common/command-line/index.ts";
+import {
+  EXIT,
+  Exit,
+  type FlagValues,
+  offering,
+  stringFlag,
+} from "../../common/command-line/index.ts";
 import { makeDirectories } from "../../common/files/index.ts";
 import { nodeFileIo } from "../../storage/disk/index.ts";
-import { type Founding, rewriteDatabase, writeLog } from "../../server/restore/index.ts";
+import {
+  foundCluster,
+  type Founding,
+  rewriteDatabase,
+  writeLog,
+} from "../../server/restore/index.ts";
 import { changeDatabase, exitOnFileError, syncPath } from "./database.ts";
 import type { Utl } from "./utl.ts";
 
@@ -14,10 +25,47 @@ const SHA256_BYTES = 32;
 const SECTOR_BYTES = 512;
 const COPY_BYTES = 1024 * 1024;
 
-export interface RestoreOptions {
-  readonly snapshotPath: string;
+/** The flags that describe a restored member. */
+export const MEMBER_FLAGS = {
+  "data-dir": offering("directories", stringFlag("the directory to make; without it, NAME.etcd")),
+  "wal-dir": offering("directories", stringFlag("another place for the log")),
+  "initial-cluster": stringFlag(
+    "all members: name=peerURL, with commas between",
+    "default=http://localhost:2380",
+  ),
+  "initial-cluster-token": stringFlag(
+    "any text that tells this cluster from others",
+    "etcd-cluster",
+  ),
+  "initial-advertise-peer-urls": stringFlag(
+    "where the other members reach this one",
+    "http://localhost:2380",
+  ),
+  name: stringFlag("the name of this member in --initial-cluster", "default"),
+};
+
+export interface Targets {
   readonly dataDir: string;
   readonly walDir: string;
+}
+
+export function targetsOf(flags: FlagValues<typeof MEMBER_FLAGS>): Targets {
+  const dataDir = flags["data-dir"] || `${flags.name}.etcd`;
+  return { dataDir, walDir: flags["wal-dir"] || join(dataDir, "member", "wal") };
+}
+
+/** Throws `Exit`. */
+export function foundingOf(utl: Utl, flags: FlagValues<typeof MEMBER_FLAGS>): Promise<Founding> {
+  return foundCluster(utl, {
+    name: flags.name,
+    initialCluster: flags["initial-cluster"],
+    token: flags["initial-cluster-token"],
+    advertisedPeerUrls: flags["initial-advertise-peer-urls"].split(","),
+  });
+}
+
+export interface RestoreOptions extends Targets {
+  readonly snapshotPath: string;
   readonly skipHashCheck: boolean;
   /**
    * The amount to add to the latest revision, below which all is marked as compacted; 0 changes
@@ -26,11 +74,15 @@ export interface RestoreOptions {
   readonly revisionBump: number;
 }
 
-/** Throws `Exit` if the directories to make are there already. */
-export async function checkTargets({ dataDir, walDir }: RestoreOptions): Promise<void> {
+/** Throws `Exit` if the directories to make are there already, with other files than `ignored`. */
+export async function checkTargets(
+  { dataDir, walDir }: Targets,
+  { ignored }: { readonly ignored?: string } = {},
+): Promise<void> {
   if (await exists(dataDir)) {
     const files = await readdir(dataDir).catch(() => undefined);
-    if (files?.length !== 0) refuse(`data-dir "${dataDir}" not empty or could not be read`);
+    const isEmpty = files?.every((name) => name === ignored);
+    if (!isEmpty) refuse(`data-dir "${dataDir}" not empty or could not be read`);
   }
   if (await exists(walDir)) refuse(`wal-dir "${walDir}" exists`);
 }

@@ -28,10 +28,12 @@ export const globalFlags = {
 /** The context of a command. */
 export class Utl {
   readonly flags: FlagValues<typeof globalFlags>;
+  readonly env: NodeJS.ProcessEnv;
   readonly #io: Io;
 
-  constructor(flags: FlagValues<typeof globalFlags>, io: Io) {
+  constructor(flags: FlagValues<typeof globalFlags>, io: Io, env: NodeJS.ProcessEnv = {}) {
     this.flags = flags;
+    this.env = env;
     this.#io = io;
   }
 
@@ -41,6 +43,16 @@ export class Utl {
 
   out(text: string): void {
     this.#io.stdout.write(text);
+  }
+
+  err(text: string): void {
+    this.#io.stderr.write(text);
+  }
+
+  /** Refuses other formats before the work begins. Throws `Exit`. */
+  requireFormat(...formats: readonly Format[]): void {
+    if (formats.includes(this.#format)) return;
+    throw new Exit(EXIT.badFeature, `--write-out must be one of ${formats.join(", ")}`);
   }
 
   /** Throws `Exit`. */
@@ -80,6 +92,12 @@ export class Utl {
   /** Shows the progress of work; `total` is in bytes. */
   progress(what: string, total: number): Progress {
     return new Progress({ out: this.#io.stderr, format: this.#format, what, total });
+  }
+
+  /** The same for work that may take minutes, which shows in a log, too. */
+  longProgress(what: string, total?: number, show?: (amount: number) => string): Progress {
+    const out = this.#io.stderr;
+    return new Progress({ out, format: this.#format, what, total, show, isLogged: true });
   }
 }
 

@@ -5,6 +5,7 @@ import type { Format } from "./view.ts";
 /** Shorter work shows no progress. */
 const SILENT_MS = 1_000;
 const EVERY_MS = 200;
+const LOGGED_EVERY_MS = 5_000;
 /** The width of a terminal whose width is unknown. */
 const COLUMNS = 80;
 
@@ -17,8 +18,10 @@ export interface ProgressOptions {
    */
   readonly format: Format;
   readonly what: string;
-  /** The amount of work. */
-  readonly total: number;
+  /** The amount of work, if it is known. */
+  readonly total: number | undefined;
+  /** Where no line can be overwritten, as in a log, writes a whole line every few seconds. */
+  readonly isLogged?: boolean;
   /** Turns an amount into text; by default it is bytes. */
   readonly show?: ((amount: number) => string) | undefined;
 }
@@ -35,16 +38,21 @@ export class Progress {
 
   constructor(options: ProgressOptions) {
     this.#options = options;
-    this.#nextAt = options.format === "simple" ? performance.now() + SILENT_MS : Infinity;
+    const isShown = options.format === "simple" || (options.isLogged && !options.out.isTTY);
+    this.#nextAt = isShown ? performance.now() + SILENT_MS : Infinity;
   }
 
   /** Shows how much is done, unless the last update was just now. */
   update(done: number): void {
     const now = performance.now();
     if (now < this.#nextAt) return;
-    const { out } = this.#options;
-    this.#nextAt = canRewrite(out) ? now + EVERY_MS : Infinity;
-    if (this.#nextAt === Infinity) return;
+    const { out, isLogged = false } = this.#options;
+    if (!canRewrite(out)) {
+      this.#nextAt = isLogged ? now + LOGGED_EVERY_MS : Infinity;
+      if (isLogged) out.write(`${this.#text(done)}\n`);
+      return;
+    }
+    this.#nextAt = now + EVERY_MS;
     // A line that wraps could not be overwritten.
     const text = this.#text(done).slice(0, (out.columns || COLUMNS) - 1);
     out.write(`\r${text.padEnd(this.#width)}`);
@@ -53,6 +61,7 @@ export class Progress {
 
   #text(done: number): string {
     const { what, total, show = formatBytes } = this.#options;
+    if (total === undefined) return `${what}: ${show(done)}`;
     const share = total === 0 ? 100 : Math.floor((100 * done) / total);
     return `${what}: ${show(done)} of ${show(total)} (${share}%)`;
   }

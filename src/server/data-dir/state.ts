@@ -1,12 +1,9 @@
 import { formatBytes } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
-import { defragment, type PageFile, withPages } from "../../storage/disk/index.ts";
-import { type ChangeList, Store } from "../../storage/mvcc/index.ts";
-import { State } from "../../state/apply/index.ts";
-import { AuthStore } from "../../state/auth/index.ts";
-import { Members } from "../../state/cluster/index.ts";
-import { Lessor } from "../../state/lease/index.ts";
+import { defragment, type PageFile } from "../../storage/disk/index.ts";
+import type { ChangeList } from "../../storage/mvcc/index.ts";
+import { assembleState, readState, type State } from "../../state/apply/index.ts";
 import { Slicer, type TimePort } from "../../consensus/member/index.ts";
 import type { Config } from "../config/index.ts";
 
@@ -19,54 +16,20 @@ export interface StateParts {
   readonly onRevision: (changes: ChangeList) => void;
 }
 
-const BUCKETS = [
-  "alarm",
-  "auth",
-  "authRoles",
-  "authUsers",
-  "cluster",
-  "key",
-  "lease",
-  "members",
-  "members_removed",
-  "meta",
-];
-
-/** As in etcd, pages of revisions are filled nearly whole: new revisions come at the end only. */
-const KEY_FILL = 0.9;
-
 /** Time between two checkpoints of a lease (etcd: `defaultLeaseCheckpointInterval`). */
 const LEASE_CHECKPOINT_SECONDS = 300;
 
-/** Creates all of etcd's buckets: hashes include their names, and etcd's tools expect them. */
-function createBuckets(db: Db): void {
-  for (const name of BUCKETS) db.bucket(name, name === "key" ? { fillPercent: KEY_FILL } : {});
-}
-
 /** An empty state over a page file, for `restoreState` to fill. */
 export function newState(db: Db, { config, logger, ids, time, onRevision }: StateParts): State {
-  createBuckets(db);
   const { leaseCheckpoint, leaseCheckpointPersist } = config.features;
-  const lessor = new Lessor({
-    bucket: db.bucket("lease"),
+  return assembleState(db, {
     ttlSecondsMin: ttlSecondsMin(config),
     checkpointSeconds: leaseCheckpoint ? LEASE_CHECKPOINT_SECONDS : undefined,
-  });
-  const clock = (): number => time.now();
-  return new State({
-    db,
-    store: new Store({
-      key: db.bucket("key"),
-      meta: db.bucket("meta"),
-      // As in etcd, 0 stands for the default.
-      ...(config.compactionBatch > 0 && { compactionBatch: config.compactionBatch }),
-    }),
-    lessor,
-    members: new Members({ db }),
-    auth: new AuthStore(db, { tokenTtlMs: config.auth.tokenTtlMs, clock }),
+    compactionBatch: config.compactionBatch,
+    tokenTtlMs: config.auth.tokenTtlMs,
     lines: logger,
     ids,
-    clock,
+    clock: () => time.now(),
     onRevision,
     quotaBytes: config.quotaBytes,
     persistCheckpoints: leaseCheckpointPersist,
@@ -87,14 +50,7 @@ export async function restoreState(
   db: Db,
   { time }: StateParts,
 ): Promise<void> {
-  const slicer = Slicer.alone({ time, pageFile });
-  await slicer.run(db.recoverFreePages());
-  await withPages(pageFile, () => state.members.restore());
-  await slicer.run(state.auth.restore());
-  await slicer.run(state.lessor.restore());
-  await slicer.run(state.store.restore((key, lease) => state.lessor.attach(lease, key)));
-  await slicer.run(state.times.restore());
-  await withPages(pageFile, () => state.restore());
+  await Slicer.alone({ time, pageFile }).run(readState(state, db));
 }
 
 /** Defragments before the start, if the flag asks for it and enough pages are free. */

@@ -6,6 +6,7 @@
  */
 export { Alarms } from "./alarms.ts";
 export type { Applied } from "./applied.ts";
+export { assembleState, readState } from "./assemble.ts";
 export { Audit, isOfOlderRelease } from "./audit.ts";
 export { checkDeleteRange, checkPut, checkRange, checkTxn } from "./checks.ts";
 export {

@@ -9,7 +9,7 @@
 export { StoreError } from "../object-store/index.ts";
 export { type Archive, ARCHIVE_FLAGS, type ArchiveOptions, openArchive } from "./archive.ts";
 export { type Catalog, readCatalog } from "./catalog.ts";
-export { isSameEntry, readEntries, readTip, type Tip } from "./entries.ts";
+export { advancing, isSameEntry, readEntries, readTip, type Tip } from "./entries.ts";
 export { ArchiveError } from "./errors.ts";
 export type { Piece, Segment, Snapshot } from "./names.ts";
 export { gapText, planRestore, type RestorePlan, type Target } from "./restore-plan.ts";

@@ -151,6 +151,11 @@ export class Store {
     return this.#compactions.pending;
   }
 
+  /** Leaves only the newest scheduled compaction, which does the work of all. None may be running. */
+  mergeCompactions(): void {
+    this.#compactions.merge();
+  }
+
   /**
    * Runs the oldest scheduled compaction. After each "batch", commit the page file and pause for 10
    * ms.

@@ -58,7 +58,7 @@ export {
 export { FILE_DESCRIPTORS, type FileDescriptor } from "./gen/descriptors.ts";
 export { messageToJson } from "./json.ts";
 export { jsonToProtobuf } from "./json-read.ts";
-export type { KeyRange } from "./key-range.ts";
+export { FROM_KEY, type KeyRange, prefixEnd, prefixRange } from "./key-range.ts";
 export { decodeForLog, entryText, messageText, putText, txnText } from "./text.ts";
 export {
   decodeMessage,

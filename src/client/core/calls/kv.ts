@@ -1,5 +1,4 @@
-import { endOfPrefix } from "../../../common/base/index.ts";
-import { api, type KeyRange } from "../../../wire/proto/index.ts";
+import { api } from "../../../wire/proto/index.ts";
 import { streaming, unary } from "./call.ts";
 
 /** Calls on keys. */
@@ -16,18 +15,7 @@ export const kv = {
   compact: unary("/etcdserverpb.KV/Compact", api.CompactionRequest, api.CompactionResponse),
 } as const;
 
-/** As `rangeEnd`: everything from the key on. */
-export const FROM_KEY: Uint8Array = Uint8Array.of(0);
-
-/** The `rangeEnd` that takes in exactly the keys with this beginning. */
-export function prefixEnd(prefix: Uint8Array): Uint8Array {
-  return endOfPrefix(prefix) ?? FROM_KEY;
-}
-
-/** All keys with this beginning. The empty prefix takes in every key. */
-export function prefixRange(prefix: Uint8Array): Required<KeyRange> {
-  return { key: prefix.length === 0 ? FROM_KEY : prefix, rangeEnd: prefixEnd(prefix) };
-}
+export { FROM_KEY, prefixEnd, prefixRange } from "../../../wire/proto/index.ts";
 
 /** The prefix of a folder of keys: `shop` stands for `shop/`, so that it leaves out `shopping/`. */
 export function folderPrefix(prefix: string): string {

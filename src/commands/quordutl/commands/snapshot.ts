@@ -1,18 +1,15 @@
 import { join } from "node:path";
 import { formatBytes } from "../../../common/base/index.ts";
-import {
-  boolFlag,
-  EXIT,
-  Exit,
-  offering,
-  stringFlag,
-  uintFlag,
-  type View,
-} from "../../../common/command-line/index.ts";
-import { foundCluster } from "../../../server/restore/index.ts";
+import { boolFlag, EXIT, Exit, uintFlag, type View } from "../../../common/command-line/index.ts";
 import { checkExists } from "../database.ts";
 import { define, defineSub } from "../define.ts";
-import { checkTargets, restore as restoreSnapshot } from "../restore.ts";
+import {
+  checkTargets,
+  foundingOf,
+  MEMBER_FLAGS,
+  restore as restoreSnapshot,
+  targetsOf,
+} from "../restore.ts";
 import { type SnapshotStatus, snapshotStatus } from "../status.ts";
 import type { Utl } from "../utl.ts";
 
@@ -31,21 +28,7 @@ and the --initial-advertise-peer-urls of that member.`,
 quordctl snapshot save backup.db
 quordutl snapshot restore backup.db --data-dir=restored.etcd`,
   flags: {
-    "data-dir": offering("directories", stringFlag("the directory to make; without it, NAME.etcd")),
-    "wal-dir": offering("directories", stringFlag("another place for the log")),
-    "initial-cluster": stringFlag(
-      "all members: name=peerURL, with commas between",
-      "default=http://localhost:2380",
-    ),
-    "initial-cluster-token": stringFlag(
-      "any text that tells this cluster from others",
-      "etcd-cluster",
-    ),
-    "initial-advertise-peer-urls": stringFlag(
-      "where the other members reach this one",
-      "http://localhost:2380",
-    ),
-    name: stringFlag("the name of this member in --initial-cluster", "default"),
+    ...MEMBER_FLAGS,
     "skip-hash-check": boolFlag(
       "take a file without a checksum, such as one from a data directory",
     ),
@@ -63,16 +46,10 @@ quordutl snapshot restore backup.db --data-dir=restored.etcd`,
     if (revisionBump > 0 !== flags["mark-compacted"]) {
       badArgs("--mark-compacted required if --revision-bump > 0");
     }
-    const dataDir = flags["data-dir"] === "" ? `${flags.name}.etcd` : flags["data-dir"];
-    const walDir = flags["wal-dir"] === "" ? join(dataDir, "member", "wal") : flags["wal-dir"];
+    const { dataDir, walDir } = targetsOf(flags);
     const skipHashCheck = flags["skip-hash-check"];
     const options = { snapshotPath: args[0]!, dataDir, walDir, skipHashCheck, revisionBump };
-    const founding = await foundCluster(utl, {
-      name: flags.name,
-      initialCluster: flags["initial-cluster"],
-      token: flags["initial-cluster-token"],
-      advertisedPeerUrls: flags["initial-advertise-peer-urls"].split(","),
-    });
+    const founding = await foundingOf(utl, flags);
     await checkTargets(options);
     const where = {
       path: args[0],

@@ -93,6 +93,12 @@ export class Compactions {
     return undefined;
   }
 
+  /** Drops all jobs but the newest, as a restart does. */
+  merge(): void {
+    const newest = this.#jobs.at(-1);
+    if (newest !== undefined) this.#jobs.splice(0, Infinity, { ...newest, isHashed: false });
+  }
+
   /** Reads the marks of earlier compactions. Call this before records are read. */
   *restore(): Slices<{ scheduled: number }> {
     const scheduled = yield* this.#readMark(SCHEDULED);

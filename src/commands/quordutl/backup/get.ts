@@ -1,0 +1,69 @@
+import { anyTextToBytes, quoteBytes, readableText } from "../../../common/base/index.ts";
+import { boolFlag, EXIT, Exit, offering, stringFlag } from "../../../common/command-line/index.ts";
+import { type Entry, KeyFileError, writeKeyFile } from "../../../wire/key-files/index.ts";
+import { prefixRange } from "../../../wire/proto/index.ts";
+import { defineSub } from "../define.ts";
+import { atMoment, MOMENT_FLAGS, wishOf } from "./moment.ts";
+import { SOURCE_FLAGS, withSource } from "./source.ts";
+
+const FORMATS = ["json", "yaml"] as const;
+
+export const get = defineSub({
+  use: "get <destination> <key> [options]",
+  short: "Print a key or a prefix as it was, for quordctl import",
+  long: `
+Prints keys as "quordctl export" does. Their names begin behind the last slash
+of <key>, so what stands before it is the --prefix of "quordctl import". YAML
+holds any bytes; JSON only text. Needs room for the database in TMPDIR.`,
+  example: `
+quordutl backup get s3://bucket/prod shop/ --prefix --at 10:05 > shop.yaml
+quordctl import shop.yaml --prefix shop/ --prune --dry-run`,
+  flags: {
+    ...SOURCE_FLAGS,
+    ...MOMENT_FLAGS,
+    prefix: boolFlag("all keys that begin with <key>"),
+    format: offering(FORMATS, stringFlag("yaml or json", "yaml")),
+  },
+  run: async (invocation, flags) => {
+    const { args, context: utl } = invocation;
+    const text = args[1];
+    if (args.length !== 2 || (text === "" && !flags.prefix)) {
+      throw new Exit(EXIT.badArgs, "backup get needs a destination and a key");
+    }
+    utl.requireFormat("simple", "json");
+    const wanted = utl.flags["write-out"] === "json" ? "json" : flags.format;
+    const format = FORMATS.find((one) => one === wanted);
+    if (format === undefined) throw new Exit(EXIT.badArgs, "--format must be yaml or json");
+    const wish = wishOf(flags);
+    const key = anyTextToBytes(text!);
+    const folder = text!.slice(0, text!.lastIndexOf("/") + 1);
+    const folderBytes = anyTextToBytes(folder).length;
+    await withSource(invocation, flags, (source) =>
+      atMoment(source, wish, async (replay, moment) => {
+        const pairs = await replay.read(flags.prefix ? prefixRange(key) : { key });
+        if (pairs.length === 0) {
+          const what = flags.prefix ? "no key begins with" : "there is no key";
+          throw new Exit(EXIT.error, `${what} ${quoteBytes(key)} at ${moment.text}`);
+        }
+        const entries = pairs.map((pair) => ({
+          name: pair.key.subarray(folderBytes),
+          value: pair.value,
+        }));
+        for (const line of linesOf(entries, format)) utl.out(`${line}\n`);
+        const quoted = `'${readableText(folder).replaceAll("'", String.raw`'\''`)}'`;
+        utl.err(`Keys at ${moment.text}: ${pairs.length}\n`);
+        utl.err(`To store them: quordctl import FILE --format ${format} --prefix ${quoted}\n`);
+        const leased = pairs.filter(({ lease }) => lease !== 0n).length;
+        if (leased > 0) utl.err(`The file holds no leases. Keys that have one: ${leased}\n`);
+      }),
+    );
+  },
+});
+
+function linesOf(entries: readonly Entry[], format: (typeof FORMATS)[number]): string[] {
+  try {
+    return writeKeyFile(entries, format);
+  } catch (error) {
+    throw error instanceof KeyFileError ? new Exit(EXIT.invalidInput, error.message) : error;
+  }
+}

@@ -1,0 +1,104 @@
+import { formatBytes } from "../../../common/base/index.ts";
+import { EXIT, Exit, type View } from "../../../common/command-line/index.ts";
+import { formatTime, shownZone } from "../../../common/points/index.ts";
+import { type Catalog, gapText, type Timeline } from "../../../storage/archive/index.ts";
+import { defineSub } from "../define.ts";
+import { SOURCE_FLAGS, withSource } from "./source.ts";
+
+interface Edge {
+  readonly revision: number;
+  readonly timeMs: number;
+}
+
+/** A stretch of a timeline. A gap lies between its edges, which can be restored themselves. */
+interface Stretch {
+  readonly from: Edge;
+  readonly to: Edge;
+  /** Why the stretch cannot be restored; undefined if it can. */
+  readonly gap?: string | undefined;
+}
+
+export const list = defineSub({
+  use: "list <destination>",
+  short: "Show which times and revisions can be restored",
+  long: `
+Prints each timeline with the stretches that can be restored, and the gaps
+between them. A restored cluster begins a new timeline. This command reads the
+names of the objects; "backup verify" reads their content.`,
+  example: `
+quordutl backup list s3://bucket/prod`,
+  flags: SOURCE_FLAGS,
+  run: async (invocation, flags) => {
+    if (invocation.args.length !== 1)
+      throw new Exit(EXIT.badArgs, "backup list needs one destination");
+    invocation.context.requireFormat("simple", "json", "table");
+    await withSource(invocation, flags, ({ utl, catalog }) => utl.show(viewOf(catalog)));
+  },
+});
+
+function stretchesOf(timeline: Timeline): Stretch[] {
+  const end = { revision: timeline.lastRevision, timeMs: timeline.lastMs };
+  return timeline.spans.flatMap((span): Stretch[] => {
+    const kept = { from: span.first, to: { revision: span.lastRevision, timeMs: span.lastMs } };
+    const gap = timeline.gaps.find(({ after }) => after === span);
+    // Between the snapshots of etcd, a gap is no news.
+    if (gap === undefined || timeline.segments.length === 0) return [kept];
+    return [kept, { from: kept.to, to: gap.until ?? end, gap: gapText(gap) }];
+  });
+}
+
+function bytesOf({ snapshots, segments }: Timeline): number {
+  return [...snapshots, ...segments].reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
+function viewOf({ clusterId, timelines }: Catalog): View {
+  const zone = shownZone();
+  const time = ({ timeMs }: Edge) => formatTime(timeMs, zone);
+  const lineOf = ({ from, to, gap }: Stretch): string => {
+    const [revisions, times] = [
+      `${from.revision} to ${to.revision}`,
+      `${time(from)} to ${time(to)}`,
+    ];
+    if (gap !== undefined) return `  GAP from revision ${revisions}, ${times}: ${gap}`;
+    if (from.timeMs === to.timeMs && from.revision === to.revision) {
+      return `  revision ${from.revision}, ${time(from)}`;
+    }
+    return `  revisions ${revisions}, ${times}`;
+  };
+  const cluster = clusterId!.toString(16);
+  return {
+    simple: (page) => {
+      page.line(`Cluster ${cluster}${zone.name === undefined ? "" : `; times in ${zone.name}`}`);
+      for (const timeline of timelines) {
+        const { id, snapshots, segments } = timeline;
+        const objects = `snapshots: ${snapshots.length}, segments of the log: ${segments.length}`;
+        page.line(`Timeline ${id} (${objects}, ${formatBytes(bytesOf(timeline))})`);
+        for (const stretch of stretchesOf(timeline)) page.line(lineOf(stretch));
+        if (snapshots.length === 0) page.line("  nothing can be restored: its snapshot is missing");
+      }
+    },
+    json: () => ({ clusterId: cluster, timelines: timelines.map(jsonOf) }),
+    table: () => ({
+      header: ["timeline", "from revision", "to revision", "from", "to", "restorable"],
+      rows: timelines.flatMap((timeline) =>
+        stretchesOf(timeline).map(({ from, to, gap }) =>
+          [timeline.id, from.revision, to.revision, time(from), time(to), !gap].map(String),
+        ),
+      ),
+    }),
+  };
+}
+
+function jsonOf(timeline: Timeline): object {
+  const edge = ({ revision, timeMs }: Edge) => ({ revision, time: new Date(timeMs).toISOString() });
+  const range = ({ from, to }: Stretch) => ({ from: edge(from), to: edge(to) });
+  const stretches = stretchesOf(timeline);
+  return {
+    id: timeline.id,
+    restorable: stretches.filter(({ gap }) => !gap).map(range),
+    gaps: stretches.filter(({ gap }) => gap).map((one) => ({ ...range(one), reason: one.gap })),
+    snapshots: timeline.snapshots.map(edge),
+    segments: timeline.segments.length,
+    bytes: bytesOf(timeline),
+  };
+}

@@ -1,0 +1,173 @@
+import { dirname, join, relative } from "node:path";
+import { boolFlag, EXIT, Exit, uintFlag, type View } from "../../../common/command-line/index.ts";
+import { makeDirectories } from "../../../common/files/index.ts";
+import { api } from "../../../wire/proto/index.ts";
+import { nodeFileIo, withPages } from "../../../storage/disk/index.ts";
+import { clusterId } from "../../../state/member-ids/index.ts";
+import type { Replay } from "../../../server/replay/index.ts";
+import {
+  type Founding,
+  latestRevision,
+  rewriteDatabase,
+  writeLog,
+} from "../../../server/restore/index.ts";
+import { changeDatabase, databasePath, syncPath } from "../database.ts";
+import { defineSub } from "../define.ts";
+import { checkTargets, foundingOf, MEMBER_FLAGS, type Targets, targetsOf } from "../restore.ts";
+import { atMoment, MOMENT_FLAGS, type Moment, type Wish, wishOf } from "./moment.ts";
+import { isGiven, SOURCE_FLAGS, type Source, withSource } from "./source.ts";
+import { Staging, UNFINISHED } from "./staging.ts";
+
+const BUMP_DEFAULT = 1_000_000_000;
+/** Revisions are exact numbers up to 2^53, and the new cluster needs some of them. */
+const BUMP_MAX = 10 ** 15;
+/** The lines of etcdutl would name the unfinished directory. */
+const SILENT = { log: () => {}, warn: () => {} };
+
+interface Order extends Wish, Targets {
+  readonly founding: Founding;
+  readonly bump: number;
+}
+
+interface Restored extends Moment {
+  readonly counts: Replay["counts"];
+  readonly alarms: readonly api.AlarmMember[];
+  readonly newRevision: number;
+  readonly clusterId: bigint;
+}
+
+export const restore = defineSub({
+  use: "restore <destination> --data-dir {output dir} [options]",
+  short: "Make a data directory with the state at a time or a revision",
+  long: `
+A server that starts with this directory begins a new cluster with the keys,
+leases and users of that moment. Its revision is far above all that the backup
+knows, and all before it is compacted, so that clients notice the restore.
+
+For a cluster of several members, run the command for each of them, with the
+same --at and --initial-cluster. Members that got different states get different
+cluster ids, and refuse each other.`,
+  example: `
+quordutl backup restore /var/backups/quord --data-dir new
+quordutl backup restore s3://bucket/prod --at '2026-03-01 10:05' --data-dir new`,
+  flags: {
+    ...SOURCE_FLAGS,
+    ...MOMENT_FLAGS,
+    ...MEMBER_FLAGS,
+    "bump-revision": uintFlag(
+      "begin at least this far above the highest known revision; 0 keeps revision and history",
+      BUMP_DEFAULT,
+    ),
+    "mark-compacted": boolFlag("let watches of older revisions end; a bump always does"),
+  },
+  run: async (invocation, flags) => {
+    const { args, argv, context: utl } = invocation;
+    if (args.length !== 1) badArgs("backup restore needs one destination");
+    const bump = flags["bump-revision"];
+    if (bump > BUMP_MAX) badArgs(`--bump-revision is at most ${BUMP_MAX}`);
+    if (isGiven(argv, "mark-compacted") && flags["mark-compacted"] !== bump > 0) {
+      badArgs("the history is compacted by a bump, and only then; --bump-revision=0 keeps it");
+    }
+    utl.requireFormat("simple", "json");
+    const order = { ...wishOf(flags), ...targetsOf(flags), bump };
+    const founding = await foundingOf(utl, flags);
+    await checkTargets(order, { ignored: UNFINISHED });
+    await withSource(invocation, flags, async (source) => {
+      const restored = await restoreWhole(source, { ...order, founding });
+      for (const { memberID, alarm } of restored.alarms) {
+        const name = alarm === api.ALARM_TYPE.CORRUPT ? "CORRUPT" : "NOSPACE";
+        utl.err(`Warning: member ${memberID.toString(16)} had the alarm ${name}; it is cleared\n`);
+      }
+      utl.show(viewOf(restored, order.dataDir));
+    });
+  },
+});
+
+function badArgs(message: string): never {
+  throw new Exit(EXIT.badArgs, message);
+}
+
+/** Makes the directories under other names, and renames them when they are complete. */
+async function restoreWhole(source: Source, order: Order): Promise<Restored> {
+  const data = new Staging(order.dataDir);
+  const walWithin = relative(order.dataDir, order.walDir);
+  const wal = /^\.\.($|\/)/.test(walWithin) ? new Staging(order.walDir) : undefined;
+  const stagings = wal === undefined ? [data] : [wal, data];
+  try {
+    for (const staging of stagings) await staging.begin();
+    const walDir = wal === undefined ? join(data.path, walWithin) : join(wal.path, "wal");
+    const restored = await restoreInto(source, { ...order, dataDir: data.path, walDir });
+    source.archive.signal?.throwIfAborted();
+    await wal?.publish(walDir);
+    await data.publish();
+    return restored;
+  } finally {
+    for (const staging of stagings.toReversed()) await staging.end();
+  }
+}
+
+async function restoreInto(source: Source, order: Order): Promise<Restored> {
+  const path = databasePath(order.dataDir);
+  const snapDir = dirname(path);
+  makeDirectories(snapDir, 0o700);
+  const replayed = await atMoment(source, { ...order, path }, async (replay, moment) => ({
+    ...moment,
+    counts: replay.counts,
+    alarms: await replay.finish(),
+  }));
+  const known = source.catalog.timelines.map(({ lastRevision }) => lastRevision);
+  const newRevision =
+    bumped(Math.max(replayed.revision, ...known), order.bump) ?? replayed.revision;
+  const founding = boundToState(order.founding, [replayed.index, replayed.revision, newRevision]);
+  await changeDatabase(source.utl, path, async (opened) => {
+    const latest = await withPages(opened.file, () => latestRevision(opened.db.bucket("key")));
+    await rewriteDatabase(SILENT, opened, founding, order.bump > 0 ? newRevision - latest : 0);
+  });
+  makeDirectories(dirname(order.walDir), 0o700);
+  await writeLog({ directory: order.walDir, io: nodeFileIo }, snapDir, founding);
+  for (const made of [path, snapDir, dirname(snapDir)]) await syncPath(made);
+  return { ...replayed, newRevision, clusterId: founding.clusterId };
+}
+
+/**
+ * A multiple of `bump`. The backup may still grow while the members are restored one after the
+ * other, and rounding gives them the same revision all the same.
+ */
+function bumped(highest: number, bump: number): number | undefined {
+  return bump === 0 ? undefined : (Math.ceil(highest / bump) + 1) * bump;
+}
+
+/**
+ * Each member is restored by itself, and "latest" or "15m ago" may mean another entry for each.
+ * Raft would never notice that, but members with different cluster ids refuse each other.
+ */
+function boundToState(founding: Founding, position: readonly number[]): Founding {
+  if (founding.members.length === 1) return founding;
+  return { ...founding, clusterId: clusterId([founding.clusterId, ...position.map(BigInt)]) };
+}
+
+function viewOf(restored: Restored, dataDir: string): View {
+  const { timeline, index, revision, newRevision, counts } = restored;
+  const id = restored.clusterId.toString(16);
+  const time = new Date(restored.timeMs).toISOString();
+  return {
+    simple: (page) => {
+      page.line(`Restored ${restored.text}, into ${dataDir}`);
+      page.line(
+        `Timeline ${timeline}; keys: ${counts.keys}, leases: ${counts.leases}, users: ${counts.users}`,
+      );
+      const history = newRevision === revision ? "" : "; all before it is compacted";
+      page.line(`The cluster ${id} begins at revision ${newRevision}${history}`);
+    },
+    json: () => ({
+      revision,
+      time,
+      timeline,
+      index,
+      ...counts,
+      clusterId: id,
+      newRevision,
+      dataDir,
+    }),
+  };
+}

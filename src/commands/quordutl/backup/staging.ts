@@ -1,0 +1,71 @@
+import { existsSync } from "node:fs";
+import { type FileHandle, open, readdir, rename, rm, rmdir } from "node:fs/promises";
+import { basename, dirname, join, resolve } from "node:path";
+import { makeDirectories } from "../../../common/files/index.ts";
+import { lockFile } from "../../../storage/disk/index.ts";
+import { syncPath } from "../database.ts";
+
+/** The name of the place of work inside a directory that exists, and its ending beside a new one. */
+export const UNFINISHED = ".restoring";
+
+/**
+ * A directory that is filled under another name, so that no server finds half of it, not even after
+ * a crash. The next attempt removes what a killed one has left.
+ */
+export class Staging {
+  /** Where the content is made. */
+  readonly path: string;
+  readonly #target: string;
+  /** An existing target may be a mount point, which cannot be replaced. */
+  readonly #isInside: boolean;
+  /** The topmost directory that this attempt has made. */
+  #made: string | undefined;
+  #lock: FileHandle | undefined;
+
+  constructor(target: string) {
+    this.#target = resolve(target);
+    this.#isInside = existsSync(this.#target);
+    this.path = this.#isInside
+      ? join(this.#target, UNFINISHED)
+      : join(dirname(this.#target), `.${basename(this.#target)}${UNFINISHED}`);
+  }
+
+  /** Throws LockError if another process works on the same target. */
+  async begin(): Promise<void> {
+    this.#made = makeDirectories(this.path, 0o700);
+    const handle = await open(this.path, "r");
+    await lockFile(handle.fd, this.#target).catch(async (error: unknown) => {
+      await handle.close();
+      throw error;
+    });
+    this.#lock = handle;
+    for (const name of await readdir(this.path)) {
+      await rm(join(this.path, name), { recursive: true });
+    }
+  }
+
+  /** Gives the content, which must be synced, its name. A new target may be a part of it. */
+  async publish(part = this.path): Promise<void> {
+    await syncPath(part);
+    if (!this.#isInside) await rename(part, this.#target);
+    else {
+      // A server takes `member` for the sign of a data directory, so that comes last.
+      const names = await readdir(this.path);
+      names.sort((a, b) => Number(a === "member") - Number(b === "member"));
+      for (const name of names) await rename(join(this.path, name), join(this.#target, name));
+    }
+    await syncPath(dirname(this.path));
+  }
+
+  /** Removes all that is not published, and the empty directories that `begin` has made. */
+  async end(): Promise<void> {
+    if (this.#lock === undefined) return;
+    // If removing fails, too, the first error is the one to report.
+    await rm(this.path, { recursive: true, force: true }).catch(() => {});
+    const top = this.#made ?? this.path;
+    for (let path = dirname(this.path); path.length >= top.length; path = dirname(path)) {
+      await rmdir(path).catch(() => {});
+    }
+    await this.#lock.close();
+  }
+}

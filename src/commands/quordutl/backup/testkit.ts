@@ -1,0 +1,53 @@
+/** For tests and benches: writes the backup of an `Original` into a folder. */
+import { join } from "node:path";
+import { entryTimeMs } from "../../../wire/proto/index.ts";
+import { openArchive, RunWriter, type Segment, type Snapshot } from "../../../storage/archive/index.ts";
+import { Original, SETTINGS } from "../../../server/replay/testkit.ts";
+
+export interface RecorderOptions {
+  readonly clusterId?: bigint;
+  readonly keyFile?: string;
+  /** False: snapshots only, as of etcd. */
+  readonly hasLog?: boolean;
+}
+
+let originals = 0;
+
+/** A timeline in the folder `backup` of a directory. */
+export class Recorder {
+  readonly original: Original;
+  readonly folder: string;
+  readonly writer: RunWriter;
+  readonly #hasLog: boolean;
+
+  private constructor(original: Original, folder: string, options: RecorderOptions) {
+    const { clusterId = 0xc1n, keyFile, hasLog = true } = options;
+    const archive = openArchive(folder, { flags: {}, env: { QUORD_BACKUP_KEY_FILE: keyFile } });
+    this.original = original;
+    this.folder = folder;
+    this.writer = new RunWriter(archive, clusterId);
+    this.#hasLog = hasLog;
+  }
+
+  static async open(dir: string, options: RecorderOptions = {}): Promise<Recorder> {
+    const original = await Original.open(join(dir, `original-${originals++}`));
+    return new Recorder(original, join(dir, "backup"), options);
+  }
+
+  async snapshot(): Promise<Snapshot> {
+    const { state, revision, nowMs: timeMs } = this.original;
+    const settings = { ...SETTINGS, leaseTtlSecondsMin: SETTINGS.ttlSecondsMin, quotaBytes: 0 };
+    const at = { index: state.appliedIndex, revision, timeMs };
+    const facts = { ...at, settings: this.#hasLog ? settings : undefined };
+    return this.writer.putSnapshot(await this.original.snapshot(), facts);
+  }
+
+  /** Ships the entries since the last call. */
+  segment(): Promise<Segment> {
+    const { revision, nowMs } = this.original;
+    const entries = this.original.takeLog();
+    const times = entries.map(({ data }) => entryTimeMs(data) || nowMs);
+    const [earliestMs, latestMs] = [Math.min(...times), Math.max(...times)];
+    return this.writer.putSegment(entries, { revision, earliestMs, latestMs });
+  }
+}

@@ -1,0 +1,201 @@
+import { assert, PageMiss, retry, type SliceResult, type Slices } from "../../common/base/index.ts";
+import { api, ENTRY_TYPE, type Entry, type KeyRange, ProtoError } from "../../wire/proto/index.ts";
+import type { Db } from "../../storage/bolt/index.ts";
+import { commitTo, type PageFile, runSlices } from "../../storage/disk/index.ts";
+import { decodeKeyValue, type KeyValue } from "../../storage/mvcc/index.ts";
+import { assembleState, readState, type State, Unsupported } from "../../state/apply/index.ts";
+import { confStateOf } from "../../state/cluster/index.ts";
+import { type Fingerprint, fingerprintOf } from "./fingerprint.ts";
+import { openWorkFile, ReplayError, type WorkFileOptions } from "./work-file.ts";
+
+export interface ReplayOptions extends WorkFileOptions {
+  /** Those of the member that made the snapshot. Without entries they do not matter. */
+  readonly settings?: api.ReplaySettings | undefined;
+  /** Ends the work, which then throws the signal's reason. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Changes wait in memory until they take so much. */
+const PENDING_BYTES_MAX = 8 * 1024 * 1024;
+const PENDING_OPERATIONS_MAX = 20_000;
+
+const NO_SETTINGS = { ttlSecondsMin: 0, learnersMax: 1, persistCheckpoints: false };
+const NO_CLIENTS = { has: () => false };
+
+/**
+ * A state that goes from a snapshot through the entries behind it, in a file of its own. Its memory
+ * is the key index of a member, a small page cache and one commit. Methods throw ReplayError, and
+ * the errors of a damaged or full page file. After an error, only `close` may be called.
+ */
+export class Replay {
+  /** The stamp of the last entry that had one, and the highest of all; 0 without any. */
+  lastMs = 0;
+  highestMs = 0;
+  readonly #file: PageFile;
+  readonly #db: Db;
+  readonly #state: State;
+  readonly #signal: AbortSignal | undefined;
+  /** Bytes of entries to apply before the records of compacted revisions are removed again. */
+  #bytesToCompaction = 0;
+
+  private constructor(file: PageFile, db: Db, { settings = NO_SETTINGS, signal }: ReplayOptions) {
+    this.#file = file;
+    this.#db = db;
+    this.#signal = signal;
+    this.#state = assembleState(db, {
+      ...settings,
+      // The quota and the ids only shape answers. A full member has put its alarm into the log.
+      quotaBytes: -1,
+      ids: { clusterId: 0n, memberId: 0n },
+      clock: () => 0,
+      tokenTtlMs: 0,
+      compactionBatch: 0,
+      lines: { info: () => {} },
+      onRevision: () => {},
+    });
+  }
+
+  /** `snapshot` is what `snapshot save` writes. The caller removes the file after a failure. */
+  static async open(snapshot: AsyncIterable<Uint8Array>, options: ReplayOptions): Promise<Replay> {
+    const file = await openWorkFile(snapshot, options);
+    try {
+      if (await file.isBlank()) throw new ReplayError("the snapshot is empty");
+      const replay = new Replay(file, await file.openDb(), options);
+      await replay.#run(readState(replay.#state, replay.#db));
+      replay.#state.appliedIndex = replay.#state.storedIndex;
+      return replay;
+    } catch (error) {
+      await file.close();
+      throw error;
+    }
+  }
+
+  /** The last entry that the state has. */
+  get index(): number {
+    return this.#state.appliedIndex;
+  }
+
+  get revision(): number {
+    return this.#state.store.currentRevision;
+  }
+
+  get counts(): { readonly keys: number; readonly leases: number; readonly users: number } {
+    const { store, lessor, auth } = this.#state;
+    return { keys: store.keyCount, leases: lessor.size, users: auth.users.names().length };
+  }
+
+  /** Applies the entries that follow `index`, and stops behind the one that makes `revisionMax`. */
+  async apply(entries: readonly Entry[], revisionMax = Infinity): Promise<void> {
+    this.#signal?.throwIfAborted();
+    for (const entry of entries) {
+      if (this.revision >= revisionMax) return;
+      try {
+        const applying = this.#begin(entry);
+        const step = applying?.next();
+        if (step?.done === false) await this.#run(applying!, step);
+      } catch (error) {
+        if (!(error instanceof ProtoError || error instanceof Unsupported)) throw error;
+        throw new ReplayError(`entry ${entry.index} cannot be applied: ${error.message}`);
+      }
+      this.#bytesToCompaction -= entry.data.length;
+      if (this.#isCommitDue) await this.#commit();
+      if (this.#bytesToCompaction < 0 && this.#isCompactionPending) await this.#compact();
+    }
+  }
+
+  /** The pairs of a range, in the order of their keys. */
+  async read(range: KeyRange): Promise<KeyValue[]> {
+    const found = await this.#run(this.#state.store.range(range));
+    assert(typeof found !== "string", "the current revision can be read");
+    return Array.from(found.kvs, decodeKeyValue);
+  }
+
+  async fingerprint(): Promise<Fingerprint> {
+    await this.#compact();
+    return this.#run(fingerprintOf(this.#state, this.#db));
+  }
+
+  /**
+   * Makes the file an ordinary page file of this state, but does not sync it. Clears the alarms,
+   * which name members that a restored cluster does not have, and returns them.
+   */
+  async finish(): Promise<readonly api.AlarmMember[]> {
+    const { alarms } = this.#state;
+    const raised = [...alarms.list()];
+    for (const alarm of raised) {
+      await this.#run(retry(() => alarms.apply({ ...alarm, action: api.ALARM_ACTION.DEACTIVATE })));
+    }
+    await this.#compact();
+    await this.#commit();
+    return raised;
+  }
+
+  close(): Promise<void> {
+    return this.#file.close();
+  }
+
+  /** Applies an entry at once, or returns the slices that do it. */
+  #begin(entry: Entry): Slices<unknown> | undefined {
+    const state = this.#state;
+    if (entry.index !== this.index + 1) {
+      throw new ReplayError(`entry ${entry.index} does not follow entry ${this.index}`);
+    }
+    if (entry.type === ENTRY_TYPE.confChange) {
+      const changed = state.applyConfChange(entry, () => confStateOf(state.members.allKnown()));
+      return "next" in changed ? changed : undefined;
+    }
+    if (entry.type !== ENTRY_TYPE.normal) throw new Unsupported(`its type is ${entry.type}`);
+    const applied = state.apply(entry, NO_CLIENTS);
+    this.lastMs = state.request.timeMs || this.lastMs;
+    this.highestMs = Math.max(this.highestMs, this.lastMs);
+    return "next" in applied ? applied : undefined;
+  }
+
+  get #isCommitDue(): boolean {
+    const { pendingBytes, pendingOperations } = this.#db;
+    return pendingBytes >= PENDING_BYTES_MAX || pendingOperations >= PENDING_OPERATIONS_MAX;
+  }
+
+  get #isCompactionPending(): boolean {
+    return this.#state.store.compactionsPending > 0;
+  }
+
+  async #commit(): Promise<void> {
+    await this.#run(retry(() => this.#state.beforeCommit()));
+    await commitTo(this.#file, this.#db);
+  }
+
+  /**
+   * A compaction refuses later requests from its entry on, but its records can wait. Removing them
+   * reads the whole file, so it is done once for as many bytes of entries as the file has.
+   */
+  async #compact(): Promise<void> {
+    if (!this.#isCompactionPending) return;
+    this.#state.store.mergeCompactions();
+    const job = this.#state.store.runCompaction();
+    for (let step = job.next(); step.done !== true; step = job.next()) {
+      this.#signal?.throwIfAborted();
+      if (step.value instanceof PageMiss) await this.#file.load(step.value.page);
+      else if (step.value === "batch" && this.#isCommitDue) await this.#commit();
+      else await new Promise(setImmediate);
+    }
+    await this.#commit();
+    this.#bytesToCompaction = (this.#db.sizeInPages - this.#db.freePages) * this.#db.pageSize;
+  }
+
+  #run<T>(slices: Slices<T>, first = slices.next()): Promise<T> {
+    return runSlices(this.#file, untilAborted(slices, first, this.#signal));
+  }
+}
+
+function* untilAborted<T>(
+  slices: Slices<T>,
+  first: SliceResult<T>,
+  signal: AbortSignal | undefined,
+): Slices<T> {
+  for (let step = first; ; step = slices.next()) {
+    if (step.done === true) return step.value;
+    yield step.value;
+    signal?.throwIfAborted();
+  }
+}

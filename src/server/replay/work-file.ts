@@ -1,0 +1,59 @@
+import { createHash } from "node:crypto";
+import { open, unlink } from "node:fs/promises";
+import { EMPTY_BYTES, equalBytes } from "../../common/base/index.ts";
+import { nodeFileIo, PageFile } from "../../storage/disk/index.ts";
+
+/** A snapshot or an entry that cannot be replayed. The message says which, and why. */
+export class ReplayError extends Error {}
+
+const SHA256_BYTES = 32;
+/** A replay appends, and reads most pages once, so a larger cache would not make it faster. */
+const CACHE_BYTES = 16 * 1024 * 1024;
+
+export interface WorkFileOptions {
+  /** The file to make. */
+  readonly path: string;
+  /** Removes the name at once, so that not even a killed process leaves decrypted data behind. */
+  readonly isTemporary: boolean;
+}
+
+/**
+ * Copies a snapshot, as `snapshot save` writes it, and opens the copy. Nothing is ever synced: an
+ * interrupted replay begins again. Throws ReplayError, the stream's errors, and the system's.
+ */
+export async function openWorkFile(
+  snapshot: AsyncIterable<Uint8Array>,
+  { path, isTemporary }: WorkFileOptions,
+): Promise<PageFile> {
+  const handle = await open(path, "wx+", 0o600);
+  try {
+    if (isTemporary) await unlink(path);
+    for await (const chunk of checked(snapshot)) {
+      await handle.writeFile(chunk).catch((error: Error) => {
+        throw Object.assign(error, { path });
+      });
+    }
+    const own = { open: async () => handle.fd, close: () => handle.close(), sync: async () => {} };
+    return await PageFile.open(path, { io: { ...nodeFileIo, ...own }, cacheBytes: CACHE_BYTES });
+  } catch (error) {
+    await handle.close();
+    throw error;
+  }
+}
+
+/** The pages of a snapshot, without the SHA-256 behind them. Throws at the end if that differs. */
+async function* checked(snapshot: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const hash = createHash("sha256");
+  let tail = EMPTY_BYTES;
+  let pagesBytes = 0;
+  for await (const chunk of snapshot) {
+    const bytes = Buffer.concat([tail, chunk]);
+    const pages = bytes.subarray(0, -SHA256_BYTES);
+    tail = bytes.subarray(pages.length);
+    pagesBytes += pages.length;
+    hash.update(pages);
+    yield pages;
+  }
+  if (pagesBytes > 0 && equalBytes(hash.digest(), tail)) return;
+  throw new ReplayError("the snapshot does not match the SHA-256 at its end");
+}
