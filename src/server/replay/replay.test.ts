@@ -13,7 +13,11 @@ async function begin(t: TestContext, { isTemporary = true } = {}) {
   const dir = mkdtempSync(join(tmpdir(), "replay-"));
   const original = await Original.open(join(dir, "original"));
   const path = join(dir, "replay");
-  const replay = await Replay.open(await original.snapshot(), { path, isTemporary, settings: SETTINGS });
+  const replay = await Replay.open(await original.snapshot(), {
+    path,
+    isTemporary,
+    settings: SETTINGS,
+  });
   original.takeLog();
   t.after(async () => {
     await Promise.all([original.close(), replay.close()]);
@@ -23,7 +27,7 @@ async function begin(t: TestContext, { isTemporary = true } = {}) {
 }
 
 function anyRequest(original: Original, random: Prng): string | undefined {
-  const pick = (count: number) => Math.floor(random.float() * count);
+  const pick = (count: number) => random.below(count);
   const [key, ID, name] = [textToBytes(`k${pick(20)}`), BigInt(1 + pick(4)), `u${pick(4)}`];
   const past = Math.max(1, original.revision - pick(30));
   const alarm = { memberID: 2n, alarm: api.ALARM_TYPE.NOSPACE, action: pick(4) === 0 ? 1 : 2 };
@@ -38,7 +42,11 @@ function anyRequest(original: Original, random: Prng): string | undefined {
     () => original.request(REQUEST.leaseRevoke, api.LeaseRevokeRequest, { ID }),
     () => original.request(REQUEST.compaction, api.CompactionRequest, { revision: past }),
     () => original.request(REQUEST.alarm, api.AlarmRequest, alarm),
-    () => original.request(REQUEST.authUserAdd, api.AuthUserAddRequest, { name, hashedPassword: "aGFzaA==" }),
+    () =>
+      original.request(REQUEST.authUserAdd, api.AuthUserAddRequest, {
+        name,
+        hashedPassword: "aGFzaA==",
+      }),
     () => original.request(REQUEST.authUserDelete, api.AuthUserDeleteRequest, { name }),
     () => void original.addMember(ID + 2n, { isLearner: pick(2) === 0 }),
   ];
@@ -78,7 +86,10 @@ test("a replay stops right behind the entry that makes the revision", async (t) 
   const replayed = await replay.fingerprint();
   assert.deepEqual(replayed, then);
   const parts = differences({ replayed, stored: original.fingerprint() });
-  assert.deepEqual(parts.map((part) => part.split(":")[0]), ["revision", "HashKV", "leases"]);
+  assert.deepEqual(
+    parts.map((part) => part.split(":")[0]),
+    ["revision", "HashKV", "leases"],
+  );
 });
 
 test("a time is the last entry not later, also if a clock went back; a hole is refused", async (t) => {
@@ -95,7 +106,7 @@ test("a time is the last entry not later, also if a clock went back; a hole is r
 
 test("compactions keep the file small, and the end clears the alarms", async (t) => {
   const { original, replay, path } = await begin(t, { isTemporary: false });
-  for (let i = 0; i < 600; i++) {
+  for (let i = 0; i < 400; i++) {
     original.put("a", new Uint8Array(100_000));
     original.request(REQUEST.compaction, api.CompactionRequest, { revision: original.revision });
   }

@@ -78,7 +78,11 @@ export class Original {
 
   put(key: string | Uint8Array, value: string | Uint8Array, lease = 0n): string | undefined {
     const bytes = (text: string | Uint8Array) => Buffer.from(text);
-    return this.request(REQUEST.put, api.PutRequest, { key: bytes(key), value: bytes(value), lease });
+    return this.request(REQUEST.put, api.PutRequest, {
+      key: bytes(key),
+      value: bytes(value),
+      lease,
+    });
   }
 
   addMember(id: bigint, { isLearner = false } = {}): void {

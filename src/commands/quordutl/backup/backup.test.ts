@@ -26,7 +26,12 @@ async function record(t: TestContext, dir: string, options: RecorderOptions = {}
     if (n % 3 === 0 && options.hasLog !== false) pieces.push(await recorder.segment());
     if (n === 6) pieces.push(await recorder.snapshot());
   }
-  return { recorder, original, hashes, paths: pieces.map(({ name }) => join(recorder.folder, name)) };
+  return {
+    recorder,
+    original,
+    hashes,
+    paths: pieces.map(({ name }) => join(recorder.folder, name)),
+  };
 }
 
 async function stage(t: TestContext, options: RecorderOptions = {}) {
@@ -177,7 +182,10 @@ test("get prints keys below the last slash, in a file that holds any bytes", asy
   const { run, original, recorder } = await stage(t);
   assert.equal((await run("get", "shop/k1", "--at=5")).out, "k1: v1\n");
   assert.equal((await run("get", "shop/", "--prefix", "--at", at(2))).out, "k1: v1\nk2: v2\n");
-  assert.match((await run("get", "shop/k3", "--at=2")).err, /there is no key "shop\/k3" at revision 2/);
+  assert.match(
+    (await run("get", "shop/k3", "--at=2")).err,
+    /there is no key "shop\/k3" at revision 2/,
+  );
   const value = Uint8Array.from({ length: 256 }, (_, byte) => byte);
   original.put("bin/x", value);
   original.request(REQUEST.compaction, api.CompactionRequest, { revision: original.revision });

@@ -1,7 +1,12 @@
 /** For tests and benches: writes the backup of an `Original` into a folder. */
 import { join } from "node:path";
 import { entryTimeMs } from "../../../wire/proto/index.ts";
-import { openArchive, RunWriter, type Segment, type Snapshot } from "../../../storage/archive/index.ts";
+import {
+  openArchive,
+  RunWriter,
+  type Segment,
+  type Snapshot,
+} from "../../../storage/archive/index.ts";
 import { Original, SETTINGS } from "../../../server/replay/testkit.ts";
 
 export interface RecorderOptions {
