@@ -40,6 +40,8 @@ export function writeDeb(
     "lib/systemd/system/quord.service": ownFile("debian/quord.service"),
     "etc/quord/agent.yaml": ownFile("debian/agent.yaml"),
     "lib/systemd/system/quord-agent.service": ownFile("debian/quord-agent.service"),
+    "etc/default/quord-backup": ownFile("debian/quord-backup.default"),
+    "lib/systemd/system/quord-backup.service": ownFile("debian/quord-backup.service"),
   });
   const fields = [
     `Version: ${VERSION}`,
@@ -49,7 +51,7 @@ export function writeDeb(
   ];
   const control = writeTree({
     control: `${ownFile("debian/control")}${fields.join("\n")}\n`,
-    conffiles: "/etc/default/quord\n/etc/quord/agent.yaml\n",
+    conffiles: "/etc/default/quord\n/etc/default/quord-backup\n/etc/quord/agent.yaml\n",
     md5sums: run(["find", "lib", "usr", "-type", "f", "-exec", "md5sum", "{}", "+"], { cwd: data }),
     postinst: { program: ownFile("debian/postinst") },
     prerm: { program: ownFile("debian/prerm") },

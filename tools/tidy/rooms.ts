@@ -125,6 +125,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       imports: "base timers observe command-line sockets core process serve shared",
     },
     "grpc-proxy": { kind: "edge", imports: "*", folders: ". start" },
+    backup: { kind: "edge", imports: "*" },
     agent: { kind: "edge", imports: "*" },
   },
   commands: {

@@ -2,8 +2,9 @@ import { isDeepStrictEqual } from "node:util";
 import { systemErrorText } from "../../common/base/index.ts";
 import type { Family, Logger } from "../../common/observe/index.ts";
 import { sleep } from "../../common/timers/index.ts";
+import { gauge } from "../shared/index.ts";
 import { Cluster } from "./cluster.ts";
-import { gauge, joinFamilies } from "./metrics.ts";
+import { joinFamilies } from "./metrics.ts";
 import type { Part, Running, Surroundings } from "./part.ts";
 import type { Plan } from "./plan.ts";
 

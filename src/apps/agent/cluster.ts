@@ -13,8 +13,8 @@ import {
   StatusError,
 } from "../../client/core/index.ts";
 import { Catalog, Registrar } from "../../client/directory/index.ts";
+import { gauge } from "../shared/index.ts";
 import { type ClusterSettings, passwordOf } from "./cluster-settings.ts";
-import { gauge } from "./metrics.ts";
 import { followTls } from "./tls.ts";
 
 const CLIENT_OPTIONS = { ...LASTING_CLIENT, timeoutMs: 5_000, silenceMs: 5_000 };

@@ -1,19 +1,4 @@
-import type { Family, Labels } from "../../common/observe/index.ts";
-
-/** A truth value counts as 1 or 0. Undefined leaves the series out. */
-type Value = number | boolean | undefined;
-
-const family =
-  (type: Family["type"]) =>
-  (name: string, help: string, value: Value, labels: Labels = {}): Family => ({
-    name,
-    type,
-    help,
-    samples: () => (value === undefined ? [] : [[labels, Number(value)]]),
-  });
-
-/** Each makes a family of one series, with its present value. */
-export const [gauge, counter] = [family("gauge"), family("counter")];
+import type { Family } from "../../common/observe/index.ts";
 
 /** Parts of one kind have families of the same name, and a page may list a name only once. */
 export function joinFamilies(families: readonly Family[]): Family[] {

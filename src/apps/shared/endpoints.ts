@@ -25,7 +25,7 @@ type Endpoint = Pick<ClientRecord, "url" | "priority" | "weight">;
  * down now stays in the list. Rejects if the domain has no records.
  */
 export async function findEndpoints(
-  flags: FlagValues<typeof endpointFlags>,
+  flags: Omit<FlagValues<typeof endpointFlags>, "listen-addr">,
   logger: Logger,
 ): Promise<Endpoint[]> {
   const given = flags.endpoints.map((url) => ({ url: url.trim(), priority: 0, weight: 0 }));

@@ -26,6 +26,9 @@ function commandsOf(name: string): Command<Output>[] {
     lazy("agent", "Check services, answer DNS and render files on this machine", () =>
       import("../../apps/agent/index.ts").then((m) => m.agentCommand),
     ),
+    lazy("backup", "Back a cluster up, continuously, to a folder or to S3", () =>
+      import("../../apps/backup/index.ts").then((m) => m.backupCommand),
+    ),
     group("gateway", "Forward TCP connections to the members of a cluster", () =>
       import("../../apps/tcp-gateway/index.ts").then((m) => m.startGateway),
     ),
@@ -53,7 +56,7 @@ async function withServer(root: Command<Output>): Promise<Command<Output>> {
 }
 
 /**
- * `quord agent`, `quord gateway` and `quord grpc-proxy`. Ends the process if the start fails; a
+ * `quord agent`, `backup`, `gateway` and `grpc-proxy`. Ends the process if the start fails; a
  * program that has started runs on until a signal ends it.
  */
 export async function runApp(argv: readonly string[]): Promise<void> {
@@ -61,7 +64,7 @@ export async function runApp(argv: readonly string[]): Promise<void> {
   const name = calledName(process.env, "quord");
   const root = {
     use: name,
-    short: "Run an agent or a proxy",
+    short: "Run an agent, a backup or a proxy",
     flags: {},
     commands: commandsOf(name),
   };
@@ -72,7 +75,7 @@ export async function runApp(argv: readonly string[]): Promise<void> {
     rootFlagsShown: false,
     helpFooter: "",
     // etcd's proxies do so.
-    repeatsUsageErrors: argv[0] !== "agent",
+    repeatsUsageErrors: argv[0] !== "agent" && argv[0] !== "backup",
     context: () => stdout,
     out: (text: string) => stdout.write(text),
     err: (text: string) => stderr.write(text),

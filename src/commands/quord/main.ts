@@ -1,5 +1,13 @@
 /** The programs on the client do not load the member's code, which would cost them memory. */
-const APPS = ["agent", "gateway", "grpc-proxy", "completion", "__complete", "__completeNoDesc"];
+const APPS = [
+  "agent",
+  "backup",
+  "gateway",
+  "grpc-proxy",
+  "completion",
+  "__complete",
+  "__completeNoDesc",
+];
 
 const argv = process.argv.slice(2);
 if (APPS.includes(argv[0] ?? "")) void import("./apps.ts").then(({ runApp }) => runApp(argv));

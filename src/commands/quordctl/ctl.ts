@@ -9,6 +9,8 @@ import {
   type Output,
   Progress,
   render,
+  userOf,
+  variableOf,
 } from "../../common/command-line/index.ts";
 import type { Reloaded } from "../../wire/tls/index.ts";
 import type {
@@ -18,7 +20,7 @@ import type {
   ConnectionInfo,
   FailedAttempt,
 } from "../../client/core/index.ts";
-import { applyEnvironment, variableOf } from "./environment.ts";
+import { applyEnvironment } from "./environment.ts";
 import { type GlobalFlags, globalFlags } from "./global-flags.ts";
 import { logLine } from "./log-line.ts";
 import { LineReader } from "./line-reader.ts";
@@ -246,10 +248,8 @@ export class Ctl {
   async #credentials({ user, password, token = "", prompt }: Access): Promise<Credentials> {
     if (token !== "") return { token };
     if (user === "") return {};
-    if (password !== "") return { username: user, password };
-    const colon = user.indexOf(":");
-    if (colon < 0) return { username: user, password: await this.#askPassword(prompt) };
-    return { username: user.slice(0, colon), password: user.slice(colon + 1) };
+    const given = userOf({ user, password });
+    return { username: given.name, password: given.password ?? (await this.#askPassword(prompt)) };
   }
 
   /** Asks once for each prompt, also if the command opens many connections. */

@@ -1,14 +1,16 @@
-import { Exit, EXIT, type FlagSet, GoTextError } from "../../common/command-line/index.ts";
+import {
+  Exit,
+  EXIT,
+  type FlagSet,
+  GoTextError,
+  variableOf,
+} from "../../common/command-line/index.ts";
 import { globalFlags } from "./global-flags.ts";
 import { type LogEntry, logLine } from "./log-line.ts";
 
 const PREFIX = "ETCDCTL_";
 /** The command `watch` reads these, which are unknown variables to other commands. */
 const WATCH_VARIABLES = ["ETCDCTL_WATCH_KEY", "ETCDCTL_WATCH_RANGE_END"];
-
-export function variableOf(flag: string): string {
-  return PREFIX + flag.toUpperCase().replaceAll("-", "_");
-}
 
 /**
  * Sets flags that were not given from the environment. As in etcdctl, a variable beside its flag

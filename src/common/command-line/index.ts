@@ -22,6 +22,7 @@ export {
   runProgram,
 } from "./command.ts";
 export { completionCommand } from "./completion.ts";
+export { connectionFlags, userOf, variableOf } from "./connection-flags.ts";
 export { FieldLines } from "./fields.ts";
 export {
   boolFlag,

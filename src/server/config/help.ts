@@ -11,6 +11,7 @@ export const hint = (name: string): string => `Usage:
   ${name} preflight [flags]
   ${name} dev --members 3
   ${name} agent --config FILE
+  ${name} backup --to DESTINATION
   ${name} gateway start --help
   ${name} grpc-proxy start --help
   ${name} shims DIR

@@ -52,7 +52,12 @@ test("a stream without entries tells the settings once, and how far the log goes
   const stream = follow(server, 0);
   await stream.until(({ confirmedIndex }) => confirmedIndex === server.member.state.appliedIndex);
   const [first, second] = stream.responses();
-  const settings = { ttlSecondsMin: 5, learnersMax: 3, persistCheckpoints: false };
+  const settings = {
+    leaseTtlSecondsMin: 5,
+    learnersMax: 3,
+    quotaBytes: 0,
+    persistCheckpoints: false,
+  };
   assert.deepEqual([{ ...first!.settings }, second!.settings], [settings, undefined]);
   assert.deepEqual(stream.entries(), []);
 });

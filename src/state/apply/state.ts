@@ -174,9 +174,9 @@ export class State {
   }
 
   /** The settings that decide what an entry does. A replay elsewhere needs the same. */
-  get replaySettings(): api.ReplaySettings {
+  get replaySettings(): Omit<api.ReplaySettings, "quotaBytes"> {
     return {
-      ttlSecondsMin: this.lessor.ttlSecondsMin,
+      leaseTtlSecondsMin: this.lessor.ttlSecondsMin,
       learnersMax: this.#learnersMax,
       persistCheckpoints: this.#persistCheckpoints,
     };

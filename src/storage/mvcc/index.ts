@@ -27,6 +27,7 @@ export {
   readMain,
   revisionKey,
 } from "./records/revision.ts";
+export { storedRevisionOf } from "./restore.ts";
 export { Store } from "./store.ts";
 export { type RevisionRefusal, StoreError } from "./store-state.ts";
 export type { WriteTxn } from "./txn.ts";

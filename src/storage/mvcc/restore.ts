@@ -1,6 +1,8 @@
 import { inSlices, SliceBudget, type Slices } from "../../common/base/index.ts";
-import type { Compactions } from "./compaction/compaction.ts";
+import type { Db } from "../bolt/index.ts";
+import { type Compactions, SCHEDULED } from "./compaction/compaction.ts";
 import { RecordScan } from "./records/record-scan.ts";
+import { readMain } from "./records/revision.ts";
 import { KEY_COST } from "./costs.ts";
 import { StoreError, type StoreState } from "./store-state.ts";
 
@@ -29,6 +31,13 @@ export function* restore(
     budget.spend(KEY_COST);
     if (budget.isSpent()) yield undefined;
   }
+}
+
+/** The revision that `restore` would find in a page file, without the index. Throws PageMiss. */
+export function storedRevisionOf(db: Db): number {
+  const cursor = db.bucket("key").cursor();
+  const scheduled = db.bucket("meta").get(SCHEDULED);
+  return Math.max(cursor.last() ? readMain(cursor.key) : 1, scheduled ? readMain(scheduled) : 1);
 }
 
 class Restore {

@@ -110,6 +110,14 @@ test("the life of the package", async (t) => {
     assert.deepEqual([await agent("ActiveState"), await agent("MainPID")], ["active", pid]);
   });
 
+  await t.test("the backup is off until enabled, and then stores a snapshot", async () => {
+    const backup = (property: string): Promise<string> => unit(property, "quord-backup");
+    assert.equal(await backup("UnitFileState"), "disabled");
+    await sh("systemctl enable --now quord-backup");
+    assert.equal(await sh(`stat -c %U /proc/${await backup("MainPID")}`), "quord-backup");
+    await until(async () => (await sh("find /var/lib/quord-backup -name '*.snapshot'")) !== "");
+  });
+
   await t.test("a purge stops the member, and keeps the data for the older package", async () => {
     assert.match(await sh("dpkg --purge quord"), /the data in \/var\/lib\/quord are kept/);
     assert.equal(await unit("ActiveState"), "inactive");

@@ -2,7 +2,7 @@ import type { Family } from "../../../common/observe/index.ts";
 import { sleep } from "../../../common/timers/index.ts";
 import { type Client, Deadline, kv, StatusError } from "../../../client/core/index.ts";
 import { keyOf, listingOf, type Offer, type Registrar } from "../../../client/directory/index.ts";
-import { counter, gauge } from "../metrics.ts";
+import { counter, gauge } from "../../shared/index.ts";
 import type { Running, Surroundings } from "../part.ts";
 import { Check, PASSING, type Verdict } from "./check.ts";
 import { probeOf } from "./probes.ts";

@@ -6,7 +6,7 @@ import {
   domainProblem,
   startDns,
 } from "../../dns-server/index.ts";
-import { counter } from "../metrics.ts";
+import { counter } from "../../shared/index.ts";
 import type { Running, Section, Surroundings } from "../part.ts";
 import type { Setting } from "../setting.ts";
 

@@ -6,7 +6,7 @@ import {
   startTemplate,
   type TemplateOptions,
 } from "../../templates/index.ts";
-import { counter, gauge } from "../metrics.ts";
+import { counter, gauge } from "../../shared/index.ts";
 import { type Part, partsOfList, type Running, type Section } from "../part.ts";
 import type { Setting } from "../setting.ts";
 

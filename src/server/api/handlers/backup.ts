@@ -69,11 +69,12 @@ class EntryStream {
     // The stream may outlive the caller's role or token.
     const refusal = context.authorizer.refusal(call.caller, "root");
     if (refusal !== undefined) return call.end(fail(refusal));
+    const { quotaBytes } = context.limits;
     packed.reset();
     packEntries(packed, slice);
     const response = encodeBriefly(api.EntriesResponse, {
       header: context.header(),
-      settings: this.#isFirst ? context.state.replaySettings : undefined,
+      settings: this.#isFirst ? { ...context.state.replaySettings, quotaBytes } : undefined,
       entries: packed.view(),
       revision,
       confirmedIndex: this.#confirmedIndex,

@@ -24,7 +24,7 @@ const HASHES_MAX = 10;
 
 const NONE: ReadonlySet<string> = new Set();
 
-const SCHEDULED = textToBytes("scheduledCompactRev");
+export const SCHEDULED = textToBytes("scheduledCompactRev");
 const FINISHED = textToBytes("finishedCompactRev");
 
 export interface CompactionResult {

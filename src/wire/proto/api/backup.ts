@@ -7,9 +7,10 @@ export const EntriesRequest = message("quordpb.EntriesRequest", { from_index: ui
 export type EntriesRequest = MessageOf<typeof EntriesRequest>;
 
 export const ReplaySettings = message("quordpb.ReplaySettings", {
-  ttl_seconds_min: int64(1),
+  lease_ttl_seconds_min: int64(1),
   learners_max: uint32(2),
   persist_checkpoints: bool(3),
+  quota_bytes: int64(4),
 });
 export type ReplaySettings = MessageOf<typeof ReplaySettings>;
 

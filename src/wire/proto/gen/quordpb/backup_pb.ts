@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file quordpb/backup.proto.
  */
 export const file_quordpb_backup: GenFile = /*@__PURE__*/
-  fileDesc("ChRxdW9yZHBiL2JhY2t1cC5wcm90bxIHcXVvcmRwYiIkCg5FbnRyaWVzUmVxdWVzdBISCgpmcm9tX2luZGV4GAEgASgEIqYBCg9FbnRyaWVzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEikKCHNldHRpbmdzGAIgASgLMhcucXVvcmRwYi5SZXBsYXlTZXR0aW5ncxIPCgdlbnRyaWVzGAMgASgMEhAKCHJldmlzaW9uGAQgASgDEhcKD2NvbmZpcm1lZF9pbmRleBgFIAEoBCJcCg5SZXBsYXlTZXR0aW5ncxIXCg90dGxfc2Vjb25kc19taW4YASABKAMSFAoMbGVhcm5lcnNfbWF4GAIgASgNEhsKE3BlcnNpc3RfY2hlY2twb2ludHMYAyABKAgySAoGQmFja3VwEj4KB0VudHJpZXMSFy5xdW9yZHBiLkVudHJpZXNSZXF1ZXN0GhgucXVvcmRwYi5FbnRyaWVzUmVzcG9uc2UwAWIGcHJvdG8z", [file_etcdserverpb_header]);
+  fileDesc("ChRxdW9yZHBiL2JhY2t1cC5wcm90bxIHcXVvcmRwYiIkCg5FbnRyaWVzUmVxdWVzdBISCgpmcm9tX2luZGV4GAEgASgEIqYBCg9FbnRyaWVzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEikKCHNldHRpbmdzGAIgASgLMhcucXVvcmRwYi5SZXBsYXlTZXR0aW5ncxIPCgdlbnRyaWVzGAMgASgMEhAKCHJldmlzaW9uGAQgASgDEhcKD2NvbmZpcm1lZF9pbmRleBgFIAEoBCJ3Cg5SZXBsYXlTZXR0aW5ncxIdChVsZWFzZV90dGxfc2Vjb25kc19taW4YASABKAMSFAoMbGVhcm5lcnNfbWF4GAIgASgNEhsKE3BlcnNpc3RfY2hlY2twb2ludHMYAyABKAgSEwoLcXVvdGFfYnl0ZXMYBCABKAMySAoGQmFja3VwEj4KB0VudHJpZXMSFy5xdW9yZHBiLkVudHJpZXNSZXF1ZXN0GhgucXVvcmRwYi5FbnRyaWVzUmVzcG9uc2UwAWIGcHJvdG8z", [file_etcdserverpb_header]);
 
 /**
  * @generated from message quordpb.EntriesRequest
@@ -89,9 +89,9 @@ export const EntriesResponseSchema: GenMessage<EntriesResponse> = /*@__PURE__*/
  */
 export type ReplaySettings = Message<"quordpb.ReplaySettings"> & {
   /**
-   * @generated from field: int64 ttl_seconds_min = 1;
+   * @generated from field: int64 lease_ttl_seconds_min = 1;
    */
-  ttlSecondsMin: bigint;
+  leaseTtlSecondsMin: bigint;
 
   /**
    * @generated from field: uint32 learners_max = 2;
@@ -102,6 +102,11 @@ export type ReplaySettings = Message<"quordpb.ReplaySettings"> & {
    * @generated from field: bool persist_checkpoints = 3;
    */
   persistCheckpoints: boolean;
+
+  /**
+   * @generated from field: int64 quota_bytes = 4;
+   */
+  quotaBytes: bigint;
 };
 
 /**

@@ -1,0 +1,145 @@
+import { type api, CODE, type Entry, unpackEntries } from "../../wire/proto/index.ts";
+import {
+  backup,
+  Client,
+  type ClientOptions,
+  type Credentials,
+  Deadline,
+  kv,
+  LASTING_CLIENT,
+  maintenance,
+  type MessageStream,
+  StatusError,
+  within,
+} from "../../client/core/index.ts";
+
+/** How to reach any member. */
+export interface Access extends Credentials, Pick<ClientOptions, "dial"> {
+  /** A member that does not sign in, or does not show that it is up to date, in this time is left. */
+  readonly patienceMs: number;
+}
+
+/** One response of a member. `proto/quordpb/backup.proto` explains the fields. */
+export interface Batch extends Pick<api.EntriesResponse, "revision" | "confirmedIndex"> {
+  readonly clusterId: bigint;
+  readonly settings: api.ReplaySettings;
+  readonly entries: readonly Entry[];
+}
+
+/** The member is etcd, or a quord from before backups. */
+export class NoLog extends Error {}
+
+/** The log of the member does not go on from the last entry of the backup. */
+export class LogLost extends Error {}
+
+/** A member commits its page file before a snapshot, which may take long on a busy disk. */
+const SNAPSHOT_SILENCE_MS = 60_000;
+
+/**
+ * One connection to one member. It is never opened again, so all that comes through it is from one
+ * process, and therefore from one log. Calls fail with the reason why the connection has ended.
+ */
+export class Link {
+  readonly endpoint: string;
+  readonly #client: Client;
+  readonly #patienceMs: number;
+  readonly #ended = new AbortController();
+  readonly #signal: AbortSignal;
+  #holders = 1;
+
+  constructor(endpoint: string, { patienceMs, dial, ...user }: Access, signal: AbortSignal) {
+    this.endpoint = endpoint;
+    this.#patienceMs = patienceMs;
+    this.#signal = AbortSignal.any([signal, this.#ended.signal]);
+    let dials = 0;
+    this.#client = new Client({
+      ...LASTING_CLIENT,
+      ...user,
+      endpoints: [endpoint],
+      lookUp: undefined,
+      attemptsMax: 1,
+      dialTimeoutMs: patienceMs,
+      dial: (...args) =>
+        dials++ === 0 ? dial(...args) : Promise.reject(new Error("the member is stopping")),
+      onConnection: (event) => "reason" in event && this.#ended.abort(new Error(event.reason)),
+    });
+  }
+
+  /** The member's responses, for ever. Throws `NoLog`, or `LogLost` if the next entry is gone. */
+  async *entries(fromIndex: number): AsyncGenerator<Batch, never> {
+    const silent = (): Error => new Error("the member does not show that it is up to date");
+    const stream = await this.#open(this.#client.stream(backup.entries), { fromIndex });
+    let settings: api.ReplaySettings | undefined;
+    try {
+      // Only time in which this side waits counts against the member.
+      for (let leftMs = this.#patienceMs; ; ) {
+        const deadline = Deadline.in(leftMs);
+        const response = await this.#wait(stream.next(), deadline, silent);
+        if (response === undefined) throw new Error("the member has ended the stream");
+        const { header, revision, confirmedIndex } = response;
+        leftMs = confirmedIndex > 0 ? this.#patienceMs : deadline.remainingMs!;
+        settings ??= response.settings!;
+        const entries = unpackEntries(response.entries);
+        yield { clusterId: header!.clusterId, settings, entries, revision, confirmedIndex };
+      }
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error;
+      if (error.code === CODE.unimplemented) throw new NoLog(error.message);
+      throw error.code === CODE.outOfRange ? new LogLost(error.message) : error;
+    } finally {
+      stream.cancel();
+    }
+  }
+
+  /** Resolves to the id of the cluster once the member has all acknowledged writes. */
+  async caughtUp(): Promise<bigint> {
+    const read = this.#client.call(kv.range, { key: Uint8Array.of(0), countOnly: true });
+    return (await this.#wait(read, Deadline.in(this.#patienceMs))).header!.clusterId;
+  }
+
+  /** The pieces of a snapshot; the last one is its SHA-256. `close` waits for their end. */
+  async *snapshot(): AsyncGenerator<Uint8Array, void> {
+    this.#holders++;
+    try {
+      const stream = await this.#open(this.#client.stream(maintenance.snapshot), {});
+      try {
+        for (;;) {
+          const piece = await this.#wait(stream.next(), Deadline.in(SNAPSHOT_SILENCE_MS));
+          if (piece === undefined) return;
+          yield piece.blob;
+        }
+      } finally {
+        stream.cancel();
+      }
+    } finally {
+      this.close();
+    }
+  }
+
+  close(): void {
+    if (--this.#holders > 0) return;
+    this.#ended.abort(new Error("the connection was closed"));
+    this.#client.close();
+  }
+
+  async #open<S extends MessageStream<unknown, unknown>>(
+    opening: Promise<S>,
+    request: Parameters<S["send"]>[0],
+  ): Promise<S> {
+    const stream = await this.#wait(opening, Deadline.in(this.#patienceMs));
+    stream.send(request);
+    stream.end();
+    return stream;
+  }
+
+  async #wait<T>(work: Promise<T>, deadline: Deadline, late = noAnswer): Promise<T> {
+    try {
+      return await within(work, { deadline, signal: this.#signal }, late);
+    } catch (error) {
+      this.#signal.throwIfAborted();
+      throw error;
+    }
+  }
+}
+
+const noAnswer = (): Error => new Error("the member does not answer in time");

@@ -1,0 +1,33 @@
+import { type Logger, metricsPage } from "../../common/observe/index.ts";
+import { type HostPort, Listener } from "../../wire/sockets/index.ts";
+import { Http1Server, Intake, type PageMaker, Web } from "../../server/grpc-and-json/index.ts";
+import { healthPage, processFamilies, readProcess } from "../../server/monitoring/index.ts";
+import { clientTurns } from "../../server/serve/index.ts";
+import type { Status } from "./status.ts";
+
+const CONNECTIONS_MAX = 256;
+
+/** Serves `/health` and `/metrics` until the process ends. Rejects if the address is taken. */
+export async function servePages(place: HostPort, status: Status, logger: Logger): Promise<void> {
+  const health: PageMaker["make"] = async () => healthPage(status.illness, logger);
+  const metrics: PageMaker["make"] = async () => {
+    const used = await readProcess();
+    const body = metricsPage([...status.metrics(), ...processFamilies(() => used)]);
+    return { status: 200, fields: { "Content-Type": "text/plain; version=0.0.4" }, body };
+  };
+  const makers = new Map([
+    ["/health", { isGetOnly: true, make: health }],
+    ["/metrics", { isGetOnly: true, make: metrics }],
+  ]);
+  const onError = (error: unknown): void => logger.error("serving HTTP failed", { error });
+  const web = new Web({ pages: { folders: [], find: (path) => makers.get(path) }, onError });
+  const intake = new Intake(clientTurns({ pendingProposals: 0 }));
+  const http1 = new Http1Server({ web, intake, onError });
+  const listener = new Listener({
+    connectionsMax: CONNECTIONS_MAX,
+    onHttp1: (socket, head, ready) => http1.accept(socket, head, ready),
+    onHttp2: (socket) => socket.destroy(),
+    onError,
+  });
+  await listener.listen({ kind: "tcp", secure: false, ...place });
+}

@@ -1,0 +1,86 @@
+import { createHash, randomUUID } from "node:crypto";
+import { type FileHandle, open, unlink, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { allocBytes, EMPTY_BYTES, equalBytes, systemErrorText } from "../../common/base/index.ts";
+import { nodeFileIo, PageFile, withPages } from "../../storage/disk/index.ts";
+import { storedRevisionOf } from "../../storage/mvcc/index.ts";
+import { storedIndexOf } from "../../state/apply/index.ts";
+
+const CHUNK_BYTES = 256 * 1024;
+const CACHE_BYTES = 1024 * 1024;
+
+/**
+ * A snapshot in a temporary file. Its position can be read only from the whole, and a slow
+ * destination must not keep the member from reusing pages. The file has no name, so a killed
+ * process leaves no copy of the store behind.
+ */
+export interface SnapshotFile {
+  readonly index: number;
+  readonly revision: number;
+  /** When its first bytes arrived. It has no later write. */
+  readonly timeMs: number;
+  /** Each call begins at the first byte. */
+  chunks(): AsyncIterable<Uint8Array>;
+  close(): Promise<void>;
+}
+
+/** Stores the pieces of a snapshot, and checks them against the SHA-256 in the last one. */
+export async function fetchSnapshot(
+  pieces: AsyncIterable<Uint8Array>,
+  directory: string,
+): Promise<SnapshotFile> {
+  const path = join(directory, `quord-backup-${randomUUID()}`);
+  let file: FileHandle | undefined;
+  try {
+    const opened = (file = await open(path, "wx+", 0o600));
+    await unlink(path);
+    const timeMs = await store(pieces, opened);
+    const position = await positionOf(path, opened);
+    return { ...position, timeMs, chunks: () => chunksOf(opened), close: () => opened.close() };
+  } catch (error) {
+    await file?.close();
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+    const reason = systemErrorText(error as Error);
+    throw new Error(`cannot keep a snapshot in ${directory} (see --temp-dir): ${reason}`);
+  }
+}
+
+async function store(pieces: AsyncIterable<Uint8Array>, file: FileHandle): Promise<number> {
+  const hash = createHash("sha256");
+  let timeMs = 0;
+  let last = EMPTY_BYTES;
+  async function* hashed(): AsyncIterable<Uint8Array> {
+    for await (const piece of pieces) {
+      timeMs ||= Date.now();
+      hash.update(last);
+      yield (last = piece);
+    }
+  }
+  await writeFile(file, hashed());
+  if (!equalBytes(hash.digest(), last)) throw new Error("the snapshot has a wrong checksum");
+  return timeMs;
+}
+
+async function positionOf(
+  path: string,
+  { fd }: FileHandle,
+): Promise<Pick<SnapshotFile, "index" | "revision">> {
+  const io = { ...nodeFileIo, open: async () => fd, close: async () => {} };
+  const pages = await PageFile.open(path, { io, cacheBytes: CACHE_BYTES });
+  try {
+    const db = await pages.openDb();
+    const read = () => ({ index: storedIndexOf(db), revision: storedRevisionOf(db) });
+    return await withPages(pages, read);
+  } finally {
+    await pages.close();
+  }
+}
+
+async function* chunksOf(file: FileHandle): AsyncIterable<Uint8Array> {
+  for (let position = 0; ; ) {
+    const { buffer, bytesRead } = await file.read(allocBytes(CHUNK_BYTES), { position });
+    if (bytesRead === 0) return;
+    position += bytesRead;
+    yield buffer.subarray(0, bytesRead);
+  }
+}

@@ -1,0 +1,37 @@
+import { boolFlag, stringFlag, stringsFlag } from "./flags.ts";
+
+/** Where a cluster is, and who calls it: the flags of etcdctl, for quordctl and `quord backup`. */
+export const connectionFlags = {
+  endpoints: stringsFlag("servers to ask, with commas between", ["127.0.0.1:2379"]),
+  "insecure-transport": boolFlag(
+    "connect without TLS, unless https:// or another flag asks for it",
+    true,
+  ),
+  "insecure-discovery": boolFlag("let --discovery-srv find servers without TLS, too", true),
+  "insecure-skip-tls-verify": boolFlag("trust any certificate of a server; only safe in tests"),
+  cert: stringFlag("file with the certificate to show to servers"),
+  key: stringFlag("file with the private key for --cert"),
+  cacert: stringFlag("file with the authorities that sign certificates of servers"),
+  "auth-jwt-token": stringFlag("token to sign in with, in place of --user and --password"),
+  user: stringFlag("name:password, or a name; then the command asks for the password"),
+  password: stringFlag("password, if --user is only a name"),
+  "discovery-srv": stringFlag("find the servers in the SRV records of this domain", "", "d"),
+  "discovery-srv-name": stringFlag("NAME, for records called _etcd-client-NAME"),
+} as const;
+
+/** The variable that sets a flag of etcdctl. */
+export function variableOf(flag: string): string {
+  return `ETCDCTL_${flag.toUpperCase().replaceAll("-", "_")}`;
+}
+
+/** The name and password in the values of `--user` and `--password`; the latter may be missing. */
+export function userOf(flags: { readonly user: string; readonly password: string }): {
+  readonly name: string;
+  readonly password: string | undefined;
+} {
+  const { user, password } = flags;
+  if (password !== "") return { name: user, password };
+  const colon = user.indexOf(":");
+  if (colon < 0) return { name: user, password: undefined };
+  return { name: user.slice(0, colon), password: user.slice(colon + 1) };
+}

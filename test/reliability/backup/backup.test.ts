@@ -1,0 +1,191 @@
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { describe, type TestContext, test } from "node:test";
+import { BUFFER_BYTES_MAX, isRequest } from "../../../src/apps/backup/shipper.ts";
+import { dial } from "../../../src/client/core/index.ts";
+import { cluster, type TestOptions } from "../../../src/server/embedded/index.ts";
+import { readEntries, readSnapshot, type Timeline } from "../../../src/storage/archive/index.ts";
+import { api, decodeMessage } from "../../../src/wire/proto/index.ts";
+import { Auth, KV } from "../../lib/api.ts";
+import { Client } from "../../lib/grpc.ts";
+import { eventually, until } from "../../lib/until.ts";
+import { complete, Stage } from "./stage.ts";
+
+async function setUp(t: TestContext, size = 1, options: TestOptions = {}) {
+  const servers = await cluster(size, options);
+  const clients = servers.endpoints.map((url) => new Client(new URL(url).host));
+  const stage = new Stage(t, servers.endpoints);
+  t.after(async () => {
+    for (const client of clients) client.close();
+    await servers.close();
+  });
+  /** Resolves to the revision. */
+  const put = async (key: string, { at = 0, bytes = 1 } = {}): Promise<number> => {
+    const request = { key: Buffer.from(key), value: new Uint8Array(bytes) };
+    const call = () => clients[at]!.call(KV.method.put, request, { deadline: Date.now() + 5000 });
+    return Number((await eventually(call)).header!.revision);
+  };
+  return { servers, clients, stage, put };
+}
+
+describe("a backup", { concurrency: true }, () => {
+  test("begins with a snapshot, named by its content, and a later run goes on", async (t) => {
+    const { stage, put } = await setUp(t);
+    const revision = await put("before");
+    await stage.once();
+    await stage.once();
+    assert.equal(stage.uploads, 2, "the second run had nothing to store");
+    await put("after");
+    await stage.once();
+    const [timeline, ...others] = await stage.timelines();
+    const revisions = timeline!.snapshots.map((snapshot) => snapshot.revision);
+    assert.deepEqual([revisions, timeline!.lastRevision], [[revision], revision + 1]);
+    assert.deepEqual([others, timeline!.gaps], [[], []]);
+    assert.deepEqual(readdirSync(stage.folder), ["quord-v1"], "no temporary file is left");
+  });
+
+  test("of an idle cluster uploads nothing, not even snapshots, and stays young", async (t) => {
+    const { stage } = await setUp(t);
+    const backup = await stage.start({ snapshotIntervalMs: 1 });
+    await complete(backup);
+    const { uploads } = stage;
+    await complete(backup);
+    assert.deepEqual([stage.uploads, backup.status.illness], [uploads, undefined]);
+  });
+
+  test("takes snapshots at the interval, and deletes what has expired", async (t) => {
+    const { stage, put } = await setUp(t);
+    await stage.start({ snapshotIntervalMs: 1, retentionMs: 1 });
+    const [first] = (await stage.timelines())[0]!.snapshots;
+    await until(async () => {
+      await put("key");
+      const [timeline] = await stage.timelines();
+      return (timeline?.snapshots[0]?.index ?? 0) > first!.index;
+    });
+  });
+
+  // Litestream's issue 781: nothing was saved until the old position was passed.
+  for (const writes of [0, 20]) {
+    test(`begins a timeline for a restored cluster with ${writes} new writes`, async (t) => {
+      const { servers, stage, put } = await setUp(t);
+      const snapshot = await servers.snapshot();
+      for (let i = 0; i < 10; i++) await put("old");
+      await stage.once();
+      await servers.restore(snapshot);
+      for (let i = 0; i < writes; i++) await put("new");
+      await stage.once();
+      const timelines = await stage.timelines();
+      assert.deepEqual(
+        timelines.map(({ lastRevision }) => lastRevision),
+        [11, 1 + writes],
+      );
+    });
+  }
+
+  test("stores what it has of a lost cluster before it follows the restored one", async (t) => {
+    const { servers, stage, put } = await setUp(t);
+    const snapshot = await servers.snapshot();
+    const backup = await stage.start();
+    await complete(backup);
+    stage.outage = "unavailable";
+    const revision = await put("last words");
+    await until(() => backup.status.bufferedBytes > 0);
+    await servers.restore(snapshot);
+    await until(() => backup.status.gaps === 1);
+    stage.outage = undefined;
+    await until(async () => (await stage.timelines()).length === 2);
+    assert.equal((await stage.timelines())[0]!.lastRevision, revision);
+  });
+
+  test("refuses the destination of another cluster", async (t) => {
+    const { servers, stage } = await setUp(t);
+    await stage.once();
+    await servers.restore(await servers.snapshot(), { newClusterId: true });
+    await assert.rejects(stage.once(), /each cluster needs a destination of its own/);
+  });
+
+  for (const fault of ["cut off", "paused", "killed"] as const) {
+    test(`goes on in the same timeline when its member is ${fault}`, async (t) => {
+      const { servers, stage, put } = await setUp(t, 3);
+      const backup = await stage.start({ access: { dial, patienceMs: 2000 } });
+      await complete(backup);
+      const [member] = servers.members;
+      if (fault === "cut off") await servers.partition([member!]);
+      else await (fault === "paused" ? member!.pause() : member!.kill());
+      const revision = await put("key", { at: 1 });
+      await until(() => backup.status.revision! >= revision);
+      const timelines = await stage.timelines();
+      assert.deepEqual(
+        timelines.map(({ gaps }) => gaps),
+        [[]],
+      );
+    });
+  }
+
+  test("keeps a bounded buffer while the destination is away, and loses nothing", async (t) => {
+    const { stage, put } = await setUp(t);
+    const backup = await stage.start();
+    await complete(backup);
+    stage.outage = "full";
+    for (let i = 0; i < 40; i++) await put("big", { bytes: 1 << 20 });
+    await until(
+      () => backup.status.bufferedBytes >= BUFFER_BYTES_MAX && backup.status.failures > 1,
+    );
+    assert.ok(backup.status.bufferedBytes < BUFFER_BYTES_MAX + (2 << 20));
+    backup.status.completeMs -= 3_600_000;
+    assert.match(backup.status.illness!, /^the backup is 1h.* old; the store is full$/);
+    stage.outage = undefined;
+    await until(() => backup.status.revision === 41 && backup.status.illness === undefined);
+    const entries = await stage.entries((await stage.timelines())[0]!);
+    assert.equal(entries.filter(({ data }) => data.length > 1 << 20).length, 40);
+  });
+
+  test("ends if the destination refuses its first upload, but not a later one", async (t) => {
+    const { stage, put } = await setUp(t);
+    stage.outage = "refused";
+    await assert.rejects(stage.make().run(), /the store is refused/);
+    stage.outage = undefined;
+    const backup = await stage.start();
+    stage.outage = "refused";
+    const revision = await put("key");
+    await until(() => backup.status.failures > 0);
+    stage.outage = undefined;
+    await until(() => backup.status.revision === revision);
+  });
+
+  test("needs root, and has the log-ins but none of their tokens", async (t) => {
+    const users = { root: "the-password", guest: { password: "other" } };
+    const { stage, clients } = await setUp(t, 1, { users });
+    const as = (username: string, password: string) => ({
+      access: { dial, patienceMs: 30_000, username, password },
+    });
+    const logIn = () =>
+      clients[0]!.call(Auth.method.authenticate, { name: "root", password: users.root });
+    await assert.rejects(stage.make().run(), /user name is empty.*role root/);
+    await assert.rejects(stage.make(as("guest", "other")).run(), /permission denied.*role root/);
+    const tokens = [(await logIn()).token];
+    await stage.once(as("root", users.root));
+    tokens.push((await logIn()).token);
+    await stage.once(as("root", users.root));
+    const [{ snapshots, segments }] = (await stage.timelines()) as [Timeline];
+    const parts: Uint8Array[] = [];
+    for await (const part of (await readSnapshot(stage.archive, snapshots[0]!)).file) {
+      parts.push(part);
+    }
+    const logins: api.InternalAuthenticateRequest[] = [];
+    for await (const entries of readEntries(stage.archive, segments, segments[0]!.firstIndex - 1)) {
+      for (const { data } of entries.filter(isRequest)) {
+        parts.push(data);
+        const { authenticate } = decodeMessage(api.InternalRaftRequest, data);
+        if (authenticate?.name === "root") logins.push(authenticate);
+      }
+    }
+    const bytes = Buffer.concat(parts);
+    const secrets = [users.root, ...tokens.map((token) => token.split(".")[0]!)];
+    assert.deepEqual(
+      secrets.filter((secret) => bytes.includes(secret)),
+      [],
+    );
+    assert.ok(logins.length >= 4 && logins.every(({ simpleToken }) => simpleToken === ""));
+  });
+});
