@@ -67,6 +67,7 @@ export const SUITES: Groups = {
     ["recovery", "cluster/recovery.ts", 1, "etcd", "the ways back from lost members"],
     ["replace", "cluster/replace.ts", 4, "etcd, openssl", "member replace, killed at each step"],
     ["backup-store", "backup-store/main.ts", 1, "micromamba, root", "backups in a real S3 server"],
+    ["backup", "backup/main.ts", 5, "etcd", "100 restores from a backup through kills"],
     ["soak", "cluster/soak.ts", 30, "etcd", "load, with a kill every 20 seconds"],
   ]),
   "Can a stranger get in, or hold others up?": table("test/security", [
@@ -112,6 +113,7 @@ export const BENCHMARKS: Groups = {
     ["small", "small.ts", 10, "", "writes and lists with 128 MiB of memory"],
     ["limits", "limits.ts", 3, "root", "100,000 leases; too little memory"],
     ["templates", "templates.ts", 1, "", "how soon a put reaches the agent's file"],
+    ["backup", "backup.ts", 3, "", "CPU time of a backup; its memory with 2 GiB"],
     ["copies", "copies.ts", 1, "", "services at rest; a configuration in a burst"],
     ["history", "history.ts", 1, "etcd", "pages of changes among a million keys"],
     ["http", "http.ts", 1, "etcd", "a read through /v1/, beside /v3/"],
