@@ -12,13 +12,16 @@ export function writeArchive(
   built: Executables,
   compression: Compression,
 ): void {
-  const unit = ownFile("debian/quord.service").toString().replace("/usr/bin/", "/usr/local/bin/");
+  const units = ["quord.service", "quord-backup.service"].map((name) => [
+    name,
+    ownFile(`debian/${name}`).toString().replace("/usr/bin/", "/usr/local/bin/"),
+  ]);
   const files = {
     ...commands(built),
     ...ETCD_NAMES,
     ...licenses(built.nodeLicense),
     ...manual(),
-    ...(platform.os === "linux" ? { "quord.service": unit } : {}),
+    ...(platform.os === "linux" ? Object.fromEntries(units) : {}),
   };
   const name = releaseName(platform);
   tarXz(writeTree(under(name, files)), name, out, compression);
