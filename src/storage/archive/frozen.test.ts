@@ -40,7 +40,7 @@ for (const [kind, flags] of Object.entries(FLAGS)) {
     assert.equal(createHash("sha256").update(bytes).digest("hex"), SNAPSHOT_SHA256);
     const entries = [];
     for await (const batch of readEntries(archive, segments, snapshot.index)) {
-      entries.push(...batch.map((entry) => ({ ...entry, data: bytesToHex(entry.data) })));
+      for (const entry of batch) entries.push({ ...entry, data: bytesToHex(entry.data) });
     }
     assert.deepEqual(entries, ENTRIES);
   });
