@@ -32,6 +32,7 @@ export const SAMPLES: readonly string[] = [
   "directory --quick",
   "replace --quick",
   "backup-store --quick",
+  "history --quick",
   "chains",
   "guide",
   "traces",

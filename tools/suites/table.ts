@@ -79,6 +79,7 @@ export const SUITES: Groups = {
   ]),
   "Do clients and proxies keep their promises?": table("test/clients", [
     ["client", "sdk/main.ts", 30, "etcd", "quord/client with failing clusters"],
+    ["history", "history/main.ts", 3, "etcd", "history against etcd, through agent and proxy"],
     ["recipes", "recipes/main.ts", 3, "", "locks and copies under injected faults"],
     ["directory", "discovery/directory/main.ts", 14, "etcd", "services, with Go's resolver"],
     ["dns", "discovery/dns/main.ts", 1, "root, dig, dnsmasq, haproxy", "the agent's DNS"],

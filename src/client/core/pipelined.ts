@@ -5,13 +5,14 @@ const WINDOW = 32;
 export async function* pipelined<T, R>(
   items: AsyncIterable<T> | Iterable<T>,
   work: (item: T) => Promise<R>,
+  window = WINDOW,
 ): AsyncGenerator<R, void> {
   const pending: Promise<R>[] = [];
   for await (const item of items) {
     const result = work(item);
     // A failure is thrown when its turn comes, and must not count as unhandled until then.
     result.catch(() => {});
-    if (pending.push(result) === WINDOW) yield pending.shift()!;
+    if (pending.push(result) === window) yield pending.shift()!;
   }
   yield* pending;
 }

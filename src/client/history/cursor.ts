@@ -28,7 +28,8 @@ export function cursorText({ revision, span, compactRevision, key, ofMember }: C
 }
 
 export function isCursor(text: string): boolean {
-  return /^[1-9]\d{0,15}(\.\d{1,16}){2}(\.[\w-]*){2}$/.test(text);
+  const isSafe = (count: string): boolean => Number.isSafeInteger(Number(count));
+  return /^[1-9]\d*(\.\d+){2}(\.[\w-]*){2}$/.test(text) && text.split(".", 3).every(isSafe);
 }
 
 export function readCursor(text: string): Cursor {

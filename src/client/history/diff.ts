@@ -44,16 +44,19 @@ export function changedPairs(comparison: Comparison): AsyncGenerator<KeyChange, 
   return withValues(comparison, changedKeys(comparison));
 }
 
+/** Reads the values of changes, those of `window` keys at a time. */
 export function withValues(
   { read, from, to }: Comparison,
   changes: AsyncIterable<KeyChange> | Iterable<KeyChange>,
+  window?: number,
 ): AsyncGenerator<KeyChange, void> {
   const whole = async (pair: api.KeyValue | undefined, revision: number) =>
     pair && (await read({ key: pair.key, revision })).kvs[0];
-  return pipelined(changes, async ({ before, after }) => ({
+  const both = async ({ before, after }: KeyChange) => ({
     before: await whole(before, from),
     after: await whole(after, to),
-  }));
+  });
+  return pipelined(changes, both, window);
 }
 
 /**

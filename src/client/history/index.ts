@@ -23,5 +23,5 @@ export {
   type Read,
   withValues,
 } from "./diff.ts";
-export { type Source, sourceOf } from "./source.ts";
-export { type Moment, resolvePoint, TimesUnknown, timeOf } from "./times.ts";
+export { type Source, sourceOf, type WatchStream } from "./source.ts";
+export { BeforeHistory, momentOf, resolvePoint, TimesUnknown, timeOf } from "./times.ts";

@@ -12,27 +12,43 @@ export interface Moment {
   readonly clockWentBack: boolean;
 }
 
-/** A question about times or authors to a server that keeps none. */
+const NO_TIMES =
+  "times and authors are unknown: the server is etcd, or an older quord; only revisions work";
+
+/** The server keeps no times and authors, or lacks those around the time that was asked for. */
 export class TimesUnknown extends StatusError {
-  constructor() {
-    const reason = "times and authors are unknown: the server is etcd, or an older quord";
-    super(CODE.failedPrecondition, `${reason}; only revisions work`);
+  constructor(message = NO_TIMES) {
+    super(CODE.failedPrecondition, message);
   }
 }
 
+/** A time is before the oldest revision that is left. */
+export class BeforeHistory extends StatusError {}
+
 /**
  * The newest revision that is not later than a point. Only a time costs a call. Rejects with
- * `StatusError`: `outOfRange` for a time before the history, `failedPrecondition` if the times
- * around it are unknown.
+ * `TimesUnknown`, `BeforeHistory` or another `StatusError`.
  */
 export async function resolvePoint(source: Source, point: Point): Promise<Moment> {
   if (point.kind === "revision") {
     return { revision: point.revision, timeMs: 0, clockWentBack: false };
   }
-  const answer = await ifImplemented(source.call(history.revisionAt, { timeMs: point.timeMs }));
+  const call = source.call(history.revisionAt, { timeMs: point.timeMs });
+  const answer = await ifImplemented(call).catch((error: unknown) => {
+    if (!(error instanceof StatusError) || error.is("notSupportedForLearner")) throw error;
+    if (error.code === CODE.outOfRange) throw new BeforeHistory(error.code, error.message);
+    throw error.code === CODE.failedPrecondition ? new TimesUnknown(error.message) : error;
+  });
   if (answer === undefined) throw new TimesUnknown();
   const { revision, timeMs, clockWentBack } = answer;
   return { revision, timeMs, clockWentBack };
+}
+
+/** The same, with the time also for a point that is a revision. */
+export async function momentOf(source: Source, point: Point): Promise<Moment> {
+  const moment = await resolvePoint(source, point);
+  if (point.kind === "time") return moment;
+  return { ...moment, timeMs: await timeOf(source, point.revision) };
 }
 
 /** When a revision was written; 0 if that is unknown. */

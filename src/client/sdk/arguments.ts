@@ -42,6 +42,7 @@ const CHECKS: Readonly<Record<string, (value: never, name: string) => unknown>> 
   fromRevision: (value, name) => wholeNumber(value, name, 1),
   ttl: orNull((value, name) => wholeNumber(value, name, 1)),
   pageSize: (value, name) => wholeNumber(value, name, 1),
+  by: text,
   serializable: orNull(flag),
   keysOnly: orNull(flag),
   previous: orNull(flag),

@@ -1,7 +1,8 @@
 import { bytesToText } from "../../common/base/index.ts";
-import type { api } from "../../wire/proto/index.ts";
+import { api } from "../../wire/proto/index.ts";
 import type { DeleteResult, Entry, PutResult } from "./api/keys.ts";
 import type { Schema } from "./api/schema.ts";
+import type { WatchEvent } from "./api/watch.ts";
 import { readJson, utf8Of } from "./json.ts";
 
 /** The text is decoded when it is read, because a value may be large and binary. */
@@ -57,4 +58,17 @@ export function deleteResult(
   revision: number,
 ): DeleteResult {
   return { revision, deleted, previous: prevKvs.map(entryOf) };
+}
+
+export function eventOf({ type, kv, prevKv }: api.Event): WatchEvent {
+  const { key: keyBytes, modRevision: revision } = kv!;
+  const common = {
+    key: bytesToText(keyBytes),
+    keyBytes,
+    revision,
+    previous: prevKv && entryOf(prevKv),
+  };
+  return type === api.EVENT_TYPE.DELETE
+    ? { type: "delete", entry: undefined, ...common }
+    : { type: "put", entry: entryOf(kv!), ...common };
 }

@@ -1,5 +1,6 @@
 import { CODE, fail } from "../../wire/proto/index.ts";
 import { errorNameOf, isStaleToken, StatusError, UNREACHABLE, wasRefused } from "../core/index.ts";
+import { BeforeHistory, TimesUnknown } from "../history/index.ts";
 import { SessionExpired } from "../recipes/index.ts";
 import {
   AuthError,
@@ -10,6 +11,7 @@ import {
   QuordError,
   ResourceExhaustedError,
   TimeoutError,
+  TimeUnknownError,
   UnavailableError,
 } from "./api/errors.ts";
 
@@ -25,7 +27,9 @@ export function publicError(error: unknown, { isWrite } = { isWrite: false }): u
   if (!(error instanceof StatusError)) return error;
   const name = errorNameOf(error);
   const { code, message } = name !== undefined && error.code === CODE.unknown ? fail(name) : error;
-  if (name === "compacted") return new CompactedError(message, code);
+  if (error instanceof TimesUnknown) return new TimeUnknownError(message, code);
+  if (name === "compacted" || error instanceof BeforeHistory)
+    return new CompactedError(message, code);
   if (name === "leaseNotFound") return new LeaseLostError(message, code);
   if (name === "authFailed" || isStaleToken(message)) return new AuthError(message, code);
   if (name === "tooManyRequests") return new ResourceExhaustedError(message, code);

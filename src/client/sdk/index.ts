@@ -21,6 +21,7 @@ export type {
   Entry,
   KeepLease,
   Keys,
+  Point,
   PutOptions,
   PutResult,
   Range,
@@ -40,6 +41,15 @@ export type {
   TxnResult,
 } from "./api/txn.ts";
 export type { Watcher, WatchEvent, WatchOptions } from "./api/watch.ts";
+export type {
+  Change,
+  Diff,
+  Difference,
+  DiffOptions,
+  History,
+  HistoryOptions,
+  Moment,
+} from "./api/history.ts";
 export type { Leadership, Lease, LeaseOptions, Lock, Locks, Session } from "./api/leases.ts";
 export type { LiveCopy } from "./api/copies.ts";
 export { type CacheOptions, type LiveCache, watchCache } from "./cache.ts";
@@ -74,6 +84,7 @@ export {
   QuordError,
   ResourceExhaustedError,
   TimeoutError,
+  TimeUnknownError,
   UnavailableError,
   ValidationError,
 } from "./api/errors.ts";

@@ -3,17 +3,19 @@ import { kv, type Page, pagesOf, within } from "../core/index.ts";
 import type { Entry, Range, RangeOptions, ReadOptions } from "./api/keys.ts";
 import type { Core } from "./core.ts";
 import { entryOf } from "./entry.ts";
+import { revisionToRead } from "./history/points.ts";
 import { leavable } from "./leavable.ts";
 
 const PAGE_SIZE = 1_000;
 const NO_MORE: Page = { kvs: [], more: false };
 
-export function read(
+export async function read(
   core: Core,
   request: Init<api.RangeRequest>,
   options: ReadOptions,
 ): Promise<api.RangeResponse> {
-  const { revision, serializable } = options;
+  const { at, serializable } = options;
+  const revision = at === undefined ? options.revision : await revisionToRead(core, options);
   return core.call(kv.range, { revision, serializable, ...request }, options);
 }
 
@@ -61,8 +63,10 @@ export class PagedRange implements Range {
   }
 
   async #page(request: Init<api.RangeRequest>): Promise<api.RangeResponse> {
+    const isAtTime = this.#options.at !== undefined;
+    if (isAtTime) this.revision ||= await revisionToRead(this.#core, this.#options);
     if (this.revision === 0) return read(this.#core, request, this.#options);
-    const options = { ...this.#options, revision: this.revision };
+    const options = { ...this.#options, at: undefined, revision: this.revision };
     try {
       return await read(this.#core, request, options);
     } catch (error) {

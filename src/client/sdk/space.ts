@@ -2,6 +2,7 @@ import { bytesToText } from "../../common/base/index.ts";
 import { kv, lease } from "../core/index.ts";
 import { oldestOf, queueOf } from "../recipes/index.ts";
 import type { KeySpace } from "./api/client.ts";
+import type { Diff, DiffOptions, History, HistoryOptions, Moment } from "./api/history.ts";
 import type {
   Bytes,
   CallOptions,
@@ -10,6 +11,7 @@ import type {
   Entry,
   KeepLease,
   Keys,
+  Point,
   PutOptions,
   PutResult,
   Range,
@@ -36,6 +38,7 @@ import {
 } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { deleteResult, firstEntry, putResult } from "./entry.ts";
+import { PagedDiff, PagedHistory, revisionAt } from "./history/listings.ts";
 import { checkSchema, readJson } from "./json.ts";
 import { KeptLease, timeToLive } from "./lease.ts";
 import { acquire, sessionOf } from "./lock.ts";
@@ -46,6 +49,7 @@ import { update } from "./update.ts";
 import { ResumingWatcher } from "./watcher.ts";
 import { withLockOf } from "./with-lock.ts";
 
+const READ_OPTIONS = ["revision", "at", "serializable"] as const;
 const PUT_OPTIONS = ["lease", "ttl", "keepLease", "previous"] as const;
 
 /** The methods of a client and of its namespaces. `api/client.ts` describes them. */
@@ -62,7 +66,7 @@ export class Space implements KeySpace {
   }
 
   async get(key: Bytes, options: ReadOptions = {}): Promise<Entry | undefined> {
-    checkOptions(options, "revision", "serializable");
+    checkOptions(options, ...READ_OPTIONS);
     return firstEntry(await read(this.#core, { key: bytesOf(key, "the key") }, options));
   }
 
@@ -72,20 +76,12 @@ export class Space implements KeySpace {
   }
 
   range(keys: Keys, options: RangeOptions = {}): Range {
-    checkOptions(
-      options,
-      "revision",
-      "serializable",
-      "pageSize",
-      "limit",
-      "keysOnly",
-      "descending",
-    );
+    checkOptions(options, ...READ_OPTIONS, "pageSize", "limit", "keysOnly", "descending");
     return new PagedRange(this.#core, rangeOf(keys), options);
   }
 
   async count(keys: Keys, options: ReadOptions = {}): Promise<number> {
-    checkOptions(options, "revision", "serializable");
+    checkOptions(options, ...READ_OPTIONS);
     return (await read(this.#core, { ...rangeOf(keys), countOnly: true }, options)).count;
   }
 
@@ -136,6 +132,21 @@ export class Space implements KeySpace {
 
   watch(keys: Keys, options: WatchOptions = {}): Watcher {
     return new ResumingWatcher(this.#core, rangeOf(keys), options);
+  }
+
+  history(keys: Keys, options: HistoryOptions = {}): History {
+    checkOptions(options, "since", "until", "by", "limit", "previous", "keysOnly");
+    return new PagedHistory(this.#core, rangeOf(keys), options);
+  }
+
+  diff(keys: Keys, options: DiffOptions): Diff {
+    checkOptions(options, "from", "to", "keysOnly");
+    return new PagedDiff(this.#core, rangeOf(keys), options);
+  }
+
+  async revisionAt(point: Point, options: CallOptions = {}): Promise<Moment> {
+    checkOptions(options);
+    return revisionAt(this.#core, point, options);
   }
 
   lease(options: LeaseOptions = {}): Promise<Lease> {

@@ -1,4 +1,3 @@
-import { bytesToText } from "../../common/base/index.ts";
 import { every } from "../../common/timers/index.ts";
 import { api, fail, type KeyRange } from "../../wire/proto/index.ts";
 import { Watch, whyCanceled } from "../recipes/index.ts";
@@ -6,7 +5,7 @@ import { CompactedError } from "./api/errors.ts";
 import type { Watcher, WatchEvent, WatchOptions } from "./api/watch.ts";
 import { checkNames, checkNoMore, oneOf } from "./arguments.ts";
 import type { Core, Lifetime } from "./core.ts";
-import { entryOf } from "./entry.ts";
+import { eventOf } from "./entry.ts";
 import { leavable } from "./leavable.ts";
 import { read } from "./range.ts";
 
@@ -108,17 +107,4 @@ function cancellation(response: api.WatchResponse): Error {
   return compactRevision > 0
     ? new CompactedError(cancelReason || message, code, compactRevision)
     : whyCanceled(response);
-}
-
-function eventOf({ type, kv, prevKv }: api.Event): WatchEvent {
-  const { key: keyBytes, modRevision: revision } = kv!;
-  const common = {
-    key: bytesToText(keyBytes),
-    keyBytes,
-    revision,
-    previous: prevKv && entryOf(prevKv),
-  };
-  return type === api.EVENT_TYPE.DELETE
-    ? { type: "delete", entry: undefined, ...common }
-    : { type: "put", entry: entryOf(kv!), ...common };
 }

@@ -8,9 +8,14 @@ import {
   parsePoint,
   shownZone,
 } from "../../common/points/index.ts";
-import { CODE } from "../../wire/proto/index.ts";
-import { type Client, Deadline, describeError, StatusError } from "../../client/core/index.ts";
-import { resolvePoint, type Source, sourceOf } from "../../client/history/index.ts";
+import { type Client, Deadline, describeError } from "../../client/core/index.ts";
+import {
+  BeforeHistory,
+  resolvePoint,
+  type Source,
+  sourceOf,
+  TimesUnknown,
+} from "../../client/history/index.ts";
 import type { Ctl } from "./ctl.ts";
 import { badArgs } from "./define.ts";
 
@@ -46,10 +51,8 @@ export async function revisionOf(ctl: Ctl, client: Client, point: Point): Promis
   }
 }
 
-/** The refusals of history are sentences for people, which need no gRPC code. */
+/** The refusals of times are sentences for people, which need no gRPC code. */
 export function reasonOf(error: unknown): string {
-  const isRefusal =
-    error instanceof StatusError &&
-    (error.code === CODE.failedPrecondition || error.code === CODE.outOfRange);
+  const isRefusal = error instanceof TimesUnknown || error instanceof BeforeHistory;
   return isRefusal ? error.message : describeError(error);
 }

@@ -33,7 +33,7 @@ function corsFields(origin: string): Fields {
     "Access-Control-Allow-Methods": "GET, HEAD, PUT, DELETE",
     "Access-Control-Allow-Headers":
       "Authorization, Content-Type, If-Match, If-None-Match, Last-Event-ID",
-    "Access-Control-Expose-Headers": "ETag, Retry-After",
+    "Access-Control-Expose-Headers": "ETag, Retry-After, Quord-Revision, Quord-Warning",
     "Access-Control-Max-Age": "600",
   };
 }

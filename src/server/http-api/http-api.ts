@@ -44,7 +44,7 @@ export class HttpApi {
   }
 
   async #answer(head: Exchange, body: Uint8Array | string, reply: Reply): Promise<void> {
-    reply.cors = admit(head, this.#options.sites);
+    reply.add(admit(head, this.#options.sites));
     if (head.method === "OPTIONS") return reply.send(200, {}, "");
     const { operations, parts } = route(head);
     const operation = operationOf(operations, head.method);

@@ -1,4 +1,5 @@
 /** The description of the API in OpenAPI 3.1. The tests check every response against it. */
+import { CHANGES_DEFAULT } from "./handlers/history.ts";
 import { ENTRIES_MAX } from "./handlers/listing.ts";
 import { TTL_SECONDS_MAX } from "./handlers/request.ts";
 
@@ -8,6 +9,8 @@ const TEXT = { type: "string" };
 const COUNT = { type: "integer", minimum: 0 };
 const REVISION = { type: "integer", minimum: 1 };
 const SECONDS = { type: "integer", minimum: 1, maximum: TTL_SECONDS_MAX };
+const TIME = { type: "string", format: "date-time" };
+const FLAG = { type: "boolean" };
 const BASE64 = { type: "string", contentEncoding: "base64" };
 
 const schema = (name: string): Json => ({ $ref: `#/components/schemas/${name}` });
@@ -36,22 +39,59 @@ const STORED = {
   "ttl?": about(SECONDS, "The seconds that were granted"),
 };
 
+const VALUE = {
+  "value?": TEXT,
+  "valueBase64?": about(BASE64, "Instead of value, if that is not UTF-8"),
+  "lease?": about(TEXT, "The id of the key's lease, in hex"),
+};
+const NEXT = { "next?": about(TEXT, "Path and query of the next page") };
+
 const SCHEMAS = {
   Problem: object({ title: TEXT, status: { type: "integer" }, detail: TEXT }),
   Pair: object({
     ...KEY,
-    "value?": TEXT,
-    "valueBase64?": about(BASE64, "Instead of value, if that is not UTF-8"),
+    ...VALUE,
     modRevision: REVISION,
     createRevision: REVISION,
     version: REVISION,
-    "lease?": about(TEXT, "The id of the key's lease, in hex"),
   }),
   Page: object({
     revision: REVISION,
     keys: listOf(schema("Pair")),
     directories: listOf(object(KEY)),
     "next?": about(TEXT, "Path and query of the next page, at the same revision"),
+  }),
+  Change: object({
+    revision: REVISION,
+    "time?": about(TIME, "Missing if it is unknown, as are author and cause"),
+    "author?": TEXT,
+    "cause?": oneOf("request", "lease-revoked", "lease-expired", "rollback"),
+    type: about(oneOf("put", "delete"), "A put has the fields of a Pair"),
+    ...KEY,
+    ...VALUE,
+    "modRevision?": REVISION,
+    "createRevision?": REVISION,
+    "version?": REVISION,
+    "previous?": schema("Pair"),
+  }),
+  History: object({
+    hasTimes: about(FLAG, "False in front of etcd or an older quord"),
+    compactRevision: about(COUNT, "Up to this revision, only the last values are left"),
+    changes: listOf(schema("Change")),
+    ...NEXT,
+  }),
+  Difference: object({
+    type: oneOf("added", "changed", "deleted"),
+    ...KEY,
+    "before?": schema("Pair"),
+    "after?": schema("Pair"),
+  }),
+  Diff: object({ from: REVISION, to: REVISION, changes: listOf(schema("Difference")), ...NEXT }),
+  Moment: object({
+    "at?": about(TIME, "How a time was understood"),
+    revision: REVISION,
+    "time?": about(TIME, "When the revision was written, if that is known"),
+    clockWentBack: about(FLAG, "An earlier revision had that time, too"),
   }),
   Stored: object(STORED),
   Deleted: object({ revision: REVISION, deleted: COUNT }),
@@ -81,6 +121,14 @@ const parameter =
 const [inPath, inQuery, inHeader] = [parameter("path"), parameter("query"), parameter("header")];
 
 const REV = inQuery("rev", REVISION, "Reads the past, as of this revision");
+const POINT = about(TEXT, "A revision, or a time: 15m ago, 10:05Z, 2026-03-01T10:05:00+01:00");
+const AT = inQuery("at", POINT, "Reads the past, as of this time; Quord-Revision has its revision");
+const RANGE = [
+  inQuery("prefix", TEXT, "Only keys with this beginning"),
+  inQuery("key", TEXT, "Only this key"),
+];
+const LIMIT = { ...REVISION, maximum: ENTRIES_MAX };
+const VALUES = inQuery("values", { ...FLAG, default: true }, "Whether keys come with values");
 const NAME = inPath("name", TEXT, "One DNS label in lower case");
 const BY_QUERY = inQuery("key", TEXT, "Makes this the request to /v1/keys/{key}");
 const KEY_TTL = inQuery(
@@ -99,11 +147,12 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   401: "Credentials are missing or wrong",
   403: "The user lacks a permission, or a foreign web page has sent the request",
   404: "The key or the instance does not exist",
-  410: "The revision was compacted",
+  410: "The revision was compacted, or the time is before the history",
   412: "A condition fails; ETag has the key's present tag",
   413: "The body is too large",
   415: "The body has a Content-Encoding",
   421: "The host is not allowed",
+  422: "The server does not know the times or authors that the request needs",
   429: "The member has too much to do",
   503: "The cluster is away, and nothing was changed",
   504: "The cluster has not answered, and the write may have happened",
@@ -141,10 +190,10 @@ const KEYS = {
     get: {
       operationId: "getKey",
       summary: "Read a value",
-      parameters: [REV, ...CONDITIONS],
+      parameters: [REV, AT, ...CONDITIONS],
       responses: answers(
         { 200: { description: "The value", headers: ETAG, content: RAW }, 304: NOT_MODIFIED },
-        [404, 410, 412],
+        [404, 410, 412, 422],
       ),
     },
     put: {
@@ -168,14 +217,15 @@ const KEYS = {
         inQuery("prefix", TEXT, "Only keys with this beginning"),
         inQuery("delimiter", TEXT, "Keys that have it behind the prefix fall into directories"),
         inQuery("after", TEXT, "Begins behind this key or directory"),
-        inQuery("limit", { ...REVISION, maximum: ENTRIES_MAX }, "The most entries of a page"),
+        inQuery("limit", LIMIT, "The most entries of a page"),
         REV,
-        inQuery("values", { type: "boolean", default: true }, "Whether keys come with values"),
+        AT,
+        VALUES,
         BY_QUERY,
       ],
       responses: answers(
         { 200: { ...PAGE, content: { ...(PAGE["content"] as Json), ...RAW } }, 304: NOT_MODIFIED },
-        [404, 410, 412],
+        [404, 410, 412, 422],
       ),
     },
     put: {
@@ -199,14 +249,56 @@ const KEYS = {
         "The events are reset, keys, ready, change, progress and problem. Their data is JSON, " +
         "and their id says where to resume. A resumed stream has a reset only if it needs one.",
       parameters: [
-        inQuery("prefix", TEXT, "Only keys with this beginning"),
-        inQuery("key", TEXT, "Only this key"),
+        ...RANGE,
         inQuery("since", COUNT, "Sends only the changes behind this revision"),
         inHeader("Last-Event-ID", TEXT, "The id of the last event; takes the place of since"),
       ],
       responses: answers({
         200: { description: "Events", content: { "text/event-stream": { schema: TEXT } } },
       }),
+    },
+  },
+};
+
+const HISTORY = {
+  "/v1/history": {
+    get: {
+      operationId: "listChanges",
+      summary: "List the changes of keys, newest first",
+      parameters: [
+        ...RANGE,
+        inQuery("since", POINT, "Only changes after this revision, or from this time on"),
+        inQuery("until", POINT, "Only changes up to this point"),
+        inQuery("by", TEXT, "Only changes by this user"),
+        inQuery("limit", { ...LIMIT, default: CHANGES_DEFAULT }, "The most changes of a page"),
+        VALUES,
+        inQuery("previous", { ...FLAG, default: false }, "Adds the pair before each change"),
+        inQuery("cursor", TEXT, "As in next"),
+      ],
+      responses: answers({ 200: json("History", "A page, which may be short") }, [410, 422]),
+    },
+  },
+  "/v1/diff": {
+    get: {
+      operationId: "listDifferences",
+      summary: "Compare the keys of two points",
+      parameters: [
+        ...RANGE,
+        { ...inQuery("from", POINT, "The first point"), required: true },
+        inQuery("to", POINT, "The second point; by default the latest revision"),
+        inQuery("limit", LIMIT, "The most differences of a page"),
+        VALUES,
+        inQuery("after", TEXT, "Begins behind this key"),
+      ],
+      responses: answers({ 200: json("Diff", "A page, which may be short") }, [410, 422]),
+    },
+  },
+  "/v1/revision": {
+    get: {
+      operationId: "findRevision",
+      summary: "Find the revision of a time, or the time of a revision",
+      parameters: [{ ...inQuery("at", POINT, "The point"), required: true }],
+      responses: answers({ 200: json("Moment", "The newest revision up to it") }, [410, 422]),
     },
   },
 };
@@ -265,6 +357,7 @@ export const OPENAPI = {
   security: [{}, { basic: [] }, { bearer: [] }],
   paths: {
     ...KEYS,
+    ...HISTORY,
     ...SERVICES,
     "/v1/openapi.json": {
       get: {

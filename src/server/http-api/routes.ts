@@ -1,6 +1,7 @@
 import { keyToBytes } from "../../common/base/index.ts";
 import type { RequestHead } from "../grpc-and-json/index.ts";
 import { Problem, shown } from "./calls/problem.ts";
+import { findRevision, listChanges, listDifferences } from "./handlers/history.ts";
 import { deleteKey, deletePrefix, getKey, putKey } from "./handlers/keys.ts";
 import { listKeys } from "./handlers/listing.ts";
 import { unescapeBytes } from "./handlers/query.ts";
@@ -23,7 +24,7 @@ export interface Operation {
 type Operations = Readonly<Record<string, Operation>>;
 
 const KEY: Operations = {
-  GET: { handler: getKey, parameters: ["rev"], isConditional: true },
+  GET: { handler: getKey, parameters: ["rev", "at"], isConditional: true },
   PUT: { handler: putKey, parameters: ["ttl"], isConditional: true },
   DELETE: { handler: deleteKey, parameters: [], isConditional: true },
 };
@@ -44,7 +45,7 @@ export const ROUTES: Readonly<Record<string, Operations>> = {
   "/v1/keys": {
     GET: {
       handler: listKeys,
-      parameters: ["prefix", "delimiter", "after", "limit", "rev", "values"],
+      parameters: ["prefix", "delimiter", "after", "limit", "rev", "at", "values"],
     },
     PUT: KEY_IN_QUERY["PUT"]!,
     DELETE: { handler: deletePrefix, parameters: ["prefix"] },
@@ -52,6 +53,29 @@ export const ROUTES: Readonly<Record<string, Operations>> = {
   "/v1/watch": {
     GET: { handler: watchKeys, parameters: ["prefix", "key", "since"], isStream: true },
   },
+  "/v1/history": {
+    GET: {
+      handler: listChanges,
+      parameters: [
+        "prefix",
+        "key",
+        "since",
+        "until",
+        "by",
+        "limit",
+        "values",
+        "previous",
+        "cursor",
+      ],
+    },
+  },
+  "/v1/diff": {
+    GET: {
+      handler: listDifferences,
+      parameters: ["prefix", "key", "from", "to", "limit", "values", "after"],
+    },
+  },
+  "/v1/revision": { GET: { handler: findRevision, parameters: ["at"] } },
   "/v1/services": { GET: { handler: listServices, parameters: [], holdsLine: true } },
   "/v1/services/{name}": { GET: { handler: findService, parameters: ["health", "tag"] } },
   "/v1/services/{name}/{address}": {

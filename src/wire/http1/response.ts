@@ -20,6 +20,7 @@ const REASONS: Readonly<Record<number, string>> = {
   415: "Unsupported Media Type",
   417: "Expectation Failed",
   421: "Misdirected Request",
+  422: "Unprocessable Content",
   429: "Too Many Requests",
   499: "status code 499",
   500: "Internal Server Error",

@@ -35,7 +35,7 @@ export interface Member {
 
 /** With authentication on, changes need the role `root`. */
 export interface Members {
-  list(options?: Omit<ReadOptions, "revision">): Promise<Member[]>;
+  list(options?: Omit<ReadOptions, "revision" | "at">): Promise<Member[]>;
   /** Announces a member; start it afterwards. Unless it is a learner, it counts for the quorum. */
   add(
     peerUrls: readonly string[],

@@ -1,5 +1,6 @@
 import type { Auth, Members, Roles, Status, Users } from "./admin.ts";
 import type { Connection } from "./connection.ts";
+import type { Diff, DiffOptions, History, HistoryOptions, Moment } from "./history.ts";
 import type {
   Bytes,
   CallOptions,
@@ -8,6 +9,7 @@ import type {
   Entry,
   KeepLease,
   Keys,
+  Point,
   PutOptions,
   PutResult,
   Range,
@@ -60,6 +62,12 @@ export interface KeySpace extends Locks<LeaseOptions> {
   txn(): Txn;
   /** Begins at once, and sees every later write of this client. For writes of others await `ready`. */
   watch(keys: Keys, options?: WatchOptions): Watcher;
+  /** The changes that no compaction has removed, newest first and page by page. */
+  history(keys: Keys, options?: HistoryOptions): History;
+  /** Compares two states. A key that came and went between them is not reported. */
+  diff(keys: Keys, options: DiffOptions): Diff;
+  /** The revision of a time, or the time of a revision. */
+  revisionAt(point: Point, options?: CallOptions): Promise<Moment>;
   lease(options?: LeaseOptions): Promise<Lease>;
   /** Whole seconds until a lease expires, such as that of an entry. Undefined if it is gone. */
   timeToLive(lease: Pick<Lease, "id"> | bigint, options?: CallOptions): Promise<number | undefined>;

@@ -29,7 +29,7 @@ export class TimeoutError extends UnavailableError {
   override readonly name = "TimeoutError";
 }
 
-/** A read or a watch needs a revision that a compaction has removed. */
+/** A call needs a revision that a compaction has removed, or a time before the oldest one. */
 export class CompactedError extends QuordError {
   override readonly name = "CompactedError";
   /** The oldest revision that is left. Members tell it to watches only. */
@@ -39,6 +39,11 @@ export class CompactedError extends QuordError {
     super(message, code);
     this.compactRevision = compactRevision;
   }
+}
+
+/** A call needs times or authors that the server lacks. etcd has none; revisions still work. */
+export class TimeUnknownError extends QuordError {
+  override readonly name = "TimeUnknownError";
 }
 
 /** The user, the password or the token is missing or wrong. */

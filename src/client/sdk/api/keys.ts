@@ -9,6 +9,13 @@ export type Keys =
   | { readonly prefix: Bytes; readonly from?: never; readonly to?: never }
   | { readonly from: Bytes; readonly to?: Bytes; readonly prefix?: never };
 
+/**
+ * A revision, or a time: a Date, or a text such as `10:05`, `15m ago`, `2026-03-01 10:05` or
+ * RFC 3339. A text without a zone is in that of this process. A time stands for the newest revision
+ * that is not later.
+ */
+export type Point = number | Date | string;
+
 /** The limits of one call. */
 export interface CallOptions {
   /** Cancels the call, which rejects with the signal's reason. A write may still take effect. */
@@ -41,6 +48,8 @@ export interface Entry {
 export interface ReadOptions extends CallOptions {
   /** Reads the state of an earlier revision. */
   readonly revision?: number | undefined;
+  /** Reads the state of an earlier time, in place of `revision`. */
+  readonly at?: Point | undefined;
   /** Accepts the state of any one member, which may be old. This works without a leader. */
   readonly serializable?: boolean | undefined;
 }

@@ -5,6 +5,7 @@ import {
   type StatusError,
   wasRefused,
 } from "../../../client/core/index.ts";
+import { BeforeHistory, TimesUnknown } from "../../../client/history/index.ts";
 import { statusText } from "../../../wire/http1/index.ts";
 import { CODE, type ErrorName, fail } from "../../../wire/proto/index.ts";
 import type { Fields } from "../../grpc-and-json/index.ts";
@@ -65,6 +66,8 @@ const BY_CODE: Readonly<Record<number, number>> = {
 
 /** The problem of a failed call. */
 export function problemOf(error: StatusError, { isWrite } = { isWrite: false }): Problem {
+  if (error instanceof TimesUnknown) return new Problem(422, error.message);
+  if (error instanceof BeforeHistory) return new Problem(410, error.message);
   const name = errorNameOf(error);
   const { code, message } = name === undefined ? error : fail(name);
   const [status = BY_CODE[code], detail = message] = (name && BY_NAME[name]) ?? [];

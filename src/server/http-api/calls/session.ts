@@ -5,15 +5,19 @@ import {
   StatusError,
   type Unary,
 } from "../../../client/core/index.ts";
+import type { WatchStream } from "../../../client/history/index.ts";
+import { WATCH } from "../../../client/recipes/index.ts";
 import { api, decodeMessage, encodeMessage, type Init } from "../../../wire/proto/index.ts";
 import type { Backend, Requester, StreamMethod } from "../backends/backend.ts";
 import type { Credentials, Tokens, User } from "./credentials.ts";
 import { problemOf } from "./problem.ts";
-import { decodeInTurns, SLICE_BYTES } from "./turns.ts";
+import { decodeInTurns, eachInSharedTurns, SLICE_BYTES } from "./turns.ts";
 import { decodeWatchAnswer, type WatchAnswer } from "./watch-answer.ts";
 
 /** A new token can be stale at once only if users or roles change at that moment. */
 const ATTEMPTS_MAX = 3;
+/** What an event counts in a slice. Its value is not copied, so its length does not matter. */
+const EVENT_BYTES = 32;
 
 export interface SessionOptions extends Omit<Requester, "token"> {
   readonly backend: Backend;
@@ -72,6 +76,23 @@ export class Session {
       },
       report: (error) => stream.report(error) || this.#mayRenew(token, error),
     };
+  }
+
+  /** Opens a stream for a replay of history, whose answers are short and have all their events. */
+  async watch(): Promise<WatchStream> {
+    const stream = await this.stream(WATCH);
+    const next = async () => {
+      const answer = await stream.next();
+      if (answer === undefined) return undefined;
+      const events: api.Event[] = [];
+      await eachInSharedTurns(
+        answer.allEvents(),
+        () => EVENT_BYTES,
+        (event) => events.push(event),
+      );
+      return { ...answer, events };
+    };
+    return { ...stream, next };
   }
 
   async #callWith<Q, R>(token: string | undefined, method: Unary<Q, R>, request: Init<Q>) {

@@ -7,6 +7,7 @@ import { KeyLease } from "../calls/key-lease.ts";
 import { Problem, shown } from "../calls/problem.ts";
 import type { Session } from "../calls/session.ts";
 import { Conditions, etagOf } from "./conditions.ts";
+import { revisionToRead } from "./points.ts";
 import { type ApiRequest, TTL_SECONDS_MAX } from "./request.ts";
 
 const TEXT = "text/plain; charset=utf-8";
@@ -27,7 +28,7 @@ interface Stored {
 
 export async function getKey(request: ApiRequest): Promise<void> {
   const { session, key, conditions } = targetOf(request);
-  const revision = request.query.number("rev");
+  const revision = await revisionToRead(request);
   const { kvs } = await session.call(kv.range, { key, revision });
   const [pair] = kvs;
   if (pair === undefined) throw missing(key);

@@ -4,13 +4,14 @@ import type { api } from "../../../wire/proto/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import { Problem } from "../calls/problem.ts";
 import { bytesOf, Scan } from "../calls/scan.ts";
-import { jsonList, keyJson, pairJson, PIECE_CHARS } from "./json.ts";
-import { escapeBytes, type Query } from "./query.ts";
+import { jsonList, keyJson, pairJson } from "./json.ts";
+import { revisionToRead } from "./points.ts";
+import { nextJson, type Query } from "./query.ts";
 import type { ApiRequest } from "./request.ts";
 
 export const ENTRIES_MAX = 1000;
 /** A page ends early behind the key with which it reaches so many bytes. */
-const PAGE_BYTES = 4 * 1024 * 1024;
+export const PAGE_BYTES = 4 * 1024 * 1024;
 /** Each large directory costs a read, for which etcd counts the whole range (etcd #16510). */
 const READS_MAX = 100;
 
@@ -46,11 +47,12 @@ interface Page {
   readonly last: Uint8Array | undefined;
 }
 
-export async function listKeys({ query, session, reply }: ApiRequest): Promise<void> {
+export async function listKeys(request: ApiRequest): Promise<void> {
+  const { query, session, reply } = request;
   const tree = new Tree(query);
   const hasValue = query.choice("values", ["true", "false"]) === "true";
   const limit = query.number("limit", { max: ENTRIES_MAX }) ?? ENTRIES_MAX;
-  const options = { revision: query.number("rev") ?? 0, keysOnly: !hasValue };
+  const options = { revision: (await revisionToRead(request)) ?? 0, keysOnly: !hasValue };
   const scan = new Scan(session, prefixRange(tree.prefix), options);
   const after = query.bytes("after") ?? tree.prefix;
   if (!equalBytes(after.subarray(0, tree.prefix.length), tree.prefix)) {
@@ -95,15 +97,7 @@ function* pageJson(
   yield ',"directories":';
   yield* jsonList(directories, keyJson);
   if (last !== undefined) {
-    const same = query.names
-      .filter((name) => name !== "after" && name !== "rev")
-      .map((name) => `${name}=${escapeBytes(query.bytes(name)!)}&`);
-    // An escaped URL has no character that JSON would escape.
-    yield `,"next":"/v1/keys?${same.join("")}rev=${revision}&after=`;
-    for (let at = 0; at < last.length; at += PIECE_CHARS) {
-      yield escapeBytes(last.subarray(at, at + PIECE_CHARS));
-    }
-    yield '"';
+    yield* nextJson("/v1/keys", query, { at: undefined, rev: revision, after: last });
   }
   yield "}";
 }

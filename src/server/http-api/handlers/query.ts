@@ -1,5 +1,8 @@
-import { bytesToKey, keyToBytes } from "../../../common/base/index.ts";
+import { bytesToKey, EMPTY_BYTES, keyToBytes } from "../../../common/base/index.ts";
+import type { KeyRange } from "../../../wire/proto/index.ts";
+import { prefixRange } from "../../../client/core/index.ts";
 import { Problem, shown } from "../calls/problem.ts";
+import { PIECE_CHARS } from "./json.ts";
 
 /** The bytes of a part of a URL (RFC 3986 §2.1). Keys need not be UTF-8. Throws `Problem`. */
 export function unescapeBytes(text: string): Uint8Array {
@@ -9,7 +12,7 @@ export function unescapeBytes(text: string): Uint8Array {
   return keyToBytes(text.replaceAll(/%(..)/g, byte));
 }
 
-export function escapeBytes(bytes: Uint8Array): string {
+function escapeBytes(bytes: Uint8Array): string {
   const escaped = (byte: string): string => `%${byte.charCodeAt(0).toString(16).padStart(2, "0")}`;
   return bytesToKey(bytes).replaceAll(/[^\w./~-]/g, escaped);
 }
@@ -71,4 +74,41 @@ export class Query {
       `${name} must be ${choices.join(" or ")}, not ${shown(keyToBytes(value))}`,
     );
   }
+}
+
+/** The keys that `key` or `prefix` names; all keys without both. Throws `Problem`. */
+export function rangeOf(query: Query): KeyRange {
+  const [key, prefix] = [query.bytes("key"), query.bytes("prefix")];
+  if (key === undefined) return prefixRange(prefix ?? EMPTY_BYTES);
+  if (prefix !== undefined || key.length === 0) {
+    throw new Problem(400, "name either a key that is not empty, or a prefix");
+  }
+  return { key };
+}
+
+/**
+ * The member `next` of a page, with its comma: the same query, but for the `changed` parameters.
+ * An escaped URL has no character that JSON would escape.
+ */
+export function* nextJson(
+  path: string,
+  query: Query,
+  changed: Readonly<Record<string, Uint8Array | string | number | undefined>>,
+): Generator<string> {
+  const same = query.names.filter((name) => !(name in changed));
+  const parameters = [
+    ...same.map((name) => [name, query.bytes(name)] as const),
+    ...Object.entries(changed),
+  ];
+  let separator = `,"next":"${path}?`;
+  for (const [name, value] of parameters) {
+    if (value === undefined) continue;
+    yield `${separator}${name}=`;
+    const bytes = typeof value === "object" ? value : keyToBytes(String(value));
+    for (let at = 0; at < bytes.length; at += PIECE_CHARS) {
+      yield escapeBytes(bytes.subarray(at, at + PIECE_CHARS));
+    }
+    separator = "&";
+  }
+  yield '"';
 }

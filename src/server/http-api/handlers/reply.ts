@@ -18,10 +18,9 @@ const SAFETY: Fields = {
 
 /** The response to one request: whole, or in parts at the pace of the client. */
 export class Reply {
-  /** The CORS fields of every response. */
-  cors: Fields | undefined;
   readonly #exchange: Exchange;
   readonly #gone = new AbortController();
+  #added: Fields | undefined;
   /** Undefined until a response in parts has begun. */
   #writer: PartWriter | undefined;
   #wake: (() => void) | undefined;
@@ -43,6 +42,11 @@ export class Reply {
   /** Whether the client keeps up with the parts. */
   get hasRoom(): boolean {
     return this.#writer?.hasRoom ?? true;
+  }
+
+  /** Adds fields to the response, whatever its status will be. */
+  add(fields: Fields | undefined): void {
+    this.#added = this.#added === undefined ? fields : { ...this.#added, ...fields };
   }
 
   send(status: number, fields: Fields, body: string | Uint8Array): void {
@@ -109,6 +113,6 @@ export class Reply {
   }
 
   #with(fields: Fields): Fields {
-    return { ...SAFETY, ...this.cors, ...fields };
+    return { ...SAFETY, ...this.#added, ...fields };
   }
 }

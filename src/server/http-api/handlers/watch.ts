@@ -1,15 +1,14 @@
 /** Changes of keys as Server-Sent Events (HTML §9.2). The id of an event is its revision. */
-import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import { every } from "../../../common/timers/index.ts";
-import { kv, prefixRange, StatusError } from "../../../client/core/index.ts";
+import { kv, StatusError } from "../../../client/core/index.ts";
 import { Watch, whyCanceled } from "../../../client/recipes/index.ts";
 import { api, type KeyRange } from "../../../wire/proto/index.ts";
-import { Problem, problemOf } from "../calls/problem.ts";
+import { problemOf } from "../calls/problem.ts";
 import { Scan } from "../calls/scan.ts";
 import type { Session } from "../calls/session.ts";
 import type { WatchAnswer } from "../calls/watch-answer.ts";
 import { jsonText, keyJson, listed, pairJson } from "./json.ts";
-import { type Query, wholeNumber } from "./query.ts";
+import { type Query, rangeOf, wholeNumber } from "./query.ts";
 import type { Reply } from "./reply.ts";
 import type { ApiRequest } from "./request.ts";
 
@@ -54,15 +53,6 @@ function knownRevision(query: Query, lastId: string): number | undefined {
   const since = query.number("since", { min: 0 });
   if (lastId === "") return since;
   return lastId === RESET_ID ? undefined : wholeNumber(lastId, "Last-Event-ID", { min: 0 });
-}
-
-function rangeOf(query: Query): KeyRange {
-  const [key, prefix] = [query.bytes("key"), query.bytes("prefix")];
-  if (key === undefined) return prefixRange(prefix ?? EMPTY_BYTES);
-  if (prefix !== undefined || key.length === 0) {
-    throw new Problem(400, "name either a key that is not empty, or a prefix");
-  }
-  return { key };
 }
 
 class EventStream {

@@ -18,11 +18,14 @@ const NUMBERS = [
   "0x10",
   "9000000001",
   "9".repeat(30),
+  String(Number.MAX_SAFE_INTEGER),
+  ..."now 5m+ago 00:00Z 1999-01-01T00:00:00+01:00 0000-00-00".split(" "),
 ];
 const WORDS = [
   ..."a a/ a/b b / // .. . + keep true false any api a:1 [::1]:80 __proto__ constructor".split(" "),
   ..."%00 %ff %2f %25 %0d%0aX-Forged:1 %1b[2J %e2%80%a8 %ed%a0%80 %3cscript%3e %c2%9b".split(" "),
   "",
+  ..."5.0.0.. 5.1.2.YQ. 9.0.0..AAA 9999999999999999.0.0..".split(" "),
   "k".repeat(3000),
 ];
 const TAGS = ["*", '"2"', '"3", "4"', 'W/"2"', '""', "2", '"', ",", '"1",'.repeat(100)];
@@ -36,14 +39,17 @@ const BODIES = [
 ];
 /** A method, a path and its parameters. `*` stands for a word. */
 const ROUTES = [
-  "GET keys/* rev",
+  "GET keys/* rev at",
   "PUT keys/* ttl",
   "PUT keys/*/* ttl",
   "DELETE keys/*",
-  "GET keys prefix delimiter after limit rev values",
+  "GET keys prefix delimiter after limit rev at values",
   "PUT keys key ttl",
   "DELETE keys key prefix",
   "GET watch prefix key since",
+  "GET history prefix key since until by limit values previous cursor",
+  "GET diff prefix key from to limit values after",
+  "GET revision at",
   "GET services",
   "GET services/* health tag",
   "PUT services/api/a:1 ttl",
@@ -55,7 +61,7 @@ const FIELDS_SENT = new Set(
   (
     "allow cache-control connection content-length content-security-policy content-type date etag " +
     "cross-origin-resource-policy retry-after transfer-encoding www-authenticate " +
-    "x-accel-buffering x-content-type-options"
+    "quord-revision x-accel-buffering x-content-type-options"
   ).split(" "),
 );
 
@@ -86,7 +92,8 @@ type Request = ReturnType<typeof randomRequest>;
 function randomRequest(random: Prng) {
   const pick = <T>(items: readonly T[]): T => items[random.below(items.length)]!;
   const [usual, route, ...names] = pick(ROUTES).split(" ");
-  const isNumber = (name: string) => /ttl|rev|limit|since/.test(name) !== random.oneIn(10);
+  const isNumber = (name: string) =>
+    /ttl|^rev|limit|since|at|until|from|^to/.test(name) !== random.oneIn(10);
   const query = names
     .filter(() => random.oneIn(2))
     .map((name) => `${name}=${pick(isNumber(name) ? NUMBERS : WORDS)}`);

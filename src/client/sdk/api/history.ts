@@ -1,0 +1,72 @@
+import type { CallOptions, Entry, Point } from "./keys.ts";
+import type { WatchEvent } from "./watch.ts";
+
+/** The newest revision that is not later than a point. */
+export interface Moment {
+  readonly revision: number;
+  /** When the revision was written, by the leader's clock. Undefined if that is unknown. */
+  readonly time: Date | undefined;
+  /** How a time was understood, as in `2026-03-01 10:05:00 +01:00 (Europe/Berlin)`. */
+  readonly readAs: string | undefined;
+  /** Clocks have shown the time more than once. The revision is that of the last time. */
+  readonly clockWentBack: boolean;
+}
+
+/** `timeoutMs` applies to each page. */
+export interface HistoryOptions extends CallOptions {
+  /** Only changes after this revision, or from this time on. */
+  readonly since?: Point | undefined;
+  /** Only changes up to this point. */
+  readonly until?: Point | undefined;
+  /** Only changes by this user. */
+  readonly by?: string | undefined;
+  /** Changes in all. */
+  readonly limit?: number | undefined;
+  /** Asks for the entry before each change. It is undefined if a compaction has removed it. */
+  readonly previous?: boolean | undefined;
+  /** Leaves the values empty. */
+  readonly keysOnly?: boolean | undefined;
+}
+
+/** A change in the past. Its time, author and cause are undefined where they are unknown. */
+export type Change = WatchEvent & {
+  readonly time: Date | undefined;
+  /** The user. There is none without authentication, and for a lease that has expired. */
+  readonly author: string | undefined;
+  readonly cause: "request" | "lease-revoked" | "lease-expired" | "rollback" | undefined;
+};
+
+/** Changes, newest first. Its fields have their final values when the loop has ended. */
+export interface History extends AsyncIterable<Change> {
+  /** False if the server is etcd or an older quord. */
+  readonly hasTimes: boolean;
+  /** Of the changes up to this revision, only those are left that made its values. */
+  readonly compactRevision: number;
+  toArray(): Promise<Change[]>;
+}
+
+/** `timeoutMs` applies to each request. */
+export interface DiffOptions extends CallOptions {
+  readonly from: Point;
+  /** By default the latest revision. It may be before `from`. */
+  readonly to?: Point | undefined;
+  /** Leaves the values empty. */
+  readonly keysOnly?: boolean | undefined;
+}
+
+/** A key that was written between two revisions, and exists at one of them at least. */
+export interface Difference {
+  readonly type: "added" | "changed" | "deleted";
+  readonly key: string;
+  readonly keyBytes: Uint8Array;
+  readonly before: Entry | undefined;
+  readonly after: Entry | undefined;
+}
+
+/** Differences in the order of their keys. */
+export interface Diff extends AsyncIterable<Difference> {
+  /** The revisions that are compared; 0 before the loop has begun. */
+  readonly from: number;
+  readonly to: number;
+  toArray(): Promise<Difference[]>;
+}

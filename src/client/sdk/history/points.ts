@@ -1,0 +1,40 @@
+/** Revisions and times in arguments. */
+import { isDate } from "node:util/types";
+import { type Point, PointError, parsePoint } from "../../../common/points/index.ts";
+import { CODE } from "../../../wire/proto/index.ts";
+import { resolvePoint, type Source, sourceOf } from "../../history/index.ts";
+import { InvalidArgumentError } from "../api/errors.ts";
+import type { CallOptions, Point as Argument, ReadOptions } from "../api/keys.ts";
+import { wholeNumber, wrong } from "../arguments.ts";
+import type { Core } from "../core.ts";
+
+/** A text may come from a user, so a bad one is an `InvalidArgumentError`, and no TypeError. */
+export function pointOf(value: Argument, name: string): Point {
+  if (typeof value === "number") return { kind: "revision", revision: wholeNumber(value, name, 1) };
+  const text = isDate(value) ? value.toJSON() : value;
+  if (typeof text !== "string") throw wrong(name, "a revision, a valid Date or a text", value);
+  try {
+    return parsePoint(text);
+  } catch (error) {
+    if (!(error instanceof PointError)) throw error;
+    throw new InvalidArgumentError(error.message, CODE.invalidArgument);
+  }
+}
+
+/** Its errors are those of the room `core`. */
+export function sourceFor(core: Core, options: CallOptions): Source {
+  return sourceOf(core.rpc, () => core.contextOf(options));
+}
+
+export function revisionOf(core: Core, point: Point, options: CallOptions): Promise<number> {
+  return resolvePoint(sourceFor(core, options), point).then(
+    ({ revision }) => revision,
+    (error: unknown) => Promise.reject(core.failure(error, options.signal)),
+  );
+}
+
+/** The revision of the option `at`. */
+export function revisionToRead(core: Core, options: ReadOptions): Promise<number> {
+  if (options.revision !== undefined) throw new TypeError("a read has at or revision, not both");
+  return revisionOf(core, pointOf(options.at!, "at"), options);
+}

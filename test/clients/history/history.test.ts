@@ -1,0 +1,15 @@
+import { startMember } from "../../lib/processes.ts";
+import { Site } from "../discovery/http/site.ts";
+import { describePlace, SERVER_FLAGS } from "./place.ts";
+import { compactionClaims, listClaims, userClaims } from "./revisions.ts";
+import { timeClaims } from "./times.ts";
+
+describePlace(
+  "the history on a member",
+  async (opened) => {
+    const member = await startMember("quord", { flags: SERVER_FLAGS });
+    opened.defer(async () => void (await member.kill()));
+    return { endpoint: member.endpoint, site: new Site(member.endpoint), hasTimes: true };
+  },
+  [listClaims, timeClaims, compactionClaims, userClaims],
+);

@@ -1,0 +1,88 @@
+/** A cluster, and the three ways to its history: quordctl, `quord/client` and `/v1/`. */
+import assert from "node:assert/strict";
+import { after, before, describe } from "node:test";
+import { type Client, connect } from "../../../src/client/sdk/index.ts";
+import { runCtl } from "../../../src/commands/quordctl/testkit.ts";
+import { until } from "../../lib/until.ts";
+import { basic, type Site } from "../discovery/http/site.ts";
+
+export const SERVER_FLAGS = ["--bcrypt-cost=4", "--max-txn-ops=6000"];
+export const PATIENT = ["--dial-timeout=1m", "--command-timeout=1m"];
+
+export interface Doors {
+  readonly endpoint: string;
+  readonly site: Site;
+  readonly hasTimes: boolean;
+}
+
+export class Place {
+  readonly client: Client;
+  readonly site: Site;
+  readonly hasTimes: boolean;
+  readonly endpoint: string;
+  readonly #doors: Doors;
+  readonly #opened: AsyncDisposableStack;
+  readonly #flags: string[];
+
+  /** The password of each user is `pw`. */
+  constructor(doors: Doors, opened: AsyncDisposableStack, username?: string) {
+    const user = username === undefined ? undefined : { username, password: "pw" };
+    this.client = opened.use(connect({ endpoints: [doors.endpoint], timeoutMs: 60_000, ...user }));
+    this.site = user ? doors.site.with(basic(`${username}:pw`)) : doors.site;
+    this.hasTimes = doors.hasTimes;
+    this.endpoint = doors.endpoint;
+    this.#doors = doors;
+    this.#opened = opened;
+    this.#flags = user ? [`--user=${username}:pw`] : [];
+  }
+
+  as(username: string): Place {
+    return new Place(this.#doors, this.#opened, username);
+  }
+
+  /** Runs quordctl on the words of `line`, and on `more` words, which may have spaces. */
+  async ctl(
+    line: string,
+    ...more: string[]
+  ): Promise<{ status: number; out: string; err: string }> {
+    const flags = [`--endpoints=${this.endpoint}`, ...PATIENT, ...this.#flags];
+    const run = await runCtl([...flags, ...line.split(" "), ...more]);
+    return { ...run, out: String(run.out) };
+  }
+
+  /** The changes of all pages of a request to `/v1/`. */
+  async changes(path: string): Promise<any[]> {
+    const changes = [];
+    for (let next: string | undefined = path; next !== undefined; ) {
+      const { status, text, json } = await this.site.get(next);
+      assert.equal(status, 200, text);
+      changes.push(...json.changes);
+      next = json.next?.slice("/v1/".length);
+    }
+    return changes;
+  }
+}
+
+export type Claims = (place: () => Place) => void;
+
+/** Runs claims in order, on one cluster. */
+export function describePlace(
+  name: string,
+  open: (opened: AsyncDisposableStack) => Promise<Doors>,
+  claims: readonly Claims[],
+): void {
+  describe(name, () => {
+    const opened = new AsyncDisposableStack();
+    let place: Place;
+    before(async () => (place = new Place(await open(opened), opened)));
+    after(() => opened.disposeAsync());
+    for (const claim of claims) claim(() => place);
+  });
+}
+
+/** A time after all writes so far, and before all later ones. The servers have this clock, too. */
+export async function mark(): Promise<Date> {
+  const begun = Date.now();
+  await until(() => Date.now() > begun + 2);
+  return new Date(begun + 1);
+}
