@@ -107,7 +107,7 @@ test("in a mixed cluster, a list goes on at whichever member gets the next page"
   const sites = [new Site(quord!), await startAgent(opened, etcd!)];
   const { client } = new Place({ endpoint: quord!, site: sites[0]!, hasTimes: true }, opened);
   const lines = await writeAtRandom(client, 6);
-  await client.txn().then(op.put("m/z", "1"), op.put("m/a", "1"), op.put("m/x", "1")).commit();
+  await client.txn().do(op.put("m/z", "1"), op.put("m/a", "1"), op.put("m/x", "1")).commit();
   const keys: string[] = [];
   let next: string | undefined = "/v1/history?prefix=m/&limit=2";
   for (let page = 0; next !== undefined; page++) {

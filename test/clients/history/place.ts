@@ -6,6 +6,9 @@ import { runCtl } from "../../../src/commands/quordctl/testkit.ts";
 import { until } from "../../lib/until.ts";
 import { basic, type Site } from "../discovery/http/site.ts";
 
+// quordctl runs within this process, and prints times in its zone.
+process.env["TZ"] = "UTC";
+
 export const SERVER_FLAGS = ["--bcrypt-cost=4", "--max-txn-ops=6000"];
 export const PATIENT = ["--dial-timeout=1m", "--command-timeout=1m"];
 
@@ -26,8 +29,8 @@ export class Place {
 
   /** The password of each user is `pw`. */
   constructor(doors: Doors, opened: AsyncDisposableStack, username?: string) {
-    const user = username === undefined ? undefined : { username, password: "pw" };
-    this.client = opened.use(connect({ endpoints: [doors.endpoint], timeoutMs: 60_000, ...user }));
+    const user = username === undefined ? undefined : { name: username, password: "pw" };
+    this.client = opened.use(connect({ endpoints: [doors.endpoint], timeoutMs: 60_000, user }));
     this.site = user ? doors.site.with(basic(`${username}:pw`)) : doors.site;
     this.hasTimes = doors.hasTimes;
     this.endpoint = doors.endpoint;

@@ -31,7 +31,7 @@ export async function writeAtRandom(space: KeySpace, rounds: number): Promise<st
     const steps = writes.map(({ key, value }) => (value ? op.put(key, value) : op.delete(key)));
     const { revision } = await space
       .txn()
-      .then(op.put("m0", "outside"), ...steps)
+      .do(op.put("m0", "outside"), ...steps)
       .commit();
     for (const { key, value } of writes) {
       lines.unshift(`${revision} ${key} ${values.get(key)} ${value}`);
@@ -94,7 +94,7 @@ export const listClaims: Claims = (place) => {
     const keys = Array.from({ length: 1100 }, (_, i) => `k${i}`);
     await space
       .txn()
-      .then(...keys.map((key) => op.put(key, "v")))
+      .do(...keys.map((key) => op.put(key, "v")))
       .commit();
     const changes = await space.history({ prefix: "" }, { keysOnly: true }).toArray();
     assert.deepEqual(
@@ -166,7 +166,7 @@ export const userClaims: Claims = (place) => {
     await client.auth.enable();
     const [root, alice] = [place().as("root"), place().as("alice")];
     const { revision } = await alice.client.put("shop/a", "1");
-    await root.client.txn().then(op.put("shop/a", "2"), op.put("vault/a", "secret")).commit();
+    await root.client.txn().do(op.put("shop/a", "2"), op.put("vault/a", "secret")).commit();
     const seen = await alice.client.history({ prefix: "shop/" }).toArray();
     assert.deepEqual(
       seen.map(({ key, author }) => `${key} ${author}`),
