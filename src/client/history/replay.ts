@@ -3,7 +3,7 @@
  * of revisions and keeps the newest changes. The windows go back in time, and grow while they have
  * few changes. Behind the last window come the values that the compaction has left.
  */
-import { EMPTY_BYTES, equalBytes, keyAfter } from "../../common/base/index.ts";
+import { copyBytes, EMPTY_BYTES, equalBytes, keyAfter } from "../../common/base/index.ts";
 import { api, type KeyRange } from "../../wire/proto/index.ts";
 import { kv, pipelined } from "../core/index.ts";
 import { type Cursor, cursorAt } from "./cursor.ts";
@@ -67,7 +67,7 @@ async function replayWindow(source: Source, query: ReplayQuery, at: Cursor): Pro
   const window = { ...query.range, prevKv: query.prevKv, first, last: at.revision };
   const compactRevision = await pastEvents(source, window, (event) => {
     const isListed = event.kv!.modRevision === at.revision && equalBytes(event.kv!.key, at.key);
-    if (!isListed) newest.add(event);
+    if (!isListed) newest.add(changeOf(event, query));
     return !isListed;
   });
   if (compactRevision >= at.revision) {
@@ -77,7 +77,7 @@ async function replayWindow(source: Source, query: ReplayQuery, at: Cursor): Pro
     const next = { ...cursorAt(at.revision), key: at.key, span: at.revision - compactRevision };
     return { changes: [], next, compactRevision };
   }
-  const changes = newest.list().map((event) => changeOf(event, query));
+  const changes = newest.list();
   if (newest.hasDropped) {
     const last = changes.at(-1)!.kv!;
     const span = 2 * (at.revision - last.modRevision + 1);
@@ -110,9 +110,8 @@ async function leftValues(source: Source, query: ReplayQuery, at: Cursor): Promi
   let last = more ? kvs.at(-1) : undefined;
   let bytes = 0;
   for await (const pair of pairs) {
-    const event = { type: api.EVENT_TYPE.PUT, kv: pair, prevKv: undefined };
-    changes.push(changeOf(event, query));
-    bytes += bytesOf(event);
+    changes.push(changeOf({ type: api.EVENT_TYPE.PUT, kv: pair, prevKv: undefined }, query));
+    bytes += bytesOf(changes.at(-1)!);
     if (bytes < PAGE.bytes || changes.length === wanted.length) continue;
     last = pair;
     break;
@@ -120,44 +119,45 @@ async function leftValues(source: Source, query: ReplayQuery, at: Cursor): Promi
   return { changes, next: last && { ...at, key: last.key }, compactRevision };
 }
 
-/** The last events that were added, as many as make a page. */
+/** The last changes that were added, as many as make a page. */
 class Newest {
   hasDropped = false;
   readonly #limit: number;
-  readonly #events: api.Event[] = [];
+  readonly #changes: api.Change[] = [];
   #bytes = 0;
 
   constructor(limit: number) {
     this.#limit = limit;
   }
 
-  /** The share of a page that the events fill. */
+  /** The share of a page that the changes fill. */
   get fullness(): number {
-    return Math.max(this.#events.length / this.#limit, this.#bytes / PAGE.bytes);
+    return Math.max(this.#changes.length / this.#limit, this.#bytes / PAGE.bytes);
   }
 
-  add(event: api.Event): void {
-    const events = this.#events;
-    events.push(event);
-    this.#bytes += bytesOf(event);
-    while (events.length > this.#limit || this.#bytes - bytesOf(events[0]!) >= PAGE.bytes) {
-      this.#bytes -= bytesOf(events.shift()!);
+  add(change: api.Change): void {
+    const changes = this.#changes;
+    changes.push(change);
+    this.#bytes += bytesOf(change);
+    while (changes.length > this.#limit || this.#bytes - bytesOf(changes[0]!) >= PAGE.bytes) {
+      this.#bytes -= bytesOf(changes.shift()!);
       this.hasDropped = true;
     }
   }
 
-  list(): api.Event[] {
-    return this.#events.toReversed();
+  list(): api.Change[] {
+    return this.#changes.toReversed();
   }
 }
 
-function bytesOf({ kv: pair, prevKv }: api.Event): number {
+function bytesOf({ kv: pair, prevKv }: api.Change): number {
   return pair!.key.length + pair!.value.length + (prevKv?.value.length ?? 0);
 }
 
 function changeOf({ type, kv: pair, prevKv }: api.Event, { keysOnly }: ReplayQuery): api.Change {
+  // A key is a view of its response, and would keep the values in memory.
   const shown = (one: api.KeyValue | undefined) =>
-    one && keysOnly ? { ...one, value: EMPTY_BYTES } : one;
+    one && keysOnly ? { ...one, key: copyBytes(one.key), value: EMPTY_BYTES } : one;
   const unknown = { timeMs: 0, author: "", cause: api.CAUSE.UNKNOWN };
   return { type, kv: shown(pair), prevKv: shown(prevKv), ...unknown };
 }

@@ -26,7 +26,8 @@ import { noTimeClaims, timeClaims } from "./times.ts";
 const { isQuick } = readArguments([]);
 needPeer("etcd");
 
-const LONG_MEBIBYTES = 400;
+/** Each change comes with the value before it, so twice as much is sent. */
+const LONG_MEBIBYTES = 200;
 const PEAK_MIB_MAX = 300;
 
 async function startCluster(opened: AsyncDisposableStack, programs: Program[]): Promise<string[]> {
@@ -75,11 +76,11 @@ const longClaims: Claims = (place) => {
     assert.ok(changes.every(({ revision }, i) => i === 0 || revision <= changes[i - 1]!.revision));
   });
 
-  test(`quordctl lists ${LONG_MEBIBYTES} MiB of changes in ${PEAK_MIB_MAX} MiB`, async (t) => {
+  test(`quordctl lists ${LONG_MEBIBYTES} MiB of changes, and stays below ${PEAK_MIB_MAX} MiB`, async (t) => {
     const { client, endpoint } = place();
     const value = Buffer.alloc(256 * 1024, "v");
     for (let n = 0; n < 4 * LONG_MEBIBYTES; n++) await client.put("long", value);
-    const words = [`--endpoints=${endpoint}`, ...PATIENT, "history", "long", "--keys-only"];
+    const words = [`--endpoints=${endpoint}`, ...PATIENT, "history", "long"];
     const child = spawn(ctlProgram("quord"), words, { stdio: ["ignore", "pipe", "ignore"] });
     endWithUs(child);
     let [out, peakMib] = ["", 0];
