@@ -15,7 +15,7 @@ test("a replay finds what the member lists, and takes over behind any of its pag
   const server = await startTestServer();
   const stage = new Stage({ endpoints: server.endpoints });
   t.after(() => stage.close().then(() => server.close()));
-  await writeAtRandom(stage.client, 8);
+  const written = await writeAtRandom(stage.client, 8);
   const source = sourceOf(stage.rpc, () => ({}));
   const older: Source = {
     ...source,
@@ -41,7 +41,7 @@ test("a replay finds what the member lists, and takes over behind any of its pag
   }
 
   const all = await list(1000, Infinity);
-  assert.ok(all.length > 15);
+  assert.equal(all.length, written.length);
   for (const ownPages of [0, 1, 2, 3]) assert.deepEqual(await list(2, ownPages), all);
   await stage.client.compact(6);
   const left = await list(1000, Infinity);
