@@ -25,6 +25,7 @@ export const SAMPLES: readonly string[] = [
   "proxy --quick",
   "agent --quick --server quord",
   "crash --rounds 12 --seed 1",
+  "backup --quick --seed 1",
   "faults",
   "events --kills 2",
   "http --quick --seed 1",

@@ -41,7 +41,9 @@ export async function fetchSnapshot(
     await file?.close();
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
     const reason = systemErrorText(error as Error);
-    throw new Error(`cannot keep a snapshot in ${directory} (see --temp-dir): ${reason}`);
+    throw new Error(`cannot keep a snapshot in ${directory} (see --temp-dir): ${reason}`, {
+      cause: error,
+    });
   }
 }
 

@@ -19,7 +19,12 @@ export interface ReplayOptions extends WorkFileOptions {
 const PENDING_BYTES_MAX = 8 * 1024 * 1024;
 const PENDING_OPERATIONS_MAX = 20_000;
 
-const NO_SETTINGS = { ttlSecondsMin: 0, learnersMax: 1, persistCheckpoints: false };
+const NO_SETTINGS = {
+  leaseTtlSecondsMin: 0,
+  learnersMax: 1,
+  quotaBytes: 0,
+  persistCheckpoints: false,
+};
 const NO_CLIENTS = { has: () => false };
 
 /**
@@ -44,6 +49,7 @@ export class Replay {
     this.#signal = signal;
     this.#state = assembleState(db, {
       ...settings,
+      ttlSecondsMin: settings.leaseTtlSecondsMin,
       // The quota and the ids only shape answers. A full member has put its alarm into the log.
       quotaBytes: -1,
       ids: { clusterId: 0n, memberId: 0n },

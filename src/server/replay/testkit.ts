@@ -22,7 +22,12 @@ import { assembleState, readState, type State } from "../../state/apply/index.ts
 import { memberToJson } from "../../state/cluster/index.ts";
 import { type Fingerprint, fingerprintOf } from "./fingerprint.ts";
 
-export const SETTINGS = { ttlSecondsMin: 2, learnersMax: 1, persistCheckpoints: false };
+export const SETTINGS = {
+  leaseTtlSecondsMin: 2,
+  learnersMax: 1,
+  quotaBytes: 0,
+  persistCheckpoints: false,
+};
 /** 2026-03-01 10:00 UTC. */
 export const START_MS = Date.UTC(2026, 2, 1, 10);
 
@@ -42,6 +47,7 @@ export class Original {
     this.#db = db;
     this.state = assembleState(db, {
       ...SETTINGS,
+      ttlSecondsMin: SETTINGS.leaseTtlSecondsMin,
       ids: { clusterId: 1n, memberId: 2n },
       quotaBytes: -1,
       tokenTtlMs: 1000,

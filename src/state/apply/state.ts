@@ -102,6 +102,7 @@ export class State {
   readonly auth: AuthStore;
   readonly alarms: Alarms;
   readonly quota: Quota;
+  readonly settings: Pick<StateOptions, "learnersMax" | "persistCheckpoints">;
   readonly times: Times;
   /** The request that is being applied, or was applied last. */
   readonly request = new InternalRequest();
@@ -116,8 +117,6 @@ export class State {
   readonly #replies: Replies;
   readonly #transaction: Transaction;
   readonly #authRequests: AuthRequests;
-  readonly #persistCheckpoints: boolean;
-  readonly #learnersMax: number;
 
   constructor(options: StateOptions) {
     this.store = options.store;
@@ -128,8 +127,7 @@ export class State {
     this.alarms = new Alarms(options.db.bucket("alarm"));
     this.quota = new Quota(options.db, options.quotaBytes);
     this.times = new Times(options.db.bucket(TIMES_BUCKET), options.store);
-    this.#persistCheckpoints = options.persistCheckpoints;
-    this.#learnersMax = options.learnersMax;
+    this.settings = options;
     this.#stored = new StoredPosition(options.db.bucket("meta"));
     this.#clock = options.clock;
     this.#onRevision = options.onRevision;
@@ -171,15 +169,6 @@ export class State {
     this.appliedIndex = position.index;
     this.appliedTerm = position.term;
     return isRead;
-  }
-
-  /** The settings that decide what an entry does. A replay elsewhere needs the same. */
-  get replaySettings(): Omit<api.ReplaySettings, "quotaBytes"> {
-    return {
-      leaseTtlSecondsMin: this.lessor.ttlSecondsMin,
-      learnersMax: this.#learnersMax,
-      persistCheckpoints: this.#persistCheckpoints,
-    };
   }
 
   /** Index of the last entry that the page file holds. */
@@ -392,7 +381,8 @@ export class State {
   #leaseCheckpoint(body: Reader, term: number): Applied | Slices<Applied> {
     const { checkpoints } = decodeMessage(api.LeaseCheckpointRequest, body.rest());
     const version = versionOf(this.members.version) ?? 0;
-    const persist = this.#persistCheckpoints || version >= versionOf(CHECKPOINTS_PERSIST_VERSION)!;
+    const persist =
+      this.settings.persistCheckpoints || version >= versionOf(CHECKPOINTS_PERSIST_VERSION)!;
     return retryIfMissed(() => {
       const now = this.#clock();
       for (const checkpoint of checkpoints) this.lessor.checkpoint(checkpoint, now, { persist });
@@ -446,7 +436,7 @@ export class State {
     assert(entry.index > this.appliedIndex, "entries are applied once, in order");
     const isReplayed = entry.index <= this.#stored.membersIndex;
     const { members } = this;
-    const rules = { members, isReplayed, learnersMax: this.#learnersMax, toRaft };
+    const rules = { members, isReplayed, learnersMax: this.settings.learnersMax, toRaft };
     return retryIfMissed(() => {
       const { changed, confState } = changeMembers(decodeConfChange(entry.data), rules);
       if (confState !== undefined) this.#stored.confState = confState;

@@ -180,10 +180,10 @@ describe("a backup", { concurrency: true }, () => {
         if (authenticate?.name === "root") logins.push(authenticate);
       }
     }
-    const bytes = Buffer.concat(parts);
+    const text = Buffer.concat(parts).toString("latin1");
     const secrets = [users.root, ...tokens.map((token) => token.split(".")[0]!)];
     assert.deepEqual(
-      secrets.filter((secret) => bytes.includes(secret)),
+      secrets.filter((secret) => text.includes(secret)),
       [],
     );
     assert.ok(logins.length >= 4 && logins.every(({ simpleToken }) => simpleToken === ""));

@@ -1,7 +1,8 @@
 /**
  * `quord backup` follows three members under load, while they, their leader and the backup itself
- * are killed, and the destination is away for a minute. Then all are killed at once. Real etcd opens
- * restores to random times and revisions, which must have the cluster's HashKV, leases and users.
+ * are killed, and the destination is away for a minute. Then all are killed at once. Real etcd
+ * opens restores to random times and revisions. They must have the cluster's HashKV, leases and
+ * users.
  *
  *   npm run suite -- backup [--quick] [--seed N] [--restores 100] [--away-seconds 60]
  */

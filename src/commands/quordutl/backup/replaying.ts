@@ -33,7 +33,7 @@ export async function openSnapshot(
     const replay = await Replay.open(counted(), {
       path: path ?? join(tmpdir(), `quord-replay-${randomUUID()}`),
       isTemporary: path === undefined,
-      settings: settings && { ...settings, ttlSecondsMin: settings.leaseTtlSecondsMin },
+      settings,
       signal: archive.signal,
     });
     if (replay.index === snapshot.index && replay.revision === snapshot.revision) return replay;

@@ -41,9 +41,8 @@ export class Recorder {
 
   async snapshot(): Promise<Snapshot> {
     const { state, revision, nowMs: timeMs } = this.original;
-    const settings = { ...SETTINGS, leaseTtlSecondsMin: SETTINGS.ttlSecondsMin, quotaBytes: 0 };
     const at = { index: state.appliedIndex, revision, timeMs };
-    const facts = { ...at, settings: this.#hasLog ? settings : undefined };
+    const facts = { ...at, settings: this.#hasLog ? SETTINGS : undefined };
     return this.writer.putSnapshot(await this.original.snapshot(), facts);
   }
 

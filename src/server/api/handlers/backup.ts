@@ -69,12 +69,11 @@ class EntryStream {
     // The stream may outlive the caller's role or token.
     const refusal = context.authorizer.refusal(call.caller, "root");
     if (refusal !== undefined) return call.end(fail(refusal));
-    const { quotaBytes } = context.limits;
     packed.reset();
     packEntries(packed, slice);
     const response = encodeBriefly(api.EntriesResponse, {
       header: context.header(),
-      settings: this.#isFirst ? { ...context.state.replaySettings, quotaBytes } : undefined,
+      settings: this.#isFirst ? replaySettings(context) : undefined,
       entries: packed.view(),
       revision,
       confirmedIndex: this.#confirmedIndex,
@@ -93,4 +92,10 @@ class EntryStream {
     if ((await member.caughtUp()) === undefined) this.#confirmedIndex = member.state.appliedIndex;
     this.#isAsking = false;
   }
+}
+
+function replaySettings({ state, limits: { quotaBytes } }: HandlerContext): api.ReplaySettings {
+  const { learnersMax, persistCheckpoints } = state.settings;
+  const leaseTtlSecondsMin = state.lessor.ttlSecondsMin;
+  return { leaseTtlSecondsMin, learnersMax, persistCheckpoints, quotaBytes };
 }
