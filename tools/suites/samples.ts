@@ -32,6 +32,7 @@ export const SAMPLES: readonly string[] = [
   "floods --sample",
   "directory --quick",
   "replace --quick",
+  "restore",
   "backup-store --quick",
   "history --quick",
   "chains",

@@ -7,6 +7,7 @@ interface Scene {
   readonly isTTY?: boolean;
   readonly columns?: number;
   readonly term?: string;
+  readonly isLogged?: boolean;
 }
 
 /** The output for `steps` of 1,000 units, with half a second between two steps. */
@@ -16,9 +17,9 @@ function shown(t: TestContext, scene: Scene, steps: readonly number[]): string {
   const term = process.env["TERM"];
   process.env["TERM"] = scene.term ?? "xterm";
   const write = (chunk: string | Uint8Array) => void (text += String(chunk));
-  const { format = "simple", isTTY = true, columns = 0 } = scene;
+  const { format = "simple", isTTY = true, columns = 0, isLogged = false } = scene;
   const out = { isTTY, columns, write };
-  const progress = new Progress({ out, format, what: "copy", total: 1_000, show: String });
+  const progress = new Progress({ out, format, what: "copy", total: 1_000, show: String, isLogged });
   for (const step of steps) {
     now += 500;
     progress.update(step);
@@ -49,4 +50,10 @@ test("a line of progress never wraps, because it could not be cleared", (t) => {
 test("no progress is shown beside output for programs, or where a line cannot be overwritten", (t) => {
   const scenes: Scene[] = [{ isTTY: false }, { term: "dumb" }, { format: "json" }];
   for (const scene of scenes) assert.equal(shown(t, scene, [100, 300, 500]), "");
+});
+
+test("logged progress is a whole line every five seconds, also beside JSON", (t) => {
+  const steps = Array.from({ length: 13 }, (_, step) => 10 * step);
+  const lines = "copy: 10 of 1000 (1%)\ncopy: 110 of 1000 (11%)\n";
+  assert.equal(shown(t, { isTTY: false, isLogged: true, format: "json" }, steps), lines);
 });

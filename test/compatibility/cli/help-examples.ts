@@ -8,6 +8,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
+import { Recorder } from "../../../src/commands/quordutl/backup/testkit.ts";
 import { ctlProgram, utlProgram } from "../../lib/binaries.ts";
 import {
   endWithUs,
@@ -31,6 +32,7 @@ const STATUS_TIMEOUT = "124";
 /** These work on the files of a member that is stopped. */
 const NEEDS_STOPPED = /^quordutl (defrag|migrate)$/;
 const NEEDS_LEARNER = /^quordctl member promote$/;
+const NEEDS_BACKUP = /^quordutl backup /;
 const LEARNER_MS = 3_000;
 
 interface Result {
@@ -70,6 +72,7 @@ async function tryExample({ command, example }: HelpPage): Promise<string | unde
   const second = { client: await freePort(), peer: await freePort() };
   const learner = NEEDS_LEARNER.test(command) ? [await addLearner(dir, member, second)] : [];
   if (NEEDS_STOPPED.test(command)) await member.stop();
+  if (NEEDS_BACKUP.test(command)) await addBackup(dir);
   // The ports in the examples may be those of other servers on this machine.
   const script = example
     .replaceAll(":2379", `:${member.ports.client}`)
@@ -78,6 +81,15 @@ async function tryExample({ command, example }: HelpPage): Promise<string | unde
   const problem = await type(script, dir, member, LONG.test(command));
   await Promise.all([member, ...learner].map((one) => one.stop()));
   return problem;
+}
+
+/** Writes the folder `backups`, with a snapshot that is older than the times of the examples. */
+async function addBackup(dir: string): Promise<void> {
+  const recorder = await Recorder.open(dir);
+  recorder.original.nowMs = Date.UTC(2026, 0);
+  recorder.original.put("shop/workers", "8");
+  await recorder.snapshot();
+  await recorder.original.close();
 }
 
 /** Starts a second member, which has no vote and soon has all of the first one's data. */

@@ -16,7 +16,7 @@ Prints keys as "quordctl export" does. Their names begin behind the last slash
 of <key>, so what stands before it is the --prefix of "quordctl import". YAML
 holds any bytes; JSON only text. Needs room for the database in TMPDIR.`,
   example: `
-quordutl backup get s3://bucket/prod shop/ --prefix --at 10:05 > shop.yaml
+quordutl backup get backups shop/ --prefix --at '15m ago' > shop.yaml
 quordctl import shop.yaml --prefix shop/ --prune --dry-run`,
   flags: {
     ...SOURCE_FLAGS,

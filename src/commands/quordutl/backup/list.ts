@@ -26,7 +26,7 @@ Prints each timeline with the stretches that can be restored, and the gaps
 between them. A restored cluster begins a new timeline. This command reads the
 names of the objects; "backup verify" reads their content.`,
   example: `
-quordutl backup list s3://bucket/prod`,
+quordutl backup list backups`,
   flags: SOURCE_FLAGS,
   run: async (invocation, flags) => {
     if (invocation.args.length !== 1)

@@ -48,8 +48,8 @@ For a cluster of several members, run the command for each of them, with the
 same --at and --initial-cluster. Members that got different states get different
 cluster ids, and refuse each other.`,
   example: `
-quordutl backup restore /var/backups/quord --data-dir new
-quordutl backup restore s3://bucket/prod --at '2026-03-01 10:05' --data-dir new`,
+quordutl backup restore backups --data-dir latest
+quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
   flags: {
     ...SOURCE_FLAGS,
     ...MOMENT_FLAGS,

@@ -18,7 +18,7 @@ export interface RecorderOptions {
 
 let originals = 0;
 
-/** A timeline in the folder `backup` of a directory. */
+/** A timeline in the folder `backups` of a directory. */
 export class Recorder {
   readonly original: Original;
   readonly folder: string;
@@ -36,7 +36,7 @@ export class Recorder {
 
   static async open(dir: string, options: RecorderOptions = {}): Promise<Recorder> {
     const original = await Original.open(join(dir, `original-${originals++}`));
-    return new Recorder(original, join(dir, "backup"), options);
+    return new Recorder(original, join(dir, "backups"), options);
   }
 
   async snapshot(): Promise<Snapshot> {

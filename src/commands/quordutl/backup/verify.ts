@@ -27,7 +27,7 @@ the same HashKV, leases, users, roles, alarms and members. The log behind the
 last snapshot is replayed, too. The status is 1 if anything is damaged, missing
 or different. Needs room for one database in TMPDIR.`,
   example: `
-quordutl backup verify s3://bucket/prod`,
+quordutl backup verify backups`,
   flags: { ...SOURCE_FLAGS, timeline: stringFlag("only this timeline") },
   run: async (invocation, flags) => {
     const { args, context: utl } = invocation;

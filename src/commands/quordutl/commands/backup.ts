@@ -6,5 +6,7 @@ import { define } from "../define.ts";
 
 export const backup = define({
   use: "backup <subcommand>",
+  long: `
+A destination is a folder, or s3://bucket/prefix.`,
   commands: [list, verify, restore, get],
 });
