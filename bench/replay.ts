@@ -3,7 +3,7 @@
  *
  *   npm run bench -- replay [--puts 500000] [--value 256]
  *
- * The live load is the fastest of `load`; its generator comes from etcd. The rate of the replay
+ * The live load is the first of `load`; its generator comes from etcd. The rate of the replay
  * counts the whole command. Exits with 1 if that is less than three times the live rate. With
  * another --value, only the restore is measured.
  */
@@ -14,7 +14,7 @@ import { statSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { Recorder } from "../src/commands/quordutl/backup/testkit.ts";
-import { needPeer, utlProgram } from "../test/lib/binaries.ts";
+import { utlProgram } from "../test/lib/binaries.ts";
 import { cpuSeconds } from "../test/lib/cpu.ts";
 import { memoryMib } from "../test/lib/memory.ts";
 import { endWithUs, freshDir, startMember } from "../test/lib/processes.ts";
@@ -69,14 +69,16 @@ async function restore(folder: string): Promise<{ perSecond: number; cpuMicros: 
 }
 
 function print(what: string, { perSecond, cpuMicros }: Awaited<ReturnType<typeof restore>>): void {
-  console.log(`${what}: ${perSecond.toFixed(0)} puts a second, ${cpuMicros.toFixed(1)} us of CPU each`);
+  console.log(
+    `${what}: ${perSecond.toFixed(0)} puts a second, ${cpuMicros.toFixed(1)} us of CPU each`,
+  );
 }
 
 const replay = await restore(await record());
 print("replay", replay);
 if (values.value === LIVE_VALUE) {
   const member = await startMember("quord");
-  const live = await measure(TARGET, LOADS[0]!, 3);
+  const live = await measure({ endpoints: [member.endpoint], pids: [member.pid] }, LOADS[0]!, 3);
   await member.stop();
   print("live", live);
   console.log(`ratio: ${(replay.perSecond / live.perSecond).toFixed(1)}`);

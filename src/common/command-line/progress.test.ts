@@ -19,7 +19,14 @@ function shown(t: TestContext, scene: Scene, steps: readonly number[]): string {
   const write = (chunk: string | Uint8Array) => void (text += String(chunk));
   const { format = "simple", isTTY = true, columns = 0, isLogged = false } = scene;
   const out = { isTTY, columns, write };
-  const progress = new Progress({ out, format, what: "copy", total: 1_000, show: String, isLogged });
+  const progress = new Progress({
+    out,
+    format,
+    what: "copy",
+    total: 1_000,
+    show: String,
+    isLogged,
+  });
   for (const step of steps) {
     now += 500;
     progress.update(step);

@@ -32,7 +32,7 @@ function ctl(member: Member, ...args: string[]): Promise<string> {
   return succeeds(ctlProgram("quord"), ["--endpoints", member.endpoint, ...PATIENT, ...args]);
 }
 
-/** The entries before the backup's last 30 MB, which make a replay long enough to be interrupted. */
+/** Returns the moment before the last 30 MB, which make a replay long enough to be interrupted. */
 async function record(): Promise<{ revision: number; hash: string }> {
   await recorder.snapshot();
   original.request(REQUEST.leaseGrant, api.LeaseGrantRequest, { ID: 0x77n, TTL: 600 });

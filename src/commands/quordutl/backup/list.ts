@@ -91,12 +91,16 @@ function viewOf({ clusterId, timelines }: Catalog): View {
 
 function jsonOf(timeline: Timeline): object {
   const edge = ({ revision, timeMs }: Edge) => ({ revision, time: new Date(timeMs).toISOString() });
-  const range = ({ from, to }: Stretch) => ({ from: edge(from), to: edge(to) });
+  const range = ({ from, to, gap }: Stretch) => ({
+    from: edge(from),
+    to: edge(to),
+    ...(gap && { reason: gap }),
+  });
   const stretches = stretchesOf(timeline);
   return {
     id: timeline.id,
     restorable: stretches.filter(({ gap }) => !gap).map(range),
-    gaps: stretches.filter(({ gap }) => gap).map((one) => ({ ...range(one), reason: one.gap })),
+    gaps: stretches.filter(({ gap }) => gap).map(range),
     snapshots: timeline.snapshots.map(edge),
     segments: timeline.segments.length,
     bytes: bytesOf(timeline),
