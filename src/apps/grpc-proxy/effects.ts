@@ -6,7 +6,7 @@ import {
   type KeyRange,
   Reader,
 } from "../../wire/proto/index.ts";
-import { kv } from "../../client/core/index.ts";
+import { history, kv } from "../../client/core/index.ts";
 import type { Method } from "./methods.ts";
 import { writtenBy } from "./spans.ts";
 
@@ -15,7 +15,7 @@ const FIELDS_MAX = 2000;
 /** Limit of nested transactions, which protects the stack. */
 const DEPTH_MAX = 1000;
 
-/** What a put, a delete or a transaction means for the cache. */
+/** What a put, a delete, a transaction or a rollback means for the cache. */
 export interface Effects {
   readonly mayWrite: boolean;
   /** The keys that it writes or compares. Undefined if they are too many to list. */
@@ -24,6 +24,10 @@ export interface Effects {
 
 /** Throws ProtoError. */
 export function effectsOf(method: Pick<Method, "path">, bytes: Uint8Array): Effects {
+  if (method.path === history.rollback.path) {
+    const { dryRun, ...range } = decodeMessage(api.RollbackRequest, bytes);
+    return { mayWrite: !dryRun, ranges: [range] };
+  }
   if (method.path === kv.txn.path && hasMoreFields(api.TxnRequest, bytes, FIELDS_MAX)) {
     return { mayWrite: hasWrites(new Reader(bytes), 0), ranges: undefined };
   }

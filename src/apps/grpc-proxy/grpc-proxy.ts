@@ -7,8 +7,10 @@ import {
   type CallContext,
   type Client,
   cluster,
+  history,
   kv,
   lease,
+  StatusError,
 } from "../../client/core/index.ts";
 import { callType } from "../../server/grpc-and-json/index.ts";
 import { Admission } from "./admission.ts";
@@ -34,6 +36,9 @@ const SWEEPING =
 /** A client with more unread responses gets this status in place of further ones. */
 const UNREAD_BYTES_MAX = 128 * 1024 * 1024;
 const UNREAD = { code: CODE.unavailable, message: "grpc-proxy: too many responses are unread" };
+
+/** A member's txn would not recall leased keys. At this refusal, clients send a txn of their own. */
+const NO_ROLLBACK = "grpc-proxy: with leased keys, a rollback must be a transaction";
 
 export interface GrpcProxyOptions {
   /** The way to the members. It has no user of its own. */
@@ -125,6 +130,9 @@ export class GrpcProxy {
       case kv.put.path:
       case kv.deleteRange.path:
       case kv.txn.path:
+        return this.keys.write(method, request, context);
+      case history.rollback.path:
+        if (this.#leasing !== undefined) throw new StatusError(CODE.unimplemented, NO_ROLLBACK);
         return this.keys.write(method, request, context);
       case cluster.memberList.path:
         return this.#resolver?.memberList(context) ?? this.#forward(method, request, context);

@@ -58,7 +58,7 @@ export class KvProxy {
     return response;
   }
 
-  /** A put, a delete or a transaction. */
+  /** A put, a delete, a transaction or a rollback. */
   async write(method: Method, bytes: Uint8Array, context: CallContext): Promise<Uint8Array> {
     const { mayWrite, ranges } = effectsOf(method, bytes);
     try {

@@ -1,7 +1,7 @@
 import { type CallContext, within } from "./context.ts";
 
 /** The calls that can change keys, or their history. */
-const WRITES = /\/(Put|DeleteRange|Txn|Compact|LeaseRevoke)$/;
+const WRITES = /\/(Put|DeleteRange|Txn|Rollback|Compact|LeaseRevoke)$/;
 
 /** Holds a client's writes back until its new watches know their first revision, and so see them. */
 export class WriteGate {

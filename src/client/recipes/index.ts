@@ -1,8 +1,10 @@
 /**
  * What a client keeps up across connections: watches that resume, leases that are renewed, and on
- * these two, copies of ranges, sessions, locks, elections and registrations.
+ * these two, copies of ranges, sessions, locks, elections and registrations. `guarded-txn.ts`
+ * writes many keys at once, unless their range has changed.
  */
 export { observeLeader } from "./election.ts";
+export { commitGuarded, TxnOverLimit } from "./guarded-txn.ts";
 export { keepAlive, keepAliveOnce } from "./keep-alive.ts";
 export { Mutex, SessionExpired } from "./mutex.ts";
 export { type Copy, RangeFollower } from "./range-follower.ts";

@@ -16,6 +16,7 @@ import * as maintenance from "./handlers/maintenance.ts";
 import { isSerializableRange, range } from "./handlers/range.ts";
 import { rangeStream } from "./handlers/range-stream.ts";
 import { serverReflectionInfo as reflection } from "./handlers/reflection.ts";
+import { rollback } from "./handlers/rollback.ts";
 import { txn } from "./handlers/txn.ts";
 import { watch } from "./handlers/watch.ts";
 import type { UnaryCall } from "./unary-call.ts";
@@ -156,6 +157,8 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
 
     "/quordpb.Insight/Activity": { ...waiting("root", insight.activity), learner: true },
     "/quordpb.Insight/RevisionAges": unary("user", insight.revisionAges),
+
+    "/quordpb.History/Rollback": unary("keys", rollback),
 
     "/grpc.health.v1.Health/Check": unary("nothing", health.check),
     "/grpc.health.v1.Health/List": unary("nothing", health.list),

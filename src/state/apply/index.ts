@@ -20,6 +20,7 @@ export {
 export type { MemberChange } from "./member-change.ts";
 export { PermissionCheck } from "./permissions.ts";
 export { type Message, Replies } from "./replies.ts";
+export { RollbackPlan } from "./rollback.ts";
 export {
   type Clock,
   State,

@@ -38,7 +38,7 @@ export class Quota {
   }
 }
 
-export function costOfPut({ key, value }: PutRequest): number {
+export function costOfPut({ key, value }: Pick<PutRequest, "key" | "value">): number {
   return KEY_VALUE_OVERHEAD + key.length + value.length;
 }
 

@@ -10,6 +10,7 @@ import { keyRange } from "./key-index/key-walk.ts";
 import { hashAt, type KvHash } from "./compaction/kv-hash.ts";
 import { type ChangeQuery, type PastChange, type Place, pastChanges } from "./past-changes.ts";
 import { type RangeQuery, type RangeResult, readRange } from "./range/range.ts";
+import { type IndexedKey, visitKeys } from "./range/visit-keys.ts";
 import { RecordScan } from "./records/record-scan.ts";
 import { restore } from "./restore.ts";
 import { NO_ROW } from "./key-index/row-slab.ts";
@@ -101,6 +102,11 @@ export class Store {
   range(request: RangeQuery): Slices<RangeResult | RevisionRefusal> {
     this.#state.counters.ranges++;
     return readRange(this.#state, request, this.#state.currentRevision);
+  }
+
+  /** See `visitKeys`. */
+  visitKeys(key: Uint8Array, rangeEnd: Uint8Array, visit: (key: IndexedKey) => boolean): Slices<void> {
+    return visitKeys(this.#state.index, keyRange(key, rangeEnd), visit);
   }
 
   /** Whether a txn's compare holds for every key of its range. `revision` must not be compacted. */

@@ -1,3 +1,5 @@
+import { ROLLBACK_LIMITS as ROLLBACK } from "./api/history.ts";
+
 /** gRPC status numbers. */
 export const CODE = {
   ok: 0,
@@ -76,6 +78,17 @@ const TABLE = {
   replyTooLarge: row("resourceExhausted", "txn response is too large"),
   // Clients take ResourceExhausted for a refusal, and would repeat the writes.
   appliedWithoutReply: row("unknown", "txn was applied, but its response is too large"),
+
+  // Rollbacks, which only quord has.
+  rollbackNoRevision: raw("invalidArgument", "rollback: the revision to go back to is not provided"),
+  rollbackAhead: raw("invalidArgument", "rollback: the revision to go back to is after the one seen"),
+  rollbackConflict: raw("aborted", "rollback: keys in the range have changed meanwhile"),
+  rollbackTooWide: raw("invalidArgument", `rollback: the range has more than ${ROLLBACK.keys} keys`),
+  rollbackTooMany: raw("invalidArgument", `rollback: more than ${ROLLBACK.writes} keys differ`),
+  rollbackTooLarge: raw(
+    "invalidArgument",
+    `rollback: keys and values take more than ${ROLLBACK.bytes / 2 ** 20} MiB`,
+  ),
 
   // Leases and watches.
   leaseNotFound: row("notFound", "requested lease not found"),

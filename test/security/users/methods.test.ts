@@ -36,6 +36,7 @@ const TABLE: Record<string, [answers: string[], request: object, served?: string
   RevisionAt: [USER, { timeMs: 2 ** 48 }],
   "History/Times": [USER, { revisions: [2] }],
   Txn: [KEYS, { compare: [{ key }] }],
+  Rollback: [KEYS, { key, toRevision: 1, dryRun: true }],
   "Watch/Watch": [KEYS, { createRequest: { key } }],
   Lock: [KEYS, { name, lease: 1n }],
   Campaign: [KEYS, { name, lease: 1n }],

@@ -13,6 +13,8 @@ import type { MemberMetrics } from "../checks/metrics.ts";
 
 /** Waits for the result of a proposal. Either `settle` or `fail` is called, once. */
 export interface ProposalWaiter {
+  /** The server has made the request, within a bound of its own: `requestBytesMax` does not hold. */
+  readonly isOwnRequest?: true;
   /** The entry was applied. Its reply is valid only during this call. */
   settle(applied: Applied): void;
   /** The request was refused, or its result is unknown: the entry may still be applied later. */
@@ -120,7 +122,8 @@ export class Proposals {
     const sequence = this.#nextSequence();
     const id = { member: this.#options.member, sequence };
     const data = encodeInternalRequest(this.#arena, field, request, id, identity, STAMP_BYTES);
-    if (data.length - STAMP_BYTES > this.#options.requestBytesMax) return fail("requestTooLarge");
+    const isTooLarge = data.length - STAMP_BYTES > this.#options.requestBytesMax;
+    if (isTooLarge && !waiter?.isOwnRequest) return fail("requestTooLarge");
     const pending = { sequence, field, waiter, since: now, inTerm, data };
     this.#pending.add(sequence, pending);
     this.#gathered.push(pending);

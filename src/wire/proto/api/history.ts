@@ -77,6 +77,12 @@ export const TimesResponse = message("quordpb.TimesResponse", {
 });
 export type TimesResponse = MessageOf<typeof TimesResponse>;
 
+/**
+ * The bounds of one rollback: the keys of its range at either revision, those that it writes, and
+ * its entry in the log. That stays below the 10 MiB up to which etcd advises to raise requests.
+ */
+export const ROLLBACK_LIMITS = { keys: 50_000, writes: 20_000, bytes: 8 * 1024 * 1024 } as const;
+
 export const RollbackRequest = message("quordpb.RollbackRequest", {
   key: bytes(1),
   range_end: bytes(2),

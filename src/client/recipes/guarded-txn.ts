@@ -1,0 +1,113 @@
+import { bytesToKey, formatBytes } from "../../common/base/index.ts";
+import { api, CODE, encodeMessage, type Init, type KeyRange } from "../../wire/proto/index.ts";
+import { StatusError } from "../core/index.ts";
+
+type Operation = Init<api.RequestOp>;
+/** An operation, or a key that must still exist. */
+type Step = Operation | Uint8Array;
+
+/** Puts and deletes of single keys, to be made only if a range is still as at a revision. */
+export interface GuardedTxn {
+  readonly range: KeyRange;
+  readonly revision: number;
+  /** Keys that must still exist: the comparison of the range sees every put, but no delete. */
+  readonly present: readonly Uint8Array[];
+  readonly operations: readonly Operation[];
+}
+
+/** A transaction exceeds a limit, and has done nothing. The message names the flag to raise. */
+export class TxnOverLimit extends StatusError {
+  readonly limit: "operations" | "bytes";
+
+  constructor(limit: TxnOverLimit["limit"], message: string) {
+    super(CODE.invalidArgument, message);
+    this.limit = limit;
+  }
+}
+
+/**
+ * Makes all changes in one transaction, nested as deep as the server's limit needs, and returns the
+ * revision after it. Undefined if others have written first: then nothing was changed. Rejects
+ * with `TxnOverLimit`, or as `send` does.
+ */
+export async function commitGuarded(
+  send: (request: Init<api.TxnRequest>) => Promise<api.TxnResponse>,
+  txn: GuardedTxn,
+): Promise<number | undefined> {
+  const { MOD: target } = api.COMPARE_TARGET;
+  const { LESS: result } = api.COMPARE_RESULT;
+  const noPuts = { ...txn.range, target, result, modRevision: txn.revision + 1 };
+  const steps = [...txn.present, ...txn.operations];
+  const shapes = shapesFor(steps.length);
+  for (const { width } of shapes) {
+    const { compare = [], ...branches } = nested(steps, width);
+    const request = { compare: [noPuts, ...compare], ...branches };
+    try {
+      const answer = await send(request);
+      return answer.succeeded ? answer.header!.revision : undefined;
+    } catch (error) {
+      if (!(error instanceof StatusError)) throw error;
+      if (error.is("keyNotFound") || error.is("futureRev")) return undefined;
+      if (!error.is("tooManyOps")) throw overSize(error, request) ?? error;
+    }
+  }
+  const keys = new Set(steps.map((step) => bytesToKey(keyOf(step)))).size;
+  const need = `--max-txn-ops=${shapes.at(-1)!.opsMax} or more on the servers`;
+  throw new TxnOverLimit("operations", `one transaction of ${keys} keys needs ${need}`);
+}
+
+const keyOf = (step: Step): Uint8Array =>
+  step instanceof Uint8Array ? step : (step.requestPut ?? step.requestDeleteRange)!.key!;
+
+function overSize(error: StatusError, request: Init<api.TxnRequest>): TxnOverLimit | undefined {
+  const isOverGrpc = error.code === CODE.resourceExhausted && / larger than max/.test(error.message);
+  if (!error.is("requestTooLarge") && !isOverGrpc) return undefined;
+  const size = formatBytes(encodeMessage(api.TxnRequest, request).length);
+  const isOwn = /trying to send/.test(error.message);
+  const advice = `raise --max-request-bytes of ${isOwn ? "this command, and of " : ""}the servers`;
+  return new TxnOverLimit("bytes", `one transaction of ${size} is too large: ${advice}`);
+}
+
+interface Shape {
+  /** The steps of one transaction, on any level. */
+  readonly width: number;
+  /** The lowest `--max-txn-ops` that takes this shape. */
+  readonly opsMax: number;
+}
+
+/**
+ * Ever deeper ways to nest so many steps. etcd bounds the sum of the widths on the way to an
+ * operation, so its default of 128 takes 64 × 64 operations in two levels, and 42³ in three. No
+ * call tells a server's bound. A refused transaction has done nothing, so each is tried in turn.
+ */
+function shapesFor(count: number): Shape[] {
+  const shapes: Shape[] = [{ width: count, opsMax: count }];
+  for (let levels = 2; 2 ** levels <= count; levels++) {
+    let width = 2;
+    while (width ** levels < count) width++;
+    const opsMax = width * (levels - 1) + Math.ceil(count / width ** (levels - 1));
+    if (opsMax < shapes.at(-1)!.opsMax) shapes.push({ width, opsMax });
+  }
+  return shapes;
+}
+
+function nested(steps: readonly Step[], width: number): Init<api.TxnRequest> {
+  if (steps.length <= width) return transactionOf(steps);
+  const groups = Array.from({ length: Math.ceil(steps.length / width) }, (_, i) => ({
+    requestTxn: transactionOf(steps.slice(i * width, (i + 1) * width)),
+  }));
+  return nested(groups, width);
+}
+
+function transactionOf(steps: readonly Step[]): Init<api.TxnRequest> {
+  const { VERSION: target } = api.COMPARE_TARGET;
+  const { GREATER: result } = api.COMPARE_RESULT;
+  const keys = steps.filter((step) => step instanceof Uint8Array);
+  // A false comparison stops only its own transaction. An error stops those around it too.
+  const readFuture = { requestRange: { key: keys[0]!, revision: Number.MAX_SAFE_INTEGER } };
+  return {
+    compare: keys.map((key) => ({ key, target, result, version: 0 })),
+    success: steps.filter((step): step is Operation => !(step instanceof Uint8Array)),
+    failure: keys.length > 0 ? [readFuture] : [],
+  };
+}

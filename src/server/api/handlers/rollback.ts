@@ -1,0 +1,100 @@
+import { SliceBudget, type Slices } from "../../../common/base/index.ts";
+import {
+  api,
+  decodeMessage,
+  type ErrorName,
+  fail,
+  Reader,
+  REQUEST,
+  VARINT,
+} from "../../../wire/proto/index.ts";
+import { costOfPut, RollbackPlan } from "../../../state/apply/index.ts";
+import type { ProposalWaiter } from "../../../consensus/member/index.ts";
+import type { HandlerContext } from "../context.ts";
+import { shedding } from "../load/shedding.ts";
+import type { UnaryCall } from "../unary-call.ts";
+
+/** Tag of TxnResponse.succeeded. */
+const SUCCEEDED_TAG = 16 + VARINT;
+/** To check the right to write a key. */
+const KEY_NANOSECONDS = 500;
+
+interface Prepared {
+  readonly plan: RollbackPlan;
+  readonly seen: number;
+  /** Undefined if there is nothing to write. `cost` is for the quota. */
+  readonly txn?: { readonly bytes: Uint8Array; readonly cost: number };
+}
+
+/** Plans a rollback from this member's store, and proposes it as a txn of the caller. */
+export function rollback(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
+  const request = decodeMessage(api.RollbackRequest, context.arena.copy(bytes));
+  if (request.key.length === 0) return call.fail(fail("emptyKey"));
+  if (request.toRevision < 1) return call.fail(fail("rollbackNoRevision"));
+  context.linearizable(call, () => {
+    const preparing = shedding(prepare(context, request, call), context.memory, call);
+    context.run(call, preparing, (prepared) => {
+      if (typeof prepared === "string") call.fail(fail(prepared));
+      else propose(context, prepared, call);
+    });
+  });
+}
+
+function* prepare(
+  { state, authorizer, revision }: HandlerContext,
+  { key, rangeEnd, toRevision: to, seenRevision, dryRun }: api.RollbackRequest,
+  { caller }: UnaryCall,
+): Slices<Prepared | ErrorName> {
+  const rights = authorizer.rightsOf(caller);
+  const denial = rights.refusalToRead(key, rangeEnd) ?? authorizer.refusalOfRevision(caller);
+  if (denial !== undefined) return denial;
+  const seen = seenRevision || revision;
+  const isStrict = !dryRun || seenRevision !== 0;
+  const plan = new RollbackPlan(state, { key, rangeEnd, to, seen, isStrict });
+  const refusal = yield* plan.prepare();
+  if (refusal !== undefined) return refusal;
+  if (dryRun || plan.writes.length === 0) return { plan, seen };
+  const budget = new SliceBudget();
+  let cost = 0;
+  for (const write of plan.writes) {
+    // `apply` decides. This check keeps the megabytes of a mere reader out of the log.
+    const refusalToWrite = rights.refusalToWrite(write.key);
+    if (refusalToWrite !== undefined) return refusalToWrite;
+    if (write.kind !== "deleted") cost += costOfPut(write);
+    budget.spend(KEY_NANOSECONDS);
+    if (budget.isSpent()) yield;
+  }
+  return { plan, seen, txn: { bytes: yield* plan.encode(), cost } };
+}
+
+function propose(context: HandlerContext, { plan, seen, txn }: Prepared, call: UnaryCall): void {
+  const { counts, skipped } = plan;
+  const reply = (header: api.ResponseHeader, revision: number): void =>
+    context.reply(call, api.RollbackResponse, { header, revision, ...counts, skipped });
+  if (txn === undefined) return reply(context.header(seen), 0);
+  if (context.refuseForQuota(txn.cost, call)) return;
+  if (!context.memory.admits(txn.bytes.length)) return call.fail(fail("tooManyRequests"));
+  const identity = context.authorizer.identify(call.caller);
+  if (identity === undefined) return call.fail(fail("invalidAuthToken"));
+  const waiter: ProposalWaiter = {
+    isOwnRequest: true,
+    fail: (failure) => call.fail(failure),
+    settle: ({ error, message }) => {
+      // A lease that has ended since the plan is a concurrent change, too.
+      if (error !== undefined && error !== "leaseNotFound") return call.fail(fail(error));
+      const header = message && headerIfSucceeded(message);
+      if (header === undefined) call.fail(fail("rollbackConflict"));
+      else reply(header, header.revision);
+    },
+  };
+  const { ROLLBACK: cause } = api.CAUSE;
+  context.member.propose(REQUEST.txn, txn.bytes, waiter, { ...identity, cause });
+}
+
+/** Reads the first two fields of a TxnResponse, and leaves its thousands of responses alone. */
+function headerIfSucceeded(response: Uint8Array): api.ResponseHeader | undefined {
+  const r = new Reader(response);
+  r.next();
+  const header = decodeMessage(api.ResponseHeader, r.view());
+  return r.next() && r.tag === SUCCEEDED_TAG ? header : undefined;
+}

@@ -1,0 +1,163 @@
+/**
+ * A rollback is an ordinary txn, so that etcd and older members apply it, too. This file makes that
+ * txn. Its size counts alike in both directions: a rollback within the limits can be undone.
+ */
+import {
+  Arena,
+  copyBytes,
+  EMPTY_BYTES,
+  equalBytes,
+  retry,
+  SliceBudget,
+  type Slices,
+} from "../../common/base/index.ts";
+import {
+  api,
+  encodeMessage,
+  type ErrorName,
+  type Init,
+  type KeyRange,
+  Writer,
+} from "../../wire/proto/index.ts";
+import { decodeKeyValue, type KeyValue, type Store } from "../../storage/mvcc/index.ts";
+import type { Lessor } from "../lease/index.ts";
+
+const LIMITS = api.ROLLBACK_LIMITS;
+/** More than the tags, lengths and numbers of a compare, or of a put with a lease. */
+const COMPARE_BYTES = 16;
+const OPERATION_BYTES = 32;
+/** To read and copy a record, and to encode a compare or an operation. A byte adds one more. */
+const RECORD_NANOSECONDS = 5000;
+const ENCODE_NANOSECONDS = 3000;
+
+export interface RollbackQuery extends Required<KeyRange> {
+  readonly to: number;
+  /** The plan leads from this revision to `to`, which is not later. */
+  readonly seen: number;
+  /** Whether a change in the range after `seen` refuses the plan. */
+  readonly isStrict: boolean;
+}
+
+export type RollbackWrite =
+  | { readonly kind: "deleted"; readonly key: Uint8Array }
+  | ({ readonly kind: "created" | "updated" } & Pick<KeyValue, "key" | "value" | "lease">);
+
+/** What a rollback writes. Call `prepare` once; the lists are in key order. */
+export class RollbackPlan {
+  readonly writes: RollbackWrite[] = [];
+  readonly counts = { created: 0, updated: 0, deleted: 0 };
+  /** Keys that stay as they are because their lease is gone: one such put would fail the txn. */
+  readonly skipped: Uint8Array[] = [];
+  /** At least the length of the txn, and of the txn that undoes it. */
+  bytes: number;
+  readonly #store: Store;
+  readonly #lessor: Lessor;
+  readonly #query: RollbackQuery;
+  readonly #arena = new Arena();
+  readonly #budget = new SliceBudget();
+  /** The keys that exist at `seen`. */
+  readonly #present: Uint8Array[] = [];
+  /** The keys that were written between the two revisions, and exist at one of them. */
+  readonly #touched: Uint8Array[] = [];
+
+  constructor({ store, lessor }: { store: Store; lessor: Lessor }, query: RollbackQuery) {
+    this.#store = store;
+    this.#lessor = lessor;
+    this.#query = query;
+    this.bytes = query.key.length + query.rangeEnd.length + 2 * COMPARE_BYTES;
+  }
+
+  /** Results in the reason why there is no plan, or in undefined. Writes may go on meanwhile. */
+  *prepare(): Slices<ErrorName | undefined> {
+    const { to, seen } = this.#query;
+    if (Math.max(to, seen) > this.#store.currentRevision) return "futureRev";
+    if (to > seen) return "rollbackAhead";
+    if (to < this.#store.compactedRevision) return "compacted";
+    const refusal = (yield* this.#findKeys()) ?? (yield* this.#compareValues());
+    return to < this.#store.compactedRevision ? "compacted" : refusal;
+  }
+
+  /**
+   * The encoded TxnRequest. The compare of the range sees each put after `seen`, but no deletion:
+   * so each key that exists has a compare of its own.
+   */
+  *encode(): Slices<Uint8Array> {
+    const { key, rangeEnd, seen } = this.#query;
+    const { MOD, VERSION } = api.COMPARE_TARGET;
+    const { LESS, GREATER } = api.COMPARE_RESULT;
+    const w = new Writer(this.bytes);
+    // Messages that follow each other are one message, with the lists of all.
+    const isSpentBy = (part: Init<api.TxnRequest>): boolean => {
+      const bytes = encodeMessage(api.TxnRequest, part);
+      w.raw(bytes);
+      this.#budget.spend(ENCODE_NANOSECONDS + bytes.length);
+      return this.#budget.isSpent();
+    };
+    const noPuts = { key, rangeEnd, target: MOD, result: LESS, modRevision: seen + 1 };
+    if (isSpentBy({ compare: [noPuts] })) yield;
+    for (const present of this.#present) {
+      const exists = { key: present, target: VERSION, result: GREATER, version: 0 };
+      if (isSpentBy({ compare: [exists] })) yield;
+    }
+    for (const write of this.writes) {
+      const op = write.kind === "deleted" ? { requestDeleteRange: write } : { requestPut: write };
+      if (isSpentBy({ success: [op] })) yield;
+    }
+    return w.view();
+  }
+
+  *#findKeys(): Slices<ErrorName | undefined> {
+    const { key, rangeEnd, to, seen, isStrict } = this.#query;
+    let refusal: ErrorName | undefined;
+    let keys = 0;
+    yield* this.#store.visitKeys(key, rangeEnd, (found) => {
+      const [then, now] = [found.modRevisionAt(to), found.modRevisionAt(seen)];
+      if (isStrict && found.lastChange > seen) refusal = "rollbackConflict";
+      else if (then > 0 || now > 0) {
+        const copy = this.#arena.copy(found.key);
+        if (now > 0) this.#present.push(copy);
+        if (now !== then) this.#touched.push(copy);
+        refusal = ++keys > LIMITS.keys ? "rollbackTooWide" : this.#add(copy.length + COMPARE_BYTES);
+      }
+      return refusal === undefined;
+    });
+    return refusal;
+  }
+
+  *#compareValues(): Slices<ErrorName | undefined> {
+    for (const key of this.#touched) {
+      const wanted = yield* this.#read(key, this.#query.to);
+      const current = yield* this.#read(key, this.#query.seen);
+      const refusal = this.#note(key, wanted, current);
+      if (refusal !== undefined) return refusal;
+      if (this.#budget.isSpent()) yield;
+    }
+    return undefined;
+  }
+
+  /** The pair is a copy, because the next read ends the view. */
+  *#read(key: Uint8Array, revision: number): Slices<KeyValue | undefined> {
+    const record = yield* retry(() => this.#store.previousOf(key, revision + 1));
+    this.#budget.spend(RECORD_NANOSECONDS + (record?.length ?? 0));
+    return record && decodeKeyValue(copyBytes(record));
+  }
+
+  #note(key: Uint8Array, wanted?: KeyValue, current?: KeyValue): ErrorName | undefined {
+    const { value = EMPTY_BYTES, lease = 0n } = wanted ?? {};
+    if (wanted && current?.lease === lease && equalBytes(current.value, value)) return undefined;
+    if (lease !== 0n && this.#lessor.get(lease) === undefined) {
+      this.skipped.push(key);
+      return undefined;
+    }
+    const kind = wanted === undefined ? "deleted" : current === undefined ? "created" : "updated";
+    this.counts[kind]++;
+    if (this.writes.push({ kind, key, value, lease }) > LIMITS.writes) return "rollbackTooMany";
+    const valueBytes = Math.max(value.length, current?.value.length ?? 0);
+    return this.#add(key.length + valueBytes + OPERATION_BYTES);
+  }
+
+  #add(bytes: number): ErrorName | undefined {
+    this.bytes += bytes;
+    return this.bytes > LIMITS.bytes ? "rollbackTooLarge" : undefined;
+  }
+}

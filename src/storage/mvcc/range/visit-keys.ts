@@ -1,0 +1,49 @@
+import { inSlices, SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { KEY_COST } from "../costs.ts";
+import type { KeyIndex } from "../key-index/key-index.ts";
+import { NO_SLOT } from "../key-index/key-table.ts";
+import { type KeyRange, KeyWalk } from "../key-index/key-walk.ts";
+import { NO_ROW } from "../key-index/row-slab.ts";
+
+/** To look up two revisions of a key, and for the visitor to keep it. */
+const VISIT_COST = 5 * KEY_COST;
+
+/** A key of the index, deleted or not. It is valid only during the visit. */
+export interface IndexedKey {
+  readonly key: Uint8Array;
+  /** The revision of its last put or deletion, which may be that of the open transaction. */
+  readonly lastChange: number;
+  /** The key's mod revision as of `revision`; 0 if it did not exist then. */
+  modRevisionAt(revision: number): number;
+}
+
+/**
+ * Visits the keys of a range in order, deleted ones too, until `visit` returns false. It reads no
+ * page. Compaction does not wait: the caller must look at the compacted revision afterwards.
+ */
+export function visitKeys(
+  index: KeyIndex,
+  range: KeyRange,
+  visit: (key: IndexedKey) => boolean,
+): Slices<void> {
+  const walk = new KeyWalk(index, range);
+  const budget = new SliceBudget();
+  const modRevisionAt = (revision: number): number => {
+    const row = index.rowAt(walk.slot, revision);
+    return row === NO_ROW ? 0 : index.rows.main(row);
+  };
+  return inSlices(() => {
+    for (; walk.slot !== NO_SLOT; walk.advance()) {
+      if (budget.isSpent()) {
+        walk.park();
+        return false;
+      }
+      budget.spend(VISIT_COST + index.keys.key(walk.slot).length);
+      // A compaction leaves a key without rows in the tree until it forgets the key.
+      if (!index.hasRows(walk.slot)) continue;
+      const lastChange = index.rows.main(index.keys.newest(walk.slot));
+      if (!visit({ key: index.keys.key(walk.slot), lastChange, modRevisionAt })) break;
+    }
+    return true;
+  });
+}
