@@ -43,6 +43,7 @@ class Check {
   readonly #say: Say;
   readonly #operations: readonly Operation[];
   readonly #leases: LeaseRules;
+  readonly #isForeign: (change: Change) => boolean;
   readonly #state = new Map<string, Pair>();
   readonly #placed: Placed[] = [];
   readonly #writeAt = new Map<number, Operation>();
@@ -52,7 +53,8 @@ class Check {
   /** Reads of the past, by the revision that was asked for. */
   readonly #oldReads = new Map<number, Operation[]>();
 
-  constructor({ operations }: History, log: ChangeLog, say: Say) {
+  constructor({ operations, foreign }: History, log: ChangeLog, say: Say) {
+    this.#isForeign = ({ key }) => foreign !== undefined && isIn(key, foreign);
     this.#log = log;
     this.#say = say;
     this.#operations = operations;
@@ -68,7 +70,7 @@ class Check {
     for (const operation of this.#operations) this.#sort(operation, reads);
     this.#checkReads(this.#log.first - 1, reads);
     for (const [revision, changes] of this.#log) {
-      this.#explain(revision, changes);
+      if (!changes.every(this.#isForeign)) this.#explain(revision, changes);
       for (const change of changes) this.#apply(change);
       this.#checkReads(revision, reads);
     }

@@ -98,6 +98,8 @@ export interface Told {
 export interface History {
   readonly operations: readonly Operation[];
   readonly watches: readonly Watched[];
+  /** Keys whose writers are not among the operations. Watches must still agree on them. */
+  readonly foreign?: Span;
 }
 
 export function isIn(key: string, span: Span): boolean {

@@ -86,13 +86,19 @@ export class Model {
     return answer.startsWith("revision") ? `${answer}, ${succeeded}` : answer;
   }
 
-  #holds({ key, target, result, number, value }: Compare): boolean {
-    const pair = this.pairs.get(bytesToKey(key));
+  #holds(compare: Compare): boolean {
+    const keys = this.#keysIn(bytesToKey(compare.key), bytesToKey(compare.rangeEnd));
+    if (keys.length === 0) return this.#holdsFor(undefined, compare);
+    return keys.every((key) => this.#holdsFor(this.pairs.get(key), compare));
+  }
+
+  #holdsFor(pair: Pair | undefined, { target, result, number, value }: Compare): boolean {
     const [a, b] =
       target === COMPARE_TARGET.value
         ? [pair?.value, bytesToText(value)]
         : [(target === COMPARE_TARGET.mod ? pair?.mod : pair?.version) ?? 0, number];
     if (a === undefined) return false;
+    if (result === COMPARE_RESULT.less) return a < b;
     return result === COMPARE_RESULT.equal ? a === b : a > b;
   }
 
@@ -127,10 +133,14 @@ export class Model {
     this.history.push({ main, sub: this.#sub++, key, pair });
   }
 
-  #delete(key: string, rangeEnd: string): void {
+  #keysIn(key: string, rangeEnd: string): string[] {
     const isMeant = (other: string) =>
       rangeEnd === "" ? other === key : other >= key && other < rangeEnd;
-    for (const meant of [...this.pairs.keys()].filter(isMeant).toSorted()) {
+    return [...this.pairs.keys()].filter(isMeant).toSorted();
+  }
+
+  #delete(key: string, rangeEnd: string): void {
+    for (const meant of this.#keysIn(key, rangeEnd)) {
       this.pairs.delete(meant);
       this.history.push({
         main: this.revision + 1,

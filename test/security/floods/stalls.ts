@@ -8,41 +8,15 @@
  * which a busy machine hardly changes. The command fails when that is above 200 ms. A put may wait
  * longer for a transaction that writes, because writes are applied in order.
  */
-import { readFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { connect } from "../../../src/client/sdk/index.ts";
 import type { Kind } from "../../lib/binaries.ts";
 import { type Member, startMember } from "../../lib/processes.ts";
 import { startProxy } from "../../lib/proxy.ts";
+import { longestWait } from "../../lib/waits.ts";
 import { COSTLY, type Costly } from "./costly.ts";
 
 const WAIT_MS_MAX = 200;
-/** Requests of the other clients after the answer: the server may still write to its log. */
-const AFTERWARDS = 5;
-
-interface Wait {
-  ms: number;
-  cpuMs: number;
-}
-
-/** The longest wait for an answer to `ask` until `work` has ended. */
-async function longestWait(
-  { pid }: Member,
-  ask: () => Promise<unknown>,
-  work: Promise<unknown>,
-): Promise<Wait> {
-  const cpuMs = () => Number.parseInt(readFileSync(`/proc/${pid}/schedstat`, "latin1")) / 1e6;
-  const longest = { ms: 0, cpuMs: 0 };
-  let left = Number.POSITIVE_INFINITY;
-  void work.then(() => (left = AFTERWARDS));
-  while (left-- > 0) {
-    const before = { ms: performance.now(), cpuMs: cpuMs() };
-    await ask();
-    longest.ms = Math.max(longest.ms, performance.now() - before.ms);
-    longest.cpuMs = Math.max(longest.cpuMs, cpuMs() - before.cpuMs);
-  }
-  return longest;
-}
 
 /** Turns authentication on. Returns the token of a user that may use all keys and is not root. */
 async function enableAuth({ endpoint }: Member): Promise<string> {

@@ -43,6 +43,8 @@ export interface Plan {
   readonly watchers: number;
   /** Whether authentication is turned on, see `Users`. */
   readonly hasUsers: boolean;
+  /** Whether some keys are rolled back, see `Rollbacks`. */
+  readonly hasRollbacks: boolean;
   readonly weather: Weather;
   readonly settings: {
     readonly snapshotEntries: number;
@@ -83,6 +85,7 @@ export function drawPlan(seed: number, ms = PLAN_MS, kinds?: readonly Fault["kin
     pauseMs: [40, 80, 160][random.below(3)]!,
     watchers: 2 + random.below(3),
     hasUsers: seed % 3 === 0,
+    hasRollbacks: seed % 4 === 1,
     weather,
     settings: {
       snapshotEntries: [20, 60, 200][random.below(3)]!,

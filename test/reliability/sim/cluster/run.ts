@@ -9,6 +9,7 @@ import { encode, END } from "./encode.ts";
 import { Faults } from "./faults.ts";
 import { Operator } from "./operator.ts";
 import { FASTEST, type Plan } from "./plan.ts";
+import { ROLLED_BACK, Rollbacks } from "./rollbacks.ts";
 import { Users } from "./users.ts";
 import { Watcher } from "./watcher.ts";
 
@@ -72,7 +73,8 @@ class Run {
       cluster.agreement.watched,
       ...this.#watchers.flatMap(({ watched }) => watched),
     ];
-    for (const violation of checkHistory({ operations: this.load.operations, watches })) {
+    const { operations } = this.load;
+    for (const violation of checkHistory({ operations, watches, foreign: ROLLED_BACK })) {
       cluster.violate(violation);
     }
   }
@@ -88,6 +90,8 @@ class Run {
     this.#begin(random);
     const users = new Users(cluster, random.next());
     const changing = this.#plan.hasUsers ? users.run(() => load.isOver) : undefined;
+    const rollbacks = new Rollbacks(cluster, load, this.#plan.seed ^ 0xbacc);
+    if (this.#plan.hasRollbacks) this.#spawn(rollbacks.run());
     await clock.sleep(this.#plan.ms);
     load.isOver = true;
     faults.stop();
@@ -99,6 +103,7 @@ class Run {
       if (host?.member !== undefined) await cluster.agreement.stamps.compare(name, host.member);
     }
     await users.check();
+    rollbacks.check();
     await this.#awaitWatchers();
     this.#isOver = true;
   }
