@@ -444,6 +444,23 @@ const TIME_PLANTS: readonly Plant[] = [
   ),
 ];
 
+const ROLLBACK_PLANTS: readonly Plant[] = [
+  plant(
+    "rollback-misses-delete",
+    "a rollback trusts the compare of its range, which sees no deleted key",
+    "state/apply/rollback.ts",
+    "if (now > 0) this.#present.push(copy);",
+    "",
+  ),
+  plant(
+    "rollback-misses-put",
+    "a rollback overwrites a put that came between its plan and its entry",
+    "state/apply/rollback.ts",
+    "modRevision: seen + 1",
+    "modRevision: 2 ** 40",
+  ),
+];
+
 export const PLANTS: readonly Plant[] = [
   ...RAFT_PLANTS,
   ...STATE_PLANTS,
@@ -451,6 +468,7 @@ export const PLANTS: readonly Plant[] = [
   ...API_PLANTS,
   ...AUTH_PLANTS,
   ...TIME_PLANTS,
+  ...ROLLBACK_PLANTS,
 ];
 
 /** Faults that bring out a bug that the simulation looks for; without, kills. */
@@ -482,6 +500,8 @@ export const FOCUS: Readonly<Record<string, string>> = {
   "time-of-follower": "wallJump",
   "time-only-rises": "wallJump,move",
   "times-behind-snapshot": "isolate",
+  "rollback-misses-delete": "wallJump",
+  "rollback-misses-put": "wallJump",
 };
 
 /**
