@@ -2,7 +2,8 @@
  * The past of keys, for quordctl, `quord/client` and `/v1/`. In reading order: `source.ts` is the
  * way to a cluster; `times.ts` turns times into revisions and back; `diff.ts` compares two
  * revisions; `changes.ts` lists changes, newest first. etcd and older quord know no times, and have
- * no call that lists changes: for them `replay.ts` finds the changes with watches.
+ * no call that lists changes: for them `replay.ts` finds the changes with watches. `rollback.ts`
+ * brings an earlier state back.
  */
 export {
   type ChangesQuery,
@@ -25,3 +26,11 @@ export {
 } from "./diff.ts";
 export { type Source, sourceOf, type WatchStream } from "./source.ts";
 export { BeforeHistory, momentOf, resolvePoint, TimesUnknown, timeOf } from "./times.ts";
+export {
+  previewRollback,
+  type RollbackCounts,
+  type RollbackPreview,
+  type RolledBack,
+  rollBack,
+  rollbackChanges,
+} from "./rollback.ts";

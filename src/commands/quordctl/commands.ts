@@ -168,6 +168,12 @@ const EXTRA_ROWS: readonly Row[] = [
   ],
   [
     KEYS,
+    "rollback",
+    "Give keys the values of an earlier revision or time",
+    () => import("./commands/rollback.ts").then((m) => m.rollback),
+  ],
+  [
+    KEYS,
     "diff",
     "Show what changed between two revisions or times",
     () => import("./commands/diff.ts").then((m) => m.diff),

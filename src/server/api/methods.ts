@@ -154,11 +154,10 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/quordpb.History/Changes": unary("keys", history.changes),
     "/quordpb.History/RevisionAt": unary("user", history.revisionAt),
     "/quordpb.History/Times": unary("user", history.times),
+    "/quordpb.History/Rollback": unary("keys", rollback),
 
     "/quordpb.Insight/Activity": { ...waiting("root", insight.activity), learner: true },
     "/quordpb.Insight/RevisionAges": unary("user", insight.revisionAges),
-
-    "/quordpb.History/Rollback": unary("keys", rollback),
 
     "/grpc.health.v1.Health/Check": unary("nothing", health.check),
     "/grpc.health.v1.Health/List": unary("nothing", health.list),

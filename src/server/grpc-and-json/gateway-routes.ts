@@ -222,9 +222,9 @@ const TABLE: readonly (readonly [string, string, Schema<object>, Schema<object>]
     api.RevisionAtResponse,
   ],
   ["quord/times", "quordpb.History/Times", api.TimesRequest, api.TimesResponse],
+  ["quord/rollback", "quordpb.History/Rollback", api.RollbackRequest, api.RollbackResponse],
   ["quord/activity", "quordpb.Insight/Activity", api.ActivityRequest, api.ActivityResponse],
   ["quord/ages", "quordpb.Insight/RevisionAges", api.RevisionAgesRequest, api.RevisionAgesResponse],
-  ["quord/rollback", "quordpb.History/Rollback", api.RollbackRequest, api.RollbackResponse],
 ];
 
 const STREAMS: ReadonlyMap<string, CallType> = new Map([

@@ -11,4 +11,5 @@ export const history = {
     "repeatable",
   ),
   times: unary("/quordpb.History/Times", api.TimesRequest, api.TimesResponse, "repeatable"),
+  rollback: unary("/quordpb.History/Rollback", api.RollbackRequest, api.RollbackResponse),
 } as const;
