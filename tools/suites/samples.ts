@@ -35,6 +35,7 @@ export const SAMPLES: readonly string[] = [
   "restore",
   "backup-store --quick",
   "history --quick",
+  "rollback --quick",
   "chains",
   "guide",
   "traces",

@@ -46,7 +46,8 @@ export async function previewRollback(
 ): Promise<RollbackPreview> {
   const request = { ...range, toRevision: to, dryRun: true };
   const answer = await ifImplemented(source.call(DRY_RUN, request));
-  if (answer !== undefined) return { range, to, seen: answer.header!.revision, ...countsOf(answer) };
+  if (answer !== undefined)
+    return { range, to, seen: answer.header!.revision, ...countsOf(answer) };
   const plan = await planHere(source, { range, to });
   return { range, to, seen: plan.seen, ...plan.counts };
 }

@@ -60,7 +60,8 @@ const keyOf = (step: Step): Uint8Array =>
   step instanceof Uint8Array ? step : (step.requestPut ?? step.requestDeleteRange)!.key!;
 
 function overSize(error: StatusError, request: Init<api.TxnRequest>): TxnOverLimit | undefined {
-  const isOverGrpc = error.code === CODE.resourceExhausted && / larger than max/.test(error.message);
+  const isOverGrpc =
+    error.code === CODE.resourceExhausted && / larger than max/.test(error.message);
   if (!error.is("requestTooLarge") && !isOverGrpc) return undefined;
   const size = formatBytes(encodeMessage(api.TxnRequest, request).length);
   const isOwn = /trying to send/.test(error.message);

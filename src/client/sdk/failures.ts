@@ -5,6 +5,7 @@ import { SessionExpired } from "../recipes/index.ts";
 import {
   AuthError,
   CompactedError,
+  ConflictError,
   InvalidArgumentError,
   LeaseLostError,
   PermissionDeniedError,
@@ -30,6 +31,7 @@ export function publicError(error: unknown, { isWrite } = { isWrite: false }): u
   if (error instanceof TimesUnknown) return new TimeUnknownError(message, code);
   if (name === "compacted" || error instanceof BeforeHistory)
     return new CompactedError(message, code);
+  if (name === "rollbackConflict") return new ConflictError(message, code);
   if (name === "leaseNotFound") return new LeaseLostError(message, code);
   if (name === "authFailed" || isStaleToken(message)) return new AuthError(message, code);
   if (name === "tooManyRequests") return new ResourceExhaustedError(message, code);

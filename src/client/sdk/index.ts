@@ -49,6 +49,11 @@ export type {
   History,
   HistoryOptions,
   Moment,
+  PreviewOptions,
+  RollbackCounts,
+  RollbackOptions,
+  RollbackPreview,
+  RollbackResult,
 } from "./api/history.ts";
 export type { Leadership, Lease, LeaseOptions, Lock, Locks, Session } from "./api/leases.ts";
 export type { LiveCopy } from "./api/copies.ts";
@@ -77,6 +82,7 @@ export {
   AuthError,
   ClosedError,
   CompactedError,
+  ConflictError,
   InvalidArgumentError,
   LeaseLostError,
   LockLostError,

@@ -2,7 +2,17 @@ import { bytesToText } from "../../common/base/index.ts";
 import { kv, lease } from "../core/index.ts";
 import { oldestOf, queueOf } from "../recipes/index.ts";
 import type { KeySpace } from "./api/client.ts";
-import type { Diff, DiffOptions, History, HistoryOptions, Moment } from "./api/history.ts";
+import type {
+  Diff,
+  DiffOptions,
+  History,
+  HistoryOptions,
+  Moment,
+  PreviewOptions,
+  RollbackOptions,
+  RollbackPreview,
+  RollbackResult,
+} from "./api/history.ts";
 import type {
   Bytes,
   CallOptions,
@@ -39,6 +49,7 @@ import {
 import type { Core } from "./core.ts";
 import { deleteResult, firstEntry, putResult } from "./entry.ts";
 import { PagedDiff, PagedHistory, revisionAt } from "./history/listings.ts";
+import { previewRollback, rollback } from "./history/rollback.ts";
 import { checkSchema, readJson } from "./json.ts";
 import { KeptLease, timeToLive } from "./lease.ts";
 import { acquire, sessionOf } from "./lock.ts";
@@ -147,6 +158,16 @@ export class Space implements KeySpace {
   async revisionAt(point: Point, options: CallOptions = {}): Promise<Moment> {
     checkOptions(options);
     return revisionAt(this.#core, point, options);
+  }
+
+  async previewRollback(keys: Keys, options: PreviewOptions): Promise<RollbackPreview> {
+    checkOptions(options, "to");
+    return previewRollback(this.#core, rangeOf(keys), options);
+  }
+
+  async rollback(keys: Keys, options: RollbackOptions): Promise<RollbackResult> {
+    checkOptions(options, "to", "seen");
+    return rollback(this.#core, rangeOf(keys), options);
   }
 
   lease(options: LeaseOptions = {}): Promise<Lease> {

@@ -30,7 +30,7 @@ export function admit(head: RequestHead, sites: Sites): Fields | undefined {
 function corsFields(origin: string): Fields {
   return {
     "Access-Control-Allow-Origin": origin,
-    "Access-Control-Allow-Methods": "GET, HEAD, PUT, DELETE",
+    "Access-Control-Allow-Methods": "GET, HEAD, PUT, POST, DELETE",
     "Access-Control-Allow-Headers":
       "Authorization, Content-Type, If-Match, If-None-Match, Last-Event-ID",
     "Access-Control-Expose-Headers": "ETag, Retry-After, Quord-Revision, Quord-Warning",

@@ -46,6 +46,14 @@ const VALUE = {
 };
 const NEXT = { "next?": about(TEXT, "Path and query of the next page") };
 
+const ROLLED = {
+  to: about(REVISION, "The revision that the keys go back to"),
+  added: COUNT,
+  changed: COUNT,
+  deleted: COUNT,
+  skipped: about(listOf(object(KEY)), "Keys that stay as they are: their old lease has ended"),
+};
+
 const SCHEMAS = {
   Problem: object({ title: TEXT, status: { type: "integer" }, detail: TEXT }),
   Pair: object({
@@ -93,6 +101,8 @@ const SCHEMAS = {
     "time?": about(TIME, "When the revision was written, if that is known"),
     clockWentBack: about(FLAG, "An earlier revision had that time, too"),
   }),
+  RollbackPreview: object({ ...ROLLED, seen: about(REVISION, "The revision that was looked at") }),
+  RolledBack: object({ ...ROLLED, "revision?": about(REVISION, "Missing if no key differed") }),
   Stored: object(STORED),
   Deleted: object({ revision: REVISION, deleted: COUNT }),
   Services: object({
@@ -147,9 +157,10 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   401: "Credentials are missing or wrong",
   403: "The user lacks a permission, or a foreign web page has sent the request",
   404: "The key or the instance does not exist",
+  409: "Keys have changed since the preview, and nothing was rolled back",
   410: "The revision was compacted, or the time is before the history",
   412: "A condition fails; ETag has the key's present tag",
-  413: "The body is too large",
+  413: "The body or the rollback is too large",
   415: "The body has a Content-Encoding",
   421: "The host is not allowed",
   422: "The server does not know the times or authors that the request needs",
@@ -303,6 +314,25 @@ const HISTORY = {
   },
 };
 
+const TARGET = [...RANGE, { ...inQuery("to", POINT, "The state to go back to"), required: true }];
+
+const ROLLBACK = {
+  "/v1/rollback": {
+    get: {
+      operationId: "previewRollback",
+      summary: "Count what a rollback would write",
+      parameters: TARGET,
+      responses: answers({ 200: json("RollbackPreview", "The counts") }, [410, 422]),
+    },
+    post: {
+      operationId: "rollBack",
+      summary: "Give keys the values of an earlier point, in one new revision",
+      parameters: [...TARGET, inQuery("seen", REVISION, "A change after it refuses the rollback")],
+      responses: answers({ 200: json("RolledBack", "Rolled back") }, [409, 410, 422, ...WRITING]),
+    },
+  },
+};
+
 const SERVICES = {
   "/v1/services": {
     get: {
@@ -358,6 +388,7 @@ export const OPENAPI = {
   paths: {
     ...KEYS,
     ...HISTORY,
+    ...ROLLBACK,
     ...SERVICES,
     "/v1/openapi.json": {
       get: {

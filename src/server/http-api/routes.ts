@@ -6,6 +6,7 @@ import { deleteKey, deletePrefix, getKey, putKey } from "./handlers/keys.ts";
 import { listKeys } from "./handlers/listing.ts";
 import { unescapeBytes } from "./handlers/query.ts";
 import type { Handler } from "./handlers/request.ts";
+import { makeRollback, showRollback } from "./handlers/rollback.ts";
 import { deregister, findService, listServices, register } from "./handlers/services.ts";
 import { watchKeys } from "./handlers/watch.ts";
 
@@ -76,6 +77,10 @@ export const ROUTES: Readonly<Record<string, Operations>> = {
     },
   },
   "/v1/revision": { GET: { handler: findRevision, parameters: ["at"] } },
+  "/v1/rollback": {
+    GET: { handler: showRollback, parameters: ["prefix", "key", "to"] },
+    POST: { handler: makeRollback, parameters: ["prefix", "key", "to", "seen"] },
+  },
   "/v1/services": { GET: { handler: listServices, parameters: [], holdsLine: true } },
   "/v1/services/{name}": { GET: { handler: findService, parameters: ["health", "tag"] } },
   "/v1/services/{name}/{address}": {

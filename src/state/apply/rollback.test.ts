@@ -75,7 +75,8 @@ test("after any history, one revision brings the range back and writes only what
     const dice = random.below(20);
     if (dice < 10) shop.txn(put(key, `v${random.below(2)}`, random.oneIn(4) ? lease : 0n));
     else if (dice < 14) shop.deleteRange(key);
-    else if (dice < 15) assert.deepEqual([shop.revoke(lease), shop.grant(++lease)], ["done", "done"]);
+    else if (dice < 15)
+      assert.deepEqual([shop.revoke(lease), shop.grant(++lease)], ["done", "done"]);
     else {
       const to = Math.max(1, shop.revision - random.below(12));
       const isLost = (pair = " 0") => !pair.endsWith(" 0") && !pair.endsWith(` ${lease}`);
@@ -85,7 +86,10 @@ test("after any history, one revision brings the range back and writes only what
       written = [];
       shop.commit(shop.prepare(to));
       assert.deepEqual(now(), wanted);
-      assert.deepEqual(written, keys.filter((_, i) => wanted[i] !== before[i]));
+      assert.deepEqual(
+        written,
+        keys.filter((_, i) => wanted[i] !== before[i]),
+      );
     }
   }
 });

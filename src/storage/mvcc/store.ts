@@ -105,7 +105,11 @@ export class Store {
   }
 
   /** See `visitKeys`. */
-  visitKeys(key: Uint8Array, rangeEnd: Uint8Array, visit: (key: IndexedKey) => boolean): Slices<void> {
+  visitKeys(
+    key: Uint8Array,
+    rangeEnd: Uint8Array,
+    visit: (key: IndexedKey) => boolean,
+  ): Slices<void> {
     return visitKeys(this.#state.index, keyRange(key, rangeEnd), visit);
   }
 

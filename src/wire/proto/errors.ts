@@ -80,10 +80,19 @@ const TABLE = {
   appliedWithoutReply: row("unknown", "txn was applied, but its response is too large"),
 
   // Rollbacks, which only quord has.
-  rollbackNoRevision: raw("invalidArgument", "rollback: the revision to go back to is not provided"),
-  rollbackAhead: raw("invalidArgument", "rollback: the revision to go back to is after the one seen"),
+  rollbackNoRevision: raw(
+    "invalidArgument",
+    "rollback: the revision to go back to is not provided",
+  ),
+  rollbackAhead: raw(
+    "invalidArgument",
+    "rollback: the revision to go back to is after the one seen",
+  ),
   rollbackConflict: raw("aborted", "rollback: keys in the range have changed meanwhile"),
-  rollbackTooWide: raw("invalidArgument", `rollback: the range has more than ${ROLLBACK.keys} keys`),
+  rollbackTooWide: raw(
+    "invalidArgument",
+    `rollback: the range has more than ${ROLLBACK.keys} keys`,
+  ),
   rollbackTooMany: raw("invalidArgument", `rollback: more than ${ROLLBACK.writes} keys differ`),
   rollbackTooLarge: raw(
     "invalidArgument",

@@ -1,6 +1,16 @@
 import type { Auth, Members, Roles, Status, Users } from "./admin.ts";
 import type { Connection } from "./connection.ts";
-import type { Diff, DiffOptions, History, HistoryOptions, Moment } from "./history.ts";
+import type {
+  Diff,
+  DiffOptions,
+  History,
+  HistoryOptions,
+  Moment,
+  PreviewOptions,
+  RollbackOptions,
+  RollbackPreview,
+  RollbackResult,
+} from "./history.ts";
 import type {
   Bytes,
   CallOptions,
@@ -68,6 +78,13 @@ export interface KeySpace extends Locks<LeaseOptions> {
   diff(keys: Keys, options: DiffOptions): Diff;
   /** The revision of a time, or the time of a revision. */
   revisionAt(point: Point, options?: CallOptions): Promise<Moment>;
+  /** What `rollback` would do now. It needs only the right to read the keys. */
+  previewRollback(keys: Keys, options: PreviewOptions): Promise<RollbackPreview>;
+  /**
+   * Gives keys the values and leases of an earlier point, and deletes those created since, in one
+   * new revision. Rejects with `ConflictError` if one of the keys changes meanwhile.
+   */
+  rollback(keys: Keys, options: RollbackOptions): Promise<RollbackResult>;
   lease(options?: LeaseOptions): Promise<Lease>;
   /** Whole seconds until a lease expires, such as that of an entry. Undefined if it is gone. */
   timeToLive(lease: Pick<Lease, "id"> | bigint, options?: CallOptions): Promise<number | undefined>;

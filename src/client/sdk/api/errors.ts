@@ -46,6 +46,11 @@ export class TimeUnknownError extends QuordError {
   override readonly name = "TimeUnknownError";
 }
 
+/** Keys have changed since the preview or the plan of a rollback, which has changed nothing. */
+export class ConflictError extends QuordError {
+  override readonly name = "ConflictError";
+}
+
 /** The user, the password or the token is missing or wrong. */
 export class AuthError extends QuordError {
   override readonly name = "AuthError";

@@ -70,3 +70,37 @@ export interface Diff extends AsyncIterable<Difference> {
   readonly to: number;
   toArray(): Promise<Difference[]>;
 }
+
+/** `timeoutMs` applies to each request. */
+export interface PreviewOptions extends CallOptions {
+  /** The state to go back to. */
+  readonly to: Point;
+}
+
+export interface RollbackOptions extends PreviewOptions {
+  /** `seen` of a preview: a change of the keys after it refuses the rollback. */
+  readonly seen?: number | undefined;
+}
+
+/** Keys that have their old value and lease are not written, and not counted. */
+export interface RollbackCounts {
+  readonly added: number;
+  readonly changed: number;
+  readonly deleted: number;
+  /** Keys that stay as they are, because the lease that they had has ended. */
+  readonly skipped: readonly string[];
+}
+
+/** What a rollback would do. Pass `to` and `seen` to `rollback`. */
+export interface RollbackPreview extends RollbackCounts {
+  readonly to: number;
+  readonly seen: number;
+  /** Reads the writes, in the order of their keys: from the entry seen to the entry of `to`. */
+  changes(): AsyncIterable<Difference>;
+}
+
+export interface RollbackResult extends RollbackCounts {
+  readonly to: number;
+  /** The new revision; undefined if no key differed. A rollback to `revision - 1` undoes it. */
+  readonly revision: number | undefined;
+}

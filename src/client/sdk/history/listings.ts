@@ -7,6 +7,7 @@ import {
   changedKeys,
   changedPairs,
   changePages,
+  type KeyChange,
   kindOf,
   momentOf,
   type Read,
@@ -97,11 +98,15 @@ export class PagedDiff extends Listing<Difference, DiffOptions> implements Diff 
         : await revisionOf(core, pointOf(options.to, "to"), options);
     const compare = options.keysOnly ? changedKeys : changedPairs;
     for await (const change of compare({ read, range, from: this.from, to: this.to })) {
-      const [before, after] = [change.before, change.after].map((pair) => pair && entryOf(pair));
-      const { key, keyBytes } = (after ?? before)!;
-      yield { type: kindOf(change), key, keyBytes, before, after };
+      yield differenceOf(change);
     }
   }
+}
+
+export function differenceOf(change: KeyChange): Difference {
+  const [before, after] = [change.before, change.after].map((pair) => pair && entryOf(pair));
+  const { key, keyBytes } = (after ?? before)!;
+  return { type: kindOf(change), key, keyBytes, before, after };
 }
 
 function changeOf(change: api.Change): Change {

@@ -1,6 +1,12 @@
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
 import { type api, CODE, type Init } from "../../../wire/proto/index.ts";
-import { type Client, Deadline, describeError, kv, StatusError } from "../../../client/core/index.ts";
+import {
+  type Client,
+  Deadline,
+  describeError,
+  kv,
+  StatusError,
+} from "../../../client/core/index.ts";
 import type { KeyChange } from "../../../client/history/index.ts";
 import { commitGuarded, TxnOverLimit } from "../../../client/recipes/index.ts";
 import type { Ctl } from "../ctl.ts";

@@ -86,7 +86,8 @@ async function showChanges(
     await ctl.io.stdout.flushed?.();
   }
   if (ctl.format !== "simple") return;
-  for (const key of preview.skipped) ctl.out(`skipped ${readableKey(key)}  (its lease has ended)\n`);
+  for (const key of preview.skipped)
+    ctl.out(`skipped ${readableKey(key)}  (its lease has ended)\n`);
 }
 
 /** Throws `Exit` unless the answer is yes. */

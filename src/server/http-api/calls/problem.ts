@@ -6,6 +6,7 @@ import {
   wasRefused,
 } from "../../../client/core/index.ts";
 import { BeforeHistory, TimesUnknown } from "../../../client/history/index.ts";
+import { TxnOverLimit } from "../../../client/recipes/index.ts";
 import { statusText } from "../../../wire/http1/index.ts";
 import { CODE, type ErrorName, fail } from "../../../wire/proto/index.ts";
 import type { Fields } from "../../grpc-and-json/index.ts";
@@ -48,6 +49,10 @@ const BY_NAME: Partial<Record<ErrorName, readonly [status: number, detail?: stri
   keyNotFound: [404, "ttl=keep needs a key that exists"],
   compacted: [410],
   requestTooLarge: [413],
+  rollbackConflict: [409],
+  rollbackTooWide: [413],
+  rollbackTooMany: [413],
+  rollbackTooLarge: [413],
   tooManyRequests: [429],
   noSpace: [507],
   notSupportedForLearner: [503],
@@ -68,6 +73,7 @@ const BY_CODE: Readonly<Record<number, number>> = {
 export function problemOf(error: StatusError, { isWrite } = { isWrite: false }): Problem {
   if (error instanceof TimesUnknown) return new Problem(422, error.message);
   if (error instanceof BeforeHistory) return new Problem(410, error.message);
+  if (error instanceof TxnOverLimit) return new Problem(413, error.message);
   const name = errorNameOf(error);
   const { code, message } = name === undefined ? error : fail(name);
   const [status = BY_CODE[code], detail = message] = (name && BY_NAME[name]) ?? [];

@@ -48,7 +48,9 @@ export class Rollbacks {
 
   check(): void {
     const { messages } = this.#cluster.agreement.watched;
-    const log = messages.flatMap(({ changes }) => changes).filter(({ key }) => key.startsWith("r/"));
+    const log = messages
+      .flatMap(({ changes }) => changes)
+      .filter(({ key }) => key.startsWith("r/"));
     for (const attempt of this.#attempts) {
       const fault = faultOf(attempt, log);
       const what = `the rollback from ${attempt.seen} to ${attempt.to} ${fault}`;

@@ -1,0 +1,86 @@
+/**
+ * The largest rollbacks, in a cluster of quord and etcd with the usual election timeout: under each
+ * kind of leader, and then from the logs of killed members. `--quick` leaves the restarts out, and
+ * gives elections more time.
+ *
+ *   npm run suite -- rollback [--quick]
+ */
+import assert from "node:assert/strict";
+import { type Client, connect, op } from "../../../src/client/sdk/index.ts";
+import { api } from "../../../src/wire/proto/index.ts";
+import { Cluster } from "../../lib/cluster/cluster.ts";
+import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
+import type { Seat } from "../../lib/cluster/seat.ts";
+import { equalHashes } from "../../lib/cluster/verdict.ts";
+import { longestWait } from "../../lib/waits.ts";
+
+const { isQuick } = readArguments([]);
+const LIMITS = api.ROLLBACK_LIMITS;
+const TXN_PUTS = 125;
+
+/** `same` keys stay as they are. The last two shapes are just within the bounds. */
+const SHAPES = [
+  { prefix: "small/", deleted: 10_000, same: 0, valueBytes: 100 },
+  { prefix: "large/", deleted: 10_000, same: 0, valueBytes: 750 },
+  { prefix: "wide/", deleted: LIMITS.writes, same: LIMITS.keys - LIMITS.writes, valueBytes: 10 },
+].slice(0, isQuick ? 1 : undefined);
+
+type Shape = (typeof SHAPES)[number];
+
+/** Resolves with the last revision. */
+async function fill(client: Client, prefix: string, count: number, bytes: number): Promise<number> {
+  const value = "v".repeat(bytes);
+  const txns = Array.from({ length: count / TXN_PUTS }, (_, i) => {
+    const keys = Array.from({ length: TXN_PUTS }, (_, j) => `${prefix}${i * TXN_PUTS + j}`);
+    return client
+      .txn()
+      .do(...keys.map((key) => op.put(key, value)))
+      .commit();
+  });
+  return Math.max(...(await Promise.all(txns)).map(({ revision }) => revision));
+}
+
+async function rollBack(cluster: Cluster, at: Seat, client: Client, shape: Shape, to: number) {
+  const { prefix, deleted, same, valueBytes } = shape;
+  const leader = await cluster.leader();
+  const term = async () => (await leader.status(60_000))!.raftTerm;
+  await client.delete({ prefix: `${prefix}d/` });
+  const [termBefore, begun] = [await term(), performance.now()];
+  const work = client.rollback({ prefix }, { to });
+  const ms = work.then(() => performance.now() - begun);
+  const wait = await longestWait(at, () => client.get("k", { serializable: true }), work);
+  assert.equal((await work).added, deleted);
+  assert.equal(await client.count({ prefix }), deleted + same);
+  await equalHashes(cluster);
+  assert.equal(await term(), termBefore, "there was no election");
+  say(
+    `${deleted} of ${deleted + same} keys, ${valueBytes} bytes each, led by ${leader.program}: ` +
+      `${(await ms).toFixed(0)} ms; a read waited for ${wait.cpuMs.toFixed(1)} ms of CPU at most`,
+  );
+}
+
+await runCommand("rollback", async () => {
+  const flags = isQuick ? ["--election-timeout=5000"] : [];
+  const cluster = await Cluster.start({ programs: ["quord", "etcd", "quord"], flags });
+  const [own, etcd] = cluster.seats as [Seat, Seat];
+  try {
+    await using client = connect({ endpoints: [own.endpoint], timeoutMs: 60_000 });
+    for (const shape of SHAPES) {
+      await fill(client, `${shape.prefix}s/`, shape.same, shape.valueBytes);
+      const to = await fill(client, `${shape.prefix}d/`, shape.deleted, shape.valueBytes);
+      for (const leader of [own, etcd]) {
+        await cluster.lead(leader);
+        await rollBack(cluster, own, client, shape, to);
+      }
+    }
+    if (isQuick) return [];
+    await assert.rejects(client.rollback({ prefix: "" }, { to: 1 }), /has more than 50000 keys/);
+    for (const seat of cluster.seats) await seat.kill();
+    for (const seat of cluster.seats) seat.start(seat.program === "etcd" ? "quord" : "etcd");
+    await cluster.serving();
+    say(`each has read the other's log: ${await equalHashes(cluster)}`);
+    return [];
+  } finally {
+    await cluster.stop();
+  }
+});
