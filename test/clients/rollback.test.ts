@@ -87,10 +87,9 @@ async function checkStory(): Promise<void> {
   const lines = String((await ctl(`${undo} --yes -w json`)).out)
     .trimEnd()
     .split("\n");
-  assert.deepEqual(JSON.parse(lines[3]!), {
-    ...{ to: outside, seen: made, revision: made + 1 },
-    ...{ added: 1, changed: 1, deleted: 1, skipped: [] },
-  });
+  const revisions = { to: outside, seen: made, revision: made + 1 };
+  const counts = { added: 1, changed: 1, deleted: 1, skipped: [] };
+  assert.deepEqual(JSON.parse(lines[3]!), { ...revisions, ...counts });
   assert.deepEqual(await contents("shop/"), BAD);
   const events: string[] = [];
   for await (const { type, key, revision } of watcher) {
