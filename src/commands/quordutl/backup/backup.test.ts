@@ -142,7 +142,7 @@ test("verify compares each replay with the next snapshot, and names what differs
   const { run, original, recorder } = await stage(t);
   const whole = await run("verify");
   assert.equal(whole.status, 0, whole.err);
-  assert.match(whole.out, /revision 7 equals the replay.*6 entries replay to revision 13/s);
+  assert.match(whole.out, /revision 7 equals the replay.*entries 9 to 14 replay to revision 13/s);
   // A snapshot may lie within a segment.
   original.put("a", "1");
   await recorder.snapshot();

@@ -112,7 +112,7 @@ async function* examineStretch(
       const end = needed.findIndex((segment) => segment.lastIndex >= lastIndex);
       const cut = (entries: readonly Entry[]) => entries.filter(({ index }) => index <= lastIndex);
       await replaySegments(source, replay, end < 0 ? needed : needed.slice(0, end + 1), { cut });
-      const entries = `${replay.index - snapshot.index} entries`;
+      const entries = `the entries ${snapshot.index + 1} to ${replay.index}`;
       yield { result: "ok", text: `${entries} replay to revision ${replay.revision}` };
     }
     return isLast ? undefined : await replay.fingerprint();
