@@ -10,7 +10,7 @@ import { openWorkFile, ReplayError, type WorkFileOptions } from "./work-file.ts"
 
 export interface ReplayOptions extends WorkFileOptions {
   /** Those of the member that made the snapshot. Without entries they do not matter. */
-  readonly settings?: api.ReplaySettings | undefined;
+  readonly settings?: Omit<api.ReplaySettings, "quotaBytes"> | undefined;
   /** Ends the work, which then throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -22,7 +22,6 @@ const PENDING_OPERATIONS_MAX = 20_000;
 const NO_SETTINGS = {
   leaseTtlSecondsMin: 0,
   learnersMax: 1,
-  quotaBytes: 0,
   persistCheckpoints: false,
 };
 const NO_CLIENTS = { has: () => false };
