@@ -6,6 +6,7 @@ import { after, test } from "node:test";
 import { Prng } from "../../common/base/index.ts";
 import { EMPTY_CONF_STATE, type Entry } from "../../wire/proto/index.ts";
 import { segmentName } from "../wal/index.ts";
+import { type FileIo, nodeFileIo } from "./file-io.ts";
 import { createWal, type WalFiles, type WalOptions } from "./wal-files.ts";
 
 const root = mkdtempSync(join(tmpdir(), "read-committed-"));
@@ -64,6 +65,19 @@ test("entries that a snapshot of the leader has replaced do not pass for committ
   assert.deepEqual(await read(wal, 1), [entry(1), entry(2)]);
   assert.deepEqual(await read(wal, 4), []);
   assert.deepEqual(await read(wal, 5), [entry(5, 2)]);
+  await wal.close();
+});
+
+test("a reader that is a little behind does not read the segment from its beginning", async () => {
+  const offsets: number[] = [];
+  const io: FileIo = {
+    ...nodeFileIo,
+    read: (fd, bytes, at) => (offsets.push(at), nodeFileIo.read(fd, bytes, at)),
+  };
+  const wal = await newWal("behind", { segmentBytes: 16 * 1024, io });
+  for (let index = 1; index <= 20; index++) await save(wal, [entry(index)], index);
+  assert.deepEqual(await read(wal, 19), [entry(19), entry(20)]);
+  assert.ok(Math.min(...offsets) > 1000, String(offsets));
   await wal.close();
 });
 

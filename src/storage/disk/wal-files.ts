@@ -26,12 +26,22 @@ import {
 } from "./file-io.ts";
 import { SegmentFile, type SegmentPort, type SegmentTime } from "./segment-file.ts";
 import { SegmentReader } from "./segment-reader.ts";
-import { readCommitted, readEntries, readWal, type WalContent, walExists } from "./wal-reader.ts";
+import {
+  type Bookmark,
+  readCommitted,
+  readEntries,
+  readWal,
+  type WalContent,
+  walExists,
+} from "./wal-reader.ts";
 
 /** Prepared space after the records of the last segment. */
 const AHEAD_BYTES = 8 * 1024 * 1024;
 /** At least so much of an opened log is written again. */
 const REWRITTEN_BYTES = 1024 * 1024;
+
+/** Bookmarks cover the newest segments, for backups that are a little behind. */
+const BOOKMARKS = { perSegment: 128, kept: 512 };
 
 /** The arguments of `append`. */
 export interface LogBatch {
@@ -182,6 +192,7 @@ export class WalFiles {
   readonly #metadata: Uint8Array;
   readonly #segmentBytes: number;
   readonly #segments: SegmentName[];
+  readonly #bookmarks: Bookmark[] = [];
   #tail: SegmentFile;
   /** The next segment while its space is being prepared. Resolves to undefined when that failed. */
   #next: Promise<SegmentFile | undefined> | undefined;
@@ -246,7 +257,8 @@ export class WalFiles {
   /** The committed entries from an index on, see `readCommitted`. When this fails, it only warns. */
   async *readCommitted(from: number): AsyncGenerator<readonly Entry[], void, undefined> {
     try {
-      yield* readCommitted(this.#io, this.#options.directory, { segments: this.#segments, from });
+      const range = { from, segments: this.#segments, bookmarks: this.#bookmarks };
+      yield* readCommitted(this.#io, this.#options.directory, range);
     } catch (error) {
       this.#warn(`cannot read the log for a backup: ${systemErrorText(error as Error)}`);
     }
@@ -319,8 +331,21 @@ export class WalFiles {
         assert(this.#writtenCommit >= job.snapshot.index, "the snapshot is committed");
       }
     }
-    if (mustSync) await this.#writeTail();
+    if (mustSync) {
+      await this.#writeTail();
+      this.#maybeBookmark();
+    }
     if (this.#tail.position >= this.#segmentBytes / 2) this.#next ??= this.#prepareNext();
+  }
+
+  /** Call when all that is encoded has been written. */
+  #maybeBookmark(): void {
+    const [segment, last] = [this.#segments.at(-1)!, this.#bookmarks.at(-1)];
+    const offset = this.#tail.position;
+    const bytes = offset - (last?.segment === segment ? last.offset : 0);
+    if (bytes < this.#segmentBytes / BOOKMARKS.perSegment) return;
+    this.#bookmarks.push({ index: this.#lastIndex + 1, segment, offset, crc: this.#encoder.crc });
+    if (this.#bookmarks.length > BOOKMARKS.kept) this.#bookmarks.shift();
   }
 
   #encode({ batch, snapshot }: Job): void {

@@ -120,6 +120,22 @@ export async function* readEntries(
   }
 }
 
+/** A place between two writes, at which the log had no entry `index` yet. */
+export interface Bookmark {
+  readonly index: number;
+  readonly segment: SegmentName;
+  readonly offset: number;
+  /** The running checksum at `offset`. */
+  readonly crc: number;
+}
+
+export interface CommittedRange {
+  readonly from: number;
+  readonly segments: readonly SegmentName[];
+  /** Oldest first. They save reading a segment from its beginning. */
+  readonly bookmarks: readonly Bookmark[];
+}
+
 /**
  * The committed entries from an index on, while the log is being written. A part, which may be
  * empty, is the work of about a millisecond. The parts end at the end of the log, at damage, and
@@ -129,13 +145,15 @@ export async function* readEntries(
 export async function* readCommitted(
   io: FileIo,
   directory: string,
-  { segments, from }: { readonly segments: readonly SegmentName[]; readonly from: number },
+  { from, segments, bookmarks }: CommittedRange,
 ): AsyncGenerator<readonly Entry[], void, undefined> {
   const first = segments.findLastIndex(({ index }) => index <= from);
   if (first < 0) return;
-  const entries = new CommittedEntries(from);
+  const mark = bookmarks.findLast((one) => one.index <= from && one.segment === segments[first]);
+  const entries = new CommittedEntries(from, mark?.crc);
   for (const segment of segments.slice(first)) {
     const file = await SegmentReader.open(io, join(directory, segment.file));
+    if (segment === mark?.segment) file.nextOffset = mark.offset;
     try {
       for (let status = "short"; status === "short" && (await file.load()); ) {
         do {

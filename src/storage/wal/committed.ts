@@ -22,9 +22,13 @@ export class CommittedEntries {
   #crc: number | undefined;
   readonly #arena = new Arena();
 
-  /** The records must begin with a segment that was begun before entry `from` was written. */
-  constructor(from: number) {
+  /**
+   * The records must begin where the log had no entry `from` yet. `crc` is the running checksum
+   * there; the beginning of a segment needs none.
+   */
+  constructor(from: number, crc?: number) {
     this.#next = from;
+    this.#crc = crc;
   }
 
   /**

@@ -14,6 +14,8 @@ import { sendPaced, whileOpen } from "../streams.ts";
 
 /** Entries gather for this time, so a backup adds no work to a write. */
 const ROUND_MS = 200;
+/** After a round with so many entries the next comes sooner: memory may keep only 5,000. */
+const BUSY = { entries: 500, roundMs: 40 };
 
 /** Streams applied entries from an index on. `proto/quordpb/backup.proto` has the contract. */
 export function entries(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
@@ -41,8 +43,10 @@ class EntryStream {
   async run(): Promise<void> {
     const { member } = this.#context;
     while (this.#call.isOpen && !member.isStopped) {
+      const first = this.#next;
       await this.#round();
-      await whileOpen(this.#call, member.sleep(ROUND_MS));
+      const isBusy = this.#next - first >= BUSY.entries;
+      await whileOpen(this.#call, member.sleep(isBusy ? BUSY.roundMs : ROUND_MS));
     }
     if (this.#call.isOpen) this.#call.end(fail("stopped"));
   }

@@ -122,7 +122,7 @@ export const ReplaySettingsSchema: GenMessage<ReplaySettings> = /*@__PURE__*/
 export const Backup: GenService<{
   /**
    * Sends the entries that the member has applied, and goes on with those that it applies later.
-   * A response comes five times a second, also without entries. Needs the role root.
+   * A response comes at least five times a second, also without entries. Needs the role root.
    * Ends with OUT_OF_RANGE if the member no longer has the next entry.
    *
    * @generated from rpc quordpb.Backup.Entries
