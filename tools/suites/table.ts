@@ -48,7 +48,7 @@ export const SUITES: Groups = {
     ["joining", "mixed/joining.ts", 3, "etcd", "how soon a cluster serves"],
     ["mixed", "mixed/main.ts", 8, "etcd", "members are replaced under load"],
     ["downgrade", "mixed/downgrade.ts", 2, "etcd", "down to etcd 3.6, and up again"],
-    ["times", "mixed/times.ts", 1, "etcd, git", "times beside etcd and an earlier quord"],
+    ["times", "mixed/times.ts", 2, "etcd, git", "times beside etcd and an earlier quord"],
     ["rollback", "mixed/rollback.ts", 1, "etcd", "the largest rollbacks in a mixed cluster"],
     ["users", "mixed/users.ts", 1, "etcd", "users in mixed clusters and files"],
     ["old", "files/old.ts", 3, "etcd, apt", "Debian's etcd 3.3 to 3.5"],

@@ -120,6 +120,28 @@ export class RowReader {
     return true;
   }
 
+  /** As `count` calls of `next` in a row that is known to be whole, but faster. */
+  advance(count: number): void {
+    const reader = this.#reader;
+    const { bytes } = reader;
+    while (count > 0) {
+      let { at } = reader;
+      let stepsMs = 0;
+      // Most revisions have one or two bytes, and the source of the revision before.
+      for (; count > 0; count--) {
+        const low = bytes[at]!;
+        const high = low < 0x80 ? 0 : bytes[at + 1]!;
+        if ((low & 1) === 1 || high >= 0x80) break;
+        const distance = ((low & 0x7f) >> 2) | (high << 5);
+        stepsMs += (low & 2) === 0 ? distance : -distance;
+        at += low < 0x80 ? 1 : 2;
+      }
+      reader.at = at;
+      this.timeMs += stepsMs;
+      if (count-- > 0) this.next();
+    }
+  }
+
   #readSource(): void {
     const reader = this.#reader;
     const number = reader.uint();
@@ -151,14 +173,16 @@ export function isTime(timeMs: number): boolean {
 
 export function rowKey(first: number): Uint8Array {
   const key = new Uint8Array(KEY_BYTES);
-  new DataView(key.buffer).setBigUint64(0, BigInt(first));
+  for (let at = KEY_BYTES - 1, rest = first; rest > 0; at--, rest = Math.floor(rest / 256)) {
+    key[at] = rest % 256;
+  }
   return key;
 }
 
 /** The row that is stored under this key; undefined if it has another version, or is damaged. */
 export function readRow(key: Uint8Array, value: Uint8Array): Row | undefined {
   if (key.length !== KEY_BYTES || value[0] !== VERSION || value.length === 1) return undefined;
-  const first = Number(new DataView(key.buffer, key.byteOffset).getBigUint64(0));
+  const first = key.reduce((sum, byte) => sum * 256 + byte, 0);
   const row = { first, last: first - 1, minMs: Number.POSITIVE_INFINITY, maxMs: 0 };
   try {
     for (const reader = new RowReader(value); reader.next(); ) extend(row, reader.timeMs);

@@ -9,6 +9,7 @@ import { readRow, RowWriter, rowKey } from "./row.ts";
 import { Times, TIMES_BUCKET } from "./times.ts";
 
 const BEGIN_MS = 1_700_000_000_000;
+const AUTHORS = ["", "ann", "b\udcffb"];
 
 /** A store with its times, and all origins in a list. */
 class Scene {
@@ -86,7 +87,7 @@ function live(seed: number): Scene {
     now += prng.oneIn(200) ? prng.below(200_000) - 100_000 : prng.below(300);
     holeLeft = prng.oneIn(300) ? prng.below(20) : holeLeft - 1;
     const key = prng.oneIn(seed % 2 === 0 ? 100 : 5) ? `rare${i}` : "busy";
-    scene.put(key, holeLeft > 0 ? 0 : now, ["", "ann", "b\udcffb"][prng.below(3)], 1 + (i % 2));
+    scene.put(key, holeLeft > 0 ? 0 : now, AUTHORS[(i >> (seed % 5)) % 3], 1 + ((i >> 5) % 2));
     if (prng.oneIn(40)) scene.commit();
     if (prng.oneIn(500)) scene.restart();
     if (prng.oneIn(400)) scene.compact(scene.store.currentRevision - prng.below(200));

@@ -114,7 +114,7 @@ export class Times {
     const row = this.#rows[this.seek(revision)];
     if (row === undefined || revision < row.first) return undefined;
     const reader = new RowReader(this.#valueOf(row));
-    for (let at = row.first; at <= revision; at++) reader.next();
+    reader.advance(revision - row.first + 1);
     return reader.origin;
   }
 

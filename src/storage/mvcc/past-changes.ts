@@ -5,7 +5,6 @@
  */
 import {
   compareBytes,
-  copyBytes,
   Heap,
   inSlices,
   retry,
@@ -23,6 +22,9 @@ import { StoreError, type StoreState } from "./store-state.ts";
 
 /** The keys of a range that a page merges, and the nanoseconds for which it then reads records. */
 export const PAGE_WORK = { keys: 100_000, nanoseconds: 50_000_000 };
+
+/** To copy a change, and for the caller to look at it. */
+const TAKE_COST = 6000;
 
 /** A place in the history: the change number `sub` of the revision `main`. */
 export interface Place {
@@ -146,10 +148,10 @@ class KeyMerge implements Source {
     if (record === undefined) {
       throw new StoreError(`the record of revision ${main}.${sub} is missing`);
     }
-    const pair = decodeKeyValue(copyBytes(record));
+    const pair = decodeKeyValue(this.#search.state.replies.copy(record));
     this.#taken = undefined;
     this.place = head;
-    this.cost = RECORD_COST + record.length;
+    this.cost = RECORD_COST + TAKE_COST + record.length;
     this.#push(this.#search.state.index.find(pair.key), head);
     return { main, sub, isDelete, pair };
   }
@@ -194,8 +196,9 @@ class BackwardScan implements Source {
     if (range.to !== undefined && compareBytes(key, range.to) >= 0) return "other";
     // A compaction under way has yet to remove this record.
     if (main <= compacted && !state.index.isCurrentAt(compacted, key, main, sub)) return "other";
-    this.cost += RECORD_COST;
-    return { main, sub, isDelete: isTombstone(recordKey), pair: decodeKeyValue(copyBytes(record)) };
+    this.cost += TAKE_COST;
+    const pair = decodeKeyValue(state.replies.copy(record));
+    return { main, sub, isDelete: isTombstone(recordKey), pair };
   }
 
   #move(): boolean {

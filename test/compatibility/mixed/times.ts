@@ -1,7 +1,7 @@
 /**
  * Times beside servers that know none. Under load, a cluster of quord 349ef9c is upgraded member by
  * member, etcd visits it, snapshots travel both ways, and the cluster goes back. The members check
- * each other for corruption all the while.
+ * each other for corruption all the while. `--quick` only goes up and back.
  *
  *   npm run suite -- times [--quick] [--seed N]
  */
@@ -13,6 +13,7 @@ import { ctlProgram, utlProgram } from "../../lib/binaries.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { Load } from "../../lib/cluster/load.ts";
+import { metric } from "../../lib/cluster/metrics.ts";
 import { type Program, pathOf, type Seat } from "../../lib/cluster/seat.ts";
 import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
 import { freshDir, run } from "../../lib/processes.ts";
@@ -23,8 +24,10 @@ const FLAGS = [
   ["--corrupt-check-time", "1s", "--feature-gates", "InitialCorruptCheck=true"],
 ].flat();
 
+const SNAPSHOTS = "etcd_network_snapshot_receive_success";
+
 const args = readArguments([]);
-const WRITES_BETWEEN = args.isQuick ? 10 : 300;
+const WRITES_BETWEEN = args.isQuick ? 10 : 100;
 
 const within = () => ({ deadline: Date.now() + 60_000 });
 
@@ -36,7 +39,7 @@ class Scene {
 
   constructor(cluster: Cluster) {
     this.cluster = cluster;
-    const perSecond = args.isQuick ? 100 : 300;
+    const perSecond = args.isQuick ? 50 : 100;
     this.load = new Load({ seats: () => cluster.running(), seed: args.seed, perSecond });
   }
 
@@ -45,12 +48,13 @@ class Scene {
     while (this.load.revision < until) await new Promise((go) => setTimeout(go, 20));
   }
 
-  /** `writesMissed`: enough of them make the leader send a snapshot. */
-  async replace(seat: Seat, program: Program, writesMissed = 0): Promise<void> {
+  /** `bySnapshot`: the seat stays empty for so long that the leader has to send one. */
+  async replace(seat: Seat, program: Program, { bySnapshot = false } = {}): Promise<void> {
     await seat.stop();
-    await this.writes(writesMissed);
+    if (bySnapshot) await this.writes(300);
     seat.start(program);
     await seat.serving();
+    if (bySnapshot) assert.ok((await metric(seat.endpoint, SNAPSHOTS)) > 0, "no snapshot came");
     await this.writes(WRITES_BETWEEN);
     const hash = await equalHashes(this.cluster);
     await this.#compareTimes();
@@ -137,6 +141,27 @@ async function restoreBy(program: Program, utl: string, file: string, revision: 
   say(`${program} has restored and served a snapshot, whose times are still there`);
 }
 
+/** The other servers get snapshots with times, as files and from the leader, and send them on. */
+async function visits(scene: Scene): Promise<void> {
+  const [a, b, c] = scene.cluster.seats as [Seat, Seat, Seat];
+  const revision = await scene.put({ through: b, leader: a, isTimed: true });
+  const file = join(freshDir(), "snapshot.db");
+  const save = ["--endpoints", a.endpoint, "--dial-timeout=60s", "snapshot", "save", file];
+  assert.equal((await run(ctlProgram("quord"), save)).code, 0);
+  for (const [program, utl] of [
+    [OLD, `${pathOf(OLD)}utl`],
+    ["etcd", utlProgram("etcd")],
+  ] as const) {
+    await restoreBy(program, utl, file, revision);
+    await scene.cluster.lead(a);
+    await scene.replace(c, program, { bySnapshot: true });
+    await scene.put({ through: c, leader: a, isTimed: true });
+    await scene.put({ through: a, leader: c, isTimed: true });
+    await scene.put({ through: c, leader: c, isTimed: false });
+    await scene.replace(b, "quord", { bySnapshot: true });
+  }
+}
+
 await runCommand("times", async () => {
   say(`seed ${args.seed}`);
   const scene = new Scene(await Cluster.start({ programs: [OLD, OLD, OLD], flags: FLAGS }));
@@ -149,25 +174,12 @@ await runCommand("times", async () => {
   await scene.put({ through: c, leader: a, isTimed: true });
   await scene.replace(b, "quord");
   await scene.replace(c, "quord");
-  const revision = await scene.put({ through: b, leader: a, isTimed: true });
-
-  const file = join(freshDir(), "snapshot.db");
-  const save = ["--endpoints", a.endpoint, "--dial-timeout=60s", "snapshot", "save", file];
-  assert.equal((await run(ctlProgram("quord"), save)).code, 0);
-
-  // etcd gets a snapshot with times, and later sends one.
-  await scene.replace(c, "etcd", 150);
-  await scene.put({ through: c, leader: a, isTimed: true });
-  await scene.put({ through: a, leader: c, isTimed: true });
-  await scene.put({ through: c, leader: c, isTimed: false });
-  await scene.replace(b, "quord", 150);
+  if (!args.isQuick) await visits(scene);
   for (const seat of [c, b, a]) await scene.replace(seat, OLD);
 
   const problems = await judge(cluster, load);
   const { alarms } = await a.client.call(Maintenance.method.alarm, {}, within());
   if (alarms.length > 0) problems.push(`${alarms.length} alarms\n${cluster.logs()}`);
   await cluster.stop();
-  await restoreBy(OLD, `${pathOf(OLD)}utl`, file, revision);
-  await restoreBy("etcd", utlProgram("etcd"), file, revision);
   return problems;
 });

@@ -1,4 +1,5 @@
 import {
+  Arena,
   copyBytes,
   EMPTY_BYTES,
   retry,
@@ -9,7 +10,7 @@ import {
   api,
   CODE,
   decodeMessage,
-  encodeMessage,
+  encodeBriefly,
   type ErrorName,
   type Failure,
   fail,
@@ -81,7 +82,7 @@ function answer<T>(
     const header = context.header();
     context.run(call, read(), (result) => {
       if (typeof result === "string") call.fail(fail(result));
-      else if ("reply" in result) call.reply(encodeMessage(schema, { ...result.reply, header }));
+      else if ("reply" in result) call.reply(encodeBriefly(schema, { ...result.reply, header }));
       else call.fail(result);
     });
   });
@@ -141,6 +142,7 @@ class Page {
   readonly #state: State;
   readonly #request: api.ChangesRequest;
   readonly #limit: number;
+  readonly #arena = new Arena(16 * 1024);
   #bytes = 0;
 
   constructor(state: State, request: api.ChangesRequest) {
@@ -158,7 +160,7 @@ class Page {
     if (author !== "" && origin?.author !== author) return true;
     if (this.changes.length >= this.#limit || this.#bytes >= PAGE_BYTES_MAX) return false;
     const record = prevKv ? this.#state.store.previousOf(pair.key, main) : undefined;
-    const previous = record && decodeKeyValue(copyBytes(record));
+    const previous = record && decodeKeyValue(this.#arena.copy(record));
     const without = keysOnly && { value: EMPTY_BYTES };
     this.changes.push({
       type: isDelete ? api.EVENT_TYPE.DELETE : api.EVENT_TYPE.PUT,
