@@ -1,6 +1,6 @@
 /**
- * Measures a member's CPU time for pages of `History.Changes` beside a page of keys. The store has a
- * million keys, one key that changes now and then, and a small prefix that changed only at first.
+ * Measures a member's CPU time for pages of `History.Changes` beside a page of keys. The store has
+ * a million keys, one key that changes now and then, and a small prefix that changed only at first.
  *
  *   npm run bench -- history [--quick]
  */

@@ -19,6 +19,8 @@ export interface ApiServerOptions {
   readonly memory: MemoryPort;
   readonly credentials: CredentialsPort;
   readonly lines: LogLines;
+  /** Milliseconds since 1970 as RFC 3339, in UTC. */
+  readonly timeText: (ms: number) => string;
   /** A random number in [0, 1). */
   readonly random: () => number;
   readonly electionMs: number;

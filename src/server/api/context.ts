@@ -45,6 +45,7 @@ export interface ContextOptions {
   readonly limits: Limits;
   readonly memory: MemoryPort;
   readonly lines: LogLines;
+  readonly timeText: (ms: number) => string;
   /** Names of all gRPC services, for reflection. */
   readonly serviceNames: readonly string[];
 }
@@ -61,6 +62,7 @@ export class HandlerContext {
   readonly watches: WatchService;
   readonly memory: MemoryPort;
   readonly lines: LogLines;
+  readonly timeText: (ms: number) => string;
   readonly health: Health;
   readonly activity: Activity;
   readonly serviceNames: readonly string[];
@@ -84,6 +86,7 @@ export class HandlerContext {
     this.activity = options.activity;
     this.memory = options.memory;
     this.lines = options.lines;
+    this.timeText = options.timeText;
     this.health = new Health(options.lines);
     this.serviceNames = options.serviceNames;
   }

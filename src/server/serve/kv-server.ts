@@ -105,6 +105,7 @@ function newApi(member: Member, options: KvServerOptions, host: Host): ApiServer
   const stopsOnDefragment = features.stopGrpcServiceOnDefrag;
   return new ApiServer({
     member,
+    timeText: (ms) => new Date(ms).toISOString(),
     limits: { txnOpsMax, requestBytesMax, quotaBytes, stopsOnDefragment },
     memory,
     credentials,

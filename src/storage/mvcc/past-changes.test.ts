@@ -73,7 +73,7 @@ class Scene {
       .filter((one) => one.main >= minRevision && (one.main > compactedRevision || kept.has(one)))
       .filter((one) => (end === "" ? one.key === key : one.key >= key && one.key < end))
       .map((one) => [one.main, one.sub, one.key, one.isTombstone, one.value].join())
-      .reverse();
+      .toReversed();
   }
 }
 

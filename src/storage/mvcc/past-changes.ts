@@ -1,7 +1,7 @@
 /**
- * The changes of a range, newest first, a page at a time. There are two ways to find them. The index
- * has the revisions of each key, so merging those of the range costs nothing for the changes of
- * other keys. Where the range has too many keys for that, the records are read backwards.
+ * The changes of a range, newest first, a page at a time. There are two ways to find them. The
+ * index has the revisions of each key, so merging those of the range costs nothing for the changes
+ * of other keys. Where the range has too many keys for that, the records are read backwards.
  */
 import {
   compareBytes,

@@ -190,8 +190,8 @@ function writeVarint(out: Uint8Array, at: number, value: number): number {
 export const STAMP_BYTES = 12;
 
 /**
- * Writes a time into the last `STAMP_BYTES` of an entry's data, as a further header. Protobuf merges
- * the headers of an entry, and the last time wins. A time that does not fit becomes 0, unknown.
+ * Writes a time into the last `STAMP_BYTES` of an entry's data, as a further header. Protobuf
+ * merges the headers, and the last time wins. A time that does not fit becomes 0, unknown.
  */
 export function writeStamp(data: Uint8Array, timeMs: number): void {
   let at = writeVarint(data, data.length - STAMP_BYTES, HEADER_FIELD);

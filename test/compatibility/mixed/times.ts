@@ -122,11 +122,12 @@ async function restoreBy(program: Program, utl: string, file: string, revision: 
   const seat = cluster.seats[0]!;
   await seat.kill();
   seat.forget();
-  const { code, stderr } = await run(utl, [
-    ...["snapshot", "restore", file, "--data-dir", seat.dir, "--name", seat.name],
-    ...["--initial-cluster", `${seat.name}=${seat.peerUrl}`],
-    ...["--initial-advertise-peer-urls", seat.peerUrl],
-  ]);
+  const words = [
+    ["snapshot", "restore", file, "--data-dir", seat.dir, "--name", seat.name],
+    ["--initial-cluster", `${seat.name}=${seat.peerUrl}`],
+    ["--initial-advertise-peer-urls", seat.peerUrl],
+  ];
+  const { code, stderr } = await run(utl, words.flat());
   assert.equal(code, 0, stderr);
   seat.start(program);
   await seat.serving();

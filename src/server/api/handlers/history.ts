@@ -36,19 +36,16 @@ type Answer<T> = { readonly reply: Init<T> & object } | Failure | ErrorName;
 export function changes(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   // The read waits, and the buffer behind `bytes` is used again after this function.
   const request = decodeMessage(api.ChangesRequest, copyBytes(bytes));
-  answer(context, call, api.ChangesResponse, function* () {
-    if (request.key.length === 0) return "emptyKey";
-    const denial = context.authorizer.refusalToRead(call.caller, request);
-    return denial ?? (yield* shedding(readChanges(context.state, request), context.memory, call));
-  });
+  if (request.key.length === 0) return call.fail(fail("emptyKey"));
+  answer(context, call, api.ChangesResponse, () =>
+    shedding(readChanges(context, call, request), context.memory, call),
+  );
 }
 
 /** Every user may ask: the answer names no key, and the header of any reply shows the revision. */
 export function revisionAt(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const { timeMs } = decodeMessage(api.RevisionAtRequest, bytes);
-  answer(context, call, api.RevisionAtResponse, () =>
-    retry(() => findRevision(context.state, timeMs)),
-  );
+  answer(context, call, api.RevisionAtResponse, () => retry(() => findRevision(context, timeMs)));
 }
 
 /** Every user may ask, as for `revisionAt`. */
@@ -59,16 +56,7 @@ export function times(context: HandlerContext, bytes: Uint8Array, call: UnaryCal
   if (bytes.length > 11 * revisionsMax) return call.fail(tooMany);
   const { revisions } = decodeMessage(api.TimesRequest, bytes);
   if (revisions.length > revisionsMax) return call.fail(tooMany);
-  answer(context, call, api.TimesResponse, function* () {
-    const budget = new SliceBudget();
-    const timesMs: number[] = [];
-    for (const revision of revisions) {
-      timesMs.push(yield* retry(() => context.state.times.of(revision)?.timeMs ?? 0));
-      budget.spend(ROW_COST);
-      if (budget.isSpent()) yield;
-    }
-    return { reply: { timesMs } };
-  });
+  answer(context, call, api.TimesResponse, () => readTimes(context.state, revisions));
 }
 
 /** Runs a linearizable read in slices, and replies with the revision at which it began. */
@@ -92,16 +80,27 @@ function invalid(message: string): Failure {
   return { code: CODE.invalidArgument, message };
 }
 
+function* readTimes(state: State, revisions: readonly number[]): Slices<Answer<api.TimesResponse>> {
+  const budget = new SliceBudget();
+  const timesMs: number[] = [];
+  for (const revision of revisions) {
+    timesMs.push(yield* retry(() => state.times.of(revision)?.timeMs ?? 0));
+    budget.spend(ROW_COST);
+    if (budget.isSpent()) yield;
+  }
+  return { reply: { timesMs } };
+}
+
 function findRevision(
-  { times: table, store }: State,
+  { state, timeText }: HandlerContext,
   timeMs: number,
 ): Answer<api.RevisionAtResponse> {
-  const moment = momentAt(table, store, timeMs);
+  const moment = momentAt(state.times, state.store, timeMs);
   switch (moment.kind) {
     case "found":
       return { reply: moment };
     case "before": {
-      const since = new Date(table.of(moment.oldest)!.timeMs).toISOString();
+      const since = timeText(state.times.of(moment.oldest)!.timeMs);
       const message = `the history begins later, with revision ${moment.oldest} at ${since}`;
       return { code: CODE.outOfRange, message };
     }
@@ -115,9 +114,12 @@ function findRevision(
 }
 
 function* readChanges(
-  state: State,
+  { state, authorizer }: HandlerContext,
+  { caller }: UnaryCall,
   request: api.ChangesRequest,
 ): Slices<Answer<api.ChangesResponse>> {
+  const denial = authorizer.refusalToRead(caller, request);
+  if (denial !== undefined) return denial;
   const { key, rangeEnd, minRevision, maxRevision, sinceMs, limit, cursor } = request;
   if (Math.min(minRevision, maxRevision, sinceMs, limit) < 0) {
     return invalid("revisions, since_ms and limit must not be negative");
