@@ -231,7 +231,7 @@ export class State {
     switch (field) {
       case REQUEST.put: {
         const put = decodePutRequest(body);
-        return this.#charged(costOfPut(put), () => this.#put(put, term));
+        return charged(this, costOfPut(put), () => this.#put(put, term));
       }
       case REQUEST.deleteRange:
         return this.#deleteRange(decodeDeleteRangeRequest(body), term);
@@ -240,7 +240,7 @@ export class State {
       case REQUEST.compaction:
         return this.#compact(body, term);
       case REQUEST.leaseGrant:
-        return this.#charged(LEASE_COST, () => this.#leaseGrant(body, term));
+        return charged(this, LEASE_COST, () => this.#leaseGrant(body, term));
       case REQUEST.leaseRevoke:
         return this.#leaseRevoke(body, term);
       case REQUEST.leaseCheckpoint:
@@ -261,19 +261,6 @@ export class State {
   /** Checks the permissions of the user that the entry names. */
   #check(): PermissionCheck {
     return new PermissionCheck(this.auth.rightsOf(this.request), this.lessor);
-  }
-
-  /**
-   * Refuses a request that needs room while the NOSPACE alarm is raised. Otherwise the request is
-   * applied, as on all other members. When that exceeds this member's own quota, the client still
-   * gets the error, and the member that answers the client raises the alarm.
-   */
-  #charged(cost: number, carryOut: () => Applied | Slices<Applied>): Applied | Slices<Applied> {
-    if (this.alarms.hasNoSpace && cost > 0) return NO_SPACE;
-    const hasRoom = this.quota.hasRoom(cost);
-    const applied = carryOut();
-    if (hasRoom) return applied;
-    return "next" in applied ? outOfRoomLater(applied) : outOfRoom(applied);
   }
 
   #put(put: PutRequest, term: number): Applied | Slices<Applied> {
@@ -323,7 +310,7 @@ export class State {
 
   *#chargedTxn(body: Reader, term: number, waiting: WaitingClients): Slices<Applied> {
     const txn = yield* decodeLoggedTxn(body);
-    const applied = this.#charged(yield* costOfTxn(txn), () => this.#txn(txn, term, waiting));
+    const applied = charged(this, yield* costOfTxn(txn), () => this.#txn(txn, term, waiting));
     return "next" in applied ? yield* applied : applied;
   }
 
@@ -450,4 +437,21 @@ export class State {
     this.times.beforeCommit();
     this.#stored.store({ index: this.appliedIndex, term: this.appliedTerm });
   }
+}
+
+/**
+ * Refuses a request that needs room while the NOSPACE alarm is raised. Otherwise the request is
+ * applied, as on all other members. When that exceeds this member's own quota, the client still
+ * gets the error, and the member that answers the client raises the alarm.
+ */
+function charged(
+  { alarms, quota }: State,
+  cost: number,
+  carryOut: () => Applied | Slices<Applied>,
+): Applied | Slices<Applied> {
+  if (alarms.hasNoSpace && cost > 0) return NO_SPACE;
+  const hasRoom = quota.hasRoom(cost);
+  const applied = carryOut();
+  if (hasRoom) return applied;
+  return "next" in applied ? outOfRoomLater(applied) : outOfRoom(applied);
 }
