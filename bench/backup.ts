@@ -16,7 +16,7 @@ import { freshDir, type Member, startMember } from "../test/lib/processes.ts";
 const MORE_CPU_MAX = 0.1;
 const PEAK_MIB_MAX = 200;
 const WARM_UP_PUTS = 30_000;
-/** Both members get so many puts at once, so that their batches are alike. */
+/** The members take turns with so many puts, so that their batches are alike. */
 const ROUND_PUTS = 200;
 
 const { values } = parseArgs({
@@ -43,7 +43,7 @@ async function putSmall(clients: readonly Client[], count: number): Promise<void
       key: Buffer.from(`key/${(done + at) % 10_000}`),
       value: noise.subarray(at * 256, (at + 1) * 256),
     }));
-    await Promise.all(clients.flatMap((client) => puts.map((put) => client.call(kv.put, put))));
+    for (const client of clients) await Promise.all(puts.map((put) => client.call(kv.put, put)));
   }
 }
 

@@ -14,8 +14,9 @@ import { sendPaced, whileOpen } from "../streams.ts";
 
 /** Entries gather for this time, so a backup adds no work to a write. */
 const ROUND_MS = 200;
-/** After a round with so many entries the next comes sooner: memory may keep only 5,000. */
-const BUSY = { entries: 500, roundMs: 40 };
+/** A busy member shortens its rounds to so many entries: memory may keep only 5,000. */
+const ROUND_ENTRIES = 2000;
+const ROUND_MS_MIN = 20;
 
 /** Streams applied entries from an index on. `proto/quordpb/backup.proto` has the contract. */
 export function entries(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
@@ -42,11 +43,12 @@ class EntryStream {
 
   async run(): Promise<void> {
     const { member } = this.#context;
-    while (this.#call.isOpen && !member.isStopped) {
+    for (let roundMs = ROUND_MS; this.#call.isOpen && !member.isStopped; ) {
       const first = this.#next;
       await this.#round();
-      const isBusy = this.#next - first >= BUSY.entries;
-      await whileOpen(this.#call, member.sleep(isBusy ? BUSY.roundMs : ROUND_MS));
+      const fittingMs = (roundMs * ROUND_ENTRIES) / (this.#next - first || 1);
+      roundMs = Math.min(ROUND_MS, Math.max(ROUND_MS_MIN, fittingMs));
+      await whileOpen(this.#call, member.sleep(roundMs));
     }
     if (this.#call.isOpen) this.#call.end(fail("stopped"));
   }
