@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytesToText, Prng, textToBytes } from "../../common/base/index.ts";
 import { toEnd } from "../../common/base/testkit.ts";
-import { api, REQUEST } from "../../wire/proto/index.ts";
+import { api, decodeTxnRequest, Reader, REQUEST } from "../../wire/proto/index.ts";
 import { decodeKeyValue } from "../../storage/mvcc/index.ts";
-import { RollbackPlan } from "./index.ts";
+import { RollbackPlan, Transaction, TxnReply } from "./index.ts";
 import { Bench } from "./testkit.ts";
 
 const RANGE = { key: textToBytes("a/"), rangeEnd: textToBytes("a0") };
@@ -169,4 +169,18 @@ test("each bound holds exactly, and also for the way back", () => {
   const before = large.revision;
   assert.equal(large.commit(large.prepare(1)), true);
   assert.equal(large.commit(large.prepare(before)), true);
+});
+
+test("the txn of a rollback is compared and written in slices", () => {
+  const shop = new Shop();
+  shop.fill(3000, "good");
+  const to = shop.revision;
+  shop.fill(3000, "bad");
+  const { state } = shop;
+  const request = toEnd(decodeTxnRequest(new Reader(shop.prepare(to) as Uint8Array)));
+  const transaction = new Transaction(state.store, state.lessor);
+  assert.ok([...transaction.plan(request)].length >= 3);
+  const plan = toEnd(transaction.plan(request));
+  const unwanted = new TxnReply(0, () => false);
+  assert.ok([...transaction.execute(plan, state.store.begin(), unwanted)].length >= 8);
 });

@@ -34,6 +34,10 @@ const DETACHED_IN_A_SLICE = 2000;
 const DELETED_IN_A_SLICE = 200;
 /** To plan, check or run one operation or compare of a nested txn. */
 const NESTED_NANOSECONDS = 5000;
+/** To compare, to check and to write one key. The txn of a rollback has thousands on one level. */
+const COMPARE_NANOSECONDS = 1500;
+const CHECK_NANOSECONDS = 300;
+const WRITE_NANOSECONDS = 4000;
 /** To copy a byte of a value. */
 const BYTE_NANOSECONDS = 1;
 /** A walk over keys has a budget of its own, and may use most of a slice without yielding. */
@@ -83,6 +87,7 @@ export class Transaction {
     for (const compare of request.compare) {
       if (this.#budget.isSpent()) yield;
       if (revision < this.#store.compactedRevision) break;
+      this.#budget.spend(COMPARE_NANOSECONDS);
       this.#spendOn(compare);
       succeeded = yield* this.#store.holds(compare, revision);
       if (!succeeded) break;
@@ -113,7 +118,8 @@ export class Transaction {
   /** Why one of the chosen operations is not possible; undefined when all are. */
   *check(plan: Plan, current = this.#store.currentRevision): Slices<ErrorName | undefined> {
     for (const { op, nested } of plan.steps) {
-      if (this.#endsSlice(op)) yield;
+      if (op.kind === "put") this.#budget.spend(CHECK_NANOSECONDS);
+      if (this.#endsSlice(op) || this.#budget.isSpent()) yield;
       let refusal: ErrorName | undefined;
       if (op.kind === "range") refusal = this.#checkRevision(op.range, current);
       else if (op.kind === "put") refusal = yield* this.checkPut(op.put);
@@ -203,6 +209,7 @@ export class Transaction {
       }
       case "delete": {
         const start = w?.open(3);
+        this.#budget.spend(WRITE_NANOSECONDS);
         this.#spendOn(op.delete);
         yield* this.#delete(op.delete, txn, w);
         if (start !== undefined) w?.close(start);
@@ -224,7 +231,8 @@ export class Transaction {
 
   *#put(put: PutRequest, txn: WriteTxn, w: Writer | undefined): Slices<void> {
     const previous = yield* this.write(put, txn);
-    this.#budget.spend((previous?.length ?? 0) * BYTE_NANOSECONDS);
+    const bytes = put.value.length + (previous?.length ?? 0);
+    this.#budget.spend(WRITE_NANOSECONDS + bytes * BYTE_NANOSECONDS);
     if (w === undefined) return;
     writeRevision(w, txn.beginRevision + 1);
     if (put.prevKv && previous !== undefined) w.messageField(2, previous);
