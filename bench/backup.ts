@@ -1,5 +1,5 @@
 /**
- * What a backup costs. Two members get the same small puts at the same time, and a backup follows
+ * What a backup costs. Two members get the same small puts in turn, and a backup follows
  * one of them. Then a member is filled with random values, and backed up with encryption.
  *
  *   npm run bench -- backup [--puts 300000] [--mib 2048]
@@ -33,7 +33,7 @@ function startBackup({ endpoint }: Member): Promise<Daemon> {
   const key = freshFile("key", randomBytes(32).toString("hex"));
   const flags = [`--to=${freshDir()}`, `--endpoints=${endpoint}`, `--encryption-key-file=${key}`];
   const backup = new Daemon(serverProgram("quord"), ["backup", "--dial-timeout=1m", ...flags]);
-  return backup.until(() => backup.log.includes("beginning a timeline"));
+  return backup.until(() => backup.log.includes("stored a snapshot"));
 }
 
 async function putSmall(clients: readonly Client[], count: number): Promise<void> {
@@ -51,20 +51,26 @@ async function putSmall(clients: readonly Client[], count: number): Promise<void
 async function measureCpu(count: number): Promise<number> {
   const members = [await startMember("quord"), await startMember("quord")];
   const clients = members.map(clientOf);
-  const backup = await startBackup(members[1]!);
-  await putSmall(clients, WARM_UP_PUTS);
-  const pids = [...members, backup].map(({ pid }) => pid);
-  const before = pids.map(cpuSeconds);
-  await putSmall(clients, count);
-  const [alone, followed, own] = pids.map((pid, at) => cpuSeconds(pid) - before[at]!);
+  let [alone, followed, own] = [0, 0, 0];
+  // Two equal members differ by a tenth and more, so each has the backup for half of the puts.
+  for (const [mine, other] of [members, members.toReversed()]) {
+    const backup = await startBackup(mine!);
+    await putSmall(clients, WARM_UP_PUTS);
+    const pids = [other!, mine!, backup].map(({ pid }) => pid);
+    const before = pids.map(cpuSeconds);
+    await putSmall(clients, count / 2);
+    const used = pids.map((pid, at) => cpuSeconds(pid) - before[at]!);
+    [alone, followed, own] = [alone + used[0]!, followed + used[1]!, own + used[2]!];
+    await backup.stop();
+  }
   const micros = (seconds: number): string => `${((seconds * 1e6) / count).toFixed(1)} µs`;
-  const more = followed! / alone! - 1;
+  const more = followed / alone - 1;
   console.log(
-    `CPU time of a put: ${micros(alone!)} without a backup, ${micros(followed!)} with one ` +
-      `(${(100 * more).toFixed(1)} % more); the backup's own process takes ${micros(own!)}`,
+    `CPU time of a put: ${micros(alone)} without a backup, ${micros(followed)} with one ` +
+      `(${(100 * more).toFixed(1)} % more); the backup's own process takes ${micros(own)}`,
   );
   for (const client of clients) client.close();
-  await Promise.all([backup.stop(), ...members.map((member) => member.kill())]);
+  await Promise.all(members.map((member) => member.kill()));
   return more;
 }
 
@@ -76,7 +82,6 @@ async function measureMemory(mib: number): Promise<number> {
     await client.call(kv.put, { key: Buffer.from(`fill/${at}`), value: randomBytes(1 << 20) });
   }
   const backup = await startBackup(member);
-  await backup.until(() => backup.log.includes("stored a snapshot"));
   const { peak } = memoryMib(backup.pid);
   console.log(`a backup of ${mib} MiB takes at most ${peak.toFixed(0)} MiB of memory`);
   client.close();
