@@ -34,12 +34,13 @@ const UNITS: readonly (readonly [names: RegExp, ms: number])[] = [
 ];
 const AMOUNT = /(\d+(?:\.\d+)?) ?([a-z]+) ?/gy;
 
-const DAY = String.raw`(?<day>\d{4}-\d\d-\d\d|today|yesterday)`;
-const SECOND = String.raw`(?::(?<second>\d\d)(?:[.,](?<fraction>\d+))?)?`;
-const CLOCK = String.raw`(?<hour>\d\d?):(?<minute>\d\d)${SECOND}(?: ?(?<half>[ap]m)\b)?`;
-const ZONE = String.raw`(?<zone>[+-][\d:]+|[a-z][\w/+-]*)`;
-const DAY_AND_CLOCK = new RegExp(`^(?:${DAY}[ T])?${CLOCK}(?: ?${ZONE})?$`, "i");
-const DAY_ALONE = new RegExp(`^${DAY}(?: ${ZONE})?$`, "i");
+/** The parts of a time, in their order. Each takes the separator behind it. */
+const PARTS = [
+  /^(?<day>\d{4}-\d\d-\d\d|today|yesterday)(?:T(?=\d)| |$)/i,
+  /^(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)(?:[.,](?<fraction>\d+))?)? ?/,
+  /^(?<half>[ap]m)\b ?/i,
+  /^(?<zone>[+-][\d:]+|[a-z][\w/+-]*)$/i,
+];
 
 type Fields = Readonly<Record<string, string | undefined>>;
 
@@ -54,7 +55,7 @@ export function parsePoint(text: string, options: PointOptions = {}): Point {
     if (text.length > TEXT_CHARS_MAX) throw new PointError(EXPECTED);
     const words = text.trim().replaceAll(/\s+/g, " ");
     if (/^\d+$/.test(words)) return revisionPoint(Number(words));
-    const fields = (DAY_AND_CLOCK.exec(words) ?? DAY_ALONE.exec(words))?.groups;
+    const fields = fieldsOf(words);
     const point: TimePoint =
       fields === undefined
         ? { kind: "time", timeMs: nowMs - ageMs(words) }
@@ -101,6 +102,18 @@ function ageMs(words: string): number {
   }
   if (length === 0 || length < amounts.length || Number.isNaN(ms)) throw new PointError(EXPECTED);
   return Math.round(ms);
+}
+
+/** Undefined unless the words are a day, a clock or both, perhaps with a zone. */
+function fieldsOf(words: string): Fields | undefined {
+  const fields: Fields = {};
+  let rest = words;
+  for (const part of PARTS) {
+    const match = part.exec(rest);
+    Object.assign(fields, match?.groups);
+    rest = rest.slice(match?.[0].length ?? 0);
+  }
+  return rest === "" && (fields["day"] ?? fields["hour"]) !== undefined ? fields : undefined;
 }
 
 function clockPoint(fields: Fields, { nowMs, zoneOf }: Required<PointOptions>): TimePoint {
