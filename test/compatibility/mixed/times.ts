@@ -50,11 +50,15 @@ class Scene {
 
   /** `bySnapshot`: the seat stays empty for so long that the leader has to send one. */
   async replace(seat: Seat, program: Program, { bySnapshot = false } = {}): Promise<void> {
-    await seat.stop();
-    if (bySnapshot) await this.writes(300);
-    seat.start(program);
-    await seat.serving();
-    if (bySnapshot) assert.ok((await metric(seat.endpoint, SNAPSHOTS)) > 0, "no snapshot came");
+    // After a burst of writes the leader may not have cut its log yet.
+    for (let tries = 1; ; tries++) {
+      await seat.stop();
+      if (bySnapshot) await this.writes(300 * tries);
+      seat.start(program);
+      await seat.serving();
+      if (!bySnapshot || (await metric(seat.endpoint, SNAPSHOTS)) > 0) break;
+      assert.ok(tries < 5, "no snapshot comes");
+    }
     await this.writes(WRITES_BETWEEN);
     const hash = await equalHashes(this.cluster);
     await this.#compareTimes();
