@@ -2,6 +2,9 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { after, before, describe, test } from "node:test";
 import { type Client, connect } from "../../src/client/sdk/index.ts";
 import { type Run, runCtl } from "../../src/commands/quordctl/testkit.ts";
@@ -20,8 +23,8 @@ let servers: Member[] = [];
 let access: string[];
 let client: Client;
 
-async function start(kind: Kind, proxyFlags?: string[], flags = FLAGS): Promise<void> {
-  servers = [await startMember(kind, { flags })];
+async function start(kind: Kind, proxyFlags?: string[], flags = FLAGS, env = {}): Promise<void> {
+  servers = [await startMember(kind, { flags, env })];
   if (proxyFlags)
     servers.unshift(await startProxy("grpc-proxy", [servers[0]!.endpoint], { flags: proxyFlags }));
   const { endpoint } = servers[0]!;
@@ -161,6 +164,9 @@ async function checkRefusals(): Promise<void> {
   const to = await mistake("old/");
   const refusal = (rest: string) => said(`rollback old/ --prefix --yes ${rest}`);
   assert.match(await refusal("--to=999999"), /^1 Error: nothing was rolled back: .* future rev/);
+  // An unset variable of the shell must not stand for the present, or for everybody.
+  for (const line of ["get k --at=", "history --since=", "history --until=", "history --by="])
+    assert.match(await said(line), /^128 Error: --\w+ is empty/, line);
   await client.compact(to + 1);
   assert.match(await refusal(`--to=${to}`), /compacted; only a backup has that revision\n$/);
   await assert.rejects(client.rollback("old/new", { to }), { name: "CompactedError" });
@@ -227,7 +233,7 @@ async function checkTimes(): Promise<void> {
 }
 
 async function checkQuestion(): Promise<void> {
-  const to = await mistake("asked/");
+  let to = await mistake("asked/");
   const answer = async (typed: string, meanwhile?: () => Promise<unknown>): Promise<string> => {
     const words = [...access, "rollback", "asked/", "--prefix", `--to=${to}`];
     const child = spawn(...atTerminal(ctlProgram("quord"), words));
@@ -245,6 +251,11 @@ async function checkQuestion(): Promise<void> {
   assert.deepEqual(await contents("asked/"), BAD);
   assert.match(await answer("yes\r"), /To undo it/);
   assert.deepEqual(await contents("asked/"), GOOD);
+
+  const lease = await client.lease({ ttl: 600 });
+  to = (await client.put("asked/leased", "good", { lease })).revision;
+  for (const key of ["leased", "same"]) await client.put(`asked/${key}`, "bad");
+  assert.match(await answer("y\r", () => lease.revoke()), /\[y\/N\].*skipped asked\/leased/s);
 }
 
 async function checkUndoLine(): Promise<void> {
@@ -301,4 +312,30 @@ test("a full database refuses a rollback that puts, and takes one that only dele
   assert.equal(await client.get("large"), undefined);
   assert.equal((await client.rollback("small", { to })).deleted, 1);
   await assert.rejects(client.rollback("small", { to: to + 1 }), /database space exceeded/);
+});
+
+test("a time that a clock has shown twice is read with a warning, but no rollback takes it", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "quord-clock-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const [clock, behind] = [join(folder, "clock.cjs"), join(folder, "clock.cjs.behind")];
+  const lag = `require("node:fs").existsSync(__filename + ".behind") ? 86_400_000 : 0`;
+  writeFileSync(clock, `const { now } = Date; Date.now = () => now() - (${lag});`);
+  await start("quord", undefined, FLAGS, { QUORD_NODE_OPTIONS: `--require=${clock}` });
+  t.after(stop);
+  const { time } = await client.revisionAt((await client.put("k", "good")).revision);
+  await until(() => Date.now() > time!.getTime() + 10);
+  await client.put("k", "bad");
+  writeFileSync(behind, "");
+  await client.put("k", "worse");
+  rmSync(behind);
+  await client.put("k", "newest");
+  const to = time!.toJSON();
+  assert.match(await said(`get k --at=${to}`), /^0 k\nworse\n.*Warning: a clock went back/s);
+  const refusal = { name: "TimeUnknownError", message: /a clock went back/ };
+  await assert.rejects(client.rollback("k", { to }), refusal);
+  await assert.rejects(client.previewRollback("k", { to }), refusal);
+  assert.match(await said(`rollback k --to=${to} --yes`), /^1 Error: .* a clock went back/);
+  const site = new Site(servers[0]!.endpoint);
+  assert.equal((await site.ask("POST", `rollback?key=k&to=${to}`)).status, 422);
+  assert.equal((await client.get("k"))!.text, "newest");
 });

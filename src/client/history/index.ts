@@ -25,7 +25,14 @@ export {
   withValues,
 } from "./diff.ts";
 export { type Source, sourceOf, type WatchStream } from "./source.ts";
-export { BeforeHistory, momentOf, resolvePoint, TimesUnknown, timeOf } from "./times.ts";
+export {
+  BeforeHistory,
+  momentOf,
+  resolvePoint,
+  resolveTarget,
+  TimesUnknown,
+  timeOf,
+} from "./times.ts";
 export {
   previewRollback,
   type RollbackCounts,

@@ -29,7 +29,10 @@ export interface RollbackCounts {
   readonly skipped: readonly Uint8Array[];
 }
 
-/** What a rollback would do. As a query of `rollBack`, it does just that or is refused. */
+/**
+ * What a rollback would do. As a query of `rollBack`, it does just that or is refused; but it also
+ * skips the keys whose lease has ended since.
+ */
 export interface RollbackPreview extends RollbackQuery, RollbackCounts {
   readonly seen: number;
 }

@@ -15,7 +15,7 @@ export interface Moment {
 const NO_TIMES =
   "times and authors are unknown: the server is etcd, or an older quord; only revisions work";
 
-/** The server keeps no times and authors, or lacks those around the time that was asked for. */
+/** The server keeps no times and authors, or cannot tell the revision of a time. */
 export class TimesUnknown extends StatusError {
   constructor(message = NO_TIMES) {
     super(CODE.failedPrecondition, message);
@@ -44,7 +44,15 @@ export async function resolvePoint(source: Source, point: Point): Promise<Moment
   return { revision, timeMs, clockWentBack };
 }
 
-/** The same, with the time also for a point that is a revision. */
+/** The same for a rollback, which must not write on a guess: a time has to be unambiguous. */
+export async function resolveTarget(source: Source, point: Point): Promise<Moment> {
+  const moment = await resolvePoint(source, point);
+  if (!moment.clockWentBack) return moment;
+  const advice = `it may be revision ${moment.revision} or an earlier one, so name a revision`;
+  throw new TimesUnknown(`a clock went back over that time: ${advice}`);
+}
+
+/** As `resolvePoint`, with the time also for a point that is a revision. */
 export async function momentOf(source: Source, point: Point): Promise<Moment> {
   const moment = await resolvePoint(source, point);
   if (point.kind === "time") return moment;

@@ -90,7 +90,7 @@ export class Ctl {
     return this.#flagSet.values as GlobalFlags;
   }
 
-  given(flag: keyof GlobalFlags): boolean {
+  given(flag: string): boolean {
     return this.#flagSet.given.has(flag);
   }
 

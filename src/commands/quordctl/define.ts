@@ -29,6 +29,13 @@ export function badArgs(message: string): never {
   throw new Exit(EXIT.badArgs, message);
 }
 
+/** Refuses flags that are given as empty texts, as an unset variable of the shell makes them. */
+export function refuseEmpty(ctl: Ctl, flags: Readonly<Record<string, string>>): void {
+  for (const [name, value] of Object.entries(flags)) {
+    if (value === "" && ctl.given(name)) badArgs(`--${name} is empty`);
+  }
+}
+
 /** The deadline of a short command: `--command-timeout` from now. */
 export async function commandDeadline(ctl: Ctl): Promise<Deadline> {
   const { Deadline } = await import("../../client/core/index.ts");

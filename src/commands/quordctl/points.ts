@@ -34,12 +34,17 @@ export function historyOf(ctl: Ctl, client: Client): Source {
 }
 
 /** The revision of a point. For a time, standard error says how it was understood. */
-export async function revisionOf(ctl: Ctl, client: Client, point: Point): Promise<number> {
+export async function revisionOf(
+  ctl: Ctl,
+  client: Client,
+  point: Point,
+  resolve = resolvePoint,
+): Promise<number> {
   if (point.kind === "revision") return point.revision;
   const { zone = shownZone() } = point;
   const asked = describeTime(point.timeMs, zone);
   try {
-    const { revision, timeMs, clockWentBack } = await resolvePoint(historyOf(ctl, client), point);
+    const { revision, timeMs, clockWentBack } = await resolve(historyOf(ctl, client), point);
     const written = timeMs > 0 ? `, written ${formatTime(timeMs, zone)}` : "";
     ctl.err(`${asked} is revision ${revision}${written}\n`);
     if (clockWentBack) {

@@ -73,7 +73,7 @@ export interface Diff extends AsyncIterable<Difference> {
 
 /** `timeoutMs` applies to each request. */
 export interface PreviewOptions extends CallOptions {
-  /** The state to go back to. */
+  /** The state to go back to. A time over which a clock went back is a `TimeUnknownError`. */
   readonly to: Point;
 }
 

@@ -26,8 +26,13 @@ export function sourceFor(core: Core, options: CallOptions): Source {
   return sourceOf(core.rpc, () => core.contextOf(options));
 }
 
-export function revisionOf(core: Core, point: Point, options: CallOptions): Promise<number> {
-  return resolvePoint(sourceFor(core, options), point).then(
+export function revisionOf(
+  core: Core,
+  point: Point,
+  options: CallOptions,
+  resolve = resolvePoint,
+): Promise<number> {
+  return resolve(sourceFor(core, options), point).then(
     ({ revision }) => revision,
     (error: unknown) => Promise.reject(core.failure(error, options.signal)),
   );

@@ -10,7 +10,7 @@ import {
 import { api, type Init } from "../../../wire/proto/index.ts";
 import type { Client, Deadline } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
-import { badArgs, callOrExit, commandDeadline, define } from "../define.ts";
+import { badArgs, callOrExit, commandDeadline, define, refuseEmpty } from "../define.ts";
 import { keyRange } from "../key-range.ts";
 import { showRange } from "../printers/range.ts";
 
@@ -61,6 +61,7 @@ quordctl get greeting --human`,
   },
   run: async ({ args, context: ctl }, flags) => {
     let request = rangeRequest(args, flags);
+    refuseEmpty(ctl, { at: flags.at });
     const findRevision = flags.at === "" ? undefined : await revisionFinder(flags);
     const deadline = await commandDeadline(ctl);
     if (flags.human && ctl.format !== "simple") badArgs("--human is only for `--write-out=simple`");

@@ -10,7 +10,7 @@ import {
   timeOf,
 } from "../../../client/history/index.ts";
 import type { Ctl } from "../ctl.ts";
-import { badArgs, define } from "../define.ts";
+import { badArgs, define, refuseEmpty } from "../define.ts";
 import { keyRange } from "../key-range.ts";
 import { historyOf, pointOf, reasonOf, revisionOf } from "../points.ts";
 import { HistoryPrinter } from "../printers/history.ts";
@@ -44,6 +44,7 @@ quordctl history app/ --prefix --since '15m ago' --keys-only`,
   run: async ({ args, context: ctl }, flags) => {
     if (args.length > 2) badArgs("history command takes a key and a range_end");
     if (flags.limit < 0) badArgs("--limit must not be negative");
+    refuseEmpty(ctl, { since: flags.since, until: flags.until, by: flags.by });
     const range = args.length === 0 ? prefixRange(EMPTY_BYTES) : keyRange(args, flags);
     const [since, end] = [flags.since, flags.until].map((text) =>
       text ? pointOf(text) : undefined,

@@ -1,3 +1,4 @@
+import { bytesToKey } from "../../../common/base/index.ts";
 import { boolFlag, EXIT, Exit, required, stringFlag } from "../../../common/command-line/index.ts";
 import { describeError, StatusError, wasRefused } from "../../../client/core/index.ts";
 import {
@@ -5,6 +6,7 @@ import {
   type RollbackCounts,
   type RollbackPreview,
   type RolledBack,
+  resolveTarget,
   rollBack,
   rollbackChanges,
   type Source,
@@ -61,7 +63,7 @@ quordctl rollback shop/ --prefix --to 2 --yes`,
     }
     const client = await ctl.connect(undefined, { isQuiet: true });
     const source = historyOf(ctl, client);
-    const to = await revisionOf(ctl, client, point);
+    const to = await revisionOf(ctl, client, point, resolveTarget);
     const preview = await previewRollback(source, { range, to }).catch(refuse);
     await showChanges(ctl, source, preview, flags).catch(refuse);
     const { added, changed, deleted } = preview;
@@ -69,6 +71,12 @@ quordctl rollback shop/ --prefix --to 2 --yes`,
     if (flags["dry-run"]) return report(ctl, "Dry run", preview, preview);
     if (asks) await confirm(ctl, `Roll back to revision ${to} (${sums(preview)})?`);
     const done = await rollBack(source, preview).catch(explain);
+    // A lease may have ended since the preview.
+    const shown = new Set(preview.skipped.map((key) => bytesToKey(key)));
+    showSkipped(
+      ctl,
+      done.skipped.filter((key) => !shown.has(bytesToKey(key))),
+    );
     if (done.revision === undefined) return report(ctl, "Nothing to do", preview, done);
     report(ctl, `Revision ${done.revision}`, preview, done);
     if (ctl.format === "simple") ctl.err(`To undo it: ${undoLine(args, flags, done.revision)}\n`);
@@ -85,9 +93,12 @@ async function showChanges(
     ctl.show(changeView(change, { hex: ctl.flags.hex, keysOnly }));
     await ctl.io.stdout.flushed?.();
   }
+  showSkipped(ctl, preview.skipped);
+}
+
+function showSkipped(ctl: Ctl, keys: readonly Uint8Array[]): void {
   if (ctl.format !== "simple") return;
-  for (const key of preview.skipped)
-    ctl.out(`skipped ${readableKey(key)}  (its lease has ended)\n`);
+  for (const key of keys) ctl.out(`skipped ${readableKey(key)}  (its lease has ended)\n`);
 }
 
 /** Throws `Exit` unless the answer is yes. */

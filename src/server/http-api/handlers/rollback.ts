@@ -1,9 +1,14 @@
 /** A rollback and its preview. `/v1/diff` from `seen` to `to` has the values for a preview. */
 import type { KeyRange } from "../../../wire/proto/index.ts";
-import { previewRollback, type RollbackCounts, rollBack } from "../../../client/history/index.ts";
+import {
+  previewRollback,
+  type RollbackCounts,
+  resolveTarget,
+  rollBack,
+} from "../../../client/history/index.ts";
 import { Problem } from "../calls/problem.ts";
 import { jsonText, keyJson, listed } from "./json.ts";
-import { revisionIn } from "./points.ts";
+import { pointIn } from "./points.ts";
 import { rangeOf } from "./query.ts";
 import type { Reply } from "./reply.ts";
 import type { ApiRequest } from "./request.ts";
@@ -26,10 +31,12 @@ export async function makeRollback(request: ApiRequest): Promise<void> {
 }
 
 async function targetOf(request: ApiRequest): Promise<{ range: KeyRange; to: number }> {
-  const { names } = request.query;
+  const { query, session } = request;
+  const { names } = query;
   if (!names.includes("to") || !(names.includes("key") || names.includes("prefix")))
     throw new Problem(400, "name a key or a prefix, and a point: /v1/rollback?prefix=&to=");
-  return { range: rangeOf(request.query), to: (await revisionIn(request, "to"))! };
+  const range = rangeOf(query);
+  return { range, to: (await resolveTarget(session, pointIn(query, "to")!)).revision };
 }
 
 function answer(reply: Reply, revisions: object, counts: RollbackCounts): Promise<void> {
