@@ -53,7 +53,8 @@ export class Destination {
       const newest = timelines.at(-1);
       if (newest === undefined) return { clusterId, tip: undefined, snapshot: undefined };
       const snapshot = newest.snapshots.at(-1);
-      status.completeMs = status.lastUploadMs = newest.lastMs;
+      // A time in the future would keep the alert silent.
+      status.completeMs = status.lastUploadMs = Math.min(newest.lastMs, Date.now());
       status.lastSnapshotMs = snapshot?.timeMs;
       status.revision = newest.lastRevision;
       const tip = await readTip(archive, newest).catch((error: unknown) => {

@@ -1,10 +1,10 @@
 import type { Logger } from "../../common/observe/index.ts";
-import type { Entry } from "../../wire/proto/index.ts";
+import { type Entry, isRequest } from "../../wire/proto/index.ts";
 import { isSameEntry, RunWriter, type Snapshot, type Tip } from "../../storage/archive/index.ts";
 import type { Destination } from "./destination.ts";
 import { type Batch, type Link, LogLost } from "./link.ts";
-import { isRequest, Shipper } from "./shipper.ts";
-import { fetchSnapshot, type SnapshotFile } from "./snapshot-file.ts";
+import { Shipper } from "./shipper.ts";
+import { ageMsOf, fetchSnapshot, type SnapshotFile } from "./snapshot-file.ts";
 import type { Status } from "./status.ts";
 
 /**
@@ -30,7 +30,7 @@ export interface FollowerOptions {
 
 /** Keeps one timeline up to date, through any number of links. */
 export class Follower {
-  /** Whether the last link has got as far as the member's next entry. */
+  /** Whether the last link has got as far as the entry behind the backup's last one. */
   hasFollowed = false;
   readonly #options: FollowerOptions;
   readonly #earlier: { readonly tip: Tip; readonly snapshot: Snapshot } | undefined;
@@ -38,16 +38,15 @@ export class Follower {
   #tail: readonly Entry[];
   #shipper: Shipper | undefined;
   #snapshotting: Promise<void> | undefined;
+  /** On the clock of `performance.now()`, which does not jump. */
   #snapshotDueMs: number;
 
   /** Without `earlier`, it begins a timeline. */
   constructor(options: FollowerOptions, earlier?: { tip: Tip; snapshot: Snapshot }) {
     this.#options = options;
     this.#earlier = earlier;
-    // A time from a clock that was ahead must not put the snapshots off.
-    const lastMs = Math.min(earlier?.snapshot.timeMs ?? Infinity, Date.now());
-    this.#snapshotDueMs = lastMs + options.snapshotIntervalMs;
-    this.#tail = earlier === undefined ? [] : [earlier.tip.entry];
+    this.#snapshotDueMs = this.#dueAfter(earlier?.snapshot.timeMs ?? Date.now());
+    this.#tail = earlier?.tip.entries ?? [];
   }
 
   get hasBegun(): boolean {
@@ -59,8 +58,17 @@ export class Follower {
     this.hasFollowed = false;
     if (!this.hasBegun) return this.#begin(link);
     const [first] = this.#tail;
-    if (first !== undefined && isRequest(first)) return this.#read(link, first.index);
-    throw new LogLost("the backup has no entry by which to recognize the log");
+    if (first === undefined || !isRequest(first)) {
+      throw new LogLost("the backup has no entry by which to recognize the log");
+    }
+    const last = this.#tail.at(-1);
+    try {
+      await this.#read(link, first.index);
+    } catch (error) {
+      // A member that got a snapshot from its leader may have the last entry, but not the next.
+      if (error instanceof LogLost && this.#tail.at(-1) === last) this.hasFollowed = false;
+      throw error;
+    }
   }
 
   /** Resolves when all that was received is stored. */
@@ -119,7 +127,7 @@ export class Follower {
   #continue(clusterId: bigint): Shipper {
     const { destination, logger } = this.#options;
     const { tip, snapshot } = this.#earlier!;
-    const { index } = tip.entry;
+    const { index } = tip.entries.at(-1)!;
     logger.info("continuing a timeline", { timeline: tip.run.timeline, index });
     const writer = new RunWriter(destination.archive, clusterId, tip);
     return this.#newShipper(writer, { index, revision: snapshot.revision });
@@ -135,7 +143,11 @@ export class Follower {
 
   #isSnapshotDue({ snapshot, receivedIndex }: Shipper): boolean {
     if (snapshot === undefined || this.#snapshotting !== undefined) return false;
-    return receivedIndex > snapshot.index && Date.now() >= this.#snapshotDueMs;
+    return receivedIndex > snapshot.index && performance.now() >= this.#snapshotDueMs;
+  }
+
+  #dueAfter(snapshotMs: number): number {
+    return performance.now() + this.#options.snapshotIntervalMs - ageMsOf(snapshotMs);
   }
 
   /** Entries go on meanwhile, also from another member. */
@@ -147,14 +159,14 @@ export class Follower {
       if (isOnce) return fail(error);
       status.failures++;
       logger.warn("cannot take a snapshot", { endpoint: link.endpoint, error });
-      this.#snapshotDueMs = Date.now() + SNAPSHOT_AGAIN_MS;
+      this.#snapshotDueMs = performance.now() + SNAPSHOT_AGAIN_MS;
     }
   }
 
   async #store(shipper: Shipper, file: SnapshotFile, settings: Batch["settings"]): Promise<void> {
-    const { destination, isOnce, snapshotIntervalMs } = this.#options;
+    const { destination, isOnce } = this.#options;
     await shipper.putSnapshot(file, settings).finally(() => file.close());
-    this.#snapshotDueMs = isOnce ? Infinity : file.timeMs + snapshotIntervalMs;
+    this.#snapshotDueMs = isOnce ? Infinity : this.#dueAfter(file.timeMs);
     if (!isOnce) await destination.prune();
   }
 

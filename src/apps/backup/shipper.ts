@@ -1,6 +1,6 @@
 import { deferred } from "../../common/base/index.ts";
 import { after } from "../../common/timers/index.ts";
-import { ENTRY_TYPE, type Entry, entryTimeMs } from "../../wire/proto/index.ts";
+import { type Entry, entryTimeMs, isRequest } from "../../wire/proto/index.ts";
 import type { ReplaySettings, RunWriter, Snapshot } from "../../storage/archive/index.ts";
 import type { Destination } from "./destination.ts";
 import type { SnapshotFile } from "./snapshot-file.ts";
@@ -171,11 +171,6 @@ export class Shipper {
   async #until(holds: () => boolean): Promise<void> {
     while (!holds()) await this.#changed.promise;
   }
-}
-
-/** Only such an entry has an id and a time. The others may be equal in different logs. */
-export function isRequest({ type, data }: Entry): boolean {
-  return type === ENTRY_TYPE.normal && data.length > 0;
 }
 
 /** A request without a stamp, from a leader that is etcd, counts as made when it arrived. */

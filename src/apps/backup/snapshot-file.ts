@@ -24,6 +24,9 @@ export interface SnapshotFile {
   close(): Promise<void>;
 }
 
+/** The age of a snapshot. A time from a clock that was ahead must not put the next one off. */
+export const ageMsOf = (timeMs: number): number => Math.abs(Date.now() - timeMs);
+
 /** Stores the pieces of a snapshot, and checks them against the SHA-256 in the last one. */
 export async function fetchSnapshot(
   pieces: AsyncIterable<Uint8Array>,

@@ -1,7 +1,7 @@
 import { RunWriter, type Snapshot } from "../../storage/archive/index.ts";
 import type { FollowerOptions } from "./follower.ts";
 import type { Link } from "./link.ts";
-import { fetchSnapshot } from "./snapshot-file.ts";
+import { ageMsOf, fetchSnapshot } from "./snapshot-file.ts";
 
 /** The backup of servers that do not send their log: a snapshot at each interval. */
 export class SnapshotsOnly {
@@ -18,7 +18,7 @@ export class SnapshotsOnly {
 
   get dueInMs(): number {
     const { snapshotIntervalMs, isOnce } = this.#options;
-    return isOnce ? 0 : Math.max(0, this.#lookedMs + snapshotIntervalMs - Date.now());
+    return isOnce ? 0 : Math.max(0, snapshotIntervalMs - ageMsOf(this.#lookedMs));
   }
 
   /** Stores a snapshot, unless the member is where it was at the last one. */

@@ -1,4 +1,4 @@
-import { ENTRY_TYPE, type Entry, entryTimeMs } from "../../wire/proto/index.ts";
+import { type Entry, entryTimeMs, isRequest } from "../../wire/proto/index.ts";
 import { ReplayError } from "./work-file.ts";
 
 /**
@@ -13,11 +13,6 @@ export function entriesUntil(entries: readonly Entry[], timeMs: number): readonl
     `the time of entry ${next.index} is unknown, because its leader was etcd or an older quord; ` +
       "ask for a revision",
   );
-}
-
-/** The first entry of a term, and a change of members, have no header and so no stamp. */
-function isRequest({ type, data }: Entry): boolean {
-  return type === ENTRY_TYPE.normal && data.length > 0;
 }
 
 const stampOf = (entry: Entry): number => (isRequest(entry) ? entryTimeMs(entry.data) : 0);

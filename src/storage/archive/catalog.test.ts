@@ -7,7 +7,7 @@ import { segmentName } from "./names.ts";
 import type { Target } from "./restore-plan.ts";
 import { prune } from "./retention.ts";
 import { RunWriter } from "./run-writer.ts";
-import { CLUSTER, entriesOf, inMemory, restored, ship, snap } from "./testkit.ts";
+import { chunksOf, CLUSTER, entriesOf, inMemory, restored, ship, snap } from "./testkit.ts";
 
 const revision = (number: number): Target => ({ kind: "revision", revision: number });
 const second = (number: number): Target => ({ kind: "time", timeMs: number * 1000 });
@@ -108,11 +108,36 @@ test("with snapshots only, a time gives the last snapshot before it", async () =
   await assert.rejects(restored(archive, revision(7)), { problem: "uncovered" });
 });
 
-test("a run continues at the last entry that has data", async () => {
+test("a run continues behind the last entry, if the member has the last request too", async () => {
   const { archive, writer } = await begun();
   const empty = { term: 3, index: 4, type: 0, data: new Uint8Array() };
   await writer.putSegment([empty], { revision: 3, earliestMs: 4000, latestMs: 4000 });
-  assert.deepEqual((await continued(archive)).run.parent, { id: writer.run.id, index: 3 });
+  assert.deepEqual((await continued(archive)).run.parent, { id: writer.run.id, index: 4 });
+  const tip = await readTip(archive, (await readCatalog(archive)).timelines[0]!);
+  assert.deepEqual(
+    tip!.entries.map(({ index }) => index),
+    [3, 4],
+  );
+});
+
+const FUTURE_MS = 2 * Date.now();
+
+test("a clock that was ahead for a while does not keep a timeline the newest", async () => {
+  const { archive, writer } = await begun();
+  await writer.putSegment(entriesOf(4, 4), { revision: 4, earliestMs: 4000, latestMs: FUTURE_MS });
+  await ship(writer, 5, 6);
+  const later = new RunWriter(archive, CLUSTER);
+  await snap(later, 20);
+  assert.equal((await readCatalog(archive)).timelines.at(-1)!.id, later.run.id);
+});
+
+test("a snapshot with a time in the future does not pass for the latest state", async () => {
+  const archive = inMemory();
+  const facts = { index: 1, revision: 1, timeMs: FUTURE_MS, settings: undefined };
+  await new RunWriter(archive, CLUSTER).putSnapshot(chunksOf(Buffer.from("old")), facts);
+  assert.equal(await restored(archive), "old");
+  await snap(new RunWriter(archive, CLUSTER), 9);
+  await assert.rejects(restored(archive), { problem: "ambiguous" });
 });
 
 test("a second cluster is named, and can be left out", async () => {

@@ -3,7 +3,7 @@ import { keyFor } from "./envelope.ts";
 import { ArchiveError } from "./errors.ts";
 import { splitAtForks } from "./forks.ts";
 import { parseName, type Piece, PREFIX, type Run } from "./names.ts";
-import { type Timeline, timelineOf } from "./timeline.ts";
+import { type Timeline, timelineOf, writtenMsOf } from "./timeline.ts";
 
 /** What an archive holds of one cluster. */
 export interface Catalog {
@@ -47,7 +47,7 @@ export async function readCatalog(
   return {
     url: store.url,
     clusterId,
-    timelines: timelines.toSorted((a, b) => a.lastMs - b.lastMs),
+    timelines: timelines.toSorted((a, b) => writtenMsOf(a) - writtenMsOf(b)),
   };
 }
 

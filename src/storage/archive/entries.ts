@@ -1,5 +1,5 @@
 import { equalBytes } from "../../common/base/index.ts";
-import type { Entry } from "../../wire/proto/index.ts";
+import { type Entry, isRequest } from "../../wire/proto/index.ts";
 import type { Archive } from "./archive.ts";
 import { ArchiveError } from "./errors.ts";
 import type { Run, Segment } from "./names.ts";
@@ -52,19 +52,27 @@ export function advancing(segments: readonly Segment[], afterIndex: number): Seg
   });
 }
 
-/** The last entry with data that a timeline has. Empty entries look alike in different logs. */
+/** The end of a timeline's log. */
 export interface Tip {
   readonly run: Run;
-  readonly entry: Entry;
+  /** The last request, and all behind it. Other entries may look alike in different logs. */
+  readonly entries: readonly Entry[];
 }
 
-/** Undefined if the timeline has no such entry, or no snapshot from which a replay gets to it. */
+/** Undefined if the timeline has no request, or no snapshot from which a replay gets to it. */
 export async function readTip(archive: Archive, timeline: Timeline): Promise<Tip | undefined> {
   const span = timeline.spans.at(-1);
   if (span === undefined || span.lastIndex < timeline.lastIndex) return undefined;
-  for (const segment of advancing(timeline.segments, span.first.index - 1).toReversed()) {
-    const entry = (await readSegment(archive, segment)).findLast(({ data }) => data.length > 0);
-    if (entry !== undefined) return { run: segment.run, entry };
+  const segments = advancing(timeline.segments, span.first.index - 1);
+  const behind: Entry[][] = [];
+  let end = (segments.at(-1)?.lastIndex ?? 0) + 1;
+  for (const segment of segments.toReversed()) {
+    if (segment.lastIndex + 1 < end) return undefined;
+    const entries = (await readSegment(archive, segment)).filter(({ index }) => index < end);
+    const last = entries.findLastIndex(isRequest);
+    behind.unshift(entries.slice(Math.max(0, last)));
+    if (last >= 0) return { run: segments.at(-1)!.run, entries: behind.flat() };
+    end = Math.min(end, segment.firstIndex);
   }
   return undefined;
 }

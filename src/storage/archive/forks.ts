@@ -59,7 +59,7 @@ function branchesOf({ snapshots, segments }: Timeline): Timeline[] {
     ) {
       const { id, index } = parent;
       seen.add(id);
-      // The segment with the common entry has only empty entries behind it: see `Tip`.
+      // A segment of the parent ends with the common entry: see `Tip`.
       const isShared = (piece: Piece): boolean =>
         piece.kind === "snapshot" ? piece.index <= index : piece.firstIndex <= index;
       parts.push((byRun.get(id) ?? []).filter(isShared));

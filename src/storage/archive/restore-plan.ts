@@ -22,6 +22,9 @@ export interface RestorePlan {
   readonly span: Span;
 }
 
+/** Clocks that work differ by less. */
+const CLOCK_ERROR_MS_MAX = 60_000;
+
 interface Place {
   readonly timeline: Timeline;
   readonly span: Span;
@@ -76,7 +79,9 @@ function latestPlaces(timelines: readonly Timeline[]): Place[] {
   };
   const newest = timelines.at(-1)!;
   if (endOf(newest).length === 0) return [];
-  const sinceMs = newest.snapshots.at(-1)!.timeMs;
+  const { timeMs } = newest.snapshots.at(-1)!;
+  // A time in the future does not show that the other timelines are older.
+  const sinceMs = timeMs > Date.now() + CLOCK_ERROR_MS_MAX ? 0 : timeMs;
   return timelines.filter((one) => one === newest || one.lastMs > sinceMs).flatMap(endOf);
 }
 

@@ -7,7 +7,7 @@ import { parseName, type Piece, type Run, segmentName, snapshotName } from "./na
 import { planRestore } from "./restore-plan.ts";
 import { planRetention, prune } from "./retention.ts";
 import { RunWriter } from "./run-writer.ts";
-import { CLUSTER, inMemory, restored, ship, snap } from "./testkit.ts";
+import { CLUSTER, entriesOf, inMemory, restored, ship, snap } from "./testkit.ts";
 import { timelineOf } from "./timeline.ts";
 
 test("retention keeps the newest snapshot before the window, and all behind it", async () => {
@@ -24,6 +24,18 @@ test("retention keeps the newest snapshot before the window, and all behind it",
   assert.equal((await prune(archive, await readCatalog(archive), policy)).length, 3);
   assert.match(await restored(archive, { kind: "time", timeMs: 27_000 }), /^state20 a21 .* a30$/);
   assert.deepEqual(await prune(archive, await readCatalog(archive), policy), []);
+});
+
+test("one time from a clock that was years ahead does not stop retention", async () => {
+  const archive = inMemory();
+  const writer = new RunWriter(archive, CLUSTER);
+  await snap(writer, 1);
+  await writer.putSegment(entriesOf(2, 2), { revision: 2, earliestMs: 1e12, latestMs: 1e12 });
+  await ship(writer, 3, 10);
+  await snap(writer, 10);
+  await ship(writer, 11, 20);
+  const policy = { keepMs: 5000, nowMs: 20_000 };
+  assert.equal((await prune(archive, await readCatalog(archive), policy)).length, 2);
 });
 
 const STEP = fc.record({

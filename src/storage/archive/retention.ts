@@ -16,6 +16,9 @@ export interface RetentionPolicy {
 /** No upload takes this long, so one that is older belongs to a process that was killed. */
 const UPLOAD_MS_MAX = 24 * 3600 * 1000;
 
+/** A time further ahead is from a wrong clock. In the window, it would stop retention until then. */
+const AHEAD_MS_MAX = 24 * 3600 * 1000;
+
 /** The objects that no kept moment needs. */
 export function planRetention({ timelines }: Catalog, policy: RetentionPolicy): Piece[] {
   // The window ends at the newest object, so backups of a dead cluster do not age away.
@@ -25,18 +28,18 @@ export function planRetention({ timelines }: Catalog, policy: RetentionPolicy): 
     .reduce((newest, timeMs) => (timeMs <= cutoffMs ? Math.max(newest, timeMs) : newest), 0);
   // A timeline goes as a whole once a later one has a snapshot from before the window.
   const alive = timelines.filter(({ lastMs }) => lastMs >= takenOverMs);
-  const kept = new Set(alive.flatMap((timeline) => keptOf(timeline, cutoffMs)));
+  const kept = new Set(alive.flatMap((timeline) => keptOf(timeline, cutoffMs, policy.nowMs)));
   return [...new Set(timelines.flatMap(piecesOf))].filter((piece) => !kept.has(piece));
 }
 
 const piecesOf = ({ snapshots, segments }: Timeline): Piece[] => [...snapshots, ...segments];
 
 /** The newest snapshot before the window, and all behind it. */
-function keptOf(timeline: Timeline, cutoffMs: number): Piece[] {
+function keptOf(timeline: Timeline, cutoffMs: number, nowMs: number): Piece[] {
   const pieces = piecesOf(timeline);
   // Clocks jump and differ, so the window begins at the lowest index that has a time within it.
   const windowStart = pieces
-    .filter((piece) => lastMsOf(piece) > cutoffMs)
+    .filter((piece) => lastMsOf(piece) > cutoffMs && lastMsOf(piece) < nowMs + AHEAD_MS_MAX)
     .reduce((lowest, piece) => Math.min(lowest, startOf(piece)), Infinity);
   const base = timeline.snapshots.findLast(
     ({ index, timeMs }) => timeMs <= cutoffMs && index <= windowStart,

@@ -38,11 +38,11 @@ export class RunWriter {
 
   /**
    * Begins a timeline, which needs a snapshot first. With `tip` it continues that timeline instead:
-   * the caller has seen that the member has the tip's entry (`isSameEntry`).
+   * the caller has seen that the member has the tip's entries (`isSameEntry`).
    */
   constructor(archive: Archive, clusterId: bigint, tip?: Tip) {
     const id = randomBytes(6).toString("hex");
-    const parent = tip && { id: tip.run.id, index: tip.entry.index };
+    const parent = tip && { id: tip.run.id, index: tip.entries.at(-1)!.index };
     const timeline = tip?.run.timeline ?? id;
     this.run = { clusterId, timeline, id, keyId: archive.keys[0]?.id, parent };
     this.#archive = archive;

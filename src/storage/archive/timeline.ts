@@ -46,6 +46,10 @@ export const lastMsOf = (piece: Piece): number =>
 export const startOf = (piece: Piece): number =>
   piece.kind === "snapshot" ? piece.index : piece.firstIndex - 1;
 
+/** The time at the end of a timeline. Its `lastMs` may come from a clock that was ahead once. */
+export const writtenMsOf = ({ snapshots, segments }: Timeline): number =>
+  Math.max(snapshots.at(-1)?.timeMs ?? 0, segments.at(-1)?.latestMs ?? 0);
+
 export function timelineOf(id: string, unsorted: readonly Piece[]): Timeline {
   // A snapshot stands before the segment that follows it.
   const rank = (piece: Piece): number => (piece.kind === "snapshot" ? 0 : 1);

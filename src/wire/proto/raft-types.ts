@@ -13,6 +13,11 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
+/** False for the first entry of a term and for a change of members: they have no id and no time. */
+export function isRequest({ type, data }: Entry): boolean {
+  return type === ENTRY_TYPE.normal && data.length > 0;
+}
+
 /**
  * The state that a member must never lose. It is saved before any answer that depends on it is
  * sent.

@@ -1,12 +1,18 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { describe, type TestContext, test } from "node:test";
-import { BUFFER_BYTES_MAX, isRequest } from "../../../src/apps/backup/shipper.ts";
+import { BUFFER_BYTES_MAX } from "../../../src/apps/backup/shipper.ts";
 import { dial } from "../../../src/client/core/index.ts";
 import { cluster, type TestOptions } from "../../../src/server/embedded/index.ts";
-import { readEntries, readSnapshot, type Timeline } from "../../../src/storage/archive/index.ts";
-import { api, decodeMessage } from "../../../src/wire/proto/index.ts";
-import { Auth, KV } from "../../lib/api.ts";
+import {
+  readEntries,
+  readSnapshot,
+  readTip,
+  RunWriter,
+  type Timeline,
+} from "../../../src/storage/archive/index.ts";
+import { api, decodeMessage, isRequest } from "../../../src/wire/proto/index.ts";
+import { Auth, Cluster, KV } from "../../lib/api.ts";
 import { Client } from "../../lib/grpc.ts";
 import { eventually, until } from "../../lib/until.ts";
 import { complete, Stage } from "./stage.ts";
@@ -42,6 +48,48 @@ describe("a backup", { concurrency: true }, () => {
     assert.deepEqual([revisions, timeline!.lastRevision], [[revision], revision + 1]);
     assert.deepEqual([others, timeline!.gaps], [[], []]);
     assert.deepEqual(readdirSync(stage.folder), ["quord-v1"], "no temporary file is left");
+  });
+
+  test("goes on when the last entry is a change of members", async (t) => {
+    const { stage, clients, put } = await setUp(t);
+    const { ID, peerURLs } = (await clients[0]!.call(Cluster.method.memberList, {})).members[0]!;
+    await clients[0]!.call(Cluster.method.memberUpdate, { ID, peerURLs });
+    for (let runs = 0; runs < 2; runs++) await stage.once();
+    await put("after");
+    await stage.once();
+    assert.equal((await stage.timelines()).length, 1);
+  });
+
+  test("begins a timeline when its member has the last entry, but not the next", async (t) => {
+    const flags = ["--snapshot-count=5", "--snapshot-catchup-entries=1"];
+    const { servers, stage, put } = await setUp(t, 3, { flags });
+    const endpoints = servers.endpoints.slice(0, 1);
+    await stage.once({ endpoints });
+    for (let i = 0; i < 3; i++) await put("before");
+    await servers.members[0]!.kill();
+    for (let i = 0; i < 30; i++) await put("missed", { at: 1 });
+    await servers.members[0]!.restart();
+    const revision = await put("after");
+    await stage.once({ endpoints });
+    const timelines = await stage.timelines();
+    assert.deepEqual([timelines.length, timelines.at(-1)!.lastRevision], [2, revision]);
+  });
+
+  test("takes the next snapshot although the last one has a time in the future", async (t) => {
+    const { stage, put } = await setUp(t);
+    await stage.once();
+    const { archive } = stage;
+    const [timeline] = (await stage.timelines()) as [Timeline];
+    const { clusterId } = timeline.snapshots[0]!.run;
+    const { file, settings } = await readSnapshot(archive, timeline.snapshots[0]!);
+    const facts = { ...timeline.snapshots[0]!, timeMs: 2 * Date.now(), settings };
+    await new RunWriter(archive, clusterId, await readTip(archive, timeline)).putSnapshot(
+      file,
+      facts,
+    );
+    const revision = await put("key");
+    await stage.once();
+    assert.equal((await stage.timelines())[0]!.snapshots.at(-1)!.revision, revision);
   });
 
   test("of an idle cluster uploads nothing, not even snapshots, and stays young", async (t) => {
