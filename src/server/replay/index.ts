@@ -4,6 +4,6 @@
  * `fingerprint.ts` compares two states. This room does not know where backups are kept.
  */
 export { differences, type Fingerprint } from "./fingerprint.ts";
-export { entriesUntil } from "./moment.ts";
+export { checkNextHasTime, entriesUntil } from "./moment.ts";
 export { Replay, type ReplayOptions } from "./replay.ts";
 export { ReplayError } from "./work-file.ts";

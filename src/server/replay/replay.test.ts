@@ -92,7 +92,7 @@ test("a replay stops right behind the entry that makes the revision", async (t) 
   );
 });
 
-test("a time is the last entry not later, also if a clock went back; a hole is refused", async (t) => {
+test("a time is the last entry not later, also if a clock went back", async (t) => {
   const { original } = await begin(t);
   for (const seconds of [1, 9, 2, 9, undefined, 20]) {
     original.nowMs = seconds === undefined ? 0 : START_MS + 1000 * seconds;
@@ -100,8 +100,7 @@ test("a time is the last entry not later, also if a clock went back; a hole is r
   }
   const log = original.takeLog();
   const until = (seconds: number) => entriesUntil(log, START_MS + 1000 * seconds).length;
-  assert.deepEqual([0, 1, 2, 8, 20].map(until), [0, 1, 3, 3, 6]);
-  assert.throws(() => until(10), /the time of entry 7 is unknown/);
+  assert.deepEqual([0, 1, 2, 8, 10, 20].map(until), [0, 1, 3, 3, 4, 6]);
 });
 
 test("compactions keep the file small, and the end clears the alarms", async (t) => {

@@ -35,6 +35,8 @@ export class Replay {
   /** The stamp of the last entry that had one, and the highest of all; 0 without any. */
   lastMs = 0;
   highestMs = 0;
+  /** The revision that the state had at `lastMs`, or else that of the snapshot. */
+  timedRevision = 0;
   readonly #file: PageFile;
   readonly #db: Db;
   readonly #state: State;
@@ -68,6 +70,7 @@ export class Replay {
       const replay = new Replay(file, await file.openDb(), options);
       await replay.#run(readState(replay.#state, replay.#db));
       replay.#state.appliedIndex = replay.#state.storedIndex;
+      replay.timedRevision = replay.revision;
       return replay;
     } catch (error) {
       await file.close();
@@ -102,6 +105,7 @@ export class Replay {
         if (!(error instanceof ProtoError || error instanceof Unsupported)) throw error;
         throw new ReplayError(`entry ${entry.index} cannot be applied: ${error.message}`);
       }
+      this.#noteStamp();
       this.#bytesToCompaction -= entry.data.length;
       if (this.#isCommitDue) await this.#commit();
       if (this.#bytesToCompaction < 0 && this.#isCompactionPending) await this.#compact();
@@ -151,9 +155,16 @@ export class Replay {
     }
     if (entry.type !== ENTRY_TYPE.normal) throw new Unsupported(`its type is ${entry.type}`);
     const applied = state.apply(entry, NO_CLIENTS);
-    this.lastMs = state.request.timeMs || this.lastMs;
-    this.highestMs = Math.max(this.highestMs, this.lastMs);
     return "next" in applied ? applied : undefined;
+  }
+
+  /** An entry without a request leaves the last request there, which changes nothing. */
+  #noteStamp(): void {
+    const { timeMs } = this.#state.request;
+    if (timeMs === 0) return;
+    this.lastMs = timeMs;
+    this.highestMs = Math.max(this.highestMs, timeMs);
+    this.timedRevision = this.revision;
   }
 
   get #isCommitDue(): boolean {

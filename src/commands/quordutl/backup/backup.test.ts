@@ -73,6 +73,27 @@ test("a restore has the HashKV of its revision or time, and says which it is", a
   assert.match((await restored("--at", at(60))).err, /the backup knows no change between/);
 });
 
+test("no time is guessed for entries without stamps, also if they begin a segment", async (t) => {
+  const { restore, restored, refused, original, recorder } = await stage(t);
+  original.addMember(3n, { isLearner: true });
+  await recorder.segment();
+  original.nowMs = 0;
+  original.put("a", "1");
+  original.nowMs = START_MS + 60_000;
+  await recorder.segment();
+  await refused(/the time of entry 16 is unknown/, "--at", at(30));
+  assert.match((await restore()).out, /^Restored revision 14, from after /);
+  assert.equal((await restored("--at=14")).time, undefined);
+  assert.equal((await restored("--at=13")).time, at(12));
+  for (const nowMs of [START_MS + 70_000, 0, START_MS + 90_000]) {
+    original.nowMs = nowMs;
+    original.put("a", "2");
+  }
+  await recorder.segment();
+  rmSync((await restored("--at", at(90))).dataDir, { recursive: true });
+  await refused(/the time of entry 18 is unknown/, "--at", at(80));
+});
+
 test("the revision is above the highest known one, and compacted", async (t) => {
   const { restored, hashKv } = await stage(t);
   assert.equal((await restored("--at=3")).newRevision, 2_000_000_000);

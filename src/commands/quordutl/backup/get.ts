@@ -1,4 +1,9 @@
-import { anyTextToBytes, quoteBytes, readableText } from "../../../common/base/index.ts";
+import {
+  anyTextToBytes,
+  quoteBytes,
+  quoteForShell,
+  readableText,
+} from "../../../common/base/index.ts";
 import { boolFlag, EXIT, Exit, offering, stringFlag } from "../../../common/command-line/index.ts";
 import { type Entry, KeyFileError, writeKeyFile } from "../../../wire/key-files/index.ts";
 import { prefixRange } from "../../../wire/proto/index.ts";
@@ -50,7 +55,7 @@ quordctl import shop.yaml --prefix shop/ --prune --dry-run`,
           value: pair.value,
         }));
         for (const line of linesOf(entries, format)) utl.out(`${line}\n`);
-        const quoted = `'${readableText(folder).replaceAll("'", String.raw`'\''`)}'`;
+        const quoted = quoteForShell(readableText(folder));
         utl.err(`Keys at ${moment.text}: ${pairs.length}\n`);
         utl.err(`To store them: quordctl import FILE --format ${format} --prefix ${quoted}\n`);
         const leased = pairs.filter(({ lease }) => lease !== 0n).length;

@@ -23,8 +23,8 @@ export const list = defineSub({
   short: "Show which times and revisions can be restored",
   long: `
 Prints each timeline with the stretches that can be restored, and the gaps
-between them. A restored cluster begins a new timeline. This command reads the
-names of the objects; "backup verify" reads their content.`,
+between them. This command reads the names of the objects; "backup verify"
+reads their content.`,
   example: `
 quordutl backup list backups`,
   flags: SOURCE_FLAGS,

@@ -2,8 +2,18 @@
 import { EXIT, Exit, type FlagValues, stringFlag } from "../../../common/command-line/index.ts";
 import { describeTime, PointError, parsePoint, type Zone } from "../../../common/points/index.ts";
 import type { Entry } from "../../../wire/proto/index.ts";
-import { planRestore, type RestorePlan, type Target } from "../../../storage/archive/index.ts";
-import { entriesUntil, type Replay, ReplayError } from "../../../server/replay/index.ts";
+import {
+  planRestore,
+  readEntries,
+  type RestorePlan,
+  type Target,
+} from "../../../storage/archive/index.ts";
+import {
+  checkNextHasTime,
+  entriesUntil,
+  type Replay,
+  ReplayError,
+} from "../../../server/replay/index.ts";
 import { openSnapshot, replaySegments, type Stop } from "./replaying.ts";
 import type { Source } from "./source.ts";
 
@@ -21,8 +31,8 @@ export interface Moment {
   readonly timeline: string;
   readonly index: number;
   readonly revision: number;
-  /** The time of the last stamped entry, or else of the snapshot. */
-  readonly timeMs: number;
+  /** Of the last stamped entry, or else of the snapshot. Undefined if the revision is newer. */
+  readonly timeMs: number | undefined;
   /** Revision, time and zone, for a sentence. */
   readonly text: string;
 }
@@ -54,9 +64,15 @@ export async function atMoment<T>(
     if (target.kind === "revision" && revision !== target.revision) {
       throw new ReplayError(`the replay ends at revision ${revision}, not ${target.revision}`);
     }
-    const timeMs = replay.lastMs || plan.snapshot.timeMs;
-    const hasTime = replay.lastMs > 0 || revision === plan.snapshot.revision;
-    const when = `${hasTime ? "as of" : "from after"} ${describeTime(timeMs, target.zone)}`;
+    if (target.kind === "time") {
+      // Names file an entry without a stamp under the time of its arrival, which may be much later.
+      const segments = plan.timeline.segments.filter((one) => one.lastIndex <= plan.span.lastIndex);
+      await checkNextHasTime(readEntries(source.archive, segments, index));
+    }
+    const knownMs = replay.lastMs || plan.snapshot.timeMs;
+    const timeMs = revision === replay.timedRevision ? knownMs : undefined;
+    const known = describeTime(knownMs, target.zone);
+    const when = `${timeMs === undefined ? "from after" : "as of"} ${known}`;
     const warning = warningOf(target, plan, replay);
     if (warning !== undefined) source.utl.err(`Warning: ${warning}\n`);
     const text = `revision ${revision}, ${when}`;

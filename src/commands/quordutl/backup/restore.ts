@@ -147,9 +147,9 @@ function boundToState(founding: Founding, position: readonly number[]): Founding
 }
 
 function viewOf(restored: Restored, dataDir: string): View {
-  const { timeline, index, revision, newRevision, counts } = restored;
+  const { timeline, index, revision, timeMs, newRevision, counts } = restored;
   const id = restored.clusterId.toString(16);
-  const time = new Date(restored.timeMs).toISOString();
+  const time = timeMs === undefined ? undefined : new Date(timeMs).toISOString();
   return {
     simple: (page) => {
       page.line(`Restored ${restored.text}, into ${dataDir}`);

@@ -50,7 +50,7 @@ quordutl backup verify backups`,
       }
       if (failures.length === 0) return;
       const more = failures.length > 1 ? ` (and ${failures.length - 1} more)` : "";
-      throw new Exit(EXIT.error, `the backup is not whole: ${failures[0]}${more}`);
+      throw new Exit(EXIT.error, `the backup could not be verified: ${failures[0]}${more}`);
     });
   },
 });
