@@ -147,7 +147,10 @@ class Replacement {
     const { message } = error instanceof Refusal ? error : asStatusError(error);
     if (error instanceof StatusError) {
       if (isFinal(error)) throw new End(message);
-      if (error.is("learnerNotReady")) return this.#awaitNewMember("the new member is catching up");
+      if (error.is("learnerNotReady")) {
+        this.#recoverBy = undefined;
+        return this.#awaitNewMember("the new member is catching up");
+      }
     }
     const reason = error instanceof StatusError && error.is("unhealthy") ? UNHEALTHY : message;
     this.#recoverBy ??= Deadline.in(PATIENCE_MS);
