@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytesToText, Prng, textToBytes } from "../../common/base/index.ts";
 import { toEnd } from "../../common/base/testkit.ts";
-import { api, decodeTxnRequest, Reader, REQUEST } from "../../wire/proto/index.ts";
+import { api, decodeMessage, decodeTxnRequest, Reader, REQUEST } from "../../wire/proto/index.ts";
 import { decodeKeyValue } from "../../storage/mvcc/index.ts";
 import { RollbackPlan, Transaction, TxnReply } from "./index.ts";
 import { Bench } from "./testkit.ts";
@@ -183,4 +183,17 @@ test("the txn of a rollback is compared and written in slices", () => {
   const plan = toEnd(transaction.plan(request));
   const unwanted = new TxnReply(0, () => false);
   assert.ok([...transaction.execute(plan, state.store.begin(), unwanted)].length >= 8);
+});
+
+test("the names of many skipped keys are encoded in slices", () => {
+  const shop = new Shop();
+  shop.grant(1n);
+  const success = Array.from({ length: 2000 }, (_, i) => put(`a/${i}`, "", 1n));
+  shop.apply(REQUEST.txn, api.TxnRequest, { success });
+  shop.revoke(1n);
+  const plan = shop.plan(shop.revision - 1);
+  assert.equal(toEnd(plan.prepare()), undefined);
+  const encoding = plan.encodeOutcome();
+  assert.equal(encoding.next().done, false);
+  assert.equal(decodeMessage(api.RollbackResponse, toEnd(encoding)).skipped.length, 2000);
 });

@@ -106,6 +106,18 @@ export class RollbackPlan {
     return w.view();
   }
 
+  /** The encoded RollbackResponse, but for its header and revision. All keys may be skipped. */
+  *encodeOutcome(): Slices<Uint8Array> {
+    const w = new Writer();
+    w.raw(encodeMessage(api.RollbackResponse, this.counts));
+    for (const key of this.skipped) {
+      w.raw(encodeMessage(api.RollbackResponse, { skipped: [key] }));
+      this.#budget.spend(ENCODE_NANOSECONDS + key.length);
+      if (this.#budget.isSpent()) yield;
+    }
+    return w.view();
+  }
+
   *#findKeys(): Slices<ErrorName | undefined> {
     const { key, rangeEnd, to, seen, isStrict } = this.#query;
     let refusal: ErrorName | undefined;

@@ -1,7 +1,8 @@
-import { SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { concatBytes, SliceBudget, type Slices } from "../../../common/base/index.ts";
 import {
   api,
   decodeMessage,
+  encodeMessage,
   type ErrorName,
   fail,
   Reader,
@@ -20,7 +21,8 @@ const SUCCEEDED_TAG = 16 + VARINT;
 const KEY_NANOSECONDS = 500;
 
 interface Prepared {
-  readonly plan: RollbackPlan;
+  /** The reply, but for its header and revision. */
+  readonly outcome: Uint8Array;
   readonly seen: number;
   /** Undefined if there is nothing to write. `cost` is for the quota. */
   readonly txn?: { readonly bytes: Uint8Array; readonly cost: number };
@@ -53,7 +55,8 @@ function* prepare(
   const plan = new RollbackPlan(state, { key, rangeEnd, to, seen, isStrict });
   const refusal = yield* plan.prepare();
   if (refusal !== undefined) return refusal;
-  if (dryRun || plan.writes.length === 0) return { plan, seen };
+  const outcome = yield* plan.encodeOutcome();
+  if (dryRun || plan.writes.length === 0) return { outcome, seen };
   const budget = new SliceBudget();
   let cost = 0;
   for (const write of plan.writes) {
@@ -64,13 +67,12 @@ function* prepare(
     budget.spend(KEY_NANOSECONDS);
     if (budget.isSpent()) yield;
   }
-  return { plan, seen, txn: { bytes: yield* plan.encode(), cost } };
+  return { outcome, seen, txn: { bytes: yield* plan.encode(), cost } };
 }
 
-function propose(context: HandlerContext, { plan, seen, txn }: Prepared, call: UnaryCall): void {
-  const { counts, skipped } = plan;
+function propose(context: HandlerContext, { outcome, seen, txn }: Prepared, call: UnaryCall): void {
   const reply = (header: api.ResponseHeader, revision: number): void =>
-    context.reply(call, api.RollbackResponse, { header, revision, ...counts, skipped });
+    call.reply(concatBytes([encodeMessage(api.RollbackResponse, { header, revision }), outcome]));
   if (txn === undefined) return reply(context.header(seen), 0);
   if (context.refuseForQuota(txn.cost, call)) return;
   if (!context.memory.admits(txn.bytes.length)) return call.fail(fail("tooManyRequests"));
