@@ -19,16 +19,18 @@ import {
   RunWriter,
 } from "../../../src/storage/archive/index.ts";
 import { chunksOf, CLUSTER, restored, ship, snap } from "../../../src/storage/archive/testkit.ts";
-import { EXIT_SKIPPED } from "../../lib/binaries.ts";
+import { EXIT_SKIPPED, needPeer } from "../../lib/binaries.ts";
 import { freshFile } from "../../lib/daemon.ts";
 import { isWithin, Machine, must, runWithin } from "../../lib/machine.ts";
 import { Pki } from "../../lib/pki.ts";
 import { freshDir, run } from "../../lib/processes.ts";
 import { needS3Server, startS3Server } from "../../lib/s3-server.ts";
+import { backUpAndRestore, type Bucket } from "./commands.ts";
 import { type Fault, Relay } from "./relay.ts";
 import { noise, thereAndBack } from "./transfer.ts";
 
 needS3Server();
+needPeer("etcd");
 if (!isWithin()) {
   const status = runWithin();
   if (status === undefined) console.log("skipped: a network of its own needs root");
@@ -41,6 +43,14 @@ const volumes = smallDisk(isLarge ? 2400 : 160);
 const server = await startS3Server(volumes, ["-s3.domainName=s3.test"]);
 const relay = await new Relay(server.port).listen();
 const KEY_FILE = freshFile("key", randomBytes(32).toString("hex"));
+const BUCKET: Bucket = {
+  variables: Object.entries({
+    ...server.env,
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${relay.port}`,
+  }).map((pair) => pair.join("=")),
+  keyFile: KEY_FILE,
+  relay,
+};
 
 function smallDisk(mebibytes: number): string {
   const dir = `${freshDir()}/disk`;
@@ -169,6 +179,11 @@ const CHECKS: Record<string, () => Promise<void>> = {
     assert.equal(await restored(archive), "state1");
     assert.match(tls.requests[0]!, /^PUT \/tls\/quord-v1/);
   },
+
+  "the commands back quord up through 503s, and restore it": () =>
+    backUpAndRestore("quord", BUCKET),
+
+  "the commands take snapshots of etcd, and restore one": () => backUpAndRestore("etcd", BUCKET),
 
   async "a full folder says so, keeps nothing of the object, and takes the next one"() {
     const disk = smallDisk(1);

@@ -1,0 +1,71 @@
+/** The way of the guide: real commands, a cluster with TLS and users, an encrypted bucket. */
+import assert from "node:assert/strict";
+import { ctlProgram, type Kind, serverProgram, utlProgram } from "../../lib/binaries.ts";
+import { Daemon } from "../../lib/daemon.ts";
+import { Pki } from "../../lib/pki.ts";
+import { freePort, freshDir, run, spawnMember } from "../../lib/processes.ts";
+import type { Relay } from "./relay.ts";
+
+export interface Bucket {
+  /** `NAME=value` for the endpoint, the region and the keys. */
+  readonly variables: readonly string[];
+  readonly keyFile: string;
+  readonly relay: Relay;
+}
+
+const PATIENT = ["--dial-timeout=25s", "--command-timeout=25s"];
+
+async function output(...words: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await run("env", words);
+  assert.equal(code, 0, `${words.join(" ")}\n${stderr}`);
+  return stdout;
+}
+
+const etcdctl = (...words: readonly string[]): Promise<string> =>
+  output(ctlProgram("etcd"), ...PATIENT, ...words);
+
+/** Resolves with the member, and the flags with which root calls it. */
+async function startGuarded(kind: Kind): Promise<{ stop(): Promise<unknown>; flags: string[] }> {
+  const pki = new Pki();
+  pki.issue("server");
+  pki.issue("client");
+  const url = `https://127.0.0.1:${await freePort()}`;
+  const urls = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
+  const member = await spawnMember(kind, { flags: [...urls, ...pki.serverFlags("server")] });
+  const flags = [`--endpoints=${url}`, ...pki.clientFlags("client")];
+  for (const line of ["user add root:secret", "user grant-role root root", "auth enable"]) {
+    await etcdctl(...flags, ...line.split(" "));
+  }
+  return { stop: member.stop, flags: [...flags, "--user=root:secret"] };
+}
+
+/**
+ * Backs a member of this kind up while the bucket goes away and comes back, and restores it for
+ * etcd. A backup of etcd has its snapshot only, and so the first value.
+ */
+export async function backUpAndRestore(kind: Kind, bucket: Bucket): Promise<void> {
+  const { variables, keyFile, relay } = bucket;
+  const { stop, flags } = await startGuarded(kind);
+  const place = [`s3://backups/commands-${kind}`, `--encryption-key-file=${keyFile}`];
+  const put = (value: string) => etcdctl(...flags, "put", "a", value);
+  const utl = (...words: string[]) => output(...variables, utlProgram("quord"), "backup", ...words);
+  const holds = (value: string) => async () =>
+    (await utl("get", ...place, "a").catch(() => "")).includes(value);
+  await put("first");
+  const program = [serverProgram("quord"), "backup", "--to", ...place, ...flags];
+  const backup = await new Daemon("env", [...variables, ...program]).until(holds("first"));
+  let refusals = 0;
+  relay.fault = (request) => (request.startsWith("PUT") && ++refusals <= 3 ? "503" : undefined);
+  await put("second");
+  if (kind === "quord") await backup.until(holds("second"));
+  else assert.match(backup.log, /snapshots/);
+  await Promise.all([backup.stop("SIGKILL"), stop()]);
+  await utl("verify", ...place);
+  const dir = `${freshDir()}/data`;
+  await utl("restore", ...place, `--data-dir=${dir}`);
+  const restored = await spawnMember("etcd", { dir });
+  const asRoot = [`--endpoints=${restored.endpoint}`, "--user=root:secret"];
+  const value = await etcdctl(...asRoot, "get", "a", "--print-value-only");
+  assert.equal(value, kind === "quord" ? "second\n" : "first\n");
+  await restored.stop();
+}
