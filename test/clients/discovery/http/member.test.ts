@@ -139,7 +139,7 @@ test("a connection that reads nothing gets only a few listings", async (t) => {
   assert.ok(begun <= 16, `${begun} listings`);
 });
 
-test("long bodies beyond the bound for all requests get 429", async () => {
+test("at the bound for all long bodies, the uploads that have stalled get 429", async () => {
   await using server = await startTestServer();
   const session = connect(`http://${siteOf(server).address}`, { maxSessionMemory: 1000 });
   const blanks = Buffer.alloc(1024 * 1024, " ");
@@ -152,10 +152,11 @@ test("long bodies beyond the bound for all requests get 429", async () => {
     await new Promise((resolve) => request.write(blanks, resolve));
     return request;
   };
+  const stalled = [await upload(targets[0]!), await upload(targets[1]!)];
   for (let i = 0; i < 128; i++) await upload(targets[0]!);
   const statuses = [];
-  for (const target of targets) {
-    const [fields] = await once((await upload(target)).end(), "response");
+  for (const request of stalled) {
+    const [fields] = await once(request.end(), "response");
     statuses.push(fields[":status"]);
   }
   session.destroy();
