@@ -16,7 +16,7 @@ Compares the keys at revision <from> with those at revision <to>, or at the
 latest one. Without <key>, it compares all keys. Revision 1 is the empty store;
 revisions before the last compaction are gone.
 
-Each end may be a time instead: 10:05, '15m ago', '2026-03-01 10:05' or RFC 3339.
+Each end may be a time: 10:05, '15m ago', '2026-03-01 10:05' or RFC 3339.
 
 With --write-out=json, each key that differs is one line of JSON.`,
   example: `
