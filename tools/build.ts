@@ -88,6 +88,7 @@ await build({
   entryPoints: ["src/server/credentials/bcrypt-thread.ts"],
   outfile: "dist/bcrypt-thread.cjs",
 });
+await build({ ...BUNDLE, entryPoints: ["src/apps/console/index.ts"], outfile: "dist/console.cjs" });
 for (const [library, file] of Object.entries(LICENSES)) {
   copyFileSync(`${root}node_modules/${library}/${file}`, `${root}dist/${library}.LICENSE`);
 }

@@ -31,3 +31,13 @@ export function needProgram(name: SystemProgram): string {
   console.log(`skipped: ${name} not found; run as root: npx node tools/system-programs.ts`);
   process.exit(EXIT_SKIPPED);
 }
+
+/** Flags with which Chromium calls nobody by itself. */
+export const QUIET_CHROMIUM: readonly string[] = [
+  "--disable-gpu",
+  "--disable-quic",
+  "--disable-background-networking",
+  "--disable-component-update",
+  "--disable-sync",
+  "--no-first-run",
+];

@@ -89,6 +89,7 @@ export const SUITES: Groups = {
     ["proxy", "proxy/main.ts", 3, "etcd", "kills and pauses behind a grpc-proxy"],
     ["http", "discovery/http/main.ts", 2, "etcd, curl, openssl", "/v1/, also with random requests"],
     ["events", "discovery/http/kills.ts", 3, "etcd, chromium", "streams of /v1/ through 50 kills"],
+    ["console", "console/main.ts", 3, "etcd, chromium, openssl", "the console's views in Chromium"],
     ["agent", "discovery/agent/main.ts", 7, "etcd, dig, prometheus", "kills, reloads, an outage"],
   ]),
   "Does it work as it is shipped?": table("test/packaging", [

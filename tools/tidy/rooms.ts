@@ -127,6 +127,8 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     "grpc-proxy": { kind: "edge", imports: "*", folders: ". start" },
     backup: { kind: "edge", imports: "*" },
     agent: { kind: "edge", imports: "*" },
+    console: { kind: "edge", imports: "*", folders: "access api ." },
+    "console-loader": { kind: "edge", imports: "", types: "console" },
   },
   commands: {
     quord: { kind: "edge", imports: "*" },
@@ -138,7 +140,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordctl: {
       kind: "edge",
       imports:
-        "base timers command-line points proto sockets tls key-files core recipes history directory quordutl",
+        "base timers command-line points proto sockets tls key-files core recipes history directory console-loader quordutl",
       folders: "printers top replace program commands",
     },
   },

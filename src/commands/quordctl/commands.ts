@@ -208,6 +208,12 @@ const EXTRA_ROWS: readonly Row[] = [
     "Show members, busy prefixes, watchers and slow requests",
     () => import("./commands/top.ts").then((m) => m.top),
   ],
+  [
+    CLUSTER,
+    "console",
+    "See and change keys, services and members in a browser",
+    () => import("./commands/console.ts").then((m) => m.consoleCommand),
+  ],
 ];
 
 /** All commands. The code of each is loaded when it is called. */

@@ -60,6 +60,13 @@ export interface Access {
   readonly unverified?: boolean;
 }
 
+export interface Connection {
+  readonly endpoints: readonly string[];
+  readonly credentials: Credentials;
+  readonly tls: () => ClientTls | undefined;
+  readonly limits: Omit<ClientOptions, "endpoints" | "dial" | "tls">;
+}
+
 /** The context of a command: flags, connections, and input and output. */
 export class Ctl {
   readonly io: Io;
@@ -214,7 +221,21 @@ export class Ctl {
     return client;
   }
 
-  #limits(status: number): Omit<ClientOptions, "endpoints" | "dial" | "tls"> {
+  /** What `connect` would use, for code with a client of its own. Throws `Exit`. */
+  async connection(): Promise<Connection> {
+    const endpoints = await this.endpoints();
+    const access = this.#access();
+    const credentials = await this.#credentials(access);
+    const tls = await tlsOf(access);
+    return {
+      endpoints,
+      credentials,
+      tls: () => tls?.current(),
+      limits: this.#limits(EXIT.badArgs),
+    };
+  }
+
+  #limits(status: number): Connection["limits"] {
     const { "max-request-bytes": send, "max-recv-bytes": receive, ...flags } = this.flags;
     if (receive > 0 && send > receive) {
       const limits = `recv limit (${receive} bytes) must be greater than send limit (${send} bytes)`;

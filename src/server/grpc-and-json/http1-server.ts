@@ -21,7 +21,7 @@ const LINGER_MS = 1000;
 const FIRST_FLIGHT_BYTES = 8 * 1024;
 
 export interface Http1ServerOptions {
-  readonly web: Web;
+  readonly web: Pick<Web, "serve" | "upgrade" | "serveSocket">;
   readonly intake: Intake;
   readonly onError: (error: unknown) => void;
 }

@@ -12,11 +12,14 @@ import { type Operation, route } from "./routes.ts";
 
 export interface HttpApiOptions {
   readonly backend: Backend;
-  readonly sites: Sites;
+  /** Undefined if the owner of the port admits callers itself, and `Authorization` is its field. */
+  readonly sites: Sites | undefined;
   /** A longer body is refused. */
   readonly bodyBytesMax: number;
   /** Called with an error that no request should cause. Its client gets the status 500. */
   readonly onBug: (error: unknown) => void;
+  /** Replaces a problem whose advice does not fit the owner's callers. */
+  readonly reword?: (problem: Problem) => Problem;
 }
 
 /** Takes each request below `/v1/` past the guards to its handler, and answers its failure. */
@@ -34,7 +37,8 @@ export class HttpApi {
   serve(exchange: Exchange, body: Uint8Array | string): void {
     const reply = new Reply(exchange);
     this.#answer(exchange, body, reply).catch((error: unknown) => {
-      reply.fail(this.#problemOf(error));
+      const problem = this.#problemOf(error);
+      reply.fail(this.#options.reword?.(problem) ?? problem);
     });
   }
 
@@ -44,7 +48,8 @@ export class HttpApi {
   }
 
   async #answer(head: Exchange, body: Uint8Array | string, reply: Reply): Promise<void> {
-    reply.add(admit(head, this.#options.sites));
+    const { sites } = this.#options;
+    reply.add(sites && admit(head, sites));
     if (head.method === "OPTIONS") return reply.send(200, {}, "");
     const { operations, parts } = route(head);
     const operation = operationOf(operations, head.method);
@@ -57,7 +62,7 @@ export class HttpApi {
     const session = new Session({
       backend: this.#options.backend,
       tokens: this.#tokens,
-      credentials: credentialsOf(head.field("authorization")),
+      credentials: sites && credentialsOf(head.field("authorization")),
       peer: head.peer,
       signal: reply.signal,
       // HTTP/2 makes few answers of a connection at a time, and a stream would never give way.

@@ -27,6 +27,19 @@ export function httpApiOfMember({ access, ...options }: MemberMount): HttpApi {
   });
 }
 
+/** The API for callers whom the owner of the port has admitted. They have the rights of `client`. */
+export function httpApiOfAdmitted(
+  client: Client,
+  options: Pick<HttpApiOptions, "onBug" | "reword">,
+): HttpApi {
+  return new HttpApi({
+    ...options,
+    backend: new ClientBackend(client, { lendsIdentity: true }),
+    sites: undefined,
+    bodyBytesMax: CLIENT_BODY_BYTES_MAX,
+  });
+}
+
 export interface ClientMount extends Pick<HttpApiOptions, "onBug"> {
   /**
    * The kind of listener that serves this API; each listener needs an API of its own. Only on a

@@ -85,7 +85,7 @@ export function problemOf(error: StatusError, { isWrite } = { isWrite: false }):
   return new Problem(503, isTlsRefusal(message) ? message + CERTIFICATE_HINT : message);
 }
 
-const CERTIFICATE_HINT = "; a client certificate is lent only to callers on a Unix socket";
+export const CERTIFICATE_HINT = "; a client certificate is lent only to callers on a Unix socket";
 
 const SHOWN_BYTES_MAX = 200;
 

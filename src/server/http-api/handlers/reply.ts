@@ -4,6 +4,7 @@ import { inTurn } from "../calls/turns.ts";
 import { jsonText } from "./json.ts";
 
 const JSON_TYPE: Fields = { "Content-Type": "application/json" };
+const UNSENT_BYTES_MAX = 1024 * 1024;
 
 /**
  * In every response. A browser neither runs a stored value, nor keeps it on its disk, nor embeds it
@@ -85,6 +86,14 @@ export class Reply {
     await inTurn(() => this.signal.aborted || writer.write(inParts(texts)));
     if (writer.isIdle) return;
     await new Promise<void>((resolve) => writer.finish((this.#wake = resolve)));
+  }
+
+  /** Resolves when the client has fetched the bytes, or has gone. They must not change any more. */
+  async writeBytes(bytes: Uint8Array): Promise<void> {
+    if (this.signal.aborted) return;
+    this.#exchange.write(bytes);
+    if (this.#exchange.bufferedBytes < UNSENT_BYTES_MAX) return;
+    await new Promise<void>((resolve) => (this.#exchange.onDrain = this.#wake = resolve));
   }
 
   /** Writes a short text at once. No `write` may be under way. */

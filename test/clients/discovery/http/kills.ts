@@ -14,7 +14,7 @@ import { op } from "../../../../src/client/sdk/index.ts";
 import { Cluster } from "../../../lib/cluster/cluster.ts";
 import { readArguments, say } from "../../../lib/cluster/command.ts";
 import { freePort } from "../../../lib/processes.ts";
-import { needProgram } from "../../../lib/system-programs.ts";
+import { needProgram, QUIET_CHROMIUM } from "../../../lib/system-programs.ts";
 import { eventually, until } from "../../../lib/until.ts";
 import { Stage } from "../directory/stage.ts";
 import { mount } from "./mount.ts";
@@ -22,14 +22,6 @@ import { type Events, Site } from "./site.ts";
 
 const kills = readArguments(["kills"]).number("kills", { full: 50, quick: 3 });
 const executablePath = needProgram("chromium");
-const QUIET = [
-  "--disable-gpu",
-  "--disable-quic",
-  "--disable-background-networking",
-  "--disable-component-update",
-  "--disable-sync",
-  "--no-first-run",
-];
 
 /** Serves an empty page at a new origin. */
 async function newOrigin(): Promise<string> {
@@ -109,7 +101,7 @@ const origins = { named: await newOrigin(), foreign: await newOrigin() };
 const flags = [`--cors=${origins.named}`, "--heartbeat-interval=50", "--election-timeout=500"];
 const [cluster, browser] = await Promise.all([
   Cluster.start({ programs: ["quord", "quord", "quord"], flags }),
-  chromium.launch({ executablePath, args: QUIET }),
+  chromium.launch({ executablePath, args: [...QUIET_CHROMIUM] }),
 ]);
 const first = new Site(cluster.seats[0]!.endpoint);
 await checkPages(browser, origins, first);

@@ -1,0 +1,43 @@
+import { readFile } from "node:fs/promises";
+import { createRequire } from "node:module";
+import { dirname, join, resolve } from "node:path";
+import { getAsset, isSea } from "node:sea";
+import { compileFunction } from "node:vm";
+import type { ConsoleOptions, openConsole, RunningConsole } from "../console/index.ts";
+
+interface Bundle {
+  readonly openConsole: typeof openConsole;
+}
+
+const BUNDLE = "console.cjs";
+
+/** Loads the console, and opens it. Rejects with the reason why it cannot serve. */
+export function startConsole(
+  options: Omit<ConsoleOptions, "readPageFile">,
+): Promise<RunningConsole> {
+  const readPageFile = (path: string) => readBuilt(`console/${path}`).catch(() => undefined);
+  return loadBundle().openConsole({ ...options, readPageFile });
+}
+
+const isSource = (): boolean => import.meta.filename.endsWith(".ts");
+
+function loadBundle(): Bundle {
+  const require = createRequire(process.execPath);
+  if (isSource()) return require(join(import.meta.filename, "../../console/index.ts"));
+  if (!isSea()) return require(join(distFolder(), BUNDLE));
+  const module = { exports: {} };
+  const text = getAsset(BUNDLE, "utf8");
+  compileFunction(text, ["module", "require"], { filename: BUNDLE })(module, require);
+  return module.exports as Bundle;
+}
+
+async function readBuilt(path: string): Promise<Buffer> {
+  return isSea() ? Buffer.from(getAsset(path)) : await readFile(join(distFolder(), path));
+}
+
+function distFolder(): string {
+  if (isSource()) return join(import.meta.filename, "../../../../dist");
+  if (import.meta.filename !== "") return dirname(import.meta.filename);
+  // Code from the start-up snapshot has no file. The launcher names `dist/snapshot/tools.blob`.
+  return resolve(process.execArgv[process.execArgv.indexOf("--snapshot-blob") + 1]!, "../..");
+}

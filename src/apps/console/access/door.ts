@@ -1,0 +1,15 @@
+import type { Problem } from "../../../server/http-api/index.ts";
+import type { Person } from "./person.ts";
+
+/** Lets people in, and knows them again by the token of their session. */
+export interface Door {
+  readonly isTeam: boolean;
+  /** Returns the token of a new session. `form` is the JSON of the page. Rejects with `Problem`. */
+  signIn(form: Readonly<Record<string, unknown>>, peer: string): Promise<string>;
+  /** The person of a session; undefined if it has ended. Rejects if the cluster cannot tell. */
+  personOf(token: string, request: { readonly isWrite: boolean }): Promise<Person | undefined>;
+  signOut(token: string): void;
+  /** What a person learns if the cluster has refused the credentials of a call. */
+  refusal(person: Person, reason: string): Problem;
+  close(): void;
+}

@@ -1,0 +1,54 @@
+import { Problem } from "../../../server/http-api/index.ts";
+import { type Connection, operatorClient } from "./connection.ts";
+import type { Door } from "./door.ts";
+import { Person } from "./person.ts";
+import { Secrets } from "./secrets.ts";
+
+const DAY_MS = 24 * 3600_000;
+const CODES = { countMax: 16, idleMs: DAY_MS, lifeMs: DAY_MS };
+const SESSIONS = { countMax: 64, idleMs: 7 * DAY_MS, lifeMs: Infinity };
+
+/** The door on loopback: whoever has a link from the terminal gets the operator's rights. */
+export class LinkDoor implements Door {
+  readonly isTeam = false;
+  readonly operator: Person;
+  readonly #codes = new Secrets<true>(CODES);
+  readonly #sessions = new Secrets<Person>(SESSIONS);
+
+  constructor(connection: Connection) {
+    const name = connection.credentials?.username;
+    this.operator = new Person(operatorClient(connection), name, connection);
+  }
+
+  /** A code that opens one session. */
+  newCode(): string {
+    return this.#codes.add(true);
+  }
+
+  async signIn({ code }: Readonly<Record<string, unknown>>): Promise<string> {
+    if (typeof code !== "string") throw new Problem(400, 'the body must have the text "code"');
+    if (this.#codes.find(code) === undefined) {
+      throw new Problem(401, "this link was used before, or is old");
+    }
+    this.#codes.end(code);
+    return this.#sessions.add(this.operator);
+  }
+
+  async personOf(token: string): Promise<Person | undefined> {
+    return this.#sessions.find(token);
+  }
+
+  signOut(token: string): void {
+    this.#sessions.end(token);
+  }
+
+  /** Not 401, which tells the page that its session has ended: a new link would not help. */
+  refusal(_person: Person, reason: string): Problem {
+    const cause = /has users|user name is empty/.test(reason) ? "the cluster has users" : reason;
+    return new Problem(403, `${cause}: start quordctl console with --user and a valid password`);
+  }
+
+  close(): void {
+    this.operator.close();
+  }
+}

@@ -1,0 +1,49 @@
+import type { CallContext, Client } from "../../../client/core/index.ts";
+import type { Query } from "../../../server/http-api/index.ts";
+import type { Person } from "../access/person.ts";
+
+export interface ApiRequest {
+  /** Calls any member, with exactly the rights of the person. */
+  readonly client: Client;
+  /** Has `at(endpoint)` for a chosen member, `page(endpoint, "/metrics")`, and the user's `name`. */
+  readonly person: Person;
+  readonly query: Query;
+  /** The JSON object of the request; empty if there is no body, or if the route `takesBytes`. */
+  readonly body: Readonly<Record<string, unknown>>;
+  /** The body as it was sent. */
+  readonly bytes: Uint8Array;
+  /** Aborts when the page has gone. */
+  readonly signal: AbortSignal;
+  /** For the calls of this request: its `signal`, and one deadline for all of them. */
+  readonly context: CallContext;
+  readonly isTeam: boolean;
+}
+
+/** Answers with JSON or a file. It may throw `Problem` and `StatusError`. */
+export type Handler = (request: ApiRequest) => Promise<object | Download>;
+
+export interface Route {
+  readonly handler: Handler;
+  /** The names of its query's parameters. Others are refused. */
+  readonly parameters: readonly string[];
+  /** Its body is not JSON. */
+  readonly takesBytes?: true;
+}
+
+type Parts = AsyncIterable<Uint8Array | string> | Iterable<Uint8Array | string>;
+
+/**
+ * A file for the browser to save. A failure before the first part is answered as a problem; a later
+ * one cuts the connection, so that half a file never looks whole.
+ */
+export class Download {
+  /** No stored text belongs here: other characters than letters, digits, `.` and `-` become `_`. */
+  readonly fileName: string;
+  /** Asked for at the pace of the browser. A part must not change any more. */
+  readonly parts: Parts;
+
+  constructor(fileName: string, parts: Parts) {
+    this.fileName = fileName.replaceAll(/[^\w.-]/g, "_");
+    this.parts = parts;
+  }
+}

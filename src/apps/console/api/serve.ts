@@ -1,0 +1,66 @@
+import { isUtf8 } from "node:buffer";
+import { bytesToText, textToBytes } from "../../../common/base/index.ts";
+import { Deadline } from "../../../client/core/index.ts";
+import type { RequestHead } from "../../../server/grpc-and-json/index.ts";
+import { Problem, Query, type Reply, shown } from "../../../server/http-api/index.ts";
+import { type ApiRequest, Download, type Route } from "./request.ts";
+import { ROUTES } from "./routes.ts";
+
+const REQUEST_MS = 15_000;
+
+/** Answers a request of a person by the table of routes. Rejects as its handler does. */
+export async function serveRoute(
+  head: RequestHead,
+  reply: Reply,
+  { person, bytes, isTeam }: Pick<ApiRequest, "person" | "bytes" | "isTeam">,
+): Promise<void> {
+  const { handler, parameters, takesBytes } = routeOf(head);
+  const { signal } = reply;
+  const answer = await handler({
+    client: person.client,
+    person,
+    query: new Query(head.rawQuery, parameters),
+    body: takesBytes ? {} : jsonObjectOf(bytes),
+    bytes,
+    signal,
+    context: { signal, deadline: Deadline.in(REQUEST_MS) },
+    isTeam,
+  });
+  if (answer instanceof Download) await sendFile(answer, reply);
+  else reply.json(answer);
+}
+
+function routeOf({ method, rawPath }: RequestHead): Route {
+  const rows = Object.entries(ROUTES).filter(([name]) => name.split(" ")[1] === rawPath);
+  const [, route] = rows.find(([name]) => name === `${method} ${rawPath}`) ?? [];
+  if (route !== undefined) return route;
+  if (rows.length === 0) throw new Problem(404, `there is no path ${shown(rawPath)}`);
+  const allowed = rows.map(([name]) => name.split(" ")[0]).join(", ");
+  throw new Problem(405, `this path takes ${allowed}`, { Allow: allowed });
+}
+
+/** Throws `Problem`. The parser's own message would quote the body, which may have a password. */
+export function jsonObjectOf(bytes: Uint8Array): Record<string, unknown> {
+  if (bytes.length === 0) return {};
+  try {
+    const value = isUtf8(bytes) ? JSON.parse(bytesToText(bytes)) : undefined;
+    if (value !== null && typeof value === "object" && !Array.isArray(value)) return value;
+  } catch {
+    // The problem below says it.
+  }
+  throw new Problem(400, "the body must be a JSON object in UTF-8");
+}
+
+async function sendFile({ fileName, parts }: Download, reply: Reply): Promise<void> {
+  const fields = {
+    "Content-Type": "application/octet-stream",
+    "Content-Disposition": `attachment; filename="${fileName}"`,
+  };
+  for await (const part of parts) {
+    if (!reply.hasBegun) reply.begin(fields);
+    await reply.writeBytes(typeof part === "string" ? textToBytes(part) : part);
+    if (reply.signal.aborted) return;
+  }
+  if (reply.hasBegun) reply.end();
+  else reply.send(200, fields, "");
+}

@@ -1,0 +1,28 @@
+/** `GET /api/session`. It answers also while the cluster is away. */
+export interface SessionInfo {
+  readonly isReadOnly: boolean;
+  readonly isTeam: boolean;
+  /** Missing if the operator has named no user. The name in a certificate may then be the user. */
+  readonly user?: string | undefined;
+  readonly endpoints: readonly string[];
+  /** "quord" until a member has answered. */
+  readonly server: "quord" | "etcd";
+  /** The version of etcd's API that a member reports; empty until one has answered. */
+  readonly version: string;
+}
+
+/** The body of `POST /api/session`: the code behind `#code=` in a link, or a user of the cluster. */
+export type SignIn =
+  | { readonly code: string }
+  | { readonly name: string; readonly password: string };
+
+/** The answer to that. Requests carry the token as `Bearer`, and `DELETE /api/session` ends it. */
+export interface SignedIn extends SessionInfo {
+  readonly token: string;
+}
+
+/** The status 401 always means "no session". Its problem has this member, too. */
+export interface NoSession {
+  /** Whether the page should ask for a name and a password, or for a new link. */
+  readonly isTeam: boolean;
+}

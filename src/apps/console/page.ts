@@ -1,0 +1,92 @@
+import { hash, randomBytes } from "node:crypto";
+import { extname } from "node:path";
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
+import type { Fields, RequestHead } from "../../server/grpc-and-json/index.ts";
+import { Problem, type Reply, shown } from "../../server/http-api/index.ts";
+
+/** Reads a file of the built page by its path in `dist/console/`; undefined if there is none. */
+export type ReadPageFile = (path: string) => Promise<Buffer | undefined>;
+
+const TYPES: Readonly<Record<string, string>> = {
+  ".js": "text/javascript; charset=utf-8",
+  ".css": "text/css; charset=utf-8",
+  ".svg": "image/svg+xml",
+};
+
+/** esbuild puts a digest of the contents into such a name. */
+const LASTING_NAME = /-[A-Z\d]{8}\.\w+$/;
+
+/** The page gets nothing from elsewhere, and no text can become markup or code in it. */
+const policy = (nonce: string): string =>
+  [
+    "default-src 'none'",
+    "script-src 'self'",
+    // The editor makes a style element.
+    `style-src 'self' 'nonce-${nonce}'`,
+    "img-src 'self' data:",
+    "connect-src 'self'",
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    "require-trusted-types-for 'script'",
+    "trusted-types 'none'",
+  ].join("; ");
+
+const PAGE_FIELDS: Fields = {
+  "Content-Type": "text/html; charset=utf-8",
+  // A page that opens the console keeps no handle on its window.
+  "Cross-Origin-Opener-Policy": "same-origin",
+  // URLs have names of keys. With "no-referrer", a browser would send the origin "null".
+  "Referrer-Policy": "same-origin",
+};
+
+/** Serves the files below `/assets/`, and the one page at every other path. */
+export class Page {
+  readonly #read: ReadPageFile;
+  /** By the digest of a file, so there are no more entries than built files. */
+  readonly #zipped = new Map<string, Promise<Buffer>>();
+
+  constructor(read: ReadPageFile) {
+    this.#read = read;
+  }
+
+  /** Rejects with `Problem`. */
+  async serve(head: RequestHead, reply: Reply): Promise<void> {
+    if (head.method !== "GET" && head.method !== "HEAD") {
+      throw new Problem(405, "this path takes GET, HEAD", { Allow: "GET, HEAD" });
+    }
+    if (/^\/assets\/|\./.test(head.rawPath)) await this.#serveAsset(head, reply);
+    else await this.#servePage(reply);
+  }
+
+  async #servePage(reply: Reply): Promise<void> {
+    const html = await this.#read("index.html");
+    if (html === undefined) throw new Problem(500, "the page is not built; run: npm run build");
+    const nonce = randomBytes(16).toString("hex");
+    const meta = `<meta name="style-nonce" content="${nonce}">`;
+    const fields = { ...PAGE_FIELDS, "Content-Security-Policy": policy(nonce) };
+    reply.send(200, fields, html.toString().replace("</head>", `${meta}</head>`));
+  }
+
+  async #serveAsset(head: RequestHead, reply: Reply): Promise<void> {
+    const { rawPath } = head;
+    const type = /^\/assets\/\w[\w.-]{0,99}$/.test(rawPath) ? TYPES[extname(rawPath)] : undefined;
+    const file = type === undefined ? undefined : await this.#read(rawPath.slice(1));
+    if (file === undefined) throw new Problem(404, `there is no file ${shown(rawPath)}`);
+    const tag = `W/"${hash("sha256", file).slice(0, 16)}"`;
+    const fields = {
+      "Content-Type": type!,
+      "Cache-Control": LASTING_NAME.test(rawPath) ? "max-age=31536000, immutable" : "no-cache",
+      ETag: tag,
+      Vary: "Accept-Encoding",
+    };
+    if (head.field("if-none-match") === tag) return reply.send(304, fields, "");
+    const takesGzip = /\bgzip\b(?!;\s*q=0(?![.\d]*[1-9]))/.test(
+      head.field("accept-encoding") ?? "",
+    );
+    if (!takesGzip) return reply.send(200, fields, file);
+    if (!this.#zipped.has(tag)) this.#zipped.set(tag, promisify(gzip)(file, { level: 9 }));
+    reply.send(200, { ...fields, "Content-Encoding": "gzip" }, await this.#zipped.get(tag)!);
+  }
+}

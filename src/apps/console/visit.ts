@@ -1,0 +1,43 @@
+import { type Exchange, TOO_MANY_BODIES } from "../../server/grpc-and-json/index.ts";
+import { Problem, Reply } from "../../server/http-api/index.ts";
+import type { Person } from "./access/person.ts";
+
+/** One request. Its body is read only after the guards have said how long it may be. */
+export class Visit {
+  readonly exchange: Exchange;
+  readonly reply: Reply;
+  /** The token of the session, or empty. Never a cookie: those go to every port of a host. */
+  token: string;
+  /** Known once the door has admitted the token. */
+  person: Person | undefined;
+  #body: Promise<Uint8Array | string> | undefined;
+
+  constructor(exchange: Exchange) {
+    this.exchange = exchange;
+    this.reply = new Reply(exchange);
+    this.token = /^Bearer +(\S+)$/i.exec(exchange.field("authorization") ?? "")?.[1] ?? "";
+  }
+
+  get isWrite(): boolean {
+    return this.exchange.method !== "GET" && this.exchange.method !== "HEAD";
+  }
+
+  /** Rejects with `Problem`. */
+  async body(bytesMax: number): Promise<Uint8Array> {
+    const body = await this.#read(bytesMax);
+    if (typeof body !== "string") return body;
+    throw new Problem(
+      body === TOO_MANY_BODIES ? 429 : body.includes("too large") ? 413 : 400,
+      body,
+    );
+  }
+
+  async fail(problem: Problem): Promise<void> {
+    await this.#read(0);
+    this.reply.fail(problem);
+  }
+
+  #read(bytesMax: number): Promise<Uint8Array | string> {
+    return (this.#body ??= new Promise((resolve) => this.exchange.readBody(bytesMax, resolve)));
+  }
+}

@@ -1,0 +1,69 @@
+/**
+ * The console in Chromium, against three members with mutual TLS and users, and against etcd. Each
+ * file of `scenes/` has the scenes of a view. Halfway through, the leader is killed.
+ *
+ *   npm run suite -- console [--only REGEXP] [--server quord|etcd] [--screenshots DIR] [--keep]
+ *
+ * `--only` is matched against "FILE: CLAIM". `--keep` plays nothing: it prints a link, and another
+ * for each Enter.
+ */
+import { mkdirSync, readdirSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { parseArgs } from "node:util";
+import type { Kind } from "../../lib/binaries.ts";
+import { runCommand, say } from "../../lib/cluster/command.ts";
+import { play, type Scenes } from "./scene.ts";
+import { Stage } from "./stage.ts";
+
+const text = { type: "string" } as const;
+const { values } = parseArgs({
+  options: { only: text, server: text, screenshots: text, keep: { type: "boolean" } },
+});
+
+async function chosenScenes(): Promise<[string, Scenes[string]][]> {
+  const folder = join(import.meta.dirname, "scenes");
+  const all: Record<string, Scenes[string]> = {};
+  for (const file of readdirSync(folder)) {
+    const { scenes = {} }: { scenes?: Scenes } = await import(join(folder, file));
+    for (const [claim, scene] of Object.entries(scenes))
+      all[`${file.slice(0, -3)}: ${claim}`] = scene;
+  }
+  return Object.entries(all).filter(([name]) => new RegExp(values.only ?? "").test(name));
+}
+
+async function playAll(kind: Kind): Promise<string[]> {
+  const scenes = await chosenScenes();
+  if (scenes.length === 0) return [`no scene matches ${values.only}`];
+  const stage = await Stage.start(kind);
+  const problems: string[] = [];
+  for (const [at, [name, scene]] of scenes.entries()) {
+    if (kind === "quord" && values.only === undefined && at === scenes.length >> 1) {
+      await (await stage.killLeader())();
+      say("the leader was killed, and is back");
+    }
+    const error = await play(scene, stage, values.screenshots).catch((failure: Error) => failure);
+    if (error) problems.push(`${kind}, ${name}\n${error.message}`);
+    say(`${error ? "FAILED" : "ok"}  ${kind}, ${name}`);
+  }
+  if (/^\s+at /m.test(stage.console.log)) problems.push(`the console's log:\n${stage.console.log}`);
+  await stage.close();
+  return problems;
+}
+
+async function keep(kind: Kind): Promise<never> {
+  const stage = await Stage.start(kind);
+  await stage.browser.close();
+  console.log(`quordctl ${stage.flags.join(" ")}\n${await stage.console.link()}`);
+  for await (const _ of createInterface(process.stdin)) console.log(await stage.console.link());
+  return await new Promise(() => {});
+}
+
+await runCommand("console", async () => {
+  const kinds: Kind[] = values.server === undefined ? ["quord", "etcd"] : [values.server as Kind];
+  if (values.screenshots !== undefined) mkdirSync(values.screenshots, { recursive: true });
+  if (values.keep) await keep(kinds[0]!);
+  const problems: string[] = [];
+  for (const kind of kinds) problems.push(...(await playAll(kind)));
+  return problems;
+});

@@ -1,0 +1,114 @@
+/** What a scene gets, and what makes it fail besides its own assertions. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
+import { join } from "node:path";
+import type { AxeResults } from "axe-core";
+import type { BrowserContext, Page } from "playwright-core";
+import type { Client } from "../../../src/client/sdk/index.ts";
+import type { Kind } from "../../lib/binaries.ts";
+import type { ConsoleProcess } from "./process.ts";
+import type { Stage } from "./stage.ts";
+
+const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
+const WAIT_MS = Number(process.env["QUORD_SCENE_WAIT_MS"] ?? 45_000);
+const WIDE = { width: 1280, height: 800 };
+const NARROW = { width: 390, height: 800 };
+
+/** One tab. Its functions may be taken out of it. */
+export interface Tab {
+  readonly page: Page;
+  /** Loads a path such as `/keys?prefix=shop/`. */
+  goto(path: string): Promise<void>;
+  /** Fails if axe finds something serious or critical. */
+  expectAccessible(): Promise<void>;
+  /** With `--screenshots`, writes NAME-light.png, NAME-dark.png and NAME-narrow.png. */
+  screenshot(name: string): Promise<void>;
+}
+
+/** The tab is signed in as root, and blank until `goto`. Scenes share the cluster and its data. */
+export interface Scene extends Tab {
+  /** It calls as root. */
+  readonly client: Client;
+  readonly kind: Kind;
+  readonly stage: Stage;
+  /** Another person's tab: at the stage's console, or one of `stage.consoleOf`. */
+  newTab(at?: ConsoleProcess, options?: { readonly isSignedIn: boolean }): Promise<Tab>;
+}
+
+/** What a file of `scenes/` exports as `scenes`: claims, each with its proof. */
+export type Scenes = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
+
+/** Rejects if the scene does, or if a page has thrown an error or broken its content policy. */
+export async function play(
+  scene: Scenes[string],
+  stage: Stage,
+  folder: string | undefined,
+): Promise<void> {
+  const contexts: BrowserContext[] = [];
+  const errors: string[] = [];
+  const newTab: Scene["newTab"] = async (at = stage.console, options) => {
+    const context = await stage.browser.newContext({ viewport: WIDE, ignoreHTTPSErrors: true });
+    contexts.push(context);
+    context.setDefaultTimeout(WAIT_MS);
+    context.on("weberror", (error) => errors.push(error.error().stack ?? String(error.error())));
+    context.on("console", (message) => {
+      const isOurs = message.page()?.url().startsWith(at.origin);
+      const isViolation = /Content Security Policy|Trusted ?(Type|HTML|Script)/i.test(
+        message.text(),
+      );
+      if (isOurs && isViolation) errors.push(message.text());
+    });
+    const page = await context.newPage();
+    let isSignedIn = options?.isSignedIn === false;
+    const goto = async (path: string): Promise<void> => {
+      // The first path takes the code of a link with it.
+      const code = isSignedIn ? "" : new URL(await at.link()).hash;
+      const answered = code && page.waitForResponse((each) => each.request().method() === "POST");
+      isSignedIn = true;
+      await Promise.all([
+        page.goto(at.origin + path + code),
+        answered && answered.then((each) => each.finished()),
+      ]);
+    };
+    const stem = (name: string) => join(folder!, stage.kind === "etcd" ? `etcd-${name}` : name);
+    const screenshot = async (name: string) => (folder ? photograph(page, stem(name)) : undefined);
+    return { page, goto, screenshot, expectAccessible: () => expectAccessible(page) };
+  };
+  try {
+    await scene({ ...(await newTab()), client: stage.client, kind: stage.kind, stage, newTab });
+  } catch (error) {
+    if (folder) await contexts[0]?.pages()[0]?.screenshot({ path: join(folder, "failed.png") });
+    errors.unshift((error as Error).stack ?? String(error));
+  } finally {
+    await Promise.all(contexts.map((context) => context.close()));
+  }
+  if (errors.length > 0) throw new Error(errors.join("\n"));
+}
+
+async function expectAccessible(page: Page): Promise<void> {
+  // What the debugger evaluates is not bound by the content policy.
+  if (await page.evaluate("window.axe === undefined")) await page.evaluate(AXE);
+  const violations = await page.evaluate<AxeResults["violations"]>(`
+    Promise.allSettled(document.getAnimations()
+      .filter(({ effect }) => effect.getComputedTiming().endTime < 1000)
+      .map(({ finished }) => finished))
+    .then(() => axe.run({ resultTypes: ["violations"], preload: false }))
+    .then(({ violations }) => violations)`);
+  const serious = violations
+    .filter(({ impact }) => impact === "serious" || impact === "critical")
+    .flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}\n${node.failureSummary}`));
+  assert.ok(serious.length === 0, `axe at ${page.url()}:\n${serious.slice(0, 5).join("\n")}`);
+}
+
+async function photograph(page: Page, stem: string): Promise<void> {
+  const take = (look: string) =>
+    page.screenshot({ path: `${stem}-${look}.png`, animations: "disabled" });
+  await take("light");
+  await page.emulateMedia({ colorScheme: "dark" });
+  await take("dark");
+  await page.emulateMedia({ colorScheme: "light" });
+  await page.setViewportSize(NARROW);
+  await take("narrow");
+  await page.setViewportSize(WIDE);
+}

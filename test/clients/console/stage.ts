@@ -1,0 +1,119 @@
+/** A cluster with mutual TLS, users and data, a console in front of it, and Chromium. */
+import { type Browser, chromium } from "playwright-core";
+import { type Client, type ClientOptions, connect } from "../../../src/client/sdk/index.ts";
+import type { Kind } from "../../lib/binaries.ts";
+import { Cluster } from "../../lib/cluster/cluster.ts";
+import type { Seat } from "../../lib/cluster/seat.ts";
+import { Pki } from "../../lib/pki.ts";
+import { freePort } from "../../lib/processes.ts";
+import { needProgram, QUIET_CHROMIUM } from "../../lib/system-programs.ts";
+import { eventually } from "../../lib/until.ts";
+import { addUsers, fill, passwordOf, type UserName } from "./data.ts";
+import { ConsoleProcess } from "./process.ts";
+
+export class Stage {
+  readonly kind: Kind;
+  readonly pki = new Pki();
+  /** The members' URLs, which demand a client certificate. */
+  readonly endpoints: string[] = [];
+  cluster!: Cluster;
+  /** It calls as root. */
+  client!: Client;
+  /** It runs with `--user=root`. */
+  console!: ConsoleProcess;
+  browser!: Browser;
+  readonly #closers: (() => unknown)[] = [];
+
+  private constructor(kind: Kind) {
+    this.kind = kind;
+  }
+
+  /** Three members of quord, or one of etcd. */
+  static async start(kind: Kind): Promise<Stage> {
+    const stage = new Stage(kind);
+    const executablePath = needProgram("chromium");
+    const launched = chromium.launch({ executablePath, args: [...QUIET_CHROMIUM] });
+    await stage.#startCluster(kind === "quord" ? 3 : 1);
+    stage.client = stage.clientOf("root");
+    await addUsers(stage.client);
+    [stage.console] = await Promise.all([stage.consoleOf("root"), fill(stage)]);
+    stage.browser = await launched;
+    stage.#closers.push(() => stage.browser.close());
+    return stage;
+  }
+
+  /** A new client of a user. The stage closes it. */
+  clientOf(name: string, options: Partial<ClientOptions> = {}): Client {
+    const file = (each: string): string => this.pki.path(each);
+    const client = connect({
+      endpoints: this.endpoints,
+      tls: { caFile: file("ca.crt"), certFile: file("root.crt"), keyFile: file("root.key") },
+      user: { name, password: passwordOf(name) },
+      timeoutMs: 60_000,
+      ...options,
+    });
+    this.#closers.push(() => client.close());
+    return client;
+  }
+
+  /** The flags by which quordctl reaches the cluster. The certificate names the user root. */
+  get flags(): string[] {
+    return [`--endpoints=${this.endpoints.join(",")}`, ...this.pki.clientFlags("root")];
+  }
+
+  /** Starts another console, for a user or with only the certificate. The stage stops it. */
+  async consoleOf(user: UserName | undefined, ...flags: string[]): Promise<ConsoleProcess> {
+    const login = user === undefined ? [] : [`--user=${user}:${passwordOf(user)}`];
+    const started = await ConsoleProcess.start([...this.flags, ...login, ...flags]);
+    this.#closers.push(() => started.stop());
+    return started;
+  }
+
+  /** `Cluster.leader` and `Seat.serving` call without a user, which this cluster refuses. */
+  leader(): Promise<Seat> {
+    return eventually(async () => {
+      const [{ leaderId }, members] = [
+        await this.client.status(),
+        await this.client.members.list(),
+      ];
+      const { name } = members.find(({ id }) => id === leaderId)!;
+      return this.cluster.seats.find((seat) => seat.name === name)!;
+    });
+  }
+
+  /** Kills the leader, and waits for the next. Returns a function that starts the member again. */
+  async killLeader(): Promise<() => Promise<void>> {
+    const seat = await this.leader();
+    await seat.kill();
+    if (this.cluster.seats.length > 1) await eventually(() => this.client.get("shop/name"));
+    return async () => {
+      seat.start(this.kind);
+      const alone = this.clientOf("root", { endpoints: this.#urlOf(seat) });
+      await eventually(() => alone.get("shop/name"));
+      await alone.close();
+    };
+  }
+
+  async close(): Promise<void> {
+    await Promise.allSettled(this.#closers.splice(0).map((close) => close()));
+    await this.cluster.stop();
+  }
+
+  #urlOf(seat: Seat): string {
+    return this.endpoints[this.cluster.seats.indexOf(seat)]!;
+  }
+
+  async #startCluster(size: number): Promise<void> {
+    for (const name of ["server", "root"]) this.pki.issue(name);
+    while (this.endpoints.length < size)
+      this.endpoints.push(`https://127.0.0.1:${await freePort()}`);
+    const flags = [...this.pki.serverFlags("server"), "--bcrypt-cost=4", "--election-timeout=2000"];
+    this.cluster = await Cluster.start({
+      programs: this.endpoints.map(() => this.kind),
+      seat: (at) => ({
+        secureUrl: this.endpoints[at],
+        flags: [...flags, `--advertise-client-urls=${this.endpoints[at]}`],
+      }),
+    });
+  }
+}
