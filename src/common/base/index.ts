@@ -59,4 +59,5 @@ export {
   systemErrorText,
 } from "./system-error.ts";
 export { trimEnd } from "./trim.ts";
+export { hexDump, indentJson, isJson } from "./value-layout.ts";
 export { Loan, spareMemory } from "./spare-memory.ts";

@@ -1,12 +1,16 @@
 /** Keys, values and times for people. No result contains a character that steers a terminal. */
 import { isUtf8 } from "node:buffer";
-import { bytesToHex, bytesToText, quoteBytes, readableText } from "../../../common/base/index.ts";
+import {
+  bytesToText,
+  hexDump,
+  indentJson,
+  isJson,
+  quoteBytes,
+  readableText,
+} from "../../../common/base/index.ts";
 
-const DUMP_LINE_BYTES = 16;
 /** Binary values are cut here, unless the whole value is asked for. */
 const DUMP_BYTES_MAX = 256;
-/** Deeper JSON is not indented further, or the output would grow with the square of its size. */
-const JSON_DEPTH_MAX = 32;
 
 export interface ValueStyle {
   /** Shows text as bytes, too. */
@@ -25,56 +29,12 @@ export function readableKey(key: Uint8Array): string {
 export function valueLines(value: Uint8Array, { hex, whole }: ValueStyle): string[] {
   if (value.length === 0) return [];
   if (hex || value.includes(0) || !isUtf8(value)) {
-    return hexDump(value, whole ? value.length : DUMP_BYTES_MAX);
+    const hidden = whole ? 0 : value.length - DUMP_BYTES_MAX;
+    if (hidden <= 0) return hexDump(value);
+    return [...hexDump(value.subarray(0, DUMP_BYTES_MAX)), `(${hidden} more bytes: see --hex)`];
   }
   const text = bytesToText(value);
   return (isJson(text) ? indentJson(text) : text.replace(/\n$/, "")).split("\n").map(readableText);
-}
-
-function isJson(text: string): boolean {
-  if (!/^\s*[[{]/.test(text)) return false;
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-/** Changes only white space. `JSON.stringify` would round long numbers and reorder members. */
-function indentJson(json: string): string {
-  let depth = 0;
-  const newline = (): string => `\n${"  ".repeat(Math.min(depth, JSON_DEPTH_MAX))}`;
-  return json.replace(/"[^"\\]*(?:\\.[^"\\]*)*"?|[[{]\s*[\]}]|[[\]{},:]|\s+/g, (token) => {
-    switch (token) {
-      case "{":
-      case "[":
-        depth++;
-        return token + newline();
-      case "}":
-      case "]":
-        depth--;
-        return newline() + token;
-      case ",":
-        return token + newline();
-      case ":":
-        return ": ";
-      default:
-        return token.startsWith('"') ? token : token.replace(/\s+/, "");
-    }
-  });
-}
-
-function hexDump(value: Uint8Array, bytesMax: number): string[] {
-  const lines: string[] = [];
-  for (let at = 0; at < Math.min(value.length, bytesMax); at += DUMP_LINE_BYTES) {
-    const bytes = value.subarray(at, at + DUMP_LINE_BYTES);
-    const hex = bytesToHex(bytes).replace(/../g, "$& ");
-    const ascii = String.fromCharCode(...bytes).replace(/[^ -~]/g, ".");
-    lines.push(`${at.toString(16).padStart(6, "0")}  ${hex.padEnd(3 * DUMP_LINE_BYTES)} ${ascii}`);
-  }
-  if (value.length > bytesMax) lines.push(`(${value.length - bytesMax} more bytes: see --hex)`);
-  return lines;
 }
 
 /** A time in its two largest units, rounded down: `45s`, `3m20s`, `5h`, `2d7h`. */
