@@ -44,6 +44,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     },
     recipes: { kind: "edge", imports: "base timers proto core" },
     history: { kind: "edge", imports: "base timers points proto core recipes" },
+    transfer: { kind: "edge", imports: "base proto core recipes history", types: "key-files" },
     directory: { kind: "edge", imports: "base timers files proto sockets core recipes" },
     sdk: {
       kind: "edge",
@@ -140,7 +141,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordctl: {
       kind: "edge",
       imports:
-        "base timers command-line points proto sockets tls key-files core recipes history directory console-loader quordutl",
+        "base timers command-line points proto sockets tls key-files core recipes history transfer directory console-loader quordutl",
       folders: "printers top replace program commands",
     },
   },

@@ -4,11 +4,12 @@ import { KEY_FILE_FORMATS, writeKeyFile } from "../../../wire/key-files/index.ts
 import { fail } from "../../../wire/proto/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
+import { entriesOf, list } from "../../../client/transfer/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
 import { argBytes } from "../raw-args.ts";
-import { allowFlag, below, entriesOf, folderOf, formatOf, orInvalid } from "./folders.ts";
-import { list, reader } from "./stored-keys.ts";
+import { allowFlag, below, folderOf, formatOf, orInvalid } from "./folders.ts";
+import { reader } from "./stored-keys.ts";
 
 const LINES_PER_WRITE = 100;
 

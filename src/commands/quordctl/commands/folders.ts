@@ -2,9 +2,8 @@
 import { folderPrefix } from "../../../client/core/index.ts";
 import { quoteBytes } from "../../../common/base/index.ts";
 import { EXIT, Exit, stringsFlag } from "../../../common/command-line/index.ts";
-import { type Entry, KEY_FILE_FORMATS, KeyFileError } from "../../../wire/key-files/index.ts";
+import { KEY_FILE_FORMATS, KeyFileError } from "../../../wire/key-files/index.ts";
 import type { KeyFileFormat } from "../../../wire/key-files/index.ts";
-import type { api } from "../../../wire/proto/index.ts";
 import { badArgs } from "../define.ts";
 import { argBytes } from "../raw-args.ts";
 
@@ -15,10 +14,6 @@ export const allowFlag = stringsFlag(
 
 export function folderOf(prefix: string): Uint8Array {
   return argBytes(folderPrefix(prefix));
-}
-
-export function entriesOf(folder: Uint8Array, pairs: readonly api.KeyValue[]): Entry[] {
-  return pairs.map(({ key, value }) => ({ name: key.subarray(folder.length), value }));
 }
 
 /** The words before an error about one of the folder's keys. */

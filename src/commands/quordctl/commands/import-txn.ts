@@ -7,11 +7,10 @@ import {
   kv,
   StatusError,
 } from "../../../client/core/index.ts";
-import type { KeyChange } from "../../../client/history/index.ts";
-import { commitGuarded, TxnOverLimit } from "../../../client/recipes/index.ts";
+import { TxnOverLimit } from "../../../client/recipes/index.ts";
+import { commitImport, type Plan } from "../../../client/transfer/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { commandDeadline } from "../define.ts";
-import type { Plan } from "./import-plan.ts";
 
 /** Codes with which a server says that it has not applied a request. */
 const REFUSALS: ReadonlySet<number> = new Set([
@@ -20,29 +19,17 @@ const REFUSALS: ReadonlySet<number> = new Set([
   CODE.unauthenticated,
 ]);
 
-/**
- * Makes all changes in one revision, and returns it. Undefined if others have written first:
- * then nothing was changed, and a new plan is needed. Throws `Exit`.
- *
- * A changed key needs no guard of its own: its put keeps its lease, and so fails if it is gone.
- */
+/** Like `commitImport`, but throws `Exit`. */
 export async function commit(ctl: Ctl, client: Client, plan: Plan): Promise<number | undefined> {
-  const { range, revision, unchanged: present } = plan;
-  const operations = plan.changes.map(operationOf);
   let deadline = Deadline.never;
   const send = async (request: Init<api.TxnRequest>) =>
     client.call(kv.txn, request, { deadline: (deadline = await commandDeadline(ctl)) });
   try {
-    return await commitGuarded(send, { range, revision, present, operations });
+    return await commitImport(send, plan);
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     throw new Exit(EXIT.error, explain(error, describeError(error, deadline)));
   }
-}
-
-function operationOf({ before, after }: KeyChange): Init<api.RequestOp> {
-  if (after === undefined) return { requestDeleteRange: { key: before!.key } };
-  return { requestPut: { key: after.key, value: after.value, ignoreLease: before !== undefined } };
 }
 
 function explain(error: StatusError, reason: string): string {

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { basename, extname } from "node:path";
-import { concatBytes, readableText } from "../../../common/base/index.ts";
+import { readableText } from "../../../common/base/index.ts";
 import {
   boolFlag,
   EXIT,
@@ -17,12 +17,11 @@ import {
   KEY_FILE_FORMATS,
   readKeyFile,
 } from "../../../wire/key-files/index.ts";
-import { kindOf } from "../../../client/history/index.ts";
+import { countsOf, type Plan, pairsBelow, planImport } from "../../../client/transfer/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
 import { changeView } from "../printers/key-change.ts";
 import { folderOf, formatOf, orInvalid } from "./folders.ts";
-import { type Plan, planImport } from "./import-plan.ts";
 import { commit } from "./import-txn.ts";
 import { reader } from "./stored-keys.ts";
 
@@ -55,7 +54,7 @@ quordctl export shop/ | quordctl import - --prefix staging/shop/`,
     const folder = folderOf(flags.prefix);
     const entries = await readEntries(ctl, args[0]!, flags);
     if (flags.prune && !flags.force) refuseWiping(flags.prefix, entries);
-    const pairs = entries.map(({ name, value }) => ({ key: concatBytes([folder, name]), value }));
+    const pairs = pairsBelow(folder, entries);
     if (pairs[0]?.key.length === 0) throw new Exit(EXIT.invalidInput, 'the name "" needs a prefix');
     const client = await ctl.connect(undefined, { isQuiet: true });
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
@@ -101,13 +100,11 @@ async function show(
   title: string,
   { keysOnly }: { keysOnly: boolean },
 ): Promise<void> {
-  const counts = { added: 0, changed: 0, deleted: 0, unchanged: plan.unchanged.length };
   for (const change of plan.changes) {
-    counts[kindOf(change)]++;
     ctl.show(changeView(change, { hex: ctl.flags.hex, keysOnly }));
     await ctl.io.stdout.flushed?.();
   }
-  const sums = Object.entries(counts).map(([kind, count]) => `${count} ${kind}`);
+  const sums = Object.entries(countsOf(plan)).map(([kind, count]) => `${count} ${kind}`);
   if (plan.leased > 0) sums.push(`${plan.leased} kept for a lease`);
   if (ctl.format === "simple") ctl.err(`${title}: ${sums.join(", ")}\n`);
 }

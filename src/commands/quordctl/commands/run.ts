@@ -10,11 +10,12 @@ import {
 import { variablesOf } from "../../../wire/key-files/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
+import { entriesOf, list } from "../../../client/transfer/index.ts";
 import { badArgs, define } from "../define.ts";
 import { become, keepBlocking, launchOf } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
-import { allowFlag, below, entriesOf, folderOf, orInvalid } from "./folders.ts";
-import { list, reader } from "./stored-keys.ts";
+import { allowFlag, below, folderOf, orInvalid } from "./folders.ts";
+import { reader } from "./stored-keys.ts";
 
 export const run = define({
   use: "run [options] --env <prefix> -- <program> [arguments]",

@@ -11,11 +11,12 @@ import {
   readTxn,
   undrain,
 } from "../../../client/directory/index.ts";
+import { list } from "../../../client/transfer/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, commandDeadline, define, defineSub, orExit } from "../define.ts";
 import { instancesView, servicesView } from "../printers/services.ts";
 import { serviceRun } from "./service-run.ts";
-import { list, reader } from "./stored-keys.ts";
+import { reader } from "./stored-keys.ts";
 
 const listServices = defineSub({
   use: "list",

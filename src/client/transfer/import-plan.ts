@@ -1,14 +1,17 @@
 import {
   bytesToKey,
   compareBytes,
+  concatBytes,
   EMPTY_BYTES,
   equalBytes,
   keyAfter,
-} from "../../../common/base/index.ts";
-import type { api, KeyRange } from "../../../wire/proto/index.ts";
-import { prefixRange } from "../../../client/core/index.ts";
-import type { KeyChange, Read } from "../../../client/history/index.ts";
-import { list } from "./stored-keys.ts";
+} from "../../common/base/index.ts";
+import type { Entry } from "../../wire/key-files/index.ts";
+import type { api, Init, KeyRange } from "../../wire/proto/index.ts";
+import { prefixRange } from "../core/index.ts";
+import { type KeyChange, kindOf, type Read } from "../history/index.ts";
+import { commitGuarded } from "../recipes/index.ts";
+import { list } from "./listing.ts";
 
 type Pair = Pick<api.KeyValue, "key" | "value">;
 
@@ -32,15 +35,24 @@ const NOTHING: Plan = {
   leased: 0,
 };
 
-/** `wanted` is in key order. Other keys with the prefix `pruned` are to go. Throws `Exit`. */
+/** The entries of a file as keys below a folder. */
+export function pairsBelow(folder: Uint8Array, entries: readonly Entry[]): Pair[] {
+  return entries.map(({ name, value }) => ({ key: concatBytes([folder, name]), value }));
+}
+
+/**
+ * `wanted` is in key order. Other keys with the prefix `pruned` are to go. With the revision of an
+ * earlier plan as `seen`, the result is that plan again. Rejects as `read` does.
+ */
 export async function planImport(
   read: Read,
   wanted: readonly Pair[],
   pruned: Uint8Array | undefined,
+  seen = 0,
 ): Promise<Plan> {
   const range = pruned === undefined ? spanOf(wanted) : prefixRange(pruned);
   if (range === undefined) return NOTHING;
-  const { revision, pairs } = await list(read, range);
+  const { revision, pairs } = await list(read, range, seen);
   const others = new Map(pairs.map((pair) => [bytesToKey(pair.key), pair]));
   const puts: KeyChange[] = [];
   const unchanged: Uint8Array[] = [];
@@ -63,6 +75,30 @@ export async function planImport(
     unchanged,
     leased: strays.length - deletes.length,
   };
+}
+
+export function countsOf(plan: Plan): Record<ReturnType<typeof kindOf> | "unchanged", number> {
+  const counts = { added: 0, changed: 0, deleted: 0, unchanged: plan.unchanged.length };
+  for (const change of plan.changes) counts[kindOf(change)]++;
+  return counts;
+}
+
+/**
+ * Makes all changes in one revision, and returns it. Undefined if others have written first:
+ * then nothing was changed, and a new plan is needed. Rejects like `commitGuarded`.
+ *
+ * A changed key needs no guard of its own: its put keeps its lease, and so fails if it is gone.
+ */
+export function commitImport(
+  send: (request: Init<api.TxnRequest>) => Promise<api.TxnResponse>,
+  { range, revision, unchanged: present, changes }: Plan,
+): Promise<number | undefined> {
+  return commitGuarded(send, { range, revision, present, operations: changes.map(operationOf) });
+}
+
+function operationOf({ before, after }: KeyChange): Init<api.RequestOp> {
+  if (after === undefined) return { requestDeleteRange: { key: before!.key } };
+  return { requestPut: { key: after.key, value: after.value, ignoreLease: before !== undefined } };
 }
 
 function spanOf(pairs: readonly Pair[]): KeyRange | undefined {

@@ -1,0 +1,29 @@
+import type { Entry } from "../../wire/key-files/index.ts";
+import type { api, KeyRange } from "../../wire/proto/index.ts";
+import { pagesOf } from "../core/index.ts";
+import type { Read } from "../history/index.ts";
+
+const PAGE_KEYS = 1000;
+
+export interface Listing {
+  readonly revision: number;
+  readonly pairs: readonly api.KeyValue[];
+}
+
+/** All pairs of a range, read in pages at one revision: by default the latest. */
+export async function list(read: Read, range: KeyRange, wanted = 0): Promise<Listing> {
+  let revision = wanted;
+  const pages = pagesOf(range, { pageSize: PAGE_KEYS }, async (rest) => {
+    const page = await read({ ...rest, revision });
+    revision ||= page.header!.revision;
+    return page;
+  });
+  const pairs: api.KeyValue[] = [];
+  for await (const page of pages) pairs.push(...page);
+  return { revision, pairs };
+}
+
+/** The pairs below a folder, as a file names them. */
+export function entriesOf(folder: Uint8Array, pairs: readonly api.KeyValue[]): Entry[] {
+  return pairs.map(({ key, value }) => ({ name: key.subarray(folder.length), value }));
+}
