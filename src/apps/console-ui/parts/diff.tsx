@@ -1,0 +1,61 @@
+import { useMemo } from "preact/hooks";
+import { EMPTY_BYTES } from "../../../common/base/index.ts";
+import { formatNumber } from "./bytes.tsx";
+import { diffRows, type Row } from "./diff-rows.ts";
+import { Text } from "./text.tsx";
+import "../styles/diff.css";
+
+interface Props {
+  /** Undefined if the key is missing on that side. */
+  readonly before: Uint8Array | undefined;
+  readonly after: Uint8Array | undefined;
+  /** A line above the diff, which then counts its lines, too. */
+  readonly title?: string;
+}
+
+const SIGNS = { same: "", removed: "−", added: "+" };
+const LAYOUTS = { text: "", json: "JSON, shown indented", hex: "shown in hex" };
+
+/** How two values differ: by lines, with the changed part of each line marked. */
+export function Diff({ before = EMPTY_BYTES, after = EMPTY_BYTES, title }: Props) {
+  const { rows, layout, added, removed } = useMemo(() => diffRows(before, after), [before, after]);
+  const nothing = after.length === 0 ? "The value is empty." : "The value is the same.";
+  return (
+    <div class={`diff diff-${layout}`}>
+      {title !== undefined && (
+        <div class="diff-head">
+          <h3 class="grow">{title}</h3>
+          <span class="muted small">{LAYOUTS[layout]}</span>
+          <span class="tone-success toned mono">+{formatNumber(added)}</span>
+          <span class="tone-danger toned mono">−{formatNumber(removed)}</span>
+        </div>
+      )}
+      {rows.length === 0 && <div class="diff-gap">{nothing}</div>}
+      {rows.map((row, at) => (
+        <DiffRow key={at} row={row} />
+      ))}
+    </div>
+  );
+}
+
+function DiffRow({ row }: { row: Row }) {
+  if (row.kind === "gap") return <div class="diff-gap">{row.text}</div>;
+  const [head, changed, tail] = row.parts.map(
+    (part) => part && <Text value={part} isMultiline charactersMax={part.length} />,
+  );
+  const Mark = row.kind === "added" ? "ins" : "del";
+  return (
+    <div class={`diff-row diff-${row.kind}`}>
+      <span class="diff-number" aria-hidden="true">
+        {row.number}
+      </span>
+      <span class="diff-sign">{SIGNS[row.kind]}</span>
+      <span class="diff-line">
+        {head}
+        {changed && <Mark>{changed}</Mark>}
+        {tail}
+        {row.lacksEnd && <span class="escape">no line end</span>}
+      </span>
+    </div>
+  );
+}

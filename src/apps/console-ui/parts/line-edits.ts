@@ -1,0 +1,48 @@
+/** What differs between two texts, by lines: the base of diffs and merges. */
+import { diffArrays } from "diff";
+
+/** The search takes quadratic time. Beyond these bounds, all that lies between counts as changed. */
+const SEARCH = { maxEditLength: 2000, timeout: 500 };
+
+/** `lines` replace the old lines from the index `from` up to, but without, `to`. */
+export interface LineEdit {
+  readonly from: number;
+  readonly to: number;
+  readonly lines: readonly string[];
+}
+
+/** Each line keeps its end, so the lines together are the text. */
+export function splitLines(text: string): string[] {
+  return text.match(/[^\n]*\n|[^\n]+/g) ?? [];
+}
+
+/** In order, with at least one unchanged line between two edits. */
+export function lineEdits(olds: readonly string[], news: readonly string[]): LineEdit[] {
+  const { head, tail } = commonEnds(olds, news);
+  const removed = olds.slice(head, olds.length - tail);
+  const added = news.slice(head, news.length - tail);
+  const runs = diffArrays(removed, added, SEARCH);
+  if (runs === undefined) return [{ from: head, to: head + removed.length, lines: added }];
+  const edits: LineEdit[] = [];
+  let at = head;
+  for (const run of runs) {
+    const from = at;
+    if (!run.added) at += run.count;
+    if (!run.added && !run.removed) continue;
+    const begun = edits.at(-1)?.to === from ? edits.pop()! : { from, lines: [] };
+    edits.push({ ...begun, to: at, lines: run.added ? run.value : begun.lines });
+  }
+  return edits;
+}
+
+/** How many items are equal at the beginning, and how many of the others at the end. */
+export function commonEnds(
+  a: ArrayLike<string>,
+  b: ArrayLike<string>,
+): { head: number; tail: number } {
+  const shorter = Math.min(a.length, b.length);
+  let [head, tail] = [0, 0];
+  while (head < shorter && a[head] === b[head]) head++;
+  while (head + tail < shorter && a[a.length - 1 - tail] === b[b.length - 1 - tail]) tail++;
+  return { head, tail };
+}
