@@ -44,6 +44,7 @@ export class ConsoleSite {
   serve(exchange: Exchange): void {
     const visit = new Visit(exchange);
     this.#answer(visit).catch((error: unknown) => visit.fail(this.#problemOf(error, visit)));
+    visit.dropUnwantedBody();
   }
 
   async #answer(visit: Visit): Promise<void> {
@@ -53,11 +54,12 @@ export class ConsoleSite {
     admit(exchange, this.#options);
     if (!isApiPath(path)) return await visit.body(0).then(() => this.#page.serve(exchange, reply));
     if (path === SESSION_PATH) return await this.#serveSession(visit);
-    const person = await this.#personOf(visit, { isWrite });
+    const person = this.#personOf(visit);
     if (isWrite && isReadOnly) {
       throw new Problem(403, `the console runs with --read-only, and serves no ${method}`);
     }
     const bytes = await visit.body(isWrite ? BODY_BYTES_MAX : 0);
+    await door.confirm(person, { isWrite });
     if (reply.signal.aborted) return;
     if (path.startsWith("/v1/")) this.#apiOf(person).serve(exchange, bytes);
     else await serveRoute(exchange, reply, { person, bytes, isTeam: door.isTeam });
@@ -83,14 +85,14 @@ export class ConsoleSite {
 
   async #info(visit: Visit): Promise<SessionInfo> {
     const { door, isReadOnly } = this.#options;
-    const { client, name: user } = await this.#personOf(visit, { isWrite: false });
+    const { client, name: user } = this.#personOf(visit);
     const server = await this.#about.server(client);
     return { isReadOnly, isTeam: door.isTeam, user, endpoints: client.endpoints, ...server };
   }
 
-  async #personOf(visit: Visit, request: { isWrite: boolean }): Promise<Person> {
+  #personOf(visit: Visit): Person {
     const { door } = this.#options;
-    visit.person = await door.personOf(visit.token, request);
+    visit.person = door.personOf(visit.token);
     if (visit.person !== undefined) return visit.person;
     const advice = door.isTeam ? "sign in" : "open a new link from the terminal";
     throw new Problem(401, `there is no session, or it has ended: ${advice}`);

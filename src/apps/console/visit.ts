@@ -22,7 +22,7 @@ export class Visit {
     return this.exchange.method !== "GET" && this.exchange.method !== "HEAD";
   }
 
-  /** Rejects with `Problem`. */
+  /** Call before any `await`: a connection keeps no bytes for later. Rejects with `Problem`. */
   async body(bytesMax: number): Promise<Uint8Array> {
     const body = await this.#read(bytesMax);
     if (typeof body !== "string") return body;
@@ -30,6 +30,10 @@ export class Visit {
       body === TOO_MANY_BODIES ? 429 : body.includes("too large") ? 413 : 400,
       body,
     );
+  }
+
+  dropUnwantedBody(): void {
+    void this.#read(0);
   }
 
   async fail(problem: Problem): Promise<void> {

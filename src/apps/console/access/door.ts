@@ -6,8 +6,10 @@ export interface Door {
   readonly isTeam: boolean;
   /** Returns the token of a new session. `form` is the JSON of the page. Rejects with `Problem`. */
   signIn(form: Readonly<Record<string, unknown>>, peer: string): Promise<string>;
-  /** The person of a session; undefined if it has ended. Rejects if the cluster cannot tell. */
-  personOf(token: string, request: { readonly isWrite: boolean }): Promise<Person | undefined>;
+  /** The person of a session; undefined if it has ended. */
+  personOf(token: string): Person | undefined;
+  /** Rejects with `StatusError` unless the cluster still knows the person. */
+  confirm(person: Person, request: { readonly isWrite: boolean }): Promise<void>;
   signOut(token: string): void;
   /** What a person learns if the cluster has refused the credentials of a call. */
   refusal(person: Person, reason: string): Problem;

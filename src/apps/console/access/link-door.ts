@@ -34,9 +34,12 @@ export class LinkDoor implements Door {
     return this.#sessions.add(this.operator);
   }
 
-  async personOf(token: string): Promise<Person | undefined> {
+  personOf(token: string): Person | undefined {
     return this.#sessions.find(token);
   }
+
+  /** The operator may do whatever the cluster lets quordctl do. */
+  async confirm(): Promise<void> {}
 
   signOut(token: string): void {
     this.#sessions.end(token);
