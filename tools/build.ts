@@ -7,6 +7,7 @@ import { createHash } from "node:crypto";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { build, type BuildOptions, type Plugin } from "esbuild";
 import { callers } from "./callers.ts";
+import { buildConsolePage } from "./console/build.ts";
 import { SNAPSHOT_FLAGS } from "./launcher.ts";
 import { buildLibraries } from "./library/build.ts";
 import { serverLoader, toolLoader } from "./loaders.ts";
@@ -92,7 +93,7 @@ await build({ ...BUNDLE, entryPoints: ["src/apps/console/index.ts"], outfile: "d
 for (const [library, file] of Object.entries(LICENSES)) {
   copyFileSync(`${root}node_modules/${library}/${file}`, `${root}dist/${library}.LICENSE`);
 }
-await Promise.all([buildLibraries(), buildSnapshot()]);
+await Promise.all([buildLibraries(), buildConsolePage(), buildSnapshot()]);
 
 /** The start-up snapshot of the tools. Without one they work, too, but start more slowly. */
 async function buildSnapshot(): Promise<void> {

@@ -4,6 +4,7 @@ import { spawn } from "node:child_process";
 const CHECKS: Readonly<Record<string, readonly string[]>> = {
   types: ["tsc", "-p", "."],
   "types of pure rooms": ["tsc", "-p", "tools/pure"],
+  "types of the console's page": ["tsc", "-p", "src/apps/console-ui"],
   lint: ["oxlint", "--deny-warnings", "src", "test", "tools", "bench"],
   format: ["biome", "format", "."],
   rooms: ["node", "tools/tidy.ts"],

@@ -20,8 +20,10 @@ function problemOf(source: Source, room: Room, one: Import): string | undefined 
   const isAllowed =
     room.imports.includes(target.name) || (one.isTypeOnly && room.types.includes(target.name));
   if (!isAllowed) return `${room.name} may not import ${target.name}`;
-  if (one.target !== `${target.path}/index.ts`) return `imports ${one.target} past its face`;
-  return undefined;
+  // The console's page is compiled without Node's types, which the face of its process needs.
+  const isAnswerType = room.name === "console-ui" && one.target.endsWith("-types.ts");
+  if (one.target === `${target.path}/index.ts` || isAnswerType) return undefined;
+  return `imports ${one.target} past its face`;
 }
 
 /** Inside one room: no import from a later subfolder. The face may import all. */

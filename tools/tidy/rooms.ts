@@ -130,6 +130,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     agent: { kind: "edge", imports: "*" },
     console: { kind: "edge", imports: "*", folders: "access api ." },
     "console-loader": { kind: "edge", imports: "", types: "console" },
+    "console-ui": { kind: "edge", imports: "base key-files", types: "console" },
   },
   commands: {
     quord: { kind: "edge", imports: "*" },

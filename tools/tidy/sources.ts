@@ -31,14 +31,14 @@ const TEST_FILE = /(\.test|testkit)\.ts$/;
 
 /** Imports, exports from another file, `import()`, and files that are started as a thread. */
 const IMPORTS: readonly RegExp[] = [
-  /^(?:import|export)(?<type> type)?\b[^;"]*?"(?<file>\.[^"]+\.ts)"/gm,
+  /^(?:import|export)(?<type> type)?\b[^;"]*?"(?<file>\.[^"]+\.tsx?)"/gm,
   /(?<type>\btypeof )?\bimport\("(?<file>\.[^"]+)"\)/g,
   /\bnew URL\("(?<file>\.[^"]+\.ts)"/g,
 ];
 
 /** All sources of the checkout but the generated ones. */
 export function readSources(root: string): Source[] {
-  return globSync("{src,test,tools,bench}/**/*.ts", { cwd: root })
+  return globSync("{src,test,tools,bench}/**/*.{ts,tsx}", { cwd: root })
     .filter((path) => !path.startsWith("src/wire/proto/gen/"))
     .sort()
     .map((path) => parseSource(path, readFileSync(join(root, path), "utf8")));

@@ -2,11 +2,13 @@
 import { ROOMS } from "./rooms.ts";
 import { at, type Source } from "./sources.ts";
 
-/** Where the three commands begin. */
+/** Where the three commands and the console's page begin, and what the build adds to the page. */
 const ENTRIES = [
   "src/commands/quord/main.ts",
   "src/commands/quordctl/main.ts",
   "src/commands/quordutl/main.ts",
+  "src/apps/console-ui/main.tsx",
+  "src/apps/console-ui/shell/buffer.ts",
 ];
 
 export function unusedFiles(sources: readonly Source[]): string[] {

@@ -24,9 +24,12 @@ const EXCEPTIONS: Readonly<Record<string, RegExp>> = {
   "src/common/base/bytes.ts": /Buffer/,
 };
 
+/** The room that wraps Node's timers, and the one that runs in a browser. */
+const OWN_TIMERS: ReadonlySet<string> = new Set(["timers", "console-ui"]);
+
 export function checkWords(source: Source): string[] {
   const { room } = source;
-  if (room === undefined || source.isTest || room.name === "timers") return [];
+  if (room === undefined || source.isTest || OWN_TIMERS.has(room.name)) return [];
   const words = room.kind === "edge" ? TIMERS : [...FORBIDDEN[room.kind], /\bBuffer\b/];
   const where = room.kind === "edge" ? "outside the room timers" : `in a ${room.kind} room`;
   return source.lines.flatMap((line, i) => {

@@ -1,0 +1,18 @@
+/**
+ * The console's page. It runs in a browser, and talks only to the process that has served it
+ * (`apps/console`). `shell` has what all views stand on, `parts` and `styles` what they are made of.
+ */
+import "./styles/tokens.css";
+import "./styles/base.css";
+import "./styles/parts.css";
+import "./styles/shell.css";
+import { render } from "preact";
+import { App } from "./shell/app.tsx";
+import { followLinks } from "./shell/router.ts";
+import { startSession } from "./shell/session.ts";
+import { applyTheme } from "./shell/theme.ts";
+
+applyTheme();
+followLinks();
+startSession();
+render(<App />, document.body);

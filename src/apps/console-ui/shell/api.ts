@@ -1,0 +1,216 @@
+/** Requests to the console's process, and hooks that load with them. */
+import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+import { href, type Params } from "./bytes.ts";
+import { Store, useStore, visibility } from "./store.ts";
+
+/** Why a request has failed (RFC 9457). The status is 0 if the console's process gave no answer. */
+export class Problem extends Error {
+  readonly status: number;
+  /** The `ETag` of the response: with 412, the key's present revision in quotes. */
+  readonly etag: string | undefined;
+  /** All members of the problem's JSON. */
+  readonly members: Readonly<Record<string, unknown>>;
+
+  constructor(
+    status: number,
+    detail: string,
+    more: Partial<Pick<Problem, "etag" | "members">> = {},
+  ) {
+    super(detail);
+    this.status = status;
+    this.etag = more.etag;
+    this.members = more.members ?? {};
+  }
+
+  /** Whether the console or the cluster is away, so that the same request may succeed later. */
+  get isPassing(): boolean {
+    return [0, 429, 503, 504].includes(this.status);
+  }
+}
+
+export function problemOf(error: unknown): Problem {
+  if (error instanceof Problem) return error;
+  return new Problem(500, error instanceof Error ? error.message : String(error));
+}
+
+/** A refused code or password leaves the present session as it is. */
+const SIGN_IN = "POST/api/session";
+
+/** The token of the session. */
+export const token = new Store<string | undefined>(undefined);
+/** What the last request that failed has missed. The banner looks for it, and clears this. */
+export const lost = new Store<"console" | "cluster" | undefined>(undefined);
+
+export interface RequestOptions {
+  readonly params?: Params;
+  /** Bytes and texts are sent as they are, anything else as JSON. */
+  readonly body?: unknown;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Resolves with a response of status 2xx or 304. Rejects with `Problem`, unless it is aborted. */
+export async function request(
+  method: string,
+  path: string,
+  options: RequestOptions = {},
+): Promise<Response> {
+  const { params, body, signal = null } = options;
+  const isRaw = body === undefined || typeof body === "string" || body instanceof Uint8Array;
+  const sentToken = token.value;
+  const headers = {
+    ...(sentToken !== undefined && { Authorization: `Bearer ${sentToken}` }),
+    ...(!isRaw && { "Content-Type": "application/json" }),
+    ...options.headers,
+  };
+  const content = (isRaw ? (body ?? null) : JSON.stringify(body)) as BodyInit | null;
+  const response = await fetch(href(path, params), {
+    method,
+    headers,
+    body: content,
+    signal,
+  }).catch(() => {
+    signal?.throwIfAborted();
+    lost.set("console");
+    throw new Problem(0, "The console's process does not answer.");
+  });
+  if (response.ok || response.status === 304) return response;
+  if (response.status === 401 && token.value === sentToken && method + path !== SIGN_IN)
+    token.set(undefined);
+  if (response.status === 503) lost.set("cluster");
+  const members = (await response.json().catch(() => ({}))) as { detail?: string };
+  const etag = response.headers.get("ETag") ?? undefined;
+  throw new Problem(response.status, members.detail ?? `status ${response.status}`, {
+    etag,
+    members,
+  });
+}
+
+/** `path` may have a query of its own if there are no `params`, as the `next` of a page has. */
+export function getJson<T>(path: string, params: Params = {}, signal?: AbortSignal): Promise<T> {
+  return send<T>("GET", path, { params, signal });
+}
+
+/** Resolves with the JSON of the answer. */
+export async function send<T = unknown>(
+  method: string,
+  path: string,
+  options: RequestOptions = {},
+): Promise<T> {
+  const response = await request(method, path, options);
+  return (response.status === 204 ? undefined : await response.json()) as T;
+}
+
+/** Saves the answer to a GET as a file. A link cannot do that, since it sends no token. */
+export async function download(path: string, params: Params, fileName: string): Promise<void> {
+  saveFile(await (await request("GET", path, { params })).blob(), fileName);
+}
+
+export function saveFile(content: Blob, fileName: string): void {
+  const url = URL.createObjectURL(content);
+  Object.assign(document.createElement("a"), { href: url, download: fileName }).click();
+  setTimeout(() => URL.revokeObjectURL(url), 60_000);
+}
+
+export interface Load<T> {
+  /** The last answer for the present dependencies. It stays while a reload runs or is passing. */
+  readonly data: T | undefined;
+  readonly problem: Problem | undefined;
+  readonly isLoading: boolean;
+  /** Loads again. If a load is running, one more follows it. */
+  readonly reload: () => void;
+}
+
+type Loader<T> = (signal: AbortSignal) => Promise<T>;
+
+const RETRY_MS = 2000;
+
+/** Loads when a dependency changes, and tries again for as long as the problem is passing. */
+export function useLoad<T>(load: Loader<T>, dependencies: readonly unknown[]): Load<T> {
+  const latest = useRef(load);
+  latest.current = load;
+  // The identity of this function stands for the dependencies.
+  const subject = useCallback(() => {}, dependencies);
+  const [state, setState] = useState<{
+    subject?: unknown;
+    data?: T;
+    problem?: Problem;
+    isLoading?: boolean;
+  }>({});
+  const start = useRef(() => {});
+  useEffect(() => {
+    const abort = new AbortController();
+    const { signal } = abort;
+    let data: T | undefined;
+    let wanted = 0;
+    const run = async () => {
+      if (signal.aborted || ++wanted > 1) return;
+      setState((old) => (old.subject === subject ? { ...old, isLoading: true } : old));
+      let problem: Problem | undefined;
+      try {
+        data = await latest.current(signal);
+      } catch (error) {
+        problem = problemOf(error);
+        if (!problem.isPassing) data = undefined;
+      }
+      if (signal.aborted) return;
+      setState({ subject, ...(data !== undefined && { data }), ...(problem && { problem }) });
+      const isWantedAgain = wanted > 1;
+      wanted = 0;
+      if (isWantedAgain) void run();
+    };
+    start.current = () => void run();
+    start.current();
+    return () => abort.abort();
+  }, [subject]);
+  const reload = useCallback(() => start.current(), []);
+  const {
+    data,
+    problem,
+    isLoading = false,
+  } = state.subject === subject ? state : { data: undefined, problem: undefined, isLoading: true };
+  useTimer(reload, problem?.isPassing === true && !isLoading ? RETRY_MS : undefined);
+  return { data, problem, isLoading, reload };
+}
+
+/** As `useLoad`, and again `everyMs` after each answer. It rests while the tab is hidden. */
+export function usePoll<T>(
+  load: Loader<T>,
+  dependencies: readonly unknown[],
+  everyMs: number,
+): Load<T> {
+  const result = useLoad(load, dependencies);
+  useTimer(result.reload, result.isLoading ? undefined : everyMs);
+  useEffect(() => visibility.listen(() => visibility.value && result.reload()), []);
+  return result;
+}
+
+/** Calls `tick` every `everyMs`, if that is a number and somebody can see the tab. */
+export function useTimer(tick: () => void, everyMs: number | undefined): void {
+  const isVisible = useStore(visibility);
+  const latest = useRef(tick);
+  latest.current = tick;
+  useEffect(() => {
+    if (everyMs === undefined || !isVisible) return undefined;
+    const timer = setInterval(() => latest.current(), everyMs);
+    return () => clearInterval(timer);
+  }, [everyMs, isVisible]);
+}
+
+export interface Action<A extends unknown[]> {
+  /** Never rejects. Does nothing while an earlier run lasts. */
+  readonly run: (...args: A) => Promise<void>;
+  readonly isBusy: boolean;
+  readonly problem: Problem | undefined;
+}
+
+/** The state of what a button does. */
+export function useAction<A extends unknown[]>(act: (...args: A) => Promise<unknown>): Action<A> {
+  const [state, setState] = useState<Problem | "busy" | undefined>(undefined);
+  const run = async (...args: A) => {
+    if (state === "busy") return;
+    setState("busy");
+    setState(await act(...args).then(() => undefined, problemOf));
+  };
+  return { run, isBusy: state === "busy", problem: state === "busy" ? undefined : state };
+}

@@ -1,0 +1,90 @@
+/** The URL is the state of the page. A plain `<a href={href(…)}>` moves without loading it again. */
+import { useLayoutEffect } from "preact/hooks";
+import { bytesToAnyText } from "../../../common/base/index.ts";
+import { href, type Params, parseQuery } from "./bytes.ts";
+import { Store, useStore } from "./store.ts";
+
+export { href };
+
+export interface Route {
+  readonly path: string;
+  /** The same array for as long as the parameter stays the same, so it can be a hook's dependency. */
+  bytes(name: string): Uint8Array | undefined;
+  text(name: string): string | undefined;
+  /** Undefined unless the parameter is a whole number. */
+  number(name: string): number | undefined;
+  /** The URL of this route with some parameters changed, or removed by `undefined`. */
+  with(changes: Params): string;
+}
+
+let params = new Map<string, Uint8Array>();
+let shownUrl = "";
+const current = new Store(readRoute());
+/** Each asks whether its component may be left for a route. */
+const guards = new Set<(url: URL) => boolean>();
+
+export const useRoute = (): Route => useStore(current);
+
+export function navigate(url: string, { replace = false } = {}): void {
+  if (url === shownUrl || !mayLeave(url)) return;
+  history[replace ? "replaceState" : "pushState"](null, "", url);
+  current.set(readRoute());
+}
+
+/** While `hasChanges`, asks before the tab closes, or the path, `key` or `rev` changes. */
+export function useLeaveGuard(hasChanges: boolean): void {
+  useLayoutEffect(() => {
+    if (!hasChanges) return undefined;
+    const place = ({ pathname, search }: URL | Location) => {
+      const query = parseQuery(search);
+      return href(pathname, { key: query.get("key"), rev: query.get("rev") });
+    };
+    const here = place(location);
+    const guard = (url: URL) => place(url) === here || confirm("Discard your unsaved changes?");
+    const hold = (event: Event) => event.preventDefault();
+    guards.add(guard);
+    addEventListener("beforeunload", hold);
+    return () => {
+      guards.delete(guard);
+      removeEventListener("beforeunload", hold);
+    };
+  }, [hasChanges]);
+}
+
+export function followLinks(): void {
+  addEventListener("popstate", () => {
+    if (mayLeave(location.href)) current.set(readRoute());
+    else history.pushState(null, "", shownUrl);
+  });
+  addEventListener("click", (event) => {
+    const link = (event.target as Element).closest("a");
+    const isPlain = !(event.metaKey || event.ctrlKey || event.shiftKey || event.altKey);
+    if (link === null || !isPlain || event.defaultPrevented) return;
+    if (link.origin !== location.origin || link.hasAttribute("download")) return;
+    event.preventDefault();
+    navigate(link.pathname + link.search);
+  });
+}
+
+function mayLeave(url: string): boolean {
+  return [...guards].every((guard) => guard(new URL(url, location.href)));
+}
+
+function readRoute(): Route {
+  const path = location.pathname;
+  const query = parseQuery(location.search);
+  for (const [name, bytes] of query) {
+    const before = params.get(name);
+    if (before?.join() === bytes.join()) query.set(name, before);
+  }
+  params = query;
+  shownUrl = path + location.search;
+  const text = (name: string) => (query.has(name) ? bytesToAnyText(query.get(name)!) : undefined);
+  return {
+    path,
+    text,
+    bytes: (name) => query.get(name),
+    number: (name) => (/^\d{1,15}$/.test(text(name) ?? "") ? Number(text(name)) : undefined),
+    with: (changes) => href(path, { ...Object.fromEntries(query), ...changes }),
+  };
+}

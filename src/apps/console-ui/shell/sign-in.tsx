@@ -1,0 +1,58 @@
+import type { ComponentChildren } from "preact";
+import { Button } from "../parts/button.tsx";
+import { Field } from "../parts/field.tsx";
+import { Logo } from "../parts/icons.tsx";
+import { Loading, ProblemNotice } from "../parts/states.tsx";
+import { useAction } from "./api.ts";
+import { entry, signIn } from "./session.ts";
+import { useStore } from "./store.ts";
+
+/** Shows its children to a person with a session, and to others the way to one. */
+export function SignedIn({ children }: { children: ComponentChildren }) {
+  const state = useStore(entry);
+  if (state.kind === "in") return <>{children}</>;
+  if (state.kind === "unknown") return <Loading />;
+  return <main class="sign-in">{state.isTeam ? <PasswordForm /> : <NeedsLink />}</main>;
+}
+
+function NeedsLink() {
+  return (
+    <div class="stack">
+      <Logo />
+      <h1>This tab needs a new link</h1>
+      <p class="muted">
+        A link opens the console once, in one tab. Open the newest link from the terminal where{" "}
+        <code>quordctl console</code> or <code>quord dev</code> runs.
+      </p>
+    </div>
+  );
+}
+
+function PasswordForm() {
+  const { run, isBusy, problem } = useAction((form: FormData) =>
+    signIn({ name: form.get("name") as string, password: form.get("password") as string }),
+  );
+  const submit = (event: Event) => {
+    event.preventDefault();
+    void run(new FormData(event.currentTarget as HTMLFormElement));
+  };
+  return (
+    <form class="stack" onSubmit={submit}>
+      <Logo />
+      <div>
+        <h1>Sign in</h1>
+        <p class="muted">Use your own user of the cluster.</p>
+      </div>
+      <Field label="User">
+        <input name="name" autocomplete="username" autocapitalize="off" required autofocus />
+      </Field>
+      <Field label="Password">
+        <input name="password" type="password" autocomplete="current-password" required />
+      </Field>
+      <ProblemNotice problem={problem} />
+      <Button kind="primary" type="submit" isBusy={isBusy}>
+        Sign in
+      </Button>
+    </form>
+  );
+}

@@ -1,0 +1,5 @@
+import { Page } from "../../parts/page.tsx";
+
+export function ServicesView() {
+  return <Page title="Services" />;
+}
