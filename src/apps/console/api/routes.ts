@@ -1,4 +1,8 @@
+import { countPrefix, deletePrefix, exportPrefix, importFile, previewImport } from "./prefix.ts";
 import type { Route } from "./request.ts";
+import { getValue } from "./value.ts";
+
+const IMPORT = ["prefix", "name", "format", "prune"];
 
 /**
  * What only the console needs, by method and path; `/v1/` has the rest, and `/api/session` belongs
@@ -6,4 +10,11 @@ import type { Route } from "./request.ts";
  */
 export const ROUTES: Readonly<
   Record<`${"GET" | "POST" | "PUT" | "DELETE"} /api/${string}`, Route>
-> = {};
+> = {
+  "GET /api/value": { handler: getValue, parameters: ["key", "rev"] },
+  "GET /api/prefix": { handler: countPrefix, parameters: ["prefix"] },
+  "DELETE /api/prefix": { handler: deletePrefix, parameters: ["prefix", "seen"] },
+  "GET /api/export": { handler: exportPrefix, parameters: ["prefix", "format", "rev"] },
+  "POST /api/import/preview": { handler: previewImport, parameters: IMPORT, takesBytes: true },
+  "POST /api/import": { handler: importFile, parameters: [...IMPORT, "seen"], takesBytes: true },
+};

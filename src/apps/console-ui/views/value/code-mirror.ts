@@ -1,0 +1,111 @@
+/** CodeMirror, set up for stored values. It is loaded on demand. */
+import { defaultKeymap, history, historyKeymap } from "@codemirror/commands";
+import { json } from "@codemirror/lang-json";
+import { yaml } from "@codemirror/lang-yaml";
+import { bracketMatching, HighlightStyle, syntaxHighlighting } from "@codemirror/language";
+import { search, searchKeymap } from "@codemirror/search";
+import {
+  EditorView,
+  highlightActiveLineGutter,
+  highlightSpecialChars,
+  keymap,
+  lineNumbers,
+} from "@codemirror/view";
+import { tags } from "@lezer/highlight";
+import { visibleText } from "../../parts/text.tsx";
+import { exactLineEnds } from "./line-ends.ts";
+import type { Language } from "./syntax.ts";
+
+export interface EditorOptions {
+  readonly text: string;
+  readonly language: Language;
+  readonly onChange: (text: string) => void;
+  /** For Ctrl+S and Ctrl+Enter. */
+  readonly onSave: () => void;
+}
+
+const LANGUAGES = { json, yaml, text: () => [] };
+
+/**
+ * In a shadow root, CodeMirror builds its styles with the CSS object model, which the content
+ * policy allows. In the document itself it would add a `style` element.
+ */
+export function openEditor(host: HTMLElement, options: EditorOptions): EditorView {
+  const root = host.shadowRoot ?? host.attachShadow({ mode: "open" });
+  const save = () => (options.onSave(), true);
+  return new EditorView({
+    root,
+    parent: root,
+    doc: options.text,
+    extensions: [
+      exactLineEnds,
+      escapes,
+      LANGUAGES[options.language](),
+      syntaxHighlighting(colors),
+      theme,
+      lineNumbers(),
+      highlightActiveLineGutter(),
+      bracketMatching(),
+      history(),
+      search({ top: true }),
+      keymap.of(["Mod-s", "Mod-Enter"].map((key) => ({ key, run: save }))),
+      keymap.of([...defaultKeymap, ...historyKeymap, ...searchKeymap]),
+      EditorView.lineWrapping,
+      EditorView.contentAttributes.of({ "aria-label": "Value", tabindex: "0" }),
+      EditorView.updateListener.of(({ docChanged, state }) => {
+        if (docChanged) options.onChange(state.doc.toString());
+      }),
+    ],
+  });
+}
+
+/** These characters never get into the DOM, where a browser might drop or replace them. */
+const escapes = highlightSpecialChars({
+  specialChars: /(?![\t\n])[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\ufffc\uffff]/gu,
+  render: (code) => {
+    const textContent = visibleText(String.fromCodePoint(code));
+    return Object.assign(document.createElement("span"), { className: "escape", textContent });
+  },
+});
+
+const colors = HighlightStyle.define([
+  { tag: tags.propertyName, color: "var(--syntax-name)" },
+  { tag: tags.string, color: "var(--syntax-string)" },
+  { tag: [tags.number, tags.bool, tags.null], color: "var(--syntax-literal)" },
+  { tag: tags.comment, color: "var(--text-muted)" },
+]);
+
+const control = {
+  border: "1px solid var(--border-strong)",
+  borderRadius: "4px",
+  background: "var(--surface)",
+  color: "inherit",
+  font: "inherit",
+};
+
+const theme = EditorView.theme({
+  "&": { height: "100%", fontSize: "var(--size-mono)" },
+  "&.cm-focused": { outline: "none" },
+  ".cm-scroller": { fontFamily: "var(--font-mono)", lineHeight: "1.65" },
+  ".cm-content": { padding: "8px 0", caretColor: "var(--text) !important" },
+  ".cm-line": { padding: "0 12px" },
+  ".cm-gutters": { border: "none", background: "none", color: "var(--text-muted)" },
+  ".cm-lineNumbers .cm-gutterElement": { minWidth: "5ch", padding: "0" },
+  ".cm-activeLineGutter": { background: "none", color: "var(--text)" },
+  ".cm-panels": {
+    borderColor: "var(--border)",
+    background: "var(--surface-sunken)",
+    color: "inherit",
+  },
+  ".cm-search": { fontFamily: "var(--font)", "& [name=close]": { color: "inherit" } },
+  ".cm-textfield": control,
+  ".cm-button": control,
+  ".cm-searchMatch": { background: "var(--warning-soft)", outline: "1px solid var(--warning)" },
+  ".escape": {
+    margin: "0 1px",
+    padding: "0 2px",
+    borderRadius: "3px",
+    background: "var(--warning-soft)",
+    color: "var(--warning)",
+  },
+});

@@ -1,0 +1,137 @@
+/** Deletes remove no more than the person has seen: a later put refuses them. */
+import { useState } from "preact/hooks";
+import type { PrefixAnswer, Written } from "../../../console/api/value-types.ts";
+import { Button } from "../../parts/button.tsx";
+import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { Dialog } from "../../parts/dialog.tsx";
+import { Diff } from "../../parts/diff.tsx";
+import { Field } from "../../parts/field.tsx";
+import { Loaded, Notice, ProblemNotice } from "../../parts/states.tsx";
+import { Text } from "../../parts/text.tsx";
+import { getJson, send, useAction, useLoad } from "../../shell/api.ts";
+import { keyOf } from "../../shell/bytes.ts";
+import { Author } from "./about.tsx";
+import { usePreviewedWrite } from "./previewed-write.tsx";
+import { deleteKey, readKey, type Stored } from "./stored.ts";
+import { toastWithUndo } from "./undo.ts";
+
+/** For more keys, the person has to type their number. */
+const CASUAL_KEYS_MAX = 100;
+
+export function DeleteKeyDialog({
+  keyBytes: key,
+  seen: first,
+  onClose,
+}: {
+  keyBytes: Uint8Array;
+  seen: Stored;
+  onClose: () => void;
+}) {
+  const [seen, setSeen] = useState(first);
+  const remove = useAction(async () => {
+    const revision = await deleteKey(key, seen.revision);
+    if (revision !== undefined) toastWithUndo("Deleted the key", { key }, revision);
+    const now = revision === undefined ? await readKey(key) : undefined;
+    if (now?.pair) setSeen(now);
+    else onClose();
+  });
+  const footer = (
+    <>
+      <Button autofocus onClick={onClose}>
+        Cancel
+      </Button>
+      <Button kind="danger" type="submit" isBusy={remove.isBusy}>
+        Delete
+      </Button>
+    </>
+  );
+  return (
+    <Dialog title="Delete this key?" footer={footer} onClose={onClose} onSubmit={remove.run}>
+      <ProblemNotice problem={remove.problem} />
+      <p class="value-list mono">
+        <Text value={key} />
+      </p>
+      {seen !== first && (
+        <>
+          <Notice tone="warning">
+            <Author of={seen} /> has just changed it, so it was not deleted.
+          </Notice>
+          <Diff before={first.value} after={seen.value} />
+        </>
+      )}
+      <p class="muted">Its history keeps the value until a compaction.</p>
+    </Dialog>
+  );
+}
+
+export function DeletePrefixDialog({
+  prefix,
+  onClose,
+}: {
+  prefix: Uint8Array;
+  onClose: () => void;
+}) {
+  const load = useLoad((signal) => getJson<PrefixAnswer>("/api/prefix", { prefix }, signal), []);
+  const [typed, setTyped] = useState("");
+  const { count = 0, seen } = load.data ?? {};
+  const asks = count > CASUAL_KEYS_MAX;
+  const isReady =
+    count > 0 && !load.isLoading && (!asks || typed.replaceAll(/\D/g, "") === `${count}`);
+  const remove = usePreviewedWrite(load, async () => {
+    const { revision } = await send<Written>("DELETE", "/api/prefix", { params: { prefix, seen } });
+    toastWithUndo(`Deleted ${counted(count, "key")}`, { prefix }, revision);
+    onClose();
+  });
+  const footer = (
+    <>
+      <Button autofocus onClick={onClose}>
+        Cancel
+      </Button>
+      <Button kind="danger" type="submit" disabled={!isReady} isBusy={remove.isBusy}>
+        Delete {count > 0 && counted(count, "key")}
+      </Button>
+    </>
+  );
+  return (
+    <Dialog
+      title="Delete all keys with this prefix?"
+      footer={footer}
+      onClose={onClose}
+      onSubmit={() => isReady && remove.run()}
+    >
+      {remove.notice}
+      <Loaded load={load} needs="the permission to read all of these keys">
+        {({ keys }) => (
+          <>
+            <p>
+              <b>{counted(count, "key")}</b> {count === 1 ? "begins" : "begin"} with{" "}
+              <Text class="mono" value={prefix} />.
+            </p>
+            {count > 0 && (
+              <ul class="value-list">
+                {keys.map((one, at) => (
+                  <li key={at} class="mono">
+                    <Text value={keyOf(one)} charactersMax={200} />
+                  </li>
+                ))}
+                {count > keys.length && (
+                  <li class="muted">and {formatNumber(count - keys.length)} more</li>
+                )}
+              </ul>
+            )}
+          </>
+        )}
+      </Loaded>
+      {asks && (
+        <Field label="Type the number of keys to confirm">
+          <input
+            inputMode="numeric"
+            autocomplete="off"
+            value={typed}
+            onInput={(event) => setTyped(event.currentTarget.value)}
+          />
+        </Field>
+      )}
+    </Dialog>
+  );
+}

@@ -1,0 +1,205 @@
+/** An edit, from the editor through the review to the save, or to a conflict and back. */
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import { bytesToAnyText, equalBytes, indentJson, isJson } from "../../../../common/base/index.ts";
+import { Button } from "../../parts/button.tsx";
+import { Notice } from "../../parts/states.tsx";
+import { Tabs } from "../../parts/tabs.tsx";
+import { token } from "../../shell/api.ts";
+import { useLeaveGuard } from "../../shell/router.ts";
+import { useSession } from "../../shell/session.ts";
+import { Author } from "./about.tsx";
+import { bytesOf, type Draft, hexDraft, problemOf, textDraft } from "./draft.ts";
+import { Editor } from "./editor.tsx";
+import { hasMergeMarks } from "./merge.ts";
+import { ConflictDialog, ReviewDialog } from "./save-dialogs.tsx";
+import { isOpaque, type Stored } from "./stored.ts";
+import { languageOf } from "./syntax.ts";
+
+export interface Edit {
+  /** What the person has seen, and so may replace. */
+  readonly base: Stored;
+  readonly draft: Draft;
+}
+
+export const editOf = (base: Stored, value = base.value): Edit => ({
+  base,
+  draft: isOpaque(base) ? hexDraft(value) : textDraft(value),
+});
+
+type Step =
+  | { readonly kind: "edit" }
+  | { readonly kind: "review"; readonly mine: Uint8Array }
+  | { readonly kind: "conflict"; readonly mine: Uint8Array; readonly theirs: Stored };
+
+interface Props {
+  readonly keyBytes: Uint8Array;
+  readonly start: Edit;
+  /** The key as the page has last read it. */
+  readonly latest: Stored | undefined;
+  readonly onDone: () => void;
+}
+
+export function Editing({ keyBytes, start, latest, onDone }: Props) {
+  const [edit, setEdit] = useState(start);
+  const [step, setStep] = useState<Step>({ kind: "edit" });
+  const { base, draft } = edit;
+  const pristine = useMemo(
+    () => (draft.notation === "hex" ? hexDraft : textDraft)(base.value),
+    [base, draft.notation],
+  );
+  const hasChanges =
+    draft.text !== pristine.text || draft.notation !== pristine.notation || !base.pair;
+  const problem = useMemo(() => problemOf(draft), [draft]);
+  const language = useMemo(
+    () => languageOf(bytesToAnyText(keyBytes), bytesToAnyText(start.base.value)),
+    [],
+  );
+  useLeaveGuard(hasChanges);
+  useRescue(keyBytes, hasChanges ? edit : undefined);
+  const theirs = latest && isNewer(latest, base) ? latest : undefined;
+
+  const review = () => {
+    if (!hasChanges || problem) return;
+    const mine = bytesOf(draft);
+    setStep(theirs ? { kind: "conflict", mine, theirs } : { kind: "review", mine });
+  };
+  const resolve = (newBase: Stored, mine: Uint8Array, next: "edit" | "review") => {
+    setEdit(editOf(newBase, mine));
+    setStep({ kind: next, mine });
+  };
+  const cancel = () => (!hasChanges || confirm("Discard your unsaved changes?")) && onDone();
+  const back = () => setStep({ kind: "edit" });
+  const setDraft = (next: Draft) => setEdit({ base, draft: next });
+  return (
+    <>
+      <Warnings edit={edit} theirs={theirs} />
+      <div class="value-frame">
+        <DraftBar draft={draft} isValid={!problem} onChange={setDraft} />
+        <Editor
+          text={draft.text}
+          language={draft.notation === "hex" ? "text" : language}
+          takesFocus
+          onChange={(text) => setDraft({ ...draft, text })}
+          onSave={review}
+        />
+      </div>
+      <div class="row">
+        <p class="grow field-error" role="alert">
+          {problem}
+        </p>
+        <Button onClick={cancel}>Cancel</Button>
+        <Button
+          kind="primary"
+          icon="diff"
+          title="Ctrl+S"
+          disabled={!hasChanges || problem !== undefined}
+          onClick={review}
+        >
+          Review changes
+        </Button>
+      </div>
+      {step.kind === "review" && (
+        <ReviewDialog
+          {...{ keyBytes, base, language, onDone }}
+          mine={step.mine}
+          onClose={back}
+          onConflict={(found) => setStep({ ...step, kind: "conflict", theirs: found })}
+        />
+      )}
+      {step.kind === "conflict" && (
+        <ConflictDialog
+          {...step}
+          base={base}
+          onClose={back}
+          onDiscard={onDone}
+          onResolve={resolve}
+        />
+      )}
+    </>
+  );
+}
+
+/** A key that is put again with the same value, as by a heartbeat, is no news. */
+function isNewer(latest: Stored, base: Stored): boolean {
+  if (latest.pair === undefined) return base.pair !== undefined;
+  return latest.revision > base.revision && !equalBytes(latest.value, base.value);
+}
+
+function Warnings({ edit: { base, draft }, theirs }: { edit: Edit; theirs: Stored | undefined }) {
+  return (
+    <>
+      {base.kubernetes && (
+        <Notice tone="warning">
+          Kubernetes does not check what is saved here. Prefer kubectl.
+        </Notice>
+      )}
+      {theirs && (
+        <Notice tone="warning">
+          <Author of={theirs} /> has {theirs.pair ? "changed" : "deleted"} this key while you were
+          editing. The review will show both sides.
+        </Notice>
+      )}
+      {hasMergeMarks(draft.text) && (
+        <Notice tone="accent">
+          Where you both have changed the same lines, keep what you want, and remove the marks
+          around it.
+        </Notice>
+      )}
+    </>
+  );
+}
+
+const NOTATIONS = [
+  { id: "text", title: "Text" },
+  { id: "hex", title: "Hex" },
+] as const;
+
+function DraftBar({
+  draft,
+  isValid,
+  onChange,
+}: {
+  draft: Draft;
+  isValid: boolean;
+  onChange: (draft: Draft) => void;
+}) {
+  const selected = draft.notation === "hex" ? "hex" : "text";
+  const convert = (to: typeof selected) => {
+    if (isValid && to !== selected) onChange((to === "hex" ? hexDraft : textDraft)(bytesOf(draft)));
+  };
+  const isOneLine = !draft.text.trimEnd().includes("\n");
+  return (
+    <div class="value-bar">
+      <Tabs label="Edit as" tabs={NOTATIONS} selected={selected} onSelect={convert} />
+      <span class="grow" />
+      {isOneLine && isJson(draft.text) && (
+        <Button isSmall onClick={() => onChange({ ...draft, text: indentJson(draft.text) })}>
+          Indent
+        </Button>
+      )}
+    </div>
+  );
+}
+
+/** The edit that was open when the session ended. It waits for the same user to sign in again. */
+let interrupted: { key: Uint8Array; user: string | undefined; edit: Edit } | undefined;
+
+function useRescue(key: Uint8Array, edit: Edit | undefined): void {
+  const { user } = useSession();
+  const latest = useRef(edit);
+  latest.current = edit;
+  useLayoutEffect(
+    () => () => {
+      if (token.value === undefined && latest.current)
+        interrupted = { key, user, edit: latest.current };
+    },
+    [],
+  );
+}
+
+export function takeInterruptedEdit(key: Uint8Array, user: string | undefined): Edit | undefined {
+  const found = interrupted;
+  if (found === undefined || found.user !== user || !equalBytes(found.key, key)) return undefined;
+  interrupted = undefined;
+  return found.edit;
+}

@@ -1,0 +1,36 @@
+import { useLayoutEffect, useRef } from "preact/hooks";
+import { Failure, Loading } from "../../parts/states.tsx";
+import { useLoad } from "../../shell/api.ts";
+import type { EditorOptions } from "./code-mirror.ts";
+
+interface Props extends EditorOptions {
+  readonly takesFocus?: boolean;
+}
+
+/** A `text` that the editor has not reported itself starts it anew. So does another language. */
+export function Editor(props: Props) {
+  const { data: code, problem } = useLoad(() => import("./code-mirror.ts"), []);
+  const host = useRef<HTMLDivElement>(null);
+  const latest = useRef(props);
+  latest.current = props;
+  const shown = useRef({ text: props.text, starts: 0 }).current;
+  if (props.text !== shown.text)
+    Object.assign(shown, { text: props.text, starts: shown.starts + 1 });
+  useLayoutEffect(() => {
+    const view = code?.openEditor(host.current!, {
+      ...props,
+      onChange: (text) => latest.current.onChange((shown.text = text)),
+      onSave: () => latest.current.onSave(),
+    });
+    if (props.takesFocus) view?.focus();
+    return () => view?.destroy();
+  }, [code, shown.starts, props.language]);
+  if (problem !== undefined) return <Failure problem={problem} onRetry={() => location.reload()} />;
+  return code ? (
+    <div key="editor" ref={host} class="value-editor" />
+  ) : (
+    <div class="value-editor">
+      <Loading />
+    </div>
+  );
+}

@@ -1,0 +1,179 @@
+import { useMemo, useState } from "preact/hooks";
+import type { ImportChange, ImportPreview, Written } from "../../../console/api/value-types.ts";
+import { Badge } from "../../parts/badge.tsx";
+import { Button } from "../../parts/button.tsx";
+import { counted, formatNumber } from "../../parts/bytes.tsx";
+import { Dialog } from "../../parts/dialog.tsx";
+import { Diff } from "../../parts/diff.tsx";
+import { Field } from "../../parts/field.tsx";
+import { Loading, ProblemNotice } from "../../parts/states.tsx";
+import { Text } from "../../parts/text.tsx";
+import { Problem, send, useLoad } from "../../shell/api.ts";
+import { keyOf, valueOf } from "../../shell/bytes.ts";
+import { Below, FORMATS } from "./export-dialog.tsx";
+import { usePreviewedWrite } from "./previewed-write.tsx";
+import { toastWithUndo } from "./undo.ts";
+
+const TONES = {
+  added: "success",
+  changed: "warning",
+  deleted: "danger",
+  unchanged: "neutral",
+} as const;
+/** The console's process takes no longer body. */
+const FILE_BYTES_MAX = 10 * 1024 * 1024;
+/** Of more changes, each diff opens by a click. */
+const OPEN_CHANGES_MAX = 10;
+
+/** Does what `quordctl import` does, after showing what its `--dry-run` would. */
+export function ImportDialog({ prefix, onClose }: { prefix: Uint8Array; onClose: () => void }) {
+  const [file, setFile] = useState<File | undefined>(undefined);
+  const [format, setFormat] = useState("auto");
+  const [prune, setPrune] = useState(false);
+  const params = { prefix, name: file?.name, format, prune };
+  const load = useLoad(
+    async (signal) => {
+      if (file === undefined) return undefined;
+      if (file.size > FILE_BYTES_MAX)
+        throw new Problem(413, "The file is too large: use quordctl import.");
+      const body = new Uint8Array(await file.arrayBuffer());
+      return {
+        body,
+        ...(await send<ImportPreview>("POST", "/api/import/preview", { params, body, signal })),
+      };
+    },
+    [file, format, prune],
+  );
+  const { data } = load;
+  const total = data ? data.counts.added + data.counts.changed + data.counts.deleted : 0;
+  const isReady = total > 0 && !load.isLoading;
+  const write = usePreviewedWrite(load, async () => {
+    const { body, seen, folder } = data!;
+    const { revision } = await send<Written>("POST", "/api/import", {
+      params: { ...params, seen },
+      body,
+    });
+    toastWithUndo(`Imported ${counted(total, "change")}`, { prefix: keyOf(folder) }, revision);
+    onClose();
+  });
+  const footer = (
+    <>
+      <span class="grow muted">{isReady && "All changes are one transaction."}</span>
+      <Button onClick={onClose}>Cancel</Button>
+      <Button
+        kind={data?.counts.deleted ? "danger" : "primary"}
+        type="submit"
+        disabled={!isReady}
+        isBusy={write.isBusy}
+      >
+        Import {total > 0 && counted(total, "change")}
+      </Button>
+    </>
+  );
+  return (
+    <Dialog
+      isWide
+      title={
+        <>
+          Import keys <Below folder={data ? keyOf(data.folder) : prefix} />
+        </>
+      }
+      footer={footer}
+      onClose={onClose}
+      onSubmit={() => isReady && write.run()}
+    >
+      <div class="value-choices">
+        <Field label="File" hint="Maps nest with slashes. Keys keep their leases.">
+          <input
+            type="file"
+            autofocus
+            onChange={(event) => setFile(event.currentTarget.files?.[0])}
+          />
+        </Field>
+        <Field label="Format">
+          <select value={format} onChange={(event) => setFormat(event.currentTarget.value)}>
+            <option value="auto">By the file's name</option>
+            {FORMATS.map(({ id, title }) => (
+              <option key={id} value={id}>
+                {title}
+              </option>
+            ))}
+          </select>
+        </Field>
+      </div>
+      <label class="value-check">
+        <input
+          type="checkbox"
+          checked={prune}
+          onChange={(event) => setPrune(event.currentTarget.checked)}
+        />
+        Delete the keys that the file lacks, except those with a lease
+      </label>
+      {write.notice}
+      <ProblemNotice problem={load.problem} />
+      {data ? <Preview preview={data} total={total} /> : file && load.isLoading && <Loading />}
+    </Dialog>
+  );
+}
+
+function Preview({
+  preview: { counts, leased, changes },
+  total,
+}: {
+  preview: ImportPreview;
+  total: number;
+}) {
+  const kinds = Object.keys(TONES) as (keyof typeof TONES)[];
+  return (
+    <>
+      <div class="row" role="status">
+        {total === 0 && <b>The keys have these values already.</b>}
+        {kinds.map(
+          (kind) =>
+            counts[kind] > 0 && (
+              <Badge key={kind} tone={TONES[kind]}>
+                {formatNumber(counts[kind])} {kind}
+              </Badge>
+            ),
+        )}
+        {leased > 0 && <Badge>{formatNumber(leased)} kept for a lease</Badge>}
+      </div>
+      {changes.map((change) => (
+        <Change
+          key={change.key ?? change.keyBase64}
+          change={change}
+          opens={total <= OPEN_CHANGES_MAX}
+        />
+      ))}
+      {total > changes.length && (
+        <p class="muted">and {formatNumber(total - changes.length)} more</p>
+      )}
+    </>
+  );
+}
+
+function Change({ change, opens }: { change: ImportChange; opens: boolean }) {
+  const [isOpen, setOpen] = useState(opens);
+  const [before, after] = useMemo(
+    () => [change.before, change.after].map((pair) => pair && valueOf(pair)),
+    [change],
+  );
+  return (
+    <details
+      class="value-change"
+      open={isOpen}
+      onToggle={(event) => setOpen(event.currentTarget.open)}
+    >
+      <summary>
+        <Text class="mono" value={keyOf(change)} />{" "}
+        <Badge tone={TONES[change.type]}>{change.type}</Badge>
+      </summary>
+      {isOpen &&
+        (before || after ? (
+          <Diff before={before} after={after} />
+        ) : (
+          <p class="muted">The preview has no room for this value.</p>
+        ))}
+    </details>
+  );
+}

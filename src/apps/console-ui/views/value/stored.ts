@@ -1,0 +1,59 @@
+/** Reads a key, and writes it only if it is still as it was read. */
+import { EMPTY_BYTES } from "../../../../common/base/index.ts";
+import type { ValueAnswer, Written } from "../../../console/api/value-types.ts";
+import { isBinary } from "../../parts/value-kind.ts";
+import { getJson, problemOf, send } from "../../shell/api.ts";
+import { valueOf } from "../../shell/bytes.ts";
+
+export interface Stored extends ValueAnswer {
+  /** Empty if the key is missing. */
+  readonly value: Uint8Array;
+  /** Of the last change; 0 if the key is missing. */
+  readonly revision: number;
+}
+
+export async function readKey(
+  key: Uint8Array,
+  rev?: number,
+  signal?: AbortSignal,
+): Promise<Stored> {
+  const answer = await getJson<ValueAnswer>("/api/value", { key, rev }, signal);
+  const { pair } = answer;
+  return { ...answer, value: pair ? valueOf(pair) : EMPTY_BYTES, revision: pair?.modRevision ?? 0 };
+}
+
+/** Whether hex suits the value better than text. */
+export function isOpaque({ value, kubernetes }: Stored): boolean {
+  return kubernetes === undefined ? isBinary(value) : kubernetes.encoding !== "json";
+}
+
+/**
+ * Keeps the key's lease. Resolves with the new revision, or with undefined if the key is not at the
+ * revision `over` any more, where 0 stands for a missing key. Rejects with `Problem`.
+ */
+export function writeKey(
+  key: Uint8Array,
+  body: Uint8Array,
+  over: number,
+): Promise<number | undefined> {
+  const params = { key, ttl: over === 0 ? undefined : "keep" };
+  return unlessChanged(send("PUT", "/v1/keys", { params, body, headers: conditionOf(over) }));
+}
+
+/** Resolves like `writeKey`. */
+export function deleteKey(key: Uint8Array, over: number): Promise<number | undefined> {
+  return unlessChanged(send("DELETE", "/v1/keys", { params: { key }, headers: conditionOf(over) }));
+}
+
+function conditionOf(revision: number): Record<string, string> {
+  return revision === 0 ? { "If-None-Match": "*" } : { "If-Match": `"${revision}"` };
+}
+
+async function unlessChanged(write: Promise<Written>): Promise<number | undefined> {
+  try {
+    return (await write).revision;
+  } catch (error) {
+    if (problemOf(error).status === 412) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,68 @@
+/** What language a value is in, and colors for reading it. The editor has real parsers. */
+import { isJson } from "../../../../common/base/index.ts";
+
+export type Language = "json" | "yaml" | "text";
+
+const SAMPLE_CHARACTERS = 4096;
+const YAML_NAME = /^(?:- )?["']?[\w./-]+["']?:(?:[ \r]|$)/;
+
+/** `name` is the key. Broken JSON is JSON only if the key says so. */
+export function languageOf(name: string, text: string): Language {
+  if (/\.ya?ml$/i.test(name)) return "yaml";
+  if (/\.json$/i.test(name) || isJson(text)) return "json";
+  const lines = text.slice(0, SAMPLE_CHARACTERS).split("\n");
+  const [first = "", second] = lines.filter((line) => !/^\s*(#|---|$)/.test(line));
+  return second !== undefined && YAML_NAME.test(first) ? "yaml" : "text";
+}
+
+export interface Token {
+  readonly kind: "name" | "string" | "literal" | "comment" | undefined;
+  readonly text: string;
+}
+
+/** Longer lines stay plain, which bounds the time of the expressions. */
+const COLORED_CHARACTERS_MAX = 1000;
+const QUOTED = String.raw`"(?:[^"\\]|\\.)*"`;
+const LITERAL = String.raw`true|false|null|-?\d[\d.eE+-]*`;
+const PATTERNS = {
+  json: new RegExp(`(?<name>${QUOTED}(?=:))|(?<string>${QUOTED})|(?<literal>${LITERAL})`, "g"),
+  yaml: new RegExp(
+    [
+      String.raw`(?<name>(?:${QUOTED}|[\w./][\w./-]*)(?=:(?:\s|$)))`,
+      String.raw`(?<string>${QUOTED}|(?<=[:-] )'[^']*')`,
+      String.raw`(?<literal>(?<=[:-] )(?:${LITERAL})(?=\s*$|\s+#))`,
+      String.raw`(?<comment>(?<!\S)#.*)`,
+    ].join("|"),
+    "g",
+  ),
+};
+
+/** The tokens together are the line. */
+export function tokensOf(line: string, language: Language): Token[] {
+  if (language === "text" || line.length > COLORED_CHARACTERS_MAX)
+    return [{ kind: undefined, text: line }];
+  const tokens: Token[] = [];
+  let at = 0;
+  for (const { 0: text, index, groups } of line.matchAll(PATTERNS[language])) {
+    const kind = Object.keys(groups!).find((name) => groups![name]) as Token["kind"];
+    tokens.push({ kind: undefined, text: line.slice(at, index) }, { kind, text });
+    at = index + text.length;
+  }
+  tokens.push({ kind: undefined, text: line.slice(at) });
+  return tokens.filter(({ text }) => text !== "");
+}
+
+/** The parser of YAML would hold up the page for seconds with a longer text. */
+export const YAML_CHARACTERS_MAX = 200_000;
+
+/** Why a text is not in its language, if that is so. */
+export async function syntaxProblem(text: string, language: Language): Promise<string | undefined> {
+  if (language === "yaml" && text.length <= YAML_CHARACTERS_MAX)
+    return (await import("./yaml.ts")).yamlProblem(text);
+  try {
+    if (language === "json") JSON.parse(text.replace(/^\uFEFF/, ""));
+    return undefined;
+  } catch (error) {
+    return (error as SyntaxError).message;
+  }
+}

@@ -1,0 +1,24 @@
+/** What needs a parser of YAML. It is loaded on demand. */
+import { isScalar, parseAllDocuments, parseDocument, visit } from "yaml";
+
+/** The first mistake, with its line. */
+export function yamlProblem(text: string): string | undefined {
+  const [error] = parseAllDocuments(text).flatMap(({ errors }) => errors);
+  return error?.message.split("\n")[0]!.replace(/:$/, "");
+}
+
+/** Keeps the order of members, and long whole numbers. */
+export function jsonAsYaml(json: string): string {
+  const document = parseDocument(json, {
+    intAsBigInt: true,
+    uniqueKeys: false,
+    compat: "yaml-1.1",
+  });
+  visit(document, {
+    Value(_, node) {
+      if (isScalar(node)) delete node.type;
+      else node.flow = false;
+    },
+  });
+  return document.toString({ lineWidth: 0 });
+}

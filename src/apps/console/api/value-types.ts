@@ -1,0 +1,83 @@
+/** The answers about one value, and about all keys of a prefix. */
+
+/** As in `/v1/`: bytes that are not UTF-8 are in base64. */
+export interface KeyJson {
+  readonly key?: string;
+  readonly keyBase64?: string;
+}
+
+export interface PairJson extends KeyJson {
+  readonly value?: string;
+  readonly valueBase64?: string;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  readonly lease?: string;
+}
+
+export type KubernetesObject =
+  | { readonly encoding: "encrypted"; readonly provider: string }
+  | {
+      readonly encoding: "json" | "protobuf";
+      readonly apiVersion: string;
+      readonly kind: string;
+      readonly name: string;
+      /** Empty for an object of the whole cluster. */
+      readonly namespace: string;
+      /** Each is `name=value`. */
+      readonly labels: readonly string[];
+    };
+
+/** `GET /api/value?key=&rev=` */
+export interface ValueAnswer {
+  /** Missing if there is no such key. */
+  readonly pair?: PairJson;
+  /** Of the last change, if the server knows them. The time is in RFC 3339. */
+  readonly time?: string | undefined;
+  readonly author?: string | undefined;
+  readonly kubernetes?: KubernetesObject | undefined;
+}
+
+/** `GET /api/prefix?prefix=`: what `DELETE /api/prefix?prefix=&seen=` would delete. */
+export interface PrefixAnswer {
+  readonly seen: number;
+  readonly count: number;
+  /** The first few. */
+  readonly keys: readonly KeyJson[];
+}
+
+/** The answer to a write. A rollback to the revision before this one undoes it. */
+export interface Written {
+  readonly revision: number;
+}
+
+/** `GET /api/export?prefix=&format=&rev=` */
+export interface ExportAnswer {
+  /** The prefix, with a slash behind it if it ends with a letter or a digit. */
+  readonly folder: KeyJson;
+  readonly revision: number;
+  readonly count: number;
+  /** Keys with a lease, which the file does not hold. */
+  readonly leased: number;
+  readonly text: string;
+}
+
+/**
+ * `POST /api/import/preview?prefix=&name=&format=&prune=` with a file as the body.
+ * `POST /api/import` with the same and `seen` makes these changes, or answers 409.
+ */
+export interface ImportPreview {
+  readonly folder: KeyJson;
+  readonly seen: number;
+  readonly counts: Readonly<Record<"added" | "changed" | "deleted" | "unchanged", number>>;
+  /** Keys that only their leases save from pruning. */
+  readonly leased: number;
+  /** The first changes. Once the answer is large, they come without values. */
+  readonly changes: readonly ImportChange[];
+}
+
+export interface ImportChange extends KeyJson {
+  readonly type: "added" | "changed" | "deleted";
+  readonly before?: PairJson | undefined;
+  readonly after?: PairJson | undefined;
+}
