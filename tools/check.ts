@@ -5,6 +5,7 @@ const CHECKS: Readonly<Record<string, readonly string[]>> = {
   types: ["tsc", "-p", "."],
   "types of pure rooms": ["tsc", "-p", "tools/pure"],
   "types of the console's page": ["tsc", "-p", "src/apps/console-ui"],
+  "types of the page's tests": ["tsc", "-p", "tools/console"],
   lint: ["oxlint", "--deny-warnings", "src", "test", "tools", "bench"],
   format: ["biome", "format", "."],
   rooms: ["node", "tools/tidy.ts"],

@@ -14,7 +14,7 @@ const ENTRIES = [
 export function unusedFiles(sources: readonly Source[]): string[] {
   const imported = new Set([...ENTRIES, ...sources.flatMap(targetsOf)]);
   return sources
-    .filter(({ path, isTest }) => !isTest && !imported.has(path))
+    .filter(({ path, isTest }) => !isTest && !imported.has(path) && !path.endsWith(".d.ts"))
     .map((source) => at(source, 1, "nothing imports this file"));
 }
 

@@ -1,37 +1,47 @@
 import { Icon } from "../parts/icons.tsx";
 import { getJson, lost, problemOf, usePoll } from "./api.ts";
+import { refreshSession, useSession } from "./session.ts";
 import { useStore } from "./store.ts";
 
-const PROBE_MS = 1000;
+const PROBE_MS = { whileFine: 3000, whileLost: 1000 };
+/** The console waits much longer for a cluster than a person should wait for the news. */
+const PATIENCE_MS = 4000;
 
 /** Says that the cluster or the console is away, until it is back. */
 export function Banner() {
   const what = useStore(lost);
-  return <div role="status">{what !== undefined && <Lost what={what} />}</div>;
-}
-
-function Lost({ what }: { what: "console" | "cluster" }) {
-  usePoll(probe, [], PROBE_MS);
+  const { version } = useSession();
+  const check = async (signal: AbortSignal) => {
+    const missing = await probe(signal);
+    if (signal.aborted) return;
+    lost.set(missing);
+    if (missing === undefined && version === "") await refreshSession();
+  };
+  usePoll(check, [], what === undefined ? PROBE_MS.whileFine : PROBE_MS.whileLost);
   return (
-    <p class="banner">
-      <Icon name="unplugged" />
-      {what === "console" ? (
-        <span>
-          <b>The console does not answer.</b> Is <code>quordctl console</code> still running? Trying
-          again…
-        </span>
-      ) : (
-        <span>
-          <b>The cluster does not answer.</b> What you see may be out of date. Trying again…
-        </span>
+    <div role="status">
+      {what !== undefined && (
+        <p class="banner">
+          <Icon name="unplugged" />
+          <span>
+            <b>The {what} does not answer.</b>{" "}
+            {what === "console"
+              ? "Does it still run in your terminal?"
+              : "What you see may be out of date."}{" "}
+            Trying again…
+          </span>
+        </p>
       )}
-    </p>
+    </div>
   );
 }
 
 /** A linearizable read needs a leader. A refusal is an answer, too. */
-async function probe(signal: AbortSignal): Promise<void> {
-  const read = getJson("/v1/keys", { prefix: "\0", limit: 1, values: false }, signal);
+async function probe(stop: AbortSignal): Promise<typeof lost.value> {
+  const patience = AbortSignal.timeout(PATIENCE_MS);
+  const params = { prefix: "\0", limit: 1, values: false };
+  const read = getJson("/v1/keys", params, AbortSignal.any([stop, patience]));
   const problem = await read.then(() => undefined, problemOf);
-  if (!signal.aborted && problem?.isPassing !== true) lost.set(undefined);
+  if (problem === undefined || (!problem.isPassing && !patience.aborted)) return undefined;
+  return problem.status === 0 ? "console" : "cluster";
 }

@@ -74,7 +74,7 @@ function unescapeBytes(text: string): Uint8Array {
   const parts = text.replaceAll("+", " ").split(/%([\da-f]{2})/i);
   return Uint8Array.from(
     parts.flatMap((part, at) =>
-      at % 2 === 0 ? [...textToBytes(part)] : Number.parseInt(part, 16),
+      at % 2 === 0 ? Array.from(textToBytes(part)) : Number.parseInt(part, 16),
     ),
   );
 }

@@ -3,6 +3,7 @@ import type { Route } from "./request.ts";
 import { getValue } from "./value.ts";
 
 const IMPORT = ["prefix", "name", "format", "prune"];
+import { readableKeys, searchKeys } from "./search.ts";
 
 /**
  * What only the console needs, by method and path; `/v1/` has the rest, and `/api/session` belongs
@@ -17,4 +18,9 @@ export const ROUTES: Readonly<
   "GET /api/export": { handler: exportPrefix, parameters: ["prefix", "format", "rev"] },
   "POST /api/import/preview": { handler: previewImport, parameters: IMPORT, takesBytes: true },
   "POST /api/import": { handler: importFile, parameters: [...IMPORT, "seen"], takesBytes: true },
+  "GET /api/search": {
+    handler: searchKeys,
+    parameters: ["prefix", "q", "except", "after", "limit", "rev"],
+  },
+  "GET /api/readable": { handler: readableKeys, parameters: [] },
 };

@@ -1,5 +1,125 @@
-import { Page } from "../../parts/page.tsx";
+/** The view Keys: the tree at the left; at the right the chosen key, and what changes. */
+import "./keys.css";
+import { useState } from "preact/hooks";
+import { bytesToKey, EMPTY_BYTES } from "../../../../common/base/index.ts";
+import { Button, LinkButton } from "../../parts/button.tsx";
+import { Empty } from "../../parts/states.tsx";
+import { Text } from "../../parts/text.tsx";
+import { href, useRoute } from "../../shell/router.ts";
+import { useSession } from "../../shell/session.ts";
+import {
+  CreateDialog,
+  DeletePrefixDialog,
+  ExportDialog,
+  ImportDialog,
+  ValuePane,
+} from "../value/index.ts";
+import { Browser } from "./browser.tsx";
+import { Feed } from "./feed.tsx";
+import { PastDialog, PastNotice } from "./past.tsx";
+import { parentOf, unlessEmpty } from "./paths.ts";
+
+const CRUMBS_MAX = 6;
+
+const DIALOGS = {
+  create: CreateDialog,
+  delete: DeletePrefixDialog,
+  import: ImportDialog,
+  export: ExportDialog,
+  past: PastDialog,
+};
 
 export function KeysView() {
-  return <Page title="Keys" />;
+  const route = useRoute();
+  const prefix = route.bytes("prefix") ?? EMPTY_BYTES;
+  const key = unlessEmpty(route.bytes("key") ?? EMPTY_BYTES);
+  const rev = route.number("rev") || undefined;
+  return (
+    <div class="keys" data-has-key={key !== undefined}>
+      <div class="page-head">
+        <Crumbs prefix={prefix} rev={rev} />
+        <Actions prefix={prefix} isPast={rev !== undefined} />
+      </div>
+      {rev !== undefined && <PastNotice rev={rev} />}
+      <div class="keys-panes">
+        <Browser prefix={prefix} rev={rev} />
+        <div class="keys-value">
+          {key === undefined ? (
+            <Empty icon="key" title="Choose a key">
+              <kbd>/</kbd> searches, the arrow keys move in the tree, and <kbd>Enter</kbd> opens.
+            </Empty>
+          ) : (
+            <>
+              <LinkButton
+                class="keys-back"
+                kind="quiet"
+                icon="arrow-left"
+                href={route.with({ key: undefined })}
+              >
+                Back to the tree
+              </LinkButton>
+              <ValuePane keyBytes={key} revision={rev} />
+            </>
+          )}
+        </div>
+        {rev === undefined && <Feed key={bytesToKey(prefix)} prefix={prefix} />}
+      </div>
+    </div>
+  );
+}
+
+function Crumbs({ prefix, rev }: { prefix: Uint8Array; rev: number | undefined }) {
+  const folders: Uint8Array[] = [];
+  for (let at = prefix; at.length > 0 && folders.length < CRUMBS_MAX; at = parentOf(at))
+    folders.unshift(at);
+  return (
+    <h1 class="keys-crumbs">
+      <a href={href("/keys", { rev })}>Keys</a>
+      {folders.map((folder, at) => (
+        <a key={folder.length} href={href("/keys", { prefix: folder, rev })}>
+          <Text value={folder.subarray(folders[at - 1]?.length)} charactersMax={60} />
+        </a>
+      ))}
+    </h1>
+  );
+}
+
+function Actions({ prefix, isPast }: { prefix: Uint8Array; isPast: boolean }) {
+  const canWrite = !useSession().isReadOnly && !isPast;
+  const [open, setOpen] = useState<keyof typeof DIALOGS | undefined>(undefined);
+  const OpenDialog = open && DIALOGS[open];
+  const title = (text: string) => <span class="keys-action">{text}</span>;
+  return (
+    <div class="keys-actions">
+      <LinkButton
+        kind="quiet"
+        icon="history"
+        href={href("/history", { prefix: unlessEmpty(prefix) })}
+      >
+        {title("History")}
+      </LinkButton>
+      <Button kind="quiet" icon="undo" onClick={() => setOpen("past")}>
+        {title("As it was")}
+      </Button>
+      <Button kind="quiet" icon="download" onClick={() => setOpen("export")}>
+        {title("Export")}
+      </Button>
+      {canWrite && (
+        <Button kind="quiet" icon="upload" onClick={() => setOpen("import")}>
+          {title("Import")}
+        </Button>
+      )}
+      {canWrite && prefix.length > 0 && (
+        <Button kind="quiet" icon="trash" onClick={() => setOpen("delete")}>
+          {title("Delete folder")}
+        </Button>
+      )}
+      {canWrite && (
+        <Button kind="primary" icon="plus" onClick={() => setOpen("create")}>
+          New key
+        </Button>
+      )}
+      {OpenDialog && <OpenDialog prefix={prefix} onClose={() => setOpen(undefined)} />}
+    </div>
+  );
 }

@@ -1,0 +1,170 @@
+/** The left side of the view: the field for a search, and the tree. */
+import { useEffect, useRef, useState } from "preact/hooks";
+import { concatBytes } from "../../../../common/base/index.ts";
+import type { Readable } from "../../../console/api/search-types.ts";
+import { LinkButton } from "../../parts/button.tsx";
+import { Icon } from "../../parts/icons.tsx";
+import { Empty, Loaded } from "../../parts/states.tsx";
+import { Text } from "../../parts/text.tsx";
+import { getJson, useLoad } from "../../shell/api.ts";
+import { keyOf, startsWith } from "../../shell/bytes.ts";
+import { href, navigate, useRoute } from "../../shell/router.ts";
+import { useListing } from "./listing.ts";
+import { folderOf, parentOf, unlessEmpty } from "./paths.ts";
+import { Branch, hasRows, Rows } from "./rows.tsx";
+import { folderSource, searchSource, type Source } from "./sources.ts";
+import { Tree } from "./tree.tsx";
+
+/** A search starts when the person has stopped typing for so long. */
+const TYPING_MS = 150;
+
+interface Scope {
+  readonly prefix: Uint8Array;
+  readonly rev: number | undefined;
+}
+
+export function Browser({ prefix, rev }: Scope) {
+  const route = useRoute();
+  const q = route.bytes("q");
+  const frame = useRef<HTMLDivElement>(null);
+  const source = folderSource(prefix, rev);
+  const goUp = () =>
+    navigate(route.with({ q: undefined, prefix: unlessEmpty(q ? prefix : parentOf(prefix)) }));
+  return (
+    <section class="keys-browser" aria-label="Tree">
+      <SearchField isAtTop={prefix.length === 0} onDone={() => frame.current!.focus()} />
+      <Tree frame={frame} onUp={goUp}>
+        {q?.length ? (
+          <Results prefix={prefix} rev={rev} q={q} />
+        ) : (
+          <Folder key={source.id} source={source} />
+        )}
+      </Tree>
+    </section>
+  );
+}
+
+function SearchField({ isAtTop, onDone }: { isAtTop: boolean; onDone: () => void }) {
+  const route = useRoute();
+  const q = route.text("q") ?? "";
+  const field = useRef<HTMLInputElement>(null);
+  // What is typed, until the URL has it.
+  const [typed, setTyped] = useState<string | undefined>(undefined);
+  const search = (text: string) => {
+    navigate(route.with({ q: text || undefined }), { replace: q !== "" });
+    setTyped(undefined);
+  };
+  useEffect(() => {
+    if (typed === undefined) return undefined;
+    const timer = setTimeout(() => search(field.current!.value), TYPING_MS);
+    return () => clearTimeout(timer);
+  }, [typed, route]);
+  useEffect(() => {
+    const focus = (event: KeyboardEvent) => {
+      const isTyping = (event.target as Element).closest(
+        "input, textarea, select, dialog, [contenteditable]",
+      );
+      if (event.key !== "/" || event.ctrlKey || event.metaKey || isTyping) return;
+      event.preventDefault();
+      field.current!.focus();
+      field.current!.select();
+    };
+    addEventListener("keydown", focus);
+    return () => removeEventListener("keydown", focus);
+  }, []);
+  const onKeyDown = (event: KeyboardEvent) => {
+    if (!["Enter", "ArrowDown", "Escape"].includes(event.key) || event.isComposing) return;
+    event.preventDefault();
+    search(event.key === "Escape" ? "" : field.current!.value);
+    onDone();
+  };
+  const label = isAtTop ? "Search keys" : "Search this folder";
+  return (
+    <div class="keys-search" role="search">
+      <Icon name="search" />
+      <input
+        ref={field}
+        type="search"
+        aria-label={label}
+        placeholder={label}
+        autocapitalize="off"
+        autocomplete="off"
+        spellcheck={false}
+        value={typed ?? q}
+        onInput={(event) => setTyped(event.currentTarget.value)}
+        onKeyDown={onKeyDown}
+      />
+      <kbd class="optional" aria-hidden="true">
+        /
+      </kbd>
+    </div>
+  );
+}
+
+function Folder({ source }: { source: Source }) {
+  const listing = useListing(source);
+  const { prefix, rev } = source;
+  if (hasRows(listing)) return <Rows listing={listing} level={1} from={folderOf(prefix).length} />;
+  if (listing.load.problem?.status === 403) return <Denied rev={rev} />;
+  return (
+    <Loaded load={listing.load}>
+      {() => (
+        <Empty icon="folder" title={rev === undefined ? "No keys here" : "There were no keys here"}>
+          {rev === undefined
+            ? "Create or import some. Keys that others write appear by themselves."
+            : "Choose another folder or revision."}
+        </Empty>
+      )}
+    </Loaded>
+  );
+}
+
+/** The store finds a beginning at once, but must look at each key for the rest. */
+function Results({ prefix, rev, q }: Scope & { q: Uint8Array }) {
+  const beginning = startsWith(q, prefix) ? q : concatBytes([prefix, q]);
+  const groups = [
+    { title: "Begins with", source: folderSource(beginning, rev) },
+    { title: "Contains", source: searchSource({ prefix, q, rev, except: beginning }) },
+  ];
+  return (
+    <>
+      {groups.map(({ title, source }) => (
+        <div key={source.id} role="group" aria-label={title}>
+          <p class="tree-heading" aria-hidden="true">
+            {title}
+          </p>
+          <Branch source={source} level={1} from={folderOf(prefix).length} whenEmpty="No match" />
+        </div>
+      ))}
+    </>
+  );
+}
+
+/** A folder cannot be listed in part, so a user with few rights needs the way to their keys. */
+function Denied({ rev }: Pick<Scope, "rev">) {
+  const { data, problem } = useLoad((signal) => getJson<Readable>("/api/readable", {}, signal), []);
+  const links = data?.ranges.map(({ isPrefix, ...json }) => {
+    const bytes = keyOf(json);
+    const url = href("/keys", {
+      prefix: isPrefix ? bytes : undefined,
+      key: isPrefix ? undefined : bytes,
+      rev,
+    });
+    return (
+      <LinkButton key={url} href={url} icon={isPrefix ? "folder" : "file"}>
+        <Text value={bytes} charactersMax={32} />
+      </LinkButton>
+    );
+  });
+  return (
+    <Empty icon="lock" title="You may not list this folder" action={links}>
+      {problem ? (
+        <Text value={problem.message} />
+      ) : links?.length ? (
+        "Your roles let you read these:"
+      ) : (
+        "Search for a prefix that you may read, or ask an administrator for a role."
+      )}
+    </Empty>
+  );
+}

@@ -1,0 +1,136 @@
+/** What changes right now below a prefix. */
+import { useRef, useState } from "preact/hooks";
+import { Badge, type Tone } from "../../parts/badge.tsx";
+import { Button } from "../../parts/button.tsx";
+import { counted } from "../../parts/bytes.tsx";
+import { Text } from "../../parts/text.tsx";
+import { Time, useNow } from "../../parts/time.tsx";
+import { getJson, lost, useLoad } from "../../shell/api.ts";
+import { keyOf, type PairJson } from "../../shell/bytes.ts";
+import { type Change, liveState, useLive } from "../../shell/live.ts";
+import { href, useRoute } from "../../shell/router.ts";
+import { useSession } from "../../shell/session.ts";
+import { useStore } from "../../shell/store.ts";
+
+const LINES_MAX = 30;
+const RATE_MS = 2000;
+
+type Line = Omit<Change, "lease"> & { readonly time: number | string | undefined };
+
+/** The component must have the prefix as its key. */
+export function Feed({ prefix }: { prefix: Uint8Array }) {
+  const { server } = useSession();
+  // etcd would have to replay its history for this.
+  const earlier = useLoad(
+    async (signal) => (server === "quord" ? latestLines(prefix, signal) : []),
+    [],
+  );
+  const [heard, setHeard] = useState<readonly Line[]>([]);
+  const [paused, setPaused] = useState<readonly Line[] | undefined>(undefined);
+  const counts = useRef<{ time: number; count: number }[]>([]);
+  useLive(prefix, ({ changes }) => {
+    const time = Date.now();
+    counts.current = [
+      ...counts.current.filter((one) => one.time > time - RATE_MS),
+      { time, count: changes.length },
+    ];
+    const lines = changes
+      .slice(-LINES_MAX)
+      .map(({ type, key, revision, version }) => ({ type, key, revision, version, time }));
+    setHeard((old) => [...lines.toReversed(), ...old].slice(0, LINES_MAX));
+  });
+  const oldest = heard.at(-1)?.revision ?? Infinity;
+  const before = earlier.data?.filter(({ revision }) => revision < oldest) ?? [];
+  const lines = paused ?? [...heard, ...before].slice(0, LINES_MAX);
+  return (
+    <section class="feed" aria-label="Latest changes">
+      <div class="feed-head">
+        <h2>Latest changes</h2>
+        <Pulse counts={counts.current} isPaused={paused !== undefined} />
+        <span class="grow" />
+        <Button
+          kind="quiet"
+          isSmall
+          icon={paused ? "play" : "pause"}
+          onClick={() => setPaused(paused ? undefined : lines)}
+        >
+          {paused ? "Resume" : "Pause"}
+        </Button>
+      </div>
+      {lines.length === 0 ? (
+        <p class="feed-empty muted">Changes in this folder appear here as they happen.</p>
+      ) : (
+        <ol>
+          {lines.map((line, at) => (
+            <FeedLine key={at} line={line} />
+          ))}
+        </ol>
+      )}
+    </section>
+  );
+}
+
+async function latestLines(prefix: Uint8Array, signal: AbortSignal): Promise<Line[]> {
+  type Json = PairJson & Pick<Line, "type" | "revision" | "time">;
+  const params = { prefix, limit: LINES_MAX, values: false };
+  const { changes } = await getJson<{ changes: Json[] }>("/v1/history", params, signal);
+  return changes.map((json) => ({
+    type: json.type,
+    key: keyOf(json),
+    revision: json.revision,
+    version: json.version,
+    time: json.time,
+  }));
+}
+
+function Pulse({
+  counts,
+  isPaused,
+}: {
+  counts: readonly { time: number; count: number }[];
+  isPaused: boolean;
+}) {
+  const state = useStore(liveState);
+  const isLost = useStore(lost) !== undefined;
+  const since = useNow(1000) - RATE_MS;
+  const recent = counts.reduce((sum, { time, count }) => sum + (time > since ? count : 0), 0);
+  const perSecond = Math.floor(recent / (RATE_MS / 1000));
+  if (state === "refused") return <Badge icon="lock">not allowed</Badge>;
+  if (state === "off" || isLost) return <Badge>connecting</Badge>;
+  return (
+    <>
+      {isPaused ? (
+        <Badge>paused</Badge>
+      ) : (
+        <Badge tone="success" icon="pulse">
+          live
+        </Badge>
+      )}
+      {perSecond > 1 && (
+        <span class="small muted number">{counted(perSecond, "change")} a second</span>
+      )}
+    </>
+  );
+}
+
+function FeedLine({ line: { type, key, revision, version, time } }: { line: Line }) {
+  const route = useRoute();
+  const [word, tone]: [string, Tone] =
+    type === "delete"
+      ? ["deleted", "danger"]
+      : version === 1
+        ? ["created", "success"]
+        : ["changed", "accent"];
+  return (
+    <li>
+      <a href={type === "delete" ? href("/history", { key }) : route.with({ key })}>
+        <span class={`feed-word toned tone-${tone}`}>{word}</span>
+        <span class="grow truncate mono">
+          <Text value={key} charactersMax={200} />
+        </span>
+        <span class="muted number optional">rev {revision}</span>
+        <span class="muted feed-time">{time !== undefined && <Time value={time} />}</span>
+      </a>
+    </li>
+  );
+}
