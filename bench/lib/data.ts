@@ -49,21 +49,29 @@ function gcd(a: number, b: number): number {
 }
 
 /** Puts the keys of these numbers, many in each transaction. */
-export async function fill(wire: Wire, indexes: Iterator<number>): Promise<void> {
+export async function fill(
+  wire: Wire,
+  indexes: Iterator<number>,
+  pairs = { keyOf, value: VALUE },
+): Promise<void> {
   const work = async () => {
-    for (let request = nextTxn(indexes); request !== undefined; request = nextTxn(indexes)) {
+    const next = () => nextTxn(indexes, pairs);
+    for (let request = next(); request !== undefined; request = next()) {
       await wire.unary(TXN, request);
     }
   };
   await Promise.all(Array.from({ length: FILL_CLIENTS }, work));
 }
 
-function nextTxn(indexes: Iterator<number>): Uint8Array | undefined {
+function nextTxn(
+  indexes: Iterator<number>,
+  pairs: { keyOf: typeof keyOf; value: Uint8Array },
+): Uint8Array | undefined {
   const success = [];
   while (success.length < PUTS_PER_TXN) {
     const next = indexes.next();
     if (next.done === true) break;
-    success.push({ requestPut: { key: keyOf(next.value), value: VALUE } });
+    success.push({ requestPut: { key: pairs.keyOf(next.value), value: pairs.value } });
   }
   return success.length === 0 ? undefined : encodeMessage(api.TxnRequest, { success });
 }

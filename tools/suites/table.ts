@@ -122,5 +122,6 @@ export const BENCHMARKS: Groups = {
     ["replay", "replay.ts", 1, "etcd", "the replay of a backup, beside live puts"],
     ["history", "history.ts", 1, "etcd", "pages of changes among a million keys"],
     ["http", "http.ts", 1, "etcd", "a read through /v1/, beside /v3/"],
+    ["console", "console.ts", 2, "etcd, chromium", "the console with a million keys"],
   ]),
 };
