@@ -122,6 +122,12 @@ export async function freePort(): Promise<number> {
   throw new Error("no free port");
 }
 
+/** A member of `quord dev` takes its port and the next one, so both have to be reserved. */
+export async function freePortPair(): Promise<number> {
+  const port = await freePort();
+  return (await freePort()) === port + 1 ? port : freePortPair();
+}
+
 const RESERVED_MAX = 100;
 const reserved: Socket[] = [];
 

@@ -1,5 +1,5 @@
 /** The blobs that make Node a single executable application (SEA): scripts, caches and flags. */
-import { readFileSync, statSync, writeFileSync } from "node:fs";
+import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
 import { SERVER_FLAGS, SNAPSHOT_FLAGS } from "../launcher.ts";
@@ -18,15 +18,22 @@ interface Config {
   readonly execArgv: readonly string[];
   /** Whether Node obeys NODE_OPTIONS. Only the prelude makes that safe. */
   readonly execArgvExtension: "env" | "none";
-  readonly assets?: Readonly<Record<string, string>>;
+  /** Beside the console's, which every blob has. */
+  readonly assets?: readonly string[];
   readonly useSnapshot?: boolean;
 }
+
+/** `quord dev` and `quordctl console` read these on use, by their paths in `dist/`. */
+const consoleFiles = (): string[] => [
+  "console.cjs",
+  ...globSync("console/**/*.*", { cwd: join(import.meta.dirname, "../../dist") }),
+];
 
 const ASSETS = ["quord.cjs", "quord.cache", "bcrypt-thread.cjs"];
 const SERVER = {
   main: "server.cjs",
   execArgv: SERVER_FLAGS,
-  assets: Object.fromEntries(ASSETS.map((name) => [name, name])),
+  assets: ASSETS,
 };
 
 /** Blobs with a code cache and a snapshot. They fit only the binary that `node` runs. */
@@ -68,12 +75,21 @@ function writeScripts(): string {
     "quord.cache": "",
     "bcrypt-thread.cjs": ownFile("../../dist/bcrypt-thread.cjs"),
     "tools.cjs": ownFile("../../dist/snapshot/tools.cjs"),
+    ...Object.fromEntries(consoleFiles().map((name) => [name, ownFile(`../../dist/${name}`)])),
   });
 }
 
 function makeBlob(node: Command, dir: string, config: Config): Buffer {
   const execArgv = ["--disable-sigusr1", ...config.execArgv];
-  const whole = { ...config, execArgv, output: "blob", disableExperimentalSEAWarning: true };
+  const names = [...(config.assets ?? []), ...consoleFiles()];
+  const assets = Object.fromEntries(names.map((name) => [name, name]));
+  const whole = {
+    ...config,
+    execArgv,
+    assets,
+    output: "blob",
+    disableExperimentalSEAWarning: true,
+  };
   writeFileSync(join(dir, "sea.json"), JSON.stringify(whole));
   // V8 refuses compiled code that was made under other flags.
   run([...node, ...execArgv, "--experimental-sea-config", "sea.json"], {

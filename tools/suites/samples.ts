@@ -9,6 +9,7 @@ export const SAMPLES: readonly string[] = [
   "cli --server quord",
   "oracle --seed 1 --requests 8000",
   "client --quick --seed 1",
+  "console",
   "release-check",
   "examples",
   "sim --seeds 100",

@@ -12,11 +12,11 @@ interface Bundle {
 const BUNDLE = "console.cjs";
 
 /** Loads the console, and opens it. Rejects with the reason why it cannot serve. */
-export function startConsole(
+export async function startConsole(
   options: Omit<ConsoleOptions, "readPageFile">,
 ): Promise<RunningConsole> {
   const readPageFile = (path: string) => readBuilt(`console/${path}`).catch(() => undefined);
-  return loadBundle().openConsole({ ...options, readPageFile });
+  return await loadBundle().openConsole({ ...options, readPageFile });
 }
 
 const isSource = (): boolean => import.meta.filename.endsWith(".ts");

@@ -1,9 +1,10 @@
+import { isIPv4 } from "node:net";
 import type { RequestHead } from "../../server/grpc-and-json/index.ts";
 import { Problem, shown } from "../../server/http-api/index.ts";
 
 /** Names that no DNS answer changes. Any port is right, because an SSH tunnel may use another. */
 export const isLoopbackName = (host: string): boolean =>
-  /^(localhost|127(\.\d{1,3}){3}|::1)$/i.test(host);
+  ["localhost", "::1"].includes(host) || (isIPv4(host) && host.startsWith("127."));
 
 export interface Site {
   readonly scheme: "http" | "https";

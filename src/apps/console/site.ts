@@ -16,7 +16,10 @@ import { admit, isApiPath, type Site } from "./guard.ts";
 import { Page, type ReadPageFile } from "./page.ts";
 import { Visit } from "./visit.ts";
 
-/** Only a person who has signed in can make the process hold a long body. */
+/**
+ * Only a person who has signed in can make the process hold a long body, or parse one: quordctl has
+ * a fixed seed for its hash tables.
+ */
 const SIGN_IN_BYTES_MAX = 4096;
 const BODY_BYTES_MAX = 10 * 1024 * 1024;
 const SESSION_PATH = "/api/session";
@@ -59,7 +62,10 @@ export class ConsoleSite {
       throw new Problem(403, `the console runs with --read-only, and serves no ${method}`);
     }
     const bytes = await visit.body(isWrite ? BODY_BYTES_MAX : 0);
-    await door.confirm(person, { isWrite });
+    await door.confirm(person).catch((error: unknown) => {
+      // This was no write, so nothing can have been changed.
+      throw error instanceof StatusError ? problemOf(error) : error;
+    });
     if (reply.signal.aborted) return;
     if (path.startsWith("/v1/")) this.#apiOf(person).serve(exchange, bytes);
     else await serveRoute(exchange, reply, { person, bytes, isTeam: door.isTeam });

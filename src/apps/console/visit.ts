@@ -1,4 +1,4 @@
-import { type Exchange, TOO_MANY_BODIES } from "../../server/grpc-and-json/index.ts";
+import { type Exchange, Http1Exchange, TOO_MANY_BODIES } from "../../server/grpc-and-json/index.ts";
 import { Problem, Reply } from "../../server/http-api/index.ts";
 import type { Person } from "./access/person.ts";
 
@@ -38,7 +38,10 @@ export class Visit {
 
   async fail(problem: Problem): Promise<void> {
     await this.#read(0);
-    this.reply.fail(problem);
+    const { exchange, reply } = this;
+    // Half a file must not look whole.
+    if (reply.hasBegun && exchange instanceof Http1Exchange) exchange.request.cut();
+    else reply.fail(problem);
   }
 
   #read(bytesMax: number): Promise<Uint8Array | string> {

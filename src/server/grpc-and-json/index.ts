@@ -1,7 +1,13 @@
 /** Takes the requests of clients off their connections: gRPC, JSON, WebSockets and plain pages. */
 export { Access } from "./access.ts";
 export { TOO_MANY_BODIES } from "./body.ts";
-export { type Exchange, type Fields, Http2Exchange, type RequestHead } from "./exchange.ts";
+export {
+  type Exchange,
+  type Fields,
+  Http1Exchange,
+  Http2Exchange,
+  type RequestHead,
+} from "./exchange.ts";
 export { Gateway } from "./gateway.ts";
 export { kept } from "./gateway-call.ts";
 export { callType, ROUTES } from "./gateway-routes.ts";

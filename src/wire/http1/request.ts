@@ -82,6 +82,12 @@ export class Http1Request {
     this.#end();
   }
 
+  /** Ends an answer in parts so that the client takes it for incomplete. */
+  cut(): void {
+    this.closeAfter();
+    if (this.#isOpen) this.#end();
+  }
+
   /** Closes the connection after this answer. */
   closeAfter(): void {
     this.#closes = true;

@@ -11,6 +11,7 @@ import { serveDns } from "../../lib/dns.ts";
 import { Pki } from "../../lib/pki.ts";
 import { freshDir } from "../../lib/processes.ts";
 import { atTerminal } from "../../lib/terminal.ts";
+import { testConsole } from "../shipped/console.ts";
 import { testTls } from "../shipped/tls.ts";
 import { Box, outputOf, RELEASE } from "./box.ts";
 
@@ -43,6 +44,9 @@ test("the checksums are right, and licenses, README and unit are inside", () => 
   assert.match(report, /amd64.deb: OK\n.*amd64.oci.tar: OK\n.*amd64.tar.xz: OK\n/);
   const files = "LICENSE licenses/node.LICENSE licenses/yaml.LICENSE README.md quord.service";
   for (const file of files.split(" ")) assert.ok(existsSync(join(opt, file)), file);
+  for (const library of ["preact", "codemirror-view"]) {
+    assert.ok(existsSync(join(opt, `licenses/${library}.LICENSE`)), library);
+  }
   assert.ok(existsSync(join(opt, "quord-backup.service")));
 });
 
@@ -114,6 +118,7 @@ test("the parts that load late work: YAML, TLS, SRV records, passwords and JWTs"
 });
 
 testTls({ name: "the archive", bin: opt });
+testConsole({ name: "the archive", bin: opt });
 
 test("a tool takes keys that are no text, and asks for passwords at a terminal", async (t) => {
   const box = await start(t, "/opt/quord");

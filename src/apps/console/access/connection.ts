@@ -16,6 +16,9 @@ const CONNECT_WAIT_MS = 3000;
 /** A paused member is left after this time. */
 const SILENCE_MS = 5000;
 
+/** The error of a user's call in a cluster that hands out no tokens. */
+export const NO_USERS = new StatusError(CODE.unauthenticated, "the cluster's users are turned off");
+
 /** The way to the cluster. The page has no say in it. */
 export interface Connection {
   readonly endpoints: readonly string[];
@@ -58,8 +61,7 @@ function optionsOf({ endpoints, tls, limits }: Connection): ClientOptions {
 
 function demandingToken(connection: ClientConnection): ClientConnection {
   const demand = (path: string, token: string | undefined): void => {
-    if (token || path === AUTHENTICATE.path) return;
-    throw new StatusError(CODE.unauthenticated, "the cluster has no users any more");
+    if (!token && path !== AUTHENTICATE.path) throw NO_USERS;
   };
   const [unary, stream] = [connection.unary.bind(connection), connection.stream.bind(connection)];
   connection.unary = async (path, request, call) => {

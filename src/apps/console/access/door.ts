@@ -9,7 +9,7 @@ export interface Door {
   /** The person of a session; undefined if it has ended. */
   personOf(token: string): Person | undefined;
   /** Rejects with `StatusError` unless the cluster still knows the person. */
-  confirm(person: Person, request: { readonly isWrite: boolean }): Promise<void>;
+  confirm(person: Person): Promise<void>;
   signOut(token: string): void;
   /** What a person learns if the cluster has refused the credentials of a call. */
   refusal(person: Person, reason: string): Problem;

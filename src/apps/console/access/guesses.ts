@@ -1,57 +1,63 @@
 import { hash } from "node:crypto";
 
-/** Attempts that cost no waiting, since people mistype. */
-const FREE_ATTEMPTS = 5;
-const FIRST_WAIT_MS = 1000;
-const WAIT_MS_MAX = 5 * 60_000;
-const FORGET_MS = 3600_000;
-/** At the bound, the one whose last attempt is oldest is forgotten. */
+/** At the bound, the subject whose last attempt is oldest is forgotten. */
 const SUBJECTS_MAX = 16_384;
 
+export interface Allowance {
+  /** Attempts that need no wait, since people mistype. */
+  readonly burst: number;
+  /** One further attempt is allowed after each such time. */
+  readonly intervalMs: number;
+}
+
 /**
- * Makes guessing slow: after a few attempts, each further one doubles the wait. An attempt counts
- * when it begins, so that neither many at once nor hanging up gains anything.
+ * Makes guessing slow. An attempt counts when it begins, so that neither many at once nor hanging
+ * up gains anything.
  */
 export class Guesses {
+  readonly #allowance: Allowance;
   readonly #now: () => number;
-  /** By digest, since strangers choose the subjects. In the order of the last attempt. */
-  readonly #attempts = new Map<string, { readonly count: number; readonly at: number }>();
+  /** When each subject has its whole burst again. By digest, since strangers choose the subjects. */
+  readonly #clearAt = new Map<string, number>();
 
-  constructor(now: () => number = Date.now) {
+  constructor(allowance: Allowance, now = (): number => performance.now()) {
+    this.#allowance = allowance;
     this.#now = now;
   }
 
   /** Milliseconds until the subject may try again; 0 if it may now. */
   waitMs(subject: string): number {
-    const { count, at } = this.#of(subject);
-    if (count < FREE_ATTEMPTS) return 0;
-    const waitMs = Math.min(FIRST_WAIT_MS * 2 ** (count - FREE_ATTEMPTS), WAIT_MS_MAX);
-    return Math.max(0, at + waitMs - this.#now());
+    const { burst, intervalMs } = this.#allowance;
+    return Math.max(0, this.#debtMs(digestOf(subject)) - (burst - 1) * intervalMs);
   }
 
   count(subject: string): void {
-    const { count } = this.#of(subject);
-    this.forget(subject);
-    this.#attempts.set(digestOf(subject), { count: count + 1, at: this.#now() });
-    if (this.#attempts.size > SUBJECTS_MAX) {
-      this.#attempts.delete(this.#attempts.keys().next().value!);
-    }
+    this.#add(digestOf(subject), this.#allowance.intervalMs);
   }
 
-  /** Takes back one attempt, which was no wrong guess. */
+  /** Takes back one attempt that was no wrong guess. A right password clears no earlier guesses. */
   pardon(subject: string): void {
-    const { count, at } = this.#of(subject);
-    if (count > 0) this.#attempts.set(digestOf(subject), { count: count - 1, at });
+    this.#add(digestOf(subject), -this.#allowance.intervalMs);
   }
 
-  forget(subject: string): void {
-    this.#attempts.delete(digestOf(subject));
+  #debtMs(digest: string): number {
+    return Math.max(0, (this.#clearAt.get(digest) ?? 0) - this.#now());
   }
 
-  #of(subject: string): { readonly count: number; readonly at: number } {
-    const known = this.#attempts.get(digestOf(subject));
-    return known !== undefined && this.#now() < known.at + FORGET_MS ? known : { count: 0, at: 0 };
+  #add(digest: string, ms: number): void {
+    const debtMs = this.#debtMs(digest) + ms;
+    this.#clearAt.delete(digest);
+    if (debtMs > 0) this.#clearAt.set(digest, this.#now() + debtMs);
+    if (this.#clearAt.size > SUBJECTS_MAX) this.#clearAt.delete(this.#clearAt.keys().next().value!);
   }
+}
+
+/** One machine has a whole /64 of IPv6 addresses to choose from. `address` is in its short form. */
+export function networkOf(address: string): string {
+  if (!address.includes(":")) return address;
+  const [head = [], tail = []] = address.split("::").map((part) => part.match(/[^:]+/g) ?? []);
+  const zeros = Array.from({ length: 8 - head.length - tail.length }, () => "0");
+  return [...head, ...zeros, ...tail].slice(0, 4).join(":");
 }
 
 const digestOf = (subject: string): string => hash("sha256", subject, "base64");

@@ -1,3 +1,4 @@
+import { StatusError } from "../../../client/core/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
 import { type Connection, operatorClient } from "./connection.ts";
 import type { Door } from "./door.ts";
@@ -11,13 +12,24 @@ const SESSIONS = { countMax: 64, idleMs: 7 * DAY_MS, lifeMs: Infinity };
 /** The door on loopback: whoever has a link from the terminal gets the operator's rights. */
 export class LinkDoor implements Door {
   readonly isTeam = false;
-  readonly operator: Person;
+  readonly #operator: Person;
   readonly #codes = new Secrets<true>(CODES);
   readonly #sessions = new Secrets<Person>(SESSIONS);
 
-  constructor(connection: Connection) {
+  private constructor(connection: Connection) {
     const name = connection.credentials?.username;
-    this.operator = new Person(operatorClient(connection), name, connection);
+    this.#operator = new Person(operatorClient(connection), name, connection);
+  }
+
+  /** Rejects if the cluster refuses the operator's password. A cluster that is away may come. */
+  static async open(connection: Connection): Promise<LinkDoor> {
+    const door = new LinkDoor(connection);
+    await door.#operator.client.authenticate().catch((error: unknown) => {
+      if (error instanceof StatusError && error.isOutage) return;
+      door.close();
+      throw error;
+    });
+    return door;
   }
 
   /** A code that opens one session. */
@@ -31,7 +43,7 @@ export class LinkDoor implements Door {
       throw new Problem(401, "this link was used before, or is old");
     }
     this.#codes.end(code);
-    return this.#sessions.add(this.operator);
+    return this.#sessions.add(this.#operator);
   }
 
   personOf(token: string): Person | undefined {
@@ -52,6 +64,6 @@ export class LinkDoor implements Door {
   }
 
   close(): void {
-    this.operator.close();
+    this.#operator.close();
   }
 }

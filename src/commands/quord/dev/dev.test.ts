@@ -6,15 +6,9 @@ import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
 import { answers } from "../../../../test/lib/probe.ts";
-import { endWithUs, freePort, freshDir } from "../../../../test/lib/processes.ts";
+import { endWithUs, freePortPair, freshDir } from "../../../../test/lib/processes.ts";
 
 const MAIN = join(import.meta.dirname, "../main.ts");
-
-/** A member of `quord dev` takes its port and the next one, so both have to be reserved. */
-async function freePair(): Promise<number> {
-  const port = await freePort();
-  return (await freePort()) === port + 1 ? port : freePair();
-}
 
 /** A running `quord dev` and its output. */
 function startDev(...args: string[]) {
@@ -50,10 +44,18 @@ function startDev(...args: string[]) {
 
 test("quord dev starts a cluster, kills and restarts members by name, and keeps its directory from a second run", async () => {
   const dir = join(freshDir(), "dev");
-  const port = await freePair();
+  const port = await freePortPair();
   const dev = startDev("--members", "1", "--data-dir", dir, "--port", `${port}`);
   await dev.until(/put greeting hello/);
   assert.match(dev.text(), new RegExp(`--endpoints 127.0.0.1:${port} `));
+  await dev.until(/\nhere: .*\nconsole: http:\S+\n/);
+  dev.say("console");
+  await dev.until(/\nconsole: .*\nconsole: .*\n/);
+  for (const [, origin, code] of dev.text().matchAll(/console: (.*)\/#code=(.*)/g)) {
+    const body = JSON.stringify({ code });
+    const answer = await fetch(`${origin}/api/session`, { method: "POST", body });
+    assert.match(await answer.text(), new RegExp(`"endpoints":\\["127.0.0.1:${port}"]`));
+  }
   const pid = Number(readFileSync(join(dir, "m1.pid"), "utf8"));
   dev.say("kill m1");
   await dev.until(/m1 ended: SIGKILL/);
@@ -77,7 +79,7 @@ test("quord dev starts a cluster, kills and restarts members by name, and keeps 
 
 test("quord dev names the ports that are in use, and starts nothing", async () => {
   const dir = join(freshDir(), "dev");
-  const other = createServer().listen(await freePair(), "127.0.0.1");
+  const other = createServer().listen(await freePortPair(), "127.0.0.1");
   await once(other, "listening");
   const { port } = other.address() as AddressInfo;
   const dev = startDev("--members", "1", "--data-dir", dir, "--port", `${port}`);

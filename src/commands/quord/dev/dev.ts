@@ -9,6 +9,7 @@ import { createInterface } from "node:readline";
 import { Descriptor, ignoredSignals } from "../../../common/command-line/index.ts";
 import { makeDirectories } from "../../../common/files/index.ts";
 import { commandPath } from "../../../server/process/index.ts";
+import { type RunningConsole, startConsole } from "../../../apps/console-loader/index.ts";
 import { DevMember, print } from "./member.ts";
 import { DevError, type Options, readOptions, SHAPE_FILE, USAGE } from "./options.ts";
 
@@ -17,6 +18,7 @@ stop NAME     stop a member as an operator would
 start NAME    start a member again, on its data; restart NAME does both
 pause NAME    suspend a member (SIGSTOP); resume NAME continues it
 status        show which members run, and which one leads
+console       print a new link to the console; each link opens one tab
 quit          stop all members
 `;
 
@@ -41,6 +43,7 @@ class Dev {
   readonly #members: readonly DevMember[];
   readonly #stopped = Promise.withResolvers<number>();
   #isStopping = false;
+  #console: Promise<RunningConsole> | undefined;
 
   constructor(options: Options) {
     this.#options = options;
@@ -98,7 +101,7 @@ class Dev {
     throw new DevError(`ports in use: ${taken.join(", ")}; --port chooses others`);
   }
 
-  #greet(): void {
+  async #greet(): Promise<void> {
     if (this.#isStopping) return;
     const { dir } = this.#options;
     for (const { name, client, pid } of this.#members) {
@@ -113,7 +116,24 @@ class Dev {
         .flatMap((line) => /^\w+( NAME)?/.exec(line)?.[0] ?? [])
         .join(", ")}`,
     );
+    // The console is loaded last, so that the cluster serves no later for it.
+    await this.#tellConsole();
     this.#listen();
+  }
+
+  /** The cluster is of use without a console, so a failure is only told. */
+  async #tellConsole(): Promise<void> {
+    this.#console ??= startConsole({
+      connection: { endpoints: this.#members.map(({ client }) => client) },
+      listen: { host: "127.0.0.1", port: 0 },
+      isReadOnly: false,
+      log: print,
+    });
+    const link = await this.#console.then(
+      (running) => running.newLink(),
+      (error: Error) => `not available: ${error.message}`,
+    );
+    print(`console: ${link}`);
   }
 
   /** Reads commands. After the end of the input, the cluster runs until a signal. */
@@ -136,6 +156,7 @@ class Dev {
     if (word === "") return;
     if (word === "quit" || word === "exit") return this.#stop(0);
     if (word === "status") return this.#tellStatus();
+    if (word === "console") return this.#tellConsole();
     const action = ACTIONS[word];
     if (action === undefined) return print(HELP.trimEnd());
     const member = this.#members.find((one) => one.name === name);

@@ -4,7 +4,7 @@ import { parseArgs } from "node:util";
 
 export const USAGE = `usage: quord dev [--members N] [--data-dir DIR] [--port N] [-- FLAG...]
 
-Starts a cluster on this machine, to try things out.
+Starts a cluster on this machine, to try things out, and a console for it.
 
   --members 3           number of members; they are called m1, m2, ...
   --data-dir quord-dev  directory for data and logs

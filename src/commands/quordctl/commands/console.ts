@@ -1,8 +1,11 @@
+import { existsSync, readFileSync } from "node:fs";
+import { isatty } from "node:tty";
+import { systemErrorText } from "../../../common/base/index.ts";
 import { boolFlag, EXIT, Exit, stringFlag } from "../../../common/command-line/index.ts";
 import { splitHostPort } from "../../../wire/sockets/index.ts";
 import { type RunningConsole, startConsole } from "../../../apps/console-loader/index.ts";
 import type { Ctl } from "../ctl.ts";
-import { badArgs, define } from "../define.ts";
+import { badArgs, define, refuseEmpty } from "../define.ts";
 import { aborted, interrupts } from "../interrupts.ts";
 
 export const consoleCommand = define({
@@ -27,8 +30,7 @@ quordctl console --listen=0.0.0.0:8443 --listen-cert=tls.crt --listen-key=tls.ke
   run: async ({ args, context: ctl }, flags) => {
     if (args.length > 0) badArgs("console command takes no arguments");
     const listen = splitHostPort(flags.listen) ?? badArgs("--listen must be HOST:PORT");
-    const { "listen-cert": certFile, "listen-key": keyFile } = flags;
-    const team = certFile === "" ? undefined : { certFile, keyFile };
+    const team = teamOf(ctl, { certFile: flags["listen-cert"], keyFile: flags["listen-key"] });
     const running = await startConsole({
       connection: await ctl.connection(),
       listen,
@@ -36,16 +38,39 @@ quordctl console --listen=0.0.0.0:8443 --listen-cert=tls.crt --listen-key=tls.ke
       isReadOnly: flags["read-only"],
       log: (line) => ctl.err(`${line}\n`),
     }).catch((error: Error) => {
-      throw new Exit(EXIT.error, error.message);
+      throw new Exit(EXIT.error, systemErrorText(error));
     });
     const stopped = aborted(interrupts());
+    const takesEnter = team === undefined && !isInBackground();
+    if (ctl.io.stdout.isTTY === true) {
+      const enter = takesEnter ? " It works once; Enter prints another." : "";
+      ctl.err(`Open this link in a browser.${enter} Ctrl-C ends the console.\n`);
+    }
     ctl.out(`${running.newLink()}\n`);
-    if (team === undefined) void printLinks(ctl, running);
+    // A terminal that is closed makes the read fail.
+    if (takesEnter) printLinks(ctl, running).catch(() => {});
     await stopped;
     running.close();
   },
 });
 
+function teamOf(ctl: Ctl, files: { readonly certFile: string; readonly keyFile: string }) {
+  ctl.configure();
+  refuseEmpty(ctl, { "listen-cert": files.certFile, "listen-key": files.keyFile });
+  if (!files.certFile !== !files.keyFile) badArgs("--listen-cert and --listen-key need each other");
+  if (files.certFile === "") return undefined;
+  if (ctl.flags.user === "" && ctl.flags["auth-jwt-token"] === "") return files;
+  return badArgs("a team's console takes no --user or --auth-jwt-token: each person signs in");
+}
+
 async function printLinks(ctl: Ctl, running: RunningConsole): Promise<void> {
   while ((await ctl.lines.next()) !== undefined) ctl.out(`${running.newLink()}\n`);
+}
+
+/** A job in the background is suspended when it reads its terminal. Only Linux tells. */
+function isInBackground(): boolean {
+  if (!isatty(0) || !existsSync("/proc/self/stat")) return false;
+  const fields = readFileSync("/proc/self/stat", "latin1").split(") ").at(-1)!.split(" ");
+  const [, , group, , , foregroundGroup] = fields;
+  return foregroundGroup !== "-1" && foregroundGroup !== group;
 }

@@ -1,17 +1,90 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { Caller, codeOf } from "../caller.ts";
 import type { Scenes } from "../scene.ts";
 
 export const scenes: Scenes = {
-  "a link opens one session": async ({ stage, kind }) => {
-    const { origin, hash } = new URL(await stage.console.link());
-    const body = JSON.stringify({ code: hash.replace("#code=", "") });
-    const signIn = () => fetch(`${origin}/api/session`, { method: "POST", body });
-    const { token, server } = (await (await signIn()).json()) as Record<string, string>;
-    assert.equal(server, kind);
-    assert.equal((await signIn()).status, 401);
-    const url = `${origin}/v1/keys/shop/workers`;
-    assert.equal((await fetch(url)).status, 401);
+  "a link works once, and leaves no code or cookie": async ({ stage, kind, newTab }) => {
+    const link = await stage.console.link();
+    const blank = () => newTab(stage.console, { isSignedIn: false });
+    const [first, second] = [await blank(), await blank()];
+    await first.page.goto(link);
+    await first.page.getByRole("link", { name: "Services" }).waitFor();
+    assert.doesNotMatch(first.page.url(), /code/);
+    assert.deepEqual(await first.page.context().cookies(), []);
+    await first.page.reload();
+    await first.page.getByRole("link", { name: "Services" }).waitFor();
+
+    await second.page.goto(link);
+    await second.page.getByRole("heading", { name: /new link/ }).waitFor();
+    await second.expectAccessible();
+    await second.screenshot("used-link");
+    await second.page.goto(await stage.console.link());
+    await second.page.getByRole("link", { name: "Services" }).waitFor();
+
+    const caller = await Caller.of(await stage.console.link());
+    assert.equal(JSON.parse((await caller.ask("GET /api/session")).text).server, kind);
+  },
+
+  "a page of another origin can neither read nor write": async ({ stage, page, client }) => {
+    const server = createServer((_, response) => response.end("<!doctype html><body>"));
+    await once(server.listen(0, "127.0.0.1").unref(), "listening");
+    const { origin } = stage.console;
+    const { token } = await Caller.of(await stage.console.link());
+    const unused = await stage.console.link();
+    await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
+    const attempt = (path: string, init: object): Promise<string> =>
+      page.evaluate(`fetch("${origin}${path}", ${JSON.stringify(init)})
+        .then((answer) => answer.text(), () => "refused")`);
+
+    // Even a page that had the token or a code gets nowhere.
     const headers = { authorization: `Bearer ${token}` };
-    assert.equal(await (await fetch(url, { headers })).text(), "8");
+    assert.equal(await attempt("/v1/keys/shop/name", { headers }), "refused");
+    assert.equal(await attempt("/v1/keys/forged", { headers, method: "PUT" }), "refused");
+    const body = JSON.stringify({ code: codeOf(unused) });
+    assert.equal(
+      await attempt("/api/session", { method: "POST", mode: "no-cors", body }),
+      "refused",
+    );
+    await assert.rejects(page.addScriptTag({ url: `${origin}/v1/keys/shop/workers` }));
+    const framed = page.waitForResponse(unused.split("#")[0]!);
+    await page.evaluate(`document.body.innerHTML = '<iframe src="${unused}"></iframe>'`);
+    assert.equal((await framed).status(), 403);
+
+    assert.equal(await client.get("forged"), undefined);
+    await Caller.of(unused);
+    server.close();
+  },
+
+  "no text can become markup or code in the page": async ({ stage }) => {
+    // This page breaks the policy on purpose, so it is none of the scene's tabs.
+    const page = await stage.browser.newPage();
+    await page.goto(stage.console.origin);
+    await assert.rejects(page.evaluate("document.body.innerHTML = '<b>'"), /TrustedHTML/);
+    await assert.rejects(page.evaluate("trustedTypes.createPolicy('default', {})"), /disallowed/);
+    await assert.rejects(page.addScriptTag({ content: "window.hasRun = true" }));
+    await assert.rejects(page.addStyleTag({ content: "body { color: red }" }));
+    await page.close();
+  },
+
+  "with --read-only the process refuses a write of the page": async ({ stage, newTab, client }) => {
+    const { page, goto } = await newTab(await stage.consoleOf(undefined, "--read-only"));
+    await goto("/keys");
+    await page
+      .getByText(/read.only/i)
+      .first()
+      .waitFor();
+    const status = (method: string) =>
+      page.evaluate(`fetch("/v1/keys/shop/name", {
+        method: "${method}",
+        headers: { authorization: "Bearer " + sessionStorage.getItem("quord.session") },
+      }).then(({ status }) => status)`);
+    assert.deepEqual(
+      [await status("GET"), await status("PUT"), await status("DELETE")],
+      [200, 403, 403],
+    );
+    assert.notEqual(await client.get("shop/name"), undefined);
   },
 };

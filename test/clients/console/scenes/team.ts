@@ -1,0 +1,95 @@
+/** The stage's certificate names root, so a right that the process lent would be every right. */
+import assert from "node:assert/strict";
+import { text } from "node:stream/consumers";
+import { eventually } from "../../../lib/until.ts";
+import { Caller } from "../caller.ts";
+import { passwordOf } from "../data.ts";
+import type { Scenes } from "../scene.ts";
+import type { Stage } from "../stage.ts";
+
+const user = (name: string, password = passwordOf(name)) => ({ name, password });
+
+function ownTls({ pki }: Stage): string[] {
+  return [`--listen-cert=${pki.path("server.crt")}`, `--listen-key=${pki.path("server.key")}`];
+}
+
+async function teamOf(stage: Stage) {
+  const process = await stage.consoleOf(undefined, ...ownTls(stage));
+  return { process, stranger: new Caller(process.origin, stage.pki.read("ca.crt")) };
+}
+
+export const scenes: Scenes = {
+  "a person signs in, writes as that user, and signs out": async (scene) => {
+    const { process, stranger } = await teamOf(scene.stage);
+    const tab = await scene.newTab(process, { isSignedIn: false });
+    const { page } = tab;
+    await tab.goto("/services");
+    await page.getByLabel("User").fill("alice");
+    await page.getByLabel("Password").fill("wrong");
+    await page.keyboard.press("Enter");
+    await page.getByText("the name or the password is wrong").waitFor();
+    await tab.expectAccessible();
+    await tab.screenshot("sign-in");
+    await page.getByLabel("Password").fill(passwordOf("alice"));
+    await page.keyboard.press("Enter");
+    await page.getByRole("button", { name: "Sign out" }).waitFor();
+    assert.equal(new URL(page.url()).pathname, "/services");
+
+    stranger.token = await page.evaluate('sessionStorage.getItem("quord.session")');
+    assert.equal(await stranger.status("PUT /v1/keys/shop/on-call", { body: "alice" }), 200);
+    const changes = await stranger.ask("GET /v1/history?key=shop/on-call");
+    assert.equal(changes.text.includes('"author":"alice"'), scene.kind === "quord");
+    await scene.client.delete("shop/on-call");
+    await page.getByRole("button", { name: "Sign out" }).click();
+    await page.getByRole("heading", { name: "Sign in" }).waitFor();
+    assert.equal(await stranger.status("GET /v1/keys/shop/name"), 401);
+    await process.stop();
+  },
+
+  "the process lends no rights, and guessing is slow": async ({ stage, client }) => {
+    const { process, stranger } = await teamOf(stage);
+    assert.equal(await stranger.status("GET /v1/keys/shop/name"), 401);
+    assert.equal(await stranger.status("GET /", { headers: { host: "rebound.test" } }), 421);
+    for (const form of [user("root", ""), user("", "")]) {
+      assert.equal((await stranger.signIn(form)).status, 401);
+    }
+    const carol = await stranger.as(user("carol"));
+    assert.equal(await carol.status("GET /v1/keys/shop/name"), 200);
+    for (const line of ["PUT /v1/keys/shop/name", "GET /v1/keys/maintenance", "GET /v1/watch"]) {
+      assert.equal(await carol.status(line), 403, line);
+    }
+
+    await client.users.add("leaver", passwordOf("leaver"));
+    await client.users.grantRole("leaver", "shop-editor");
+    const leaver = await stranger.as(user("leaver"));
+    await client.users.changePassword("leaver", "another");
+    await eventually(async () => assert.equal(await leaver.status("GET /v1/keys/shop/name"), 401));
+    await client.users.changePassword("leaver", passwordOf("leaver"));
+    assert.equal(await leaver.status("GET /v1/keys/shop/name"), 401, "the session has ended");
+    await client.users.delete("leaver");
+
+    const guesses = Array.from({ length: 20 }, (_, at) => stranger.signIn(user("root", `${at}`)));
+    const refused = (await Promise.all(guesses)).filter(({ status }) => status === 429);
+    assert.ok(refused.length >= 10, `only ${refused.length} guesses were held back`);
+    assert.equal(await carol.status("GET /v1/keys/shop/name"), 200);
+    await process.stop();
+  },
+
+  "a cluster without users has no team": async ({ stage, client }) => {
+    await assert.rejects(stage.consoleOf("root", ...ownTls(stage)), /takes no --user/);
+    const { process, stranger } = await teamOf(stage);
+    const carol = await stranger.as(user("carol"));
+    const events = text(await carol.open("GET /v1/watch?key=shop/name"));
+    await client.auth.disable();
+    try {
+      assert.equal(await carol.status("PUT /v1/keys/forged"), 401);
+      assert.equal(await client.get("forged"), undefined);
+      await events;
+      assert.equal((await stranger.signIn(user("carol"))).status, 403);
+      await assert.rejects(teamOf(stage), /needs a cluster with users/);
+    } finally {
+      await client.auth.enable();
+    }
+    await process.stop();
+  },
+};
