@@ -59,7 +59,8 @@ function Connection() {
     <div class="sidebar-foot">
       <div class="sidebar-cluster" title={endpoints.join("\n")}>
         <p class="truncate">
-          {server} {version}
+          {server}
+{version !== "" && (server === "etcd" ? ` ${version}` : ` · API ${version}`)}
         </p>
         <p class="truncate muted">
           {endpoints[0]?.replace(/^https?:\/\//, "")}
