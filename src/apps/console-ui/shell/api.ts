@@ -1,5 +1,5 @@
 /** Requests to the console's process, and hooks that load with them. */
-import { useCallback, useEffect, useRef, useState } from "preact/hooks";
+import { useCallback, useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { href, type Params } from "./bytes.ts";
 import { Store, useStore, visibility } from "./store.ts";
 
@@ -138,7 +138,8 @@ export function useLoad<T>(load: Loader<T>, dependencies: readonly unknown[]): L
     isLoading?: boolean;
   }>({});
   const start = useRef(() => {});
-  useEffect(() => {
+  // A plain effect would hold the request back until the next frame is painted.
+  useLayoutEffect(() => {
     const abort = new AbortController();
     const { signal } = abort;
     let data: T | undefined;

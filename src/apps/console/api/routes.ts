@@ -1,9 +1,9 @@
 import { countPrefix, deletePrefix, exportPrefix, importFile, previewImport } from "./prefix.ts";
 import type { Route } from "./request.ts";
+import { readableKeys, searchKeys } from "./search.ts";
 import { getValue } from "./value.ts";
 
 const IMPORT = ["prefix", "name", "format", "prune"];
-import { readableKeys, searchKeys } from "./search.ts";
 
 /**
  * What only the console needs, by method and path; `/v1/` has the rest, and `/api/session` belongs

@@ -58,7 +58,7 @@ export function Feed({ prefix }: { prefix: Uint8Array }) {
         </Button>
       </div>
       {lines.length === 0 ? (
-        <p class="feed-empty muted">Changes in this folder appear here as they happen.</p>
+        <p class="feed-empty muted">Changes in a folder that you may read appear here at once.</p>
       ) : (
         <ol>
           {lines.map((line, at) => (
