@@ -20,7 +20,7 @@ import { table } from "./lib/report.ts";
 import { Wire } from "./lib/wire.ts";
 
 const { isQuick, text } = readArguments(["server"]);
-const [KEYS, BURST_SECONDS] = isQuick ? [100_000, 8] : [1_000_000, 24];
+const [KEYS, BURST_SECONDS] = isQuick ? [100_000, 8] : [1_000_000, 16];
 const WRITES_PER_SECOND = 5000;
 const WRITES_UNDER_WAY_MAX = 2000;
 const ROUNDS = 5;
