@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { after, before, describe, test } from "node:test";
 import { assertRefused, type Run, runCtl } from "../../src/commands/quordctl/testkit.ts";
-import type { Report } from "../../src/commands/quordctl/top/report.ts";
+import type { Report } from "../../src/client/doctor/index.ts";
 import { ctlProgram, peer } from "../lib/binaries.ts";
 import { endWithUs, type Member, startMember } from "../lib/processes.ts";
 import { atTerminal } from "../lib/terminal.ts";

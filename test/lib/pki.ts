@@ -17,6 +17,8 @@ export interface Wish {
   readonly usage?: string;
   /** The certificate is valid from the start of the first year to the start of the second. */
   readonly years?: readonly [number, number];
+  /** Takes the place of the second year. */
+  readonly until?: Date;
 }
 
 const KEYS = {
@@ -92,6 +94,8 @@ export class Pki {
     const extensions = wish.isAuthority
       ? ["basicConstraints=critical,CA:true", "keyUsage=keyCertSign,cRLSign"]
       : [`extendedKeyUsage=${usage}`, ...(hosts === "" ? [] : [`subjectAltName=${hosts}`])];
+    const end =
+      wish.until?.toISOString().replace(/\D/g, "").slice(0, 14) ?? `${years[1]}0101000000`;
     this.openssl(
       `req -config config -new -nodes -newkey ${KEYS[key]} -keyout ${name}.key -out request`,
       `-subj ${subject}`,
@@ -100,7 +104,7 @@ export class Pki {
     this.openssl(
       `ca -config config -batch -notext -in request -out ${name}.crt -keyfile ${by}.key`,
       by === name ? "-selfsign" : `-cert ${by}.crt`,
-      `-startdate ${years[0]}0101000000Z -enddate ${years[1]}0101000000Z`,
+      `-startdate ${years[0]}0101000000Z -enddate ${end}Z`,
     );
   }
 

@@ -46,6 +46,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     history: { kind: "edge", imports: "base timers points proto core recipes" },
     transfer: { kind: "edge", imports: "base proto core recipes history", types: "key-files" },
     directory: { kind: "edge", imports: "base timers files proto sockets core recipes" },
+    doctor: { kind: "edge", imports: "base timers proto x509 core" },
     sdk: {
       kind: "edge",
       imports: "base timers files points proto sockets tls core recipes history directory",
@@ -142,7 +143,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordctl: {
       kind: "edge",
       imports:
-        "base timers command-line points proto sockets tls key-files core recipes history transfer directory console-loader quordutl",
+        "base timers command-line points proto sockets tls key-files core recipes history transfer directory doctor console-loader quordutl",
       folders: "printers top replace program commands",
     },
   },

@@ -35,6 +35,7 @@ export { type CallContext, canceled, within } from "./context.ts";
 export { Deadline } from "./deadline.ts";
 export { errorNameOf, wasRefused } from "./failure.ts";
 export { type Credentials, isStaleToken } from "./login.ts";
+export { asStatusError, MemberLines } from "./member-lines.ts";
 export { type Page, pagesOf } from "./pages.ts";
 export { pipelined } from "./pipelined.ts";
 export { LASTING_CLIENT } from "./settings.ts";

@@ -214,6 +214,12 @@ const EXTRA_ROWS: readonly Row[] = [
     "See and change keys, services and members in a browser",
     () => import("./commands/console.ts").then((m) => m.consoleCommand),
   ],
+  [
+    CLUSTER,
+    "doctor",
+    "Find what is wrong with a cluster, and say what to do",
+    () => import("./commands/doctor.ts").then((m) => m.doctor),
+  ],
 ];
 
 /** All commands. The code of each is loaded when it is called. */

@@ -40,6 +40,8 @@ export interface ConnectOptions {
   readonly access?: Access;
   /** Writes no log lines about failed calls: the command explains them itself. */
   readonly isQuiet?: boolean;
+  /** Leaves the sign-in to the first call, so that the command runs while the cluster is down. */
+  readonly signsInLater?: boolean;
 }
 
 /** The credentials of the user, and the settings for TLS. */
@@ -212,7 +214,7 @@ export class Ctl {
     });
     const deadline = Deadline.within(client.dialTimeoutMs);
     try {
-      await client.authenticate(deadline);
+      if (options.signsInLater !== true) await client.authenticate(deadline);
     } catch (error) {
       client.close();
       throw new Exit(status, describeError(error, deadline));

@@ -38,7 +38,14 @@ export { jsonNumber } from "./json-number.ts";
 export { type Encoding, encodingOf } from "./encoding.ts";
 export { Prng } from "./prng.ts";
 export { parseProblem, urlProblem } from "./go-url.ts";
-export { quoteBytes, quoteForShell, quoteText, readableText, runeBytes } from "./quote.ts";
+export {
+  quoteBytes,
+  quoteForShell,
+  quoteText,
+  readableKey,
+  readableText,
+  runeBytes,
+} from "./quote.ts";
 export {
   inSlices,
   PageMiss,

@@ -78,3 +78,9 @@ function runeAt(bytes: Uint8Array, at: number, size: number): number {
   for (let i = 1; i < size; i++) rune = (rune << 6) | (bytes[at + i]! & 0x3f);
   return rune;
 }
+
+/** A key as it is, or in Go's quotes if a part of it would be invisible or ambiguous. */
+export function readableKey(key: Uint8Array): string {
+  const quoted = quoteBytes(key);
+  return /\\|^" | "$/.test(quoted) ? quoted : quoted.slice(1, -1);
+}

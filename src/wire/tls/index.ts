@@ -15,5 +15,6 @@ export { clientSide, type ClientSide, handshake } from "./handshake.ts";
 export { TlsIdentity, type TlsSettings } from "./identity.ts";
 export { setReading } from "./node-internals.ts";
 export { Reloaded } from "./reloaded.ts";
+export { linkedCertificates } from "./sent-certificates.ts";
 export { type TlsClient, tlsClientOf, tlsServer } from "./server.ts";
 export { tlsText } from "./text.ts";

@@ -1,16 +1,25 @@
 import type { IncomingMessage } from "node:http";
+import type { TLSSocket } from "node:tls";
 import { after } from "../../../common/timers/index.ts";
+import { linkedCertificates } from "../../../wire/tls/index.ts";
 import type { ClientTls } from "../calls/connection.ts";
 import { parseEndpoint, tlsFor } from "./endpoint.ts";
 import { openSocket } from "./socket.ts";
 
 const PAGE_CHARS_MAX = 16 * 1024 * 1024;
 
+interface PageOptions {
+  readonly tls: ClientTls | undefined;
+  readonly timeoutMs: number;
+  /** Gets the server's certificate and those of its authorities, in DER, if TLS is used. */
+  readonly onCertificates?: (chain: readonly Buffer[]) => void;
+}
+
 /** The text of a member's page, over HTTP/1.1. Rejects unless it comes in time, with status 200. */
 export async function fetchPage(
   endpoint: string,
   path: string,
-  { tls, timeoutMs }: { readonly tls: ClientTls | undefined; readonly timeoutMs: number },
+  { tls, timeoutMs, onCertificates }: PageOptions,
 ): Promise<string> {
   const address = parseEndpoint(endpoint);
   const socket = await openSocket(address, tlsFor(address, tls), {
@@ -19,6 +28,7 @@ export async function fetchPage(
   });
   const timer = after(timeoutMs, () => socket.destroy());
   try {
+    if ("encrypted" in socket) onCertificates?.(linkedCertificates(socket as TLSSocket));
     const request = { path, headers: { host: address.serverName }, createConnection: () => socket };
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       process.getBuiltinModule("node:http").get(request, resolve).on("error", reject);

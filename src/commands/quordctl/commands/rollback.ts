@@ -1,4 +1,4 @@
-import { bytesToKey } from "../../../common/base/index.ts";
+import { bytesToKey, readableKey } from "../../../common/base/index.ts";
 import { boolFlag, EXIT, Exit, required, stringFlag } from "../../../common/command-line/index.ts";
 import { describeError, StatusError, wasRefused } from "../../../client/core/index.ts";
 import {
@@ -17,7 +17,6 @@ import { badArgs, define } from "../define.ts";
 import { keyRange, type RangeFlags } from "../key-range.ts";
 import { historyOf, pointOf, revisionOf } from "../points.ts";
 import { changeView } from "../printers/key-change.ts";
-import { readableKey } from "../printers/readable.ts";
 import { argBytes } from "../raw-args.ts";
 
 /** Codes after which the rollback is certainly not made. A full database may have taken it. */

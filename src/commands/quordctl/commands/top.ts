@@ -1,15 +1,16 @@
 import { deferred, formatDuration } from "../../../common/base/index.ts";
-import { boolFlag, durationFlag, intFlag } from "../../../common/command-line/index.ts";
+import { boolFlag, durationFlag, EXIT, Exit, intFlag } from "../../../common/command-line/index.ts";
 import { api } from "../../../wire/proto/index.ts";
+import { makeReport, type Report, type Silence, Survey } from "../../../client/doctor/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
 import { layOut } from "../top/layout.ts";
-import { makeReport, type Report } from "../top/report.ts";
 import { Screen } from "../top/screen.ts";
-import { Survey } from "../top/survey.ts";
 
 const INTERVAL_MS_MIN = 100;
 const DEPTH_MAX = 16;
+/** A silent member holds up a report for so long, unless `--command-timeout` is given. */
+const PATIENCE_MS = 2000;
 /** The height of a report that is printed as text. */
 const PRINTED_LINES = 60;
 
@@ -40,14 +41,37 @@ quordctl top --count=2 --depth=3 --write-out=json`,
     if (depth < 1 || depth > DEPTH_MAX) badArgs(`--depth must be from 1 to ${DEPTH_MAX}`);
     if (count < 0) badArgs("--count must not be negative");
     ctl.requireFormat("simple", "json");
-    const survey = new Survey(ctl, cluster);
-    await survey.open();
+    const survey = await openSurvey(ctl, { wholeCluster: cluster });
     const request = { durationMs: Math.round(interval), depth };
     const hasScreen = ctl.io.stdout.isTTY === true && ctl.variable("TERM") !== "dumb";
     if (hasScreen && count === 0 && ctl.format === "simple") await showLive(ctl, survey, request);
     else await print(ctl, survey, request, count || 1);
   },
 });
+
+/** Throws `Exit` if no endpoint answers. */
+async function openSurvey(ctl: Ctl, options: { wholeCluster: boolean }): Promise<Survey> {
+  const client = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
+  const patienceMs = ctl.given("command-timeout") ? ctl.flags["command-timeout"] : PATIENCE_MS;
+  const survey = new Survey(client, { ...options, patienceMs });
+  const misses = await survey.open();
+  for (const { error } of misses) checkRights(error);
+  const problems = misses.map(({ endpoint, error }) => `${endpoint}: ${error.reason}`);
+  if (misses.length === client.endpoints.length) throw new Exit(EXIT.error, problems.join("; "));
+  for (const problem of problems) ctl.err(`Skipping endpoint ${problem}\n`);
+  return survey;
+}
+
+async function measure(survey: Survey, request: api.ActivityRequest): Promise<Report> {
+  const readings = await survey.measure(request);
+  for (const { error } of readings) checkRights(error);
+  return makeReport(readings, new Date());
+}
+
+function checkRights(error: Silence | undefined): void {
+  if (error?.kind !== "denied") return;
+  throw new Exit(EXIT.error, `top needs a user with the role root: ${error.reason}`);
+}
 
 async function print(
   ctl: Ctl,
@@ -56,7 +80,7 @@ async function print(
   count: number,
 ): Promise<void> {
   for (let i = 0; i < count; i++) {
-    const report = makeReport(await survey.measure(request), new Date());
+    const report = await measure(survey, request);
     ctl.show({
       simple: (page) => {
         page.line(i === 0 ? "" : "\n", report.time);
@@ -91,7 +115,7 @@ async function showLive(
   // The loop ends with the process: a user who quits must not wait for a measurement.
   const refresh = async (): Promise<never> => {
     for (;;) {
-      report = makeReport(await survey.measure({ durationMs, depth }), new Date());
+      report = await measure(survey, { durationMs, depth });
       screen.draw();
     }
   };

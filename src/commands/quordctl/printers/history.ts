@@ -1,10 +1,9 @@
-import { textToBytes } from "../../../common/base/index.ts";
+import { readableKey, textToBytes } from "../../../common/base/index.ts";
 import { formatTime, type Zone } from "../../../common/points/index.ts";
 import { api } from "../../../wire/proto/index.ts";
 import { causeOf, isDeletion } from "../../../client/history/index.ts";
 import { messageJson } from "./json.ts";
 import { type ChangeStyle, changeLines } from "./key-change.ts";
-import { readableKey } from "./readable.ts";
 import type { AnswerView } from "./view.ts";
 
 const CAUSE_WORDS = {

@@ -1,10 +1,10 @@
 import { structuredPatch } from "diff";
-import { equalBytes } from "../../../common/base/index.ts";
+import { equalBytes, readableKey } from "../../../common/base/index.ts";
 import { api } from "../../../wire/proto/index.ts";
 import { type KeyChange, kindOf } from "../../../client/history/index.ts";
 import { leaseHex } from "./fields.ts";
 import { messageJson } from "./json.ts";
-import { readableKey, valueLines } from "./readable.ts";
+import { valueLines } from "./readable.ts";
 import type { AnswerView } from "./view.ts";
 
 /** Unchanged lines around each changed one. */

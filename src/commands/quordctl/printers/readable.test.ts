@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { readableKey } from "../../../common/base/index.ts";
 import fc from "fast-check";
 import { ageText } from "./age.ts";
-import { readableKey, valueLines } from "./readable.ts";
+import { valueLines } from "./readable.ts";
 
 const shown = (value: string | Uint8Array): string =>
   valueLines(Buffer.from(value), { hex: false, whole: false }).join("\n");

@@ -5,7 +5,6 @@ import {
   hexDump,
   indentJson,
   isJson,
-  quoteBytes,
   readableText,
 } from "../../../common/base/index.ts";
 
@@ -17,12 +16,6 @@ export interface ValueStyle {
   readonly hex: boolean;
   /** Shows all bytes of a binary value. */
   readonly whole: boolean;
-}
-
-/** A key as it is, or in Go's quotes if a part of it would be invisible or ambiguous. */
-export function readableKey(key: Uint8Array): string {
-  const quoted = quoteBytes(key);
-  return /\\|^" | "$/.test(quoted) ? quoted : quoted.slice(1, -1);
 }
 
 /** The lines of a value: indented JSON, text, or a hex dump. An empty value has none. */

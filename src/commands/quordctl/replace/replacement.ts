@@ -8,12 +8,18 @@
 import { formatDuration, readableText } from "../../../common/base/index.ts";
 import { sleep } from "../../../common/timers/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";
-import { cluster, Deadline, maintenance, StatusError } from "../../../client/core/index.ts";
+import {
+  asStatusError,
+  cluster,
+  Deadline,
+  maintenance,
+  StatusError,
+} from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { type Goal, goalOf, type Wish } from "./goal.ts";
 import { newMemberOf, plan, type Step } from "./plan.ts";
 import { doneReport, type Report, resumeArguments, stepReport } from "./report.ts";
-import { asStatusError, RollCall } from "./roll-call.ts";
+import { RollCall } from "./roll-call.ts";
 import { isUp, label, type Member, Refusal } from "./roster.ts";
 
 const POLL_MS = 250;

@@ -1,23 +1,15 @@
 import { type api, CODE, type Init } from "../../../wire/proto/index.ts";
 import {
+  asStatusError,
   type Client,
   cluster,
-  Deadline,
   isTlsRefusal,
   maintenance,
+  MemberLines,
   StatusError,
   type Unary,
 } from "../../../client/core/index.ts";
 import { type Health, type Member, UNSTARTED } from "./roster.ts";
-
-/** A call is repeated only to renew its token. The caller repeats whole steps. */
-const ATTEMPTS_MAX = 2;
-
-/** The connection to one endpoint. `failed` aborts when an attempt to connect fails. */
-interface Line {
-  readonly client: Client;
-  failed: AbortController;
-}
 
 type Answer = api.StatusResponse | StatusError;
 
@@ -28,7 +20,7 @@ type Answer = api.StatusResponse | StatusError;
 export class RollCall {
   readonly #model: Client;
   readonly #timeoutMs: number;
-  readonly #lines = new Map<string, Line>();
+  readonly #lines: MemberLines;
   #endpoints: readonly string[];
   /** From the first answer. An advertised `localhost` may lead to another cluster. */
   #clusterId: bigint | undefined;
@@ -36,6 +28,7 @@ export class RollCall {
   /** `model` has the user's endpoints and credentials. `timeoutMs` is for each call. */
   constructor(model: Client, timeoutMs: number) {
     this.#model = model;
+    this.#lines = new MemberLines(model);
     this.#timeoutMs = timeoutMs;
     this.#endpoints = model.endpoints;
   }
@@ -61,15 +54,11 @@ export class RollCall {
 
   /** Rejects with `StatusError`; at once if the endpoint refuses connections. */
   async call<Q, R>(endpoint: string, method: Unary<Q, R>, request: Init<Q>): Promise<R> {
-    const { client, failed } = this.#line(endpoint);
-    const context = { deadline: Deadline.in(this.#timeoutMs), signal: failed.signal };
-    return client.call(method, request, context).catch((error: unknown) => {
-      throw failed.signal.aborted ? failed.signal.reason : error;
-    });
+    return this.#lines.call(endpoint, method, request, this.#timeoutMs);
   }
 
   close(): void {
-    for (const { client } of this.#lines.values()) client.close();
+    this.#lines.close();
   }
 
   async #list(): Promise<readonly api.Member[]> {
@@ -81,7 +70,7 @@ export class RollCall {
     });
     return Promise.any(lists).catch(({ errors }: AggregateError) => {
       // The error of a member that was reached says more than a refused connection.
-      throw errors[this.#endpoints.findIndex((each) => this.#isConnected(each))] ?? errors[0];
+      throw errors[this.#endpoints.findIndex((each) => this.#lines.isConnected(each))] ?? errors[0];
     });
   }
 
@@ -108,34 +97,7 @@ export class RollCall {
     if (isLearner && answer.is("notSupportedForLearner")) {
       return { kind: "up", endpoint, isLeader: false };
     }
-    const isThere = this.#isConnected(endpoint) || isTlsRefusal(answer.message);
+    const isThere = this.#lines.isConnected(endpoint) || isTlsRefusal(answer.message);
     return { kind: isThere ? "unclear" : "down", why: `${endpoint}: ${answer.message}` };
   }
-
-  #isConnected(endpoint: string): boolean {
-    return this.#line(endpoint).client.isConnected;
-  }
-
-  #line(endpoint: string): Line {
-    const line: Line = this.#lines.get(endpoint) ?? {
-      failed: new AbortController(),
-      client: this.#model.fork({
-        endpoints: [endpoint],
-        attemptsMax: ATTEMPTS_MAX,
-        onConnection: (event) => {
-          if (event.kind !== "failed") return;
-          line.failed.abort(new StatusError(CODE.unavailable, event.reason));
-          line.failed = new AbortController();
-        },
-      }),
-    };
-    this.#lines.set(endpoint, line);
-    return line;
-  }
-}
-
-/** Rethrows what is not the failure of a call. */
-export function asStatusError(error: unknown): StatusError {
-  if (error instanceof StatusError) return error;
-  throw error;
 }

@@ -1,7 +1,13 @@
 import { formatBytes, formatDuration, readableText } from "../../../common/base/index.ts";
 import { columnsOf } from "../../../common/command-line/index.ts";
+import type {
+  MemberRow,
+  PrefixRow,
+  Report,
+  SlowRow,
+  WatcherRow,
+} from "../../../client/doctor/index.ts";
 import { readableTime } from "../printers/readable.ts";
-import type { MemberRow, PrefixRow, Report, SlowRow, WatcherRow } from "./report.ts";
 
 /** A line of the output. Terminals highlight headings. */
 export interface Line {

@@ -7,9 +7,8 @@ import {
   type Init,
   type Schema,
 } from "../../../wire/proto/index.ts";
+import { makeReport, type Reading } from "../../../client/doctor/index.ts";
 import { layOut } from "./layout.ts";
-import { makeReport } from "./report.ts";
-import type { Reading } from "./survey.ts";
 
 const filled = <T>(schema: Schema<T>, message: NoInfer<Init<T>>): T =>
   decodeMessage(schema, encodeMessage(schema, message));
@@ -20,6 +19,8 @@ function reading(id: bigint, activity?: Init<api.ActivityResponse>): Reading {
     id,
     name: `m${id}`,
     endpoint: "",
+    isLearner: false,
+    peerUrls: [],
     status: filled(api.StatusResponse, { header, leader: 1n }),
     activity: activity && filled(api.ActivityResponse, { header, durationMs: 2000, ...activity }),
   };
@@ -59,8 +60,9 @@ test("a long list leaves room on the screen for the others", () => {
 });
 
 test("a member that is down and a member of etcd each get a note, and no zeros", () => {
+  const { status: _status, ...member } = reading(2n);
   assert.deepEqual(
-    screen(reading(1n), { id: 2n, name: "m2", endpoint: "", error: "down" }).slice(1),
+    screen(reading(1n), { ...member, error: { kind: "down", reason: "down" } }).slice(1),
     [
       "m1      leader          5      0 B       0        -         -         -",
       "m2      unknown         -        -       -        -         -         -",

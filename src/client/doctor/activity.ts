@@ -1,5 +1,5 @@
-import { readableKey } from "../printers/readable.ts";
-import type { Reading } from "./survey.ts";
+import { readableKey } from "../../common/base/index.ts";
+import { type Reading, roleOf } from "./survey.ts";
 
 /** One interval of a cluster. `top -w json` prints this object, so its names are interface. */
 export interface Report {
@@ -69,13 +69,12 @@ export function makeReport(readings: readonly Reading[], time: Date): Report {
 type Activity = NonNullable<Reading["activity"]>;
 
 function memberRow(reading: Reading): MemberRow {
-  const { id, name, endpoint, status, activity, revisionsPerSecond = 0, error = "" } = reading;
+  const { id, name, endpoint, status, activity, revisionsPerSecond = 0, error } = reading;
   const member = { id: id.toString(16), name, endpoint };
-  if (status === undefined) return { ...member, role: "unknown", errors: [error] };
-  const voter = status.leader === id ? "leader" : "follower";
+  if (status === undefined) return { ...member, role: "unknown", errors: [error?.reason ?? ""] };
   return {
     ...member,
-    role: status.isLearner ? "learner" : voter,
+    role: roleOf(reading),
     errors: status.errors,
     revision: status.header!.revision,
     db_bytes: status.dbSize,

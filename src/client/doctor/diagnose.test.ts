@@ -1,0 +1,172 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { api, decodeMessage, encodeMessage, type Init } from "../../wire/proto/index.ts";
+import { diagnose } from "./diagnose.ts";
+import type { CertificateFacts, Examination, Patient } from "./examine.ts";
+import { type Metrics, parseMetrics } from "./metrics.ts";
+import type { Silence } from "./survey.ts";
+
+const DAY = 86_400_000;
+const NOW = Date.UTC(2030, 0, 1);
+const QUOTA = 1e9;
+
+interface Changes {
+  readonly status?: Init<api.StatusResponse>;
+  readonly metrics?: Partial<Metrics>;
+}
+
+const syncs = (fast: number, slow: number, stalled: number): Pick<Metrics, "logSyncs"> => ({
+  logSyncs: { bounds: [0.016, 0.128], counts: [fast, fast + slow], total: fast + slow + stalled },
+});
+
+/** A healthy member of a fresh cluster, whose leader is m1. */
+function member(id: number, { status, metrics }: Changes = {}): Patient {
+  const usual = { header: { revision: 1 }, leader: 1n, version: "3.7.3", dbSizeQuota: QUOTA };
+  return {
+    ...target(id),
+    isLearner: status?.isLearner ?? false,
+    status: decodeMessage(
+      api.StatusResponse,
+      encodeMessage(api.StatusResponse, { ...usual, ...status }),
+    ),
+    metrics: {
+      ...parseMetrics(`etcd_server_id{server_id="${id}"} 1`),
+      startedAtMs: NOW - 1000,
+      ...metrics,
+    },
+  };
+}
+
+function target(id: number): Patient {
+  const place = { endpoint: `m${id}:1`, peerUrls: [`http://m${id}:2`] };
+  return { id: BigInt(id), name: `m${id}`, ...place, isLearner: false, certificates: [] };
+}
+
+const silent = (id: number, kind: Silence["kind"]): Patient => ({
+  ...target(id),
+  error: { kind, reason: "why" },
+});
+
+const of = (members: Patient[], rest: Partial<Examination> = {}) =>
+  diagnose({ nowMs: NOW, members, strays: [], ownCertificates: [], ...rest });
+
+const brief = (members: Patient[]): string =>
+  of(members)
+    .findings.map(({ level, check }) => `${level} ${check}`)
+    .join(", ");
+
+const store = (revision: number, metrics: Partial<Metrics>, dbSizeInUse = 0): Patient[] => [
+  member(1, { status: { header: { revision }, dbSizeInUse }, metrics }),
+];
+
+const [m1, m2, m3] = [member(1), member(2), member(3)];
+const lost = (id: number): Patient => member(id, { status: { leader: 0n } });
+const ahead = member(1, { status: { raftIndex: 5010, raftAppliedIndex: 5010 } });
+const at = (id: number, index: number) => member(id, { status: { raftAppliedIndex: index } });
+const weekOld = { startedAtMs: NOW - 7 * DAY };
+
+// biome-ignore format: a table
+const CASES: readonly (readonly [story: string, members: Patient[], findings: string])[] = [
+  ["a fresh member", [m1], ""],
+  ["three fresh members", [m1, m2, m3], ""],
+  ["two voters", [m1, m2], "warning voters"],
+  ["a learner is no voter", [m1, member(2, { status: { isLearner: true } })], "note learner"],
+  ["a dead learner", [m1, { ...silent(2, "down"), isLearner: true }], "warning learner"],
+  ["one of three down", [m1, m2, silent(3, "down")], "warning member"],
+  ["one never started", [m1, m2, silent(3, "unstarted")], "warning member"],
+  ["no majority", [lost(1), silent(2, "down"), silent(3, "down")],
+    "critical leader, critical member, critical member"],
+  ["a sign-in without a leader", [silent(1, "leaderless")], "critical leader"],
+  ["one is cut off", [m1, m2, lost(3)], "warning leader"],
+  ["one refuses TLS", [m1, m2, silent(3, "tls")], "warning endpoint"],
+  ["a lag of 5,000, and of 4,999", [ahead, at(2, 10), at(3, 11)], "warning lag"],
+  ["79% of the quota", [member(1, { status: { dbSize: 0.79 * QUOTA } })], ""],
+  ["80% of the quota", [member(1, { status: { dbSize: 0.8 * QUOTA } })], "warning quota"],
+  ["95% of the quota of etcd 3.5",
+    [member(1, { status: { dbSize: 95, dbSizeQuota: 0 }, metrics: { quotaBytes: 100 } })],
+    "critical quota"],
+  ["no quota", [member(1, { status: { dbSize: QUOTA, dbSizeQuota: -1 } })], ""],
+  ["a million keys, written once", store(1e6, { keys: 1e6, ...weekOld }, QUOTA / 2), ""],
+  ["old values in the first hour", store(1e6, { keys: 10 }), "note compaction"],
+  ["old values for a week", store(1e6, { keys: 10, ...weekOld }), "warning compaction"],
+  ["a few large old values", store(300, { keys: 10 }, QUOTA / 4), "warning compaction"],
+  ["compacted an hour ago",
+    store(1e6, { compactedRevision: 5, compactedAtMs: NOW - DAY / 24, ...weekOld }), ""],
+  ["compacted before a restart", store(1e6, { compactedRevision: 5 }), ""],
+  ["compaction has stopped",
+    store(1e6, { compactedRevision: 5, compactedAtMs: NOW - 3 * DAY, ...weekOld }),
+    "warning compaction"],
+  ["slow syncs at the start", [member(1, { metrics: syncs(0, 20, 9) })], ""],
+  ["rare stalls", [member(1, { metrics: syncs(10_000, 0, 50) })], ""],
+  ["frequent stalls", [member(1, { metrics: syncs(1000, 0, 50) })], "warning disk"],
+  ["a disk that is always slow", [member(1, { metrics: syncs(10, 60, 0) })], "warning disk"],
+  ["quord beside etcd", [m1, m2, member(3, { metrics: { quordVersion: "1" } })], "note versions"],
+  ["3.6 beside 3.7", [m1, m2, member(3, { status: { version: "3.6.1" } })], "warning versions"],
+];
+
+test("each state of a cluster gives its findings, and no others", () => {
+  for (const [story, members, findings] of CASES) assert.equal(brief(members), findings, story);
+});
+
+test("a member that the others reach is not down, but unchecked", () => {
+  const diagnosis = of([member(1, { metrics: { connectedPeers: ["3"] } }), m2, silent(3, "down")]);
+  assert.deepEqual([diagnosis.verdict, diagnosis.findings], ["healthy", []]);
+  assert.match(diagnosis.unchecked[0]!.cause, /connected to it, but m3:1 does not answer/);
+});
+
+test("an alarm that all members tell is one finding, with the member that has raised it", () => {
+  const status = { errors: ["memberID:2 alarm:NOSPACE "] };
+  const { findings } = of([1, 2, 3].map((id) => member(id, { status })));
+  assert.equal(findings.length, 1);
+  assert.match(findings[0]!.detail, /NOSPACE is raised for m2\./);
+});
+
+test("a full file that is mostly free asks for a defragmentation", () => {
+  const next = (dbSizeInUse: number) =>
+    of([member(1, { status: { dbSize: 0.9 * QUOTA, dbSizeInUse } })]).findings[0]!.next;
+  assert.match(next(0.1 * QUOTA), /^Run `quordctl defrag --cluster`: 800 MB/);
+  assert.match(next(0.9 * QUOTA), /^Delete keys/);
+});
+
+function certificate(name: string, daysLeft: number, daysOfLife = 365): CertificateFacts {
+  const notAfterMs = NOW + daysLeft * DAY;
+  return { id: name, name, notAfterMs, notBeforeMs: notAfterMs - daysOfLife * DAY };
+}
+
+test("a certificate is due 30 days before its end, and a short-lived one in its last quarter", () => {
+  const verdict = (left: number, life?: number) =>
+    of([m1], { ownCertificates: [certificate("c", left, life)] }).verdict;
+  assert.deepEqual(
+    [verdict(31), verdict(29), verdict(6), verdict(-1), verdict(0.3, 1), verdict(0.2, 1)],
+    ["healthy", "warning", "critical", "critical", "healthy", "warning"],
+  );
+});
+
+test("a certificate that members share is named once, and so is its authority", () => {
+  const certificates = [certificate("leaf", 20), certificate("ca", 3)];
+  const { findings } = of([1, 2, 3].map((id) => Object.assign(member(id), { certificates })));
+  assert.deepEqual(
+    findings.map(({ title }) => title),
+    [
+      "The certificate of the authority ca expires in 3 days",
+      "The certificate of m1, m2 and m3 expires in 20 days",
+    ],
+  );
+});
+
+test("the series of a histogram add up, and a longer name is another metric", () => {
+  const name = "etcd_server_request_duration_seconds_bucket";
+  const { requests, reads } = parseMetrics(
+    [
+      'etcd_server_id{server_id="a"} 1',
+      "etcd_mvcc_range_total 1.5e+06",
+      "etcd_mvcc_range_total_other 7",
+      ...["Put", "Range"].flatMap((type) => [
+        `${name}{type="${type}",le="0.001"} 2`,
+        `${name}{type="${type}",le="+Inf"} 3`,
+      ]),
+    ].join("\n"),
+  );
+  assert.deepEqual([reads, requests], [1_500_000, { bounds: [0.001], counts: [4], total: 6 }]);
+  assert.throws(() => parseMetrics("<html>"), /not the page of a member/);
+});

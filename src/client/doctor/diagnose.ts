@@ -1,0 +1,98 @@
+import type { Examination, Patient } from "./examine.ts";
+import { certificates } from "./rules/certificates.ts";
+import { type Finding, LEVELS, listOf, nameOf, type Unchecked } from "./rules/finding.ts";
+import {
+  absences,
+  endpoints,
+  isDown,
+  lag,
+  leader,
+  learners,
+  versions,
+  voters,
+} from "./rules/members.ts";
+import { alarms, compaction, disk, quota } from "./rules/storage.ts";
+
+export interface Diagnosis {
+  /** The worst level of the findings, notes aside; "unknown" if no member has told anything. */
+  readonly verdict: "healthy" | "warning" | "critical" | "unknown";
+  /** The worst first. */
+  readonly findings: readonly Finding[];
+  readonly unchecked: readonly Unchecked[];
+}
+
+/** Among findings of one level, causes stand before their effects. */
+const RULES: readonly ((examination: Examination) => Finding[])[] = [
+  certificates,
+  leader,
+  alarms,
+  absences,
+  endpoints,
+  quota,
+  compaction,
+  disk,
+  lag,
+  voters,
+  learners,
+  versions,
+];
+
+/** A pure function: the time, too, is part of the examination. */
+export function diagnose(examination: Examination): Diagnosis {
+  const findings = RULES.flatMap((rule) => rule(examination)).sort(
+    (a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level),
+  );
+  const unchecked = uncheckedOf(examination);
+  const worst = findings[0]?.level ?? "note";
+  const isSeen = examination.members.some(({ status }) => status !== undefined);
+  if (!isSeen && worst !== "critical") return { verdict: "unknown", findings, unchecked };
+  return { verdict: worst === "note" ? "healthy" : worst, findings, unchecked };
+}
+
+function uncheckedOf({ members, strays }: Examination): Unchecked[] {
+  const refusals = strays.filter(({ error }) => ["denied", "refused"].includes(error.kind));
+  const gaps: Gap[] = [
+    ...members.flatMap((member) => gapOf(member, members) ?? []),
+    ...refusals.map(({ endpoint, error }) => ({ what: ALL, of: endpoint, cause: error.reason })),
+  ];
+  const unchecked = [...Map.groupBy(gaps, ({ what, cause }) => what + cause).values()].map(
+    (same): Unchecked => ({
+      what: `${same[0]!.what} ${listOf(same.map(({ of }) => of))}`,
+      cause: same[0]!.cause,
+    }),
+  );
+  const peerUrls = members.flatMap((member) => member.peerUrls);
+  if (members.length > 0 && peerUrls.length === 0) {
+    unchecked.push({
+      what: "The other members",
+      cause: "no endpoint has told the list of members",
+    });
+  }
+  if (peerUrls.some((url) => /^(https|unixs):/.test(url))) {
+    const cause = "they are not shown on the client port; read the files of `--peer-cert-file`";
+    unchecked.push({ what: "The certificates between members", cause });
+  }
+  return unchecked;
+}
+
+/** What is unknown `of` one member or endpoint. */
+interface Gap extends Unchecked {
+  readonly of: string;
+}
+
+const ALL = "The state of";
+
+function gapOf(member: Patient, all: readonly Patient[]): Gap | undefined {
+  const { error, metricsError, endpoint } = member;
+  const of = nameOf(member);
+  if (metricsError !== undefined) {
+    const isTlsUnseen = member.certificates.length === 0 && endpoint.startsWith("https:");
+    const what = `The ${isTlsUnseen ? "certificate, the " : ""}disk and the compaction of`;
+    return { what, of, cause: metricsError };
+  }
+  // Findings tell of these.
+  if (!error || error.kind === "tls" || error.kind === "leaderless" || isDown(member, all)) return;
+  if (error.kind !== "down") return { what: ALL, of, cause: error.reason };
+  const cause = `other members are connected to it, but ${endpoint} does not answer here (${error.reason})`;
+  return { what: ALL, of, cause };
+}

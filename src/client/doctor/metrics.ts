@@ -1,0 +1,89 @@
+/** Reads what is needed of `/metrics`, in Prometheus's text format. quord uses etcd's names. */
+
+/** A histogram: upper bounds in seconds, ascending and without the infinite one. */
+export interface Buckets {
+  readonly bounds: readonly number[];
+  /** How many took at most each bound. */
+  readonly counts: readonly number[];
+  readonly total: number;
+}
+
+/** Counters and histograms begin at the member's start. */
+export interface Metrics {
+  /** In hexadecimal. */
+  readonly memberId: string;
+  /** Undefined for etcd. */
+  readonly quordVersion: string | undefined;
+  /** The ids of the members to which this one has a connection, in hexadecimal. */
+  readonly connectedPeers: readonly string[];
+  readonly startedAtMs: number;
+  readonly quotaBytes: number;
+  readonly memoryBytes: number;
+  readonly keys: number;
+  /** 0 if the store was never compacted. */
+  readonly compactedRevision: number;
+  /** 0 if there was no compaction since the start. */
+  readonly compactedAtMs: number;
+  readonly reads: number;
+  /** Puts and deletes. Each member applies all of them. */
+  readonly writes: number;
+  readonly sentBytes: number;
+  readonly logSyncs: Buckets;
+  /** Empty before etcd 3.7. */
+  readonly requests: Buckets;
+}
+
+/** Throws if the page is not that of a member. */
+export function parseMetrics(page: string): Metrics {
+  const sum = (name: string): number =>
+    samplesOf(page, name).reduce((total, { value }) => total + value, 0);
+  const labels = (name: string, label: string): string[] =>
+    samplesOf(page, name).flatMap((sample) => (sample.value > 0 ? labelOf(sample, label) : []));
+  const [memberId] = labels("etcd_server_id", "server_id");
+  if (memberId === undefined) throw new Error("/metrics is not the page of a member");
+  return {
+    memberId,
+    quordVersion: labels("quord_build_info", "version")[0],
+    connectedPeers: labels("etcd_network_active_peers", "Remote"),
+    startedAtMs: sum("process_start_time_seconds") * 1000,
+    quotaBytes: sum("etcd_server_quota_backend_bytes"),
+    memoryBytes: sum("process_resident_memory_bytes"),
+    keys: sum("etcd_debugging_mvcc_keys_total"),
+    compactedRevision: Math.max(0, sum("etcd_debugging_mvcc_compact_revision")),
+    compactedAtMs: sum("etcd_debugging_mvcc_db_compaction_last") * 1000,
+    reads: sum("etcd_mvcc_range_total"),
+    writes: sum("etcd_mvcc_put_total") + sum("etcd_mvcc_delete_total"),
+    sentBytes: sum("etcd_network_client_grpc_sent_bytes_total"),
+    logSyncs: bucketsOf(page, "etcd_disk_wal_fsync_duration_seconds"),
+    requests: bucketsOf(page, "etcd_server_request_duration_seconds"),
+  };
+}
+
+interface Sample {
+  /** The text between the braces. */
+  readonly labels: string;
+  readonly value: number;
+}
+
+function samplesOf(page: string, name: string): Sample[] {
+  return [...page.matchAll(new RegExp(`^${name}(?:\\{(.*)\\})? (\\S+)`, "gm"))]
+    .map(([, labels = "", value]) => ({ labels, value: Number(value) }))
+    .filter(({ value }) => Number.isFinite(value));
+}
+
+function labelOf({ labels }: Sample, name: string): string {
+  return new RegExp(`(?:^|,)${name}="([^"]*)"`).exec(labels)?.[1] ?? "";
+}
+
+/** Adds up all series of a histogram. */
+function bucketsOf(page: string, name: string): Buckets {
+  const counts = new Map<number, number>();
+  let total = 0;
+  for (const sample of samplesOf(page, `${name}_bucket`)) {
+    const bound = Number(labelOf(sample, "le"));
+    if (Number.isFinite(bound)) counts.set(bound, (counts.get(bound) ?? 0) + sample.value);
+    else total += sample.value;
+  }
+  const bounds = [...counts.keys()].sort((a, b) => a - b);
+  return { bounds, counts: bounds.map((bound) => counts.get(bound)!), total };
+}

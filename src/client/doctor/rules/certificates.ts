@@ -1,0 +1,64 @@
+/** Findings on certificates that expire. */
+import type { CertificateFacts, Examination } from "../examine.ts";
+import { DAY_MS, type Finding, namesOf, spanOf } from "./finding.ts";
+
+/** A certificate is due when less than `ms` are left, or for a short-lived one `share` of its life. */
+const DUE = {
+  warning: { ms: 30 * DAY_MS, share: 1 / 4 },
+  critical: { ms: 7 * DAY_MS, share: 1 / 10 },
+};
+/** Programs renew such certificates. By the time alone, they would always be due. */
+const SHORT_LIFE_MS = 7 * DAY_MS;
+
+const NEXT = {
+  member:
+    "Put a new certificate and key into the files of `--cert-file` and `--key-file`. Members read them again without a restart.",
+  client: "Get a new certificate for `--cert`. Other clients' may be of the same age.",
+  authority:
+    "Make a new authority, let members and clients trust both, and then replace every certificate that the old one has signed.",
+};
+
+export function certificates({ members, ownCertificates, nowMs }: Examination): Finding[] {
+  const shown = members.flatMap((member) => {
+    const [leaf] = member.certificates;
+    return leaf === undefined ? [] : [{ member, leaf }];
+  });
+  const leaves = [...Map.groupBy(shown, ({ leaf }) => leaf.id).values()].map((group) => {
+    const subject = `The certificate of ${namesOf(group.map(({ member }) => member))}`;
+    return expiry(group[0]!.leaf, nowMs, { subject, next: NEXT.member });
+  });
+  const own = ownCertificates.slice(0, 1).map((leaf) => {
+    const subject = `This client's certificate (${leaf.name})`;
+    return expiry(leaf, nowMs, { subject, next: NEXT.client });
+  });
+  const chains = [ownCertificates, ...members.map((member) => member.certificates)];
+  const signers = new Map(chains.flatMap((chain) => chain.slice(1)).map((one) => [one.id, one]));
+  const authorities = [...signers.values()].map((signer) => {
+    const subject = `The certificate of the authority ${signer.name}`;
+    return expiry(signer, nowMs, { subject, next: NEXT.authority });
+  });
+  return [...authorities, ...leaves, ...own].flat();
+}
+
+function expiry(
+  { notBeforeMs, notAfterMs }: CertificateFacts,
+  nowMs: number,
+  { subject, next }: { readonly subject: string; readonly next: string },
+): Finding[] {
+  const [leftMs, lifeMs] = [notAfterMs - nowMs, notAfterMs - notBeforeMs];
+  const level = (["critical", "warning"] as const).find((each) => {
+    const { ms, share } = DUE[each];
+    return leftMs < (lifeMs < SHORT_LIFE_MS ? lifeMs * share : ms);
+  });
+  if (level === undefined) return [];
+  const end = `${new Date(notAfterMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
+  return [
+    {
+      check: "certificate",
+      level,
+      title: `${subject} ${leftMs < 0 ? "has expired" : `expires in ${spanOf(leftMs)}`}`,
+      detail: `From ${end} on, no new connection that depends on it can be opened.`,
+      next,
+    },
+  ];
+}

@@ -1,0 +1,61 @@
+import type { Target } from "../survey.ts";
+
+/** From the worst. A note is worth reading, and asks for nothing today. */
+export const LEVELS = ["critical", "warning", "note"] as const;
+
+/** `doctor -w json` prints findings, so their names and those of the checks are interface. */
+export interface Finding {
+  readonly check: Check;
+  readonly level: (typeof LEVELS)[number];
+  /** What is wrong, in a few words. All three texts may quote what a member has said. */
+  readonly title: string;
+  /** What was seen, and what follows from it. */
+  readonly detail: string;
+  /** The next step. Commands and flags stand between backticks. */
+  readonly next: string;
+}
+
+export type Check =
+  | "leader"
+  | "member"
+  | "endpoint"
+  | "lag"
+  | "learner"
+  | "voters"
+  | "versions"
+  | "alarm"
+  | "quota"
+  | "compaction"
+  | "disk"
+  | "certificate";
+
+/** Something of which nothing is known, good or bad. */
+export interface Unchecked {
+  readonly what: string;
+  readonly cause: string;
+}
+
+export const DAY_MS = 86_400_000;
+
+export const nameOf = ({ name, id }: Target): string => name || id.toString(16);
+
+/** `a`, `a and b`, `a, b and c`. */
+export function listOf(words: readonly string[]): string {
+  return words.length < 2 ? words.join("") : `${words.slice(0, -1).join(", ")} and ${words.at(-1)}`;
+}
+
+export const namesOf = (members: readonly Target[]): string => listOf(members.map(nameOf));
+
+/** `1 day`, `12,000 revisions`. */
+export function counted(count: number, noun: string): string {
+  return `${String(count).replace(/\B(?=(\d{3})+$)/g, ",")} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+/** A length of time in its largest fitting unit, rounded down. */
+export function spanOf(ms: number): string {
+  if (ms >= 2 * DAY_MS) return counted(Math.floor(ms / DAY_MS), "day");
+  if (ms >= 7_200_000) return counted(Math.floor(ms / 3_600_000), "hour");
+  return counted(Math.floor(ms / 60_000), "minute");
+}
+
+export const percentOf = (share: number): string => `${Math.floor(share * 100)}%`;

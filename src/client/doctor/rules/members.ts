@@ -1,0 +1,186 @@
+/** Findings on who is in the cluster, and who answers. */
+import type { Examination, Patient } from "../examine.ts";
+import { hasLeader, type Miss, type Reading, roleOf } from "../survey.ts";
+import { counted, type Finding, listOf, nameOf, namesOf } from "./finding.ts";
+
+/** etcd refuses requests at a member that has this many committed entries left to apply. */
+const LAG_ENTRIES_MAX = 5000;
+
+export function leader({ members, strays }: Examination): Finding[] {
+  const lost = [
+    ...members.filter(isLeaderless).map(nameOf),
+    ...strays.filter(({ error }) => error.kind === "leaderless").map(({ endpoint }) => endpoint),
+  ];
+  if (lost.length === 0) return [];
+  if (members.some(hasLeader)) {
+    return lost.map((name) => ({
+      check: "leader",
+      level: "warning",
+      title: `${name} is cut off from the leader`,
+      detail: "Other members have a leader. This one can neither write nor read current values.",
+      next: "Check the network and the certificates between its peer URL and those of the others.",
+    }));
+  }
+  return [
+    {
+      check: "leader",
+      level: "critical",
+      title: "The cluster has no leader",
+      detail: `No leader is known to ${listOf(lost)}. Nothing can be written until a majority of the voters has elected one.`,
+      next: "An election takes seconds. If this lasts, start the members that are down, and check the network between them. If a majority is lost for good, restore a snapshot with `quordutl snapshot restore`.",
+    },
+  ];
+}
+
+const isLeaderless = (member: Patient): boolean =>
+  member.status === undefined ? member.error?.kind === "leaderless" : !hasLeader(member);
+
+/** Whether the member is absent for the others, too, as far as they tell. */
+export function isDown(member: Patient, all: readonly Patient[]): boolean {
+  const id = member.id.toString(16);
+  if (all.some(({ metrics }) => metrics?.connectedPeers.includes(id))) return false;
+  return member.error?.kind === "down" || member.error?.kind === "unstarted";
+}
+
+export function absences({ members }: Examination): Finding[] {
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  const running = voters.filter((member) => !isDown(member, members)).length;
+  const spare = running - majorityOf(voters.length);
+  const margin =
+    spare < 0
+      ? "That is no majority."
+      : spare === 0
+        ? "One more failure stops the cluster."
+        : `The cluster survives ${counted(spare, "more failure")}.`;
+  const count = `${running} of ${counted(voters.length, "voter")} ${running === 1 ? "runs" : "run"}.`;
+  return voters
+    .filter((member) => isDown(member, members))
+    .map((member) => {
+      const [name, id] = [nameOf(member), member.id.toString(16)];
+      const isNew = member.error?.kind === "unstarted";
+      const seen = isNew ? "It counts as a voter." : `${member.endpoint}: ${member.error?.reason}.`;
+      return {
+        check: "member",
+        level: spare < 0 ? "critical" : "warning",
+        title: isNew ? `${name} was added, but has never started` : `${name} is down`,
+        detail: `${seen} ${count} ${margin}`,
+        next: isNew
+          ? `Start it, or take it out with \`quordctl member remove ${id}\`.`
+          : "Read its log, and start it again. If its data is lost, use `quordctl member replace`.",
+      };
+    });
+}
+
+const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
+
+/** Endpoints that do not work for this client, although their members may run. */
+export function endpoints({ members, strays }: Examination): Finding[] {
+  const misses: Miss[] = [
+    ...members.flatMap(({ endpoint, error }) => (error?.kind === "tls" ? { endpoint, error } : [])),
+    ...strays.filter(({ error }) => ["down", "tls", "stranger"].includes(error.kind)),
+  ];
+  const isAnyThere = [...members, ...strays].some(
+    ({ error }) => error?.kind !== "down" && error?.kind !== "tls" && error?.kind !== "unstarted",
+  );
+  return misses.map(({ endpoint, error: { kind, reason } }) => ({
+    check: "endpoint",
+    level: isAnyThere ? "warning" : "critical",
+    title: kind === "tls" ? `TLS with ${endpoint} fails` : `No member answers at ${endpoint}`,
+    detail: `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`,
+    next:
+      kind !== "tls"
+        ? "Start the member that belongs there, or correct `--endpoints`."
+        : reason.includes("x509: certificate has expired")
+          ? "Renew the member's certificate, or its authority's. If they are valid, check this machine's clock."
+          : "Check `--cacert`, `--cert` and `--key`, and the names in the member's certificate.",
+  }));
+}
+
+/** Entries that the leader has committed, and this member has not applied. Needs both statuses. */
+export function lagOf({ status }: Reading, all: readonly Reading[]): number | undefined {
+  // A leader that was cut off believes for a moment that it still leads.
+  const leaders = all.flatMap((each) => (roleOf(each) === "leader" ? each.status!.raftIndex : []));
+  if (status === undefined || leaders.length === 0) return undefined;
+  return Math.max(0, Math.max(...leaders) - status.raftAppliedIndex);
+}
+
+export function lag({ members }: Examination): Finding[] {
+  return members.flatMap((member): Finding[] => {
+    const entries = lagOf(member, members) ?? 0;
+    if (member.isLearner || entries < LAG_ENTRIES_MAX) return [];
+    return [
+      {
+        check: "lag",
+        level: "warning",
+        title: `${nameOf(member)} is ${counted(entries, "write")} behind`,
+        detail: "Its clients wait for their reads, or get old values.",
+        next: "After a restart it catches up by itself. Otherwise check its disk, its processor and its network.",
+      },
+    ];
+  });
+}
+
+export function learners({ members }: Examination): Finding[] {
+  return members
+    .filter(({ isLearner }) => isLearner)
+    .map((member) => {
+      const [name, id] = [nameOf(member), member.id.toString(16)];
+      const remove = `take it out with \`quordctl member remove ${id}\``;
+      if (isDown(member, members)) {
+        return {
+          check: "learner",
+          level: "warning",
+          title: `The learner ${name} does not run`,
+          detail: "It may be left from a replacement. By default, no other learner can be added.",
+          next: `Start it, or ${remove}.`,
+        };
+      }
+      const entries = lagOf(member, members);
+      const behind = entries === undefined ? "" : ` It is ${counted(entries, "write")} behind.`;
+      return {
+        check: "learner",
+        level: "note",
+        title: `${name} is still a learner`,
+        detail: `A learner copies the data, but has no vote, so it makes up for no failure.${behind}`,
+        next: `When it has caught up, run \`quordctl member promote ${id}\`, or ${remove}.`,
+      };
+    });
+}
+
+export function voters({ members }: Examination): Finding[] {
+  const count = members.filter(({ isLearner, peerUrls }) => !isLearner && peerUrls[0]).length;
+  if (count === 0 || count % 2 === 1) return [];
+  const failures = count - majorityOf(count);
+  const survives = failures === 0 ? "no failure" : counted(failures, "failure");
+  return [
+    {
+      check: "voters",
+      level: "warning",
+      title: `The cluster has an even number of voters: ${count}`,
+      detail: `It survives ${survives}, just as with ${count - 1}, and has one more member that can fail.`,
+      next: `Go to ${count + 1} with \`quordctl member add\`, or to ${count - 1} with \`quordctl member remove\`.`,
+    },
+  ];
+}
+
+export function versions({ members }: Examination): Finding[] {
+  const answering = members.filter(({ status }) => status !== undefined);
+  // Only the metrics tell quord from etcd.
+  const isKnown = answering.every(({ metrics }) => metrics !== undefined);
+  const groups = Map.groupBy(answering, ({ status, metrics }) => {
+    if (!isKnown) return status!.version;
+    return metrics!.quordVersion ? `quord ${metrics!.quordVersion}` : `etcd ${status!.version}`;
+  });
+  if (groups.size < 2) return [];
+  const minors = new Set(answering.map(({ status }) => status!.version.split(".", 2).join(".")));
+  const list = [...groups].map(([version, group]) => `${namesOf(group)}: ${version}`).join("; ");
+  return [
+    {
+      check: "versions",
+      level: minors.size > 1 ? "warning" : "note",
+      title: "The members run different versions",
+      detail: `${list}. What a client can do depends on the member that it reaches.`,
+      next: "Finish the upgrade or the move, one member at a time.",
+    },
+  ];
+}

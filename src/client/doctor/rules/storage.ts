@@ -1,0 +1,151 @@
+/** Findings on the database and the disk under it. */
+import { formatBytes } from "../../../common/base/index.ts";
+import type { Examination, Patient } from "../examine.ts";
+import type { Buckets } from "../metrics.ts";
+import { counted, DAY_MS, type Finding, nameOf, namesOf, percentOf, spanOf } from "./finding.ts";
+
+const QUOTA_SHARE = { warning: 0.8, critical: 0.95 };
+/** With this share of the file free, a defragmentation is the first thing to do. */
+const FREE_SHARE = 0.3;
+
+/** Old values from which the lack of compaction is a note, and after a day a warning. */
+const OLD_VALUES = { note: 1000, warning: 100_000 };
+/** With this share of the quota in use, it is a warning at once. */
+const UNCOMPACTED_QUOTA_SHARE = 0.25;
+
+/**
+ * A disk is slow if `share` of the log's syncs, and at least `count`, took longer than `seconds`.
+ * Above 100 ms a sync outlasts a heartbeat. The counts keep a few syncs at the start from deciding.
+ */
+const SLOW_SYNCS = [
+  { seconds: 0.128, share: 0.01, count: 10 },
+  { seconds: 0.016, share: 0.5, count: 50 },
+];
+
+const COMPACT = "`quordctl compaction REVISION`";
+
+export interface Alarm {
+  /** NOSPACE or CORRUPT. */
+  readonly type: string;
+  /** The name of the member that has raised it, or its id. */
+  readonly member: string;
+}
+
+/** Alarms are read from the statuses, because listing them needs a leader. */
+export function alarmsOf(members: readonly Patient[]): Alarm[] {
+  const texts = new Set(members.flatMap(({ status }) => status?.errors ?? []));
+  return [...texts].flatMap((text) => {
+    const [, digits = "0", type] = /(?:memberID:(\d+)\s+)?alarm:(\w+)/.exec(text) ?? [];
+    const member = members.find(({ id }) => id === BigInt(digits));
+    return type ? { type, member: member ? nameOf(member) : BigInt(digits).toString(16) } : [];
+  });
+}
+
+export function alarms({ members }: Examination): Finding[] {
+  return [...Map.groupBy(alarmsOf(members), ({ type }) => type)].map(([type, raised]) => {
+    const where = `The alarm ${type} is raised for ${raised.map(({ member }) => member).join(", ")}.`;
+    if (type === "NOSPACE") {
+      return {
+        check: "alarm",
+        level: "critical",
+        title: "The database is full: writes are refused",
+        detail: `${where} Keys can only be read and deleted.`,
+        next: `Delete keys or forget old values with ${COMPACT}, run \`quordctl defrag --cluster\`, and then \`quordctl alarm disarm\`.`,
+      };
+    }
+    return {
+      check: "alarm",
+      level: "critical",
+      title: type === "CORRUPT" ? "The members' data differ" : `The alarm ${type} is raised`,
+      detail: `${where} The cluster refuses requests until it is cleared.`,
+      next: "Find the odd member with `quordctl endpoint hashkv --cluster`, replace it, and then run `quordctl alarm disarm`.",
+    };
+  });
+}
+
+/** In bytes. Undefined if the member has no quota, or does not tell it. */
+export function quotaOf({ status, metrics }: Patient): number | undefined {
+  // The status has the quota since etcd 3.6.
+  const bytes = status?.dbSizeQuota || metrics?.quotaBytes || 0;
+  return bytes > 0 ? bytes : undefined;
+}
+
+export function quota({ members }: Examination): Finding[] {
+  const shareOf = (member: Patient): number =>
+    (member.status?.dbSize ?? 0) / (quotaOf(member) ?? Infinity);
+  const full = members.filter((member) => shareOf(member) >= QUOTA_SHARE.warning);
+  if (full.length === 0) return [];
+  const worst = full.reduce((a, b) => (shareOf(b) > shareOf(a) ? b : a));
+  const { dbSize, dbSizeInUse } = worst.status!;
+  const sizes = `${formatBytes(dbSize)} of ${formatBytes(quotaOf(worst)!)}`;
+  const free = dbSize - dbSizeInUse;
+  return [
+    {
+      check: "quota",
+      level: shareOf(worst) >= QUOTA_SHARE.critical ? "critical" : "warning",
+      title: `The database is at ${percentOf(shareOf(worst))} of its quota`,
+      detail: `It takes up to ${sizes} on ${namesOf(full)}. At the quota the whole cluster refuses writes.`,
+      next:
+        free >= dbSize * FREE_SHARE
+          ? `Run \`quordctl defrag --cluster\`: ${formatBytes(free)} of the file are free.`
+          : `Delete keys or forget old values with ${COMPACT}, and run \`quordctl defrag --cluster\`. Or raise \`--quota-backend-bytes\`.`,
+    },
+  ];
+}
+
+export function compaction({ members, nowMs }: Examination): Finding[] {
+  const known = members.filter(({ metrics }) => metrics !== undefined);
+  if (known.length === 0) return [];
+  const revisionOf = ({ status }: Patient): number => status!.header!.revision;
+  const member = known.reduce((a, b) => (revisionOf(b) > revisionOf(a) ? b : a));
+  const { compactedRevision, keys } = member.metrics!;
+  // Each revision has written a value, and at most one for each key is current.
+  const oldValues = revisionOf(member) - Math.max(1, compactedRevision) - keys;
+  // All members compact together, so the one that has run longest knows most.
+  const since = known.map(({ metrics }) => metrics!.compactedAtMs || metrics!.startedAtMs || nowMs);
+  const quietMs = nowMs - Math.min(...since);
+  if (compactedRevision > 0 && quietMs < DAY_MS) return [];
+  const { dbSizeInUse } = member.status!;
+  const isLarge = dbSizeInUse >= (quotaOf(member) ?? Infinity) * UNCOMPACTED_QUOTA_SHARE;
+  // A few large values fill a database, too, if most of them are old.
+  if (oldValues < OLD_VALUES.note && !(isLarge && oldValues > keys)) return [];
+  const isOld = oldValues >= OLD_VALUES.warning && quietMs >= DAY_MS;
+  return [
+    {
+      check: "compaction",
+      level: isLarge || isOld ? "warning" : "note",
+      title:
+        compactedRevision === 0
+          ? "The history has never been compacted"
+          : `The history has not been compacted for ${spanOf(quietMs)}`,
+      detail: `The database holds ${formatBytes(dbSizeInUse)}, with at least ${counted(oldValues, "old value")}. Without compaction it grows with every write, up to its quota.`,
+      next: `Start the members with \`--auto-compaction-retention\`, such as \`24h\`, or run ${COMPACT}. History and rollback reach back only to the last compaction.`,
+    },
+  ];
+}
+
+export function disk({ members }: Examination): Finding[] {
+  return members.flatMap((member): Finding[] => {
+    const syncs = member.metrics?.logSyncs;
+    if (syncs === undefined) return [];
+    const limit = SLOW_SYNCS.find(
+      ({ seconds, share, count }) =>
+        slowerThan(syncs, seconds) >= Math.max(count, share * syncs.total),
+    );
+    if (limit === undefined) return [];
+    const share = percentOf(slowerThan(syncs, limit.seconds) / syncs.total);
+    return [
+      {
+        check: "disk",
+        level: "warning",
+        title: `The disk of ${nameOf(member)} is slow`,
+        detail: `Since its start, ${share} of ${counted(syncs.total, "sync")} of its log took more than ${limit.seconds * 1000} ms. Writes wait for these syncs, and long ones cause elections.`,
+        next: "Move the data directory, or `--wal-dir`, to an SSD that no other program keeps busy. A machine that is short of processor time looks the same.",
+      },
+    ];
+  });
+}
+
+function slowerThan({ bounds, counts, total }: Buckets, seconds: number): number {
+  return total - (counts[bounds.findIndex((bound) => bound >= seconds)] ?? total);
+}

@@ -1,0 +1,65 @@
+import { readableText } from "../../../common/base/index.ts";
+import { Exit, type Page, wrap } from "../../../common/command-line/index.ts";
+import { type Diagnosis, diagnose, examine, Survey } from "../../../client/doctor/index.ts";
+import { badArgs, define } from "../define.ts";
+
+/** As monitoring systems expect them of a check. */
+const STATUS = { healthy: 0, warning: 1, critical: 2, unknown: 3 } as const;
+
+const COLUMNS = 80;
+const INDENT = 10;
+
+export const doctor = define({
+  use: "doctor",
+  long: `
+Asks all members, of quord or etcd, and says what needs attention and what to do
+next: members that are down or behind, no leader, alarms, a quota nearly reached,
+no compaction, a slow disk, certificates that expire, an even number of voters,
+learners and mixed versions. It changes nothing.
+
+The exit status is 0 if all is well, 1 for warnings, 2 if something is critical,
+and 3 if the members refused to tell anything.`,
+  example: `
+quordctl doctor
+quordctl doctor --write-out=json`,
+  run: async ({ args, context: ctl }) => {
+    if (args.length > 0) badArgs("doctor command takes no arguments");
+    ctl.requireFormat("simple", "json");
+    const client = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
+    const survey = new Survey(client, { patienceMs: ctl.flags["command-timeout"] });
+    const examination = await examine(survey, { tls: (await ctl.connection()).tls() });
+    const diagnosis = diagnose(examination);
+    const { members, nowMs } = examination;
+    const answering = members.filter(({ status }) => status !== undefined).length;
+    const count =
+      members.length === 0 ? "" : ` Members that answer: ${answering} of ${members.length}.`;
+    ctl.show({
+      simple: (page) => print(page, diagnosis).line(SUMMARY[diagnosis.verdict], count),
+      json: () => ({ time: new Date(nowMs).toISOString(), ...diagnosis }),
+    });
+    if (diagnosis.verdict !== "healthy") throw new Exit(STATUS[diagnosis.verdict]);
+  },
+});
+
+const SUMMARY = {
+  healthy: "The cluster is healthy.",
+  warning: "The cluster works, but needs attention.",
+  critical: "The cluster needs attention now.",
+  unknown: "The cluster could not be checked.",
+};
+
+function print(page: Page, { findings, unchecked }: Diagnosis): Page {
+  const paragraph = (label: string, text: string): Page => {
+    for (const [i, line] of wrap(readableText(text), COLUMNS - INDENT).entries()) {
+      page.line((i === 0 ? label : "").padEnd(INDENT), line);
+    }
+    return page;
+  };
+  for (const { level, title, detail, next } of findings) {
+    paragraph(level.toUpperCase(), title);
+    paragraph("", detail);
+    paragraph("", `Next: ${next}`).line();
+  }
+  for (const { what, cause } of unchecked) paragraph("UNCHECKED", `${what}: ${cause}.`).line();
+  return page;
+}

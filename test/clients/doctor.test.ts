@@ -1,0 +1,182 @@
+/** `quordctl doctor` against real members, in which each finding is provoked. */
+import assert from "node:assert/strict";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { describe, test, type TestContext } from "node:test";
+import { Client, dial, kv, LASTING_CLIENT } from "../../src/client/core/index.ts";
+import type { Diagnosis } from "../../src/client/doctor/index.ts";
+import { runCtl } from "../../src/commands/quordctl/testkit.ts";
+import { type Kind, peer } from "../lib/binaries.ts";
+import { Pki } from "../lib/pki.ts";
+import { endWithUs, freePort, type Member, spawnMember, startMember } from "../lib/processes.ts";
+import { eventually, until } from "../lib/until.ts";
+
+const PATIENT = ["--command-timeout=60s", "--dial-timeout=60s"];
+const DAY_MS = 86_400_000;
+
+const ctl = (endpoint: string, ...words: string[]) =>
+  runCtl([`--endpoints=${endpoint}`, ...PATIENT, ...words]);
+
+/** The exit status, then level and check of each finding. A busy machine's disk is left out. */
+async function doctor(endpoint: string, ...flags: string[]) {
+  const run = await ctl(endpoint, "doctor", "-w", "json", ...flags);
+  assert.equal(run.err, "");
+  const diagnosis = JSON.parse(String(run.out)) as Diagnosis;
+  assert.equal(
+    run.status,
+    ["healthy", "warning", "critical", "unknown"].indexOf(diagnosis.verdict),
+  );
+  const findings = diagnosis.findings.filter(({ check }) => check !== "disk");
+  const brief = findings.map(({ level, check }) => `${level} ${check}`).join(", ");
+  return { ...diagnosis, brief, text: JSON.stringify(diagnosis) };
+}
+
+function writer(
+  t: TestContext,
+  { endpoint }: Member,
+): (key: string, bytes?: number) => Promise<unknown> {
+  const client = new Client({ ...LASTING_CLIENT, endpoints: [endpoint], dial });
+  t.after(() => client.close());
+  return (key, bytes = 1) =>
+    client.call(kv.put, { key: Buffer.from(key), value: Buffer.alloc(bytes) });
+}
+
+async function checkStorage(kind: Kind, t: TestContext): Promise<void> {
+  const member = await startMember(kind, { flags: ["--quota-backend-bytes=8000000"] });
+  t.after(() => member.kill());
+  const { endpoint } = member;
+  const fresh = await ctl(endpoint, "doctor");
+  assert.deepEqual(
+    [fresh.status, String(fresh.out)],
+    [0, "The cluster is healthy. Members that answer: 1 of 1.\n"],
+  );
+
+  const put = writer(t, member);
+  await Promise.all(Array.from({ length: 1100 }, () => put("a")));
+  assert.equal((await doctor(endpoint)).brief, "note compaction");
+  await ctl(endpoint, "compaction", "1101");
+  assert.equal((await doctor(endpoint)).brief, "");
+
+  await Promise.all(Array.from({ length: 66 }, (_, i) => put(`large/${i}`, 100_000)));
+  await until(async () => (await doctor(endpoint)).brief.endsWith("quota"));
+  await assert.rejects(put("too much", 1_500_000), /database space exceeded/);
+  const full = await ctl(endpoint, "doctor");
+  assert.equal(full.status, 2);
+  assert.match(
+    String(full.out),
+    /^CRITICAL {2}The database is full.*\n +The alarm NOSPACE is raised for m\./,
+  );
+}
+
+async function checkMembers(kind: Kind, t: TestContext): Promise<void> {
+  const ports = [];
+  for (let i = 0; i < 2; i++) ports.push({ client: await freePort(), peer: await freePort() });
+  const all = ports.map((each, i) => `m${i}=http://127.0.0.1:${each.peer}`);
+  const flags = [
+    `--initial-cluster=${all.join(",")}`,
+    "--heartbeat-interval=50",
+    "--election-timeout=500",
+  ];
+  const members = await Promise.all(
+    ports.map((each, i) => spawnMember(kind, { name: `m${i}`, ports: each, flags })),
+  );
+  t.after(() => Promise.all(members.map((member) => member.kill())));
+  await Promise.all(members.map((member) => member.serving()));
+  const [{ endpoint }, other] = members as [Member, Member];
+  const finds = (brief: string, ...more: string[]) =>
+    eventually(async () => assert.equal((await doctor(endpoint, ...more)).brief, brief));
+  await finds("warning voters");
+
+  const learner = `--peer-urls=http://127.0.0.1:${await freePort()}`;
+  await eventually(async () => {
+    assert.equal((await ctl(endpoint, "member", "add", "l", "--learner", learner)).err, "");
+  });
+  await finds("warning voters, warning learner");
+
+  await other.kill();
+  await finds("critical leader, critical member, warning voters, warning learner");
+  // Nobody can sign in now, and the cause is named all the same.
+  await finds("critical leader", "--user=root:r");
+  const gone = await doctor(other.endpoint);
+  assert.equal(gone.brief, "critical endpoint");
+  assert.match(gone.text, /connection refused/);
+}
+
+async function checkAccess(kind: Kind, t: TestContext): Promise<void> {
+  const pki = new Pki();
+  const inDays = (days: number) => ({ until: new Date(Date.now() + days * DAY_MS) });
+  pki.issue("server", inDays(20.5));
+  pki.issue("lasting");
+  pki.issue("ending", inDays(3.5));
+  pki.issue("ended", inDays(-1));
+  const ports = { client: await freePort(), peer: await freePort() };
+  const url = `https://127.0.0.1:${ports.client}`;
+  const urls = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
+  const flags = [...urls, ...pki.serverFlags("server"), "--bcrypt-cost=4"];
+  const member = await spawnMember(kind, { ports, flags });
+  t.after(() => member.kill());
+  const lasting = pki.clientFlags("lasting");
+  await ctl(url, "user", "add", "root:r", ...lasting);
+
+  const usual = await doctor(url, ...lasting);
+  assert.deepEqual([usual.brief, usual.unchecked], ["warning certificate", []]);
+  assert.match(usual.text, /The certificate of m expires in 20 days/);
+  const ending = await doctor(url, ...pki.clientFlags("ending"));
+  assert.match(
+    ending.text,
+    /"critical","title":"This client's certificate \(ending\) expires in 3 days/,
+  );
+  const ended = await doctor(url, ...pki.clientFlags("ended"));
+  assert.equal(ended.brief, "critical certificate, critical endpoint");
+
+  await ctl(url, "user", "add", "u:p", ...lasting);
+  await ctl(url, "auth", "enable", ...lasting);
+  assert.equal((await doctor(url, "--user=u:p", ...lasting)).brief, "warning certificate");
+  const wrong = await doctor(url, "--user=u:wrong", ...lasting);
+  assert.equal(wrong.verdict, "unknown");
+  assert.match(wrong.unchecked[0]!.cause, /authentication failed/);
+
+  // Members read the files for each handshake, or soon after a change.
+  for (const end of ["key", "crt"])
+    writeFileSync(pki.path(`server.${end}`), pki.read(`ended.${end}`));
+  await until(async () =>
+    /Renew the member's certificate/.test((await doctor(url, ...lasting)).text),
+  );
+}
+
+/** strace holds back each system call that writes or syncs the log. */
+async function checkDisk(kind: Kind, t: TestContext): Promise<void> {
+  const member = await startMember(kind);
+  t.after(() => member.kill());
+  const calls = "fdatasync,fsync,pwrite64,pwritev";
+  const options = ["-f", "-e", `trace=${calls}`, "-e", `inject=${calls}:delay_enter=130000`];
+  const tracer = spawn("strace", [...options, "-o", "/dev/null", "-p", String(member.pid)]);
+  endWithUs(tracer);
+  t.after(() => tracer.kill());
+  const [said] = (await once(tracer.stderr, "data")) as [Buffer];
+  if (!said.includes("attached")) return t.skip(String(said));
+  const put = writer(t, member);
+  for (let i = 0; i < 11; i++) await put("a");
+  const { verdict, text } = await doctor(member.endpoint);
+  assert.equal(verdict, "warning");
+  assert.match(text, /The disk of m is slow.*more than 128 ms/);
+}
+
+const lacks = (program: string, flag: string) => ({
+  skip: spawnSync(program, [flag]).status !== 0,
+});
+
+for (const kind of ["quord", "etcd"] as const) {
+  describe(`against ${kind}`, {
+    skip: kind === "etcd" && peer("etcd") === undefined,
+    concurrency: true,
+  }, () => {
+    test("no compaction, a quota nearly reached, and the alarm", (t) => checkStorage(kind, t));
+    test("two voters, a learner, a member down, and no leader", (t) => checkMembers(kind, t));
+    test("certificates that expire, and users", lacks("openssl", "version"), (t) =>
+      checkAccess(kind, t),
+    );
+    test("a slow disk", lacks("strace", "-V"), (t) => checkDisk(kind, t));
+  });
+}
