@@ -2,6 +2,7 @@ import { CODE, type Init } from "../../wire/proto/index.ts";
 import type { Unary } from "./calls/call.ts";
 import { StatusError } from "./calls/connection.ts";
 import type { Client, ClientOptions } from "./client.ts";
+import { canceled } from "./context.ts";
 import { Deadline } from "./deadline.ts";
 
 /** A call is repeated only to renew its token. The caller repeats whole steps. */
@@ -32,6 +33,8 @@ export class MemberLines {
     request: Init<Q>,
     timeoutMs: number,
   ): Promise<R> {
+    // Nobody would close a line that is opened now.
+    if (this.#model.isClosed) throw canceled();
     const { client, failed } = this.#line(endpoint);
     const context = { deadline: Deadline.in(timeoutMs), signal: failed.signal };
     return client.call(method, request, context).catch((error: unknown) => {

@@ -1,8 +1,8 @@
 /**
- * Looks at a cluster from outside, for `quordctl top`, `quordctl doctor` and the console; members of
- * quord and of etcd alike. In reading order: `survey.ts` finds the members and asks each of them;
- * `activity.ts` joins their answers for `top`; `examine.ts` adds their metrics and certificates;
- * `diagnose.ts` turns that into findings, by the pure functions in `rules/`.
+ * Looks at a cluster of quord or etcd from outside, for `quordctl top`, `quordctl doctor` and the
+ * console. In reading order: `survey.ts` finds the members and asks each of them; `activity.ts`
+ * joins their answers for `top`; `examine.ts` adds their metrics and certificates; `diagnose.ts`
+ * turns that into findings, by the pure functions in `rules/`.
  */
 export {
   makeReport,
@@ -15,6 +15,6 @@ export {
 export { type Diagnosis, diagnose } from "./diagnose.ts";
 export { type Examination, examine, type Patient } from "./examine.ts";
 export type { Finding, Unchecked } from "./rules/finding.ts";
-export { lagOf } from "./rules/members.ts";
+export { isDown, lagOf, programOf } from "./rules/members.ts";
 export { alarmsOf, quotaOf } from "./rules/storage.ts";
 export { type Reading, roleOf, type Silence, Survey } from "./survey.ts";

@@ -5,7 +5,7 @@ import type { Person } from "../access/person.ts";
 export interface ApiRequest {
   /** Calls any member, with exactly the rights of the person. */
   readonly client: Client;
-  /** Has `at(endpoint)` for a chosen member, `page(endpoint, "/metrics")`, and the user's `name`. */
+  /** Has a `survey` for single members, and the user's `name`. */
   readonly person: Person;
   readonly query: Query;
   /** The JSON object of the request; empty if there is no body, or if the route `takesBytes`. */

@@ -1,3 +1,6 @@
+import { postSnapshot } from "./cluster-snapshot.ts";
+import { getSpace } from "./cluster-space.ts";
+import { getActivity, getCluster } from "./cluster.ts";
 import { countPrefix, deletePrefix, exportPrefix, importFile, previewImport } from "./prefix.ts";
 import type { Route } from "./request.ts";
 import { readableKeys, searchKeys } from "./search.ts";
@@ -12,6 +15,10 @@ const IMPORT = ["prefix", "name", "format", "prune"];
 export const ROUTES: Readonly<
   Record<`${"GET" | "POST" | "PUT" | "DELETE"} /api/${string}`, Route>
 > = {
+  "GET /api/cluster": { handler: getCluster, parameters: [] },
+  "GET /api/cluster/activity": { handler: getActivity, parameters: ["depth"] },
+  "GET /api/cluster/space": { handler: getSpace, parameters: ["prefix", "from", "limit"] },
+  "POST /api/cluster/snapshot": { handler: postSnapshot, parameters: [] },
   "GET /api/value": { handler: getValue, parameters: ["key", "rev"] },
   "GET /api/prefix": { handler: countPrefix, parameters: ["prefix"] },
   "DELETE /api/prefix": { handler: deletePrefix, parameters: ["prefix", "seen"] },

@@ -163,14 +163,18 @@ export function voters({ members }: Examination): Finding[] {
   ];
 }
 
+/** `quord 0.1.0` or `etcd 3.7.3`. Only the metrics tell them apart; without, it is `API 3.7.3`. */
+export function programOf({ status, metrics }: Patient): string {
+  if (metrics?.quordVersion) return `quord ${metrics.quordVersion}`;
+  return `${metrics ? "etcd" : "API"} ${status?.version}`;
+}
+
 export function versions({ members }: Examination): Finding[] {
   const answering = members.filter(({ status }) => status !== undefined);
-  // Only the metrics tell quord from etcd.
   const isKnown = answering.every(({ metrics }) => metrics !== undefined);
-  const groups = Map.groupBy(answering, ({ status, metrics }) => {
-    if (!isKnown) return status!.version;
-    return metrics!.quordVersion ? `quord ${metrics!.quordVersion}` : `etcd ${status!.version}`;
-  });
+  const groups = Map.groupBy(answering, (each) =>
+    isKnown ? programOf(each) : each.status!.version,
+  );
   if (groups.size < 2) return [];
   const minors = new Set(answering.map(({ status }) => status!.version.split(".", 2).join(".")));
   const list = [...groups].map(([version, group]) => `${namesOf(group)}: ${version}`).join("; ");

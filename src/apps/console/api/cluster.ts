@@ -1,0 +1,87 @@
+import { asStatusError, auth, Deadline, StatusError } from "../../../client/core/index.ts";
+import {
+  alarmsOf,
+  diagnose,
+  examine,
+  isDown,
+  lagOf,
+  makeReport,
+  type Patient,
+  programOf,
+  quotaOf,
+  roleOf,
+} from "../../../client/doctor/index.ts";
+import { Problem } from "../../../server/http-api/index.ts";
+import type { Person } from "../access/person.ts";
+import type { ActivityInfo, ClusterInfo, MemberInfo } from "./cluster-types.ts";
+import type { ApiRequest } from "./request.ts";
+
+const ROOT_CHECK_MS = 2000;
+const ACTIVITY_MS = 1000;
+const ACTIVITY_ROWS_MAX = 20;
+const DEPTH = { usual: 2, max: 16 };
+
+export async function getCluster({ person, isTeam }: ApiRequest): Promise<ClusterInfo> {
+  // Members give their metrics to any certificate, and a team's console does not lend its own.
+  const options =
+    !isTeam || (await isRoot(person))
+      ? { tls: person.tls }
+      : { tls: undefined, metricsRefusal: "a team's console shows metrics only to the role root" };
+  const examination = await examine(person.survey, options);
+  const { nowMs, members } = examination;
+  return {
+    timeMs: nowMs,
+    ...diagnose(examination),
+    members: members.map((member) => memberInfo(member, members)),
+    alarms: alarmsOf(members),
+  };
+}
+
+const roots = new WeakSet<Person>();
+
+/** The check needs a leader. Without one, the last answer stands. */
+async function isRoot(person: Person): Promise<boolean> {
+  const context = { deadline: Deadline.in(ROOT_CHECK_MS), requireLeader: true };
+  const answer = await person.client.call(auth.roleList, {}, context).catch(asStatusError);
+  if (!(answer instanceof StatusError)) roots.add(person);
+  else if (!answer.isOutage) roots.delete(person);
+  return roots.has(person);
+}
+
+function memberInfo(member: Patient, all: readonly Patient[]): MemberInfo {
+  const { id, name, endpoint, status, metrics, error } = member;
+  const isLeaderless = status?.leader === 0n || error?.kind === "leaderless";
+  return {
+    id: id.toString(16),
+    name,
+    endpoint,
+    role: isDown(member, all) ? "down" : isLeaderless ? "leaderless" : roleOf(member),
+    status: status && {
+      version: programOf(member),
+      term: Number(status.raftTerm),
+      revision: status.header!.revision,
+      lag: lagOf(member, all),
+      sizeBytes: status.dbSize,
+      usedBytes: status.dbSizeInUse,
+      quotaBytes: quotaOf(member),
+    },
+    metrics,
+  };
+}
+
+export async function getActivity({ person, query }: ApiRequest): Promise<ActivityInfo> {
+  const depth = query.number("depth", { max: DEPTH.max }) ?? DEPTH.usual;
+  const readings = await person.survey.measure({ durationMs: ACTIVITY_MS, depth });
+  const errors = readings.flatMap(({ error }) => error ?? []);
+  const denial = errors.find(({ kind }) => kind === "denied");
+  if (denial !== undefined) throw new Problem(403, denial.reason);
+  if (errors.length === readings.length) {
+    throw new Problem(503, errors[0]?.reason ?? "no member has told its status");
+  }
+  const { prefixes, watchers = [], slow_requests = [] } = makeReport(readings, new Date());
+  return {
+    prefixes: prefixes?.slice(0, ACTIVITY_ROWS_MAX),
+    watchers: watchers.slice(0, ACTIVITY_ROWS_MAX),
+    slowRequests: slow_requests.slice(0, ACTIVITY_ROWS_MAX),
+  };
+}
