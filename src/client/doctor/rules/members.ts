@@ -58,7 +58,9 @@ export function absences({ members }: Examination): Finding[] {
     .map((member) => {
       const [name, id] = [nameOf(member), member.id.toString(16)];
       const isNew = member.error?.kind === "unstarted";
-      const seen = isNew ? "It counts as a voter." : `${member.endpoint}: ${member.error?.reason}.`;
+      const seen = isNew
+        ? "It counts as a voter."
+        : `It does not answer (${member.error?.reason}).`;
       return {
         check: "member",
         level: spare < 0 ? "critical" : "warning",

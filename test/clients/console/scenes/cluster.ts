@@ -6,6 +6,7 @@ import type { ClusterInfo, SpaceStep } from "../../../../src/apps/console/api/cl
 import { type Client, connect, op } from "../../../../src/client/sdk/index.ts";
 import { ctlProgram } from "../../../lib/binaries.ts";
 import { type Member, run, startMember } from "../../../lib/processes.ts";
+import { eventually } from "../../../lib/until.ts";
 import { HOSTILE } from "../data.ts";
 import { ConsoleProcess } from "../process.ts";
 import type { Scene, Scenes, Tab } from "../scene.ts";
@@ -18,7 +19,7 @@ async function withTraffic(client: Client, look: () => Promise<void>): Promise<v
   const done = new AbortController();
   const traffic = async (): Promise<void> => {
     while (!done.signal.aborted) {
-      await Promise.all([client.put("jobs/tick", "1"), client.put(`jobs/${HOSTILE}`, "1")]);
+      await Promise.all([client.put("jobs/tick", "1"), client.put(`jobs/${HOSTILE}/1`, "1")]);
       await Promise.all([client.get("shop/name"), client.range({ prefix: "/registry/pods/" })]);
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
@@ -157,16 +158,18 @@ async function withoutRoot({ stage, newTab, kind }: Scene) {
 
 async function findings({ page, goto, client, member, api, expectAccessible, screenshot }: Own) {
   await Promise.all(Array.from({ length: 1300 }, () => client.put("counter", "1")));
-  await putMany(client, 100, (i) => `blobs/${i}`, "x".repeat(13_000));
+  await Promise.all(Array.from({ length: 66 }, (_, i) => client.put(`b/${i}`, "x".repeat(1e5))));
   await goto("/cluster");
   await page.getByRole("heading", { name: /The database is at \d+% of its quota/ }).waitFor();
   await page.getByRole("heading", { name: "The history has never been compacted" }).waitFor();
   await expectAccessible();
   await screenshot("cluster-findings");
   const words = [`--endpoints=${member.endpoint}`, "--command-timeout=1m", "doctor", "-w", "json"];
-  const printed = JSON.parse((await run(ctlProgram("quord"), words)).stdout) as ClusterInfo;
-  const shown = (await (await api("GET", "/api/cluster")).json()) as ClusterInfo;
-  assert.deepEqual(printed.findings, shown.findings);
+  await eventually(async () => {
+    const printed = JSON.parse((await run(ctlProgram("quord"), words)).stdout) as ClusterInfo;
+    const shown = (await (await api("GET", "/api/cluster")).json()) as ClusterInfo;
+    assert.deepEqual(printed.findings, shown.findings);
+  });
 }
 
 async function largeStore({ page, goto, client, member, api, expectAccessible, screenshot }: Own) {
@@ -200,7 +203,7 @@ export const scenes: Scenes = {
   "a snapshot arrives whole": snapshot,
   "what needs root, or a console that may write, is explained": withoutRoot,
   "the findings are those of quordctl doctor": (scene) =>
-    withOwnMember(scene, ["--quota-backend-bytes=2000000"], findings),
+    withOwnMember(scene, ["--quota-backend-bytes=8000000"], findings),
   "space is counted in bounded steps, and a broken snapshot is no file": (scene) =>
     withOwnMember(scene, [], largeStore),
 };

@@ -60,7 +60,7 @@ const KINDS: readonly Kind[] = [
 ];
 
 /** The time axis grows by these steps, up to `WINDOW_MS`. */
-const SPANS_MS = [30_000, 60_000, 120_000];
+const SPANS_MS = [10_000, 30_000, 60_000, 120_000];
 /** Each style has a colour and a pattern of dashes. */
 const STYLES = 5;
 
@@ -163,13 +163,12 @@ function pathOf(
   points: readonly Point[],
   { endMs, spanMs, top }: Record<"endMs" | "spanMs" | "top", number>,
 ): string {
-  const steps = points.map(({ timeMs, value }, at) => {
+  const steps = points.map(({ sinceMs, timeMs, value }, at) => {
     if (value === undefined) return "";
-    const place = [1 - (endMs - timeMs) / spanMs, 1 - value / top].map((share) =>
-      (share * 100).toFixed(2),
-    );
-    // The stroke of no length makes a lone point visible.
-    return points[at - 1]?.value === undefined ? `M${place}h0` : `L${place}`;
+    const place = (ms: number) =>
+      [1 - (endMs - ms) / spanMs, 1 - value / top].map((share) => (share * 100).toFixed(2));
+    const start = points[at - 1]?.value === undefined ? `M${place(sinceMs)}` : "";
+    return `${start}L${place(timeMs)}`;
   });
   return steps.join("");
 }

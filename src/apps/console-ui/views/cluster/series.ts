@@ -12,7 +12,9 @@ export interface Sample {
   readonly members: readonly { readonly id: string; readonly metrics: MemberMetrics | undefined }[];
 }
 
+/** A value for the time between two samples. */
 export interface Point {
+  readonly sinceMs: number;
   readonly timeMs: number;
   /** Undefined where the line has a gap. */
   readonly value: number | undefined;
@@ -40,7 +42,8 @@ export function pointsOf(samples: readonly Sample[], id: string, measure: Measur
     const isOneRun =
       now && before && now.startedAtMs === before.startedAtMs && elapsedMs < PAUSE_MS;
     const value = isOneRun ? measure(now, before, elapsedMs / 1000) : undefined;
-    return { timeMs: sample.timeMs, value: value !== undefined && value >= 0 ? value : undefined };
+    const times = { sinceMs: samples[at]!.timeMs, timeMs: sample.timeMs };
+    return Object.assign(times, { value: value !== undefined && value >= 0 ? value : undefined });
   });
 }
 
