@@ -2,7 +2,7 @@
 import type { FolderSpace, SpaceStep } from "../../../console/api/cluster-types.ts";
 
 /** Smaller folders count only in the totals. */
-export const FOLDERS_MAX = 50;
+const FOLDERS_MAX = 50;
 
 export interface Tally {
   /** The largest first. */
