@@ -21,8 +21,8 @@ function NeedsLink() {
       <Logo />
       <h1>This tab needs a new link</h1>
       <p class="muted">
-        A link opens the console once, in one tab. Open the newest link from the terminal where{" "}
-        <code>quordctl console</code> or <code>quord dev</code> runs.
+        A link opens the console once, in one tab. For another, press Enter where{" "}
+        <code>quordctl console</code> runs, or type <code>console</code> in <code>quord dev</code>.
       </p>
     </div>
   );
