@@ -32,6 +32,8 @@ const LANGUAGES = { json, yaml, text: () => [] };
  */
 export function openEditor(host: HTMLElement, options: EditorOptions): EditorView {
   const root = host.shadowRoot ?? host.attachShadow({ mode: "open" });
+  // Outside the shadow root a key press does not look like typing, and would be a shortcut.
+  root.addEventListener("keydown", keepInside);
   const save = () => (options.onSave(), true);
   return new EditorView({
     root,
@@ -58,6 +60,8 @@ export function openEditor(host: HTMLElement, options: EditorOptions): EditorVie
     ],
   });
 }
+
+const keepInside = (event: Event): void => event.stopPropagation();
 
 /** These characters never get into the DOM, where a browser might drop or replace them. */
 const escapes = highlightSpecialChars({

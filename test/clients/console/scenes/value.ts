@@ -1,0 +1,228 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import type { Page } from "playwright-core";
+import type { Client } from "../../../../src/client/sdk/index.ts";
+import { until } from "../../../lib/until.ts";
+import { HOSTILE, INVALID_UTF8 } from "../data.ts";
+import type { Scenes } from "../scene.ts";
+
+const button = (page: Page, name: string | RegExp) =>
+  page.getByRole("button", { name, exact: true });
+const pane = (page: Page) => page.getByRole("region", { name: "Key and value" });
+const editor = (page: Page) => page.getByRole("textbox", { name: "Value" });
+const dialog = (page: Page) => page.getByRole("dialog");
+const urlOf = (key: string) => `/keys?prefix=${key.replace(/[^/]*$/, "")}&key=${key}`;
+
+/** A character for each byte. */
+async function stored(client: Client, key: string): Promise<string | undefined> {
+  const entry = await client.get(key);
+  return entry && Buffer.from(entry.bytes).toString("latin1");
+}
+
+/** Opens the editor, presses keys, and types a text. */
+async function edit(page: Page, keys: readonly string[], text: string): Promise<void> {
+  await button(page, "Edit").click();
+  await editor(page).waitFor();
+  for (const key of keys) await page.keyboard.press(key);
+  await page.keyboard.type(text);
+}
+
+async function save(page: Page): Promise<void> {
+  await dialog(page).getByRole("button", { name: "Save" }).click();
+  await button(page, "Edit").waitFor();
+}
+
+async function reviewAndSave(page: Page): Promise<void> {
+  await page.keyboard.press("Control+s");
+  await save(page);
+}
+
+export const scenes: Scenes = {
+  "a value is shown in its forms, and follows changes": async (scene) => {
+    const { page, client, kind, goto, screenshot, expectAccessible } = scene;
+    const scripts: string[] = [];
+    page.on("request", (request) => scripts.push(request.url()));
+    await goto(urlOf("shop/checkout.json"));
+    await pane(page).getByText('"timeoutMs"').waitFor();
+    assert.equal(await pane(page).getByText("alice").count(), kind === "quord" ? 1 : 0);
+    assert.ok(!scripts.some((url) => url.includes("code-mirror")));
+    await expectAccessible();
+    await screenshot("value");
+    await page.getByRole("tab", { name: "YAML" }).click();
+    await pane(page).getByText("timeoutMs: 8000").waitFor();
+    await page.getByRole("tab", { name: "Hex" }).click();
+    await pane(page).getByText("7b 0a 20 20").waitFor();
+
+    await goto(urlOf("/registry/deployments/shop/cart"));
+    const object = page.getByRole("region", { name: "Kubernetes object" });
+    assert.match(await object.innerText(), /Deployment\s+cart\s+in shop/);
+    await screenshot("value-kubernetes");
+
+    await goto(urlOf("edit/live"));
+    await pane(page).getByText("This key does not exist").waitFor();
+    await client.put("edit/live", "now it does");
+    await pane(page).getByText("now it does").waitFor();
+  },
+
+  "a save keeps the lease and every untouched byte": async (scene) => {
+    const { page, client, goto, screenshot, expectAccessible } = scene;
+    const odd = Buffer.concat([Buffer.from(HOSTILE), INVALID_UTF8]).toString("latin1");
+    const value = `\xef\xbb\xbffirst\r\n${odd}\nlone\rCR\r\n\r\nno final line end`;
+    const lease = await client.lease({ ttl: 600 });
+    await client.put("edit/odd", Buffer.from(value, "latin1"), { lease });
+    await goto(urlOf("edit/odd"));
+    await pane(page).getByText('<img src=x onerror="window.hasRun=1">').waitFor();
+    await edit(page, ["End"], "/");
+    await page.keyboard.press("ArrowRight");
+    await page.keyboard.type("é");
+    await expectAccessible();
+    await screenshot("value-edit");
+    await button(page, "Review changes").click();
+    await dialog(page).getByText("The key keeps its lease.").waitFor();
+    await expectAccessible();
+    await screenshot("value-review");
+    await save(page);
+    await button(page, "Undo").click();
+    await until(async () => (await stored(client, "edit/odd")) === value);
+    const revision = (await client.get("edit/odd"))!.modRevision - 1;
+    const saved = (await client.get("edit/odd", { revision }))!;
+    const changed = value.replace("first\r\n", "first/\r\n\xc3\xa9");
+    assert.equal(Buffer.from(saved.bytes).toString("latin1"), changed);
+    assert.equal(saved.lease, lease.id);
+    assert.equal(await page.evaluate("window.hasRun"), undefined);
+  },
+
+  "binary values and those of 1.5 MB are edited, too": async ({ page, client, goto }) => {
+    await client.put("edit/binary", Uint8Array.of(0, 1, 0xff));
+    await goto(urlOf("edit/binary"));
+    await edit(page, ["End"], " 8");
+    await pane(page).getByText("Line 1: each byte needs two digits").waitFor();
+    await page.keyboard.type("0");
+    await reviewAndSave(page);
+    assert.equal(await stored(client, "edit/binary"), "\0\x01\xff\x80");
+
+    const large = "thirty bytes, as on Windows.\r\n".repeat(50_000);
+    await client.put("edit/large", large);
+    await goto(urlOf("edit/large"));
+    await edit(page, ["Control+End"], "x\ny");
+    await reviewAndSave(page);
+    assert.ok((await stored(client, "edit/large")) === `${large}x\r\ny`);
+    await client.delete("edit/large");
+  },
+
+  "two people who edit one key lose nothing": async (scene) => {
+    const { page, client, goto, newTab, screenshot, expectAccessible } = scene;
+    await client.put("edit/pool.yaml", "host: db\nport: 5432\nsize: 2\n");
+    const other = await newTab();
+    await Promise.all([goto(urlOf("edit/pool.yaml")), other.goto(urlOf("edit/pool.yaml"))]);
+    await edit(page, ["End"], "-1");
+    await button(page, "Review changes").click();
+    await edit(other.page, ["Control+End", "ArrowLeft"], "0");
+    await reviewAndSave(other.page);
+
+    await dialog(page).getByRole("button", { name: "Save" }).click();
+    await dialog(page).getByText("Their change").waitFor();
+    assert.match(await dialog(page).innerText(), /size: 20.*Your change.*host: db-1/s);
+    assert.equal(await stored(client, "edit/pool.yaml"), "host: db\nport: 5432\nsize: 20\n");
+    await expectAccessible();
+    await screenshot("value-conflict");
+    await button(page, "Merge both…").click();
+    await save(page);
+    assert.equal(await stored(client, "edit/pool.yaml"), "host: db-1\nport: 5432\nsize: 20\n");
+
+    await pane(page).getByText("db-1").waitFor();
+    await edit(page, ["End"], "1");
+    await client.put("edit/pool.yaml", "host: db-2\nport: 5432\nsize: 20\n");
+    await pane(page).getByText("while you were editing").waitFor();
+    await button(page, "Review changes").click();
+    await button(page, "Merge both…").click();
+    await editor(page).getByText("theirs").waitFor();
+    assert.match(await editor(page).innerText(), /yours\s+host: db-11\s+=+\s+host: db-2/);
+
+    const asked = page.waitForEvent("dialog").then((question) => question.dismiss());
+    await pane(page).getByRole("link", { name: "History" }).click();
+    await asked;
+    assert.match(await editor(page).innerText(), /db-11/);
+  },
+
+  "creating replaces nothing, and deleting takes only what was seen": async (scene) => {
+    const { page, client, goto, screenshot, expectAccessible } = scene;
+    await client.put("scratch/a", "old");
+    await goto("/keys?prefix=scratch/");
+    await button(page, "New key").first().click();
+    await dialog(page).getByRole("textbox", { name: "Key" }).pressSequentially("a");
+    await editor(page).fill("new");
+    await button(page, "Create").click();
+    await dialog(page).getByText("This key exists already").waitFor();
+    await expectAccessible();
+    await screenshot("value-create");
+    await dialog(page).getByRole("textbox", { name: "Key" }).fill("scratch/b");
+    await button(page, "Create").click();
+    await pane(page).getByText("new", { exact: true }).waitFor();
+    assert.equal(await stored(client, "scratch/a"), "old");
+
+    await button(page, "Delete the key").click();
+    await client.put("scratch/b", "newer");
+    await button(page, "Delete").click();
+    await dialog(page).getByText("so it was not deleted").waitFor();
+    await button(page, "Delete").click();
+    await pane(page).getByText("This key does not exist").waitFor();
+
+    await button(page, "Delete folder").click();
+    await button(page, "Delete 1 key").waitFor();
+    await client.put("scratch/unseen", "");
+    await button(page, "Delete 1 key").click();
+    await dialog(page).getByText("scratch/unseen").waitFor();
+    assert.equal(await stored(client, "scratch/a"), "old");
+    await screenshot("value-delete");
+    await button(page, "Delete 2 keys").click();
+    await until(async () => (await stored(client, "scratch/a")) === undefined);
+  },
+
+  "an export is imported as the same bytes, after a preview": async (scene) => {
+    const { page, client, goto, screenshot, expectAccessible } = scene;
+    await goto("/keys?prefix=odd/");
+    await button(page, /^Export/).click();
+    await page.getByRole("tab", { name: "JSON" }).click();
+    await dialog(page).getByText("which only YAML holds").waitFor();
+    await page.getByRole("tab", { name: "YAML" }).click();
+    await dialog(page).getByText("as of revision").waitFor();
+    await screenshot("value-export");
+    const [download] = await Promise.all([
+      page.waitForEvent("download"),
+      button(page, "Download").click(),
+    ]);
+    const file = {
+      name: download.suggestedFilename(),
+      buffer: readFileSync(await download.path()),
+    };
+
+    await client.put("copy/markup", "plain");
+    await goto("/keys?prefix=copy/");
+    await button(page, /^Import/)
+      .first()
+      .click();
+    await dialog(page)
+      .getByLabel("File", { exact: true })
+      .setInputFiles({ ...file, mimeType: "text/yaml" });
+    await dialog(page).getByRole("checkbox").check();
+    await dialog(page).getByText("1 changed").waitFor();
+    await client.put("copy/unseen", "1");
+    await button(page, /^Import \d+ changes/).click();
+    await dialog(page).getByText("1 deleted").waitFor();
+    assert.equal(await stored(client, "copy/markup"), "plain");
+    await expectAccessible();
+    await screenshot("value-import");
+    await button(page, /^Import \d+ changes/).click();
+    await dialog(page).waitFor({ state: "detached" });
+    assert.deepEqual(await below(client, "copy/"), await below(client, "odd/"));
+  },
+};
+
+async function below(client: Client, prefix: string): Promise<Buffer[][]> {
+  const entries = await Array.fromAsync(client.range({ prefix }));
+  return entries.map(({ keyBytes, bytes }) => [
+    Buffer.from(keyBytes.subarray(prefix.length)),
+    Buffer.from(bytes),
+  ]);
+}
