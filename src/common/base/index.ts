@@ -2,7 +2,7 @@
  * What every room may use: assertions, bytes, checksums, small containers, and sliced work
  * (`slices.ts`). Nothing here depends on what a key, a log or a member is.
  */
-export { anyTextToBytes, bytesToAnyText } from "./any-text.ts";
+export { anyTextToBytes, bytesToAnyText, type Encoding, encodingOf } from "./any-text.ts";
 export { assert, unreachable } from "./assert.ts";
 export {
   allocBytes,
@@ -35,7 +35,6 @@ export { formatBytes } from "./go-bytes.ts";
 export { exponentialBounds, Histogram } from "./histogram.ts";
 export { IdMap } from "./id-map.ts";
 export { jsonNumber } from "./json-number.ts";
-export { type Encoding, encodingOf } from "./encoding.ts";
 export { Prng } from "./prng.ts";
 export { parseProblem, urlProblem } from "./go-url.ts";
 export {

@@ -101,26 +101,7 @@ export function DeletePrefixDialog({
     >
       {remove.notice}
       <Loaded load={load} needs="the permission to read all of these keys">
-        {({ keys }) => (
-          <>
-            <p>
-              <b>{counted(count, "key")}</b> {count === 1 ? "begins" : "begin"} with{" "}
-              <Text class="mono" value={prefix} />.
-            </p>
-            {count > 0 && (
-              <ul class="value-list">
-                {keys.map((one, at) => (
-                  <li key={at} class="mono">
-                    <Text value={keyOf(one)} charactersMax={200} />
-                  </li>
-                ))}
-                {count > keys.length && (
-                  <li class="muted">and {formatNumber(count - keys.length)} more</li>
-                )}
-              </ul>
-            )}
-          </>
-        )}
+        {(found) => <Sample prefix={prefix} {...found} />}
       </Loaded>
       {asks && (
         <Field label="Type the number of keys to confirm">
@@ -133,5 +114,28 @@ export function DeletePrefixDialog({
         </Field>
       )}
     </Dialog>
+  );
+}
+
+function Sample({ prefix, count, keys }: PrefixAnswer & { prefix: Uint8Array }) {
+  return (
+    <>
+      <p>
+        <b>{counted(count, "key")}</b> {count === 1 ? "begins" : "begin"} with{" "}
+        <Text class="mono" value={prefix} />.
+      </p>
+      {count > 0 && (
+        <ul class="value-list">
+          {keys.map((one, at) => (
+            <li key={at} class="mono">
+              <Text value={keyOf(one)} charactersMax={200} />
+            </li>
+          ))}
+          {count > keys.length && (
+            <li class="muted">and {formatNumber(count - keys.length)} more</li>
+          )}
+        </ul>
+      )}
+    </>
   );
 }

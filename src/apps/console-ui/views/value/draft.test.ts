@@ -41,7 +41,7 @@ test("an edit in the editor changes no other byte", () => {
 });
 
 test("the same holds for a value of 1.5 MB", () => {
-  const value = `${[...AWKWARD, ...PLAIN].join("")} and some more words`.repeat(31_000);
+  const value = `${[...AWKWARD, ...PLAIN].join("")} and some more words`.repeat(32_000);
   assert.ok(value.length >= 1_500_000);
   assert.ok(typed(value, (text) => text.length, "x") === `${value}x`);
 });

@@ -43,12 +43,7 @@ export function Editing({ keyBytes, start, latest, onDone }: Props) {
   const [edit, setEdit] = useState(start);
   const [step, setStep] = useState<Step>({ kind: "edit" });
   const { base, draft } = edit;
-  const pristine = useMemo(
-    () => (draft.notation === "hex" ? hexDraft : textDraft)(base.value),
-    [base, draft.notation],
-  );
-  const hasChanges =
-    draft.text !== pristine.text || draft.notation !== pristine.notation || !base.pair;
+  const hasChanges = useHasChanges(edit);
   const problem = useMemo(() => problemOf(draft), [draft]);
   const language = useMemo(
     () => languageOf(bytesToAnyText(keyBytes), bytesToAnyText(start.base.value)),
@@ -67,7 +62,6 @@ export function Editing({ keyBytes, start, latest, onDone }: Props) {
     setEdit(editOf(newBase, mine));
     setStep({ kind: next, mine });
   };
-  const cancel = () => (!hasChanges || confirm("Discard your unsaved changes?")) && onDone();
   const back = () => setStep({ kind: "edit" });
   const setDraft = (next: Draft) => setEdit({ base, draft: next });
   return (
@@ -83,21 +77,7 @@ export function Editing({ keyBytes, start, latest, onDone }: Props) {
           onSave={review}
         />
       </div>
-      <div class="row">
-        <p class="grow field-error" role="alert">
-          {problem}
-        </p>
-        <Button onClick={cancel}>Cancel</Button>
-        <Button
-          kind="primary"
-          icon="diff"
-          title="Ctrl+S"
-          disabled={!hasChanges || problem !== undefined}
-          onClick={review}
-        >
-          Review changes
-        </Button>
-      </div>
+      <Actions {...{ problem, hasChanges, onDone }} onReview={review} />
       {step.kind === "review" && (
         <ReviewDialog
           {...{ keyBytes, base, language, onDone }}
@@ -116,6 +96,39 @@ export function Editing({ keyBytes, start, latest, onDone }: Props) {
         />
       )}
     </>
+  );
+}
+
+function useHasChanges({ base, draft }: Edit): boolean {
+  const draftOf = draft.notation === "hex" ? hexDraft : textDraft;
+  const pristine = useMemo(() => draftOf(base.value), [base, draftOf]);
+  return draft.text !== pristine.text || draft.notation !== pristine.notation || !base.pair;
+}
+
+interface ActionsProps extends Pick<Props, "onDone"> {
+  readonly problem: string | undefined;
+  readonly hasChanges: boolean;
+  readonly onReview: () => void;
+}
+
+function Actions({ problem, hasChanges, onReview, onDone }: ActionsProps) {
+  const cancel = () => (!hasChanges || confirm("Discard your unsaved changes?")) && onDone();
+  return (
+    <div class="row">
+      <p class="grow field-error" role="alert">
+        {problem}
+      </p>
+      <Button onClick={cancel}>Cancel</Button>
+      <Button
+        kind="primary"
+        icon="diff"
+        title="Ctrl+S"
+        disabled={!hasChanges || problem !== undefined}
+        onClick={onReview}
+      >
+        Review changes
+      </Button>
+    </div>
   );
 }
 
