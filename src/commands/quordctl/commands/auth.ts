@@ -75,6 +75,6 @@ const status = defineSub({
 export const auth = define({
   use: "auth <enable or disable>",
   long: `
-Servers of etcd support this; those of quord have no users.`,
+Once authentication is on, each request needs a user with permission for it.`,
   commands: [enable, disable, status],
 });

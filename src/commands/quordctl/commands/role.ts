@@ -211,7 +211,6 @@ function permittedRange(args: readonly string[], flags: RangeFlags): Required<Ke
 export const role = define({
   use: "role <subcommand>",
   long: `
-A role permits its users to read or write certain keys. Servers of etcd support
-this; those of quord have no users.`,
+A role permits its users to read or write certain keys.`,
   commands: [add, remove, get, list, grantPermission, revokePermission],
 });

@@ -175,7 +175,6 @@ quordctl user revoke-role ann writer`,
 export const user = define({
   use: "user <subcommand>",
   long: `
-The roles of a user say which keys the user may read and write. Servers of etcd
-support this; those of quord have no users.`,
+The roles of a user say which keys the user may read and write.`,
   commands: [add, remove, get, list, passwd, grantRole, revokeRole],
 });
