@@ -10,4 +10,4 @@ export {
   parsePoint,
   type TimePoint,
 } from "./point.ts";
-export { PointError, shownZone, UTC, type Zone } from "./zone.ts";
+export { findZone, namedZone, PointError, shownZone, UTC, type Zone } from "./zone.ts";

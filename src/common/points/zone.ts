@@ -68,7 +68,8 @@ function fileOf(setting: string): string {
   }
 }
 
-function namedZone(name: string): Zone | undefined {
+/** The zone that the tz database has under this name, abbreviations too. */
+export function namedZone(name: string): Zone | undefined {
   let format: Intl.DateTimeFormat;
   try {
     format = new Intl.DateTimeFormat("en-US", { timeZone: name, timeZoneName: "longOffset" });

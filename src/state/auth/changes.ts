@@ -12,7 +12,8 @@ import { api, type ErrorName, type KeyRange } from "../../wire/proto/index.ts";
 import { KEY_BYTES_MAX } from "../../storage/bolt/index.ts";
 import { isValidRange } from "./key-ranges.ts";
 import { sortedNames } from "./records.ts";
-import { type AuthStore, ROOT } from "./store.ts";
+import { ROOT } from "./rights.ts";
+import type { AuthStore } from "./store.ts";
 
 /** The name of a user or role is a key of the page file. */
 export const NAME_BYTES_MAX = KEY_BYTES_MAX;

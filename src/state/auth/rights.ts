@@ -4,6 +4,9 @@ import { KeyRanges } from "./key-ranges.ts";
 
 const { READ, WRITE, READWRITE } = api.PERMISSION_TYPE;
 
+/** The name of the user, and of the role, that may do everything. */
+export const ROOT = "root";
+
 /** The permission that the role root has, whatever is stored for that role. */
 export const EVERYTHING: api.Permission = {
   permType: READWRITE,
@@ -15,6 +18,16 @@ export const EVERYTHING: api.Permission = {
 export class Rights {
   /** The rights of root, and of everybody while authentication is off. */
   static readonly ALL = new Rights([EVERYTHING], { admin: undefined });
+
+  /** The rights of a user with these roles. `permissionsOf` gives undefined for a missing role. */
+  static ofRoles(
+    roles: readonly string[],
+    permissionsOf: (role: string) => readonly api.Permission[] | undefined,
+  ): Rights {
+    if (roles.includes(ROOT)) return Rights.ALL;
+    const permissions = roles.flatMap((role) => permissionsOf(role) ?? []);
+    return new Rights(permissions, { admin: "permissionDenied" });
+  }
 
   /** Why the user may not administer the cluster. */
   readonly refusalToAdminister: ErrorName | undefined;

@@ -2,11 +2,8 @@ import { equalBytes, retry, type Slices, textToBytes } from "../../common/base/i
 import { api, type Identity } from "../../wire/proto/index.ts";
 import type { Bucket, Db } from "../../storage/bolt/index.ts";
 import { Records } from "./records.ts";
-import { EVERYTHING, Rights } from "./rights.ts";
+import { EVERYTHING, Rights, ROOT } from "./rights.ts";
 import { SimpleTokens, type TokenOptions } from "./simple-tokens.ts";
-
-/** The name of the user, and of the role, that may do everything. */
-export const ROOT = "root";
 
 /** A client with neither a token nor a certificate. */
 export const NOBODY: Identity = { user: "", authRevision: 0 };
@@ -105,9 +102,7 @@ export class AuthStore {
     if (user === undefined) {
       return new Rights([], { admin: name === "" ? "userEmpty" : "userNotFound" });
     }
-    const permissions = user.roles.flatMap((role) => this.permissionsOf(role) ?? []);
-    const isRoot = user.roles.includes(ROOT);
-    const rights = isRoot ? Rights.ALL : new Rights(permissions, { admin: "permissionDenied" });
+    const rights = Rights.ofRoles(user.roles, (role) => this.permissionsOf(role));
     this.#rights.set(name, rights);
     return rights;
   }
