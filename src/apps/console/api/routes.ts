@@ -2,8 +2,19 @@ import { postSnapshot } from "./cluster-snapshot.ts";
 import { getSpace } from "./cluster-space.ts";
 import { getActivity, getCluster } from "./cluster.ts";
 import { countPrefix, deletePrefix, exportPrefix, importFile, previewImport } from "./prefix.ts";
+import { changeAuth } from "./auth-change.ts";
+import { readPoint } from "./point.ts";
 import type { Route } from "./request.ts";
 import { readableKeys, searchKeys } from "./search.ts";
+import {
+  checkKeys,
+  listHolders,
+  listRoles,
+  listUsers,
+  showAuth,
+  showRole,
+  showUser,
+} from "./users.ts";
 import { getValue } from "./value.ts";
 
 const IMPORT = ["prefix", "name", "format", "prune"];
@@ -30,4 +41,13 @@ export const ROUTES: Readonly<
     parameters: ["prefix", "q", "except", "after", "limit", "rev"],
   },
   "GET /api/readable": { handler: readableKeys, parameters: [] },
+  "GET /api/point": { handler: readPoint, parameters: ["text", "zone"] },
+  "GET /api/auth": { handler: showAuth, parameters: [] },
+  "POST /api/auth": { handler: changeAuth, parameters: [] },
+  "GET /api/users": { handler: listUsers, parameters: ["q", "skip"] },
+  "GET /api/user": { handler: showUser, parameters: ["name", "skip"] },
+  "GET /api/check": { handler: checkKeys, parameters: ["user", "key", "prefix"] },
+  "GET /api/roles": { handler: listRoles, parameters: ["q", "skip"] },
+  "GET /api/role": { handler: showRole, parameters: ["name", "skip"] },
+  "GET /api/holders": { handler: listHolders, parameters: ["role", "skip"] },
 };

@@ -1,0 +1,79 @@
+/** What the timeline, a comparison and a preview all show. */
+import type { ComponentChildren } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import { Badge } from "../../parts/badge.tsx";
+import { Button } from "../../parts/button.tsx";
+import { Diff } from "../../parts/diff.tsx";
+import { Text } from "../../parts/text.tsx";
+import { href, type ValueJson, valueOf } from "../../shell/bytes.ts";
+import type { Scope } from "./scope.ts";
+import "./history.css";
+
+export const TONES = { added: "success", changed: "accent", deleted: "danger" } as const;
+
+interface Props {
+  readonly kind: keyof typeof TONES;
+  readonly name: Uint8Array;
+  readonly before: ValueJson | undefined;
+  readonly after: ValueJson | undefined;
+  /** The badge's text, instead of the kind. */
+  readonly label?: string;
+  /** Stands at the right of the key. */
+  readonly children?: ComponentChildren;
+}
+
+export function KeyChange({ kind, name, before, after, label = kind, children }: Props) {
+  // `Diff` compares again whenever it gets other arrays.
+  const [old, now] = useMemo(
+    () => [before, after].map((pair) => pair && valueOf(pair)),
+    [before, after],
+  );
+  return (
+    <div class="key-change">
+      <div class="key-change-head">
+        <Badge tone={TONES[kind]}>{label}</Badge>
+        <a class="mono grow" href={href("/history", { key: name })} title="The history of this key">
+          <Text value={name} charactersMax={300} />
+        </a>
+        {children}
+      </div>
+      {hasSameValue(before, after) ? (
+        <p class="key-change-note muted">It was written again with the same value.</p>
+      ) : (
+        <Diff before={old} after={now} />
+      )}
+    </div>
+  );
+}
+
+export function hasSameValue(before: ValueJson | undefined, after: ValueJson | undefined): boolean {
+  if (before === undefined || after === undefined) return false;
+  return before.value === after.value && before.valueBase64 === after.valueBase64;
+}
+
+/** A button, and in its place the children once it is pressed. */
+export function More({ title, children }: { title: string; children: ComponentChildren }) {
+  const [isShown, setShown] = useState(false);
+  if (isShown) return <>{children}</>;
+  return (
+    <Button class="history-more" icon="chevron-down" onClick={() => setShown(true)}>
+      {title}
+    </Button>
+  );
+}
+
+export function ScopeName({ scope: { key, prefix } }: { scope: Scope }) {
+  if (prefix?.length === 0) return <>all keys</>;
+  return (
+    <>
+      {prefix && "the keys under "}
+      <Text class="mono" value={key ?? prefix} charactersMax={200} />
+    </>
+  );
+}
+
+/** The view Keys as it was at a revision. */
+export function treeAt({ key, prefix }: Scope, rev: number): string {
+  const path = key ?? prefix;
+  return href("/keys", { prefix: path.subarray(0, path.lastIndexOf(0x2f) + 1), key, rev });
+}

@@ -1,0 +1,193 @@
+/** A rollback: its preview, the write, and the way back. */
+import { useState } from "preact/hooks";
+import { bytesToKey } from "../../../../common/base/index.ts";
+import { Badge } from "../../parts/badge.tsx";
+import { Button } from "../../parts/button.tsx";
+import { counted } from "../../parts/bytes.tsx";
+import { Dialog } from "../../parts/dialog.tsx";
+import { Loaded, Notice, ProblemNotice } from "../../parts/states.tsx";
+import { Text } from "../../parts/text.tsx";
+import { getJson, Problem, send, useAction, useLoad } from "../../shell/api.ts";
+import { type KeyJson, keyOf } from "../../shell/bytes.ts";
+import {
+  type DifferenceJson,
+  Differences,
+  type DiffJson,
+  diffUrl,
+  readDifferences,
+} from "./differences.tsx";
+import { hasSameValue, KeyChange, ScopeName } from "./key-change.tsx";
+import type { Scope } from "./scope.ts";
+
+export interface Rollback {
+  readonly scope: Scope;
+  readonly to: number;
+  /** The keys of the revision behind `to`, if the person wants to undo just that revision. */
+  readonly undone?: readonly Uint8Array[];
+}
+
+interface Counts {
+  readonly added: number;
+  readonly changed: number;
+  readonly deleted: number;
+  readonly skipped: readonly KeyJson[];
+}
+
+/** `revision` is missing if no key differed any more. */
+export type RolledBack = Counts & { readonly revision?: number };
+type Preview = Counts & { readonly seen: number; readonly page: DiffJson };
+
+export const writesOf = ({ added, changed, deleted }: Counts): number => added + changed + deleted;
+
+const SKIPPED_SHOWN = 5;
+const LABELS = { added: "restore", changed: "change", deleted: "delete" } as const;
+
+interface Props {
+  readonly rollback: Rollback;
+  readonly onClose: () => void;
+  readonly onDone: (done: RolledBack) => void;
+}
+
+export function RollbackDialog({ rollback, onClose, onDone }: Props) {
+  const { scope, to, undone } = rollback;
+  const [conflicts, setConflicts] = useState(0);
+  const load = useLoad((signal) => readPreview(rollback, signal), [rollback, conflicts]);
+  const write = useAction(async ({ seen }: Preview) => {
+    try {
+      onDone(await send<RolledBack>("POST", "/v1/rollback", { params: { ...scope, to, seen } }));
+    } catch (error) {
+      if (!(error instanceof Problem) || error.status !== 409) throw error;
+      setConflicts(conflicts + 1);
+    }
+  });
+  const writes = load.data === undefined ? 0 : writesOf(load.data);
+  const footer = (
+    <>
+      <Button onClick={onClose}>Cancel</Button>
+      <Button
+        kind="primary"
+        icon="undo"
+        disabled={writes === 0}
+        isBusy={write.isBusy}
+        onClick={() => write.run(load.data!)}
+      >
+        {undone ? "Undo" : "Roll back"}
+        {writes > 0 && ` ${counted(writes, "key")}`}
+      </Button>
+    </>
+  );
+  return (
+    <Dialog
+      isWide
+      title={undone ? `Undo revision ${to + 1}` : `Roll back to revision ${to}`}
+      onClose={onClose}
+      footer={footer}
+    >
+      <p>
+        This takes <ScopeName scope={scope} /> back to revision {to}. It is one new change, which
+        you can undo, too.
+      </p>
+      {conflicts > 0 && (
+        <Notice tone="danger">
+          Somebody changed these keys meanwhile, so nothing was written. This is the new preview.
+          {conflicts > 1 && " If they change all the time, choose a narrower prefix."}
+        </Notice>
+      )}
+      <ProblemNotice problem={write.problem} />
+      <Loaded load={load} needs="permission to read all of these keys">
+        {(preview) => <Plan preview={preview} rollback={rollback} />}
+      </Loaded>
+    </Dialog>
+  );
+}
+
+async function readPreview({ scope, to }: Rollback, signal: AbortSignal): Promise<Preview> {
+  const counts = await getJson<Omit<Preview, "page">>("/v1/rollback", { ...scope, to }, signal);
+  return {
+    ...counts,
+    page: await readDifferences(diffUrl(scope, { from: counts.seen, to }), signal),
+  };
+}
+
+const idOf = (json: KeyJson): string => bytesToKey(keyOf(json));
+
+function Plan({ preview, rollback: { to, undone } }: { preview: Preview; rollback: Rollback }) {
+  const { page, skipped } = preview;
+  const skippedIds = new Set(skipped.map(idOf));
+  const undoneIds = new Set(undone?.map((key) => bytesToKey(key)));
+  const isWritten = (one: DifferenceJson) =>
+    !skippedIds.has(idOf(one)) &&
+    !(hasSameValue(one.before, one.after) && one.before!.lease === one.after!.lease);
+  const isLater = (one: DifferenceJson) =>
+    undone !== undefined &&
+    (one.before ? one.before.modRevision > to + 1 : !undoneIds.has(idOf(one)));
+  const written = page.changes.filter(isWritten);
+  const row = (one: DifferenceJson) =>
+    isWritten(one) && (
+      <KeyChange
+        key={idOf(one)}
+        kind={one.type}
+        label={LABELS[one.type]}
+        name={keyOf(one)}
+        before={one.before}
+        after={one.after}
+      >
+        {one.before?.lease && (
+          <Badge tone="warning" icon="timer">
+            has a lease
+          </Badge>
+        )}
+        {isLater(one) && (
+          <Badge tone="warning" icon="alert">
+            changed later
+          </Badge>
+        )}
+      </KeyChange>
+    );
+  const hasLater = written.some(isLater);
+  return (
+    <>
+      {(hasLater || (undone && page.next)) && (
+        <Notice tone="warning">
+          <b>This {hasLater ? "also undoes" : "may also undo"} later changes.</b> They are marked
+          below.
+          {undone!.length > 1 && " To keep them, undo single keys on the timeline instead."}
+        </Notice>
+      )}
+      {written.some(({ before }) => before?.lease) && (
+        <Notice tone="warning">
+          Keys with a lease belong to running programs, as locks and instances of services do.
+        </Notice>
+      )}
+      {skipped.length > 0 && <Skipped keys={skipped} />}
+      {writesOf(preview) === 0 ? (
+        <Notice>
+          There is nothing to write
+          {skipped.length === 0 && ": the values are already those of that revision"}.
+        </Notice>
+      ) : (
+        <>
+          <p class="muted">
+            <b>Preview:</b> {preview.changed} to change, {preview.added} to restore,{" "}
+            {preview.deleted} to delete
+          </p>
+          <Differences page={page} row={row} />
+        </>
+      )}
+    </>
+  );
+}
+
+export function Skipped({ keys }: { keys: readonly KeyJson[] }) {
+  return (
+    <Notice tone="warning">
+      {counted(keys.length, "key")} cannot be brought back, because the lease has ended:
+      {keys.slice(0, SKIPPED_SHOWN).map((one) => (
+        <div key={idOf(one)}>
+          <Text class="mono" value={keyOf(one)} charactersMax={200} />
+        </div>
+      ))}
+      {keys.length > SKIPPED_SHOWN && "…"}
+    </Notice>
+  );
+}

@@ -1,0 +1,86 @@
+/** Changes users, roles or the switch of authentication: one call of the cluster for each step. */
+import type { ErrorName } from "../../../wire/proto/index.ts";
+import { auth, errorNameOf, StatusError } from "../../../client/core/index.ts";
+import { Problem } from "../../../server/http-api/index.ts";
+import { permissionIn, rangeIn } from "./permission-json.ts";
+import type { ApiRequest } from "./request.ts";
+import type { AuthChange } from "./users-types.ts";
+
+/** bcrypt reads no more. */
+const PASSWORD_BYTES_MAX = 72;
+
+/** etcd's texts for these say neither what is wrong nor what to do. */
+const REFUSALS: Partial<Record<ErrorName, readonly [status: number, detail: string]>> = {
+  userAlreadyExist: [409, "a user with this name exists already"],
+  roleAlreadyExist: [409, "a role with this name exists already"],
+  userNotFound: [404, "there is no such user"],
+  roleNotFound: [404, "there is no such role; create it first"],
+  roleNotGranted: [409, "the user does not have this role any more"],
+  permissionNotGranted: [409, "the role does not have this permission any more"],
+  rootUserNotExist: [409, "create the user root first, and give it the role root"],
+  rootRoleNotExist: [409, "give the user root the role root first"],
+  invalidAuthMgmt: [409, "the user root and its role root must stay while authentication is on"],
+  nameTooLong: [400, "the name is too long"],
+};
+
+export async function changeAuth(request: ApiRequest): Promise<object> {
+  try {
+    await send(request);
+    return {};
+  } catch (error) {
+    const name = error instanceof StatusError ? errorNameOf(error) : undefined;
+    const refusal = name && REFUSALS[name];
+    throw refusal ? new Problem(...refusal) : error;
+  }
+}
+
+function send({ client, context, body }: ApiRequest): Promise<unknown> {
+  const [user, role] = [() => textIn(body, "user"), () => textIn(body, "role")];
+  switch (body["kind"] as AuthChange["kind"]) {
+    case "enable":
+      return client.call(auth.enable, {}, context);
+    case "disable":
+      return client.call(auth.disable, {}, context);
+    case "add-user": {
+      const secret =
+        "password" in body ? { password: passwordIn(body) } : { options: { noPassword: true } };
+      return client.call(auth.userAdd, { name: user(), ...secret }, context);
+    }
+    case "delete-user":
+      return client.call(auth.userDelete, { name: user() }, context);
+    case "set-password": {
+      const change = { name: user(), password: passwordIn(body) };
+      return client.call(auth.userChangePassword, change, context);
+    }
+    case "grant-role":
+      return client.call(auth.userGrantRole, { user: user(), role: role() }, context);
+    case "revoke-role":
+      return client.call(auth.userRevokeRole, { name: user(), role: role() }, context);
+    case "add-role":
+      return client.call(auth.roleAdd, { name: role() }, context);
+    case "delete-role":
+      return client.call(auth.roleDelete, { role: role() }, context);
+    case "grant-permission": {
+      const grant = { name: role(), perm: permissionIn(body) };
+      return client.call(auth.roleGrantPermission, grant, context);
+    }
+    case "revoke-permission": {
+      const revoked = { role: role(), ...rangeIn(body["keys"]) };
+      return client.call(auth.roleRevokePermission, revoked, context);
+    }
+    default:
+      throw new Problem(400, "the kind of change is unknown");
+  }
+}
+
+function textIn(body: ApiRequest["body"], name: string): string {
+  const text = body[name];
+  if (typeof text === "string" && text !== "") return text;
+  throw new Problem(400, `the ${name} must be a text that is not empty`);
+}
+
+function passwordIn(body: ApiRequest["body"]): string {
+  const password = textIn(body, "password");
+  if (Buffer.byteLength(password) <= PASSWORD_BYTES_MAX) return password;
+  throw new Problem(400, `a password has at most ${PASSWORD_BYTES_MAX} bytes`);
+}

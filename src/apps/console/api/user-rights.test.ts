@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { EVERYTHING } from "../../../state/auth/index.ts";
+import { permissionIn, permissionJson } from "./permission-json.ts";
+import { UserRights } from "./user-rights.ts";
+import type { PermissionJson } from "./users-types.ts";
+
+const range = (key: string, end: string) => ({ kind: "range", key, end: { key: end } }) as const;
+const grant = (access: string, keys: object) => permissionIn({ access, keys });
+
+test("a permission comes back as it was granted, so that it can be revoked", () => {
+  const all: PermissionJson["keys"][] = [
+    { kind: "all" },
+    { kind: "key", key: "a" },
+    { kind: "prefix", key: "a/" },
+    { kind: "prefix", keyBase64: "Yf8=" },
+    { kind: "from", key: "m" },
+    range("a", "c"),
+  ];
+  for (const keys of all) {
+    assert.deepEqual(permissionJson(grant("write", keys)), { keys, access: "write" });
+  }
+});
+
+test("an empty prefix is not taken for all keys, and a range must hold a key", () => {
+  assert.throws(() => grant("read", { kind: "prefix", key: "" }), /must not be empty/);
+  assert.throws(() => grant("read", range("b", "a")), /must come after/);
+  assert.throws(() => grant("all", { kind: "all" }), /access must be/);
+});
+
+test("a right names the roles that give it, and ranges that touch add up", () => {
+  const rights = new UserRights(
+    new Map([
+      ["left", [grant("readwrite", range("a", "c"))]],
+      ["right", [grant("read", range("c", "e")), grant("read", range("a", "c"))]],
+      ["far", [grant("write", range("c", "d"))]],
+    ]),
+  );
+  const check = (key: string, end: string) => rights.check(grant("read", range(key, end)));
+  assert.equal(rights.ranges().length, 3);
+  assert.deepEqual(check("a", "c").read, { isAllowed: true, roles: ["left", "right"] });
+  assert.deepEqual(check("a", "d").write, { isAllowed: true, roles: [] });
+  assert.deepEqual(check("a", "e").write, { isAllowed: false, roles: [] });
+  assert.equal(rights.isRoot, false);
+  assert.equal(new UserRights(new Map([["root", [EVERYTHING]]])).isRoot, true);
+});

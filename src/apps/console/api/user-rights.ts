@@ -1,0 +1,48 @@
+import { bytesToKey, compareBytes } from "../../../common/base/index.ts";
+import type { api, KeyRange } from "../../../wire/proto/index.ts";
+import { Rights } from "../../../state/auth/index.ts";
+import type { VerdictJson } from "./users-types.ts";
+
+type Range = Required<KeyRange>;
+
+/** What a user may do, and through which roles. A member's own `Rights` make each decision. */
+export class UserRights {
+  readonly roles: readonly string[];
+  readonly #permissions: readonly api.Permission[];
+  readonly #merged: Rights;
+  readonly #ofRole: readonly Rights[];
+
+  /** `permissions` has an entry for each role of the user. */
+  constructor(permissions: ReadonlyMap<string, readonly api.Permission[]>) {
+    const rightsOf = (roles: readonly string[]) =>
+      Rights.ofRoles(roles, (role) => permissions.get(role));
+    this.roles = [...permissions.keys()];
+    this.#permissions = [...permissions.values()].flat();
+    this.#merged = rightsOf(this.roles);
+    this.#ofRole = this.roles.map((role) => rightsOf([role]));
+  }
+
+  get isRoot(): boolean {
+    return this.#merged.isRoot;
+  }
+
+  /** Each range that a role names, once, in the order of keys. */
+  ranges(): Range[] {
+    const idOf = ({ key, rangeEnd }: Range) =>
+      `${key.length} ${bytesToKey(key)}${bytesToKey(rangeEnd)}`;
+    const distinct = new Map(this.#permissions.map((range) => [idOf(range), range]));
+    return [...distinct.values()].sort((a, b) => compareBytes(a.key, b.key));
+  }
+
+  check({ key, rangeEnd }: KeyRange): { read: VerdictJson; write: VerdictJson } {
+    return {
+      read: this.#verdict((rights) => rights.refusalToRead(key, rangeEnd) === undefined),
+      write: this.#verdict((rights) => rights.refusalToWrite(key, rangeEnd) === undefined),
+    };
+  }
+
+  #verdict(allows: (rights: Rights) => boolean): VerdictJson {
+    const roles = this.roles.filter((_, at) => allows(this.#ofRole[at]!));
+    return { isAllowed: allows(this.#merged), roles };
+  }
+}

@@ -1,0 +1,83 @@
+/** Users, roles and rights, as the page gets and sends them. */
+
+export type Access = "read" | "write" | "readwrite";
+
+/** The keys of a permission. `from` has all keys from `key` on; `range` stops before `end`. */
+export interface KeysJson {
+  readonly kind: "key" | "prefix" | "range" | "from" | "all";
+  readonly key?: string;
+  readonly keyBase64?: string;
+  readonly end?: { readonly key?: string; readonly keyBase64?: string };
+}
+
+export interface PermissionJson {
+  readonly keys: KeysJson;
+  /** "none" is a type of permission that etcd does not define. It allows nothing. */
+  readonly access: Access | "none";
+}
+
+/** `GET /api/auth` */
+export interface AuthJson {
+  readonly isEnabled: boolean;
+  /** The person has the role root, or authentication is off. */
+  readonly mayManage: boolean;
+}
+
+/** A part of a list. `?skip=NEXT` asks for the next part. */
+export interface PageJson<T> {
+  readonly items: readonly T[];
+  readonly total: number;
+  readonly next?: number;
+}
+
+/** `GET /api/users?q=` has a page of these. */
+export interface UserJson {
+  readonly name: string;
+  readonly roles: readonly string[];
+}
+
+/** `GET /api/roles?q=` has a page of these. */
+export interface RoleJson {
+  readonly name: string;
+  readonly firstPermissions: readonly PermissionJson[];
+  readonly permissionCount: number;
+}
+
+/** `GET /api/role?name=` */
+export type RolePermissionsJson = PageJson<PermissionJson>;
+
+/** `GET /api/holders?role=` has a page of users; its items are those who have the role. */
+export type HoldersJson = PageJson<string>;
+
+export interface VerdictJson {
+  readonly isAllowed: boolean;
+  /** The roles of which each allows it alone. None, if it takes several roles together. */
+  readonly roles: readonly string[];
+}
+
+/** What a user may do with all of some keys: `GET /api/check?user=&key=|prefix=` */
+export interface RightJson {
+  readonly keys: KeysJson;
+  readonly read: VerdictJson;
+  readonly write: VerdictJson;
+}
+
+/** `GET /api/user?name=` has a right for each range that a role of the user names. */
+export interface UserRightsJson extends PageJson<RightJson> {
+  readonly roles: readonly string[];
+  readonly isRoot: boolean;
+}
+
+/** The body of `POST /api/auth`. A user without a password signs in with a certificate. */
+export type AuthChange =
+  | { readonly kind: "enable" }
+  | { readonly kind: "disable" }
+  | { readonly kind: "add-user"; readonly user: string; readonly password?: string }
+  | { readonly kind: "delete-user"; readonly user: string }
+  | { readonly kind: "set-password"; readonly user: string; readonly password: string }
+  | { readonly kind: "grant-role"; readonly user: string; readonly role: string }
+  | { readonly kind: "revoke-role"; readonly user: string; readonly role: string }
+  | { readonly kind: "add-role"; readonly role: string }
+  | { readonly kind: "delete-role"; readonly role: string }
+  | ({ readonly kind: "grant-permission"; readonly role: string } & PermissionJson)
+  | { readonly kind: "revoke-permission"; readonly role: string; readonly keys: KeysJson };

@@ -1,0 +1,129 @@
+import assert from "node:assert/strict";
+import type { Page } from "playwright-core";
+import { op } from "../../../../src/client/sdk/index.ts";
+import { HOSTILE, INVALID_UTF8 } from "../data.ts";
+import type { Scenes } from "../scene.ts";
+
+const entryOf = (page: Page, revision: number) =>
+  page.getByRole("article", { name: `Revision ${revision}`, exact: true });
+
+/** Confirms the preview of a rollback, and waits until it is written. */
+async function confirm(page: Page, name: string): Promise<void> {
+  await page.getByRole("dialog").getByRole("button", { name }).click();
+  await page.getByRole("dialog").waitFor({ state: "detached" });
+}
+
+export const scenes: Scenes = {
+  "shows who changed what, and compares two picked points": async (scene) => {
+    const { page, goto, kind, client } = scene;
+    await goto("/history?prefix=shop/");
+    const hostile = page.getByRole("article").filter({ hasText: "shop/cache/ttl" }).first();
+    await hostile.waitFor();
+    if (kind === "quord") assert.match(await hostile.innerText(), /<img src=x.*\\x1b.*\\u202e/);
+    else await page.getByText("etcd keeps no times and authors").waitFor();
+    assert.equal(await page.locator("main img").count(), 0);
+    await scene.expectAccessible();
+    await scene.screenshot("history");
+
+    const changes = await client.history("shop/checkout.json").toArray();
+    const [from, to] = [changes.at(-1)!.revision, changes.at(-3)!.revision];
+    for (const one of [to, from])
+      await entryOf(page, one).getByRole("button", { name: "Compare" }).click();
+    await page.getByRole("link", { name: `Compare ${from} with ${to}` }).click();
+    await page.locator(".diff-added").filter({ hasText: "paypal" }).waitFor();
+    const tree = page.getByRole("region", { name: "From" }).getByRole("link");
+    assert.equal(await tree.getAttribute("href"), `/keys?prefix=shop/&rev=${from}`);
+    await scene.screenshot("history-compare");
+
+    await goto("/history?prefix=shop/&by=bob");
+    if (kind === "etcd") return await page.getByText("etcd cannot answer this").waitFor();
+    await page.getByRole("article").first().waitFor();
+    assert.deepEqual(
+      new Set(await page.locator(".entry-author").allInnerTexts()),
+      new Set(["bob"]),
+    );
+  },
+
+  "undoes a change and then that rollback, and loses no change made meanwhile": async (scene) => {
+    const { page, goto, client } = scene;
+    const key = Buffer.concat([Buffer.from(`undo/${HOSTILE}`), INVALID_UTF8]);
+    const stored = async () => Buffer.from((await client.get(key))!.bytes);
+    await client.put(key, INVALID_UTF8);
+    const { revision } = await client.put(key, "wrong");
+    await goto("/history?prefix=undo/");
+    await entryOf(page, revision).getByRole("button", { name: "Undo this change" }).click();
+    await page.getByText("1 to change").waitFor();
+    await client.put(key, "meanwhile");
+    await page.getByRole("button", { name: "Undo 1 key" }).click();
+    await page.getByText("nothing was written").waitFor();
+    await page.getByText("This also undoes later changes").waitFor();
+    assert.equal(String(await stored()), "meanwhile");
+    await scene.expectAccessible();
+    await confirm(page, "Undo 1 key");
+    assert.deepEqual(await stored(), Buffer.from(INVALID_UTF8));
+    await page.getByRole("button", { name: "Undo the rollback" }).click();
+    await confirm(page, "Roll back 1 key");
+    assert.equal(String(await stored()), "meanwhile");
+    await client.delete({ prefix: "undo/" });
+  },
+
+  "has a transaction as one item, pages, and rolls a prefix back": async (scene) => {
+    const { page, goto, client, kind } = scene;
+    const put = (values: Record<string, string>) =>
+      client
+        .txn()
+        .do(...Object.entries(values).map(([key, value]) => op.put(`stock/${key}`, value)))
+        .commit();
+    const shelves = Array.from({ length: 120 }, (_, at) => [`shelf/${at}`, "12"]);
+    const oldest = await client.put("stock/supplier", "north");
+    const large = await put(Object.fromEntries(shelves));
+    const lease = await client.lease({ ttl: 600 });
+    const good = await client.put("stock/counter", "till-4", { lease });
+    await lease.revoke();
+    const bad = await put({ supplier: "south", "reorder-at": "5", "shelf/7": "0" });
+    await goto("/history?prefix=stock/");
+    await entryOf(page, bad.revision).getByText("3 keys").waitFor();
+    if (kind === "quord") await page.getByText("A lease was revoked").waitFor();
+    await page.getByRole("button", { name: "Show older changes" }).click();
+    await entryOf(page, large.revision).getByText("at least 50 keys").waitFor();
+    await page.getByRole("button", { name: "Show older changes" }).click();
+    await entryOf(page, oldest.revision).waitFor();
+
+    await entryOf(page, good.revision).getByRole("button", { name: "Roll back to here" }).click();
+    await page.getByText("2 to change, 0 to restore, 1 to delete").waitFor();
+    await page.getByText("1 key cannot be brought back").waitFor();
+    await scene.screenshot("history-rollback");
+    await confirm(page, "Roll back 3 keys");
+    assert.equal((await client.get("stock/supplier"))?.text, "north");
+    if (kind === "quord") await page.getByRole("button", { name: "Undo this rollback" }).waitFor();
+    await scene.screenshot("history-rolled-back");
+    await client.delete({ prefix: "stock/" });
+    await page.getByRole("button", { name: "Show new changes" }).waitFor();
+  },
+
+  "reads a time in the browser's zone, and explains a compaction": async (scene) => {
+    const { page, goto, client, kind } = scene;
+    const session = await page.context().newCDPSession(page);
+    await session.send("Emulation.setTimezoneOverride", { timezoneId: "Asia/Kolkata" });
+    const apply = async (text: string) => {
+      await page.getByLabel("From", { exact: true }).fill(text);
+      await page.keyboard.press("Enter");
+    };
+    await goto("/history?from=");
+    await apply("teatime");
+    await page.getByRole("alert").getByText("expected a revision, or a time").waitFor();
+    await apply("2020-03-01 10:05");
+    await page.waitForURL(/from=2020-03-01T04:35:00.000Z/);
+    await page.getByText(kind === "quord" ? "before the history" : "etcd cannot answer").waitFor();
+
+    // The other scenes keep their history, and one of them may have compacted already.
+    await client.compact(4).catch(() => {});
+    await apply("2");
+    await page.waitForURL(/from=2$/);
+    await page.getByText("before the history").waitFor();
+    await goto("/history?until=6");
+    await page.getByText("was compacted").waitFor();
+    assert.equal(await entryOf(page, 3).getByRole("button").count(), 0);
+    await scene.screenshot("history-compacted");
+  },
+};
