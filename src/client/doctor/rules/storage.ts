@@ -125,25 +125,31 @@ export function compaction({ members, nowMs }: Examination): Finding[] {
 }
 
 export function disk({ members }: Examination): Finding[] {
-  return members.flatMap((member): Finding[] => {
-    const syncs = member.metrics?.logSyncs;
-    if (syncs === undefined) return [];
-    const limit = SLOW_SYNCS.find(
-      ({ seconds, share, count }) =>
-        slowerThan(syncs, seconds) >= Math.max(count, share * syncs.total),
-    );
-    if (limit === undefined) return [];
-    const share = percentOf(slowerThan(syncs, limit.seconds) / syncs.total);
-    return [
-      {
-        check: "disk",
-        level: "warning",
-        title: `The disk of ${nameOf(member)} is slow`,
-        detail: `Since its start, ${share} of ${counted(syncs.total, "sync")} of its log took more than ${limit.seconds * 1000} ms. Writes wait for these syncs, and long ones cause elections.`,
-        next: "Move the data directory, or `--wal-dir`, to an SSD that no other program keeps busy. A machine that is short of processor time looks the same.",
-      },
-    ];
-  });
+  const slow = members.filter((member) => slownessOf(member) !== undefined);
+  if (slow.length === 0) return [];
+  const names = namesOf(slow);
+  return [
+    {
+      check: "disk",
+      level: "warning",
+      title: slow.length === 1 ? `The disk of ${names} is slow` : `The disks of ${names} are slow`,
+      detail: `${slow.map(slownessOf).join(" ")} Writes wait for these syncs, and long ones cause elections.`,
+      next: "Move the data directory, or `--wal-dir`, to an SSD that no other program keeps busy. A machine that is short of processor time looks the same.",
+    },
+  ];
+}
+
+/** A sentence on the member's syncs, if they are slow. */
+function slownessOf(member: Patient): string | undefined {
+  const syncs = member.metrics?.logSyncs;
+  if (syncs === undefined) return undefined;
+  const limit = SLOW_SYNCS.find(
+    ({ seconds, share, count }) =>
+      slowerThan(syncs, seconds) >= Math.max(count, share * syncs.total),
+  );
+  if (limit === undefined) return undefined;
+  const share = percentOf(slowerThan(syncs, limit.seconds) / syncs.total);
+  return `Since ${nameOf(member)} started, ${share} of ${counted(syncs.total, "sync")} of its log took more than ${limit.seconds * 1000} ms.`;
 }
 
 function slowerThan({ bounds, counts, total }: Buckets, seconds: number): number {
