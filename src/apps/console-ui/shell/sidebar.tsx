@@ -60,7 +60,7 @@ function Connection() {
       <div class="sidebar-cluster" title={endpoints.join("\n")}>
         <p class="truncate">
           {server}
-{version !== "" && (server === "etcd" ? ` ${version}` : ` · API ${version}`)}
+          {version !== "" && (server === "etcd" ? ` ${version}` : ` · API ${version}`)}
         </p>
         <p class="truncate muted">
           {endpoints[0]?.replace(/^https?:\/\//, "")}

@@ -104,13 +104,13 @@ export const scenes: Scenes = {
     await row(page, "Next page").click();
     await expectRows(page, [
       "Previous page",
-      ...Array.from({ length: 100 }, (_, at) => name(100 + at)),
+      ...Array.from({ length: 50 }, (_, at) => name(50 + at)),
       "Next page",
     ]);
     await page.getByText("live", { exact: true }).waitFor();
     await putAll(client, 6000, (at) => `many/${name(at)}`);
-    await client.put("many/0150", "last");
-    await page.locator(".feed li").first().getByText("many/0150").waitFor();
+    await client.put("many/0075", "last");
+    await page.locator(".feed li").first().getByText("many/0075").waitFor();
     assert.equal(await page.locator(".feed li").count(), 30);
     assert.ok((await page.locator("*").count()) < 2000);
     assert.ok(lists.length <= 4, lists.join("\n"));

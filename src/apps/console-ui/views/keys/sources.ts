@@ -5,7 +5,8 @@ import { getJson } from "../../shell/api.ts";
 import { type KeyJson, keyOf, type PairJson, startsWith } from "../../shell/bytes.ts";
 import { SLASH } from "./paths.ts";
 
-const PAGE_ENTRIES = 100;
+/** Each large folder of a page costs a read of the store. */
+const PAGE_ENTRIES = 50;
 /** A search makes so many requests by itself. Then the person decides whether it goes on. */
 const SEARCH_REQUESTS_MAX = 10;
 
