@@ -60,8 +60,8 @@ export class TeamDoor implements Door {
   }
 
   /**
-   * A cluster whose users are turned off ignores tokens, and lets in whoever has a certificate: that
-   * would be everybody at this console. So each request asks first.
+   * A cluster whose users are turned off ignores tokens, and lets in whoever has a certificate.
+   * That would be everybody at this console. So each request asks first.
    */
   async confirm({ client }: Person): Promise<void> {
     if (!(await hasUsers(client))) throw NO_USERS;
