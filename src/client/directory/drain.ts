@@ -1,4 +1,4 @@
-import { bytesToAnyText, equalBytes, textToBytes } from "../../common/base/index.ts";
+import { anyTextToBytes, bytesToAnyText, equalBytes } from "../../common/base/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, kv } from "../core/index.ts";
 import type { Drain, Instance } from "./instance.ts";
@@ -12,16 +12,27 @@ import {
   readTxn,
   twinOf,
 } from "./layout.ts";
+import type { Listing } from "./table.ts";
 
-/** A record at the address, and the key that it has on the other shelf. */
-interface Found {
+/** A record, and the key that it has on the other shelf. */
+export interface Found {
   readonly pair: api.KeyValue;
+  readonly address: string;
   readonly isUp: boolean;
   readonly verdict: Instance["health"];
+  /** The owner's reason for its verdict. */
+  readonly reason: string;
   readonly twin: Uint8Array;
 }
 
 type Ops = Init<api.RequestOp>[];
+
+/** An order for `drain`. A second drain of an address keeps what the first has noted. */
+export function drainOrder({ service, address }: Named, reason: string, before: Listing): Drain {
+  const { since = new Date().toISOString().replace(/\.\d+/, ""), reason: noted = "" } =
+    before.drains.find((each) => each.address === address) ?? {};
+  return { service, address, reason: reason || noted, since };
+}
 
 /**
  * Sets the mark that keeps owners from offering an address, and takes its records away from
@@ -62,7 +73,9 @@ async function change(
   for (;;) {
     const { header, responses } = await client.call(kv.txn, readTxn(named.service), context);
     const pairs = responses.flatMap(({ responseRange }) => responseRange!.kvs);
-    const records = pairs.flatMap((pair) => recordAt(named, pair) ?? []);
+    const records = pairs
+      .flatMap((pair) => recordOf(pair) ?? [])
+      .filter(({ address }) => address === named.address);
     const { COMPARE_RESULT, COMPARE_TARGET } = api;
     const target = COMPARE_TARGET.MOD;
     const compare = [
@@ -79,16 +92,15 @@ async function change(
   }
 }
 
-/** Undefined for a mark, a broken record, and the record of another address. */
-function recordAt({ address }: Named, pair: api.KeyValue): Found | undefined {
+/** What a key of `readTxn` holds. Undefined for a mark and for a broken record. */
+export function recordOf(pair: api.KeyValue): Found | undefined {
   const key = bytesToAnyText(pair.key);
   const place = placeOf(key)!;
   if (place.shelf === "mark") return undefined;
   try {
-    const instance = decodeRecord(place, pair.value);
-    if (instance.address !== address) return undefined;
-    const twin = textToBytes(twinOf(key)!);
-    return { pair, isUp: place.shelf === "up", verdict: instance.health, twin };
+    const { address, health: verdict, reason } = decodeRecord(place, pair.value);
+    const twin = anyTextToBytes(twinOf(key)!);
+    return { pair, address, isUp: place.shelf === "up", verdict, reason, twin };
   } catch {
     return undefined;
   }

@@ -3,10 +3,10 @@
  * and Go's gRPC resolver share. docs/reference/services.md describes it. In reading order:
  * `instance.ts` has the types and the rules for names; `layout.ts` the keys, records and
  * transactions; `table.ts` joins records to instances. Owners use `registrar.ts`, consumers
- * `catalog.ts` with its `grace.ts`, and operators `drain.ts`.
+ * `catalog.ts` with its `grace.ts`, and operators `rows.ts` and `drain.ts`.
  */
 export { Catalog, type CatalogOptions, type CatalogView } from "./catalog.ts";
-export { drain, undrain } from "./drain.ts";
+export { drain, drainOrder, type Found, recordOf, undrain } from "./drain.ts";
 export {
   addressProblem,
   type Drain,
@@ -28,5 +28,6 @@ export {
   storeTxn,
 } from "./layout.ts";
 export { Registrar, type RegistrarOptions } from "./registrar.ts";
+export { countStates, type Row, rowsOf, type State, STATES } from "./rows.ts";
 export { standingsOf, standingsTxn, unchangedRecord } from "./standing.ts";
 export { type Listing, listingOf, listingsOf, Table } from "./table.ts";

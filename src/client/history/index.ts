@@ -32,6 +32,7 @@ export {
   resolveTarget,
   TimesUnknown,
   timeOf,
+  timesOf,
 } from "./times.ts";
 export {
   previewRollback,

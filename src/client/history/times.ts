@@ -61,6 +61,11 @@ export async function momentOf(source: Source, point: Point): Promise<Moment> {
 
 /** When a revision was written; 0 if that is unknown. */
 export async function timeOf(source: Source, revision: number): Promise<number> {
-  const answer = await ifImplemented(source.call(history.times, { revisions: [revision] }));
-  return answer?.timesMs[0] ?? 0;
+  return (await timesOf(source, [revision]))[0]!;
+}
+
+/** The same for up to 10,000 revisions, in one call. */
+export async function timesOf(source: Source, revisions: number[]): Promise<number[]> {
+  const answer = await ifImplemented(source.call(history.times, { revisions }));
+  return revisions.map((_, at) => answer?.timesMs[at] ?? 0);
 }

@@ -1,9 +1,17 @@
+import { changeAuth } from "./auth-change.ts";
 import { postSnapshot } from "./cluster-snapshot.ts";
 import { getSpace } from "./cluster-space.ts";
 import { getActivity, getCluster } from "./cluster.ts";
-import { countPrefix, deletePrefix, exportPrefix, importFile, previewImport } from "./prefix.ts";
-import { changeAuth } from "./auth-change.ts";
+import { listLeases, revokeLease, showLease } from "./coordination/leases.ts";
+import { listLocks, showLock } from "./coordination/locks.ts";
+import {
+  drainInstance,
+  listServices,
+  showService,
+  undrainInstance,
+} from "./coordination/services.ts";
 import { readPoint } from "./point.ts";
+import { countPrefix, deletePrefix, exportPrefix, importFile, previewImport } from "./prefix.ts";
 import type { Route } from "./request.ts";
 import { readableKeys, searchKeys } from "./search.ts";
 import {
@@ -50,4 +58,13 @@ export const ROUTES: Readonly<
   "GET /api/roles": { handler: listRoles, parameters: ["q", "skip"] },
   "GET /api/role": { handler: showRole, parameters: ["name", "skip"] },
   "GET /api/holders": { handler: listHolders, parameters: ["role", "skip"] },
+  "GET /api/services": { handler: listServices, parameters: ["q", "offset"] },
+  "GET /api/service": { handler: showService, parameters: ["name", "q", "health", "offset"] },
+  "POST /api/service/drain": { handler: drainInstance, parameters: [] },
+  "POST /api/service/undrain": { handler: undrainInstance, parameters: [] },
+  "GET /api/leases": { handler: listLeases, parameters: ["offset"] },
+  "GET /api/lease": { handler: showLease, parameters: ["id", "offset"] },
+  "POST /api/lease/revoke": { handler: revokeLease, parameters: [] },
+  "GET /api/locks": { handler: listLocks, parameters: ["prefix", "from"] },
+  "GET /api/lock": { handler: showLock, parameters: ["name"] },
 };

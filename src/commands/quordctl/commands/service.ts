@@ -4,6 +4,7 @@ import {
   addressProblem,
   DIRECTORY,
   drain,
+  drainOrder,
   type Listing,
   listingOf,
   listingsOf,
@@ -73,10 +74,7 @@ quordctl service drain api 10.0.0.7:80 --undo`,
       const hint = undo ? "" : "; --force drains the address all the same";
       throw new Exit(EXIT.error, `the service ${service} has no instance at ${address}${hint}`);
     }
-    // A second drain of the same address keeps what the first has noted.
-    const { since = new Date().toISOString().replace(/\.\d+/, ""), reason: noted = "" } =
-      before.drains[0] ?? {};
-    const order = { service, address, reason: reason || noted, since };
+    const order = drainOrder({ service, address }, reason, before);
     const context = { deadline: await commandDeadline(ctl) };
     await orExit(() => (undo ? undrain : drain)(client, order, context));
     ctl.show(instancesView(only(address, await read(ctl, client, service, { isQuiet: true }))));

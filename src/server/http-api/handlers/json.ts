@@ -54,7 +54,7 @@ export function* listed<T>(start: string, items: Iterable<T>, toJson: (item: T) 
   yield "}";
 }
 
-export function keyJson(key: Uint8Array): object {
+export function keyJson(key: Uint8Array): { key: string } | { keyBase64: string } {
   return isUtf8(key) ? { key: bytesToText(key) } : { keyBase64: bytesToBase64(key) };
 }
 

@@ -1,0 +1,26 @@
+import { useState } from "preact/hooks";
+import { bytesToKey, textToBytes } from "../../../../common/base/index.ts";
+import { useKept } from "../../parts/pager.tsx";
+import { getJson, type Load, usePoll } from "../../shell/api.ts";
+import { href, type Params } from "../../shell/bytes.ts";
+import { liveState, useLive } from "../../shell/live.ts";
+import { useStore } from "../../shell/store.ts";
+
+const DIRECTORY = textToBytes("services");
+/** The pause between two reads: after a change, without the event stream, and at rest. */
+const PAUSE_MS = { changed: 300, blind: 2000, resting: 60_000 };
+
+/** Reads about one service or all, and again when their keys change. */
+export function useDirectory<T>(path: string, params: Params & { name?: string }): Load<T> {
+  const [hasChanged, setChanged] = useState(false);
+  const part = params.name === undefined ? "/" : `/${params.name}/`;
+  useLive(DIRECTORY, ({ changes, hasGap }) => {
+    if (hasGap || changes.some(({ key }) => bytesToKey(key).includes(part))) setChanged(true);
+  });
+  const pause = useStore(liveState) === "live" ? PAUSE_MS.resting : PAUSE_MS.blind;
+  const read = (signal: AbortSignal) => {
+    setChanged(false);
+    return getJson<T>(path, params, signal);
+  };
+  return useKept(usePoll(read, [href(path, params)], hasChanged ? PAUSE_MS.changed : pause));
+}

@@ -1,0 +1,98 @@
+/**
+ * Finds the names of locks. Nothing marks them but the end of their keys, so the search looks at
+ * the keys of all leases if these are few, and otherwise at a stretch of all keys.
+ */
+import { bytesToKey, compareBytes, keyAfter, keyToBytes } from "../../../../common/base/index.ts";
+import { eachInTurns } from "../../../../common/timers/index.ts";
+import { kv, pipelined, prefixRange } from "../../../../client/core/index.ts";
+import type { api } from "../../../../wire/proto/index.ts";
+import { isDenial, leaseIds, parseId, readLeases } from "./leases.ts";
+import type { ApiRequest } from "../request.ts";
+
+const NAMES_MAX = 25;
+/** Each lease costs a call. */
+const LEASES_MAX = 100;
+const STRETCH_KEYS = 20_000;
+/** Keys that look like those of a lock, and are read to be sure. */
+const SUSPECTS_MAX = 100;
+/** The ids that a cluster chooses have the time in them, so they are above this. */
+const CHOSEN_ID_MIN = 1n << 32n;
+
+interface Found {
+  readonly names: readonly Uint8Array[];
+  /** The first key that the search has not reached. */
+  readonly next: Uint8Array | undefined;
+}
+
+/** The parts of a key NAME/LEASE. `quord/client` adds `-NUMBER` on a lease that it shares. */
+export function contenderIn(key: Uint8Array): { name: Uint8Array; lease: bigint } | undefined {
+  const slash = key.lastIndexOf("/".charCodeAt(0));
+  const lease = parseId(bytesToKey(key.subarray(slash + 1)).replace(/(?<=.)-\d+$/, ""));
+  return slash > 0 && lease ? { name: key.subarray(0, slash), lease } : undefined;
+}
+
+export const isContender = ({ key, lease }: Pick<api.KeyValue, "key" | "lease">): boolean =>
+  contenderIn(key)?.lease === lease;
+
+export async function findLocks(
+  request: ApiRequest,
+  prefix: Uint8Array,
+  from: Uint8Array | undefined,
+): Promise<Found> {
+  const ids = await leaseIds(request).catch((error: unknown) => {
+    if (isDenial(error)) return undefined;
+    throw error;
+  });
+  const start = from !== undefined && compareBytes(from, prefix) > 0 ? from : prefix;
+  if (ids === undefined || ids.length > LEASES_MAX) return await amongKeys(request, prefix, start);
+  const keys: Uint8Array[] = [];
+  const wanted = bytesToKey(prefix);
+  for await (const { time, keys: attached = [] } of readLeases(request, ids)) {
+    const lease = parseId(time.id)!;
+    await eachInTurns(attached, (key) => {
+      const isWanted = bytesToKey(key).startsWith(wanted) && compareBytes(key, start) >= 0;
+      if (isWanted && isContender({ key, lease })) keys.push(key);
+    });
+  }
+  return pageOf(keys.sort(compareBytes), undefined);
+}
+
+/** An answer without values has no leases either, so one key of each name is read again. */
+async function amongKeys(
+  { client, context }: ApiRequest,
+  prefix: Uint8Array,
+  start: Uint8Array,
+): Promise<Found> {
+  const range = { ...prefixRange(prefix), ...(start.length > 0 && { key: start }) };
+  const stretch = { ...range, keysOnly: true, limit: STRETCH_KEYS };
+  const { kvs, more } = await client.call(kv.range, stretch, context);
+  const suspects = new Map<string, Uint8Array>();
+  await eachInTurns(kvs, ({ key }) => {
+    const { name, lease = 0n } = contenderIn(key) ?? {};
+    if (BigInt.asUintN(64, lease) < CHOSEN_ID_MIN || suspects.has(bytesToKey(name!))) return;
+    suspects.set(bytesToKey(name!), key);
+  });
+  const all = [...suspects.values()];
+  const confirm = async (key: Uint8Array): Promise<Uint8Array[]> => {
+    const [pair] = (await client.call(kv.range, { key }, context)).kvs;
+    // A key that has left meanwhile speaks for a busy lock.
+    return pair === undefined || isContender(pair) ? [key] : [];
+  };
+  const keys = (await Array.fromAsync(pipelined(all.slice(0, SUSPECTS_MAX), confirm))).flat();
+  return pageOf(keys, all[SUSPECTS_MAX] ?? (more ? keyAfter(kvs.at(-1)!.key) : undefined));
+}
+
+/** The first names among keys of locks, which are in their order. */
+function pageOf(keys: readonly Uint8Array[], next: Uint8Array | undefined): Found {
+  const names = new Set<string>();
+  const done = (rest: Uint8Array | undefined) => ({
+    names: [...names].map(keyToBytes),
+    next: rest,
+  });
+  for (const key of keys) {
+    const name = bytesToKey(contenderIn(key)!.name);
+    if (names.size === NAMES_MAX && !names.has(name)) return done(key);
+    names.add(name);
+  }
+  return done(next);
+}

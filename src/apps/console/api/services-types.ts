@@ -1,0 +1,67 @@
+/** The answers of `/api/services`. Times are milliseconds since 1970, and 0 if they are unknown. */
+
+/** "absent" is a drained address at which nothing is registered. */
+export type InstanceState = "passing" | "failing" | "drained" | "absent";
+export type StateCounts = Readonly<Record<InstanceState, number>>;
+
+/** A part of a list. An `offset` behind the list gives its last page. */
+export interface Slice<T> {
+  readonly offset: number;
+  readonly pageSize: number;
+  /** The length of the whole list. */
+  readonly total: number;
+  readonly items: readonly T[];
+}
+
+/** Keys of the directory that break its layout. */
+export interface BrokenRecords {
+  readonly count: number;
+  /** About the first few. */
+  readonly messages: readonly string[];
+}
+
+export interface ServiceSummary {
+  readonly name: string;
+  readonly counts: StateCounts;
+  /** The first few of its instances' tags. */
+  readonly tags: readonly string[];
+  readonly firstFailure?: { readonly address: string; readonly reason: string } | undefined;
+}
+
+export interface ServicesAnswer {
+  readonly revision: number;
+  /** Of the whole directory, whatever the filter. */
+  readonly serviceCount: number;
+  readonly counts: StateCounts;
+  /** Those that match the filter, the worst first. */
+  readonly services: Slice<ServiceSummary>;
+  readonly broken: BrokenRecords;
+}
+
+export interface InstanceDetails {
+  readonly address: string;
+  readonly health: InstanceState;
+  readonly tags: readonly string[];
+  readonly metadata: Readonly<Record<string, string>>;
+  /** The reason of the check, or the note of the drain. */
+  readonly reason: string;
+  /** The reason of the check, if the instance is drained and fails as well. */
+  readonly failure?: string | undefined;
+  /** Whether an operator has drained it. An owner may also call itself drained. */
+  readonly isMarked: boolean;
+  /** When the instance got or lost its traffic, or was drained. */
+  readonly sinceMs: number;
+  /** The revision that created the record; 0 for an absent instance. */
+  readonly sinceRevision: number;
+  /** The lease of the owner, in hex. */
+  readonly lease?: string | undefined;
+}
+
+export interface ServiceAnswer {
+  readonly revision: number;
+  /** Of the whole service, whatever the filter. */
+  readonly counts: StateCounts;
+  /** Those that match the filter, failing ones first. */
+  readonly instances: Slice<InstanceDetails>;
+  readonly broken: BrokenRecords;
+}
