@@ -31,7 +31,7 @@ test("a merge has every line that either side has written, as a line of its own"
   const side = fc.record({ steps, end: fc.constantFrom("", "\n") });
   const lineOf = (step: string, old: string, own: string) =>
     ({ keep: [old], change: [own], insert: [old, own] })[step] ?? [];
-  const losesNothing = (...sides: { steps: string[]; end: string }[]): void => {
+  const losesNothing = (sides: { steps: string[]; end: string }[]): void => {
     const [base, mine, theirs] = sides.map(({ steps, end }, who) => {
       const lines = steps.flatMap((step, i) => lineOf(who ? step : "keep", `o${i}`, `n${who}${i}`));
       return lines.join("\n") + end;
@@ -41,5 +41,5 @@ test("a merge has every line that either side has written, as a line of its own"
     assert.deepEqual(merged(base, mine, base), [mine, 0]);
     assert.deepEqual(merged(base, mine, mine), [mine, 0]);
   };
-  fc.assert(fc.property(side, side, side, losesNothing), { numRuns: 2000 });
+  fc.assert(fc.property(fc.tuple(side, side, side), losesNothing), { numRuns: 2000 });
 });
