@@ -220,9 +220,8 @@ export const scenes: Scenes = {
 };
 
 async function below(client: Client, prefix: string): Promise<Buffer[][]> {
-  const entries = await Array.fromAsync(client.range({ prefix }));
-  return entries.map(({ keyBytes, bytes }) => [
-    Buffer.from(keyBytes.subarray(prefix.length)),
-    Buffer.from(bytes),
-  ]);
+  const pairs: Buffer[][] = [];
+  for await (const { keyBytes, bytes } of client.range({ prefix }))
+    pairs.push([Buffer.from(keyBytes.subarray(prefix.length)), Buffer.from(bytes)]);
+  return pairs;
 }
