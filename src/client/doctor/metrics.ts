@@ -66,13 +66,19 @@ interface Sample {
 }
 
 function samplesOf(page: string, name: string): Sample[] {
-  return [...page.matchAll(new RegExp(`^${name}(?:\\{(.*)\\})? (\\S+)`, "gm"))]
-    .map(([, labels = "", value]) => ({ labels, value: Number(value) }))
+  return page
+    .split("\n")
+    .filter((line) => line.startsWith(`${name} `) || line.startsWith(`${name}{`))
+    .map((line) => {
+      const end = Math.max(name.length, line.lastIndexOf("}"));
+      const [, value] = line.slice(end).split(" ");
+      return { labels: line.slice(name.length + 1, end), value: Number(value) };
+    })
     .filter(({ value }) => Number.isFinite(value));
 }
 
 function labelOf({ labels }: Sample, name: string): string {
-  return new RegExp(`(?:^|,)${name}="([^"]*)"`).exec(labels)?.[1] ?? "";
+  return `,${labels}`.split(`,${name}="`)[1]?.split('"')[0] ?? "";
 }
 
 /** Adds up all series of a histogram. */

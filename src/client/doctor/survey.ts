@@ -222,8 +222,8 @@ const targetOf = ({ status: _status, ...target }: Reading): Target => target;
 function silenceOf(error: StatusError): Silence {
   const name = errorNameOf(error);
   // gRPC puts the cause of a failed connection behind more words than a line of a terminal holds.
-  const cause = /transport: (?:Error while dialing: )?(.*?)"?$/.exec(error.message)?.[1];
-  const reason = cause ?? error.message;
+  const cause = /transport: (?:Error while dialing: )?(.*)/.exec(error.message)?.[1];
+  const reason = cause?.replace(/"$/, "") ?? error.message;
   if (name === "permissionDenied" || name === "userEmpty") return { kind: "denied", reason };
   if (name === "noLeader") return { kind: "leaderless", reason };
   if (isTlsRefusal(reason)) return { kind: "tls", reason };

@@ -48,7 +48,7 @@ export const namesOf = (members: readonly Target[]): string => listOf(members.ma
 
 /** `1 day`, `12,000 revisions`. */
 export function counted(count: number, noun: string): string {
-  return `${String(count).replace(/\B(?=(\d{3})+$)/g, ",")} ${noun}${count === 1 ? "" : "s"}`;
+  return `${count.toLocaleString("en-US")} ${noun}${count === 1 ? "" : "s"}`;
 }
 
 /** A length of time in its largest fitting unit, rounded down. */
