@@ -21,7 +21,7 @@ export { folderPrefix, FROM_KEY, kv, prefixEnd, prefixRange } from "./calls/kv.t
 export { lease } from "./calls/lease.ts";
 export { health, maintenance } from "./calls/maintenance.ts";
 export { dial } from "./channel/dial.ts";
-export { checkEndpoint, parseEndpoint } from "./channel/endpoint.ts";
+export { checkEndpoint, parseEndpoint, tlsFor } from "./channel/endpoint.ts";
 export { fetchPage } from "./channel/page.ts";
 export { isTlsRefusal } from "./channel/socket.ts";
 export {

@@ -3,6 +3,7 @@ import { type api, CODE } from "../../wire/proto/index.ts";
 import {
   asStatusError,
   type Client,
+  type ClientTls,
   cluster,
   errorNameOf,
   insight,
@@ -11,6 +12,7 @@ import {
   MemberLines,
   parseEndpoint,
   StatusError,
+  tlsFor,
 } from "../core/index.ts";
 
 /** A member, and the endpoint at which it is asked: empty if the member has never run. */
@@ -60,6 +62,8 @@ export interface Reading extends Target {
 export interface SurveyOptions {
   /** How long to wait for each answer of a member. */
   readonly patienceMs: number;
+  /** That of the client. */
+  readonly tls: ClientTls | undefined;
   /** If false, only the members behind the user's endpoints are asked. */
   readonly wholeCluster?: boolean;
 }
@@ -70,15 +74,17 @@ export class Survey {
   readonly #model: Client;
   readonly #lines: MemberLines;
   readonly #wholeCluster: boolean;
+  readonly #tls: ClientTls | undefined;
   /** The members behind the user's endpoints, which may work where the advertised URLs do not. */
   readonly #given = new Map<string, bigint>();
   #targets: Target[] = [];
 
   /** `model` has the user's endpoints and credentials. The survey ends when it is closed. */
-  constructor(model: Client, { patienceMs, wholeCluster = true }: SurveyOptions) {
+  constructor(model: Client, { patienceMs, tls, wholeCluster = true }: SurveyOptions) {
     this.patienceMs = patienceMs;
     this.#model = model;
     this.#wholeCluster = wholeCluster;
+    this.#tls = tls;
     // With `leaderlessMs`, a member without a leader refuses a sign-in, and does not hold it.
     const changes = { lookUp: undefined, onFailedAttempt: undefined, leaderlessMs: Infinity };
     this.#lines = new MemberLines(model, changes);
@@ -188,12 +194,19 @@ export class Survey {
       .map(({ ID, name, clientURLs, peerURLs, isLearner }) => ({
         id: ID,
         name,
-        endpoint: given.get(ID) ?? clientURLs[0] ?? "",
+        endpoint: given.get(ID) ?? this.#choose(clientURLs),
         isLearner,
         peerUrls: peerURLs,
       }))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
     this.#lines.close([...this.#model.endpoints, ...this.#targets.map(({ endpoint }) => endpoint)]);
+  }
+
+  /** Members sort their URLs, so a plain one comes first. It would get the password in clear. */
+  #choose(urls: readonly string[]): string {
+    const hasTls = (url: string): boolean => tlsFor(parseEndpoint(url), this.#tls) !== undefined;
+    const secure = this.#model.endpoints.some(hasTls) ? urls.find(hasTls) : undefined;
+    return secure ?? urls[0] ?? "";
   }
 }
 

@@ -17,7 +17,7 @@ export class Person {
 
   constructor(client: Client, name: string | undefined, connection: Connection) {
     this.client = client;
-    this.survey = new Survey(client, { patienceMs: PATIENCE_MS });
+    this.survey = new Survey(client, { patienceMs: PATIENCE_MS, tls: connection.tls?.() });
     this.name = name;
     this.#connection = connection;
   }

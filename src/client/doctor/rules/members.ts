@@ -39,6 +39,8 @@ const isLeaderless = (member: Patient): boolean =>
 export function isDown(member: Patient, all: readonly Patient[]): boolean {
   const id = member.id.toString(16);
   if (all.some(({ metrics }) => metrics?.connectedPeers.includes(id))) return false;
+  // A load balancer also lets another member answer, so only the others' metrics can tell.
+  if (member.error?.kind === "stranger") return all.some(({ metrics }) => metrics !== undefined);
   return member.error?.kind === "down" || member.error?.kind === "unstarted";
 }
 

@@ -26,8 +26,9 @@ quordctl doctor --write-out=json`,
     if (args.length > 0) badArgs("doctor command takes no arguments");
     ctl.requireFormat("simple", "json");
     const client = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
-    const survey = new Survey(client, { patienceMs: ctl.flags["command-timeout"] });
-    const examination = await examine(survey, { tls: (await ctl.connection()).tls() });
+    const tls = (await ctl.connection()).tls();
+    const survey = new Survey(client, { patienceMs: ctl.flags["command-timeout"], tls });
+    const examination = await examine(survey, { tls });
     const diagnosis = diagnose(examination);
     const { members, nowMs } = examination;
     const answering = members.filter(({ status }) => status !== undefined).length;

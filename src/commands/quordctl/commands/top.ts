@@ -53,7 +53,8 @@ quordctl top --count=2 --depth=3 --write-out=json`,
 async function openSurvey(ctl: Ctl, options: { wholeCluster: boolean }): Promise<Survey> {
   const client = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
   const patienceMs = ctl.given("command-timeout") ? ctl.flags["command-timeout"] : PATIENCE_MS;
-  const survey = new Survey(client, { ...options, patienceMs });
+  const tls = (await ctl.connection()).tls();
+  const survey = new Survey(client, { ...options, patienceMs, tls });
   const misses = await survey.open();
   for (const { error } of misses) checkRights(error);
   const problems = misses.map(({ endpoint, error }) => `${endpoint}: ${error.reason}`);
