@@ -25,15 +25,20 @@ export class About {
 
   async #ask(client: Client): Promise<void> {
     const context = { deadline: Deadline.in(ASK_MS) };
-    const failure = (error: unknown) => (error instanceof StatusError ? error : undefined);
-    const [version, error] = await Promise.all([
+    const [version, server] = await Promise.all([
       client.call(maintenance.status, {}, context).then(
         (status) => status.version,
         () => this.#server.version,
       ),
-      client.call(insight.revisionAges, {}, context).then(() => undefined, failure),
+      client.call(insight.revisionAges, {}, context).then(
+        () => "quord" as const,
+        // Any other failure may be that of the sign-in, which tells nothing of the server.
+        (error: unknown) => (isUnimplemented(error) ? "etcd" : this.#server.server),
+      ),
     ]);
-    if (error?.isOutage) return;
-    this.#server = { server: error?.code === CODE.unimplemented ? "etcd" : "quord", version };
+    this.#server = { server, version };
   }
 }
+
+const isUnimplemented = (error: unknown): boolean =>
+  error instanceof StatusError && error.code === CODE.unimplemented;

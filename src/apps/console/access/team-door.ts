@@ -18,6 +18,8 @@ const OF_NAME = { burst: 20, intervalMs: 5000 };
 /** A stream of events is one request, so its person is confirmed again at this interval. */
 const RECHECK_MS = 10_000;
 const CALL_MS = 10_000;
+/** etcd before 3.7 tells only root that it has users. A certificate may name no user at all. */
+const NOT_ROOT = ["permissionDenied", "userEmpty", "userNotFound"] as const;
 
 /** The door of a team: each person signs in as a user of the cluster, and has only those rights. */
 export class TeamDoor implements Door {
@@ -135,14 +137,12 @@ export class TeamDoor implements Door {
 }
 
 /** The call also fails if the client's token is refused, and its password does not replace it. */
-async function hasUsers(client: Client): Promise<boolean> {
+export async function hasUsers(client: Client): Promise<boolean> {
   const status = { ...auth.status, retry: "repeatable" } as const;
   try {
     return (await client.call(status, {}, { deadline: Deadline.in(CALL_MS) })).enabled;
   } catch (error) {
-    // Older etcd tells only root.
-    const hasRules = error instanceof StatusError && error.is("permissionDenied");
-    if (hasRules || (error instanceof StatusError && error.is("userEmpty"))) return true;
+    if (error instanceof StatusError && NOT_ROOT.some((name) => error.is(name))) return true;
     throw error;
   }
 }

@@ -1,4 +1,4 @@
-import { asStatusError, auth, Deadline, StatusError } from "../../../client/core/index.ts";
+import { asStatusError, auth, StatusError } from "../../../client/core/index.ts";
 import {
   alarmsOf,
   diagnose,
@@ -12,19 +12,18 @@ import {
   roleOf,
 } from "../../../client/doctor/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
-import type { Person } from "../access/person.ts";
 import type { ActivityInfo, ClusterInfo, MemberInfo } from "./cluster-types.ts";
 import type { ApiRequest } from "./request.ts";
 
-const ROOT_CHECK_MS = 2000;
 const ACTIVITY_MS = 1000;
 const ACTIVITY_ROWS_MAX = 20;
 const DEPTH = { usual: 2, max: 16 };
 
-export async function getCluster({ person, isTeam }: ApiRequest): Promise<ClusterInfo> {
+export async function getCluster(request: ApiRequest): Promise<ClusterInfo> {
+  const { person, isTeam } = request;
   // Members give their metrics to any certificate, and a team's console does not lend its own.
   const options =
-    !isTeam || (await isRoot(person))
+    !isTeam || (await isRoot(request))
       ? { tls: person.tls }
       : { tls: undefined, metricsRefusal: "a team's console shows metrics only to the role root" };
   const examination = await examine(person.survey, options);
@@ -37,15 +36,9 @@ export async function getCluster({ person, isTeam }: ApiRequest): Promise<Cluste
   };
 }
 
-const roots = new WeakSet<Person>();
-
-/** The check needs a leader. Without one, the last answer stands. */
-async function isRoot(person: Person): Promise<boolean> {
-  const context = { deadline: Deadline.in(ROOT_CHECK_MS), requireLeader: true };
-  const answer = await person.client.call(auth.roleList, {}, context).catch(asStatusError);
-  if (!(answer instanceof StatusError)) roots.add(person);
-  else if (!answer.isOutage) roots.delete(person);
-  return roots.has(person);
+async function isRoot({ client, context }: ApiRequest): Promise<boolean> {
+  const answer = await client.call(auth.roleList, {}, context).catch(asStatusError);
+  return !(answer instanceof StatusError);
 }
 
 function memberInfo(member: Patient, all: readonly Patient[]): MemberInfo {
