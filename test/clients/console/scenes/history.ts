@@ -62,9 +62,26 @@ export const scenes: Scenes = {
     await confirm(page, "Undo 1 key");
     assert.deepEqual(await stored(), Buffer.from(INVALID_UTF8));
     await page.getByRole("button", { name: "Undo the rollback" }).click();
-    await confirm(page, "Roll back 1 key");
+    await confirm(page, "Undo 1 key");
     assert.equal(String(await stored()), "meanwhile");
     await client.delete({ prefix: "undo/" });
+  },
+
+  "a preview warns of later changes, and of a lock that would come back": async (scene) => {
+    const { page, goto, client } = scene;
+    const dialog = page.getByRole("dialog");
+    await using lease = await client.lease({ ttl: 600 });
+    await client.put("later/lock", "first", { lease });
+    const { revision } = await client.put("later/lock", "second", { lease });
+    await client.delete("later/lock");
+    await goto("/history?prefix=later/");
+    await entryOf(page, revision).getByRole("button", { name: "Undo this change" }).click();
+    await dialog.getByText("This also undoes later changes").waitFor();
+    await dialog.getByText("belong to running programs").waitFor();
+    await confirm(page, "Undo 1 key");
+    await client.put("later/lock", "third", { lease });
+    await page.getByRole("button", { name: "Undo the rollback" }).click();
+    await dialog.getByText("changed later", { exact: true }).waitFor();
   },
 
   "has a transaction as one item, pages, and rolls a prefix back": async (scene) => {

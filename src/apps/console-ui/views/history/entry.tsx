@@ -39,8 +39,8 @@ export function TimelineEntry({ entry, compactRevision, controls }: Props) {
   const { scope, onRollback } = controls;
   const mayUndo = onRollback !== undefined && revision > compactRevision && !(cause in LEASE_ENDS);
   const undo = (some: readonly ChangeJson[], isWhole: boolean) => {
-    const undone = some.map(keyOf);
-    onRollback!({ scope: isWhole ? scopeOfKeys(undone) : scope, to: revision - 1, undone });
+    const narrowest = isWhole ? scopeOfKeys(some.map(keyOf)) : scope;
+    onRollback!({ scope: narrowest, to: revision - 1, isUndo: true });
   };
   const row = (change: ChangeJson, at: number) => (
     <KeyChange

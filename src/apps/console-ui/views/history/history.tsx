@@ -118,7 +118,7 @@ function useNews(
 function Outcome({ done, onUndo }: { done: Done; onUndo: (rollback: Rollback) => void }) {
   const { scope, revision, skipped } = done;
   const undo = revision !== undefined && (
-    <Button isSmall icon="undo" onClick={() => onUndo({ scope, to: revision - 1 })}>
+    <Button isSmall icon="undo" onClick={() => onUndo({ scope, to: revision - 1, isUndo: true })}>
       Undo the rollback
     </Button>
   );

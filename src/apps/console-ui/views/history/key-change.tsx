@@ -5,7 +5,7 @@ import { Badge } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
 import { Diff } from "../../parts/diff.tsx";
 import { Text } from "../../parts/text.tsx";
-import { href, type ValueJson, valueOf } from "../../shell/bytes.ts";
+import { href, type PairJson, type ValueJson, valueOf } from "../../shell/bytes.ts";
 import type { Scope } from "./scope.ts";
 import "./history.css";
 
@@ -14,8 +14,8 @@ export const TONES = { added: "success", changed: "accent", deleted: "danger" } 
 interface Props {
   readonly kind: keyof typeof TONES;
   readonly name: Uint8Array;
-  readonly before: ValueJson | undefined;
-  readonly after: ValueJson | undefined;
+  readonly before: Partial<PairJson> | undefined;
+  readonly after: Partial<PairJson> | undefined;
   /** The badge's text, instead of the kind. */
   readonly label?: string;
   /** Stands at the right of the key. */
@@ -38,7 +38,11 @@ export function KeyChange({ kind, name, before, after, label = kind, children }:
         {children}
       </div>
       {hasSameValue(before, after) ? (
-        <p class="key-change-note muted">It was written again with the same value.</p>
+        <p class="key-change-note muted">
+          {before!.lease === after!.lease
+            ? "It was written again with the same value."
+            : "The value is the same, but the lease differs."}
+        </p>
       ) : (
         <Diff before={old} after={now} />
       )}

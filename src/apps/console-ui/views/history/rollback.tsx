@@ -22,8 +22,8 @@ import type { Scope } from "./scope.ts";
 export interface Rollback {
   readonly scope: Scope;
   readonly to: number;
-  /** The keys of the revision behind `to`, if the person wants to undo just that revision. */
-  readonly undone?: readonly Uint8Array[];
+  /** The person wants to undo just the revision behind `to`. */
+  readonly isUndo?: true;
 }
 
 interface Counts {
@@ -35,7 +35,13 @@ interface Counts {
 
 /** `revision` is missing if no key differed any more. */
 export type RolledBack = Counts & { readonly revision?: number };
-type Preview = Counts & { readonly seen: number; readonly page: DiffJson };
+
+interface Preview extends Counts {
+  readonly seen: number;
+  readonly page: DiffJson;
+  /** For an undo: the first keys that have changed since its revision. */
+  readonly later: DiffJson | undefined;
+}
 
 export const writesOf = ({ added, changed, deleted }: Counts): number => added + changed + deleted;
 
@@ -49,7 +55,7 @@ interface Props {
 }
 
 export function RollbackDialog({ rollback, onClose, onDone }: Props) {
-  const { scope, to, undone } = rollback;
+  const { scope, to, isUndo } = rollback;
   const [conflicts, setConflicts] = useState(0);
   const load = useLoad((signal) => readPreview(rollback, signal), [rollback, conflicts]);
   const write = useAction(async ({ seen }: Preview) => {
@@ -71,7 +77,7 @@ export function RollbackDialog({ rollback, onClose, onDone }: Props) {
         isBusy={write.isBusy}
         onClick={() => write.run(load.data!)}
       >
-        {undone ? "Undo" : "Roll back"}
+        {isUndo ? "Undo" : "Roll back"}
         {writes > 0 && ` ${counted(writes, "key")}`}
       </Button>
     </>
@@ -79,7 +85,7 @@ export function RollbackDialog({ rollback, onClose, onDone }: Props) {
   return (
     <Dialog
       isWide
-      title={undone ? `Undo revision ${to + 1}` : `Roll back to revision ${to}`}
+      title={isUndo ? `Undo revision ${to + 1}` : `Roll back to revision ${to}`}
       onClose={onClose}
       footer={footer}
     >
@@ -101,26 +107,27 @@ export function RollbackDialog({ rollback, onClose, onDone }: Props) {
   );
 }
 
-async function readPreview({ scope, to }: Rollback, signal: AbortSignal): Promise<Preview> {
-  const counts = await getJson<Omit<Preview, "page">>("/v1/rollback", { ...scope, to }, signal);
-  return {
-    ...counts,
-    page: await readDifferences(diffUrl(scope, { from: counts.seen, to }), signal),
-  };
+async function readPreview({ scope, to, isUndo }: Rollback, signal: AbortSignal): Promise<Preview> {
+  const counts = await getJson<Counts & { seen: number }>("/v1/rollback", { ...scope, to }, signal);
+  const backTo = (revision: number) =>
+    readDifferences(diffUrl(scope, { from: counts.seen, to: revision }), signal);
+  const [page, later] = await Promise.all([backTo(to), isUndo && backTo(to + 1)]);
+  return { ...counts, page, later };
 }
 
 const idOf = (json: KeyJson): string => bytesToKey(keyOf(json));
+const hasLease = ({ before, after }: DifferenceJson): boolean =>
+  (before?.lease ?? after?.lease) !== undefined;
 
-function Plan({ preview, rollback: { to, undone } }: { preview: Preview; rollback: Rollback }) {
-  const { page, skipped } = preview;
+function Plan({ preview, rollback: { scope, to } }: { preview: Preview; rollback: Rollback }) {
+  const { page, later, skipped } = preview;
   const skippedIds = new Set(skipped.map(idOf));
-  const undoneIds = new Set(undone?.map((key) => bytesToKey(key)));
+  const laterIds = new Set(later?.changes.map(idOf));
   const isWritten = (one: DifferenceJson) =>
     !skippedIds.has(idOf(one)) &&
     !(hasSameValue(one.before, one.after) && one.before!.lease === one.after!.lease);
   const isLater = (one: DifferenceJson) =>
-    undone !== undefined &&
-    (one.before ? one.before.modRevision > to + 1 : !undoneIds.has(idOf(one)));
+    later !== undefined && (one.before ? one.before.modRevision > to + 1 : laterIds.has(idOf(one)));
   const written = page.changes.filter(isWritten);
   const row = (one: DifferenceJson) =>
     isWritten(one) && (
@@ -132,7 +139,7 @@ function Plan({ preview, rollback: { to, undone } }: { preview: Preview; rollbac
         before={one.before}
         after={one.after}
       >
-        {one.before?.lease && (
+        {hasLease(one) && (
           <Badge tone="warning" icon="timer">
             has a lease
           </Badge>
@@ -145,16 +152,17 @@ function Plan({ preview, rollback: { to, undone } }: { preview: Preview; rollbac
       </KeyChange>
     );
   const hasLater = written.some(isLater);
+  const mayHaveLater = page.next && (laterIds.size > 0 || later?.next);
   return (
     <>
-      {(hasLater || (undone && page.next)) && (
+      {(hasLater || mayHaveLater) && (
         <Notice tone="warning">
           <b>This {hasLater ? "also undoes" : "may also undo"} later changes.</b> They are marked
           below.
-          {undone!.length > 1 && " To keep them, undo single keys on the timeline instead."}
+          {scope.prefix && " To keep them, undo single keys on the timeline instead."}
         </Notice>
       )}
-      {written.some(({ before }) => before?.lease) && (
+      {written.some(hasLease) && (
         <Notice tone="warning">
           Keys with a lease belong to running programs, as locks and instances of services do.
         </Notice>
