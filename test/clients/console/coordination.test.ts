@@ -224,6 +224,13 @@ test("one leased key is a lock if it is named, and is held since its value has c
   assert.ok(heldSinceMs > from && heldSinceMs < to);
 });
 
+test("a leased key does not hide the holder of the queue with its name", async () => {
+  await put("twin", "other", await grant());
+  const id = await enqueue("twin");
+  assert.equal((await lockOf("twin"))!.holder.lease!.id, id.toString(16));
+  assert.deepEqual((await lockOf("twin&layout=single"))!.holder.value, { key: "other" });
+});
+
 test("among few leases and among many, the pages of locks have each lock once, and nothing else", async () => {
   const names = Array.from({ length: 30 }, (_, at) => `many/${at + 10}`);
   await Promise.all([...names, ...names].map((name) => enqueue(name)));

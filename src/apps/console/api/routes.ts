@@ -66,5 +66,5 @@ export const ROUTES: Readonly<
   "GET /api/lease": { handler: showLease, parameters: ["id", "offset"] },
   "POST /api/lease/revoke": { handler: revokeLease, parameters: [] },
   "GET /api/locks": { handler: listLocks, parameters: ["prefix", "from"] },
-  "GET /api/lock": { handler: showLock, parameters: ["name"] },
+  "GET /api/lock": { handler: showLock, parameters: ["name", "layout"] },
 };

@@ -8,14 +8,15 @@ import { type Column, Table } from "../../parts/table.tsx";
 import { Text } from "../../parts/text.tsx";
 import { formatSeconds, Time } from "../../parts/time.tsx";
 import { keyOf } from "../../shell/bytes.ts";
-import { href } from "../../shell/router.ts";
+import { href, useRoute } from "../../shell/router.ts";
 import { KeyLink } from "./key-link.tsx";
 import { TimeLeft, useTimed } from "./time-left.tsx";
 
 const POLL_MS = 1500;
 
 export function LockPage({ name }: { name: Uint8Array }) {
-  const load = useTimed<LockAnswer>("/api/lock", { name }, POLL_MS);
+  const layout = useRoute().text("layout");
+  const load = useTimed<LockAnswer>("/api/lock", { name, layout }, POLL_MS);
   return (
     <Page
       title={<Text value={name} charactersMax={200} />}

@@ -46,8 +46,8 @@ function Locks({ answer: { locks, next, readAt } }: { answer: Timed<LocksAnswer>
   const columns: Column<Lock>[] = [
     {
       title: "Name",
-      cell: ({ name }) => (
-        <a class="row-link" href={href("/locks", { name: keyOf(name) })}>
+      cell: ({ name, layout }) => (
+        <a class="row-link" href={href("/locks", { name: keyOf(name), layout })}>
           <Text value={keyOf(name)} charactersMax={200} />
         </a>
       ),

@@ -47,13 +47,19 @@ export async function listLocks(request: ApiRequest): Promise<LocksAnswer> {
   return { locks, next: next && keyJson(next) };
 }
 
+/** A name can have a queue and a leased key. The queue is meant, unless `layout` says `single`. */
 export async function showLock(request: ApiRequest): Promise<LockAnswer> {
   const name = request.query.bytes("name");
   if (!name?.length) throw new Problem(400, "name the lock");
   const single = await readSingle(request, name);
-  if (single !== undefined) return { lock: await describe(request, single) };
-  const queue = await readQueue(request, name, CONTENDERS_MAX);
-  return queue?.pairs.some(isContender) ? { lock: await describe(request, queue) } : {};
+  if (request.query.choice("layout", ["queue", "single"]) === "queue") {
+    const queue = await readQueue(request, name, CONTENDERS_MAX).catch((error: unknown) => {
+      if (single === undefined || !isDenial(error)) throw error;
+      return undefined;
+    });
+    if (queue?.pairs.some(isContender)) return { lock: await describe(request, queue) };
+  }
+  return single === undefined ? {} : { lock: await describe(request, single) };
 }
 
 /** A lock's users may have no right to the key NAME, and for them it does not exist. */
