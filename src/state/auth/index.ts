@@ -12,6 +12,6 @@
  * Source: etcd `server/auth`.
  */
 export { AuthChanges, type ChangeLines, NAME_BYTES_MAX } from "./changes.ts";
-export { isValidRange } from "./key-ranges.ts";
+export { isValidRange, KeyRanges } from "./key-ranges.ts";
 export { EVERYTHING, Rights, ROOT } from "./rights.ts";
 export { AuthStore, NOBODY } from "./store.ts";

@@ -20,10 +20,8 @@ export function permissionJson(permission: api.Permission): PermissionJson {
 export function keysJson({ key, rangeEnd = EMPTY_BYTES }: KeyRange): KeysJson {
   const start = keyJson(key);
   if (rangeEnd.length === 0) return { kind: "key", ...start };
-  if (equalBytes(rangeEnd, FROM_KEY)) {
-    const isAll = key.length === 0 || equalBytes(key, FROM_KEY);
-    return isAll ? { kind: "all" } : { kind: "from", ...start };
-  }
+  if (equalBytes(rangeEnd, FROM_KEY))
+    return equalBytes(key, FROM_KEY) ? { kind: "all" } : { kind: "from", ...start };
   if (equalBytes(rangeEnd, prefixEnd(key))) return { kind: "prefix", ...start };
   return { kind: "range", ...start, end: keyJson(rangeEnd) };
 }
@@ -33,11 +31,13 @@ export function permissionIn({ keys, access }: Fields): api.Permission {
   const known = ACCESSES.find((each) => each === access);
   if (known === undefined) throw new Problem(400, "access must be read, write or readwrite");
   const range = rangeIn(keys);
+  // As a prefix, a field that was left empty would give away all keys.
+  if (range.key.length === 0) throw new Problem(400, "a key must not be empty");
   if (!isValidRange(range)) throw new Problem(400, "the end must come after the first key");
   return { permType: TYPES[known], ...range };
 }
 
-/** Reads `KeysJson`. Throws `Problem`. */
+/** Reads `KeysJson`. Older etcd has stored empty keys, so these pass. Throws `Problem`. */
 export function rangeIn(keys: unknown): Required<KeyRange> {
   const fields: Fields = Object(keys);
   switch (fields["kind"]) {
@@ -46,20 +46,22 @@ export function rangeIn(keys: unknown): Required<KeyRange> {
     case "key":
       return { key: keyIn(fields), rangeEnd: EMPTY_BYTES };
     case "prefix":
-      return prefixRange(keyIn(fields));
+      return { key: keyIn(fields), rangeEnd: prefixEnd(keyIn(fields)) };
     case "from":
       return { key: keyIn(fields), rangeEnd: FROM_KEY };
-    case "range":
-      return { key: keyIn(fields), rangeEnd: keyIn(Object(fields["end"])) };
+    case "range": {
+      const rangeEnd = keyIn(Object(fields["end"]));
+      if (rangeEnd.length === 0) throw new Problem(400, "the end must not be empty");
+      return { key: keyIn(fields), rangeEnd };
+    }
     default:
       throw new Problem(400, "keys.kind must be key, prefix, range, from or all");
   }
 }
 
-/** An empty field is refused: as a prefix it would give away all keys. */
 function keyIn({ key, keyBase64 }: Fields): Uint8Array {
-  if (typeof key === "string" && key !== "") return textToBytes(key);
+  if (typeof key === "string") return textToBytes(key);
   const bytes = typeof keyBase64 === "string" ? base64ToBytes(keyBase64) : undefined;
-  if (bytes !== undefined && bytes.length > 0) return bytes;
-  throw new Problem(400, "a key must not be empty");
+  if (bytes !== undefined) return bytes;
+  throw new Problem(400, "a key must be a text in key, or base64 in keyBase64");
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { EVERYTHING } from "../../../state/auth/index.ts";
-import { permissionIn, permissionJson } from "./permission-json.ts";
+import { permissionIn, permissionJson, rangeIn } from "./permission-json.ts";
 import { UserRights } from "./user-rights.ts";
 import type { PermissionJson } from "./users-types.ts";
 
@@ -22,8 +22,18 @@ test("a permission comes back as it was granted, so that it can be revoked", () 
   }
 });
 
+test("a permission with an empty key, as older etcd has stored it, can be revoked", () => {
+  for (const end of ["\0", "m", ""]) {
+    const stored = { key: new Uint8Array(), rangeEnd: new TextEncoder().encode(end) };
+    const { key, rangeEnd } = rangeIn(permissionJson({ permType: 0, ...stored }).keys);
+    assert.deepEqual([key.length, Buffer.from(rangeEnd).toString()], [0, end]);
+  }
+});
+
 test("an empty prefix is not taken for all keys, and a range must hold a key", () => {
   assert.throws(() => grant("read", { kind: "prefix", key: "" }), /must not be empty/);
+  assert.throws(() => grant("read", { kind: "from", key: "" }), /must not be empty/);
+  assert.throws(() => grant("read", range("a", "")), /must not be empty/);
   assert.throws(() => grant("read", range("b", "a")), /must come after/);
   assert.throws(() => grant("all", { kind: "all" }), /access must be/);
 });
@@ -40,7 +50,10 @@ test("a right names the roles that give it, and ranges that touch add up", () =>
   assert.equal(rights.ranges().length, 3);
   assert.deepEqual(check("a", "c").read, { isAllowed: true, roles: ["left", "right"] });
   assert.deepEqual(check("a", "d").write, { isAllowed: true, roles: [] });
-  assert.deepEqual(check("a", "e").write, { isAllowed: false, roles: [] });
+  assert.deepEqual(check("a", "e").write, { isAllowed: false, roles: [], isPartly: true });
+  assert.deepEqual(check("0", "b").write, { isAllowed: false, roles: [], isPartly: true });
+  assert.deepEqual(check("0", "a").write, { isAllowed: false, roles: [] });
+  assert.deepEqual(check("d", "z").write, { isAllowed: false, roles: [] });
   assert.equal(rights.isRoot, false);
   assert.equal(new UserRights(new Map([["root", [EVERYTHING]]])).isRoot, true);
 });

@@ -1,6 +1,6 @@
-import { bytesToKey, compareBytes } from "../../../common/base/index.ts";
+import { bytesToKey, compareBytes, EMPTY_BYTES } from "../../../common/base/index.ts";
 import type { api, KeyRange } from "../../../wire/proto/index.ts";
-import { Rights } from "../../../state/auth/index.ts";
+import { KeyRanges, Rights } from "../../../state/auth/index.ts";
 import type { VerdictJson } from "./users-types.ts";
 
 type Range = Required<KeyRange>;
@@ -34,15 +34,22 @@ export class UserRights {
     return [...distinct.values()].sort((a, b) => compareBytes(a.key, b.key));
   }
 
-  check({ key, rangeEnd }: KeyRange): { read: VerdictJson; write: VerdictJson } {
+  check(range: KeyRange): { read: VerdictJson; write: VerdictJson } {
     return {
-      read: this.#verdict((rights) => rights.refusalToRead(key, rangeEnd) === undefined),
-      write: this.#verdict((rights) => rights.refusalToWrite(key, rangeEnd) === undefined),
+      read: this.#verdict(range, "refusalToRead"),
+      write: this.#verdict(range, "refusalToWrite"),
     };
   }
 
-  #verdict(allows: (rights: Rights) => boolean): VerdictJson {
+  #verdict(range: KeyRange, refusal: "refusalToRead" | "refusalToWrite"): VerdictJson {
+    const allows = (rights: Rights) => rights[refusal](range.key, range.rangeEnd) === undefined;
     const roles = this.roles.filter((_, at) => allows(this.#ofRole[at]!));
-    return { isAllowed: allows(this.#merged), roles };
+    if (allows(this.#merged)) return { isAllowed: true, roles };
+    // Two ranges share a key exactly if one has the first key of the other.
+    const asked = new KeyRanges([range]);
+    const isPartly = [range, ...this.#permissions].some(
+      ({ key }) => asked.covers(key, EMPTY_BYTES) && this.#merged[refusal](key) === undefined,
+    );
+    return { isAllowed: false, roles, ...(isPartly && { isPartly }) };
   }
 }

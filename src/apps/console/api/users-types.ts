@@ -53,6 +53,8 @@ export interface VerdictJson {
   readonly isAllowed: boolean;
   /** The roles of which each allows it alone. None, if it takes several roles together. */
   readonly roles: readonly string[];
+  /** It is allowed for some of the keys, but not for all. */
+  readonly isPartly?: true;
 }
 
 /** What a user may do with all of some keys: `GET /api/check?user=&key=|prefix=` */

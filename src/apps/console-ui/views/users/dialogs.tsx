@@ -193,7 +193,10 @@ export function GrantPermissionDialog({ role, onClose }: Closable & { role: stri
       isIncomplete={(hasKey && keys.key === "") || (hasEnd && end.value === "")}
       onClose={onClose}
     >
-      <Field label="Access">
+      <Field
+        label="Access"
+        hint="This replaces the role's access to exactly these keys, if it has any."
+      >
         <select {...access}>{options(ACCESS_NAMES)}</select>
       </Field>
       <Field label="Applies to">

@@ -19,7 +19,7 @@ export const KIND_NAMES = {
 } as const;
 
 export function Keys({ keys }: { keys: KeysJson }) {
-  if (keys.kind === "all") return <b>All keys</b>;
+  if (keys.kind === "all" || (keys.kind === "from" && keys.key === "")) return <b>All keys</b>;
   const end = keyOf(keys.end ?? {});
   return (
     <span>

@@ -20,7 +20,7 @@ export function Rights({ rights }: { rights: UserRightsJson }) {
   return (
     <Card
       title="What may this user do?"
-      summary="The rights of all roles together. A yes holds for each key of its row."
+      summary="The rights of all roles together. A yes or a no holds for each key of its row."
     >
       {rights.isRoot && (
         <Notice tone="warning">
@@ -44,7 +44,8 @@ export function Rights({ rights }: { rights: UserRightsJson }) {
   );
 }
 
-function Verdict({ verdict: { isAllowed, roles } }: { verdict: VerdictJson }) {
+function Verdict({ verdict: { isAllowed, isPartly, roles } }: { verdict: VerdictJson }) {
+  if (isPartly) return <Badge tone="warning">some of these keys</Badge>;
   if (!isAllowed) return <Badge icon="close">no</Badge>;
   return (
     <span class="names">

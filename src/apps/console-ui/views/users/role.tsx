@@ -142,16 +142,16 @@ function Permissions({ role, page, mayEdit }: PermissionsProps) {
 }
 
 function Holders({ role }: { role: string }) {
-  const load = useAuthLoad<HoldersJson>(
-    href("/api/holders", { role, skip: useRoute().number("users") }),
-  );
+  const skip = useRoute().number("users");
+  const load = useAuthLoad<HoldersJson>(href("/api/holders", { role, skip }));
   return (
     <Loaded load={load} needs="the role root">
       {(page) => (
         <>
           {page.items.length === 0 ? (
             <p class="muted">
-              Nobody. Grant it on the page of a <a href="/users">user</a>.
+              {skip || page.next ? "Nobody on this page." : "Nobody."} Grant it on the page of a{" "}
+              <a href="/users">user</a>.
             </p>
           ) : (
             <NameLinks path="/users" names={page.items} />
