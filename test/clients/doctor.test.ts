@@ -11,6 +11,7 @@ import { type Kind, peer } from "../lib/binaries.ts";
 import { Pki } from "../lib/pki.ts";
 import { endWithUs, freePort, type Member, spawnMember, startMember } from "../lib/processes.ts";
 import { eventually, until } from "../lib/until.ts";
+import { inWaves } from "../lib/waves.ts";
 
 const PATIENT = ["--command-timeout=60s", "--dial-timeout=60s"];
 const DAY_MS = 86_400_000;
@@ -53,12 +54,12 @@ async function checkStorage(kind: Kind, t: TestContext): Promise<void> {
   );
 
   const put = writer(t, member);
-  await Promise.all(Array.from({ length: 1100 }, () => put("a")));
+  await inWaves(1100, 100, () => put("a"));
   assert.equal((await doctor(endpoint)).brief, "note compaction");
   await ctl(endpoint, "compaction", "1101");
   assert.equal((await doctor(endpoint)).brief, "");
 
-  await Promise.all(Array.from({ length: 66 }, (_, i) => put(`large/${i}`, 100_000)));
+  await inWaves(66, 6, (i) => put(`large/${i}`, 100_000));
   await until(async () => (await doctor(endpoint)).brief.endsWith("quota"));
   await assert.rejects(put("too much", 1_500_000), /database space exceeded/);
   const full = await ctl(endpoint, "doctor");

@@ -7,6 +7,7 @@ import { type Client, connect, op } from "../../../../src/client/sdk/index.ts";
 import { ctlProgram } from "../../../lib/binaries.ts";
 import { type Member, run, startMember } from "../../../lib/processes.ts";
 import { eventually } from "../../../lib/until.ts";
+import { inWaves } from "../../../lib/waves.ts";
 import { HOSTILE } from "../data.ts";
 import { ConsoleProcess } from "../process.ts";
 import type { Scene, Scenes, Tab } from "../scene.ts";
@@ -53,17 +54,13 @@ async function withOwnMember(scene: Scene, flags: string[], play: (own: Own) => 
 }
 
 async function putMany(client: Client, count: number, keyOf: (i: number) => string, value: string) {
-  const batches = Array.from({ length: count / 100 }, (_, batch) =>
-    Array.from({ length: 100 }, (_each, i) => op.put(keyOf(batch * 100 + i), value)),
-  );
-  await Promise.all(
-    batches.map((puts) =>
-      client
-        .txn()
-        .do(...puts)
-        .commit(),
-    ),
-  );
+  await inWaves(count / 100, 10, (batch) => {
+    const puts = Array.from({ length: 100 }, (_, i) => op.put(keyOf(batch * 100 + i), value));
+    return client
+      .txn()
+      .do(...puts)
+      .commit();
+  });
 }
 
 async function health({ page, goto, client, kind, expectAccessible, screenshot }: Scene) {
@@ -157,8 +154,8 @@ async function withoutRoot({ stage, newTab, kind }: Scene) {
 }
 
 async function findings({ page, goto, client, member, api, expectAccessible, screenshot }: Own) {
-  await Promise.all(Array.from({ length: 1300 }, () => client.put("counter", "1")));
-  await Promise.all(Array.from({ length: 66 }, (_, i) => client.put(`b/${i}`, "x".repeat(1e5))));
+  await inWaves(1300, 100, () => client.put("counter", "1"));
+  await inWaves(66, 6, (i) => client.put(`b/${i}`, "x".repeat(1e5)));
   await goto("/cluster");
   await page.getByRole("heading", { name: /The database is at \d+% of its quota/ }).waitFor();
   await page.getByRole("heading", { name: "The history has never been compacted" }).waitFor();
@@ -184,9 +181,7 @@ async function largeStore({ page, goto, client, member, api, expectAccessible, s
   assert.match(await row(page, "Space by folder", "a/").innerText(), /22,000\s+352 kB/);
 
   // A step ends at its bound of bytes, and names the key at which to go on.
-  await Promise.all(
-    Array.from({ length: 40 }, (_, i) => client.put(`c/${10 + i}`, "x".repeat(1e6))),
-  );
+  await inWaves(40, 2, (i) => client.put(`c/${10 + i}`, "x".repeat(1e6)));
   const step = (await (await api("GET", "/api/cluster/space?prefix=c/")).json()) as SpaceStep;
   assert.deepEqual([step.folders[0]!.keys, step.next?.keysLeft], [17, 23]);
 
