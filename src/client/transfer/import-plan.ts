@@ -83,6 +83,13 @@ export function countsOf(plan: Plan): Record<ReturnType<typeof kindOf> | "unchan
   return counts;
 }
 
+/** Whether two plans for one file change the same keys, and replace the same versions of them. */
+export function haveSameChanges({ changes: a }: Plan, { changes: b }: Plan): boolean {
+  const isSame = (one: KeyChange, other: KeyChange) =>
+    equalBytes(keyOf(one), keyOf(other)) && one.before?.modRevision === other.before?.modRevision;
+  return a.length === b.length && a.every((change, at) => isSame(change, b[at]!));
+}
+
 /**
  * Makes all changes in one revision, and returns it. Undefined if others have written first:
  * then nothing was changed, and a new plan is needed. Rejects like `commitGuarded`.

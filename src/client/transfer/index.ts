@@ -3,5 +3,12 @@
  * `listing.ts` reads them at one revision; `import-plan.ts` finds what a file would change, and
  * makes those changes in one transaction. The room `key-files` has the formats.
  */
-export { commitImport, countsOf, type Plan, pairsBelow, planImport } from "./import-plan.ts";
+export {
+  commitImport,
+  countsOf,
+  haveSameChanges,
+  type Plan,
+  pairsBelow,
+  planImport,
+} from "./import-plan.ts";
 export { entriesOf, list } from "./listing.ts";

@@ -35,6 +35,8 @@ export function Dialog({ title, onClose, onSubmit, footer, isWide = false, child
       class={isWide ? "dialog dialog-wide" : "dialog"}
       aria-labelledby={titleId}
       onCancel={instead(onClose)}
+      // A browser closes the dialog at a repeated Escape, whatever the page has decided.
+      onClose={() => dialog.current?.showModal()}
     >
       <form onSubmit={instead(onSubmit)}>
         <h2 id={titleId}>{title}</h2>

@@ -1,6 +1,6 @@
 /**
  * All keys of a prefix at once: delete, export and import. A write names the revision that the
- * person has `seen` in its preview, and is refused if a key was put since.
+ * person has `seen` in its preview, and is refused if it would now do more than that has shown.
  */
 import {
   anyTextToBytes,
@@ -15,6 +15,7 @@ import {
   commitImport,
   countsOf,
   entriesOf,
+  haveSameChanges,
   list,
   type Plan,
   pairsBelow,
@@ -44,6 +45,7 @@ const SAMPLE_KEYS = 8;
 /** An export or an import holds its range in memory. Beyond this it is left to quordctl. */
 const READ_MAX = { keys: 200_000, bytes: 32_000_000, keysPerCall: 250 };
 const PREVIEW_MAX = { changes: 200, bytes: 4_000_000 };
+const IMPORT_ATTEMPTS_MAX = 5;
 
 export async function countPrefix({ client, query, context }: ApiRequest): Promise<PrefixAnswer> {
   const asked = { ...prefixRange(prefixToDelete(query)), keysOnly: true, limit: SAMPLE_KEYS };
@@ -75,7 +77,7 @@ export async function exportPrefix(request: ApiRequest): Promise<ExportAnswer> {
 }
 
 export async function previewImport(request: ApiRequest): Promise<ImportPreview> {
-  const plan = await planOf(request);
+  const plan = await plannerOf(request)();
   let bytesLeft = PREVIEW_MAX.bytes;
   const changeJson = (change: KeyChange): ImportChange => {
     const { before, after } = change;
@@ -95,12 +97,21 @@ export async function previewImport(request: ApiRequest): Promise<ImportPreview>
   };
 }
 
+/** Any put in a plan's range stops it. A new plan may take its place if it does just the same. */
 export async function importFile(request: ApiRequest): Promise<Written> {
-  const plan = await planOf(request, seenIn(request.query));
-  return writtenAt(await commitImport(sender(request), plan));
+  const planAt = plannerOf(request);
+  const previewed = await planAt(seenIn(request.query));
+  let revision = await commitImport(sender(request), previewed);
+  for (let attempts = 1; revision === undefined && attempts < IMPORT_ATTEMPTS_MAX; attempts++) {
+    const plan = await planAt();
+    if (!haveSameChanges(plan, previewed)) break;
+    revision = await commitImport(sender(request), plan);
+  }
+  return writtenAt(revision);
 }
 
-function planOf(request: ApiRequest, seen?: number): Promise<Plan> {
+/** Reads the file, and plans its import at a revision: by default the latest. */
+function plannerOf(request: ApiRequest): (revision?: number) => Promise<Plan> {
   const { query, bytes } = request;
   const folder = folderIn(query);
   const entries = orInvalid(() => readKeyFile(bytes, formatIn(query)));
@@ -110,7 +121,8 @@ function planOf(request: ApiRequest, seen?: number): Promise<Plan> {
   const prunes = query.choice("prune", ["false", "true"]) === "true";
   if (prunes && folder.every((byte) => byte === "/".charCodeAt(0)))
     throw new Problem(400, "this would delete other keys in the whole store: name a prefix");
-  return planImport(boundedReader(request, "import"), pairs, prunes ? folder : undefined, seen);
+  const pruned = prunes ? folder : undefined;
+  return (revision) => planImport(boundedReader(request, "import"), pairs, pruned, revision);
 }
 
 /** Undefined leaves it to the file's first line. */

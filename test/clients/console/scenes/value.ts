@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import type { Page } from "playwright-core";
+import type { Page, Route } from "playwright-core";
 import type { Client } from "../../../../src/client/sdk/index.ts";
 import { until } from "../../../lib/until.ts";
 import { HOSTILE, INVALID_UTF8 } from "../data.ts";
@@ -216,6 +216,66 @@ export const scenes: Scenes = {
     await button(page, /^Import \d+ changes/).click();
     await dialog(page).waitFor({ state: "detached" });
     assert.deepEqual(await below(client, "copy/"), await below(client, "odd/"));
+  },
+
+  "a dialog keeps its folder when the browser goes back": async ({ page, client, goto }) => {
+    await client.put("back/kept", "");
+    await client.put("back/doomed/a", "");
+    await goto("/keys?prefix=back/");
+    await page.getByRole("treeitem", { name: "doomed/" }).click();
+    await button(page, "Delete folder").click();
+    await button(page, "Delete 1 key").waitFor();
+    await page.goBack();
+    await page.locator(".tree-row", { hasText: "kept" }).waitFor();
+    await button(page, "Delete 1 key").click();
+    await until(async () => (await stored(client, "back/doomed/a")) === undefined);
+    assert.equal(await stored(client, "back/kept"), "");
+  },
+
+  "a dialog imports although other keys of the folder change": async ({ page, client, goto }) => {
+    const file = { name: "a.json", mimeType: "", buffer: Buffer.from('{"a":"1","z":"1"}') };
+    await goto("/keys?prefix=busy/");
+    await button(page, /^Import/)
+      .first()
+      .click();
+    await dialog(page).getByLabel("File", { exact: true }).setInputFiles(file);
+    await dialog(page).getByText("2 added").waitFor();
+    const answerToImport = async (): Promise<number> => {
+      const answer = page.waitForResponse(/api\/import\?/);
+      await button(page, "Import 2 changes").click();
+      return (await answer).status();
+    };
+    await client.put("busy/z", "theirs");
+    assert.equal(await answerToImport(), 409);
+    await dialog(page).getByText("1 changed").waitFor();
+    await client.put("busy/heartbeat", "");
+    assert.equal(await answerToImport(), 200);
+    assert.equal(await stored(client, "busy/z"), "1");
+  },
+
+  "a dialog stays open until the person agrees to lose its text": async ({ page, goto }) => {
+    await goto("/keys?prefix=scratch/");
+    await button(page, "New key").first().click();
+    await editor(page).fill("precious");
+    // A page can prevent only the first of several presses of Escape.
+    for (let presses = 0; presses < 3; presses++) await page.keyboard.press("Escape");
+    await editor(page).getByText("precious").waitFor();
+  },
+
+  "a dialog that is saving does not lead back to the editor": async ({ page, client, goto }) => {
+    await client.put("edit/slow", "a");
+    await goto(urlOf("edit/slow"));
+    await edit(page, ["End"], "b");
+    await button(page, "Review changes").click();
+    const held = Promise.withResolvers<Route>();
+    await page.route(/ttl=keep/, held.resolve);
+    await button(page, "Save").click();
+    const write = await held.promise;
+    await button(page, "Close").click();
+    assert.equal(await dialog(page).count(), 1);
+    await write.continue();
+    await button(page, "Edit").waitFor();
+    assert.equal(await stored(client, "edit/slow"), "ab");
   },
 };
 

@@ -28,6 +28,7 @@ const DIALOGS = {
   export: ExportDialog,
   past: PastDialog,
 };
+type DialogName = keyof typeof DIALOGS;
 
 export function KeysView() {
   const route = useRoute();
@@ -86,8 +87,10 @@ function Crumbs({ prefix, rev }: { prefix: Uint8Array; rev: number | undefined }
 
 function Actions({ prefix, isPast }: { prefix: Uint8Array; isPast: boolean }) {
   const canWrite = !useSession().isReadOnly && !isPast;
-  const [open, setOpen] = useState<keyof typeof DIALOGS | undefined>(undefined);
-  const OpenDialog = open && DIALOGS[open];
+  // The browser's Back button changes the prefix even while a dialog shows the keys of the old one.
+  const [opened, setOpened] = useState<{ name: DialogName; prefix: Uint8Array } | undefined>();
+  const open = (name: DialogName) => setOpened({ name, prefix });
+  const OpenDialog = opened && DIALOGS[opened.name];
   const title = (text: string) => <span class="keys-action">{text}</span>;
   return (
     <div class="keys-actions">
@@ -98,28 +101,28 @@ function Actions({ prefix, isPast }: { prefix: Uint8Array; isPast: boolean }) {
       >
         {title("History")}
       </LinkButton>
-      <Button kind="quiet" icon="undo" onClick={() => setOpen("past")}>
+      <Button kind="quiet" icon="undo" onClick={() => open("past")}>
         {title("As it was")}
       </Button>
-      <Button kind="quiet" icon="download" onClick={() => setOpen("export")}>
+      <Button kind="quiet" icon="download" onClick={() => open("export")}>
         {title("Export")}
       </Button>
       {canWrite && (
-        <Button kind="quiet" icon="upload" onClick={() => setOpen("import")}>
+        <Button kind="quiet" icon="upload" onClick={() => open("import")}>
           {title("Import")}
         </Button>
       )}
       {canWrite && prefix.length > 0 && (
-        <Button kind="quiet" icon="trash" onClick={() => setOpen("delete")}>
+        <Button kind="quiet" icon="trash" onClick={() => open("delete")}>
           {title("Delete folder")}
         </Button>
       )}
       {canWrite && (
-        <Button kind="primary" icon="plus" onClick={() => setOpen("create")}>
+        <Button kind="primary" icon="plus" onClick={() => open("create")}>
           New key
         </Button>
       )}
-      {OpenDialog && <OpenDialog prefix={prefix} onClose={() => setOpen(undefined)} />}
+      {OpenDialog && <OpenDialog prefix={opened.prefix} onClose={() => setOpened(undefined)} />}
     </div>
   );
 }

@@ -51,10 +51,14 @@ export function ReviewDialog({ keyBytes: key, base, mine, language, ...on }: Rev
     }
     on.onConflict(seen);
   });
+  // The end of a save closes the editor, and would drop what was typed meanwhile.
+  const back = () => save.isBusy || on.onClose();
   const footer = (
     <>
       <span class="grow muted">{base.pair?.lease && "The key keeps its lease."}</span>
-      <Button onClick={on.onClose}>Back</Button>
+      <Button disabled={save.isBusy} onClick={back}>
+        Back
+      </Button>
       <Button kind="primary" type="submit" autofocus isBusy={save.isBusy}>
         Save
       </Button>
@@ -69,7 +73,7 @@ export function ReviewDialog({ keyBytes: key, base, mine, language, ...on }: Rev
         </>
       }
       footer={footer}
-      onClose={on.onClose}
+      onClose={back}
       onSubmit={save.run}
     >
       <ProblemNotice problem={save.problem} />

@@ -36,9 +36,8 @@ function Pane({ keyBytes: key, revision }: Props) {
   const stored = load.data;
   const mayChange = !isReadOnly && revision === undefined && stored?.pair && !edit;
   const name = bytesToAnyText(key);
-  const finish = () => {
-    setEdit(undefined);
-    setDoomed(undefined);
+  const finish = (close: (nothing: undefined) => void) => () => {
+    close(undefined);
     load.reload();
   };
   return (
@@ -66,13 +65,13 @@ function Pane({ keyBytes: key, revision }: Props) {
       </div>
       {stored?.pair && <KeyFacts stored={stored} />}
       {edit ? (
-        <Editing keyBytes={key} start={edit} latest={stored} onDone={finish} />
+        <Editing keyBytes={key} start={edit} latest={stored} onDone={finish(setEdit)} />
       ) : (
         <Loaded load={load} needs="the permission to read this key">
           {(found) => <Content name={name} stored={found} revision={revision} />}
         </Loaded>
       )}
-      {doomed && <DeleteKeyDialog keyBytes={key} seen={doomed} onClose={finish} />}
+      {doomed && <DeleteKeyDialog keyBytes={key} seen={doomed} onClose={finish(setDoomed)} />}
     </section>
   );
 }
