@@ -24,7 +24,7 @@ import { freshFile } from "../../lib/daemon.ts";
 import { isWithin, Machine, must, runWithin } from "../../lib/machine.ts";
 import { Pki } from "../../lib/pki.ts";
 import { freshDir, run } from "../../lib/processes.ts";
-import { needS3Server, startS3Server } from "../../lib/s3-server.ts";
+import { needS3Server, startS3Server } from "./s3-server.ts";
 import { backUpAndRestore, type Bucket } from "./commands.ts";
 import { type Fault, Relay } from "./relay.ts";
 import { noise, thereAndBack } from "./transfer.ts";

@@ -2,10 +2,10 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { AwsClient } from "aws4fetch";
-import { EXIT_SKIPPED } from "./binaries.ts";
-import { condaProgram } from "./conda.ts";
-import { Daemon, freshFile } from "./daemon.ts";
-import { freePort, freshDir } from "./processes.ts";
+import { EXIT_SKIPPED } from "../../lib/binaries.ts";
+import { condaProgram } from "../../lib/conda.ts";
+import { Daemon, freshFile } from "../../lib/daemon.ts";
+import { freePort, freshDir } from "../../lib/processes.ts";
 
 const KEYS = { accessKeyId: "quord-test", secretAccessKey: "quord/test+secret" };
 
