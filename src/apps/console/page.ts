@@ -1,4 +1,4 @@
-import { hash, randomBytes } from "node:crypto";
+import { hash } from "node:crypto";
 import { extname } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
@@ -18,23 +18,22 @@ const TYPES: Readonly<Record<string, string>> = {
 const LASTING_NAME = /-[A-Z\d]{8}\.\w+$/;
 
 /** The page gets nothing from elsewhere, and no text can become markup or code in it. */
-const policy = (nonce: string): string =>
-  [
-    "default-src 'none'",
-    "script-src 'self'",
-    // The editor makes a style element.
-    `style-src 'self' 'nonce-${nonce}'`,
-    "img-src 'self' data:",
-    "connect-src 'self'",
-    "base-uri 'none'",
-    "form-action 'none'",
-    "frame-ancestors 'none'",
-    "require-trusted-types-for 'script'",
-    "trusted-types 'none'",
-  ].join("; ");
+const POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self' data:",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+  "require-trusted-types-for 'script'",
+  "trusted-types 'none'",
+].join("; ");
 
 const PAGE_FIELDS: Fields = {
   "Content-Type": "text/html; charset=utf-8",
+  "Content-Security-Policy": POLICY,
   // A page that opens the console keeps no handle on its window.
   "Cross-Origin-Opener-Policy": "same-origin",
   // URLs have names of keys. With "no-referrer", a browser would send the origin "null".
@@ -63,10 +62,7 @@ export class Page {
   async #servePage(reply: Reply): Promise<void> {
     const html = await this.#read("index.html");
     if (html === undefined) throw new Problem(500, "the page is not built; run: npm run build");
-    const nonce = randomBytes(16).toString("hex");
-    const meta = `<meta name="style-nonce" content="${nonce}">`;
-    const fields = { ...PAGE_FIELDS, "Content-Security-Policy": policy(nonce) };
-    reply.send(200, fields, html.toString().replace("</head>", `${meta}</head>`));
+    reply.send(200, PAGE_FIELDS, html);
   }
 
   async #serveAsset(head: RequestHead, reply: Reply): Promise<void> {

@@ -108,12 +108,11 @@ test("with --read-only, every request but GET is refused, and no GET writes", as
   assert.equal(await stage.revision(), revision);
 });
 
-test("the page has a strict policy with a new nonce, and a stored value cannot run", async (t) => {
+test("the page has a strict policy, and a stored value cannot run", async (t) => {
   const { caller } = await opened(t);
   const [first, second] = [await caller.ask("GET /"), await caller.ask("GET /history?key=a.b")];
   const policy = String(first.headers["content-security-policy"]);
-  const [, nonce] = /content="(\w{32})"/.exec(first.text)!;
-  assert.ok(policy.includes(`'nonce-${nonce}'`) && !second.text.includes(nonce!));
+  assert.equal(second.headers["content-security-policy"], policy);
   assert.match(policy, /default-src 'none'.*frame-ancestors 'none'.*trusted-types-for 'script'/);
   assert.doesNotMatch(policy, /unsafe|\*/);
   await caller.ask("PUT /v1/keys/a.html", { body: "<script>" });
