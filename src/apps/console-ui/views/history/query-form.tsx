@@ -3,16 +3,15 @@ import { Button } from "../../parts/button.tsx";
 import { Field } from "../../parts/field.tsx";
 import { ProblemNotice } from "../../parts/states.tsx";
 import { visibleText } from "../../parts/text.tsx";
-import { getJson, useAction } from "../../shell/api.ts";
+import { useAction } from "../../shell/api.ts";
 import { href } from "../../shell/bytes.ts";
+import { readPoint } from "../../shell/point.ts";
 import { navigate, useRoute } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
 import type { Scope } from "./scope.ts";
 
 const LABELS = { by: "Author", since: "Since", until: "Until", from: "From", to: "To" } as const;
 type Name = keyof typeof LABELS;
-
-const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 export function QueryForm({ scope, isComparing }: { scope: Scope; isComparing: boolean }) {
   const route = useRoute();
@@ -99,11 +98,6 @@ function ScopeFields({ scope }: { scope: Scope }) {
       </Field>
     </>
   );
-}
-
-/** A revision or a time in UTC, so that a link means the same in each zone and on each day. */
-async function readPoint(text: string): Promise<string> {
-  return (await getJson<{ point: string }>("/api/point", { text, zone })).point;
 }
 
 /** A time in UTC as the browser's clock shows it; any other point as it is. */

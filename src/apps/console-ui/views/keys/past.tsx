@@ -5,6 +5,7 @@ import { Dialog } from "../../parts/dialog.tsx";
 import { Field } from "../../parts/field.tsx";
 import { Notice, ProblemNotice } from "../../parts/states.tsx";
 import { getJson, useAction } from "../../shell/api.ts";
+import { readPoint } from "../../shell/point.ts";
 import { navigate, useRoute } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
 
@@ -13,7 +14,7 @@ export function PastDialog({ onClose }: { onClose: () => void }) {
   const hasTimes = useSession().server === "quord";
   const [point, setPoint] = useState(route.text("rev") ?? "");
   const { run, isBusy, problem } = useAction(async () => {
-    const at = point.trim();
+    const at = await readPoint(point.trim());
     const { revision } = /^\d+$/.test(at)
       ? { revision: at }
       : await getJson<{ revision: number }>("/v1/revision", { at });
@@ -21,7 +22,7 @@ export function PastDialog({ onClose }: { onClose: () => void }) {
     onClose();
   });
   const hint = hasTimes
-    ? "Such as 1042, 15m ago, or 2026-03-01T09:05Z."
+    ? "Such as 1042, 15m ago, 10:05, or 2026-03-01 10:05."
     : "etcd keeps no times of changes, so this must be a number.";
   return (
     <Dialog
