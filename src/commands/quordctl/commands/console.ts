@@ -20,7 +20,7 @@ cluster must have users then, and each person signs in as their own.`,
   example: `
 quordctl console
 quordctl console --user=alice --read-only
-quordctl console --listen=0.0.0.0:8443 --listen-cert=tls.crt --listen-key=tls.key`,
+quordctl console --listen=0.0.0.0:8443 --listen-cert=a.crt --listen-key=a.key`,
   flags: {
     listen: stringFlag("HOST:PORT of the console; port 0 is a free one", "127.0.0.1:0"),
     "listen-cert": stringFlag("the console's own certificate, for a team"),

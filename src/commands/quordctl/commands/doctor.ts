@@ -13,9 +13,9 @@ export const doctor = define({
   use: "doctor",
   long: `
 Asks all members, of quord or etcd, and says what needs attention and what to do
-next: members that are down or behind, no leader, alarms, a quota nearly reached,
-no compaction, a slow disk, certificates that expire, an even number of voters,
-learners and mixed versions. It changes nothing.
+next: members that are down or behind, no leader, alarms, a quota nearly
+reached, no compaction, a slow disk, certificates that expire, an even number
+of voters, learners and mixed versions. It changes nothing.
 
 The exit status is 0 if all is well, 1 for warnings, 2 if something is critical,
 and 3 if the members refused to tell anything.`,
