@@ -247,7 +247,8 @@ async function checkInheritance(t: TestContext): Promise<void> {
 /** The program has a child that outlives SIGTERM. */
 async function checkRestarts(): Promise<void> {
   await out("put live/n 1");
-  const program = `sh -c '(trap "" TERM; exec sleep 600) & trap "kill -9 $!; exit 9" INT; echo "$N:$!."; wait'`;
+  // A child that has only just begun does not ignore SIGINT yet, so `kill` may find none.
+  const program = `sh -c '(trap "" TERM; exec sleep 600) & trap "kill -9 $! 2>&-; exit 9" INT; echo "$N:$!."; wait'`;
   const shell = new Shell(
     `run --env live/ --restart --restart-within=0s --stop-timeout=50ms -- ${program}`,
   );
