@@ -47,8 +47,8 @@ export const SAMPLES: readonly string[] = [
 /** Most samples wait for servers much of the time, so more of them run than there are cores. */
 const LANES = availableParallelism() + 1;
 
-/** A sample that hangs fails after this time. The longest takes about six minutes. */
-const DEADLINE_MS = 20 * 60_000;
+/** A sample that hangs fails after this time. On two slow cores the longest takes 15 minutes. */
+const DEADLINE_MS = 40 * 60_000;
 
 const FAILURE_LINES = 8;
 
