@@ -9,7 +9,6 @@ export const SAMPLES: readonly string[] = [
   "cli --server quord",
   "oracle --seed 1 --requests 8000",
   "client --quick --seed 1",
-  "console",
   "release-check",
   "examples",
   "sim --seeds 100",
@@ -17,6 +16,8 @@ export const SAMPLES: readonly string[] = [
   "flags",
   "endpoints",
   "tls",
+  // This one fills the machine, and lines of "cli" depend on time, so it begins later.
+  "console",
   "install-check",
   "addresses",
   "files",

@@ -326,6 +326,8 @@ const LOCKS: Scene = {
     { line: "lock b --hex", until: "2f" },
     "lock b -w table",
     "get b --prefix --keys-only",
+    // The failed command has left its key, whose lease would end at some later line.
+    "del b/ --prefix",
     ...waitersFor("c"),
     `lock x -- sh -c '$CTL lock s --ttl 2 >{dir}/s & ${untilShown("s", "s/")}; ` +
       "$CTL lease revoke $($CTL get s/ --prefix --keys-only | cut -c 3-18) >{dir}/r; wait; " +

@@ -25,7 +25,7 @@ const PROGRAMS = { quordctl: ctlProgram("quord"), quordutl: utlProgram("quord") 
 const AT_A_TIME = 3;
 const SECONDS_MAX = 30;
 /** These run until Ctrl-C, or for a minute: their examples work if they still run after this time. */
-const LONG = /^quordctl (watch|lock|elect|make-mirror|check perf|lease keep-alive)$/;
+const LONG = /^quordctl (console|watch|lock|elect|make-mirror|check perf|lease keep-alive)$/;
 const LONG_SECONDS = 2;
 /** The exit status of `timeout` when the time was over. */
 const STATUS_TIMEOUT = "124";

@@ -8,7 +8,7 @@ import { candidateNames, helpOutline } from "./help-outline.ts";
 
 /** Lines of help and of completion with the commands and flags that only quordctl has. */
 const EXTRAS =
-  /^ *(diff|export|import|replace|run|service|top|--human|restore(?=\n *save\n)|(?<=save\n {0,2})status)\n/gm;
+  /^ *(console|diff|doctor|export|history|import|replace|rollback|run|service|top|--at(?: string)?|--human|restore(?=\n *save\n)|(?<=save\n {0,2})status)\n/gm;
 
 const TIMEOUT_MS = 20_000;
 /** Behind what is waited for the rest of a text may still be on its way. */

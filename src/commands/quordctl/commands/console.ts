@@ -19,8 +19,7 @@ With --listen-cert and --listen-key it serves a team, on any address. The
 cluster must have users then, and each person signs in as their own.`,
   example: `
 quordctl console
-quordctl console --user=alice --read-only
-quordctl console --listen=0.0.0.0:8443 --listen-cert=a.crt --listen-key=a.key`,
+quordctl console --user=alice --read-only`,
   flags: {
     listen: stringFlag("HOST:PORT of the console; port 0 is a free one", "127.0.0.1:0"),
     "listen-cert": stringFlag("the console's own certificate, for a team"),
