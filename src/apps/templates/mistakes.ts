@@ -1,6 +1,14 @@
 /** Mistakes that Liquid's parser lets pass, but that need no cluster to be found. */
-import { type Template as Part, Tokenizer, type TopLevelToken, TypeGuards } from "liquidjs";
-import { liquid, QUOTING_FILTERS } from "./language.ts";
+import {
+  AssignTag,
+  CaptureTag,
+  type Template as Part,
+  Tokenizer,
+  type TopLevelToken,
+  TypeGuards,
+  Value,
+} from "liquidjs";
+import { allParts, liquid, QUOTING_FILTERS, writtenBy } from "./language.ts";
 
 export interface Mistake {
   /** The line and the column, both from 1. */
@@ -14,16 +22,12 @@ export interface Given {
   readonly services?: readonly string[] | undefined;
 }
 
-const QUOTED_TWICE =
-  "the filter writes its own quotes, which protect nothing inside other quotes or a comment; " +
-  "remove those, or add | raw if this is neither";
-
 export function* mistakesOf(text: string, parts: Part[], given: Given): Generator<Mistake> {
   // A reload may meet a file that an editor has just emptied.
   if (text.trim() === "") yield { place: [1, 1], cause: "the template is empty" };
   const tokens = new Tokenizer(text).readTopLevelTokens(liquid.options);
   yield* unknownNames(parts, given);
-  yield* quotedTwice(tokens);
+  yield* rawAfterQuoting([...allParts(parts)]);
   yield* openRanges(tokens);
 }
 
@@ -44,37 +48,40 @@ function* unknownNames(parts: Part[], { prefix, services = [] }: Given): Generat
   }
 }
 
-/** Finds `"{{ keys.x | shell }}"`, where a shell would run a `$(…)` of the value. */
-function* quotedTwice(tokens: readonly TopLevelToken[]): Generator<Mistake> {
-  let open = "";
-  for (const token of tokens) {
-    // The content lacks the line ends that `{%-` and `-%}` remove.
-    if (TypeGuards.isHTMLToken(token)) open = openAfter(open, token.getContent());
-    if (open === "") continue;
-    for (const output of outputsOf(token)) {
-      const filter = output.split("|").slice(1).at(-1)?.split(":")[0]!.trim() ?? "";
-      // Only the shell's quotes hold a line end as it is, which would end a comment.
-      const isUnsafe = open === "#" ? filter === "shell" : Object.hasOwn(QUOTING_FILTERS, filter);
-      if (isUnsafe) yield { place: token.getPosition(), cause: QUOTED_TWICE };
-    }
+/**
+ * Text that was quoted in an `assign` or a `capture` looks safe, but nothing knows where it lands.
+ * Only `raw` could write it as it is, so a template may not have both.
+ */
+function* rawAfterQuoting(parts: readonly Part[]): Generator<Mistake> {
+  const keeper = parts.find(keepsQuotedText);
+  if (keeper === undefined) return;
+  const cause =
+    `raw could write the text that is quoted in line ${keeper.token.getPosition()[0]} into ` +
+    "other quotes: quote each value where it is written, with the last filter";
+  for (const part of parts) {
+    const [before, last] = [-2, -1].map((at) => filtersOf(part).at(at));
+    if (writtenBy(part) === undefined || last !== "raw" || isQuoting(before)) continue;
+    yield { place: part.token.getPosition(), cause };
   }
 }
 
-/** The expressions, with their filters, that a token writes into the file. */
-function outputsOf(token: TopLevelToken): readonly string[] {
-  if (!TypeGuards.isTagToken(token)) return TypeGuards.isOutputToken(token) ? [token.content] : [];
-  if (token.name === "liquid") return token.args.match(/^[ \t]*echo .*/gm) ?? [];
-  return token.name === "echo" ? [token.args] : [];
+function keepsQuotedText(part: Part): boolean {
+  if (part instanceof CaptureTag) {
+    return [...allParts(part.templates)].flatMap(filtersOf).some(isQuoting);
+  }
+  const names = filtersOf(part);
+  if (writtenBy(part) === undefined) return part instanceof AssignTag && names.some(isQuoting);
+  return names.at(-1) === "raw" && !isQuoting(names.at(-2)) && names.some(isQuoting);
 }
 
-/** The quote or the `#` that is open in the last line of a text; "" if there is none. */
-function openAfter(before: string, text: string): string {
-  let open = before;
-  for (const [mark] of text.matchAll(/\\.|["'\n]|(?<!\S)#/g)) {
-    if (mark === "\n" || (mark === open && mark !== "#")) open = "";
-    else if (open === "" && mark.length === 1) open = mark;
-  }
-  return open;
+/** The names of the filters that the template's author has written in a part. */
+function filtersOf(part: Part): string[] {
+  const values = [...(part.arguments?.() ?? [])].filter((value) => value instanceof Value);
+  return values.flatMap(({ filters }) => filters.map(({ name }) => name)).filter(Boolean);
+}
+
+function isQuoting(filter = ""): boolean {
+  return Object.hasOwn(QUOTING_FILTERS, filter);
 }
 
 /** Liquid counts a range up by 1. From a stored 2^53 on, it would count until memory is full. */

@@ -11,8 +11,15 @@ const IPV6_ADDRESS = /^\[[\da-f:.]+\](?::\d+)?$/i;
 /** RFC 8259, §6. */
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
-/** YAML forbids these or takes them for line ends, and `<` could end a page's script. */
-const ESCAPED_IN_JSON = /[<\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
+/**
+ * YAML forbids the last of these, or takes them for line ends. The others could end a page's
+ * script, a comment or single quotes, or begin a command of a shell.
+ */
+const ESCAPED_IN_JSON = /(?<=\*)\/|[<'$`\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
+
+/** These could also give an attribute a value, or end a string in a page's script. */
+const ESCAPED_IN_HTML = /[&<>"'=`$()\\\r\n]/g;
+const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;" };
 
 /** nginx has no escape for `$`. It does read `\n`, which would begin a new header. */
 const NOT_IN_NGINX = /[$\p{Cc}]/u;
@@ -67,6 +74,11 @@ export function nginx(value: unknown): string {
   const found = NOT_IN_NGINX.exec(text)?.[0];
   if (found === undefined) return `"${text.replace(/["\\]/g, "\\$&")}"`;
   throw new Error(`the value contains ${named(found)}, which no quotes make safe in nginx`);
+}
+
+/** Text of a page, or the value of an attribute in quotes. */
+export function escape(value: unknown): string {
+  return raw(value).replace(ESCAPED_IN_HTML, (it) => ENTITIES[it] ?? `&#${it.charCodeAt(0)};`);
 }
 
 function checkPresent(value: unknown): void {

@@ -5,28 +5,11 @@ import type { Instance } from "../../client/directory/index.ts";
 import { liquid } from "./language.ts";
 import { runInSlices } from "./slices.ts";
 import { Template } from "./template.ts";
-
-type Values = Readonly<Record<string, string | Uint8Array>>;
+import { render } from "./testkit.ts";
 
 function instance(address: string, more: Partial<Instance> = {}): Instance {
   const usual = { service: "api", tags: [], metadata: {}, health: "passing", reason: "" } as const;
   return { ...usual, address, ...more };
-}
-
-async function render(
-  source: string | Uint8Array,
-  values: Values = {},
-  api: readonly Instance[] = [],
-): Promise<string> {
-  const pairs = Object.entries(values).map(([name, value]) => ({
-    key: Buffer.from(`shöp/${name}`),
-    value: Buffer.from(value),
-  }));
-  const given = { prefix: "shöp/", services: ["api"] };
-  const snapshot = { prefix: "shöp/", pairs, services: new Map([["api", api]]) };
-  return Buffer.from(
-    await new Template("t", Buffer.from(source), given).render(snapshot),
-  ).toString();
 }
 
 test("values stay as they were typed", async () => {
@@ -110,23 +93,6 @@ test("a value is never a template", async () => {
   assert.equal(await render("{{ keys.x | raw }}", values), values.x);
 });
 
-test("a quoting filter inside quotes or a shell's comment is refused", async () => {
-  for (const source of [
-    'echo "Hello {{ keys.x | shell }}"',
-    "a='{{ keys.x | shell }}'",
-    '{"a": "{{ keys.x | json: 2 }}"}',
-    'a "\\"{% if true %}{{ keys.x | nginx }}{% endif %}";',
-    "a=1 # was {{ keys.x | shell }}",
-    "# made by quord\n{%- if true -%}\na={{ keys.x | shell }}{% endif %}",
-    'a="{% echo keys.x | shell %}"',
-    'a="{% liquid\n  echo keys.x | shell\n  echo 1 %}"',
-  ]) {
-    await assert.rejects(render(source), /^Error: t:\d:\d+: the filter writes its own/, source);
-  }
-  const fine = `# it's {{ keys.x | json }}\n"it's": {{ keys.x | json }}, it's {{ keys.x | json | raw }}`;
-  assert.equal(await render(fine, { x: "" }), `# it's ""\n"it's": "", it's ""`);
-});
-
 test("errors name the file, the line and the column", async () => {
   const cases = [
     ["a\n  {{ keys.x", /^t:2:3: output .* not closed$/],
@@ -183,7 +149,12 @@ test("stored values cannot make a rendering grow without bound", async () => {
   assert.equal(await render('{{ keys.list | split: " " | json }}', spaces), '["a","b"]');
   const repeated = "{% for i in (1..99) %}{{ keys.big | raw }}{% endfor %}";
   await assert.rejects(render(repeated, values), /^Error: t:1:23: the file would have more/);
-  await assert.rejects(render(`{% capture x %}${repeated}{% endcapture %}`, values), /memory/);
+  await assert.rejects(
+    render(`{% capture x %}${repeated}{% endcapture %}`, values),
+    /would have more/,
+  );
+  const copies = "{% for i in (1..99) %}{% assign x = keys.big | json %}{% endfor %}";
+  await assert.rejects(render(copies, values), /memory/);
 });
 
 test("a rendering ends at its limit of time, with its place", async () => {

@@ -1,12 +1,11 @@
 /** The text of a template: how it is read and checked, and how it becomes the bytes of a file. */
-import { Context, type Emitter, LiquidError, type Template as Part } from "liquidjs";
+import { Context, LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
-import { liquid } from "./language.ts";
+import { liquid, parse } from "./language.ts";
 import { type Given, type Mistake, mistakesOf } from "./mistakes.ts";
+import { Output } from "./output.ts";
 import { runInSlices } from "./slices.ts";
 import { type Snapshot, variablesOf } from "./variables.ts";
-
-const OUTPUT_CHARACTERS_MAX = 2 ** 23;
 
 /** A parsed template. All its errors begin with `FILE:LINE:COLUMN: `. */
 export class Template {
@@ -20,7 +19,7 @@ export class Template {
     this.#file = file;
     this.text = decode(file, bytes);
     try {
-      this.#parts = liquid.parse(this.text);
+      this.#parts = parse(this.text);
     } catch (error) {
       throw this.#placed(error);
     }
@@ -35,10 +34,10 @@ export class Template {
     const output = new Output();
     try {
       await runInSlices(liquid.renderer.renderTemplates(this.#parts, context, output));
+      return anyTextToBytes(await runInSlices(output.checked()));
     } catch (error) {
       throw this.#placed(error);
     }
-    return anyTextToBytes(output.buffer);
   }
 
   #placed(error: unknown): unknown {
@@ -50,16 +49,6 @@ export class Template {
 
 function errorOf(file: string, { place, cause }: Mistake): Error {
   return new Error(`${file}:${place.join(":")}: ${cause}`);
-}
-
-class Output implements Emitter {
-  buffer = "";
-
-  write(text: string): void {
-    this.buffer += text;
-    if (this.buffer.length <= OUTPUT_CHARACTERS_MAX) return;
-    throw new Error(`the file would have more than ${OUTPUT_CHARACTERS_MAX} characters`);
-  }
 }
 
 /** A shell would take the CR of a line end for a part of the value before it. */

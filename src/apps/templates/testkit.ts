@@ -1,3 +1,6 @@
+import type { Instance } from "../../client/directory/index.ts";
+import { Template } from "./template.ts";
+
 /** Values that mean something to a shell, to YAML, to JSON, to nginx or to a page. */
 export const TRICKY_TEXTS: readonly string[] = [
   ["", " ", "1.10", "007", "no", "null", "~", "*", "-n", "München", "😀", "__proto__"],
@@ -6,3 +9,22 @@ export const TRICKY_TEXTS: readonly string[] = [
   ['"; return 500; #', "a; } server {", "</script>", "a\r\nb: c", "\t", "\n", "\0", "\x1b[2J"],
   ["\x7f", "\x85", "\xa0", "\u2028", "\u2029", "\ufeff", "\ufffe", "\uffff"],
 ].flat();
+
+type Values = Readonly<Record<string, string | Uint8Array>>;
+
+/** The file that a template makes of these keys and of these instances of `api`. */
+export async function render(
+  source: string | Uint8Array,
+  values: Values = {},
+  api: readonly Instance[] = [],
+): Promise<string> {
+  const pairs = Object.entries(values).map(([name, value]) => ({
+    key: Buffer.from(`shöp/${name}`),
+    value: Buffer.from(value),
+  }));
+  const given = { prefix: "shöp/", services: ["api"] };
+  const snapshot = { prefix: "shöp/", pairs, services: new Map([["api", api]]) };
+  return Buffer.from(
+    await new Template("t", Buffer.from(source), given).render(snapshot),
+  ).toString();
+}
