@@ -2,12 +2,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { api, encodeMessage } from "../../wire/proto/index.ts";
 import type { ClientTls } from "../core/index.ts";
-import { fakeClient } from "../core/testkit.ts";
+import { FakeConnection, fakeClient } from "../core/testkit.ts";
 import { Survey } from "./survey.ts";
 
 const members = [
   { ID: 1n, name: "a", clientURLs: ["https://a:1"] },
   { ID: 2n, name: "b", clientURLs: ["http://127.0.0.1:1", "https://b:1"] },
+  { ID: 3n, name: "c", clientURLs: ["http://c:1"] },
 ];
 
 const unary = (path: string): Uint8Array =>
@@ -26,4 +27,20 @@ test("a user of TLS is not signed in at the plain URL of a member that has both"
   assert.equal(await endpointOfB("https://a:1"), "https://b:1");
   assert.equal(await endpointOfB("a:1", {}), "https://b:1");
   assert.equal(await endpointOfB("a:1"), "http://127.0.0.1:1");
+});
+
+test("a user of TLS calls a member that has only a plain URL only by naming it", async () => {
+  const survey = async (...endpoints: string[]) => {
+    const dialed = new Set<string>();
+    const dial = async (endpoint: string) => (dialed.add(endpoint), new FakeConnection({ unary }));
+    const client = fakeClient({ unary }, { endpoints, dial });
+    const asking = new Survey(client, { patienceMs: 60_000, tls: undefined });
+    const { readings } = await asking.look();
+    await asking.measure({ durationMs: 1, depth: 1 }).finally(() => client.close());
+    return { isCalled: dialed.has("http://c:1"), error: readings[2]!.error };
+  };
+  const { isCalled, error } = await survey("https://a:1");
+  assert.deepEqual([isCalled, error?.kind], [false, "plain"]);
+  assert.equal((await survey("https://a:1", "http://c:1")).isCalled, true);
+  assert.equal((await survey("a:1")).isCalled, true);
 });

@@ -33,6 +33,8 @@ export interface Silence {
     | "down"
     /** The handshake of TLS has failed. */
     | "tls"
+    /** The member was not asked: the user has TLS, and it advertises no URL with TLS. */
+    | "plain"
     /** The user lacks rights. */
     | "denied"
     /** Signing in needs a leader. */
@@ -168,6 +170,7 @@ export class Survey {
   async #read(target: Target): Promise<Reading> {
     const { id, endpoint } = target;
     if (endpoint === "") return { ...target, error: UNSTARTED };
+    if (!this.#mayCall(endpoint)) return { ...target, error: PLAIN };
     const status = await this.#status(endpoint);
     if (!isStatus(status)) return { ...target, error: status };
     if (status.header!.memberId === id) return { ...target, status };
@@ -202,11 +205,16 @@ export class Survey {
     this.#lines.close([...this.#model.endpoints, ...this.#targets.map(({ endpoint }) => endpoint)]);
   }
 
-  /** Members sort their URLs, so a plain one comes first. It would get the password in clear. */
+  /** Members sort their URLs, so a plain one comes first. */
   #choose(urls: readonly string[]): string {
-    const hasTls = (url: string): boolean => tlsFor(parseEndpoint(url), this.#tls) !== undefined;
-    const secure = this.#model.endpoints.some(hasTls) ? urls.find(hasTls) : undefined;
-    return secure ?? urls[0] ?? "";
+    return urls.find((url) => this.#mayCall(url)) ?? urls[0] ?? "";
+  }
+
+  /** A password or a token that the user sends with TLS goes in clear only where the user says. */
+  #mayCall(url: string): boolean {
+    const { endpoints } = this.#model;
+    const hasTls = (each: string): boolean => tlsFor(parseEndpoint(each), this.#tls) !== undefined;
+    return hasTls(url) || endpoints.includes(url) || !endpoints.some(hasTls);
   }
 }
 
@@ -219,6 +227,10 @@ export function roleOf({ id, status }: Reading): "leader" | "follower" | "learne
 export const hasLeader = ({ status }: Reading): boolean => (status?.leader ?? 0n) !== 0n;
 
 const UNSTARTED: Silence = { kind: "unstarted", reason: "has not started yet" };
+const PLAIN: Silence = {
+  kind: "plain",
+  reason: "no URL with TLS is advertised; name it in --endpoints to ask without",
+};
 const FOREIGN: Silence = { kind: "stranger", reason: "it belongs to another cluster" };
 
 const isStatus = (answer: api.StatusResponse | Silence): answer is api.StatusResponse =>

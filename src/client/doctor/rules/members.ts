@@ -39,9 +39,12 @@ const isLeaderless = (member: Patient): boolean =>
 export function isDown(member: Patient, all: readonly Patient[]): boolean {
   const id = member.id.toString(16);
   if (all.some(({ metrics }) => metrics?.connectedPeers.includes(id))) return false;
+  const kind = member.error?.kind;
   // A load balancer also lets another member answer, so only the others' metrics can tell.
-  if (member.error?.kind === "stranger") return all.some(({ metrics }) => metrics !== undefined);
-  return member.error?.kind === "down" || member.error?.kind === "unstarted";
+  // So it is for a member that was not asked.
+  if (kind === "stranger" || kind === "plain")
+    return all.some(({ metrics }) => metrics !== undefined);
+  return kind === "down" || kind === "unstarted";
 }
 
 export function absences({ members }: Examination): Finding[] {
@@ -62,7 +65,9 @@ export function absences({ members }: Examination): Finding[] {
       const isNew = member.error?.kind === "unstarted";
       const seen = isNew
         ? "It counts as a voter."
-        : `It does not answer (${member.error?.reason}).`;
+        : member.error?.kind === "plain"
+          ? "No other member is connected to it."
+          : `It does not answer (${member.error?.reason}).`;
       return {
         check: "member",
         level: spare < 0 ? "critical" : "warning",
