@@ -6,6 +6,7 @@ import { ROUTES } from "../../../src/apps/console/api/routes.ts";
 import { type ConsoleOptions, openConsole } from "../../../src/apps/console/index.ts";
 import { Problem } from "../../../src/server/http-api/index.ts";
 import { ROUTES as V1 } from "../../../src/server/http-api/routes.ts";
+import { until } from "../../lib/until.ts";
 import { staged } from "../discovery/directory/stage.ts";
 import { Caller, codeOf } from "./caller.ts";
 
@@ -66,6 +67,26 @@ test("a link opens one session, and nothing but its token gets an answer", async
   assert.equal(await caller.status("PUT /v1/keys/a", { body: "1" }), 200);
   assert.equal(await caller.status("DELETE /api/session"), 200);
   assert.equal(await caller.status("GET /v1/keys/a"), 401);
+});
+
+test("the end of a link's session ends its events, and those of no other", async (t) => {
+  const { running, caller, stage } = await opened(t);
+  const other = await Caller.of(running.newLink());
+  const follow = async (each: Caller) => {
+    const stream = { text: "", isClosed: false };
+    (await each.open("GET /v1/watch?prefix="))
+      .on("data", (chunk) => (stream.text += chunk))
+      .on("error", () => {})
+      .on("close", () => (stream.isClosed = true));
+    await until(() => stream.text.includes("event: ready"));
+    return stream;
+  };
+  const [ended, kept] = [await follow(caller), await follow(other)];
+  await caller.ask("DELETE /api/session");
+  await stage.client.put("a", "secret");
+  await until(() => kept.text.includes("secret") && (ended.isClosed || /secret/.test(ended.text)));
+  assert.doesNotMatch(ended.text, /secret/);
+  assert.equal(kept.isClosed, false);
 });
 
 test("a foreign Host, Origin or site is refused even with the token, and gets no CORS", async (t) => {

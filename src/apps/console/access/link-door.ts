@@ -1,3 +1,4 @@
+import { every, type Timer } from "../../../common/timers/index.ts";
 import { StatusError } from "../../../client/core/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
 import { type Connection, operatorClient } from "./connection.ts";
@@ -8,28 +9,34 @@ import { Secrets } from "./secrets.ts";
 const DAY_MS = 24 * 3600_000;
 const CODES = { countMax: 16, idleMs: DAY_MS, lifeMs: DAY_MS };
 const SESSIONS = { countMax: 64, idleMs: 7 * DAY_MS, lifeMs: Infinity };
+/** The events of a session whose time is over end at this interval. */
+const SWEEP_MS = 60_000;
 
 /** The door on loopback: whoever has a link from the terminal gets the operator's rights. */
 export class LinkDoor implements Door {
   readonly isTeam = false;
-  readonly #operator: Person;
+  readonly #connection: Connection;
   readonly #codes = new Secrets<true>(CODES);
-  readonly #sessions = new Secrets<Person>(SESSIONS);
+  /** Each session has a client of its own, so that its streams and downloads end with it. */
+  readonly #sessions = new Secrets<Person>({ ...SESSIONS, onEnd: (person) => person.close() });
+  readonly #timer: Timer;
 
   private constructor(connection: Connection) {
-    const name = connection.credentials?.username;
-    this.#operator = new Person(operatorClient(connection), name, connection);
+    this.#connection = connection;
+    this.#timer = every(SWEEP_MS, () => this.#sessions.sweep()).unref();
   }
 
   /** Rejects if the cluster refuses the operator's password. A cluster that is away may come. */
   static async open(connection: Connection): Promise<LinkDoor> {
-    const door = new LinkDoor(connection);
-    await door.#operator.client.authenticate().catch((error: unknown) => {
-      if (error instanceof StatusError && error.isOutage) return;
-      door.close();
-      throw error;
-    });
-    return door;
+    const client = operatorClient(connection);
+    try {
+      await client.authenticate();
+    } catch (error) {
+      if (!(error instanceof StatusError && error.isOutage)) throw error;
+    } finally {
+      client.close();
+    }
+    return new LinkDoor(connection);
   }
 
   /** A code that opens one session. */
@@ -43,7 +50,9 @@ export class LinkDoor implements Door {
       throw new Problem(401, "this link was used before, or is old");
     }
     this.#codes.end(code);
-    return this.#sessions.add(this.#operator);
+    const connection = this.#connection;
+    const name = connection.credentials?.username;
+    return this.#sessions.add(new Person(operatorClient(connection), name, connection));
   }
 
   personOf(token: string): Person | undefined {
@@ -64,6 +73,7 @@ export class LinkDoor implements Door {
   }
 
   close(): void {
-    this.#operator.close();
+    this.#timer.stop();
+    this.#sessions.sweep(() => true);
   }
 }
