@@ -288,14 +288,15 @@ export class Client {
 
   /** Throws if the caller has given up. */
   #callOptions(context: CallContext, prefersLeader: boolean): CallOptions {
-    const { deadline, signal, attemptMs = Infinity } = context;
+    const { deadline, signal, attemptMs = Infinity, receiveBytesMax } = context;
     if (signal?.aborted === true || context.isWanted?.() === false) throw canceled();
     const metadata: Record<string, string> = { "client-api-version": "3.7" };
     if (this.#login.token) metadata["token"] = this.#login.token;
     if (prefersLeader || context.requireLeader === true) metadata["hasleader"] = "true";
     Object.assign(metadata, context.metadata);
-    const timeoutMs = Math.min(deadline?.remainingMs ?? Infinity, attemptMs);
-    return { metadata, signal, timeoutMs: timeoutMs === Infinity ? undefined : timeoutMs };
+    const leftMs = Math.min(deadline?.remainingMs ?? Infinity, attemptMs);
+    const timeoutMs = leftMs === Infinity ? undefined : leftMs;
+    return { metadata, signal, timeoutMs, receiveBytesMax };
   }
 
   #enter({ path, request }: Streaming<unknown, unknown>, bytes: Uint8Array): Uint8Array {

@@ -15,6 +15,8 @@ export interface CallContext {
   readonly attemptMs?: number | undefined;
   /** A member without a leader refuses the call, and ends the stream when it loses its leader. */
   readonly requireLeader?: boolean | undefined;
+  /** A longer answer fails with ResourceExhausted before it is read. */
+  readonly receiveBytesMax?: number | undefined;
   /** Names in lower case. They replace the client's own, `token` included. */
   readonly metadata?: Readonly<Record<string, string>> | undefined;
 }

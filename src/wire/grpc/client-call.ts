@@ -35,6 +35,8 @@ export interface ClientCallOptions {
   readonly metadata?: Iterable<readonly [string, string]> | undefined;
   /** The call fails with DeadlineExceeded after this time. */
   readonly timeoutMs?: number | undefined;
+  /** Lowers the connection's bound for a response message. */
+  readonly receiveBytesMax?: number | undefined;
   /**
    * Declares that the caller compresses each message with gzip, which it can do in another thread.
    * The server may then compress its responses, and `expand` reads them.
@@ -185,7 +187,7 @@ export class GrpcClientCall extends Expiring implements MessageSink {
   }
 
   announced(length: number): boolean {
-    const max = this.#connection.options.messageBytesMax;
+    const max = this.#receiveBytesMax;
     if (length <= max) return true;
     const message = `grpc: received message larger than max (${length} vs. ${max})`;
     this.#giveUp(ErrorCode.cancel, { code: Code.resourceExhausted, message });
@@ -195,7 +197,7 @@ export class GrpcClientCall extends Expiring implements MessageSink {
   message(flag: number, bytes: Uint8Array, ownership: Ownership): void {
     if (!this.#open) return;
     if (flag === 0) return this.#events.onMessage(bytes, ownership);
-    const result = this.#options.gzipped?.expand(bytes, this.#connection.options.messageBytesMax);
+    const result = this.#options.gzipped?.expand(bytes, this.#receiveBytesMax);
     if (result instanceof Uint8Array) return this.#events.onMessage(result, "copy");
     const text = result
       ? `grpc: failed to decompress the received message: ${result.error}`
@@ -205,6 +207,11 @@ export class GrpcClientCall extends Expiring implements MessageSink {
 
   #prefix(message: Uint8Array): Uint8Array {
     return messagePrefix(this.#options.gzipped ? 1 : 0, message.length);
+  }
+
+  get #receiveBytesMax(): number {
+    const { messageBytesMax } = this.#connection.options;
+    return Math.min(messageBytesMax, this.#options.receiveBytesMax ?? messageBytesMax);
   }
 
   get #incomplete(): boolean {

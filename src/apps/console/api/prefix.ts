@@ -8,7 +8,7 @@ import {
   EMPTY_BYTES,
   formatBytes,
 } from "../../../common/base/index.ts";
-import { folderPrefix, kv, prefixRange } from "../../../client/core/index.ts";
+import { asStatusError, folderPrefix, kv, prefixRange } from "../../../client/core/index.ts";
 import { type KeyChange, kindOf, type Read } from "../../../client/history/index.ts";
 import { commitGuarded } from "../../../client/recipes/index.ts";
 import {
@@ -21,7 +21,14 @@ import {
   pairsBelow,
   planImport,
 } from "../../../client/transfer/index.ts";
-import { keyJson, Problem, pairJson, type Query, shown } from "../../../server/http-api/index.ts";
+import {
+  keyJson,
+  Problem,
+  pairJson,
+  problemOf,
+  type Query,
+  shown,
+} from "../../../server/http-api/index.ts";
 import {
   formatOfName,
   KEY_FILE_FORMATS,
@@ -161,14 +168,21 @@ function sender({ client, context }: ApiRequest) {
   return (txn: Init<api.TxnRequest>) => client.call(kv.txn, txn, context);
 }
 
+/** A read is limited by keys only, so the connection refuses a page that would pass the bound. */
 function boundedReader({ client, context }: ApiRequest, command: string): Read {
-  let bytes = 0;
+  const bound = `${READ_MAX.keys.toLocaleString("en")} keys or ${formatBytes(READ_MAX.bytes)}`;
+  const refusal = new Problem(413, `the range has more than ${bound}: use quordctl ${command}`);
+  let bytesLeft = READ_MAX.bytes;
   return async (asked) => {
-    const page = await client.call(kv.range, { ...asked, limit: READ_MAX.keysPerCall }, context);
-    for (const { key, value } of page.kvs) bytes += key.length + value.length;
-    if (page.count <= READ_MAX.keys && bytes <= READ_MAX.bytes) return page;
-    const bound = `${READ_MAX.keys.toLocaleString("en")} keys or ${formatBytes(READ_MAX.bytes)}`;
-    throw new Problem(413, `the range has more than ${bound}: use quordctl ${command}`);
+    const request = { ...asked, limit: READ_MAX.keysPerCall };
+    const page = await client
+      .call(kv.range, request, { ...context, receiveBytesMax: bytesLeft })
+      .catch((error: unknown) => {
+        throw problemOf(asStatusError(error)).status === 413 ? refusal : error;
+      });
+    if (page.count > READ_MAX.keys) throw refusal;
+    for (const { key, value } of page.kvs) bytesLeft -= key.length + value.length;
+    return page;
   };
 }
 

@@ -23,7 +23,7 @@ export interface ClientConnection {
   closeWhenIdle?(): void;
 }
 
-export interface CallOptions extends Pick<ClientCallOptions, "gzipped"> {
+export interface CallOptions extends Pick<ClientCallOptions, "gzipped" | "receiveBytesMax"> {
   /** Names in lower case. */
   readonly metadata: Readonly<Record<string, string>>;
   /** Milliseconds from now until the call fails with DeadlineExceeded. */

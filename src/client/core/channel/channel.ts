@@ -140,8 +140,8 @@ export class Channel implements ClientConnection {
   }
 
   #begin(path: string, options: CallOptions, events: ClientCallEvents): GrpcClientCall {
-    const { metadata, timeoutMs, gzipped } = options;
-    const head = { metadata: Object.entries(metadata), timeoutMs, gzipped };
+    const { metadata, timeoutMs, gzipped, receiveBytesMax } = options;
+    const head = { metadata: Object.entries(metadata), timeoutMs, gzipped, receiveBytesMax };
     const call = this.#grpc.call(path, head, events, performance.now());
     this.#deadlines.wake();
     return call;
