@@ -56,3 +56,14 @@ test("a command under `quordctl lock` inherits none of the launcher's settings",
     "ETCD_LOCK_KEY",
   ]);
 });
+
+test("the console, which is a server, does not get the snapshot's seed for hash tables", () => {
+  const keepsSeed = (...args: string[]): boolean => {
+    const trace = spawnSync("sh", ["-x", join(ROOT, "bin/quordctl"), ...args, "--help"]).stderr;
+    return /exec .*--no-rehash-snapshot/.test(`${trace}`);
+  };
+  assert.deepEqual(
+    [keepsSeed("get"), keepsSeed("console"), keepsSeed("--user=a", "console")],
+    [true, false, false],
+  );
+});

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
 import { getAsset, isSea } from "node:sea";
 import { compileFunction } from "node:vm";
 import type { ConsoleOptions, openConsole, RunningConsole } from "../console/index.ts";
@@ -37,7 +37,5 @@ async function readBuilt(path: string): Promise<Buffer> {
 
 function distFolder(): string {
   if (isSource()) return join(import.meta.filename, "../../../../dist");
-  if (import.meta.filename !== "") return dirname(import.meta.filename);
-  // Code from the start-up snapshot has no file. The launcher names `dist/snapshot/tools.blob`.
-  return resolve(process.execArgv[process.execArgv.indexOf("--snapshot-blob") + 1]!, "../..");
+  return dirname(import.meta.filename);
 }

@@ -16,10 +16,7 @@ import { admit, isApiPath, type Site } from "./guard.ts";
 import { Page, type ReadPageFile } from "./page.ts";
 import { Visit } from "./visit.ts";
 
-/**
- * Only a person who has signed in can make the process hold a long body, or parse one: quordctl has
- * a fixed seed for its hash tables.
- */
+/** Only a person who has signed in can make the process hold a long body, or parse one. */
 const SIGN_IN_BYTES_MAX = 4096;
 const BODY_BYTES_MAX = 10 * 1024 * 1024;
 const SESSION_PATH = "/api/session";
