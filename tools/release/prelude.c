@@ -94,6 +94,18 @@ static void use_huge_pages(void) {
   free(heap);
 }
 
+/*
+ * A tool saves the time for a new seed of V8's hash tables. The console is a server and needs one,
+ * so the flag cannot stand in the blob. The symbol is v8::V8::SetFlagsFromString(const char *).
+ */
+static void keep_hash_seed(int argc, char **argv) {
+  for (int i = 1; i < argc; i++) {
+    if (strcmp(argv[i], "console") == 0) return;
+  }
+  void (*set)(const char *) = dlsym(RTLD_DEFAULT, "_ZN2v82V818SetFlagsFromStringEPKc");
+  if (set != NULL) set("--no-rehash-snapshot");
+}
+
 /* Opens the socket to which src/server/process/notify.ts writes. See sd_notify(3). */
 static void connect_to_systemd(void) {
   const char *path = getenv("NOTIFY_SOCKET");
@@ -129,6 +141,7 @@ void prelude(int argc, char **argv, char **envp) {
   } else {
     note_inheritance();
     use_huge_pages();
+    keep_hash_seed(argc, argv);
   }
   first_constructor(argc, argv, envp);
 }
