@@ -18,6 +18,7 @@ export {
   QUOTA_BYTES_DEFAULT,
 } from "./quota.ts";
 export type { MemberChange } from "./member-change.ts";
+export { hasUnclearOrigin } from "./origin.ts";
 export { PermissionCheck } from "./permissions.ts";
 export { type Message, Replies } from "./replies.ts";
 export { RollbackPlan } from "./rollback.ts";

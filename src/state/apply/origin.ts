@@ -1,4 +1,5 @@
 import { api, type InternalRequest, REQUEST } from "../../wire/proto/index.ts";
+import { ROOT } from "../auth/index.ts";
 import type { Origin } from "../times/index.ts";
 
 /** When, by whom and why the request of an entry was made. */
@@ -7,4 +8,12 @@ export function originOf({ timeMs, user, cause, field }: InternalRequest): Origi
   if (cause === api.CAUSE.LEASE_EXPIRED) return { timeMs, author: "", cause };
   const usual = field === REQUEST.leaseRevoke ? api.CAUSE.LEASE_REVOKED : api.CAUSE.REQUEST;
   return { timeMs, author: user, cause: cause || usual };
+}
+
+/**
+ * Whether the request may be the end of a lease as well as a user's call. A leader of etcd marks
+ * neither, and may have lost its term by the time that it proposes the revoke.
+ */
+export function hasUnclearOrigin({ timeMs, user, field }: InternalRequest): boolean {
+  return field === REQUEST.leaseRevoke && timeMs === 0 && (user === ROOT || user === "");
 }

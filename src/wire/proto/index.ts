@@ -39,6 +39,7 @@ export {
   InternalRequest,
   REQUEST,
   type RequestId,
+  requestIn,
   STAMP_BYTES,
   V2Request,
   withStamp,

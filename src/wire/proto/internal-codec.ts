@@ -207,9 +207,8 @@ export function writeStamp(data: Uint8Array, timeMs: number): void {
   data[at] = high >>> 14;
 }
 
-/** A copy of an entry's data with a new time. Data without a header is returned as it is. */
+/** A copy of an entry's data with a new time. The data must have a request, see `requestIn`. */
 export function withStamp(arena: Arena, data: Uint8Array, timeMs: number): Uint8Array {
-  if (requestIn(data) === undefined) return data;
   const stamped = arena.alloc(data.length + STAMP_BYTES);
   stamped.set(data);
   writeStamp(stamped, timeMs);
@@ -283,7 +282,7 @@ export function entryTimeMs(data: Uint8Array): number {
 }
 
 /** Undefined for data that is empty, malformed, or a request of the v2 API. */
-function requestIn(data: Uint8Array): InternalRequest | undefined {
+export function requestIn(data: Uint8Array): InternalRequest | undefined {
   if (data.length === 0) return undefined;
   try {
     const request = new InternalRequest().decode(data);

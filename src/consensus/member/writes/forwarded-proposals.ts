@@ -1,5 +1,6 @@
 import { Arena } from "../../../common/base/index.ts";
-import { ENTRY_TYPE, type Message, withStamp } from "../../../wire/proto/index.ts";
+import { ENTRY_TYPE, type Message, requestIn, withStamp } from "../../../wire/proto/index.ts";
+import { hasUnclearOrigin } from "../../../state/apply/index.ts";
 import type { RawNode } from "../../raft/index.ts";
 import type { TimePort } from "../ports.ts";
 import { sizeOf } from "./received-messages.ts";
@@ -53,11 +54,12 @@ export class ForwardedProposals {
   #stamped(m: Message): Message {
     if (this.#node.status().softState.role !== "leader") return m;
     const timeMs = this.#wallMs();
-    const entries = m.entries.map((entry) =>
-      entry.type === ENTRY_TYPE.normal
-        ? { ...entry, data: withStamp(this.#arena, entry.data, timeMs) }
-        : entry,
-    );
+    const entries = m.entries.map((entry) => {
+      const request = entry.type === ENTRY_TYPE.normal ? requestIn(entry.data) : undefined;
+      // With a time, members would store an author and a cause, too.
+      if (request === undefined || hasUnclearOrigin(request)) return entry;
+      return { ...entry, data: withStamp(this.#arena, entry.data, timeMs) };
+    });
     return { ...m, entries };
   }
 
