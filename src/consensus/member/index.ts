@@ -51,6 +51,7 @@ export type {
   TimePort,
 } from "./ports.ts";
 export type { ReadWaiter } from "./reads/read-queue.ts";
+export { UnreadableLog } from "./storage/applied-log.ts";
 export { dialTimeoutMs, requestTimeoutMs } from "./timeouts.ts";
 export { Slicer } from "./work/slices.ts";
 export type { ChangeWaiter } from "./writes/member-changes.ts";

@@ -34,7 +34,7 @@ export interface LogPort {
   installSnapshot(snapshot: Snapshot, hardState: HardState): Promise<void>;
   /**
    * The committed entries from an index on, in parts that may be empty, as far as the files have
-   * them. It never rejects.
+   * them. Rejects if a file cannot be read.
    */
   readCommitted(from: number): AsyncIterable<readonly Entry[]>;
   /** Segments with only earlier entries may be removed. */

@@ -4,12 +4,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { api, decodeMessage, unpackEntries } from "../../wire/proto/index.ts";
-import { TestServer } from "./testkit.ts";
+import { api, CODE, decodeMessage, unpackEntries } from "../../wire/proto/index.ts";
+import { HOST, TestServer } from "./testkit.ts";
 
-async function start(t: TestContext, flags: readonly string[] = []): Promise<TestServer> {
+async function start(
+  t: TestContext,
+  flags: readonly string[] = [],
+  host = HOST,
+): Promise<TestServer> {
   const directory = mkdtempSync(join(tmpdir(), "backup-entries-"));
-  const server = await TestServer.start(directory, flags);
+  const server = await TestServer.start(directory, flags, host);
   t.after(async () => {
     await server.stop();
     rmSync(directory, { recursive: true });
@@ -72,4 +76,22 @@ test("a client that does not read gets one response, and writes go on", async (t
   stream.call.onDrain(stream.call);
   await stream.until(({ revision }) => revision === 301);
   assert.equal(stream.entries().length, server.member.state.appliedIndex);
+});
+
+test("a file that cannot be read now does not count as a log that is gone", async (t) => {
+  let isFailing = false;
+  const open: typeof HOST.io.open = (path, ...rest) =>
+    isFailing && path.endsWith(".wal")
+      ? Promise.reject(new Error("too many open files"))
+      : HOST.io.open(path, ...rest);
+  const flags = ["--snapshot-count=50", "--snapshot-catchup-entries=10"];
+  const server = await start(t, flags, { ...HOST, io: { ...HOST.io, open } });
+  for (let round = 0; round < 6; round++) await putMany(server, 100);
+  await server.member.committed();
+  isFailing = true;
+  const { code, message } = await follow(server, 1).call.over;
+  assert.equal(code, CODE.unavailable);
+  assert.match(message, /cannot read entry 1 .*too many open files/);
+  isFailing = false;
+  await follow(server, 1).until(({ revision }) => revision === 601);
 });

@@ -81,7 +81,7 @@ test("a reader that is a little behind does not read the segment from its beginn
   await wal.close();
 });
 
-test("a reader ends at a damaged entry, and at a segment that was removed under it", async () => {
+test("a reader ends at a damaged entry, and fails at a segment that was removed under it", async () => {
   const warnings: string[] = [];
   const warn = (text: string) => void warnings.push(text);
   const wal = await newWal("damaged", { segmentBytes: 512, segmentsKept: 1, warn });
@@ -92,7 +92,7 @@ test("a reader ends at a damaged entry, and at a segment that was removed under 
   writeFileSync(path, readFileSync(path, "latin1").replace("entry 3", "Entry 3"), "latin1");
   assert.deepEqual(await read(wal, 1), [entry(1), entry(2)]);
   await wal.release(40);
-  assert.deepEqual(await collect(reader), []);
+  await assert.rejects(collect(reader), { code: "ENOENT" });
   assert.match(warnings.join(), /cannot read the log for a backup/);
   assert.deepEqual(await read(wal, 1), []);
   await wal.close();

@@ -254,13 +254,14 @@ export class WalFiles {
     return this.#submit({ ...SYNC_ONLY, hardState }, meta);
   }
 
-  /** The committed entries from an index on, see `readCommitted`. When this fails, it only warns. */
+  /** The committed entries from an index on, see `readCommitted`. A failure is logged, too. */
   async *readCommitted(from: number): AsyncGenerator<readonly Entry[], void, undefined> {
     try {
       const range = { from, segments: this.#segments, bookmarks: this.#bookmarks };
       yield* readCommitted(this.#io, this.#options.directory, range);
     } catch (error) {
       this.#warn(`cannot read the log for a backup: ${systemErrorText(error as Error)}`);
+      throw error;
     }
   }
 

@@ -9,6 +9,7 @@ import {
   packEntries,
   Writer,
 } from "../../../wire/proto/index.ts";
+import { UnreadableLog } from "../../../consensus/member/index.ts";
 import type { HandlerContext } from "../context.ts";
 import { sendPaced, whileOpen } from "../streams.ts";
 
@@ -45,7 +46,10 @@ class EntryStream {
     const { member } = this.#context;
     for (let roundMs = ROUND_MS; this.#call.isOpen && !member.isStopped; ) {
       const first = this.#next;
-      await this.#round();
+      await this.#round().catch((error: unknown) => {
+        if (!(error instanceof UnreadableLog)) throw error;
+        if (this.#call.isOpen) this.#call.end({ code: CODE.unavailable, message: error.message });
+      });
       const fittingMs = (roundMs * ROUND_ENTRIES) / (this.#next - first || 1);
       roundMs = Math.min(ROUND_MS, Math.max(ROUND_MS_MIN, fittingMs));
       await whileOpen(this.#call, member.sleep(roundMs));
