@@ -179,6 +179,14 @@ export function rowKey(first: number): Uint8Array {
   return key;
 }
 
+/** No row has this key. It stands before all rows, so that those still come at the end. */
+export const PRUNED_KEY = Uint8Array.of(0);
+
+/** The value of `PRUNED_KEY` when all rows were pruned after the compaction at this revision. */
+export function prunedValue(revision: number): Uint8Array {
+  return Uint8Array.of(VERSION, ...rowKey(revision));
+}
+
 /** The row that is stored under this key; undefined if it has another version, or is damaged. */
 export function readRow(key: Uint8Array, value: Uint8Array): Row | undefined {
   if (key.length !== KEY_BYTES || value[0] !== VERSION || value.length === 1) return undefined;

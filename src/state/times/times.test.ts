@@ -53,6 +53,10 @@ class Scene {
 
   restart(): void {
     this.commit();
+    this.reopen();
+  }
+
+  reopen(): void {
     this.file.reopen();
     this.#open();
   }
@@ -154,6 +158,36 @@ test("a compaction leaves the origins of its survivors, and no others", () => {
   const bounds = scene.times.rows.map(({ first, last }) => `${first}-${last}`);
   assert.deepEqual(bounds, ["9-9", "1009-1009", "2009-2009", "2050-3001"]);
   assert.equal(scene.of(1009)?.timeMs, BEGIN_MS + 1007);
+});
+
+test("a start prunes nothing again, and a compaction only the rows that have lost records", (t) => {
+  const scene = new Scene();
+  const prune = (): number => {
+    const scans = t.mock.method(scene.store, "scan");
+    while (scene.times.wantsPruning) scene.commit();
+    scans.mock.restore();
+    return scans.mock.callCount();
+  };
+  for (let i = 0; i < 20_000; i++) scene.put(i % 100 === 7 ? `rare${i}` : "busy", BEGIN_MS + i);
+  scene.compact(20_001);
+  assert.ok(prune() > 200);
+  scene.restart();
+  assert.equal(scene.times.wantsPruning, false);
+  const rows = scene.times.rows.length;
+  scene.put("rare107", BEGIN_MS);
+  scene.compact(20_002);
+  assert.ok(prune() < 20);
+  assert.deepEqual([scene.of(9)?.timeMs, scene.of(109)], [BEGIN_MS + 7, undefined]);
+  assert.ok(scene.times.rows.length < rows + 20);
+
+  // A start that comes between a compaction and its pruning does not know what was removed.
+  scene.put("rare207", BEGIN_MS);
+  scene.commit();
+  scene.compact(20_003);
+  scene.file.commit();
+  scene.reopen();
+  prune();
+  assert.equal(scene.of(209), undefined);
 });
 
 for (const [what, stepMs, users, bytesMax] of [

@@ -1,6 +1,7 @@
 import {
   copyBytes,
   EMPTY_BYTES,
+  equalBytes,
   inSlices,
   keyAfter,
   SliceBudget,
@@ -11,6 +12,8 @@ import { OWN_BUCKET_PREFIX, type Store } from "../../storage/mvcc/index.ts";
 import {
   isTime,
   type Origin,
+  PRUNED_KEY,
+  prunedValue,
   type Row,
   readRow,
   RowReader,
@@ -24,6 +27,8 @@ export const TIMES_BUCKET = `${OWN_BUCKET_PREFIX}times`;
 /** Nanoseconds to find and decode a row, and to find the next record of the store. */
 export const ROW_COST = 15_000;
 const SEEK_COST = 4000;
+/** To pass over a row in memory. */
+export const SKIP_COST = 50;
 
 /** If compaction leaves so few revisions of a row, each gets a row of its own, which is smaller. */
 const SURVIVORS_MAX = 16;
@@ -38,14 +43,24 @@ export class Times {
   #open: RowWriter | undefined;
   /** Rows that have grown since the last commit. */
   #unstored = new Map<Row, RowWriter>();
-  /** The compaction for which rows are, or were last, pruned, and the next row to look at. */
-  #pruning = { revision: -1, next: Number.POSITIVE_INFINITY };
+  /**
+   * The compaction for which rows are, or were last, pruned, the one before it, and the next row to
+   * look at. -1: rows may never have been pruned.
+   */
+  #pruning = { revision: -1, previous: -1, next: Number.POSITIVE_INFINITY };
+  /** Rows before the `revision` of that compaction that have lost records since they were pruned. */
+  readonly #stale = new Set<Row>();
 
   constructor(bucket: Bucket, store: Store) {
     this.#bucket = bucket;
     this.#store = store;
     // New rows come at the end only.
     bucket.fillPercent = 1;
+    store.onRemove = (revision) => {
+      if (revision >= this.#pruning.revision) return;
+      const row = this.#rowOf(revision);
+      if (row !== undefined) this.#stale.add(row);
+    };
   }
 
   /** Reads the bounds of the rows. The store must be restored before. */
@@ -53,6 +68,11 @@ export class Times {
     const budget = new SliceBudget();
     let from = EMPTY_BYTES;
     return inSlices(() => {
+      const { compactedRevision } = this.#store;
+      const pruned = this.#bucket.get(PRUNED_KEY) ?? EMPTY_BYTES;
+      if (equalBytes(pruned, prunedValue(compactedRevision))) {
+        this.#pruning.revision = compactedRevision;
+      }
       const cursor = this.#bucket.cursor({ passing: true });
       while (cursor.seek(from)) {
         const key = copyBytes(cursor.key);
@@ -77,6 +97,7 @@ export class Times {
     this.#open = other.#open;
     this.#unstored = other.#unstored;
     this.#pruning = other.#pruning;
+    this.#stale.clear();
   }
 
   /** Records the store's newest revision. Without a time it stays unknown. */
@@ -111,8 +132,8 @@ export class Times {
 
   /** Undefined if the origin is unknown. Throws PageMiss. */
   of(revision: number): Origin | undefined {
-    const row = this.#rows[this.seek(revision)];
-    if (row === undefined || revision < row.first) return undefined;
+    const row = this.#rowOf(revision);
+    if (row === undefined) return undefined;
     const reader = new RowReader(this.#valueOf(row));
     reader.advance(revision - row.first + 1);
     return reader.origin;
@@ -121,6 +142,11 @@ export class Times {
   /** The time of each revision of the row. Throws PageMiss. */
   timesOf(row: Row): number[] {
     return timesIn(this.#valueOf(row));
+  }
+
+  #rowOf(revision: number): Row | undefined {
+    const row = this.#rows[this.seek(revision)];
+    return row !== undefined && row.first <= revision ? row : undefined;
   }
 
   #valueOf(row: Row): Uint8Array {
@@ -148,7 +174,8 @@ export class Times {
   /** Removes, for one slice, the origins of revisions of which compaction has left no record. */
   #prune(): void {
     if (this.#pruning.next >= this.#pruning.revision) {
-      this.#pruning = { revision: this.#store.compactedRevision, next: 0 };
+      const previous = this.#pruning.revision;
+      this.#pruning = { revision: this.#store.compactedRevision, previous, next: 0 };
     }
     const pruning = this.#pruning;
     const rows = this.#rows;
@@ -160,10 +187,14 @@ export class Times {
       for (; !budget.isSpent(); at++) {
         const row = rows[at];
         if (row === undefined || row.last >= pruning.revision) {
+          this.#bucket.put(PRUNED_KEY, prunedValue(pruning.revision));
           pruning.next = pruning.revision;
           return;
         }
-        kept.push(...this.#thin(row, budget));
+        if (row.last < pruning.previous && !this.#stale.has(row)) kept.push(row);
+        else kept.push(...this.#thin(row, budget));
+        this.#stale.delete(row);
+        budget.spend(SKIP_COST);
         pruning.next = row.last + 1;
       }
     } finally {

@@ -23,6 +23,8 @@ import { WriteTxn } from "./txn.ts";
  * the next one is open. A method that throws PageMiss has changed nothing and can be called again.
  */
 export class Store {
+  /** Hears the revision of each record that a compaction removes. */
+  onRemove: (revision: number) => void = () => {};
   #state: StoreState;
   readonly #changes = new ChangeList();
   #compactions: Compactions;
@@ -172,7 +174,7 @@ export class Store {
    */
   runCompaction(): Generator<PageMiss | "indexed" | "batch" | undefined, CompactionResult> {
     assert(this.#compactions.pending > 0, "a compaction is pending");
-    return this.#compactions.run();
+    return this.#compactions.run(this.onRemove);
   }
 
   /**

@@ -118,9 +118,11 @@ export class Compactions {
   /**
    * Runs the oldest compaction. Yields "indexed" when the index is done, and "batch" when the page
    * file should be committed, followed by a pause. First waits for reads that need what it would
-   * remove.
+   * remove. `onRemove` hears the revision of each record that goes.
    */
-  *run(): Generator<PageMiss | "indexed" | "batch" | undefined, CompactionResult> {
+  *run(
+    onRemove: (revision: number) => void,
+  ): Generator<PageMiss | "indexed" | "batch" | undefined, CompactionResult> {
     const job = this.#jobs[0]!;
     while (this.#state.isPinnedBefore(job.revision)) yield undefined;
     const recreated = job.isHashed ? yield* recreatedAt(this.#state, job.revision) : NONE;
@@ -133,6 +135,7 @@ export class Compactions {
     const records = new RecordCompaction(this.#state, job, {
       keepsAny: index.keptRecords > 0,
       batchRecords: this.#batchRecords,
+      onRemove,
     });
     for (;;) {
       yield* inSlices(() => records.step());
@@ -211,6 +214,12 @@ class IndexCompaction {
   }
 }
 
+interface RecordCompactionOptions {
+  readonly keepsAny: boolean;
+  readonly batchRecords: number;
+  readonly onRemove: (revision: number) => void;
+}
+
 /** Removes the records that the index no longer has, batch by batch, and computes the hash. */
 class RecordCompaction {
   readonly #state: StoreState;
@@ -222,13 +231,15 @@ class RecordCompaction {
   readonly #obsolete: Uint8Array[] = [];
   readonly #keyMemory = new Arena(16 * 1024);
   readonly #batchRecords: number;
+  readonly #onRemove: (revision: number) => void;
   #batch = 0;
   deleted = 0;
   isDone = false;
 
-  constructor(state: StoreState, job: Job, options: { keepsAny: boolean; batchRecords: number }) {
+  constructor(state: StoreState, job: Job, options: RecordCompactionOptions) {
     const { index } = state;
     this.#batchRecords = options.batchRecords;
+    this.#onRemove = options.onRemove;
     this.#state = state;
     this.#job = job;
     this.#records = new RecordScan(state, 0, job.revision);
@@ -285,6 +296,7 @@ class RecordCompaction {
     for (let key = this.#obsolete.at(-1); key !== undefined; key = this.#obsolete.at(-1)) {
       this.#state.records.delete(key);
       this.#obsolete.pop();
+      this.#onRemove(readMain(key));
       this.deleted++;
     }
   }
