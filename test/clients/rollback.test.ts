@@ -83,7 +83,7 @@ async function checkStory(): Promise<void> {
   const made = outside + 1;
   assert.equal(
     await said(`${line} --yes`),
-    `0 ${diff}Revision ${made}: ${sums}\nTo undo it: quordctl ${undo}\n`,
+    `0 ${diff}Revision ${made}: ${sums}\nTo undo it: quordctl ${access[0]} ${undo}\n`,
   );
   assert.deepEqual(await contents("shop/"), GOOD);
   assert.match(await said(`${line} --yes`), /^0 Nothing to do: 0 added/);
@@ -192,7 +192,15 @@ async function checkUsers(): Promise<void> {
   assert.match(await as("writer", "o --prefix --dry-run"), /^1 Error: .* permission denied\n$/);
   assert.match(await as("reader", "own/ --prefix --dry-run"), /^0 .*Dry run: 1 added/s);
   assert.match(await as("reader", "own/ --prefix --yes"), /^1 .*rolled back: .* denied\n$/s);
-  assert.match(await as("writer", "own/ --prefix --yes"), /^0 .*Revision \d+: 1 added/s);
+  const done = await as("writer", "own/ --prefix --yes");
+  assert.match(
+    done,
+    /^0 .*Revision \d+: 1 added.*quordctl --endpoints=\S+ --user=writer rollback/s,
+  );
+  const env = { ETCDCTL_ENDPOINTS: servers[0]!.endpoint };
+  const again = `--user=writer --password=writer rollback own/ --prefix --to=${to + 4} --yes`;
+  const { err } = await runCtl([...access.slice(1), ...again.split(" ")], { env });
+  assert.match(err, /To undo it: quordctl --user=writer rollback own/);
 }
 
 /** `/v1/` of the member, or in front of a client as in the agent. */
@@ -262,8 +270,8 @@ async function checkUndoLine(): Promise<void> {
   const key = "-it's $HOME\n\u001b[2J é";
   const { revision } = await client.put(key, "v");
   const { err } = await runCtl([...access, "rollback", `--to=${revision - 1}`, "--yes", "--", key]);
-  const [, words] = /To undo it: quordctl rollback ([ -~]*)\n$/.exec(err)!;
-  const line = `"$0" ${access.join(" ")} rollback --yes ${words}`;
+  const [, words] = /To undo it: quordctl ([ -~]*)\n$/.exec(err)!;
+  const line = `"$0" ${access.slice(1).join(" ")} ${words!.replace(" rollback ", "$&--yes ")}`;
   await run("bash", ["-c", line, ctlProgram("quord")]);
   assert.equal((await client.get(key))?.text, "v");
 }

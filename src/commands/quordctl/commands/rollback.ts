@@ -1,5 +1,14 @@
 import { bytesToKey, readableKey } from "../../../common/base/index.ts";
-import { boolFlag, EXIT, Exit, required, stringFlag } from "../../../common/command-line/index.ts";
+import {
+  boolFlag,
+  connectionFlags,
+  EXIT,
+  Exit,
+  required,
+  stringFlag,
+  userOf,
+  variableOf,
+} from "../../../common/command-line/index.ts";
 import { describeError, StatusError, wasRefused } from "../../../client/core/index.ts";
 import {
   previewRollback,
@@ -78,7 +87,8 @@ quordctl rollback shop/ --prefix --to 2 --yes`,
     );
     if (done.revision === undefined) return report(ctl, "Nothing to do", preview, done);
     report(ctl, `Revision ${done.revision}`, preview, done);
-    if (ctl.format === "simple") ctl.err(`To undo it: ${undoLine(args, flags, done.revision)}\n`);
+    const undo = ["quordctl", ...connectionWords(ctl), ...undoWords(args, flags, done.revision)];
+    if (ctl.format === "simple") ctl.err(`To undo it: ${undo.join(" ")}\n`);
   },
 });
 
@@ -125,13 +135,25 @@ function sums({ added, changed, deleted, skipped }: RollbackCounts): string {
   return `${added} added, ${changed} changed, ${deleted} deleted${left}`;
 }
 
-function undoLine(args: readonly string[], flags: RangeFlags, revision: number): string {
+/**
+ * The flags of the command line that chose the cluster and the user, without their secrets. What a
+ * variable has set is left out, because a flag beside its variable is an error.
+ */
+function connectionWords(ctl: Ctl): string[] {
+  const shown = { ...ctl.flags, user: userOf(ctl.flags).name, "auth-jwt-token": "TOKEN" };
+  return (Object.keys(connectionFlags) as (keyof typeof connectionFlags)[])
+    .filter((name) => ctl.given(name) && ctl.variable(variableOf(name)) === "")
+    .filter((name) => name !== "password" && ctl.flags[name] !== "")
+    .map((name) => `--${name}=${shellWord(String(shown[name]))}`);
+}
+
+function undoWords(args: readonly string[], flags: RangeFlags, revision: number): string[] {
   const open = (["prefix", "from-key"] as const).filter((name) => flags[name]);
   const options = [...open.map((name) => `--${name}`), `--to ${revision - 1}`];
   const keys = args.map(shellWord);
   const looksLikeFlag = args.some((arg) => arg.startsWith("-"));
   const words = looksLikeFlag ? [...options, "--", ...keys] : [...keys, ...options];
-  return `quordctl rollback ${words.join(" ")}`;
+  return ["rollback", ...words];
 }
 
 /** A word that a shell reads as this argument, and that has no control character. */
