@@ -29,9 +29,6 @@ const consoleFiles = (): string[] => [
   ...globSync("console/**/*.*", { cwd: join(import.meta.dirname, "../../dist") }),
 ];
 
-/** The prelude sets this flag, for all commands but the console. */
-const KEEP_SEED = "--no-rehash-snapshot";
-
 const ASSETS = ["quord.cjs", "quord.cache", "bcrypt-thread.cjs"];
 const SERVER = {
   main: "server.cjs",
@@ -43,9 +40,9 @@ const SERVER = {
 export async function compiledBlobs(node: Command): Promise<Pair<Buffer>> {
   const dir = writeScripts();
   const tools = await withMember([...node, ...SERVER_FLAGS, join(dir, SERVER.main)], (endpoint) =>
-    makeBlob(["env", `QUORD_WARM_UP=${endpoint}`, ...node, KEEP_SEED], dir, {
+    makeBlob(["env", `QUORD_WARM_UP=${endpoint}`, ...node], dir, {
       main: "tools.cjs",
-      execArgv: SNAPSHOT_FLAGS.filter((flag) => flag !== KEEP_SEED),
+      execArgv: SNAPSHOT_FLAGS,
       execArgvExtension: "env",
       useSnapshot: true,
     }),

@@ -9,6 +9,7 @@
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
+#include <elf.h>
 #include <fcntl.h>
 #include <malloc.h>
 #include <signal.h>
@@ -16,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -94,16 +96,28 @@ static void use_huge_pages(void) {
   free(heap);
 }
 
-/*
- * A tool saves the time for a new seed of V8's hash tables. The console is a server and needs one,
- * so the flag cannot stand in the blob. The symbol is v8::V8::SetFlagsFromString(const char *).
- */
-static void keep_hash_seed(int argc, char **argv) {
-  for (int i = 1; i < argc; i++) {
-    if (strcmp(argv[i], "console") == 0) return;
+static int has_argument(char **argv, const char *word) {
+  while (*++argv != NULL) {
+    if (strcmp(*argv, word) == 0) return 1;
   }
-  void (*set)(const char *) = dlsym(RTLD_DEFAULT, "_ZN2v82V818SetFlagsFromStringEPKc");
-  if (set != NULL) set("--no-rehash-snapshot");
+  return 0;
+}
+
+/*
+ * The console is a server, and needs a new seed for V8's hash tables. No variable and no argument
+ * overrides a flag of the blob, so the flag is replaced in this process's memory. The flags stand
+ * at the end of the blob, which elf.ts makes the last segment.
+ */
+static void renew_hash_seed(void) {
+  static const char kept[] = "--no-rehash-snapshot";
+  static const char renewed[sizeof kept] = "--rehash-snapshot";
+  const size_t length = sizeof kept - 1;
+  const Elf64_Phdr *blob = (Elf64_Phdr *)getauxval(AT_PHDR) + getauxval(AT_PHNUM) - 1;
+  char *flag = (char *)(blob->p_vaddr + blob->p_memsz - length);
+  while (memcmp(flag, kept, length) != 0) flag--;
+  char *page = flag - (size_t)flag % getpagesize();
+  if (mprotect(page, flag + length - page, PROT_READ | PROT_WRITE) != 0) return;
+  memcpy(flag, renewed, length);
 }
 
 /* Opens the socket to which src/server/process/notify.ts writes. See sd_notify(3). */
@@ -141,7 +155,7 @@ void prelude(int argc, char **argv, char **envp) {
   } else {
     note_inheritance();
     use_huge_pages();
-    keep_hash_seed(argc, argv);
+    if (has_argument(argv, "console")) renew_hash_seed();
   }
   first_constructor(argc, argv, envp);
 }

@@ -26,6 +26,8 @@ export async function smokeTest(pair: Pair<Buffer>, emulator: readonly string[])
     return output;
   };
   ["quord --help", "quordctl version", "quordctl help", "quordutl version"].forEach(compare);
+  // The prelude changes the flags for this command.
+  compare("quordctl console --help");
   await withMember(built("quord"), (endpoint) => {
     env["ETCDCTL_ENDPOINTS"] = endpoint;
     compare("quordctl put greeting hello");

@@ -130,7 +130,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     backup: { kind: "edge", imports: "*" },
     agent: { kind: "edge", imports: "*" },
     console: { kind: "edge", imports: "*", folders: "access api ." },
-    "console-loader": { kind: "edge", imports: "", types: "console" },
+    "console-loader": { kind: "edge", imports: "base", types: "console" },
     "console-ui": { kind: "edge", imports: "base key-files", types: "console" },
   },
   commands: {

@@ -3,6 +3,7 @@ import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { getAsset, isSea } from "node:sea";
 import { compileFunction } from "node:vm";
+import { assert } from "../../common/base/index.ts";
 import type { ConsoleOptions, openConsole, RunningConsole } from "../console/index.ts";
 
 interface Bundle {
@@ -15,6 +16,9 @@ const BUNDLE = "console.cjs";
 export async function startConsole(
   options: Omit<ConsoleOptions, "readPageFile">,
 ): Promise<RunningConsole> {
+  // The launcher and the prelude of a release see to this. With a known seed, keys can be made to
+  // collide in hash tables.
+  assert(!process.execArgv.includes("--no-rehash-snapshot"), "the console has a fixed hash seed");
   const readPageFile = (path: string) => readBuilt(`console/${path}`).catch(() => undefined);
   return await loadBundle().openConsole({ ...options, readPageFile });
 }
