@@ -1,7 +1,12 @@
 /** The console's routes for all keys of a prefix, against a real member. */
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { exportPrefix, previewImport } from "../../../src/apps/console/api/prefix.ts";
+import {
+  deletePrefix,
+  exportPrefix,
+  importFile,
+  previewImport,
+} from "../../../src/apps/console/api/prefix.ts";
 import type { ApiRequest } from "../../../src/apps/console/api/request.ts";
 import type { Client } from "../../../src/client/core/index.ts";
 import { connect, type Client as Sdk } from "../../../src/client/sdk/index.ts";
@@ -47,4 +52,26 @@ test("an export or an import takes in no more than its bound, however large one 
   const request = ask("prefix=large/&format=json&prune=true", '{"a":"1"}');
   await assert.rejects(previewImport(request), /32 MB: use quordctl import/);
   assert.ok(receivedBytes <= 32_000_000, `${receivedBytes}`);
+});
+
+test("a delete that guards only names passes a new value, but no new key", async () => {
+  const remove = (seen: number, guard: string) =>
+    deletePrefix(ask(`prefix=beat/&seen=${seen}&guard=${guard}`));
+  const first = await sdk.put("beat/a", "1");
+  const second = await sdk.put("beat/b", "1");
+  const last = await sdk.put("beat/a", "2");
+  await assert.rejects(remove(first.revision, "names"), { status: 409 });
+  await assert.rejects(remove(second.revision, "values"), { status: 409 });
+  assert.deepEqual(await remove(second.revision, "names"), { revision: last.revision + 1 });
+  assert.deepEqual(await remove(second.revision, "names"), {});
+});
+
+test("a repeated import names no revision, also if it only deletes", async () => {
+  await sdk.put("again/a", "0");
+  const query = "prefix=again/&format=json&prune=true";
+  for (const file of ['{"a":"1","b":"1"}', '{"a":"1"}']) {
+    const { seen } = await previewImport(ask(query, file));
+    const write = () => importFile(ask(`${query}&seen=${seen}`, file));
+    assert.deepEqual([await write(), await write()], [{ revision: seen + 1 }, {}]);
+  }
 });

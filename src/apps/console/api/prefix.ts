@@ -1,6 +1,7 @@
 /**
- * All keys of a prefix at once: delete, export and import. A write names the revision that the
- * person has `seen` in its preview, and is refused if it would now do more than that has shown.
+ * All keys of a prefix at once: delete, export, import, and the leases in a rollback. A write names
+ * the revision that the person has `seen` in its preview, and is refused if it would now do more
+ * than that has shown.
  */
 import {
   anyTextToBytes,
@@ -9,8 +10,13 @@ import {
   formatBytes,
 } from "../../../common/base/index.ts";
 import { asStatusError, folderPrefix, kv, prefixRange } from "../../../client/core/index.ts";
-import { type KeyChange, kindOf, type Read } from "../../../client/history/index.ts";
-import { commitGuarded } from "../../../client/recipes/index.ts";
+import {
+  type KeyChange,
+  kindOf,
+  type Read,
+  rollbackChanges,
+  sourceOf,
+} from "../../../client/history/index.ts";
 import {
   commitImport,
   countsOf,
@@ -27,6 +33,7 @@ import {
   pairJson,
   problemOf,
   type Query,
+  rangeOf,
   shown,
 } from "../../../server/http-api/index.ts";
 import {
@@ -37,7 +44,7 @@ import {
   readKeyFile,
   writeKeyFile,
 } from "../../../wire/key-files/index.ts";
-import type { api, Init } from "../../../wire/proto/index.ts";
+import { api, type Init } from "../../../wire/proto/index.ts";
 import type { ApiRequest } from "./request.ts";
 import type {
   ExportAnswer,
@@ -45,6 +52,7 @@ import type {
   ImportPreview,
   PairJson,
   PrefixAnswer,
+  RollbackLeases,
   Written,
 } from "./value-types.ts";
 
@@ -60,11 +68,18 @@ export async function countPrefix({ client, query, context }: ApiRequest): Promi
   return { seen: header!.revision, count, keys: kvs.map(({ key }) => keyJson(key)) };
 }
 
-export async function deletePrefix(request: ApiRequest): Promise<Written> {
-  const range = prefixRange(prefixToDelete(request.query));
-  const operations = [{ requestDeleteRange: range }];
-  const txn = { range, revision: seenIn(request.query), present: [], operations };
-  return writtenAt(await commitGuarded(sender(request), txn));
+export async function deletePrefix({ client, query, context }: ApiRequest): Promise<Written> {
+  const range = prefixRange(prefixToDelete(query));
+  const bound = seenIn(query) + 1;
+  const guard =
+    query.choice("guard", ["values", "names"]) === "values"
+      ? { target: api.COMPARE_TARGET.MOD, modRevision: bound }
+      : { target: api.COMPARE_TARGET.CREATE, createRevision: bound };
+  const compare = [{ ...range, ...guard, result: api.COMPARE_RESULT.LESS }];
+  const success = [{ requestDeleteRange: range }];
+  const answer = await client.call(kv.txn, { compare, success }, context);
+  if (!answer.succeeded) throw conflict();
+  return writtenBy(answer);
 }
 
 export async function exportPrefix(request: ApiRequest): Promise<ExportAnswer> {
@@ -108,13 +123,36 @@ export async function previewImport(request: ApiRequest): Promise<ImportPreview>
 export async function importFile(request: ApiRequest): Promise<Written> {
   const planAt = plannerOf(request);
   const previewed = await planAt(seenIn(request.query));
-  let revision = await commitImport(sender(request), previewed);
-  for (let attempts = 1; revision === undefined && attempts < IMPORT_ATTEMPTS_MAX; attempts++) {
+  let written = await commit(request, previewed);
+  for (let attempts = 1; written === undefined && attempts < IMPORT_ATTEMPTS_MAX; attempts++) {
     const plan = await planAt();
+    if (plan.changes.length === 0) return {};
     if (!haveSameChanges(plan, previewed)) break;
-    revision = await commitImport(sender(request), plan);
+    written = await commit(request, plan);
   }
-  return writtenAt(revision);
+  if (written === undefined) throw conflict();
+  return written;
+}
+
+/** Undefined if others have written first. */
+async function commit({ client, context }: ApiRequest, plan: Plan): Promise<Written | undefined> {
+  let answer: api.TxnResponse | undefined;
+  const send = async (txn: Init<api.TxnRequest>) =>
+    (answer = await client.call(kv.txn, txn, context));
+  return (await commitImport(send, plan)) === undefined ? undefined : writtenBy(answer!);
+}
+
+/** The page shows only the first keys of a rollback. Only a read of its value tells a key's lease. */
+export async function findRollbackLeases(request: ApiRequest): Promise<RollbackLeases> {
+  const { client, query, context } = request;
+  const to = query.number("to");
+  if (to === undefined) throw new Problem(400, "to must be the revision of the rollback");
+  const preview = { range: rangeOf(query), to, seen: seenIn(query), skipped: [] };
+  const source = sourceOf(client, () => context);
+  for await (const { before, after } of rollbackChanges(source, preview)) {
+    if (before?.lease || after?.lease) return { hasLease: true };
+  }
+  return { hasLease: false };
 }
 
 /** Reads the file, and plans its import at a revision: by default the latest. */
@@ -159,14 +197,19 @@ function seenIn(query: Query): number {
   return seen;
 }
 
-function writtenAt(revision: number | undefined): Written {
-  if (revision !== undefined) return { revision };
-  throw new Problem(409, "keys below the prefix have changed since the preview");
+/** A transaction that finds nothing to delete answers with the revision of somebody else. */
+function writtenBy(answer: api.TxnResponse): Written {
+  return hasWritten(answer) ? { revision: answer.header!.revision } : {};
 }
 
-function sender({ client, context }: ApiRequest) {
-  return (txn: Init<api.TxnRequest>) => client.call(kv.txn, txn, context);
+function hasWritten({ responses }: api.TxnResponse): boolean {
+  return responses.some(({ responsePut, responseDeleteRange, responseTxn }) =>
+    responseTxn ? hasWritten(responseTxn) : Boolean(responsePut ?? responseDeleteRange?.deleted),
+  );
 }
+
+const conflict = (): Problem =>
+  new Problem(409, "keys below the prefix have changed since the preview");
 
 /** A read is limited by keys only, so the connection refuses a page that would pass the bound. */
 function boundedReader({ client, context }: ApiRequest, command: string): Read {

@@ -11,14 +11,22 @@ import {
   undrainInstance,
 } from "./coordination/services.ts";
 import { readPoint } from "./point.ts";
-import { countPrefix, deletePrefix, exportPrefix, importFile, previewImport } from "./prefix.ts";
+import {
+  countPrefix,
+  deletePrefix,
+  exportPrefix,
+  findRollbackLeases,
+  importFile,
+  previewImport,
+} from "./prefix.ts";
 import type { Route } from "./request.ts";
-import { readableKeys, searchKeys } from "./search.ts";
+import { searchKeys } from "./search.ts";
 import {
   checkKeys,
   listHolders,
   listRoles,
   listUsers,
+  readableKeys,
   showAuth,
   showRole,
   showUser,
@@ -40,10 +48,14 @@ export const ROUTES: Readonly<
   "POST /api/cluster/snapshot": { handler: postSnapshot, parameters: [] },
   "GET /api/value": { handler: getValue, parameters: ["key", "rev"] },
   "GET /api/prefix": { handler: countPrefix, parameters: ["prefix"] },
-  "DELETE /api/prefix": { handler: deletePrefix, parameters: ["prefix", "seen"] },
+  "DELETE /api/prefix": { handler: deletePrefix, parameters: ["prefix", "seen", "guard"] },
   "GET /api/export": { handler: exportPrefix, parameters: ["prefix", "format", "rev"] },
   "POST /api/import/preview": { handler: previewImport, parameters: IMPORT, takesBytes: true },
   "POST /api/import": { handler: importFile, parameters: [...IMPORT, "seen"], takesBytes: true },
+  "GET /api/rollback/leases": {
+    handler: findRollbackLeases,
+    parameters: ["key", "prefix", "to", "seen"],
+  },
   "GET /api/search": {
     handler: searchKeys,
     parameters: ["prefix", "q", "except", "after", "limit", "rev"],

@@ -1,10 +1,9 @@
-/** Finds keys: by a part of their name, or by the rights of the person. */
+/** Finds keys by a part of their name. */
 import { bytesToKey, EMPTY_BYTES, equalBytes, keyAfter } from "../../../common/base/index.ts";
-import { auth, kv, prefixRange } from "../../../client/core/index.ts";
+import { kv, prefixRange } from "../../../client/core/index.ts";
 import { keyJson, pairJson, Problem } from "../../../server/http-api/index.ts";
-import { api } from "../../../wire/proto/index.ts";
 import type { ApiRequest } from "./request.ts";
-import type { Matches, Readable } from "./search-types.ts";
+import type { Matches } from "./search-types.ts";
 
 const MATCHES_MAX = 100;
 /** A request ends behind so many reads, or the read with which it reaches so many bytes. */
@@ -12,7 +11,6 @@ const READS_MAX = 8;
 const BYTES_MAX = 4 * 1024 * 1024;
 /** A read is limited by keys only, so each is sized by the bytes of the one before it. */
 const READ = { keysFirst: 32, keysMax: 4096, growth: 16, bytes: 1024 * 1024 };
-const RANGES_MAX = 50;
 
 /** Keys below `prefix` that contain `q`, in any case of ASCII letters. No values are read. */
 export async function searchKeys({ client, query, context }: ApiRequest): Promise<Matches> {
@@ -56,20 +54,4 @@ function matcher(q: Uint8Array, except: Uint8Array | undefined): (key: Uint8Arra
   const wanted = folded(q);
   return (key) =>
     folded(key).includes(wanted) && !(except && equalBytes(key.subarray(0, except.length), except));
-}
-
-/** Each user may read their own roles. Ranges that are no prefix have no place in a tree. */
-export async function readableKeys({ client, person, context }: ApiRequest): Promise<Readable> {
-  if (person.name === undefined) return { ranges: [] };
-  const { roles } = await client.call(auth.userGet, { name: person.name }, context);
-  const answers = await Promise.all(
-    roles.slice(0, RANGES_MAX).map((role) => client.call(auth.roleGet, { role }, context)),
-  );
-  const ranges = new Map<string, Readable["ranges"][number]>();
-  for (const { permType, key, rangeEnd } of answers.flatMap(({ perm }) => perm)) {
-    const isPrefix = equalBytes(rangeEnd, prefixRange(key).rangeEnd!);
-    if (permType === api.PERMISSION_TYPE.WRITE || (!isPrefix && rangeEnd.length > 0)) continue;
-    ranges.set(`${isPrefix} ${bytesToKey(key)}`, { ...keyJson(key), isPrefix });
-  }
-  return { ranges: [...ranges.values()].slice(0, RANGES_MAX) };
 }

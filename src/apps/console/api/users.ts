@@ -1,11 +1,12 @@
 /** Reads users, roles and rights. The cluster decides who may see them. */
-import { bytesToText } from "../../../common/base/index.ts";
+import { bytesToText, equalBytes } from "../../../common/base/index.ts";
 import type { api, ErrorName } from "../../../wire/proto/index.ts";
-import { auth, pipelined, StatusError } from "../../../client/core/index.ts";
+import { auth, pipelined, prefixRange, StatusError } from "../../../client/core/index.ts";
 import { EVERYTHING, ROOT } from "../../../state/auth/index.ts";
-import { Problem, rangeOf, shown } from "../../../server/http-api/index.ts";
+import { keyJson, Problem, rangeOf, shown } from "../../../server/http-api/index.ts";
 import { keysJson, permissionJson } from "./permission-json.ts";
 import type { ApiRequest } from "./request.ts";
+import type { Readable } from "./search-types.ts";
 import { UserRights } from "./user-rights.ts";
 import type * as Json from "./users-types.ts";
 
@@ -13,6 +14,7 @@ const PAGE_ITEMS = 100;
 /** etcd cannot list the holders of a role, so a page asks so many users for their roles. */
 const PAGE_ASKED = 1000;
 const FIRST_PERMISSIONS = 3;
+const READABLE_MAX = 50;
 const DENIED = ["permissionDenied", "userEmpty", "userNotFound"] as const;
 
 export async function showAuth({ client, context }: ApiRequest): Promise<Json.AuthJson> {
@@ -69,6 +71,20 @@ export async function checkKeys(request: ApiRequest): Promise<Json.RightJson> {
   const range = rangeOf(request.query);
   const rights = await rightsOf(request, nameIn(request, "user"));
   return { keys: keysJson(range), ...rights.check(range) };
+}
+
+/** Each user may read their own roles. Ranges that are no prefix have no place in a tree. */
+export async function readableKeys(request: ApiRequest): Promise<Readable> {
+  const { name } = request.person;
+  if (name === undefined) return { ranges: [] };
+  const rights = await rightsOf(request, name);
+  const ranges: Readable["ranges"][number][] = [];
+  for (const range of rights.ranges()) {
+    const isPrefix = equalBytes(range.rangeEnd, prefixRange(range.key).rangeEnd!);
+    if ((!isPrefix && range.rangeEnd.length > 0) || !rights.check(range).read.isAllowed) continue;
+    if (ranges.push({ ...keyJson(range.key), isPrefix }) === READABLE_MAX) break;
+  }
+  return { ranges };
 }
 
 async function rightsOf(request: ApiRequest, name: string): Promise<UserRights> {

@@ -38,7 +38,10 @@ export interface ValueAnswer {
   readonly kubernetes?: KubernetesObject | undefined;
 }
 
-/** `GET /api/prefix?prefix=`: what `DELETE /api/prefix?prefix=&seen=` would delete. */
+/**
+ * `GET /api/prefix?prefix=`: what `DELETE /api/prefix?prefix=&seen=&guard=` would delete. Any put
+ * since `seen` refuses that; with `guard=names`, only one that has created a key.
+ */
 export interface PrefixAnswer {
   readonly seen: number;
   readonly count: number;
@@ -48,7 +51,8 @@ export interface PrefixAnswer {
 
 /** The answer to a write. A rollback to the revision before this one undoes it. */
 export interface Written {
-  readonly revision: number;
+  /** Missing if nothing was left to do, as at the retry of a write whose answer was lost. */
+  readonly revision?: number;
 }
 
 /** `GET /api/export?prefix=&format=&rev=` */
@@ -80,4 +84,9 @@ export interface ImportChange extends KeyJson {
   readonly type: "added" | "changed" | "deleted";
   readonly before?: PairJson | undefined;
   readonly after?: PairJson | undefined;
+}
+
+/** `GET /api/rollback/leases?key=&prefix=&to=&seen=`: whether any key that differs has a lease. */
+export interface RollbackLeases {
+  readonly hasLease: boolean;
 }

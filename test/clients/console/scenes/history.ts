@@ -84,6 +84,20 @@ export const scenes: Scenes = {
     await dialog.getByText("changed later", { exact: true }).waitFor();
   },
 
+  "a preview warns of a lease behind its first page": async ({ page, goto, client }) => {
+    await using lease = await client.lease({ ttl: 600 });
+    const puts = Array.from({ length: 60 }, (_, at) => op.put(`wide/key-${at}`, ""));
+    await client
+      .txn()
+      .do(...puts, op.put("wide/lock", "", { lease }))
+      .commit();
+    const good = await client.put("wide/newest", "");
+    await client.delete({ prefix: "wide/" });
+    await goto(`/history?prefix=wide/&until=${good.revision}`);
+    await entryOf(page, good.revision).getByRole("button", { name: "Roll back to here" }).click();
+    await page.getByRole("dialog").getByText("belong to running programs").waitFor();
+  },
+
   "has a transaction as one item, pages, and rolls a prefix back": async (scene) => {
     const { page, goto, client, kind } = scene;
     const put = (values: Record<string, string>) =>

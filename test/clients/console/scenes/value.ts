@@ -179,6 +179,73 @@ export const scenes: Scenes = {
     await until(async () => (await stored(client, "scratch/a")) === undefined);
   },
 
+  "a user who may read only the open key sees it change": async ({ client, stage, newTab }) => {
+    await client.roles.grant("shop-reader", "read", "edit/only");
+    await client.put("edit/only", "before");
+    const at = await stage.consoleOf("carol");
+    const { page, goto } = await newTab(at);
+    await goto(urlOf("edit/only"));
+    await pane(page).getByText("before", { exact: true }).waitFor();
+    await page.getByText("not allowed").waitFor();
+    await client.put("edit/only", "after");
+    await pane(page).getByText("after", { exact: true }).waitFor();
+    await client.roles.revoke("shop-reader", "edit/only");
+    await at.stop();
+  },
+
+  "a key that is put all the time can be deleted, and so can its folder": async (scene) => {
+    const { page, client, goto } = scene;
+    let beats = 0;
+    const beat = () => client.put("beating/heart", `${beats++}`);
+    await page.route(/(v1\/keys|api\/prefix)\?/, async (route) => {
+      if (route.request().method() === "DELETE") await beat();
+      await route.continue();
+    });
+    await beat();
+    await goto(urlOf("beating/heart"));
+    await button(page, "Delete the key").click();
+    await button(page, "Delete").click();
+    await button(page, "Delete whatever it holds").click();
+    await pane(page).getByText("This key does not exist").waitFor();
+
+    await beat();
+    await button(page, "Delete folder").click();
+    await button(page, "Delete 1 key").click();
+    await dialog(page).getByLabel("Delete them also if their values change").check();
+    await button(page, "Delete 1 key").click();
+    await dialog(page).waitFor({ state: "detached" });
+    assert.equal(await stored(client, "beating/heart"), undefined);
+  },
+
+  "a write whose answer was lost is not misreported at the retry": async (scene) => {
+    const { page, client, goto } = scene;
+    const retry = async (url: RegExp, name: string) => {
+      const lose = (route: Route) => route.fetch().then(() => route.abort());
+      await button(page, name).waitFor();
+      await page.route(url, lose, { times: 1 });
+      await button(page, name).click();
+      await dialog(page).getByText("does not answer").waitFor();
+      await button(page, name).click();
+      await dialog(page).waitFor({ state: "detached" });
+      await page.getByText("This was done already").waitFor();
+      assert.equal(await button(page, "Undo").count(), 0);
+    };
+    const file = { name: "a.json", mimeType: "", buffer: Buffer.from('{"a":"1","b":"1"}') };
+    await goto("/keys?prefix=lost/");
+    await button(page, /^Import/)
+      .first()
+      .click();
+    await dialog(page).getByLabel("File", { exact: true }).setInputFiles(file);
+    await retry(/api\/import\?/, "Import 2 changes");
+    await goto(urlOf("lost/a"));
+    await button(page, "Delete the key").click();
+    await retry(/v1\/keys\?key=/, "Delete");
+    await goto("/keys?prefix=lost/");
+    await button(page, "Delete folder").click();
+    await retry(/api\/prefix\?.*seen/, "Delete 1 key");
+    assert.deepEqual(await below(client, "lost/"), []);
+  },
+
   "an export is imported as the same bytes, after a preview": async (scene) => {
     const { page, client, goto, screenshot, expectAccessible } = scene;
     await goto("/keys?prefix=odd/");

@@ -1,6 +1,7 @@
 /** A rollback: its preview, the write, and the way back. */
 import { useState } from "preact/hooks";
 import { bytesToKey } from "../../../../common/base/index.ts";
+import type { RollbackLeases } from "../../../console/api/value-types.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
 import { counted } from "../../parts/bytes.tsx";
@@ -162,10 +163,10 @@ function Plan({ preview, rollback: { scope, to } }: { preview: Preview; rollback
           {scope.prefix && " To keep them, undo single keys on the timeline instead."}
         </Notice>
       )}
-      {written.some(hasLease) && (
-        <Notice tone="warning">
-          Keys with a lease belong to running programs, as locks and instances of services do.
-        </Notice>
+      {written.some(hasLease) ? (
+        <LeaseWarning />
+      ) : (
+        page.next && <LeasesOfRest scope={scope} to={to} seen={preview.seen} />
       )}
       {skipped.length > 0 && <Skipped keys={skipped} />}
       {writesOf(preview) === 0 ? (
@@ -184,6 +185,22 @@ function Plan({ preview, rollback: { scope, to } }: { preview: Preview; rollback
       )}
     </>
   );
+}
+
+const LeaseWarning = () => (
+  <Notice tone="warning">
+    Keys with a lease belong to running programs, as locks and instances of services do.
+  </Notice>
+);
+
+function LeasesOfRest({ scope, to, seen }: { scope: Scope; to: number; seen: number }) {
+  const { data, problem } = useLoad(
+    (signal) => getJson<RollbackLeases>("/api/rollback/leases", { ...scope, to, seen }, signal),
+    [to, seen],
+  );
+  if (data !== undefined) return data.hasLease ? <LeaseWarning /> : null;
+  const state = problem ? `is unknown: ${problem.message}` : "is being checked…";
+  return <Notice>Whether one of the further keys has a lease {state}</Notice>;
 }
 
 export function Skipped({ keys }: { keys: readonly KeyJson[] }) {

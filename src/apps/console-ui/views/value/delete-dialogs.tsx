@@ -1,4 +1,7 @@
-/** Deletes remove no more than the person has seen: a later put refuses them. */
+/**
+ * Deletes remove no more than the person has seen: a later put refuses them, unless the
+ * person then allows that.
+ */
 import { useState } from "preact/hooks";
 import type { PrefixAnswer, Written } from "../../../console/api/value-types.ts";
 import { Button } from "../../parts/button.tsx";
@@ -28,25 +31,35 @@ export function DeleteKeyDialog({
   onClose: () => void;
 }) {
   const [seen, setSeen] = useState(first);
-  const remove = useAction(async () => {
-    const revision = await deleteKey(key, seen.revision);
-    if (revision !== undefined) toastWithUndo("Deleted the key", { key }, revision);
+  const remove = useAction(async (over: number | "any") => {
+    const revision = await deleteKey(key, over);
     const now = revision === undefined ? await readKey(key) : undefined;
-    if (now?.pair) setSeen(now);
-    else onClose();
+    if (now?.pair) return setSeen(now);
+    toastWithUndo("Deleted the key", { key }, revision);
+    onClose();
   });
   const footer = (
     <>
       <Button autofocus onClick={onClose}>
         Cancel
       </Button>
+      {seen !== first && (
+        <Button disabled={remove.isBusy} onClick={() => remove.run("any")}>
+          Delete whatever it holds
+        </Button>
+      )}
       <Button kind="danger" type="submit" isBusy={remove.isBusy}>
         Delete
       </Button>
     </>
   );
   return (
-    <Dialog title="Delete this key?" footer={footer} onClose={onClose} onSubmit={remove.run}>
+    <Dialog
+      title="Delete this key?"
+      footer={footer}
+      onClose={onClose}
+      onSubmit={() => remove.run(seen.revision)}
+    >
       <ProblemNotice problem={remove.problem} />
       <p class="value-list mono">
         <Text value={key} />
@@ -73,12 +86,14 @@ export function DeletePrefixDialog({
 }) {
   const load = useLoad((signal) => getJson<PrefixAnswer>("/api/prefix", { prefix }, signal), []);
   const [typed, setTyped] = useState("");
+  const [guard, setGuard] = useState<"values" | "names">("values");
   const { count = 0, seen } = load.data ?? {};
   const asks = count > CASUAL_KEYS_MAX;
   const isReady =
     count > 0 && !load.isLoading && (!asks || typed.replaceAll(/\D/g, "") === `${count}`);
   const remove = usePreviewedWrite(load, async () => {
-    const { revision } = await send<Written>("DELETE", "/api/prefix", { params: { prefix, seen } });
+    const params = { prefix, seen, guard };
+    const { revision } = await send<Written>("DELETE", "/api/prefix", { params });
     toastWithUndo(`Deleted ${counted(count, "key")}`, { prefix }, revision);
     onClose();
   });
@@ -103,6 +118,15 @@ export function DeletePrefixDialog({
       <Loaded load={load} needs="the permission to read all of these keys">
         {(found) => <Sample prefix={prefix} {...found} />}
       </Loaded>
+      {remove.wasOutdated && (
+        <label class="value-check">
+          <input
+            type="checkbox"
+            onChange={(event) => setGuard(event.currentTarget.checked ? "names" : "values")}
+          />
+          Delete them also if their values change
+        </label>
+      )}
       {asks && (
         <Field label="Type the number of keys to confirm">
           <input

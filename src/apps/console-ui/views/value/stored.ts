@@ -1,6 +1,6 @@
 /** Reads a key, and writes it only if it is still as it was read. */
 import { EMPTY_BYTES } from "../../../../common/base/index.ts";
-import type { ValueAnswer, Written } from "../../../console/api/value-types.ts";
+import type { ValueAnswer } from "../../../console/api/value-types.ts";
 import { isBinary } from "../../parts/value-kind.ts";
 import { getJson, problemOf, send } from "../../shell/api.ts";
 import { valueOf } from "../../shell/bytes.ts";
@@ -40,16 +40,17 @@ export function writeKey(
   return unlessChanged(send("PUT", "/v1/keys", { params, body, headers: conditionOf(over) }));
 }
 
-/** Resolves like `writeKey`. */
-export function deleteKey(key: Uint8Array, over: number): Promise<number | undefined> {
+/** Resolves like `writeKey`. "any" stands for all revisions of a key that exists. */
+export function deleteKey(key: Uint8Array, over: number | "any"): Promise<number | undefined> {
   return unlessChanged(send("DELETE", "/v1/keys", { params: { key }, headers: conditionOf(over) }));
 }
 
-function conditionOf(revision: number): Record<string, string> {
+function conditionOf(revision: number | "any"): Record<string, string> {
+  if (revision === "any") return { "If-Match": "*" };
   return revision === 0 ? { "If-None-Match": "*" } : { "If-Match": `"${revision}"` };
 }
 
-async function unlessChanged(write: Promise<Written>): Promise<number | undefined> {
+async function unlessChanged(write: Promise<{ revision: number }>): Promise<number | undefined> {
   try {
     return (await write).revision;
   } catch (error) {

@@ -3,16 +3,20 @@ import { bytesToAnyText, equalBytes } from "../../../../common/base/index.ts";
 import { Button, CopyButton, LinkButton } from "../../parts/button.tsx";
 import { Empty, Loaded } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
-import { useLoad } from "../../shell/api.ts";
-import { useLive } from "../../shell/live.ts";
+import { useLoad, useTimer } from "../../shell/api.ts";
+import { liveState, useLive } from "../../shell/live.ts";
 import { href } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
+import { useStore } from "../../shell/store.ts";
 import { KeyFacts, KubernetesCard } from "./about.tsx";
 import { DeleteKeyDialog } from "./delete-dialogs.tsx";
 import { type Edit, Editing, editOf, takeInterruptedEdit } from "./editing.tsx";
 import { isOpaque, readKey, type Stored } from "./stored.ts";
 import { Viewer } from "./viewer.tsx";
 import "./value.css";
+
+/** The tab has one stream, for a prefix. Without the right to that, the key is read so often. */
+const POLL_MS = 2000;
 
 interface Props {
   readonly keyBytes: Uint8Array;
@@ -31,6 +35,8 @@ function Pane({ keyBytes: key, revision }: Props) {
   useLive(revision === undefined ? key : undefined, ({ changes, hasGap }) => {
     if (hasGap || changes.some((change) => equalBytes(change.key, key))) load.reload();
   });
+  const isBlind = useStore(liveState) === "refused" && revision === undefined;
+  useTimer(load.reload, isBlind && load.data !== undefined ? POLL_MS : undefined);
   const [edit, setEdit] = useState<Edit | undefined>(() => takeInterruptedEdit(key, user));
   const [doomed, setDoomed] = useState<Stored | undefined>(undefined);
   const stored = load.data;
