@@ -182,6 +182,18 @@ test("a lease is not revoked if it has other keys than those that were confirmed
   await assert.rejects(showLease(ask("id=0x1")), { status: 400 });
 });
 
+test("a revoke whose answer was lost, and which the client repeats, is no failure", async () => {
+  const ID = await grant();
+  const id = ID.toString(16);
+  await put("once", "", ID);
+  const { keysDigest } = await showLease(ask(`id=${id}`));
+  const call: Client["call"] = async (method, ...rest) => {
+    if (method.path === lease.revoke.path) await rpc.call(method, ...rest);
+    return await rpc.call(method, ...rest);
+  };
+  assert.deepEqual(await revokeLease(ask({ id, keysDigest }, { call } as Client)), { deleted: 1 });
+});
+
 test("a queue is in the order of arrival, and its holder holds since the one before it left", async () => {
   const ids = [
     await enqueue("q", 9n),

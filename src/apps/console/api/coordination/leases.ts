@@ -46,14 +46,14 @@ export async function revokeLease(request: ApiRequest): Promise<{ deleted: numbe
   if (typeof text !== "string" || typeof keysDigest !== "string")
     throw new Problem(400, "the body needs the texts id and keysDigest");
   const ID = idOf(text);
-  const ended = new Problem(404, `the lease ${text} has ended already`);
   const { time, keys } = await readLease(request, ID, { withKeys: true });
-  if (time.leftSeconds < 0) throw ended;
+  if (time.leftSeconds < 0) throw new Problem(404, `the lease ${text} has ended already`);
   if (keys === undefined) throw new Problem(403, "you may not read all keys of this lease");
   if (digestOf(keys) !== keysDigest)
     throw new Problem(409, "the keys of the lease have changed, so it was not revoked");
   await request.client.call(lease.revoke, { ID }, request.context).catch((error: unknown) => {
-    throw error instanceof StatusError && errorNameOf(error) === "leaseNotFound" ? ended : error;
+    // The client repeats a revoke whose answer was lost, and then finds its own work done.
+    if (!(error instanceof StatusError && error.is("leaseNotFound"))) throw error;
   });
   return { deleted: keys.length };
 }
