@@ -1,4 +1,5 @@
 import type { ComponentChildren } from "preact";
+import { useEffect, useRef } from "preact/hooks";
 import { Store, useStore } from "../shell/store.ts";
 import { Icon } from "./icons.tsx";
 
@@ -11,14 +12,15 @@ interface Options {
 type Toast = Options & { readonly id: number; readonly message: ComponentChildren };
 
 const TOASTS_MAX = 3;
+const SHOWN_MS = { remark: 4000, weighty: 10_000 };
+const INPUTS = ["pointermove", "pointerdown", "keydown"];
 const toasts = new Store<readonly Toast[]>([]);
 let lastId = 0;
 
-/** Says for some seconds how an action has ended. */
+/** Says how an action has ended, until some seconds after the person's next input. */
 export function toast(message: ComponentChildren, options: Options = {}): void {
   const id = ++lastId;
   toasts.set([...toasts.value, { ...options, id, message }].slice(-TOASTS_MAX));
-  setTimeout(() => dismiss(id), options.action || options.tone === "danger" ? 10_000 : 4000);
 }
 
 function dismiss(id: number): void {
@@ -28,17 +30,40 @@ function dismiss(id: number): void {
 export function Toasts() {
   return (
     <div class="toasts" role="status">
-      {useStore(toasts).map(({ id, message, tone = "success", action }) => (
-        <div key={id} class={`toast tone-${tone}`} onClick={() => dismiss(id)}>
-          <Icon name={tone === "success" ? "check-circle" : "alert"} />
-          <span class="grow">{message}</span>
-          {action && (
-            <button type="button" class="button button-plain button-small" onClick={action.run}>
-              {action.title}
-            </button>
-          )}
-        </div>
+      {useStore(toasts).map((one) => (
+        <Message key={one.id} {...one} />
       ))}
+    </div>
+  );
+}
+
+function Message({ id, message, tone = "success", action }: Toast) {
+  const box = useRef<HTMLDivElement>(null);
+  // A slow answer arrives while the person looks elsewhere, so the time counts from their return.
+  useEffect(() => {
+    const listening = new AbortController();
+    const { signal } = listening;
+    let timer = 0;
+    const start = () => {
+      listening.abort();
+      timer = setTimeout(end, action || tone === "danger" ? SHOWN_MS.weighty : SHOWN_MS.remark);
+    };
+    const end = () => (box.current?.matches(":hover, :focus-within") ? start() : dismiss(id));
+    for (const input of INPUTS) addEventListener(input, start, { signal });
+    return () => {
+      listening.abort();
+      clearTimeout(timer);
+    };
+  }, []);
+  return (
+    <div ref={box} class={`toast tone-${tone}`} onClick={() => dismiss(id)}>
+      <Icon name={tone === "success" ? "check-circle" : "alert"} />
+      <span class="grow">{message}</span>
+      {action && (
+        <button type="button" class="button button-plain button-small" onClick={action.run}>
+          {action.title}
+        </button>
+      )}
     </div>
   );
 }

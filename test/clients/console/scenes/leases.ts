@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { lease as leaseCalls } from "../../../../src/client/core/index.ts";
@@ -14,6 +15,7 @@ export const scenes: Scenes = {
     const { ID: lease } = await Space.coreOf(client).rpc.call(leaseCalls.grant, { TTL: 600 });
     for (const key of [`tmp/${HOSTILE}`, Buffer.concat([Buffer.from("tmp/"), INVALID_UTF8])])
       await client.put(key, "", { lease });
+    await page.clock.install();
     await scene.goto("/leases");
     const link = page.getByRole("link", { name: lease.toString(16) });
     const left = page.getByRole("row").filter({ has: link }).locator(".time-left");
@@ -33,11 +35,17 @@ export const scenes: Scenes = {
     await dialog.getByText("tmp/late").waitFor();
     await scene.expectAccessible();
     await scene.screenshot("lease-revoke");
-    // An election on a full machine can refuse the request, and a person then clicks again.
-    const revoke = dialog.getByRole("button", { name: "Revoke" });
+    await dialog.getByRole("button", { name: "Revoke" }).click();
+    // The report waits for a person who looks away, and leaves after their return.
+    await page.waitForURL(/leases$/);
+    await page.clock.fastForward("01:00");
+    const report = page.getByText("Revoked the lease, and deleted 3 keys");
+    await report.waitFor();
+    assert.equal(await client.get("tmp/late"), undefined);
     await until(async () => {
-      await revoke.click({ timeout: 2000 }).catch(() => {});
-      return (await client.get("tmp/late")) === undefined;
+      await page.keyboard.press("Shift");
+      await page.clock.fastForward("01:00");
+      return await report.isHidden();
     });
   },
 
