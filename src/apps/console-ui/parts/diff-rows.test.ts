@@ -30,8 +30,15 @@ test("a diff has three lines around a change, and counts the others", () => {
   const before = [..."abcdefghij"].join("\n");
   assert.deepEqual(shown(before, before.replace("e", "e1\nx")), [
     "1 unchanged line",
-    ..."2 b,3 c,4 d,5-e,5+e«1»,6+x,7 f,8 g,9 h".split(","),
+    ..."2 b,3 c,4 d,5-e,5+«e1»,6+x,7 f,8 g,9 h".split(","),
     "2 unchanged lines",
+  ]);
+});
+
+test("a changed word or number is marked whole", () => {
+  assert.deepEqual(shown("wait: 5000 ms", "wait: 5800 ms"), [
+    "1-wait: «5000» ms",
+    "1+wait: «5800» ms",
   ]);
 });
 

@@ -11,6 +11,8 @@ const RUN_LINES_MAX = 300;
 export const ROWS_MAX = 1000;
 /** Characters that are shown of the changed part of a line, and of each part around it. */
 const CHARACTERS_MAX = { changed: 2000, around: 200 };
+/** In a longer word, such as a digest, only the changed characters are marked. */
+const WORD_CHARACTERS_MAX = 16;
 
 export interface LineRow {
   readonly kind: "same" | "removed" | "added";
@@ -108,12 +110,31 @@ function partsOf(line: string, counterpart: string | undefined): LineRow["parts"
   const text = line.replace(end, "");
   if (counterpart === undefined) return [beginning(text, changed), "", ""];
   const { head, tail } = commonEnds(text, counterpart.replace(/\r?\n$/, ""));
-  const [from, to] = [wholeAt(text, head, -1), wholeAt(text, text.length - tail, 1)];
+  const [from, to] = wholeWords(
+    text,
+    wholeAt(text, head, -1),
+    wholeAt(text, text.length - tail, 1),
+  );
   const start = wholeAt(text, Math.max(0, from - around), -1);
   return [
     (start > 0 ? "…" : "") + text.slice(start, from),
     beginning(text.slice(from, to), changed),
     beginning(text.slice(to), around),
+  ];
+}
+
+/** Widens a changed part to whole words and numbers: 5000 has become 8000, and not 5 an 8. */
+function wholeWords(text: string, from: number, to: number): [number, number] {
+  const reach = (start: number, step: 1 | -1): number => {
+    const isWordAt = (distance: number) => /\w/.test(text[start + distance * step] ?? "");
+    let length = 0;
+    while (length <= WORD_CHARACTERS_MAX && isWordAt(length)) length++;
+    return length > WORD_CHARACTERS_MAX ? 0 : length;
+  };
+  const changed = text.slice(from, to);
+  return [
+    /^\w/.test(changed) ? from - reach(from - 1, -1) : from,
+    /\w/.test(changed.at(-1) ?? "") ? to + reach(to, 1) : to,
   ];
 }
 

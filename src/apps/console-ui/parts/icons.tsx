@@ -5,6 +5,7 @@ const PATHS = {
   alert: "M8 2 1.5 13.5h13zM8 6.5v3M8 11.5v.01",
   "arrow-left": "M13 8H3M7 4 3 8l4 4",
   "arrow-right": "M3 8h10M9 4l4 4-4 4",
+  calendar: "M2.5 3.5h11v10h-11zM2.5 6.5h11M5.5 2v2.5M10.5 2v2.5",
   check: "M3 8.5 6.5 12 13 4.5",
   "check-circle": `${CIRCLE}M5.5 8.2l1.8 1.8 3.2-3.7`,
   "chevron-down": "M4 6l4 4 4-4",

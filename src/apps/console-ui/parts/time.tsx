@@ -22,6 +22,14 @@ export function Time({ value, isExact = false }: { value: string | number; isExa
   );
 }
 
+/** `3 min`: how long a state has lasted that began at `sinceMs`, in ms since 1970. */
+export function Duration({ sinceMs }: { sinceMs: number }) {
+  const seconds = (useNow(5000) - sinceMs) / 1000;
+  return (
+    <span title={`since ${EXACT.format(sinceMs)}`}>{formatSeconds(seconds, { units: 1 })}</span>
+  );
+}
+
 /** The time in ms since 1970. The component is rendered again every `everyMs`. */
 export function useNow(everyMs: number | undefined): number {
   const [, tick] = useState(0);

@@ -121,7 +121,7 @@ export const scenes: Scenes = {
     await entryOf(page, oldest.revision).waitFor();
 
     await entryOf(page, good.revision).getByRole("button", { name: "Roll back to here" }).click();
-    await page.getByText("2 to change, 0 to restore, 1 to delete").waitFor();
+    await page.getByText("2 to change, 1 to delete").waitFor();
     await page.getByText("1 key cannot be brought back").waitFor();
     await scene.screenshot("history-rollback");
     await confirm(page, "Roll back 3 keys");

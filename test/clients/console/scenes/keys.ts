@@ -49,11 +49,14 @@ export const scenes: Scenes = {
     await expectAccessible();
     await screenshot("keys-top");
     await page.keyboard.press("/");
-    await page.keyboard.type("POOL");
-    await expectRows(page, ["No match", "shop/db/pool-size"]);
+    await page.keyboard.type("POOLS");
+    await page.getByText("No key matches").waitFor();
+    await expectAccessible();
+    await page.keyboard.press("Backspace");
+    await expectRows(page, ["shop/db/pool-size"]);
     await screenshot("keys-search");
     await expectAccessible();
-    for (const key of ["Enter", "End", "Enter"]) await page.keyboard.press(key);
+    for (const key of ["Enter", "Enter"]) await page.keyboard.press(key);
     await page.waitForURL(/key=shop\/db\/pool-size/);
     for (const key of ["/", "Escape"]) await page.keyboard.press(key);
     await row(page, "pool-size").and(page.locator("[aria-selected=true]")).waitFor();
@@ -135,9 +138,14 @@ export const scenes: Scenes = {
     await expectRows(page, ["sub/", "a"]);
     await client.delete({ prefix: "live/sub/" });
     await client.put("live/c", "1");
-    await page.locator("[data-changed=true]", { hasText: "c" }).waitFor();
     await expectRows(page, ["a", "c"]);
     await page.locator(".feed li", { hasText: "deletedlive/sub/b" }).waitFor();
+    if (scene.kind === "quord") await page.locator(".feed li", { hasText: "live/croot" }).waitFor();
+    // A mark lasts some seconds, so the key changes until the mark was seen.
+    await eventually(async () => {
+      await client.put("live/c", "2");
+      assert.deepEqual(await page.locator("[data-changed=true]").last().allTextContents(), ["c"]);
+    });
     await page.getByRole("button", { name: "As it was" }).click();
     await page.keyboard.type(`${revision}\n`);
     await expectRows(page, ["sub/", "a"]);

@@ -24,7 +24,7 @@ export const scenes: Scenes = {
     await scene.screenshot("services");
     await names.nth(1).click();
     const first = page.getByRole("list", { name: "Instances" }).getByRole("listitem").first();
-    const since = kind === "etcd" ? /revision \d+/ : /(just now|ago)/;
+    const since = kind === "etcd" ? /revision \d+/ : /for \d+ (s|min)/;
     assert.match(
       (await first.textContent())!,
       RegExp(`^10.0.2.31:9000failing.*${since.source}.*status 503`),

@@ -32,7 +32,7 @@ export function Activity() {
     <>
       {load.problem?.status !== 403 && !lacksLists && (
         <div class="row">
-          <p class="grow muted">
+          <p class="activity-note muted">
             The last second, over all members. In a terminal: <code>quordctl top</code>
           </p>
           <label class="row">

@@ -43,7 +43,7 @@ export function Figures({ info: { members, alarms, findings } }: { info: Cluster
       <Figure name="Database" value={largest && <Bytes value={largest.sizeBytes} />}>
         {share !== undefined && (
           <>
-            {formatShare(share)} of the quota, {formatBytes(largest!.quotaBytes!)}
+            {formatShare(share)} of the {formatBytes(largest!.quotaBytes!)} quota
             <Meter
               share={share}
               tone={level === "critical" ? "danger" : level ? "warning" : "accent"}

@@ -152,7 +152,7 @@ function Folders({
   const name = (row: FolderSpace) => {
     if (row === others) return <span class="muted">All smaller folders</span>;
     if (isLoose(row, prefix))
-      return <a href={href("/keys", { prefix })}>Keys in no further folder</a>;
+      return <a href={href("/keys", { prefix })}>Keys outside these folders</a>;
     return (
       <a class="row-link" href={spaceOf(keyOf(row))}>
         <Text class="mono" value={keyOf(row)} charactersMax={200} />

@@ -44,7 +44,7 @@ export function QueryForm({ scope, isComparing }: { scope: Scope; isComparing: b
     event.preventDefault();
     void apply.run(new FormData(event.currentTarget as HTMLFormElement));
   };
-  const point = hasTimes ? "15m ago, 10:05, 42" : "a revision";
+  const point = hasTimes ? "e.g. 15m ago, 10:05" : "a revision";
   const hints: Record<Name, string> = {
     by: "anybody",
     since: point,

@@ -4,7 +4,7 @@ import { bytesToKey } from "../../../../common/base/index.ts";
 import type { RollbackLeases } from "../../../console/api/value-types.ts";
 import { Badge } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
-import { counted } from "../../parts/bytes.tsx";
+import { counted, formatNumber } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Loaded, Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
@@ -91,8 +91,9 @@ export function RollbackDialog({ rollback, onClose, onDone }: Props) {
       footer={footer}
     >
       <p>
-        This takes <ScopeName scope={scope} /> back to revision {to}. It is one new change, which
-        you can undo, too.
+        This takes <ScopeName scope={scope} /> back to{" "}
+        {isUndo ? `the state before revision ${to + 1}` : `revision ${to}`}. It is one new change,
+        which you can undo, too.
       </p>
       {conflicts > 0 && (
         <Notice tone="danger">
@@ -177,8 +178,7 @@ function Plan({ preview, rollback: { scope, to } }: { preview: Preview; rollback
       ) : (
         <>
           <p class="muted">
-            <b>Preview:</b> {preview.changed} to change, {preview.added} to restore,{" "}
-            {preview.deleted} to delete
+            <b>Preview:</b> {summaryOf(preview)}
           </p>
           <Differences page={page} row={row} />
         </>
@@ -201,6 +201,11 @@ function LeasesOfRest({ scope, to, seen }: { scope: Scope; to: number; seen: num
   if (data !== undefined) return data.hasLease ? <LeaseWarning /> : null;
   const state = problem ? `is unknown: ${problem.message}` : "is being checked…";
   return <Notice>Whether one of the further keys has a lease {state}</Notice>;
+}
+
+function summaryOf(counts: Counts): string {
+  const kinds = (["changed", "added", "deleted"] as const).filter((kind) => counts[kind] > 0);
+  return kinds.map((kind) => `${formatNumber(counts[kind])} to ${LABELS[kind]}`).join(", ");
 }
 
 export function Skipped({ keys }: { keys: readonly KeyJson[] }) {

@@ -1,17 +1,17 @@
 /** The left side of the view: the field for a search, and the tree. */
 import { useEffect, useRef, useState } from "preact/hooks";
-import { concatBytes } from "../../../../common/base/index.ts";
+import { bytesToKey, concatBytes } from "../../../../common/base/index.ts";
 import type { Readable } from "../../../console/api/search-types.ts";
 import { LinkButton } from "../../parts/button.tsx";
 import { Icon } from "../../parts/icons.tsx";
-import { Empty, Loaded } from "../../parts/states.tsx";
+import { Empty, Loaded, Loading } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
 import { getJson, useLoad } from "../../shell/api.ts";
 import { keyOf, startsWith } from "../../shell/bytes.ts";
 import { href, navigate, useRoute } from "../../shell/router.ts";
-import { useListing } from "./listing.ts";
+import { type Listing, useListing } from "./listing.ts";
 import { folderOf, parentOf, unlessEmpty } from "./paths.ts";
-import { Branch, hasRows, Rows } from "./rows.tsx";
+import { hasRows, Rows, RowsOrNote } from "./rows.tsx";
 import { folderSource, searchSource, type Source } from "./sources.ts";
 import { Tree } from "./tree.tsx";
 
@@ -35,7 +35,7 @@ export function Browser({ prefix, rev }: Scope) {
       <SearchField isAtTop={prefix.length === 0} onDone={() => frame.current!.focus()} />
       <Tree frame={frame} onUp={goUp}>
         {q?.length ? (
-          <Results prefix={prefix} rev={rev} q={q} />
+          <Results key={source.id + bytesToKey(q)} prefix={prefix} rev={rev} q={q} />
         ) : (
           <Folder key={source.id} source={source} />
         )}
@@ -122,23 +122,38 @@ function Folder({ source }: { source: Source }) {
 /** The store finds a beginning at once, but must look at each key for the rest. */
 function Results({ prefix, rev, q }: Scope & { q: Uint8Array }) {
   const beginning = startsWith(q, prefix) ? q : concatBytes([prefix, q]);
-  const groups = [
-    { title: "Begins with", source: folderSource(beginning, rev) },
-    { title: "Contains", source: searchSource({ prefix, q, rev, except: beginning }) },
-  ];
+  const begins = useListing(folderSource(beginning, rev));
+  const contains = useListing(searchSource({ prefix, q, rev, except: beginning }));
+  if (isEmpty(begins) && isEmpty(contains)) {
+    const everywhere = prefix.length > 0 && (
+      <LinkButton href={href("/keys", { q, rev })}>Search all keys</LinkButton>
+    );
+    return (
+      <Empty title="No key matches" action={everywhere}>
+        The search reads the names of keys, and not their values.
+      </Empty>
+    );
+  }
+  // The cursor takes the first row that appears, which has to be the first result.
+  if (begins.load.data === undefined && begins.load.problem === undefined) return <Loading />;
+  const groups = Object.entries({ "Begins with": begins, Contains: contains });
   return (
     <>
-      {groups.map(({ title, source }) => (
-        <div key={source.id} role="group" aria-label={title}>
-          <p class="tree-heading" aria-hidden="true">
-            {title}
-          </p>
-          <Branch source={source} level={1} from={folderOf(prefix).length} whenEmpty="No match" />
-        </div>
-      ))}
+      {groups
+        .filter(([, listing]) => !isEmpty(listing))
+        .map(([title, listing]) => (
+          <div key={title} role="group" aria-label={title}>
+            <p class="tree-heading" aria-hidden="true">
+              {title}
+            </p>
+            <RowsOrNote listing={listing} level={1} from={folderOf(prefix).length} />
+          </div>
+        ))}
     </>
   );
 }
+
+const isEmpty = (listing: Listing): boolean => listing.load.data !== undefined && !hasRows(listing);
 
 /** A folder cannot be listed in part, so a user with few rights needs the way to their keys. */
 function Denied({ rev }: Pick<Scope, "rev">) {

@@ -1,31 +1,39 @@
 /** What changes right now below a prefix. */
-import { useRef, useState } from "preact/hooks";
+import { useEffect, useRef, useState } from "preact/hooks";
 import { Badge, type Tone } from "../../parts/badge.tsx";
 import { Button } from "../../parts/button.tsx";
 import { counted } from "../../parts/bytes.tsx";
 import { Text } from "../../parts/text.tsx";
 import { Time, useNow } from "../../parts/time.tsx";
 import { getJson, lost, useLoad } from "../../shell/api.ts";
-import { keyOf, type PairJson } from "../../shell/bytes.ts";
+import { keyOf, type PairJson, type Params } from "../../shell/bytes.ts";
 import { type Change, liveState, useLive } from "../../shell/live.ts";
 import { href, useRoute } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
 import { useStore } from "../../shell/store.ts";
+import { useThrottled } from "./listing.ts";
 
 const LINES_MAX = 30;
 const RATE_MS = 2000;
+/** The authors of new lines are read at most so often. */
+const AUTHORS_MS = 1000;
 
-type Line = Omit<Change, "lease"> & { readonly time: number | string | undefined };
+type Line = Omit<Change, "lease"> & {
+  readonly time: number | string | undefined;
+  readonly author?: string | undefined;
+};
+
+const NO_LINES: readonly Line[] = [];
 
 /** The component must have the prefix as its key. */
 export function Feed({ prefix }: { prefix: Uint8Array }) {
   const { server } = useSession();
   // etcd would have to replay its history for this.
   const earlier = useLoad(
-    async (signal) => (server === "quord" ? latestLines(prefix, signal) : []),
+    async (signal) => (server === "quord" ? latestLines({ prefix }, signal) : []),
     [],
   );
-  const [heard, setHeard] = useState<readonly Line[]>([]);
+  const [heard, setHeard] = useState(NO_LINES);
   const [paused, setPaused] = useState<readonly Line[] | undefined>(undefined);
   const counts = useRef<{ time: number; count: number }[]>([]);
   useLive(prefix, ({ changes }) => {
@@ -41,7 +49,9 @@ export function Feed({ prefix }: { prefix: Uint8Array }) {
   });
   const oldest = heard.at(-1)?.revision ?? Infinity;
   const before = earlier.data?.filter(({ revision }) => revision < oldest) ?? [];
-  const lines = paused ?? [...heard, ...before].slice(0, LINES_MAX);
+  const authors = useAuthors(prefix, server === "quord" ? heard : NO_LINES);
+  const named = (line: Line): Line => ({ ...line, author: authors.get(line.revision) });
+  const lines = paused ?? [...heard.map(named), ...before].slice(0, LINES_MAX);
   return (
     <section class="feed" aria-label="Latest changes">
       <div class="feed-head">
@@ -70,9 +80,21 @@ export function Feed({ prefix }: { prefix: Uint8Array }) {
   );
 }
 
-async function latestLines(prefix: Uint8Array, signal: AbortSignal): Promise<Line[]> {
-  type Json = PairJson & Pick<Line, "type" | "revision" | "time">;
-  const params = { prefix, limit: LINES_MAX, values: false };
+/** By revision. Events have no authors, so the history is asked for those of the lines. */
+function useAuthors(prefix: Uint8Array, lines: readonly Line[]): Map<number, string | undefined> {
+  const oldest = lines.at(-1)?.revision;
+  const { data = [], reload } = useLoad(
+    async (signal) => (oldest ? latestLines({ prefix, since: oldest - 1 }, signal) : []),
+    [],
+  );
+  const reloadSoon = useThrottled(reload, AUTHORS_MS);
+  useEffect(() => void (oldest && reloadSoon()), [lines[0]?.revision]);
+  return new Map(data.map(({ revision, author }) => [revision, author]));
+}
+
+async function latestLines(scope: Params, signal: AbortSignal): Promise<Line[]> {
+  type Json = PairJson & Pick<Line, "type" | "revision" | "time" | "author">;
+  const params = { ...scope, limit: LINES_MAX, values: false };
   const { changes } = await getJson<{ changes: Json[] }>("/v1/history", params, signal);
   return changes.map((json) => ({
     type: json.type,
@@ -80,6 +102,7 @@ async function latestLines(prefix: Uint8Array, signal: AbortSignal): Promise<Lin
     revision: json.revision,
     version: json.version,
     time: json.time,
+    author: json.author,
   }));
 }
 
@@ -113,7 +136,7 @@ function Pulse({
   );
 }
 
-function FeedLine({ line: { type, key, revision, version, time } }: { line: Line }) {
+function FeedLine({ line: { type, key, revision, version, time, author } }: { line: Line }) {
   const route = useRoute();
   const [word, tone]: [string, Tone] =
     type === "delete"
@@ -128,6 +151,11 @@ function FeedLine({ line: { type, key, revision, version, time } }: { line: Line
         <span class="grow truncate mono">
           <Text value={key} charactersMax={200} />
         </span>
+        {author && (
+          <span class="feed-author truncate">
+            <Text value={author} charactersMax={40} />
+          </span>
+        )}
         <span class="muted number optional">rev {revision}</span>
         <span class="muted feed-time">{time !== undefined && <Time value={time} />}</span>
       </a>

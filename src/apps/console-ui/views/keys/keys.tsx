@@ -94,14 +94,12 @@ function Actions({ prefix, isPast }: { prefix: Uint8Array; isPast: boolean }) {
   const title = (text: string) => <span class="keys-action">{text}</span>;
   return (
     <div class="keys-actions">
-      <LinkButton
-        kind="quiet"
-        icon="history"
-        href={href("/history", { prefix: unlessEmpty(prefix) })}
-      >
-        {title("History")}
-      </LinkButton>
-      <Button kind="quiet" icon="undo" onClick={() => open("past")}>
+      {prefix.length > 0 && (
+        <LinkButton kind="quiet" icon="history" href={href("/history", { prefix })}>
+          {title("Folder history")}
+        </LinkButton>
+      )}
+      <Button kind="quiet" icon="calendar" onClick={() => open("past")}>
         {title("As it was")}
       </Button>
       <Button kind="quiet" icon="download" onClick={() => open("export")}>

@@ -56,7 +56,7 @@ export function useListing(source: Source): Listing {
 const comesOrGoes = ({ type, version }: Change): boolean => type === "delete" || version === 1;
 
 /** Calls `act` at once, or if the last call is younger than `pauseMs`, once at the pause's end. */
-function useThrottled(act: () => void, pauseMs: number): () => void {
+export function useThrottled(act: () => void, pauseMs: number): () => void {
   const state = useRef({ timer: 0, lastAt: -Infinity }).current;
   useEffect(() => () => clearTimeout(state.timer), []);
   const run = () => {

@@ -22,19 +22,18 @@ interface Place {
   readonly from: number;
 }
 
-/** Loads a source, and shows its rows or a row that says why there are none. */
-export function Branch({
-  source,
-  whenEmpty,
-  ...place
-}: Place & { source: Source; whenEmpty: string }) {
-  const listing = useListing(source);
+function Branch({ source, ...place }: Place & { source: Source }) {
+  return <RowsOrNote listing={useListing(source)} {...place} />;
+}
+
+/** The rows of a listing, or one row that says why there are none. */
+export function RowsOrNote({ listing, ...place }: Place & { listing: Listing }) {
   const { data, problem } = listing.load;
   if (hasRows(listing)) return <Rows listing={listing} {...place} />;
   const failure = problem?.status === 403 ? "You may not read these keys" : problem?.message;
   return (
     <PlainRow level={place.level}>
-      <Text value={data === undefined ? (failure ?? "Loading…") : whenEmpty} />
+      <Text value={data === undefined ? (failure ?? "Loading…") : "No keys"} />
     </PlainRow>
   );
 }
@@ -137,7 +136,6 @@ function FolderRow(props: RowProps & { rev: number | undefined; isAlone: boolean
           source={folderSource(entry.bytes, rev)}
           level={level + 1}
           from={entry.bytes.length}
-          whenEmpty="No keys"
         />
       )}
     </>

@@ -57,6 +57,11 @@ function Locks({ answer: { locks, next, readAt } }: { answer: Timed<LocksAnswer>
       isOptional: true,
       cell: ({ holder }) => <ContenderName contender={holder} />,
     },
+    {
+      title: "User",
+      isOptional: true,
+      cell: ({ holder: { author } }) => author && <Text value={author} charactersMax={100} />,
+    },
     { title: "Held since", isOptional: true, cell: (lock) => <HeldSince lock={lock} /> },
     { title: "Time left", cell: ({ holder }) => <LeaseLeft contender={holder} readAt={readAt} /> },
     {

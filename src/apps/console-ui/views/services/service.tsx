@@ -12,7 +12,7 @@ import { Filter, Pager } from "../../parts/pager.tsx";
 import { Empty, Loaded, Notice } from "../../parts/states.tsx";
 import { Tabs } from "../../parts/tabs.tsx";
 import { Text } from "../../parts/text.tsx";
-import { Time } from "../../parts/time.tsx";
+import { Duration } from "../../parts/time.tsx";
 import { href, navigate, useRoute } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
 import { useDirectory } from "./directory.ts";
@@ -181,7 +181,7 @@ function Since({ instance: { sinceMs, sinceRevision } }: { instance: InstanceDet
   if (sinceMs > 0)
     return (
       <span class="muted small">
-        since <Time value={sinceMs} />
+        for <Duration sinceMs={sinceMs} />
       </span>
     );
   return sinceRevision > 0 ? <span class="muted small">since revision {sinceRevision}</span> : null;

@@ -16,7 +16,7 @@ export function KeyFacts({ stored }: { stored: Stored }) {
     By: stored.author && <Text value={stored.author} charactersMax={100} />,
     Size: <Bytes value={stored.value.length} />,
     Revision: modRevision,
-    "Created in": createRevision,
+    "First revision": createRevision,
     Version: formatNumber(version),
     Lease: lease ? (
       <a class="mono" href={href("/leases", { id: lease })}>
