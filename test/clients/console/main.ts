@@ -20,12 +20,14 @@ const text = { type: "string" } as const;
 const { values } = parseArgs({
   options: { only: text, server: text, screenshots: text, keep: { type: "boolean" } },
 });
+const kinds: Kind[] = values.server === undefined ? ["quord", "etcd"] : [values.server as Kind];
 
-async function chosenScenes(): Promise<[string, Scenes[string]][]> {
+async function chosenScenes(kind: Kind): Promise<[string, Scenes[string]][]> {
   const folder = join(import.meta.dirname, "scenes");
   const all: Record<string, Scenes[string]> = {};
   for (const file of readdirSync(folder)) {
-    const { scenes = {} }: { scenes?: Scenes } = await import(join(folder, file));
+    const exported: Partial<Record<string, Scenes>> = await import(join(folder, file));
+    const scenes = { ...exported["scenes"], ...(kind === kinds[0] && exported["browserScenes"]) };
     for (const [claim, scene] of Object.entries(scenes))
       all[`${file.slice(0, -3)}: ${claim}`] = scene;
   }
@@ -33,8 +35,8 @@ async function chosenScenes(): Promise<[string, Scenes[string]][]> {
 }
 
 async function playAll(kind: Kind): Promise<string[]> {
-  const scenes = await chosenScenes();
-  if (scenes.length === 0) return [`no scene matches ${values.only}`];
+  const scenes = await chosenScenes(kind);
+  if (scenes.length === 0) return kind === kinds[0] ? [`no scene matches ${values.only}`] : [];
   const stage = await Stage.start(kind);
   const problems: string[] = [];
   for (const [at, [name, scene]] of scenes.entries()) {
@@ -60,7 +62,6 @@ async function keep(kind: Kind): Promise<never> {
 }
 
 await runCommand("console", async () => {
-  const kinds: Kind[] = values.server === undefined ? ["quord", "etcd"] : [values.server as Kind];
   if (values.screenshots !== undefined) mkdirSync(values.screenshots, { recursive: true });
   if (values.keep) await keep(kinds[0]!);
   const problems: string[] = [];

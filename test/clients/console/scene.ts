@@ -14,6 +14,8 @@ const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.mi
 const WAIT_MS = Number(process.env["QUORD_SCENE_WAIT_MS"] ?? 45_000);
 const WIDE = { width: 1280, height: 800 };
 const NARROW = { width: 390, height: 800 };
+/** Without motion no spinner costs CPU time, and axe sees no color that is halfway to another. */
+const CONTEXT = { viewport: WIDE, ignoreHTTPSErrors: true, reducedMotion: "reduce" } as const;
 
 /** One tab. Its functions may be taken out of it. */
 export interface Tab {
@@ -36,7 +38,10 @@ export interface Scene extends Tab {
   newTab(at?: ConsoleProcess, options?: { readonly isSignedIn: boolean }): Promise<Tab>;
 }
 
-/** What a file of `scenes/` exports as `scenes`: claims, each with its proof. */
+/**
+ * Claims, each with its proof. A file of `scenes/` exports them as `scenes`, or as `browserScenes`
+ * if the kind of server has no part in them: those are played with one kind only.
+ */
 export type Scenes = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
 
 /** Rejects if the scene does, or if a page has thrown an error or broken its content policy. */
@@ -48,7 +53,7 @@ export async function play(
   const contexts: BrowserContext[] = [];
   const errors: string[] = [];
   const newTab: Scene["newTab"] = async (at = stage.console, options) => {
-    const context = await stage.browser.newContext({ viewport: WIDE, ignoreHTTPSErrors: true });
+    const context = await stage.browser.newContext(CONTEXT);
     contexts.push(context);
     context.setDefaultTimeout(WAIT_MS);
     context.on("weberror", (error) => errors.push(error.error().stack ?? String(error.error())));
@@ -80,21 +85,26 @@ export async function play(
   } catch (error) {
     if (folder) await contexts[0]?.pages()[0]?.screenshot({ path: join(folder, "failed.png") });
     errors.unshift((error as Error).stack ?? String(error));
+    const pages = contexts.flatMap((context) => context.pages());
+    errors.push(...(await Promise.all(pages.map(messagesOf))));
   } finally {
     await Promise.all(contexts.map((context) => context.close()));
   }
   if (errors.length > 0) throw new Error(errors.join("\n"));
 }
 
+/** Where a page is, and what it tells the person: the reason of a failure is often there. */
+async function messagesOf(page: Page): Promise<string> {
+  const messages = page.locator("[role=alert], [role=status], .state").allInnerTexts();
+  return `${page.url()} says ${JSON.stringify((await messages.catch(() => [])).filter(Boolean))}`;
+}
+
 async function expectAccessible(page: Page): Promise<void> {
   // What the debugger evaluates is not bound by the content policy.
   if (await page.evaluate("window.axe === undefined")) await page.evaluate(AXE);
-  const violations = await page.evaluate<AxeResults["violations"]>(`
-    Promise.allSettled(document.getAnimations()
-      .filter(({ effect }) => effect.getComputedTiming().endTime < 1000)
-      .map(({ finished }) => finished))
-    .then(() => axe.run({ resultTypes: ["violations"], preload: false }))
-    .then(({ violations }) => violations)`);
+  const violations = await page.evaluate<AxeResults["violations"]>(
+    `axe.run({ resultTypes: ["violations"], preload: false }).then((all) => all.violations)`,
+  );
   const serious = violations
     .filter(({ impact }) => impact === "serious" || impact === "critical")
     .flatMap(({ id, nodes }) => nodes.map((node) => `${id}: ${node.html}\n${node.failureSummary}`));

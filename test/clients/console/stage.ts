@@ -11,6 +11,16 @@ import { eventually } from "../../lib/until.ts";
 import { addUsers, fill, passwordOf, type UserName } from "./data.ts";
 import { ConsoleProcess } from "./process.ts";
 
+/** For each tab, Chromium would start processes for its address bar, and a spare one. */
+const FEATURES_OFF = [
+  ["WebUIOmniboxPopup", "WebUIOmniboxAimPopup", "WebUIOmniboxFullPopup"],
+  ["SpareRendererForSitePerProcess"],
+  // Playwright's own, which the flag replaces: they call other hosts, or disturb its control.
+  ["AimEnabled", "LensOverlay", "MediaRouter", "NetworkTimeServiceQuerying", "OptimizationHints"],
+  ["PreconnectToSearch", "HttpsUpgrades", "HttpsFirstBalancedModeAutoEnable", "PaintHolding"],
+  ["AvoidUnnecessaryBeforeUnloadCheckSync", "DestroyProfileOnBrowserClose"],
+];
+
 export class Stage {
   readonly kind: Kind;
   readonly pki = new Pki();
@@ -32,7 +42,8 @@ export class Stage {
   static async start(kind: Kind): Promise<Stage> {
     const stage = new Stage(kind);
     const executablePath = needProgram("chromium");
-    const launched = chromium.launch({ executablePath, args: [...QUIET_CHROMIUM] });
+    const args = [...QUIET_CHROMIUM, `--disable-features=${FEATURES_OFF.flat().join(",")}`];
+    const launched = chromium.launch({ executablePath, args });
     await stage.#startCluster(kind === "quord" ? 3 : 1);
     stage.client = stage.clientOf("root");
     await addUsers(stage.client);
@@ -107,7 +118,7 @@ export class Stage {
     for (const name of ["server", "root"]) this.pki.issue(name);
     while (this.endpoints.length < size)
       this.endpoints.push(`https://127.0.0.1:${await freePort()}`);
-    const flags = [...this.pki.serverFlags("server"), "--bcrypt-cost=4", "--election-timeout=2000"];
+    const flags = [...this.pki.serverFlags("server"), "--bcrypt-cost=4", "--election-timeout=5000"];
     this.cluster = await Cluster.start({
       programs: this.endpoints.map(() => this.kind),
       seat: (at) => ({

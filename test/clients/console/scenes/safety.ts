@@ -28,6 +28,27 @@ export const scenes: Scenes = {
     assert.equal(JSON.parse((await caller.ask("GET /api/session")).text).server, kind);
   },
 
+  "with --read-only the process refuses a write of the page": async ({ stage, newTab, client }) => {
+    const { page, goto } = await newTab(await stage.consoleOf(undefined, "--read-only"));
+    await goto("/keys");
+    await page
+      .getByText(/read.only/i)
+      .first()
+      .waitFor();
+    const status = (method: string) =>
+      page.evaluate(`fetch("/v1/keys/shop/name", {
+        method: "${method}",
+        headers: { authorization: "Bearer " + sessionStorage.getItem("quord.session") },
+      }).then(({ status }) => status)`);
+    assert.deepEqual(
+      [await status("GET"), await status("PUT"), await status("DELETE")],
+      [200, 403, 403],
+    );
+    assert.notEqual(await client.get("shop/name"), undefined);
+  },
+};
+
+export const browserScenes: Scenes = {
   "a page of another origin can neither read nor write": async ({ stage, page, client }) => {
     const server = createServer((_, response) => response.end("<!doctype html><body>"));
     await once(server.listen(0, "127.0.0.1").unref(), "listening");
@@ -67,24 +88,5 @@ export const scenes: Scenes = {
     await assert.rejects(page.addScriptTag({ content: "window.hasRun = true" }));
     await assert.rejects(page.addStyleTag({ content: "body { color: red }" }));
     await page.close();
-  },
-
-  "with --read-only the process refuses a write of the page": async ({ stage, newTab, client }) => {
-    const { page, goto } = await newTab(await stage.consoleOf(undefined, "--read-only"));
-    await goto("/keys");
-    await page
-      .getByText(/read.only/i)
-      .first()
-      .waitFor();
-    const status = (method: string) =>
-      page.evaluate(`fetch("/v1/keys/shop/name", {
-        method: "${method}",
-        headers: { authorization: "Bearer " + sessionStorage.getItem("quord.session") },
-      }).then(({ status }) => status)`);
-    assert.deepEqual(
-      [await status("GET"), await status("PUT"), await status("DELETE")],
-      [200, 403, 403],
-    );
-    assert.notEqual(await client.get("shop/name"), undefined);
   },
 };

@@ -285,20 +285,6 @@ export const scenes: Scenes = {
     assert.deepEqual(await below(client, "copy/"), await below(client, "odd/"));
   },
 
-  "a dialog keeps its folder when the browser goes back": async ({ page, client, goto }) => {
-    await client.put("back/kept", "");
-    await client.put("back/doomed/a", "");
-    await goto("/keys?prefix=back/");
-    await page.getByRole("treeitem", { name: "doomed/" }).click();
-    await button(page, "Delete folder").click();
-    await button(page, "Delete 1 key").waitFor();
-    await page.goBack();
-    await page.locator(".tree-row", { hasText: "kept" }).waitFor();
-    await button(page, "Delete 1 key").click();
-    await until(async () => (await stored(client, "back/doomed/a")) === undefined);
-    assert.equal(await stored(client, "back/kept"), "");
-  },
-
   "a dialog imports although other keys of the folder change": async ({ page, client, goto }) => {
     const file = { name: "a.json", mimeType: "", buffer: Buffer.from('{"a":"1","z":"1"}') };
     await goto("/keys?prefix=busy/");
@@ -318,6 +304,22 @@ export const scenes: Scenes = {
     await client.put("busy/heartbeat", "");
     assert.equal(await answerToImport(), 200);
     assert.equal(await stored(client, "busy/z"), "1");
+  },
+};
+
+export const browserScenes: Scenes = {
+  "a dialog keeps its folder when the browser goes back": async ({ page, client, goto }) => {
+    await client.put("back/kept", "");
+    await client.put("back/doomed/a", "");
+    await goto("/keys?prefix=back/");
+    await page.getByRole("treeitem", { name: "doomed/" }).click();
+    await button(page, "Delete folder").click();
+    await button(page, "Delete 1 key").waitFor();
+    await page.goBack();
+    await page.locator(".tree-row", { hasText: "kept" }).waitFor();
+    await button(page, "Delete 1 key").click();
+    await until(async () => (await stored(client, "back/doomed/a")) === undefined);
+    assert.equal(await stored(client, "back/kept"), "");
   },
 
   "a dialog stays open until the person agrees to lose its text": async ({ page, goto }) => {
