@@ -1,5 +1,6 @@
 import { constants } from "node:fs";
 import { join } from "node:path";
+import { allocBytes } from "../../common/base/index.ts";
 import { snapDatabaseName } from "../wal/index.ts";
 import { type FileIo, orDiskError, renameFile, writeFully } from "./file-io.ts";
 
@@ -8,6 +9,8 @@ import { type FileIo, orDiskError, renameFile, writeFully } from "./file-io.ts";
  * syncs. The next bytes are written meanwhile.
  */
 const SYNC_BYTES = 16 * 1024 * 1024;
+/** A socket gives 64 KiB at a time, and a trip to a thread for so few bytes costs too much. */
+const BLOCK_BYTES = 1024 * 1024;
 
 /**
  * A database that a leader sends. It has a temporary name until it is complete and synced. One call
@@ -18,8 +21,14 @@ export class ReceivedFile {
   readonly #directory: string;
   readonly #name: string;
   readonly #fd: number;
-  #bytes = 0;
+  /** One block gathers bytes while the other is written. */
+  #gathering = allocBytes(BLOCK_BYTES);
+  #other = allocBytes(BLOCK_BYTES);
+  #gathered = 0;
+  /** Bytes before those that gather. */
+  #offset = 0;
   #unsynced = 0;
+  #writing: Promise<void> = Promise.resolve();
   #syncing: Promise<void> = Promise.resolve();
   #isClosed = false;
 
@@ -39,24 +48,28 @@ export class ReceivedFile {
   }
 
   get sizeBytes(): number {
-    return this.#bytes;
+    return this.#offset + this.#gathered;
   }
 
-  /** Appends bytes. The caller may reuse their memory afterwards. Throws DiskError. */
+  /**
+   * Appends bytes. The caller may reuse their memory afterwards. Throws DiskError, which may be that
+   * of earlier bytes.
+   */
   async write(bytes: Uint8Array): Promise<void> {
-    await writeFully(this.#io, { fd: this.#fd, path: this.#path }, bytes, this.#bytes);
-    this.#bytes += bytes.length;
-    this.#unsynced += bytes.length;
-    if (this.#unsynced < SYNC_BYTES) return;
-    await this.#syncing;
-    this.#syncing = this.#sync();
-    // The next wait for this sync reports its error.
-    this.#syncing.catch(() => {});
+    for (let at = 0; at < bytes.length; ) {
+      const part = bytes.subarray(at, at + BLOCK_BYTES - this.#gathered);
+      this.#gathering.set(part, this.#gathered);
+      this.#gathered += part.length;
+      at += part.length;
+      if (this.#gathered === BLOCK_BYTES) await this.#sendBlock();
+    }
   }
 
   /** Gives the complete file its name. Throws DiskError, and then the file is removed. */
   async finish(index: number): Promise<void> {
     try {
+      await this.#sendBlock();
+      await this.#writing;
       await this.#syncing;
       await this.#sync();
       await this.#close();
@@ -78,6 +91,26 @@ export class ReceivedFile {
     return join(this.#directory, this.#name);
   }
 
+  /** Begins to write the gathered bytes, once the block before them is written. */
+  async #sendBlock(): Promise<void> {
+    await this.#writing;
+    this.#writing = this.#writeBlock(this.#gathering.subarray(0, this.#gathered), this.#offset);
+    // The next wait for this write reports its error.
+    this.#writing.catch(() => {});
+    [this.#gathering, this.#other] = [this.#other, this.#gathering];
+    this.#offset += this.#gathered;
+    this.#gathered = 0;
+  }
+
+  async #writeBlock(block: Uint8Array, offset: number): Promise<void> {
+    await writeFully(this.#io, { fd: this.#fd, path: this.#path }, block, offset);
+    this.#unsynced += block.length;
+    if (this.#unsynced < SYNC_BYTES) return;
+    await this.#syncing;
+    this.#syncing = this.#sync();
+    this.#syncing.catch(() => {});
+  }
+
   async #sync(): Promise<void> {
     this.#unsynced = 0;
     await orDiskError(this.#io.sync(this.#fd), { path: this.#path, doing: "sync" });
@@ -86,6 +119,7 @@ export class ReceivedFile {
   async #close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    await this.#writing.catch(() => {});
     await this.#syncing.catch(() => {});
     await this.#io.close(this.#fd);
   }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { test } from "node:test";
 import { EMPTY_CONF_STATE } from "../../wire/proto/index.ts";
 import { decodeSnapFile } from "../wal/index.ts";
@@ -52,6 +53,32 @@ test("a received database gets its name when it is whole, then takes the place o
   assert.ok(!(await snapshots.hasDatabase(8)));
   await snapshots.adoptDatabase(9);
   assert.deepEqual(files.contents("/snap/db"), Uint8Array.from([1, 2, 3]));
+});
+
+test("a received database is written in large blocks, and is whole", async (t) => {
+  const { files, snapshots } = make();
+  const sent = randomBytes(3_000_000);
+  const write = t.mock.method(files, "write");
+  const file = await snapshots.createDatabase();
+  const part = new Uint8Array(60_000);
+  for (let at = 0; at < sent.length; at += part.length) {
+    part.set(sent.subarray(at, at + part.length));
+    await file.write(part);
+  }
+  await file.finish(9);
+  assert.equal(write.mock.callCount(), 3);
+  assert.ok(sent.equals(files.contents("/snap/0000000000000009.snap.db")));
+});
+
+test("a write that fails beside the next bytes fails the database", async (t) => {
+  const { files, snapshots } = make();
+  const file = await snapshots.createDatabase();
+  t.mock.method(files, "write", () => Promise.reject(systemError("ENOSPC", "write", "file")), {
+    times: 1,
+  });
+  await file.write(new Uint8Array(1024 * 1024 + 1));
+  await assert.rejects(file.finish(9), DiskError);
+  assert.deepEqual(await files.readdir("/snap"), []);
 });
 
 test("a database that ends early leaves nothing", async () => {
