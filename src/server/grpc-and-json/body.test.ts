@@ -1,9 +1,15 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import type { PlainCall } from "../../wire/grpc/index.ts";
-import { Http1Connection } from "../../wire/http1/index.ts";
+import type { Socket } from "node:net";
+import { PassThrough } from "node:stream";
+import { after, before, describe, test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { PlainCall, ServerCall } from "../../wire/grpc/index.ts";
+import { Http1Connection, type Http1Request } from "../../wire/http1/index.ts";
 import { Body, TOO_MANY_BODIES } from "./body.ts";
-import { type Exchange, Http1Exchange, Http2Exchange } from "./exchange.ts";
+import { type Exchange, Http1Exchange, Http1Head, Http2Exchange } from "./exchange.ts";
+import { Gateway } from "./gateway.ts";
+import { Intake } from "./intake.ts";
+import { WebSocketExchange } from "./web-socket.ts";
 
 const LONG = Buffer.alloc(10 * 1024 * 1024);
 const ignore = (): void => {};
@@ -33,8 +39,13 @@ function overHttp1(bytes: Uint8Array): Upload {
   return { exchange, isTaken, leave: () => connection.abort() };
 }
 
+function plainCall(whenRoom: PlainCall["whenRoom"] = (work) => work()): PlainCall {
+  const head = { method: "POST", path: "/", remote: "@", fields: [], isOpen: true };
+  return { ...head, whenRoom, respond: ignore, write: ignore, end: ignore } as unknown as PlainCall;
+}
+
 function overHttp2(bytes: Uint8Array): Upload {
-  const call = { path: "/", respond: ignore, write: ignore, end: ignore } as unknown as PlainCall;
+  const call = plainCall();
   const exchange = new Http2Exchange(call);
   let isTaken = false;
   exchange.readBody(LONG.length, (body) => (isTaken = typeof body !== "string"));
@@ -70,4 +81,86 @@ test("uploads that have stalled give way to one that moves", (t) => {
     refused.map((body) => bodies.indexOf(body)),
     [1],
   );
+});
+
+describe("with room for one more long body", () => {
+  const PADDED = Buffer.from("{}".padEnd(60_000));
+  const others = new Body(Infinity);
+  before(() => {
+    others.add(Buffer.alloc(128 * 1024 * 1024 - 100_000));
+    others.whole();
+  });
+  after(() => others.release());
+
+  function hasRoom(): boolean {
+    const upload = overHttp1(PADDED);
+    upload.leave();
+    return upload.isTaken;
+  }
+
+  /** Resolves with the call that the gateway makes of the request which `send` sends. */
+  function callOf(exchange: Exchange, path: string, send: () => void): Promise<ServerCall> {
+    return new Promise((onCall) => {
+      new Gateway({ onCall, messageBytesMax: LONG.length }).serve(exchange, path, {});
+      send();
+    });
+  }
+
+  test("the upload of a client that leaves its earlier answers unread gives way", (t) => {
+    const waiting: (() => void)[] = [];
+    const call = plainCall((work) => waiting.push(work));
+    const exchange = new Http2Exchange(call);
+    t.after(() => call.onCancel());
+    let served: unknown;
+    exchange.readBody(LONG.length, (body) => exchange.whenRoom(() => (served = body)));
+    call.onData(PADDED);
+    call.onEnd();
+    assert.ok(hasRoom());
+    // A request that has had its turn must not wait for a second one: it holds a place already.
+    waiting.shift()!();
+    assert.deepEqual([served, waiting], [TOO_MANY_BODIES, []]);
+  });
+
+  for (const path of ["/v3/lock/lock", "/v3/election/campaign", "/v3/election/observe"]) {
+    test(`a call of ${path}, which may wait for ever, holds no room`, async (t) => {
+      const call = plainCall();
+      t.after(() => call.onCancel());
+      await callOf(new Http2Exchange(call), path, () => (call.onData(PADDED), call.onEnd()));
+      assert.ok(hasRoom());
+    });
+  }
+
+  test("a stream over HTTP/1.1 that has no answer yet holds no room", async (t) => {
+    const head = { method: "POST", target: "/", fields: [] };
+    const request = { head, read: ignore, bufferedBytes: 0 } as unknown as Http1Request;
+    const exchange = new Http1Exchange(request, { peer: "", whenRoom: ignore });
+    t.after(() => request.onGone());
+    const call = await callOf(
+      exchange,
+      "/v3/watch",
+      () => (request.onData(PADDED), request.onEnd()),
+    );
+    await new Promise((resolve) => (call.onHalfClose = resolve));
+    assert.ok(hasRoom());
+  });
+
+  test("the first message of a WebSocket holds its room until the answer begins", async (t) => {
+    const request = { head: { method: "GET", target: "/", fields: [] } } as unknown as Http1Request;
+    const socket = Object.assign(new PassThrough(), { write: ignore }) as unknown as Socket;
+    t.after(() => socket.emit("close"));
+    const handshake = { accept: "", protocol: undefined };
+    const exchange: Exchange & WebSocketExchange = new WebSocketExchange(
+      new Http1Head(request, ""),
+      socket,
+      handshake,
+    );
+    exchange.readBody(LONG.length, ignore);
+    const frameHead = [0x81, 0xfe, PADDED.length >> 8, PADDED.length & 0xff, 0, 0, 0, 0];
+    const intake = new Intake({ turnIsSpent: () => false, soon: setImmediate });
+    exchange.start(Buffer.concat([Buffer.from(frameHead), PADDED]), intake);
+    await nextTurn();
+    assert.ok(!hasRoom());
+    exchange.begin(200, {});
+    assert.ok(hasRoom());
+  });
 });

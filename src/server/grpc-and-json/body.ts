@@ -9,7 +9,7 @@ const SHORT_BODY_BYTES = 16 * 1024;
 export const TOO_MANY_BODIES = "too many long request bodies are under way";
 
 let heldBytes = 0;
-/** Long bodies that are still arriving. The first has been silent for the longest time. */
+/** Long bodies that no handler has taken yet. The first has been silent for the longest time. */
 const arriving = new Set<Body>();
 
 /** Collects a body, up to its own limit and the bound for all. The rest is read and dropped. */
@@ -23,6 +23,11 @@ export class Body {
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
+  }
+
+  /** Whether it counts against the bound for all. */
+  get isLong(): boolean {
+    return this.#length > SHORT_BODY_BYTES;
   }
 
   add(chunk: Uint8Array): void {
@@ -39,7 +44,7 @@ export class Body {
     return this.#chunks?.take() ?? TOO_MANY_BODIES;
   }
 
-  /** Call when the request is answered or gone: until then, its handler holds the bytes. */
+  /** Call when the request is answered or gone, or its handler holds the bytes no longer. */
   release(): void {
     arriving.delete(this);
     heldBytes -= this.#held;
@@ -49,7 +54,7 @@ export class Body {
 
   /** Counts what has arrived. Returns whether there is room for it. Stalled uploads give way. */
   #hold(): boolean {
-    if (this.#length <= SHORT_BODY_BYTES) return true;
+    if (!this.isLong) return true;
     heldBytes += this.#length - this.#held;
     this.#held = this.#length;
     arriving.delete(this);

@@ -51,6 +51,11 @@ export interface Exchange extends RequestHead {
     feed: (bytes: Uint8Array) => void,
     end: (problem?: string) => void,
   ): void;
+  /**
+   * The body ceases to count against the bound for all, as it does when the response begins. For a
+   * request that was read, and whose response may take any time.
+   */
+  releaseBody(): void;
   /** See `ServerCall`. */
   whenRoom(work: () => void): void;
   /** The whole response. */
@@ -181,6 +186,10 @@ export class Http1Exchange extends Http1Head implements Exchange {
     });
   }
 
+  releaseBody(): void {
+    this.#body?.release();
+  }
+
   respond(status: number, fields: Fields, body: string | Uint8Array): void {
     this.#body?.release();
     this.request.respond(status, fields, bytesOf(body));
@@ -211,6 +220,8 @@ export class Http2Exchange implements Exchange {
   readonly tls: TlsClient | undefined;
   readonly #call: PlainCall;
   #body: Body | undefined;
+  /** The request has its place among the answers in the making, and keeps it until its end. */
+  #hasRoom = false;
 
   constructor(call: PlainCall, tls?: TlsClient) {
     this.tls = tls;
@@ -250,7 +261,9 @@ export class Http2Exchange implements Exchange {
   readBody(bytesMax: number, done: (body: Uint8Array | string) => void): void {
     const body = (this.#body = new Body(bytesMax));
     this.#call.onData = (bytes) => body.add(bytes);
-    this.#call.onEnd = () => done(body.whole());
+    const take = (): void => done(body.whole());
+    // A client that reads no answers never has room. Until it is taken, its body can give way.
+    this.#call.onEnd = () => (body.isLong ? this.whenRoom(take) : take());
   }
 
   readStream(
@@ -262,8 +275,17 @@ export class Http2Exchange implements Exchange {
     this.#call.onEnd = () => end();
   }
 
+  releaseBody(): void {
+    this.#body?.release();
+  }
+
   whenRoom(work: () => void): void {
-    this.#call.whenRoom(work);
+    if (!this.#call.isOpen) return;
+    if (this.#hasRoom) return work();
+    this.#call.whenRoom(() => {
+      this.#hasRoom = true;
+      work();
+    });
   }
 
   respond(status: number, fields: Fields, body: string | Uint8Array): void {

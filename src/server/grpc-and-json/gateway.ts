@@ -6,6 +6,7 @@ import {
   type MethodStats,
 } from "../../wire/grpc/index.ts";
 import { CODE, fail, jsonToProtobuf } from "../../wire/proto/index.ts";
+import { METHODS } from "../api/index.ts";
 import { TOO_MANY_BODIES } from "./body.ts";
 import type { Exchange, Fields } from "./exchange.ts";
 import { GatewayCall } from "./gateway-call.ts";
@@ -79,6 +80,9 @@ export class Gateway {
       return reply.fail({ code: CODE.invalidArgument, message: read.text });
     }
     const call = this.#begin(route, exchange, reply, timeoutMs);
+    // Such a call waits for other clients. From here on it holds no more than one over gRPC.
+    if (route.type !== "unary" || METHODS.get(route.method)?.kind === "waiting")
+      exchange.releaseBody();
     const message = read.kind === "message" ? read.message : EMPTY_BYTES;
     if (call.isOpen) this.#receive(call, message);
     if (call.isOpen) call.onHalfClose(call);
@@ -93,6 +97,7 @@ export class Gateway {
     const begun = () =>
       (requests ??= this.#requestsOf(
         route,
+        exchange,
         this.#begin(route, exchange, reply, timeoutMs ?? undefined),
       ));
     exchange.readStream(
@@ -108,13 +113,16 @@ export class Gateway {
     );
   }
 
-  #requestsOf(route: Route, call: GatewayCall): RequestStream {
+  #requestsOf(route: Route, exchange: Exchange, call: GatewayCall): RequestStream {
     const options = { schema: route.request, bytesMax: this.#bodyBytesMax, intake: this.#reading };
     return new RequestStream(options, {
       isOpen: () => call.isOpen,
       unreadBytes: () => call.bufferedBytes,
       message: (message) => this.#receive(call, message),
-      end: () => call.onHalfClose(call),
+      end: () => {
+        exchange.releaseBody();
+        call.onHalfClose(call);
+      },
       overflow: () => call.end(fail("tooManyRequests")),
     });
   }

@@ -171,17 +171,24 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
     this.#onMessageEnd = () => feed(Uint8Array.of(NEWLINE));
   }
 
+  releaseBody(): void {
+    this.#body?.release();
+  }
+
   /** `goOn` already stops reading while the client does not read, so the work need not wait. */
   whenRoom(work: () => void): void {
     work();
   }
 
   respond(_status: number, _fields: Fields, body: string): void {
+    this.releaseBody();
     this.write(`${body}\n`);
     this.end();
   }
 
-  begin(): void {}
+  begin(): void {
+    this.releaseBody();
+  }
 
   write(part: string | Uint8Array): void {
     if (this.#isOver) return;
@@ -220,7 +227,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   }
 
   #gone(): void {
-    this.#body?.release();
+    this.releaseBody();
     this.#isOver = true;
     this.onGone();
   }

@@ -1,3 +1,4 @@
+import { EMPTY_BYTES } from "../../common/base/index.ts";
 import { StatusError } from "../../client/core/index.ts";
 import { type Exchange, TOO_MANY_BODIES } from "../grpc-and-json/index.ts";
 import type { Backend } from "./backends/backend.ts";
@@ -36,7 +37,9 @@ export class HttpApi {
   /** `body` is a text if there is none, see `Exchange.readBody`. */
   serve(exchange: Exchange, body: Uint8Array | string): void {
     const reply = new Reply(exchange);
-    this.#answer(exchange, body, reply).catch((error: unknown) => {
+    // No read uses a body. A stream would keep it for ever, outside of the bound for all bodies.
+    const isUnused = exchange.method === "GET" && typeof body !== "string";
+    this.#answer(exchange, isUnused ? EMPTY_BYTES : body, reply).catch((error: unknown) => {
       const problem = this.#problemOf(error);
       reply.fail(this.#options.reword?.(problem) ?? problem);
     });
