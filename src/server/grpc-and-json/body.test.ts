@@ -138,7 +138,7 @@ describe("with room for one more long body", () => {
     const call = await callOf(
       exchange,
       "/v3/watch",
-      () => (request.onData(PADDED), request.onEnd()),
+      () => (request.onData(PADDED), request.onEnd(undefined)),
     );
     await new Promise((resolve) => (call.onHalfClose = resolve));
     assert.ok(hasRoom());
