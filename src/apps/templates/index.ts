@@ -3,8 +3,8 @@
  * atomically, and followed by a reload. Whatever fails, the old file stays.
  *
  * Read `options.ts` first, then `keeper.ts`, which follows `inputs.ts`, renders `template.ts` and
- * replaces `target.ts`. `language.ts` sets up Liquid; `quoting.ts` and `places.ts` keep values
- * from becoming code.
+ * replaces `target.ts`. `language.ts` and `renderer.ts` set up Liquid; `quoting.ts` and
+ * `places.ts` keep values from becoming code.
  */
 export type { Sources } from "./inputs.ts";
 export { type RunningTemplate, startTemplate } from "./keeper.ts";

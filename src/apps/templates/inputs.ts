@@ -57,7 +57,7 @@ export class Inputs {
       if (length >= minInstances) continue;
       return lacking(`healthy instances of ${name}: ${length}, min-instances: ${minInstances}`);
     }
-    return { kind: "ready", snapshot: { prefix, pairs, services } };
+    return { kind: "ready", snapshot: { pairs, services } };
   }
 }
 

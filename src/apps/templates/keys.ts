@@ -7,14 +7,29 @@ import {
   prefixEnd,
 } from "../../client/core/index.ts";
 import { type Copy, RangeFollower } from "../../client/recipes/index.ts";
-import { bytesToKey, textToBytes } from "../../common/base/index.ts";
+import { bytesToAnyText, bytesToKey, textToBytes } from "../../common/base/index.ts";
 import { api, type KeyRange } from "../../wire/proto/index.ts";
 
 const PAGE_SIZE = 500;
 /** Time for one read. */
 const READ_MS = 5_000;
 
-export type Pair = Pick<api.KeyValue, "key" | "value">;
+/** A key and its value, decoded once for all renderings. */
+export interface Pair {
+  /** The key's bytes as characters, which sort as the bytes do. */
+  readonly key: string;
+  /** The key without the prefix. */
+  readonly name: string;
+  readonly value: string;
+}
+
+export function pairOf(
+  { key, value }: Pick<api.KeyValue, "key" | "value">,
+  prefixBytes: number,
+): Pair {
+  const name = bytesToAnyText(key.subarray(prefixBytes));
+  return { key: bytesToKey(key), name, value: bytesToAnyText(value) };
+}
 
 /** A watched copy of the keys of a prefix. It always shows the state of one revision. */
 export class Keys implements Copy {
@@ -78,8 +93,8 @@ export class Keys implements Copy {
     this.#onChange();
   }
 
-  /** A view would keep the whole message in memory. */
-  #put({ key, value }: Pair): void {
-    this.#pairs.set(bytesToKey(key), { key: new Uint8Array(key), value: new Uint8Array(value) });
+  #put(stored: api.KeyValue): void {
+    const pair = pairOf(stored, this.#range.key.length);
+    this.#pairs.set(pair.key, pair);
   }
 }

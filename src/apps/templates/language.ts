@@ -3,19 +3,15 @@ import {
   AssignTag,
   CaptureTag,
   type Context,
-  EchoTag,
-  Filter,
   type FilterImplOptions,
   filters,
   Liquid,
-  Output as OutputPart,
-  type Template as Part,
   toValue,
-  toValueSync,
   type Value,
 } from "liquidjs";
-import { Output, Written } from "./output.ts";
-import { escape, json, nginx, number, plain, raw, shell } from "./quoting.ts";
+import { Output } from "./output.ts";
+import { number, raw, WRITING_FILTERS } from "./quoting.ts";
+import { renderParts } from "./renderer.ts";
 import { type Dictionary, dictionary, isDictionary } from "./variables.ts";
 
 /** Characters and items of lists that all filters and ranges of one rendering may make. */
@@ -25,11 +21,6 @@ const ITEMS_MAX = 2 ** 24;
 const REMOVED_TAGS = ["include", "render", "layout", "block", "cycle", "tablerow"];
 /** With `sample`, an unchanged state would give a new file. */
 const REMOVED_FILTERS = ["sample", "jsonify", "inspect"];
-
-/** The filters that put their own quotes around a value. */
-export const QUOTING_FILTERS = { json, yaml: json, shell, nginx };
-/** After any other filter, a value must be `plain`. */
-const WRITING_FILTERS = { ...QUOTING_FILTERS, escape, raw };
 
 type Handler = Extract<FilterImplOptions, (...args: never[]) => unknown>;
 
@@ -45,11 +36,8 @@ class StrictAssignTag extends AssignTag {
 class CheckedCaptureTag extends CaptureTag {
   override *render(context: Context): Generator<unknown, void, string> {
     const output = new Output();
-    yield liquid.renderer.renderTemplates(this.templates, context, output);
-    (context.bottom() as Dictionary)[this.variable] = yield* output.checked() as Generator<
-      unknown,
-      string
-    >;
+    yield renderParts(this.templates, context, output);
+    (context.bottom() as Dictionary)[this.variable] = yield output.checked();
   }
 }
 
@@ -64,6 +52,7 @@ export const liquid = new Liquid({
   // Without a locale, Liquid loads the tables of Intl to find one.
   locale: "en-US",
 });
+liquid.renderer.renderTemplates = renderParts;
 for (const name of REMOVED_TAGS) delete liquid.tags[name];
 for (const name of REMOVED_FILTERS) liquid.unregisterFilter(name);
 liquid.registerTag("assign", StrictAssignTag);
@@ -75,40 +64,6 @@ liquid.registerFilter("number", counted(number));
 liquid.registerFilter("under", under);
 liquid.registerFilter("size", size);
 liquid.registerFilter("split", split);
-
-/** Parses a template for an `Output`. Throws `LiquidError`. */
-export function parse(text: string): Part[] {
-  const parts = liquid.parse(text);
-  for (const part of allParts(parts)) {
-    const chain = writtenBy(part)?.filters;
-    chain?.push(lastStep(part, chain.at(-1)?.name ?? ""));
-  }
-  return parts;
-}
-
-/** The parts, and all parts within them. */
-export function* allParts(parts: readonly Part[]): Generator<Part> {
-  for (const part of parts) {
-    yield part;
-    if (part.children !== undefined) yield* allParts(toValueSync(part.children(false, true)));
-  }
-}
-
-/** The expression that a part writes, if it is `{{ … }}` or `echo`. */
-export function writtenBy(part: Part): Value | undefined {
-  if (part instanceof OutputPart) return part.value;
-  return part instanceof EchoTag ? ([...part.arguments()][0] as Value | undefined) : undefined;
-}
-
-/** A filter without a name, which tells `Output` how a text was made, and by which part. */
-function lastStep(part: Part, filter: string): Filter {
-  const textOf = Object.hasOwn(WRITING_FILTERS, filter) ? String : counted(plain);
-  const token = { name: "", args: [] } as unknown as ConstructorParameters<typeof Filter>[0];
-  const handler: Handler = function (value: unknown): Written {
-    return new Written(textOf.call(this, value) as string, filter, part);
-  };
-  return new Filter(token, handler, liquid);
-}
 
 /** Counts the text that a filter makes against the limit of memory. */
 function counted(write: (value: unknown, option?: number) => string): Handler {

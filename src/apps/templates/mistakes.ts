@@ -5,10 +5,13 @@ import {
   type Template as Part,
   Tokenizer,
   type TopLevelToken,
+  toValueSync,
   TypeGuards,
   Value,
 } from "liquidjs";
-import { allParts, liquid, QUOTING_FILTERS, writtenBy } from "./language.ts";
+import { liquid } from "./language.ts";
+import { QUOTING_FILTERS } from "./quoting.ts";
+import { writtenBy } from "./renderer.ts";
 
 export interface Mistake {
   /** The line and the column, both from 1. */
@@ -74,10 +77,18 @@ function keepsQuotedText(part: Part): boolean {
   return names.at(-1) === "raw" && !isQuoting(names.at(-2)) && names.some(isQuoting);
 }
 
-/** The names of the filters that the template's author has written in a part. */
+/** The names of all filters of a part, in their order. */
 function filtersOf(part: Part): string[] {
   const values = [...(part.arguments?.() ?? [])].filter((value) => value instanceof Value);
-  return values.flatMap(({ filters }) => filters.map(({ name }) => name)).filter(Boolean);
+  return values.flatMap(({ filters }) => filters.map(({ name }) => name));
+}
+
+/** The parts, and all parts within them. */
+function* allParts(parts: readonly Part[]): Generator<Part> {
+  for (const part of parts) {
+    yield part;
+    if (part.children !== undefined) yield* allParts(toValueSync(part.children(false, true)));
+  }
 }
 
 function isQuoting(filter = ""): boolean {

@@ -74,7 +74,7 @@ const TOKENS = new Map(
 /** The first value that its place would not keep a value. The spans are in the file's order. */
 export function* misplacedIn<S extends Span>(
   text: string,
-  spans: readonly S[],
+  spans: Iterable<S>,
 ): Slices<Misplaced<S> | undefined> {
   const budget = new SliceBudget();
   const cursors = new Map([...TOKENS.values()].map((token) => [token, new Cursor(text, token)]));
@@ -140,7 +140,7 @@ class Delimiters {
   #lineEnd = -1;
 
   constructor(text: string) {
-    const starts = text.matchAll(/(?<!<)<<-?[ \t]*([^\s;&|<>()]+)/g);
+    const starts = text.matchAll(/<<-?[ \t]*([^\s;&|<>()]+)/g);
     this.#text = text;
     this.#words = new Set(Array.from(starts, ([, word]) => word!.replace(/['"\\]/g, "")));
   }

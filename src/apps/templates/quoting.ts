@@ -17,12 +17,20 @@ const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
  */
 const ESCAPED_IN_JSON = /(?<=\*)\/|[<'$`\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
 
+/** Text of which JSON escapes nothing, as most values are. */
+const SAME_IN_JSON = /^[ !#%&()+-;=-[\]-_a-~]*$/;
+
 /** These could also give an attribute a value, or end a string in a page's script. */
 const ESCAPED_IN_HTML = /[&<>"'=`$()\\\r\n]/g;
 const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;" };
 
 /** nginx has no escape for `$`. It does read `\n`, which would begin a new header. */
 const NOT_IN_NGINX = /[$\p{Cc}]/u;
+
+/** The filters that put their own quotes around a value. */
+export const QUOTING_FILTERS = { json, yaml: json, shell, nginx };
+/** After any other filter, a value must be `plain`. */
+export const WRITING_FILTERS = { ...QUOTING_FILTERS, escape, raw };
 
 /** Text, a number or a boolean as it is. */
 export function raw(value: unknown): string {
@@ -52,7 +60,8 @@ export function number(value: unknown): string {
 /** JSON that is also YAML 1.1 and 1.2. Stored text is always a string. */
 export function json(value: unknown, indent?: number): string {
   checkPresent(value);
-  // Most values are one text, for which a replacer would double the time.
+  if (typeof value === "string" && SAME_IN_JSON.test(value)) return `"${value}"`;
+  // A replacer would double the time for one text.
   const isText = typeof value === "string" && value.isWellFormed();
   return (isText ? JSON.stringify(value) : JSON.stringify(value, checkUnicode, indent)).replace(
     ESCAPED_IN_JSON,
@@ -77,7 +86,7 @@ export function nginx(value: unknown): string {
 }
 
 /** Text of a page, or the value of an attribute in quotes. */
-export function escape(value: unknown): string {
+function escape(value: unknown): string {
   return raw(value).replace(ESCAPED_IN_HTML, (it) => ENTITIES[it] ?? `&#${it.charCodeAt(0)};`);
 }
 

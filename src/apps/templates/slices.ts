@@ -67,6 +67,6 @@ class Run {
   }
 }
 
-function isWork(value: unknown): value is Work {
+export function isWork(value: unknown): value is Work {
   return typeof (value as Partial<Work> | undefined)?.throw === "function";
 }

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Context } from "liquidjs";
+import { Context, Liquid } from "liquidjs";
 import type { Instance } from "../../client/directory/index.ts";
 import { liquid } from "./language.ts";
+import { Output } from "./output.ts";
+import { renderParts } from "./renderer.ts";
 import { runInSlices } from "./slices.ts";
 import { Template } from "./template.ts";
 import { render } from "./testkit.ts";
@@ -88,6 +90,14 @@ test("a value that is more than a word needs a filter, on every way into the fil
   );
 });
 
+test("Liquid's tags write what they write in Liquid's own loop over the parts", async () => {
+  const source = `{% raw %}{{ a }}{% endraw %}{% comment %}b{% endcomment %}{% # c %} {% echo %}
+    {%- for i in (1..5) %}{% if i == 2 %}{% continue %}{% elsif i == 4 %}{% break %}{% endif -%}
+    {% case i %}{% when 1 %}one{% else %}{{ i }}{% endcase %}{% increment n %}{% endfor %}
+    {% unless false %}{% capture d %} {{ 1 | plus: 1 }}{% endcapture %}{{ d | strip }}{% endunless %}`;
+  assert.equal(await render(source), await new Liquid().parseAndRender(source));
+});
+
 test("a value is never a template", async () => {
   const values = { x: "{{ keys.secret }}", secret: "s" };
   assert.equal(await render("{{ keys.x | raw }}", values), values.x);
@@ -162,7 +172,7 @@ test("a rendering ends at its limit of time, with its place", async () => {
     "{% for i in (1..3000) %}{% for j in (1..3000) %}{% endfor %}{% endfor %}",
   );
   const context = new Context({}, liquid.options, {}, { liquid });
-  const work = liquid.renderer.renderTemplates(loops, context);
+  const work = renderParts(loops, context, new Output());
   await assert.rejects(runInSlices(work, 3), /the rendering takes more than 3ms, line:1/);
 });
 

@@ -1,9 +1,10 @@
 /** The text of a template: how it is read and checked, and how it becomes the bytes of a file. */
 import { Context, LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
-import { liquid, parse } from "./language.ts";
+import { liquid } from "./language.ts";
 import { type Given, type Mistake, mistakesOf } from "./mistakes.ts";
 import { Output } from "./output.ts";
+import { renderParts } from "./renderer.ts";
 import { runInSlices } from "./slices.ts";
 import { type Snapshot, variablesOf } from "./variables.ts";
 
@@ -19,7 +20,7 @@ export class Template {
     this.#file = file;
     this.text = decode(file, bytes);
     try {
-      this.#parts = parse(this.text);
+      this.#parts = liquid.parse(this.text);
     } catch (error) {
       throw this.#placed(error);
     }
@@ -33,7 +34,7 @@ export class Template {
     const context = new Context(variables, liquid.options, {}, { liquid });
     const output = new Output();
     try {
-      await runInSlices(liquid.renderer.renderTemplates(this.#parts, context, output));
+      await runInSlices(renderParts(this.#parts, context, output));
       return anyTextToBytes(await runInSlices(output.checked()));
     } catch (error) {
       throw this.#placed(error);

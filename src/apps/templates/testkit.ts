@@ -1,4 +1,5 @@
 import type { Instance } from "../../client/directory/index.ts";
+import { pairOf } from "./keys.ts";
 import { Template } from "./template.ts";
 
 /** Values that mean something to a shell, to YAML, to JSON, to nginx or to a page. */
@@ -18,12 +19,14 @@ export async function render(
   values: Values = {},
   api: readonly Instance[] = [],
 ): Promise<string> {
-  const pairs = Object.entries(values).map(([name, value]) => ({
-    key: Buffer.from(`shöp/${name}`),
-    value: Buffer.from(value),
-  }));
+  const pairs = Object.entries(values).map(([name, value]) =>
+    pairOf(
+      { key: Buffer.from(`shöp/${name}`), value: Buffer.from(value) },
+      Buffer.byteLength("shöp/"),
+    ),
+  );
   const given = { prefix: "shöp/", services: ["api"] };
-  const snapshot = { prefix: "shöp/", pairs, services: new Map([["api", api]]) };
+  const snapshot = { pairs, services: new Map([["api", api]]) };
   return Buffer.from(
     await new Template("t", Buffer.from(source), given).render(snapshot),
   ).toString();

@@ -1,21 +1,13 @@
 /** What a template sees: `keys` and `services`. */
 import { isIP } from "node:net";
 import { hostPortOf, type Instance } from "../../client/directory/index.ts";
-import {
-  bytesToAnyText,
-  compareBytes,
-  SliceBudget,
-  type Slices,
-  sortInSlices,
-  textToBytes,
-} from "../../common/base/index.ts";
+import { SliceBudget, type Slices, sortInSlices } from "../../common/base/index.ts";
 import type { Pair } from "./keys.ts";
 
 const ITEM_NANOSECONDS = 1_500;
 
 /** The state of the cluster that one file is made from. */
 export interface Snapshot {
-  readonly prefix: string;
   /** All keys of the prefix at one revision, in any order. */
   readonly pairs: readonly Pair[];
   /** The healthy instances of each of the template's services. */
@@ -46,11 +38,10 @@ export function isDictionary(value: unknown): value is Dictionary {
 export function* variablesOf(snapshot: Snapshot): Slices<Dictionary> {
   const budget = new SliceBudget();
   const [keys, services] = [dictionary(), dictionary()];
-  const prefixBytes = textToBytes(snapshot.prefix).length;
-  const sorted = yield* sortInSlices(snapshot.pairs, (a, b) => compareBytes(a.key, b.key));
-  for (const { key, value } of sorted) {
-    add(keys, bytesToAnyText(key.subarray(prefixBytes)), bytesToAnyText(value));
-    budget.spend(ITEM_NANOSECONDS + value.length);
+  const sorted = yield* sortInSlices(snapshot.pairs, (a, b) => (a.key < b.key ? -1 : 1));
+  for (const { name, value } of sorted) {
+    add(keys, name, value);
+    budget.spend(ITEM_NANOSECONDS);
     if (budget.isSpent()) yield;
   }
   for (const [name, instances] of snapshot.services) {
