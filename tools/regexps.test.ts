@@ -13,11 +13,12 @@ test("expressions that backtrack, begin again or are made at run time are found"
   t.after(() => rmSync(root, { recursive: true }));
   mkdirSync(join(root, "src"));
   writeFileSync(join(root, "src", "a.ts"), [...SLOW, ...LINEAR].join(";\n"));
-  const config = join(root, "tsconfig.json");
-  writeFileSync(config, '{ "compilerOptions": { "types": [] }, "include": ["src"] }');
-  const places = (await slowRegExps(config)).map((line) => line.split(": ")[0]);
-  assert.deepEqual(
-    places,
-    SLOW.map((_, i) => `src/a.ts:${i + 1}`),
-  );
+  writeFileSync(join(root, "tsconfig.json"), '{ "files": ["src/a.ts"] }');
+  const page = join(root, "src/apps/console-ui");
+  mkdirSync(page, { recursive: true });
+  writeFileSync(join(page, "b.tsx"), `<b>{${SLOW[0]}}</b>`);
+  writeFileSync(join(page, "tsconfig.json"), '{ "compilerOptions": { "jsx": "preserve" } }');
+  const places = (await slowRegExps(root)).map((line) => line.split(": ")[0]);
+  const expected = [...SLOW.map((_, i) => `src/a.ts:${i + 1}`), "src/apps/console-ui/b.tsx:1"];
+  assert.deepEqual(new Set(places), new Set(expected));
 });

@@ -3,7 +3,7 @@
  * length of the text. One such expression lets one request stop a member. The compiler finds the
  * expressions, and the library recheck judges them. Part of `npm run check`.
  */
-import { dirname, join, relative } from "node:path";
+import { join, relative } from "node:path";
 import { check, type Parameters } from "recheck";
 import type { Node } from "typescript/unstable/ast";
 import {
@@ -33,10 +33,14 @@ interface Expression {
   readonly literal: string | undefined;
 }
 
-/** The expressions of a project that are not known to be linear, each as "file:line: problem". */
-export async function slowRegExps(config: string): Promise<string[]> {
+/** The page of the console is compiled apart from the rest. */
+const PROJECTS = ["tsconfig.json", "src/apps/console-ui/tsconfig.json"];
+
+/** The expressions below `root` that are not known to be linear, each as "file:line: problem". */
+export async function slowRegExps(root: string): Promise<string[]> {
   const found: string[] = [];
-  for (const [literal, uses] of Map.groupBy(expressionsOf(config), (one) => one.literal)) {
+  const expressions = PROJECTS.flatMap((project) => expressionsOf(root, join(root, project)));
+  for (const [literal, uses] of Map.groupBy(expressions, (one) => one.literal)) {
     const problem = await problemOf(literal);
     if (problem !== undefined) found.push(...uses.map(({ place }) => `${place}: ${problem}`));
   }
@@ -56,8 +60,7 @@ async function problemOf(literal: string | undefined): Promise<string | undefine
   return `${literal} takes ${verdict.complexity.summary} time on ${verdict.attack.pattern}`;
 }
 
-function expressionsOf(config: string): Expression[] {
-  const root = dirname(config);
+function expressionsOf(root: string, config: string): Expression[] {
   const found: Expression[] = [];
   const visit = (node: Node): void => {
     const literal = isRegularExpressionLiteral(node) ? node.text : undefined;
@@ -87,7 +90,7 @@ function callsRegExp(node: Node): boolean {
 }
 
 if (import.meta.main) {
-  const slow = await slowRegExps(join(import.meta.dirname, "..", "tsconfig.json"));
+  const slow = await slowRegExps(join(import.meta.dirname, ".."));
   for (const one of slow) process.stderr.write(`${one}\n`);
   process.exit(slow.length === 0 ? 0 : 1);
 }

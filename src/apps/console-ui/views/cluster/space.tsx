@@ -14,6 +14,7 @@ import { Text } from "../../parts/text.tsx";
 import { getJson, type Problem, problemOf, useTimer } from "../../shell/api.ts";
 import { keyOf } from "../../shell/bytes.ts";
 import { href, navigate, useRoute } from "../../shell/router.ts";
+import { parentOf } from "../keys/paths.ts";
 import { formatShare } from "./format.ts";
 import { largestOf } from "./members.tsx";
 import { Meter } from "./meter.tsx";
@@ -29,7 +30,9 @@ const spaceOf = (prefix: Uint8Array): string =>
 export function Space({ members }: { members: readonly MemberInfo[] }) {
   const prefix = useRoute().bytes("prefix") ?? EMPTY_BYTES;
   const text = bytesToAnyText(prefix);
-  const parent = anyTextToBytes(text.replace(/[^/]*\/?$/, "").replace(/^\/$/, ""));
+  // A slash alone is no folder here: its rows are those of the top.
+  const above = parentOf(prefix);
+  const parent = above.length === 1 ? EMPTY_BYTES : above;
   const largest = largestOf(members);
   const submit = (event: Event) => {
     event.preventDefault();

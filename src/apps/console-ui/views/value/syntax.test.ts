@@ -22,4 +22,6 @@ test("colors add no character, and drop none", () => {
   fc.assert(fc.property(line, fc.constantFrom("json", "yaml"), isWhole), { numRuns: 1000 });
   const kinds = tokensOf("port: 80 # http", "yaml").flatMap(({ kind }) => kind ?? []);
   assert.deepEqual(kinds, ["name", "literal", "comment"]);
+  const inJson = tokensOf('"a#": ["b: 1", -2e+3]', "json").flatMap(({ kind }) => kind ?? []);
+  assert.deepEqual(inJson, ["name", "string", "literal"]);
 });

@@ -20,22 +20,11 @@ export interface Token {
   readonly text: string;
 }
 
-/** Longer lines stay plain, which bounds the time of the expressions. */
+/** Longer lines stay plain, which bounds the elements of the page. */
 const COLORED_CHARACTERS_MAX = 1000;
-const QUOTED = String.raw`"(?:[^"\\]|\\.)*"`;
-const LITERAL = String.raw`true|false|null|-?\d[\d.eE+-]*`;
-const PATTERNS = {
-  json: new RegExp(`(?<name>${QUOTED}(?=:))|(?<string>${QUOTED})|(?<literal>${LITERAL})`, "g"),
-  yaml: new RegExp(
-    [
-      String.raw`(?<name>(?:${QUOTED}|[\w./][\w./-]*)(?=:(?:\s|$)))`,
-      String.raw`(?<string>${QUOTED}|(?<=[:-] )'[^']*')`,
-      String.raw`(?<literal>(?<=[:-] )(?:${LITERAL})(?=\s*$|\s+#))`,
-      String.raw`(?<comment>(?<!\S)#.*)`,
-    ].join("|"),
-    "g",
-  ),
-};
+/** Strings, comments and words. None can fail behind its first character, so the time is linear. */
+const TOKEN = /"(?:[^"\\]|\\.)*"?|(?<=[:-] )'[^']*'?|(?<!\S)#.*|[\w./+-]+/g;
+const LITERAL = /^(?:true|false|null|-?\d[\d.eE+-]*)$/;
 
 /** The tokens together are the line. */
 export function tokensOf(line: string, language: Language): Token[] {
@@ -43,13 +32,30 @@ export function tokensOf(line: string, language: Language): Token[] {
     return [{ kind: undefined, text: line }];
   const tokens: Token[] = [];
   let at = 0;
-  for (const { 0: text, index, groups } of line.matchAll(PATTERNS[language])) {
-    const kind = Object.keys(groups!).find((name) => groups![name]) as Token["kind"];
+  for (const { 0: text, index } of line.matchAll(TOKEN)) {
+    const around = { before: line.slice(0, index), after: line.slice(index + text.length) };
+    const kind = language === "json" ? kindInJson(text, around) : kindInYaml(text, around);
+    if (kind === undefined) continue;
     tokens.push({ kind: undefined, text: line.slice(at, index) }, { kind, text });
     at = index + text.length;
   }
   tokens.push({ kind: undefined, text: line.slice(at) });
   return tokens.filter(({ text }) => text !== "");
+}
+
+type Around = { readonly before: string; readonly after: string };
+
+function kindInJson(text: string, { after }: Around): Token["kind"] {
+  if (text.startsWith('"')) return after.startsWith(":") ? "name" : "string";
+  return LITERAL.test(text) ? "literal" : undefined;
+}
+
+function kindInYaml(text: string, { before, after }: Around): Token["kind"] {
+  if (text.startsWith("#")) return "comment";
+  if (/^:(?:\s|$)/.test(after)) return "name";
+  if (/^["']/.test(text)) return "string";
+  const isWholeValue = /^[:-] $/.test(before.slice(-2)) && /^(?:\s*$|\s+#)/.test(after);
+  return isWholeValue && LITERAL.test(text) ? "literal" : undefined;
 }
 
 /** The parser of YAML would hold up the page for seconds with a longer text. */
