@@ -41,6 +41,11 @@ export class EntrySlabs {
     return slab.terms[index - slab.first]!;
   }
 
+  /** A stored entry, whose data is valid until the next change. */
+  view(index: number): Entry {
+    return view(this.#slabs[this.#find(index)]!, index);
+  }
+
   /** Removes the slabs that end before `index`. Some entries before `index` may remain. */
   dropBefore(index: number): void {
     let drop = 0;

@@ -52,6 +52,11 @@ export class MemoryStorage implements Storage {
     return this.#entries.read(from, to, bytesMax);
   }
 
+  /** An entry from `firstIndex` to `lastIndex`, whose data is valid until the next change. */
+  view(index: number): Entry {
+    return this.#entries.view(index);
+  }
+
   snapshot(): Snapshot {
     return this.#snapshot;
   }

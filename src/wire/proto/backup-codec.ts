@@ -8,13 +8,11 @@ import { BYTES, Reader, Writer } from "./wire.ts";
 
 const AUTHENTICATE_TAG = REQUEST.authenticate * 8 + BYTES;
 
-/** Appends applied entries, each behind its length, and without the secrets of log-ins. */
-export function packEntries(w: Writer, entries: readonly Entry[]): void {
-  for (const each of entries) {
-    const entry = isLogin(each) ? { ...each, data: withoutToken(each.data) } : each;
-    w.varint(entryBytes(entry));
-    writeEntry(w, entry);
-  }
+/** Appends an applied entry behind its length, and without the secrets of a log-in. */
+export function packEntry(w: Writer, applied: Entry): void {
+  const entry = isLogin(applied) ? { ...applied, data: withoutToken(applied.data) } : applied;
+  w.varint(entryBytes(entry));
+  writeEntry(w, entry);
 }
 
 /** Throws ProtoError. The data of the entries are views. */

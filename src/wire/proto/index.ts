@@ -45,7 +45,7 @@ export {
   withStamp,
   writeStamp,
 } from "./internal-codec.ts";
-export { packEntries, unpackEntries } from "./backup-codec.ts";
+export { packEntry, unpackEntries } from "./backup-codec.ts";
 /** The tables and types of all messages of the API, for example `api.RangeResponse`. */
 export * as api from "./api/index.ts";
 export {

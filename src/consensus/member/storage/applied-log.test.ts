@@ -1,16 +1,17 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Writer } from "../../../wire/proto/index.ts";
 import type { MemoryStorage } from "../../raft/index.ts";
 import { AppliedLog, type AppliedLogOptions } from "./applied-log.ts";
 
 test("an entry that cannot be read for a minute counts as gone", async () => {
   let now = 0;
   const log = new AppliedLog({
-    storage: { entries: () => undefined } as unknown as MemoryStorage,
+    storage: { firstIndex: 10 } as unknown as MemoryStorage,
     log: { readCommitted: () => assert.fail("input/output error") },
     time: { now: () => now },
   } as unknown as AppliedLogOptions);
-  const read = (from: number) => log.read({ from, last: 9 }).next();
+  const read = (from: number) => log.read({ from, last: 9 }, new Writer()).next();
   await assert.rejects(read(1), /input.output/);
   now += 60_000;
   await assert.rejects(read(2), /input.output/);

@@ -1,5 +1,5 @@
 import { systemErrorText } from "../../../common/base/index.ts";
-import { type Entry, entryBytes } from "../../../wire/proto/index.ts";
+import { type Entry, packEntry, type Writer } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import type { MemoryStorage } from "../../raft/index.ts";
 import type { LogPort, TimePort } from "../ports.ts";
@@ -43,23 +43,32 @@ export class AppliedLog {
   }
 
   /**
-   * The entries from `from` to `last`, which is not beyond `end`, in slices that may be empty. They
-   * come from memory or else from the files, and end early at an entry that neither has. Throws
-   * `UnreadableLog`.
+   * Reads the entries from `from` to `last`, which is not beyond `end`, from memory or else from the
+   * files. Each step packs a slice into `w` and yields its number of entries, which may be 0. The
+   * steps end early at an entry that is gone. Throws `UnreadableLog`.
    */
-  async *read(range: { from: number; last: number }): AsyncGenerator<readonly Entry[], void> {
+  async *read(range: { from: number; last: number }, w: Writer): AsyncGenerator<number, void> {
     const { storage } = this.#options;
     const { last } = range;
     let next = range.from;
+    const packUpTo = (upTo: number, entryAt: (index: number) => Entry): number => {
+      const first = next;
+      const end = Math.min(upTo + 1, first + SLICE_ENTRIES);
+      for (w.reset(); next < end && w.length < SLICE_BYTES; next++) packEntry(w, entryAt(next));
+      return next - first;
+    };
     while (next <= last) {
+      while (next <= last && next >= storage.firstIndex) {
+        yield packUpTo(last, (index) => storage.view(index));
+      }
+      if (next > last) return;
       const from = next;
-      const to = Math.min(last + 1, from + SLICE_ENTRIES);
-      const kept = storage.entries({ from, to, bytesMax: SLICE_BYTES });
-      for await (const entries of kept ? [kept] : this.#readFiles(from)) {
-        for (const slice of slicesOf(entries.slice(0, last + 1 - next))) {
-          next += slice.length;
-          yield slice;
-        }
+      for await (const entries of this.#readFiles(from)) {
+        // One hard state may commit many entries at once.
+        const first = next;
+        const upTo = Math.min(last, first + entries.length - 1);
+        do yield packUpTo(upTo, (index) => entries[index - first]!);
+        while (next <= upTo);
         if (next > last || next >= storage.firstIndex) break;
       }
       if (next === from) return;
@@ -81,18 +90,4 @@ export class AppliedLog {
       throw new UnreadableLog(`this member cannot read entry ${index} of its log: ${reason}`);
     }
   }
-}
-
-/** One hard state may commit many entries at once. */
-function* slicesOf(entries: readonly Entry[]): Generator<readonly Entry[]> {
-  let start = 0;
-  let bytes = 0;
-  for (let at = 0; at < entries.length; at++) {
-    if (bytes >= SLICE_BYTES || at - start === SLICE_ENTRIES) {
-      yield entries.slice(start, at);
-      [start, bytes] = [at, 0];
-    }
-    bytes += entryBytes(entries[at]!);
-  }
-  yield entries.slice(start);
 }

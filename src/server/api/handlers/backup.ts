@@ -1,12 +1,12 @@
+import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import type { ServerCall } from "../../../wire/grpc/index.ts";
 import {
   api,
+  BYTES,
   CODE,
   decodeMessage,
   encodeBriefly,
-  type Entry,
   fail,
-  packEntries,
   Writer,
 } from "../../../wire/proto/index.ts";
 import { UnreadableLog } from "../../../consensus/member/index.ts";
@@ -18,6 +18,8 @@ const ROUND_MS = 200;
 /** A busy member shortens its rounds to so many entries: memory may keep only 5,000. */
 const ROUND_ENTRIES = 2000;
 const ROUND_MS_MIN = 20;
+/** EntriesResponse.entries. */
+const ENTRIES_FIELD = 3;
 
 /** Streams applied entries from an index on. `proto/quordpb/backup.proto` has the contract. */
 export function entries(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
@@ -61,10 +63,10 @@ class EntryStream {
   async #round(): Promise<void> {
     const { member } = this.#context;
     const { index: last, revision } = member.appliedLog.end;
-    if (this.#next > last) return this.#send([], 0);
-    for await (const slice of member.appliedLog.read({ from: this.#next, last })) {
-      this.#next += slice.length;
-      await this.#send(slice, this.#next > last ? revision : 0);
+    if (this.#next > last) return this.#send(EMPTY_BYTES, 0);
+    for await (const count of member.appliedLog.read({ from: this.#next, last }, this.#packed)) {
+      this.#next += count;
+      await this.#send(this.#packed.view(), this.#next > last ? revision : 0);
       if (!this.#call.isOpen) return;
       await member.nextTurn();
     }
@@ -73,24 +75,26 @@ class EntryStream {
     this.#call.end({ code: CODE.outOfRange, message });
   }
 
-  async #send(slice: readonly Entry[], revision: number): Promise<void> {
-    const [context, call, packed] = [this.#context, this.#call, this.#packed];
+  async #send(packed: Uint8Array, revision: number): Promise<void> {
+    const [context, call] = [this.#context, this.#call];
     if (!call.isOpen) return;
     // The stream may outlive the caller's role or token.
     const refusal = context.authorizer.refusal(call.caller, "root");
     if (refusal !== undefined) return call.end(fail(refusal));
-    packed.reset();
-    packEntries(packed, slice);
-    const response = encodeBriefly(api.EntriesResponse, {
+    const fields = encodeBriefly(api.EntriesResponse, {
       header: context.header(),
       settings: this.#isFirst ? replaySettings(context) : undefined,
-      entries: packed.view(),
       revision,
       confirmedIndex: this.#confirmedIndex,
     });
+    // The entries are sent from where they are: a buffer for all would cost more than the rest.
+    const head = new Writer();
+    head.raw(fields);
+    head.tag(ENTRIES_FIELD, BYTES);
+    head.varint(packed.length);
     this.#isFirst = false;
     this.#confirmedIndex = 0;
-    const sending = sendPaced(call, response, "copy");
+    const sending = sendPaced(call, [head.view(), packed], "copy");
     if (!this.#isAsking) context.member.spawn(this.#askQuorum());
     await sending;
   }
