@@ -129,6 +129,15 @@ export class RowReader {
       let stepsMs = 0;
       // Most revisions have one or two bytes, and the source of the revision before.
       for (; count > 0; count--) {
+        // In a busy cluster they have one byte, and go forward: take four of those at a time.
+        for (; count > 4; count -= 4, at += 4) {
+          const a = bytes[at]!;
+          const b = bytes[at + 1]!;
+          const c = bytes[at + 2]!;
+          const d = bytes[at + 3]!;
+          if (((a | b | c | d) & 0x83) !== 0) break;
+          stepsMs += (a + b + c + d) >> 2;
+        }
         const low = bytes[at]!;
         const high = low < 0x80 ? 0 : bytes[at + 1]!;
         if ((low & 1) === 1 || high >= 0x80) break;
@@ -155,7 +164,9 @@ export class RowReader {
 
   get origin(): Origin {
     const source = new Reader(this.#reader.bytes, this.#source);
-    return { timeMs: this.timeMs, cause: source.uint(), author: bytesToAnyText(source.view()) };
+    const cause = source.uint();
+    const name = source.view();
+    return { timeMs: this.timeMs, cause, author: name.length === 0 ? "" : bytesToAnyText(name) };
   }
 }
 

@@ -3,10 +3,10 @@
  * clock spoil all later ones. Searches therefore go through the bounds of all rows, which memory
  * has, and decode only the rows that decide.
  */
-import { inSlices, SliceBudget, type Slices } from "../../common/base/index.ts";
+import { inSlices, retry, SliceBudget, type Slices } from "../../common/base/index.ts";
 import type { api } from "../../wire/proto/index.ts";
 import type { Store } from "../../storage/mvcc/index.ts";
-import { ROW_COST, type Times } from "./times.ts";
+import { ROW_COST, SKIP_COST, type Times } from "./times.ts";
 
 type Revisions = Pick<Store, "currentRevision" | "compactedRevision">;
 
@@ -44,9 +44,21 @@ export function revisionAt(times: Times, store: Revisions, timeMs: number): Mome
   return { kind: "found", revision, timeMs: times.of(revision)!.timeMs, clockWentBack };
 }
 
-/** The oldest revision that may be from `timeMs` or later. Throws PageMiss. */
-export function revisionSince(times: Times, timeMs: number): number {
-  const known = firstFrom(times, 0, timeMs);
+/** The oldest revision that may be from `timeMs` or later. */
+export function* revisionSince(times: Times, timeMs: number): Slices<number> {
+  const budget = new SliceBudget();
+  let oldest = 0;
+  // Each revision that has survived a compaction may have a row of its own.
+  yield* inSlices(() => {
+    const { rows } = times;
+    for (let at = times.seek(oldest); at < rows.length && rows[at]!.maxMs < timeMs; at++) {
+      oldest = rows[at]!.last + 1;
+      budget.spend(SKIP_COST);
+      if (budget.isSpent()) return false;
+    }
+    return true;
+  });
+  const known = yield* retry(() => firstFrom(times, oldest, timeMs));
   const at = times.seek(known);
   // A hole right before that revision may reach over the time.
   const isInRow = known > (times.rows[at]?.first ?? known);

@@ -114,7 +114,7 @@ test("origins and searches agree with a list, through holes, compactions and res
           moment.kind === "found" ? [moment.revision, moment.clockWentBack] : moment.kind;
         assert.deepEqual(told, scene.expectedAt(asked), `seed ${seed}`);
       }
-      const since = file.call(() => revisionSince(times, timeMs));
+      const since = file.run(revisionSince(times, timeMs));
       const leftOut = origins.slice(Math.max(0, store.compactedRevision), since);
       assert.ok(leftOut.every((one) => one === undefined || one.timeMs < timeMs));
     }
@@ -145,7 +145,14 @@ test("a revision without a time lies between its neighbours, and an old one has 
     [5, 10_000, 10_001],
   ]);
   assert.deepEqual(scene.at(BEGIN_MS + 1), { kind: "hole", first: 4, last: 4 });
-  assert.equal(revisionSince(scene.times, BEGIN_MS + 1), 4);
+  assert.equal(scene.file.run(revisionSince(scene.times, BEGIN_MS + 1)), 4);
+});
+
+test("a search for the revisions since a time goes through many rows in slices", () => {
+  const { times } = new Scene();
+  for (let i = 1; i <= 30_000; i++) times.add(2 * i, { timeMs: i, author: "", cause: 1 });
+  const search = revisionSince(times, 30_000);
+  assert.deepEqual([search.next().done, search.next().value], [false, 59_999]);
 });
 
 test("a compaction leaves the origins of its survivors, and no others", () => {

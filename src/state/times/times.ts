@@ -7,6 +7,7 @@ import {
   SliceBudget,
   type Slices,
 } from "../../common/base/index.ts";
+import { Writer } from "../../wire/proto/index.ts";
 import type { Bucket } from "../../storage/bolt/index.ts";
 import { OWN_BUCKET_PREFIX, type Store } from "../../storage/mvcc/index.ts";
 import {
@@ -50,6 +51,8 @@ export class Times {
   #pruning = { revision: -1, previous: -1, next: Number.POSITIVE_INFINITY };
   /** Rows before the `revision` of that compaction that have lost records since they were pruned. */
   readonly #stale = new Set<Row>();
+  /** The stored value that was read last. The changes of a page are often near each other. */
+  readonly #recent = { row: undefined as Row | undefined, value: new Writer() };
 
   constructor(bucket: Bucket, store: Store) {
     this.#bucket = bucket;
@@ -150,7 +153,16 @@ export class Times {
   }
 
   #valueOf(row: Row): Uint8Array {
-    return this.#unstored.get(row)?.value ?? this.#bucket.get(rowKey(row.first))!;
+    const writer = row === this.#open?.row ? this.#open : this.#unstored.get(row);
+    if (writer !== undefined) return writer.value;
+    const recent = this.#recent;
+    if (recent.row !== row) {
+      const stored = this.#bucket.get(rowKey(row.first))!;
+      recent.row = row;
+      recent.value.reset();
+      recent.value.raw(stored);
+    }
+    return recent.value.view();
   }
 
   // ---- commits

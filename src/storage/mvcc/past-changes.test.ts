@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytesToText, EMPTY_BYTES, Prng, SLICE, textToBytes } from "../../common/base/index.ts";
+import { decodeKeyValue } from "./records/key-value.ts";
 import { PAGE_WORK, type Place } from "./past-changes.ts";
 import type { Store } from "./store.ts";
 import { ModelStore, TestFile } from "./testkit.ts";
@@ -55,7 +56,8 @@ class Scene {
     while (before !== undefined) {
       const page: string[] = [];
       const limit = 1 + this.#prng.below(30);
-      const slices = this.store.changes({ ...range, before }, ({ main, sub, isDelete, pair }) => {
+      const slices = this.store.changes({ ...range, before }, ({ main, sub, isDelete, record }) => {
+        const pair = decodeKeyValue(record);
         if (page.length === limit) return false;
         page.push([main, sub, bytesToText(pair.key), isDelete, bytesToText(pair.value)].join());
         return true;

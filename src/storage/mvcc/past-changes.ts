@@ -3,20 +3,13 @@
  * index has the revisions of each key, so merging those of the range costs nothing for the changes
  * of other keys. Where the range has too many keys for that, the records are read backwards.
  */
-import {
-  compareBytes,
-  Heap,
-  inSlices,
-  retry,
-  SliceBudget,
-  type Slices,
-} from "../../common/base/index.ts";
+import { compareBytes, Heap, inSlices, SliceBudget, type Slices } from "../../common/base/index.ts";
 import { type Cursor, Lookup } from "../bolt/index.ts";
 import { KEY_COST, RECORD_COST, SCAN_COST } from "./costs.ts";
 import { NO_SLOT } from "./key-index/key-table.ts";
 import { type KeyRange, KeyWalk, keyRange } from "./key-index/key-walk.ts";
 import { NO_ROW } from "./key-index/row-slab.ts";
-import { decodeKeyValue, type KeyValue, KeyValueReader } from "./records/key-value.ts";
+import { KeyValueReader } from "./records/key-value.ts";
 import { isTombstone, readMain, readSub, revisionKey, tombstoneKey } from "./records/revision.ts";
 import { StoreError, type StoreState } from "./store-state.ts";
 
@@ -42,8 +35,8 @@ export interface ChangeQuery {
 
 export interface PastChange extends Place {
   readonly isDelete: boolean;
-  /** A copy. That of a deletion has only the key. */
-  readonly pair: KeyValue;
+  /** A copy of the encoded pair. That of a deletion has only the key. */
+  readonly record: Uint8Array;
 }
 
 /** Where changes come from. */
@@ -90,15 +83,22 @@ function* readPage(
   budget: SliceBudget,
 ): Slices<Place | undefined> {
   let done = before;
-  for (let work = 0; work < PAGE_WORK.nanoseconds; work += source.cost) {
-    const change = yield* retry(() => source.next());
-    if (change === "end") return undefined;
-    if (change !== "other" && !(yield* retry(() => take(change)))) break;
-    done = source.place;
-    budget.spend(source.cost);
-    if (budget.isSpent()) yield;
-  }
-  return done;
+  let work = 0;
+  /** Stays while `take` misses a page. */
+  let change: ReturnType<Source["next"]> | undefined;
+  yield* inSlices(() => {
+    while (work < PAGE_WORK.nanoseconds) {
+      change ??= source.next();
+      if (change === "end" || (change !== "other" && !take(change))) break;
+      change = undefined;
+      done = source.place;
+      work += source.cost;
+      budget.spend(source.cost);
+      if (budget.isSpent()) return false;
+    }
+    return true;
+  });
+  return change === "end" ? undefined : done;
 }
 
 type Head = Place & { readonly isDelete: boolean };
@@ -109,6 +109,7 @@ class KeyMerge implements Source {
   cost = 0;
   readonly #search: Search;
   readonly #records: Lookup;
+  readonly #pair = new KeyValueReader();
   /** The newest change of each key that is still to come. */
   readonly #heads = new Heap<Head>((a, b) => (a.main - b.main || a.sub - b.sub) > 0);
   /** The head whose record has missed a page. */
@@ -148,12 +149,12 @@ class KeyMerge implements Source {
     if (record === undefined) {
       throw new StoreError(`the record of revision ${main}.${sub} is missing`);
     }
-    const pair = decodeKeyValue(this.#search.state.replies.copy(record));
+    this.#pair.read(record);
     this.#taken = undefined;
     this.place = head;
     this.cost = RECORD_COST + TAKE_COST + record.length;
-    this.#push(this.#search.state.index.find(pair.key), head);
-    return { main, sub, isDelete, pair };
+    this.#push(this.#search.state.index.find(this.#pair.key), head);
+    return { main, sub, isDelete, record: this.#search.state.replies.copy(record) };
   }
 
   #push(slot: number, before: Place): void {
@@ -197,8 +198,7 @@ class BackwardScan implements Source {
     // A compaction under way has yet to remove this record.
     if (main <= compacted && !state.index.isCurrentAt(compacted, key, main, sub)) return "other";
     this.cost += TAKE_COST;
-    const pair = decodeKeyValue(state.replies.copy(record));
-    return { main, sub, isDelete: isTombstone(recordKey), pair };
+    return { main, sub, isDelete: isTombstone(recordKey), record: state.replies.copy(record) };
   }
 
   #move(): boolean {

@@ -1,10 +1,10 @@
 import {
-  Arena,
   copyBytes,
   EMPTY_BYTES,
   retry,
   SliceBudget,
   type Slices,
+  textToBytes,
 } from "../../../common/base/index.ts";
 import {
   api,
@@ -27,11 +27,17 @@ import type { HandlerContext } from "../context.ts";
 import { shedding } from "../load/shedding.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
-/** A page ends with the change that brings its keys, values and authors to so many bytes. */
+/** A page ends with the change that brings its records and authors to so many bytes. */
 const PAGE_BYTES_MAX = 512 * 1024;
 
-/** The reply gets its header later. */
-type Answer<T> = { readonly reply: Init<T> & object } | Failure | ErrorName;
+/** Numbers of fields: ChangesResponse.changes, those of a Change, and KeyValue.mod_revision. */
+const FIELD = { changes: 2, type: 1, kv: 2, prevKv: 3, timeMs: 4, author: 5, cause: 6, mod: 3 };
+
+/** The reply gets its header later. `encoded` has further fields of it. */
+type Answer<T> =
+  | { readonly reply: Init<T> & object; readonly encoded?: Uint8Array }
+  | Failure
+  | ErrorName;
 
 export function changes(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   // The read waits, and the buffer behind `bytes` is used again after this function.
@@ -69,9 +75,11 @@ function answer<T>(
   context.linearizable(call, () => {
     const header = context.header();
     context.run(call, read(), (result) => {
-      if (typeof result === "string") call.fail(fail(result));
-      else if ("reply" in result) call.reply(encodeBriefly(schema, { ...result.reply, header }));
-      else call.fail(result);
+      if (typeof result === "string") return call.fail(fail(result));
+      if (!("reply" in result)) return call.fail(result);
+      const { reply, encoded } = result;
+      const fields = encodeBriefly(schema, { ...reply, header });
+      call.reply(encoded === undefined ? fields : [fields, encoded], "copy");
     });
   });
 }
@@ -128,23 +136,24 @@ function* readChanges(
   const newest = maxRevision || store.currentRevision;
   const before = cursor.length === 0 ? { main: newest + 1, sub: 0 } : decodeCursor(cursor);
   if (before === undefined) return invalid("the cursor is not from an earlier page");
-  const since = sinceMs === 0 ? 0 : yield* retry(() => revisionSince(state.times, sinceMs));
+  const since = sinceMs === 0 ? 0 : yield* revisionSince(state.times, sinceMs);
   const compactRevision = Math.max(0, store.compactedRevision);
   if (maxRevision > store.currentRevision) return "futureRev";
   if (maxRevision > 0 && maxRevision < compactRevision) return "compacted";
   const page = new Page(state, request);
   const query = { key, rangeEnd, minRevision: Math.max(minRevision, since), before };
   const rest = yield* store.changes(query, (change) => page.take(change));
-  return { reply: { changes: page.changes, cursor: rest && encodeCursor(rest), compactRevision } };
+  const reply = { cursor: rest && encodeCursor(rest), compactRevision };
+  return { reply, encoded: page.changes.view() };
 }
 
-/** Gathers the changes that a request asks for. */
+/** Encodes the changes that a request asks for. Records go into it as they are stored. */
 class Page {
-  readonly changes: Init<api.Change>[] = [];
+  readonly changes = new Writer(4096);
   readonly #state: State;
   readonly #request: api.ChangesRequest;
   readonly #limit: number;
-  readonly #arena = new Arena(16 * 1024);
+  #count = 0;
   #bytes = 0;
 
   constructor(state: State, request: api.ChangesRequest) {
@@ -155,25 +164,45 @@ class Page {
   }
 
   /** False if there is no room for the change. Throws PageMiss. */
-  take({ main, isDelete, pair }: PastChange): boolean {
-    const { sinceMs, author, keysOnly, prevKv } = this.#request;
+  take({ main, isDelete, record }: PastChange): boolean {
+    const { sinceMs, author, prevKv } = this.#request;
     const origin = this.#state.times.of(main);
     if (origin !== undefined && origin.timeMs < sinceMs) return true;
     if (author !== "" && origin?.author !== author) return true;
-    if (this.changes.length >= this.#limit || this.#bytes >= PAGE_BYTES_MAX) return false;
-    const record = prevKv ? this.#state.store.previousOf(pair.key, main) : undefined;
-    const previous = record && decodeKeyValue(this.#arena.copy(record));
-    const without = keysOnly && { value: EMPTY_BYTES };
-    this.changes.push({
-      type: isDelete ? api.EVENT_TYPE.DELETE : api.EVENT_TYPE.PUT,
-      kv: { ...pair, modRevision: main, ...without },
-      prevKv: previous && { ...previous, ...without },
-      ...origin,
-    });
-    // Values count in a page of keys, too: they were read, and are in memory.
-    this.#bytes += pair.key.length + pair.value.length + (record?.length ?? 0);
-    this.#bytes += origin?.author.length ?? 0;
+    if (this.#count >= this.#limit || this.#bytes >= PAGE_BYTES_MAX) return false;
+    const previous = prevKv
+      ? this.#state.store.previousOf(decodeKeyValue(record).key, main)
+      : undefined;
+    const w = this.changes;
+    const start = w.open(FIELD.changes);
+    w.intField(FIELD.type, isDelete ? api.EVENT_TYPE.DELETE : api.EVENT_TYPE.PUT);
+    if (isDelete) this.#writeDeletion(record, main);
+    else this.#writePair(FIELD.kv, record);
+    if (previous !== undefined) this.#writePair(FIELD.prevKv, previous);
+    if (origin !== undefined) {
+      w.intField(FIELD.timeMs, origin.timeMs);
+      if (origin.author !== "") w.messageField(FIELD.author, textToBytes(origin.author));
+      w.intField(FIELD.cause, origin.cause);
+    }
+    w.close(start);
+    this.#count++;
+    // Values count in a page of keys, too: they were read.
+    this.#bytes += record.length + (previous?.length ?? 0) + (origin?.author.length ?? 0);
     return true;
+  }
+
+  #writeDeletion(bareKey: Uint8Array, revision: number): void {
+    const start = this.changes.open(FIELD.kv);
+    this.changes.raw(bareKey);
+    this.changes.intField(FIELD.mod, revision);
+    this.changes.close(start);
+  }
+
+  #writePair(field: number, record: Uint8Array): void {
+    const pair = this.#request.keysOnly
+      ? encodeBriefly(api.KeyValue, { ...decodeKeyValue(record), value: EMPTY_BYTES })
+      : record;
+    this.changes.messageField(field, pair);
   }
 }
 
