@@ -17,6 +17,7 @@ const COMMANDS = {
   quord: "src/commands/quord/main.ts",
   quordctl: "src/commands/quordctl/main.ts",
   quordutl: "src/commands/quordutl/main.ts",
+  "quordutl-backup": "src/commands/quordutl/main.ts",
 };
 
 const root = new URL("..", import.meta.url).pathname;
@@ -53,6 +54,25 @@ const asciiLiquid: Plugin = {
   },
 };
 
+/**
+ * The commands for backups are half of quordutl, and a run without the start-up snapshot loads its
+ * whole bundle. So they are only in a second one, for command lines that have their name.
+ */
+const TO_BACKUP =
+  'if (process.argv.includes("backup", 2)) return require("./quordutl-backup.cjs");';
+const withoutBackup: Plugin = {
+  name: "without-backup",
+  setup({ onLoad }) {
+    const contents = 'export const backup = require("node:assert").fail("not in this bundle");';
+    onLoad({ filter: /\/quordutl\/commands\/backup\.ts$/ }, () => ({ contents }));
+  },
+};
+
+const PLUGINS: Record<string, Plugin[]> = {
+  quord: [callers, asciiLiquid],
+  quordutl: [withoutBackup],
+};
+
 /** The bundles contain these libraries, whose licenses have to come with them. */
 const LICENSES = {
   yaml: "LICENSE",
@@ -70,15 +90,16 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
     ...BUNDLE,
     entryPoints: [entry],
     outfile: `dist/${name}.main.cjs`,
-    plugins: name === "quord" ? [callers, asciiLiquid] : [],
+    plugins: PLUGINS[name] ?? [],
   });
   // The launcher is the same file for all commands: it starts the command whose name it has.
-  if (name !== "quord") copyFileSync(`${root}bin/quord`, `${root}bin/${name}`);
+  if (name === "quordctl" || name === "quordutl")
+    copyFileSync(`${root}bin/quord`, `${root}bin/${name}`);
   const loader = `${root}dist/${name}.cjs`;
   const bundle = readFileSync(`${root}dist/${name}.main.cjs`);
   const digest = createHash("sha256").update(bundle).digest("hex").slice(0, 16);
-  const text =
-    name === "quord" ? serverLoader({ name, start }) : toolLoader({ name, start, digest });
+  const loaded = { name, start: name === "quordutl" ? `${TO_BACKUP}\n${start}` : start };
+  const text = name === "quord" ? serverLoader(loaded) : toolLoader({ ...loaded, digest });
   writeFileSync(loader, text);
   // The first run fills the cache of compiled code: users may lack the right to write there.
   execFileSync(process.execPath, [loader, "--help"], { stdio: "ignore" });
