@@ -6,18 +6,16 @@
  */
 import { randomBytes } from "node:crypto";
 import { parseArgs } from "node:util";
-import { Client, dial, kv, LASTING_CLIENT } from "../src/client/core/index.ts";
+import { kv } from "../src/client/core/index.ts";
 import { serverProgram } from "../test/lib/binaries.ts";
 import { cpuSeconds } from "../test/lib/cpu.ts";
 import { Daemon, freshFile } from "../test/lib/daemon.ts";
 import { memoryMib } from "../test/lib/memory.ts";
 import { freshDir, type Member, startMember } from "../test/lib/processes.ts";
+import { clientOf, putSmall, WARM_UP_PUTS } from "./lib/in-turn.ts";
 
 const MORE_CPU_MAX = 0.1;
 const PEAK_MIB_MAX = 200;
-const WARM_UP_PUTS = 30_000;
-/** The members take turns with so many puts, so that their batches are alike. */
-const ROUND_PUTS = 200;
 
 const { values } = parseArgs({
   options: {
@@ -26,25 +24,11 @@ const { values } = parseArgs({
   },
 });
 
-const clientOf = ({ endpoint }: Member): Client =>
-  new Client({ ...LASTING_CLIENT, endpoints: [endpoint], dial });
-
 function startBackup({ endpoint }: Member): Promise<Daemon> {
   const key = freshFile("key", randomBytes(32).toString("hex"));
   const flags = [`--to=${freshDir()}`, `--endpoints=${endpoint}`, `--encryption-key-file=${key}`];
   const backup = new Daemon(serverProgram("quord"), ["backup", "--dial-timeout=1m", ...flags]);
   return backup.until(() => backup.log.includes("stored a snapshot"));
-}
-
-async function putSmall(clients: readonly Client[], count: number): Promise<void> {
-  for (let done = 0; done < count; done += ROUND_PUTS) {
-    const noise = randomBytes(ROUND_PUTS * 256);
-    const puts = Array.from({ length: ROUND_PUTS }, (_, at) => ({
-      key: Buffer.from(`key/${(done + at) % 10_000}`),
-      value: noise.subarray(at * 256, (at + 1) * 256),
-    }));
-    for (const client of clients) await Promise.all(puts.map((put) => client.call(kv.put, put)));
-  }
 }
 
 /** Returns by which part the backup raises the CPU time of its member. */

@@ -30,6 +30,8 @@ export interface MemberOptions {
   /** Kept when given, else a fresh directory that goes with the process. */
   readonly dir?: string;
   readonly name?: string;
+  /** The path of another version of the server. */
+  readonly program?: string;
   /** More flags, after the ones every member gets. */
   readonly flags?: readonly string[];
   /** Leaves out the flags that every member gets: `flags` and `env` say everything. */
@@ -182,7 +184,7 @@ export async function spawnMember(kind: Kind, options: MemberOptions = {}): Prom
   const ports = options.ports ?? { client: await freePort(), peer: await freePort() };
   const usual = options.isBare ? [] : memberFlags(dir, ports, options);
   const flags = [...usual, ...(options.flags ?? [])];
-  const [program, ...args] = commandOf(kind);
+  const [program, ...args] = options.program ? [options.program] : commandOf(kind);
   const startedAt = performance.now();
   const child = spawn(program!, [...args, ...flags], {
     stdio: ["ignore", "pipe", "pipe"],

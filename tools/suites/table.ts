@@ -121,6 +121,7 @@ export const BENCHMARKS: Groups = {
     ["copies", "copies.ts", 1, "", "services at rest; a configuration in a burst"],
     ["replay", "replay.ts", 1, "etcd", "the replay of a backup, beside live puts"],
     ["history", "history.ts", 1, "etcd", "pages of changes among a million keys"],
+    ["times", "times.ts", 2, "git", "CPU time and bytes of stored times"],
     ["http", "http.ts", 1, "etcd", "a read through /v1/, beside /v3/"],
     ["console", "console.ts", 2, "etcd, chromium", "the console with a million keys"],
   ]),
