@@ -1,4 +1,4 @@
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { bytesToKey, textToBytes } from "../../../../common/base/index.ts";
 import { useKept } from "../../parts/pager.tsx";
 import { getJson, type Load, usePoll } from "../../shell/api.ts";
@@ -9,6 +9,8 @@ import { useStore } from "../../shell/store.ts";
 const DIRECTORY = textToBytes("services");
 /** The pause between two reads: after a change, without the event stream, and at rest. */
 const PAUSE_MS = { changed: 300, blind: 2000, resting: 60_000 };
+/** Each read of a large directory costs much, so a pause lasts at least so many times as long. */
+const PAUSE_PER_READ = 4;
 
 /** Reads about one service or all, and again when their keys change. */
 export function useDirectory<T>(path: string, params: Params & { name?: string }): Load<T> {
@@ -18,9 +20,15 @@ export function useDirectory<T>(path: string, params: Params & { name?: string }
     if (hasGap || changes.some(({ key }) => bytesToKey(key).includes(part))) setChanged(true);
   });
   const pause = useStore(liveState) === "live" ? PAUSE_MS.resting : PAUSE_MS.blind;
-  const read = (signal: AbortSignal) => {
+  const readMs = useRef(0);
+  const read = async (signal: AbortSignal) => {
     setChanged(false);
-    return getJson<T>(path, params, signal);
+    const begun = performance.now();
+    const answer = await getJson<T>(path, params, signal);
+    // A read that has waited through an election says nothing of its cost.
+    readMs.current = Math.min(performance.now() - begun, PAUSE_MS.blind);
+    return answer;
   };
-  return useKept(usePoll(read, [href(path, params)], hasChanged ? PAUSE_MS.changed : pause));
+  const pauseMs = Math.max(hasChanged ? PAUSE_MS.changed : pause, PAUSE_PER_READ * readMs.current);
+  return useKept(usePoll(read, [href(path, params)], pauseMs));
 }
