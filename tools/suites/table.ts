@@ -123,6 +123,6 @@ export const BENCHMARKS: Groups = {
     ["history", "history.ts", 1, "etcd", "pages of changes among a million keys"],
     ["times", "times.ts", 2, "git", "CPU time and bytes of stored times"],
     ["http", "http.ts", 1, "etcd", "a read through /v1/, beside /v3/"],
-    ["console", "console.ts", 2, "etcd, chromium", "the console with a million keys"],
+    ["console", "console.ts", 3, "etcd, chromium", "the console with a million keys"],
   ]),
 };
