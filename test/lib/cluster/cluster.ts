@@ -1,7 +1,7 @@
 /** Clusters of real processes. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster as ClusterApi, Maintenance } from "../api.ts";
-import { type Program, Seat, type SeatOptions } from "./seat.ts";
+import { patienceMs, type Program, Seat, type SeatOptions } from "./seat.ts";
 
 const AGREE_MS_MAX = 60_000;
 /** A removed member ends by itself; etcd takes up to 8 s when it has watches open. */
@@ -49,18 +49,19 @@ export class Cluster {
 
   /** Who leads, as a majority has it; waits for it. */
   async leader(timeoutMs = AGREE_MS_MAX): Promise<Seat> {
-    const until = performance.now() + timeoutMs;
+    const begun = performance.now();
+    const until = begun + timeoutMs;
     for (;;) {
-      const leader = await this.#leaderNow();
+      const leader = await this.#leaderNow(patienceMs(begun));
       if (leader !== undefined) return leader;
       if (performance.now() > until) throw new Error(`no leader\n${this.logs()}`);
       await sleep(20);
     }
   }
 
-  async #leaderNow(): Promise<Seat | undefined> {
+  async #leaderNow(withinMs: number): Promise<Seat | undefined> {
     const seats = this.running();
-    const statuses = await Promise.all(seats.map((seat) => seat.status()));
+    const statuses = await Promise.all(seats.map((seat) => seat.status(withinMs)));
     const votes = new Map<bigint, number>();
     for (const status of statuses) {
       if (status === undefined || status.leader === 0n) continue;

@@ -60,6 +60,14 @@ export function pathOf(program: Program): string | undefined {
   return join(debianEtcd(DEBIAN[program]), "etcd");
 }
 
+/**
+ * How long the next attempt of a wait may take, if that began at this `performance.now()`. On a full
+ * machine each answer of a sound member takes seconds, so short attempts would all fail.
+ */
+export function patienceMs(begun: number): number {
+  return Math.max(1_000, Math.round((performance.now() - begun) / 3));
+}
+
 export class Seat {
   readonly name: string;
   readonly address: string;
@@ -206,8 +214,9 @@ export class Seat {
 
   /** Resolves when it answers a linearizable read, as a learner when it answers at all. */
   async serving(timeoutMs = SERVE_MS_MAX): Promise<void> {
-    const until = performance.now() + timeoutMs;
-    while (!(await this.#answers())) {
+    const begun = performance.now();
+    const until = begun + timeoutMs;
+    while (!(await this.#answers(patienceMs(begun)))) {
       if (!this.isRunning || performance.now() > until) {
         const { leader, raftTerm, raftAppliedIndex, raftIndex, errors } =
           (await this.status(5_000)) ?? {};
@@ -221,9 +230,9 @@ export class Seat {
     this.isServing = true;
   }
 
-  async #answers(): Promise<boolean> {
-    const deadline = Date.now() + 2_000;
-    const status = await this.status();
+  async #answers(withinMs: number): Promise<boolean> {
+    const deadline = Date.now() + 2 * withinMs;
+    const status = await this.status(withinMs);
     if (status === undefined) return false;
     if (status.isLearner) return status.leader !== 0n;
     const range = this.client.call(KV.method.range, { key: Buffer.from("\0") }, { deadline });

@@ -7,12 +7,14 @@ import type { Load } from "./load.ts";
 import type { Seat } from "./seat.ts";
 
 const EQUAL_MS_MAX = 30_000;
+/** For one member's answer, which takes seconds on a full machine. */
+const ANSWER_MS_MAX = 20_000;
 
 /** Compares HashKV of all members at one revision. Rejects when they differ or do not answer. */
 export async function equalHashes(cluster: Cluster): Promise<string> {
   const until = performance.now() + EQUAL_MS_MAX;
   for (;;) {
-    const status = await (await cluster.leader()).status();
+    const status = await (await cluster.leader()).status(ANSWER_MS_MAX);
     const revision = status?.header?.revision;
     const seats = cluster.running();
     const hashes =
@@ -31,9 +33,9 @@ export async function equalHashes(cluster: Cluster): Promise<string> {
 
 /** Members are compacted at different moments: that is part of what is compared. */
 async function hashAt(seat: Seat, revision: bigint): Promise<string> {
-  const deadline = Date.now() + 10_000;
+  const deadline = Date.now() + ANSWER_MS_MAX;
   for (;;) {
-    const status = await seat.status();
+    const status = await seat.status(ANSWER_MS_MAX);
     if (status === undefined) throw new Error("no answer");
     if (status.header!.revision >= revision) break;
     if (Date.now() > deadline) throw new Error("too far behind");
