@@ -91,29 +91,30 @@ function Actions({ prefix, isPast }: { prefix: Uint8Array; isPast: boolean }) {
   const [opened, setOpened] = useState<{ name: DialogName; prefix: Uint8Array } | undefined>();
   const open = (name: DialogName) => setOpened({ name, prefix });
   const OpenDialog = opened && DIALOGS[opened.name];
-  const title = (text: string) => <span class="keys-action">{text}</span>;
+  // A narrow window shows only the icons, and the label as a tooltip.
+  const named = (label: string) => ({ label, children: <span class="keys-action">{label}</span> });
   return (
     <div class="keys-actions">
       {prefix.length > 0 && (
-        <LinkButton kind="quiet" icon="history" href={href("/history", { prefix })}>
-          {title("Folder history")}
-        </LinkButton>
+        <LinkButton
+          kind="quiet"
+          icon="history"
+          href={href("/history", { prefix })}
+          {...named("Folder history")}
+        />
       )}
-      <Button kind="quiet" icon="calendar" onClick={() => open("past")}>
-        {title("As it was")}
-      </Button>
-      <Button kind="quiet" icon="download" onClick={() => open("export")}>
-        {title("Export")}
-      </Button>
+      <Button kind="quiet" icon="calendar" onClick={() => open("past")} {...named("As it was")} />
+      <Button kind="quiet" icon="download" onClick={() => open("export")} {...named("Export")} />
       {canWrite && (
-        <Button kind="quiet" icon="upload" onClick={() => open("import")}>
-          {title("Import")}
-        </Button>
+        <Button kind="quiet" icon="upload" onClick={() => open("import")} {...named("Import")} />
       )}
       {canWrite && prefix.length > 0 && (
-        <Button kind="quiet" icon="trash" onClick={() => open("delete")}>
-          {title("Delete folder")}
-        </Button>
+        <Button
+          kind="quiet"
+          icon="trash"
+          onClick={() => open("delete")}
+          {...named("Delete folder")}
+        />
       )}
       {canWrite && (
         <Button kind="primary" icon="plus" onClick={() => open("create")}>
