@@ -52,8 +52,8 @@ export class ReceivedFile {
   }
 
   /**
-   * Appends bytes. The caller may reuse their memory afterwards. Throws DiskError, which may be that
-   * of earlier bytes.
+   * Appends bytes. The caller may reuse their memory afterwards. Throws DiskError, which may
+   * concern earlier bytes.
    */
   async write(bytes: Uint8Array): Promise<void> {
     for (let at = 0; at < bytes.length; ) {
