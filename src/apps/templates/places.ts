@@ -1,10 +1,11 @@
 /**
  * Where a value may stand in a file. Quotes protect a value only if the file's reader takes them
  * for quotes, which depends on all text before them. So the finished file is split into tokens,
- * and each quoted value must begin one. The patterns know only syntax whose end is beyond doubt.
- * At anything else the splitting stops, and no quoted value may follow.
+ * and each quoted value must begin one. Where `tokens.ts` knows no token the splitting stops,
+ * and no quoted value may follow.
  */
 import { SliceBudget, type Slices } from "../../common/base/index.ts";
+import { type Rule, TOKENS } from "./tokens.ts";
 
 const TOKEN_NANOSECONDS = 100;
 
@@ -20,56 +21,6 @@ export interface Misplaced<S extends Span> {
   readonly span: S;
   readonly cause: string;
 }
-
-const { raw } = String;
-const either = (...patterns: string[]): string => `(?:${patterns.join("|")})`;
-const tokens = (...patterns: string[]): RegExp => new RegExp(either(...patterns), "y");
-
-const SINGLE_QUOTED = "'[^']*'";
-const BACKQUOTED = raw`\x60[^\x60\\]*\x60`;
-const PARAMETER = raw`\$(?:[\w@*#?$!-]|\{[^{}'"\\\x60(]*\}|(?=[ \t\n/|)]))`;
-const ARITHMETIC = raw`\(\([^()'"\\\x60{]*\)\)`;
-const shellString = (...expansions: string[]): string =>
-  `"${either(raw`[^"\\$\x60]|\\[^]|\$(?=")`, PARAMETER, ...expansions)}*"`;
-/** A `case`, a comment or a here-document could hide the end of a `$(…)` in double quotes. */
-const HARMLESS = raw`(?!\bcase\b)[^'"\\$\x60<#()]|<(?!<)`;
-const SUBSTITUTION = raw`\$\(${either(HARMLESS, PARAMETER, SINGLE_QUOTED, shellString())}*\)`;
-
-/** POSIX.1-2024, Shell Command Language, §2.2 and §2.3. */
-const SHELL = tokens(
-  raw`[^'"\\$\x60<(#]+`,
-  SINGLE_QUOTED,
-  shellString(SUBSTITUTION, BACKQUOTED, raw`\$${ARITHMETIC}`),
-  BACKQUOTED,
-  PARAMETER,
-  // Outside of quotes, a substitution has the syntax of the text around it.
-  raw`\$(?=\()|${ARITHMETIC}|\((?![(\\])|<<<|<(?![<\\])`,
-  // `#` begins a comment only at the start of a word.
-  raw`\\\n(?!#)|\\[^\n]#*|(?<![^ \t\n;&|])#[^\n]*|(?<![()<>])#`,
-);
-
-const COMMENT = raw`(?<!\S)#[^\n]*`;
-const STRING = raw`"(?:[^"\\]|\\[^])*"`;
-/** A here-document would take the backslashes out of a value. `<<:` is YAML's merge key. */
-const NO_HERE_DOCUMENT = "(?!<<[^:])";
-
-/** A quote counts only at the start of a word (ngx_conf_read_token). */
-const NGINX = tokens(
-  raw`[ \t\r\n;{}]+|#[^\n]*|'(?:[^'\\]|\\[^])*'`,
-  STRING,
-  raw`(?!['"])(?:${NO_HERE_DOCUMENT}(?:\$\{|[^ \t\r\n;{\\]|\\[^]))+`,
-);
-
-/** What JSON, YAML and the languages that borrow JSON's strings have in common. */
-const JSON_LIKE = tokens(
-  raw`[\s,:=]+|[()[\]{}]|'[^']*'`,
-  COMMENT,
-  raw`(?!')(?:${NO_HERE_DOCUMENT}[^\s,:=()[\]{}"\\]|\\[^]|${STRING})+`,
-);
-
-const TOKENS = new Map(
-  Object.entries({ shell: SHELL, nginx: NGINX, json: JSON_LIKE, yaml: JSON_LIKE }),
-);
 
 /** The first value that its place would not keep a value. The spans are in the file's order. */
 export function* misplacedIn<S extends Span>(
@@ -103,18 +54,17 @@ class Cursor {
   #start = 0;
   end = 0;
   readonly #text: string;
-  readonly #token: RegExp;
+  readonly #token: Rule;
 
-  constructor(text: string, token: RegExp) {
+  constructor(text: string, token: Rule) {
     this.#text = text;
     this.#token = token;
   }
 
   next(): boolean {
-    this.#token.lastIndex = this.#start = this.end;
-    if (!this.#token.test(this.#text)) return false;
-    this.end = this.#token.lastIndex;
-    return true;
+    this.#start = this.end;
+    this.end = this.#token(this.#text, this.#start) ?? this.#start;
+    return this.end > this.#start;
   }
 
   /** Only the shell's quotes hold a stored line end as it is, which would end a comment. */

@@ -94,7 +94,8 @@ test("Liquid's tags write what they write in Liquid's own loop over the parts", 
   const source = `{% raw %}{{ a }}{% endraw %}{% comment %}b{% endcomment %}{% # c %} {% echo %}
     {%- for i in (1..5) %}{% if i == 2 %}{% continue %}{% elsif i == 4 %}{% break %}{% endif -%}
     {% case i %}{% when 1 %}one{% else %}{{ i }}{% endcase %}{% increment n %}{% endfor %}
-    {% unless false %}{% capture d %} {{ 1 | plus: 1 }}{% endcapture %}{{ d | strip }}{% endunless %}`;
+    {% unless false %}{% capture d %} {{ 1 | plus: 1 }}{% endcapture %}
+    {{ d | strip }}{% endunless %}`;
   assert.equal(await render(source), await new Liquid().parseAndRender(source));
 });
 
