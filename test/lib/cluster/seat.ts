@@ -61,8 +61,8 @@ export function pathOf(program: Program): string | undefined {
 }
 
 /**
- * How long the next attempt of a wait may take, if that began at this `performance.now()`. On a full
- * machine each answer of a sound member takes seconds, so short attempts would all fail.
+ * How long the next attempt of a wait may take, if that began at this `performance.now()`. On a
+ * full machine each answer of a sound member takes seconds, so short attempts would all fail.
  */
 export function patienceMs(begun: number): number {
   return Math.max(1_000, Math.round((performance.now() - begun) / 3));
