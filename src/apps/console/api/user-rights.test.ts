@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { EVERYTHING } from "../../../state/auth/index.ts";
+import { EVERYTHING, KeyRanges } from "../../../state/auth/index.ts";
 import { permissionIn, permissionJson, rangeIn } from "./permission-json.ts";
+import type { ApiRequest } from "./request.ts";
 import { UserRights } from "./user-rights.ts";
+import { readableKeys } from "./users.ts";
 import type { PermissionJson } from "./users-types.ts";
 
 const range = (key: string, end: string) => ({ kind: "range", key, end: { key: end } }) as const;
@@ -56,4 +58,16 @@ test("a right names the roles that give it, and ranges that touch add up", () =>
   assert.deepEqual(check("d", "z").write, { isAllowed: false, roles: [] });
   assert.equal(rights.isRoot, false);
   assert.equal(new UserRights(new Map([["root", [EVERYTHING]]])).isRoot, true);
+});
+
+test("the search for readable keys looks at each permission a few times", async (t) => {
+  const perm = Array.from({ length: 300 }, (_, at) =>
+    grant("write", { kind: "key", key: `${at}` }),
+  );
+  perm.push(grant("read", { kind: "prefix", key: "z/" }));
+  const client = { call: async () => ({ roles: ["writer"], perm }) };
+  const request = { client, person: { name: "carol" } } as unknown as ApiRequest;
+  const { mock } = t.mock.method(KeyRanges.prototype, "covers");
+  assert.deepEqual(await readableKeys(request), { ranges: [{ key: "z/", isPrefix: true }] });
+  assert.ok(mock.callCount() < 10 * perm.length, `${mock.callCount()} look-ups`);
 });

@@ -34,6 +34,11 @@ export class UserRights {
     return [...distinct.values()].sort((a, b) => compareBytes(a.key, b.key));
   }
 
+  /** Unlike `check`, it does not walk all permissions at a refusal. */
+  mayRead({ key, rangeEnd }: KeyRange): boolean {
+    return this.#merged.refusalToRead(key, rangeEnd) === undefined;
+  }
+
   check(range: KeyRange): { read: VerdictJson; write: VerdictJson } {
     return {
       read: this.#verdict(range, "refusalToRead"),

@@ -81,7 +81,7 @@ export async function readableKeys(request: ApiRequest): Promise<Readable> {
   const ranges: Readable["ranges"][number][] = [];
   for (const range of rights.ranges()) {
     const isPrefix = equalBytes(range.rangeEnd, prefixRange(range.key).rangeEnd!);
-    if ((!isPrefix && range.rangeEnd.length > 0) || !rights.check(range).read.isAllowed) continue;
+    if ((!isPrefix && range.rangeEnd.length > 0) || !rights.mayRead(range)) continue;
     if (ranges.push({ ...keyJson(range.key), isPrefix }) === READABLE_MAX) break;
   }
   return { ranges };
