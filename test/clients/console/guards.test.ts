@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { gunzipSync } from "node:zlib";
 import { Download } from "../../../src/apps/console/api/request.ts";
 import { ROUTES } from "../../../src/apps/console/api/routes.ts";
@@ -203,4 +204,12 @@ test("without TLS, the console listens only on loopback", async (t) => {
   for (const host of ["0.0.0.0", "::", ""]) {
     await assert.rejects(openConsole({ ...options, listen: { host, port: 0 } }), /--listen-cert/);
   }
+});
+
+test("the page's probe of the cluster does not show in the activity", async (t) => {
+  const { caller } = await opened(t);
+  const activity = caller.ask("GET /api/cluster/activity");
+  do assert.equal(await caller.status("GET /api/cluster/probe"), 200);
+  while (!(await Promise.race([activity, sleep(100)])));
+  assert.deepEqual(JSON.parse((await activity).text).prefixes, []);
 });

@@ -36,11 +36,10 @@ export function Banner() {
   );
 }
 
-/** A linearizable read needs a leader. A refusal is an answer, too. */
+/** What is missing, if anything. A refusal is an answer, too. */
 async function probe(stop: AbortSignal): Promise<typeof lost.value> {
   const patience = AbortSignal.timeout(PATIENCE_MS);
-  const params = { prefix: "\0", limit: 1, values: false };
-  const read = getJson("/v1/keys", params, AbortSignal.any([stop, patience]));
+  const read = getJson("/api/cluster/probe", {}, AbortSignal.any([stop, patience]));
   const problem = await read.then(() => undefined, problemOf);
   if (problem === undefined || (!problem.isPassing && !patience.aborted)) return undefined;
   return problem.status === 0 ? "console" : "cluster";

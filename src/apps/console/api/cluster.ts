@@ -1,4 +1,4 @@
-import { asStatusError, auth, StatusError } from "../../../client/core/index.ts";
+import { asStatusError, auth, cluster, StatusError } from "../../../client/core/index.ts";
 import {
   alarmsOf,
   diagnose,
@@ -18,6 +18,12 @@ import type { ApiRequest } from "./request.ts";
 const ACTIVITY_MS = 1000;
 const ACTIVITY_ROWS_MAX = 20;
 const DEPTH = { usual: 2, max: 16 };
+
+/** Answers only if the cluster has a leader. A read of a key would show in its activity. */
+export async function probeCluster({ client, context }: ApiRequest): Promise<object> {
+  await client.call(cluster.memberList, { linearizable: true }, context);
+  return {};
+}
 
 export async function getCluster(request: ApiRequest): Promise<ClusterInfo> {
   const { person, isTeam } = request;

@@ -1,7 +1,7 @@
 import { changeAuth } from "./auth-change.ts";
 import { postSnapshot } from "./cluster-snapshot.ts";
 import { getSpace } from "./cluster-space.ts";
-import { getActivity, getCluster } from "./cluster.ts";
+import { getActivity, getCluster, probeCluster } from "./cluster.ts";
 import { listLeases, revokeLease, showLease } from "./coordination/leases.ts";
 import { listLocks, showLock } from "./coordination/locks.ts";
 import {
@@ -43,6 +43,7 @@ export const ROUTES: Readonly<
   Record<`${"GET" | "POST" | "PUT" | "DELETE"} /api/${string}`, Route>
 > = {
   "GET /api/cluster": { handler: getCluster, parameters: [] },
+  "GET /api/cluster/probe": { handler: probeCluster, parameters: [] },
   "GET /api/cluster/activity": { handler: getActivity, parameters: ["depth"] },
   "GET /api/cluster/space": { handler: getSpace, parameters: ["prefix", "from", "limit"] },
   "POST /api/cluster/snapshot": { handler: postSnapshot, parameters: [] },

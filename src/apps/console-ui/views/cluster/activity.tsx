@@ -18,6 +18,8 @@ import { formatLatency, formatRate, formatSize } from "./format.ts";
 /** The pause between two measurements, each of which takes a second. */
 const PAUSE_MS = 1000;
 const DEPTHS = [1, 2, 3, 4, 5, 6];
+/** A range counts for its first key, and that of the whole store is the byte 0. */
+const FIRST_KEY = String.raw`"\x00"`;
 
 export function Activity() {
   const route = useRoute();
@@ -108,6 +110,7 @@ function List<Row>({ title, columns, rows, none }: ListProps<Row>) {
 
 function Prefix({ prefix }: { prefix: string }) {
   if (prefix === "") return <span class="muted">All others</span>;
+  if (prefix === FIRST_KEY) return <a href="/keys">From the first key on</a>;
   const text = <Text class="mono" value={prefix} charactersMax={200} />;
   // In quotes, the text is not the prefix itself.
   if (prefix.startsWith('"')) return text;
