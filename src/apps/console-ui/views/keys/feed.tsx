@@ -80,16 +80,23 @@ export function Feed({ prefix }: { prefix: Uint8Array }) {
   );
 }
 
-/** By revision. Events have no authors, so the history is asked for those of the lines. */
+/**
+ * By revision. Events have no authors, so the history is asked for those of new lines. The others
+ * are kept: with large values, a page of the history has only the newest changes.
+ */
 function useAuthors(prefix: Uint8Array, lines: readonly Line[]): Map<number, string | undefined> {
-  const oldest = lines.at(-1)?.revision;
-  const { data = [], reload } = useLoad(
-    async (signal) => (oldest ? latestLines({ prefix, since: oldest - 1 }, signal) : []),
-    [],
-  );
+  const [authors] = useState(() => new Map<number, string | undefined>());
+  const unnamed = lines.findLast(({ revision }) => !authors.has(revision));
+  const { reload } = useLoad(async (signal) => {
+    if (unnamed === undefined) return;
+    const found = await latestLines({ prefix, since: unnamed.revision - 1 }, signal);
+    for (const { revision, author } of found) authors.set(revision, author);
+    for (const revision of authors.keys())
+      if (revision < lines.at(-1)!.revision) authors.delete(revision);
+  }, []);
   const reloadSoon = useThrottled(reload, AUTHORS_MS);
-  useEffect(() => void (oldest && reloadSoon()), [lines[0]?.revision]);
-  return new Map(data.map(({ revision, author }) => [revision, author]));
+  useEffect(() => void (unnamed && reloadSoon()), [lines[0]?.revision]);
+  return authors;
 }
 
 async function latestLines(scope: Params, signal: AbortSignal): Promise<Line[]> {
