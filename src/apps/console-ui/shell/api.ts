@@ -26,6 +26,11 @@ export class Problem extends Error {
   get isPassing(): boolean {
     return [0, 429, 503, 504].includes(this.status);
   }
+
+  /** Whether a write may have happened, and only its answer was lost. */
+  get isUncertain(): boolean {
+    return this.status === 0 || this.status === 504;
+  }
 }
 
 export function problemOf(error: unknown): Problem {

@@ -8,7 +8,7 @@ import { counted, formatNumber } from "../../parts/bytes.tsx";
 import { Dialog } from "../../parts/dialog.tsx";
 import { Loaded, Notice, ProblemNotice } from "../../parts/states.tsx";
 import { Text } from "../../parts/text.tsx";
-import { getJson, Problem, send, useAction, useLoad } from "../../shell/api.ts";
+import { getJson, problemOf, send, useAction, useLoad } from "../../shell/api.ts";
 import { type KeyJson, keyOf } from "../../shell/bytes.ts";
 import {
   type DifferenceJson,
@@ -58,12 +58,15 @@ interface Props {
 export function RollbackDialog({ rollback, onClose, onDone }: Props) {
   const { scope, to, isUndo } = rollback;
   const [conflicts, setConflicts] = useState(0);
+  const [mayHaveWritten, setMayHaveWritten] = useState(false);
   const load = useLoad((signal) => readPreview(rollback, signal), [rollback, conflicts]);
   const write = useAction(async ({ seen }: Preview) => {
     try {
       onDone(await send<RolledBack>("POST", "/v1/rollback", { params: { ...scope, to, seen } }));
     } catch (error) {
-      if (!(error instanceof Problem) || error.status !== 409) throw error;
+      const { status, isUncertain } = problemOf(error);
+      if (isUncertain) setMayHaveWritten(true);
+      if (status !== 409) throw error;
       setConflicts(conflicts + 1);
     }
   });
@@ -97,7 +100,10 @@ export function RollbackDialog({ rollback, onClose, onDone }: Props) {
       </p>
       {conflicts > 0 && (
         <Notice tone="danger">
-          Somebody changed these keys meanwhile, so nothing was written. This is the new preview.
+          {mayHaveWritten
+            ? "These keys have changed meanwhile, perhaps by your attempt that got no answer."
+            : "Somebody changed these keys meanwhile, so nothing was written."}{" "}
+          This is the new preview.
           {conflicts > 1 && " If they change all the time, choose a narrower prefix."}
         </Notice>
       )}
@@ -154,7 +160,7 @@ function Plan({ preview, rollback: { scope, to } }: { preview: Preview; rollback
       </KeyChange>
     );
   const hasLater = written.some(isLater);
-  const mayHaveLater = page.next && (laterIds.size > 0 || later?.next);
+  const mayHaveLater = later?.next || (page.next && laterIds.size > 0);
   return (
     <>
       {(hasLater || mayHaveLater) && (
