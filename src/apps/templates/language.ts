@@ -3,6 +3,7 @@ import {
   AssignTag,
   CaptureTag,
   type Context,
+  type Emitter,
   type FilterImplOptions,
   filters,
   Liquid,
@@ -34,8 +35,8 @@ class StrictAssignTag extends AssignTag {
 
 /** A `capture` may become a script of its own, so it is checked as a file is. */
 class CheckedCaptureTag extends CaptureTag {
-  override *render(context: Context): Generator<unknown, void, string> {
-    const output = new Output();
+  override *render(context: Context, outer?: Emitter): Generator<unknown, void, string> {
+    const output = new Output((outer as Output).kept);
     yield renderParts(this.templates, context, output);
     (context.bottom() as Dictionary)[this.variable] = yield output.checked();
   }

@@ -1,17 +1,7 @@
 /** Mistakes that Liquid's parser lets pass, but that need no cluster to be found. */
-import {
-  AssignTag,
-  CaptureTag,
-  type Template as Part,
-  Tokenizer,
-  type TopLevelToken,
-  toValueSync,
-  TypeGuards,
-  Value,
-} from "liquidjs";
+import { type Template as Part, Tokenizer, type TopLevelToken, TypeGuards } from "liquidjs";
 import { liquid } from "./language.ts";
-import { QUOTING_FILTERS } from "./quoting.ts";
-import { writtenBy } from "./renderer.ts";
+import { isQuoting } from "./quoting.ts";
 
 export interface Mistake {
   /** The line and the column, both from 1. */
@@ -30,7 +20,7 @@ export function* mistakesOf(text: string, parts: Part[], given: Given): Generato
   if (text.trim() === "") yield { place: [1, 1], cause: "the template is empty" };
   const tokens = new Tokenizer(text).readTopLevelTokens(liquid.options);
   yield* unknownNames(parts, given);
-  yield* rawAfterQuoting([...allParts(parts)]);
+  yield* quotedTwice(tokens);
   yield* openRanges(tokens);
 }
 
@@ -52,47 +42,43 @@ function* unknownNames(parts: Part[], { prefix, services = [] }: Given): Generat
 }
 
 /**
- * Text that was quoted in an `assign` or a `capture` looks safe, but nothing knows where it lands.
- * Only `raw` could write it as it is, so a template may not have both.
+ * Finds `"{{ keys.x | shell }}"` within one line, also in a branch that is seldom taken.
+ * `places.ts` finds much more, but only in a rendered file.
  */
-function* rawAfterQuoting(parts: readonly Part[]): Generator<Mistake> {
-  const keeper = parts.find(keepsQuotedText);
-  if (keeper === undefined) return;
-  const cause =
-    `raw could write the text that is quoted in line ${keeper.token.getPosition()[0]} into ` +
-    "other quotes: quote each value where it is written, with the last filter";
-  for (const part of parts) {
-    const [before, last] = [-2, -1].map((at) => filtersOf(part).at(at));
-    if (writtenBy(part) === undefined || last !== "raw" || isQuoting(before)) continue;
-    yield { place: part.token.getPosition(), cause };
+function* quotedTwice(tokens: readonly TopLevelToken[]): Generator<Mistake> {
+  let open = "";
+  for (const token of tokens) {
+    // The content lacks the line ends that `{%-` and `-%}` remove.
+    if (TypeGuards.isHTMLToken(token)) open = openAfter(open, token.getContent());
+    if (open === "") continue;
+    for (const output of outputsOf(token)) {
+      const filter = output.split("|").slice(1).at(-1)?.split(":")[0]!.trim();
+      // Only the shell's quotes hold a line end as it is, which would end a comment.
+      if (open === "#" ? filter !== "shell" : !isQuoting(filter)) continue;
+      const cause =
+        `${filter} writes its own quotes, which protect nothing inside other quotes or a ` +
+        "comment; remove those, or add | raw if this is neither";
+      yield { place: token.getPosition(), cause };
+    }
   }
 }
 
-function keepsQuotedText(part: Part): boolean {
-  if (part instanceof CaptureTag) {
-    return [...allParts(part.templates)].flatMap(filtersOf).some(isQuoting);
+/** The expressions, with their filters, that a token writes into the file. */
+function outputsOf(token: TopLevelToken): readonly string[] {
+  if (!TypeGuards.isTagToken(token)) return TypeGuards.isOutputToken(token) ? [token.content] : [];
+  if (token.name === "liquid") return token.args.match(/^[ \t]*echo .*/gm) ?? [];
+  return token.name === "echo" ? [token.args] : [];
+}
+
+/** The quote or the `#` that is open in the last line of a text; "" if there is none. */
+function openAfter(before: string, text: string): string {
+  let open = before;
+  for (const [mark] of text.matchAll(/\\.|(?<=\w)'\w|["'\n]|(?<!\S)#/g)) {
+    // The apostrophe of "it's" may close quotes, but opens none.
+    if (mark === "\n" || (mark[0] === open && open !== "#")) open = "";
+    else if (open === "" && mark.length === 1) open = mark;
   }
-  const names = filtersOf(part);
-  if (writtenBy(part) === undefined) return part instanceof AssignTag && names.some(isQuoting);
-  return names.at(-1) === "raw" && !isQuoting(names.at(-2)) && names.some(isQuoting);
-}
-
-/** The names of all filters of a part, in their order. */
-function filtersOf(part: Part): string[] {
-  const values = [...(part.arguments?.() ?? [])].filter((value) => value instanceof Value);
-  return values.flatMap(({ filters }) => filters.map(({ name }) => name));
-}
-
-/** The parts, and all parts within them. */
-function* allParts(parts: readonly Part[]): Generator<Part> {
-  for (const part of parts) {
-    yield part;
-    if (part.children !== undefined) yield* allParts(toValueSync(part.children(false, true)));
-  }
-}
-
-function isQuoting(filter = ""): boolean {
-  return Object.hasOwn(QUOTING_FILTERS, filter);
+  return open;
 }
 
 /** Liquid counts a range up by 1. From a stored 2^53 on, it would count until memory is full. */

@@ -20,12 +20,18 @@ export interface Source {
 export class Output implements Emitter {
   /** The text without its latest pieces. */
   buffer = "";
+  /** The quoting filters whose results the template keeps for later. */
+  readonly kept: readonly string[];
   readonly #pieces: string[] = [];
   #length = 0;
   /** These three have an item for each value. */
   readonly #sources: Source[] = [];
   readonly #starts: number[] = [];
   readonly #ends: number[] = [];
+
+  constructor(kept: readonly string[] = []) {
+    this.kept = kept;
+  }
 
   write(text: string): void {
     this.#length += text.length;
@@ -43,7 +49,7 @@ export class Output implements Emitter {
   /** The whole text. Throws if a value stands where it could become more than a value. */
   *checked(): Slices<string> {
     this.#flush();
-    const misplaced = yield* misplacedIn(this.buffer, this.#spans());
+    const misplaced = yield* misplacedIn(this.buffer, this.#spans(), this.kept);
     if (misplaced === undefined) return this.buffer;
     throw new RenderError(new Error(misplaced.cause), misplaced.span.part);
   }

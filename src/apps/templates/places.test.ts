@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import fc from "fast-check";
+import { Template } from "./template.ts";
 import { render } from "./testkit.ts";
 
 /** Each prints 42 if a shell runs any part of it. */
@@ -45,6 +46,12 @@ for (const [place, source] of Object.entries({
   "a comment whose line end is trimmed": `# a\n{%- if true -%}\na=${X}{% endif %}`,
   "a here-document": `cat <<EOF\n${X}\nEOF`,
   "a quoted here-document": `cat <<'EOF'\n${X}\nEOF`,
+  "the second of two here-documents": `cat <<A <<B\nA\n${X}\nB`,
+  "a here-document whose end is continued": `cat <<EOF\na\\\nEOF\n${X}\nEOF`,
+  "a here-document whose end is indented": `cat <<EOF\n\tEOF\n${X}\nEOF`,
+  "a here-document after quotes of two lines": `cat <<EOF "\nEOF\n"\n${X}\nEOF`,
+  "quotes after a here-document": `cat <<EOF\n"\nEOF\necho "\n${X}"`,
+  "quotes with escapes": `echo $'a\\'\n${X}'`,
   backquotes: `echo \`echo ${X}\``,
   arithmetic: `echo $((1 + ${X}))`,
   "a default": `echo "\${a:-"${X}"}"`,
@@ -93,8 +100,78 @@ EOF`;
   for (const x of ATTACKS) assert.equal(run(await render(source, { x })), `--x=${x}${x}.${x}1\n`);
 });
 
+for (const line of [
+  'usage() {\n  cat <<EOF >&2\nIt\'s "$0" in $(pwd)\nEOF\n}',
+  ": <<-'END' >\"/dev/null\"\n\tit's $( \\\n\tEND",
+  'a="$(cat <<\\END-1 2>${b}/dev/null\n")\nEND-1\n)"',
+  "IFS=$'\\n\\t'",
+  'here="$(cd "$(dirname "$0")" && pwd)"',
+  ': "${A:-"a b"}" ${B:-${C:-$(pwd)}} "${D:-\'\'}" "${0#\\/}"',
+  ': $(( (1 + ${#0}) * 2 )) "5$, or 6$\'s" "$(echo \\"a#b)" `echo \\$`',
+  ': {{ "" | split: "," | shell }} a',
+]) {
+  test(`a script gets its values after ${JSON.stringify(line)}`, async () => {
+    const x = ATTACKS.join(" ");
+    assert.equal(run(await render(`${line}\nprintf %s ${X}`, { x })), x);
+  });
+}
+
+for (const source of [
+  "run: |\n  cat <<EOF\n  it's\n  EOF\nname: X",
+  "cat >a.json <<'EOF'\n{\"a\": X}\nEOF",
+  "size = 1 << 20\nname = X",
+  'screen: 27" wide\nname: X',
+]) {
+  test(`JSON has its place in ${JSON.stringify(source)}`, async () => {
+    const file = await render(source.replace("X", "{{ keys.x | json }}"), { x: "a" });
+    assert.equal(file, source.replace("X", '"a"'));
+  });
+}
+
+test("raw writes text that was quoted earlier, outside of other quotes", async () => {
+  const list = "{% capture list %} {{ keys.x | json }}, 1 {% endcapture %}";
+  for (const [source, file] of [
+    [`${list}a: [ {{ list | raw }}], [{{ list | strip | raw }}]`, 'a: [  "a b", 1 ], ["a b", 1]'],
+    [`${list}a: "{{ keys.x | raw }}" 'b {{ keys.x | json | raw }}'`, `a: "a b" 'b "a b"'`],
+    ["{% assign q = keys.x | shell %}a={{ q | raw }}", "a='a b'"],
+  ] as const) {
+    assert.equal(await render(source, { x: "a b" }), file);
+  }
+});
+
+test("a value in the quotes or the comment of its own line is found without a cluster", () => {
+  for (const source of [
+    `echo "Hello ${X}"`,
+    `a='${X}'`,
+    '{"a": "{{ keys.x | json: 2 }}"}',
+    'a "\\"{% if keys.rare %}{{ keys.x | nginx }}{% endif %}";',
+    `a=1 # was ${X}`,
+    `# made by quord\n{%- if true -%}\na=${X}{% endif %}`,
+    'a="{% echo keys.x | shell %}"',
+    'a="{% liquid\n  echo keys.x | shell\n  echo 1 %}"',
+  ]) {
+    const parse = () => new Template("t", Buffer.from(source), { prefix: "a/" });
+    assert.throws(parse, /^Error: t:\d:\d+: \w+ writes its own/, source);
+  }
+});
+
 test("whatever stands around a quoted value, a shell does not run it", async () => {
-  const marks = ["'", '"', "`", "\\", "$", "$(echo ", "${a:-", "$((", "(", ")", "}", "#", " #"];
+  const marks = [
+    "$'",
+    "'",
+    '"',
+    "`",
+    "\\",
+    "$",
+    "$(echo ",
+    "${a:-",
+    "$((",
+    "(",
+    ")",
+    "}",
+    "#",
+    " #",
+  ];
   const pieces = [...marks, " ", "a", "\\\n", "\necho ", ";echo ", "<<EOF\n", "\nEOF\necho "];
   const text = fc.array(fc.constantFrom(...pieces), { maxLength: 5 }).map((all) => all.join(""));
   const x = ATTACKS.join(" ");
@@ -113,6 +190,7 @@ test("nginx, JSON and YAML take a quoted value only as a whole word", async () =
     'a: ["b\n  {{ keys.x | yaml }}"]',
     "a: [b{{ keys.x | yaml }}]",
     "# {{ keys | json: 2 }}",
+    "cat <<EOF\na: {{ keys.x | yaml }}\nEOF",
   ]) {
     await assert.rejects(render(source, { x: "" }), /^Error: t:\d:\d+: \w+ writes its own/, source);
   }
@@ -121,7 +199,7 @@ test("nginx, JSON and YAML take a quoted value only as a whole word", async () =
       "X",
       "{{ keys.x | json }}",
     ),
-    `# it's X\nif ($a ~ "b'{") { set $c X;}\nd a#"b \${e}f X;`.replaceAll(
+    `# it's X\nif ($a ~ "b'{") { set $c X;}\nd a#"b \${e}f\n X;`.replaceAll(
       "X",
       "{{ keys.x | nginx }}",
     ),

@@ -22,10 +22,14 @@ export interface Misplaced<S extends Span> {
   readonly cause: string;
 }
 
-/** The first value that its place would not keep a value. The spans are in the file's order. */
+/**
+ * The first value that its place would not keep a value. The spans are in the file's order. `kept`
+ * names the quoting filters whose results `raw` may have written.
+ */
 export function* misplacedIn<S extends Span>(
   text: string,
   spans: Iterable<S>,
+  kept: readonly string[],
 ): Slices<Misplaced<S> | undefined> {
   const budget = new SliceBudget();
   const cursors = new Map([...TOKENS.values()].map((token) => [token, new Cursor(text, token)]));
@@ -33,19 +37,29 @@ export function* misplacedIn<S extends Span>(
   for (const span of spans) {
     budget.spend(TOKEN_NANOSECONDS);
     if (budget.isSpent()) yield;
-    const cursor = cursors.get(TOKENS.get(span.filter)!);
-    if (cursor === undefined) {
+    const isRaw = span.filter === "raw";
+    if (!isRaw && !TOKENS.has(span.filter)) {
       if (delimiters.touch(span)) return { span, cause: "the value would end a here-document" };
       continue;
     }
-    while (cursor.end < span.start && cursor.next()) {
-      budget.spend(TOKEN_NANOSECONDS);
-      if (budget.isSpent()) yield;
+    for (const filter of isRaw
+      ? quotingIn(text.slice(span.start, span.end), kept)
+      : [span.filter]) {
+      const cursor = cursors.get(TOKENS.get(filter)!)!;
+      while (cursor.end < span.start && cursor.next()) {
+        budget.spend(TOKEN_NANOSECONDS);
+        if (budget.isSpent()) yield;
+      }
+      const isPlaced = isRaw ? cursor.isUnquotedAt(span.start) : cursor.pass(span);
+      if (!isPlaced) return { span, cause: cursor.causeFor(filter) };
     }
-    if (cursor.end === span.start) cursor.end = span.end;
-    else if (!cursor.isCommentAround(span)) return { span, cause: cursor.causeFor(span) };
   }
   return undefined;
+}
+
+/** Those of the filters whose quotation mark is in a text. */
+function quotingIn(text: string, filters: readonly string[]): string[] {
+  return filters.filter((filter) => text.includes(filter === "shell" ? "'" : '"'));
 }
 
 /** Goes through the tokens of a file. */
@@ -67,12 +81,23 @@ class Cursor {
     return this.end > this.#start;
   }
 
-  /** Only the shell's quotes hold a stored line end as it is, which would end a comment. */
-  isCommentAround({ end, filter }: Span): boolean {
-    return filter !== "shell" && this.#text[this.#start] === "#" && this.end >= end;
+  /** Goes past a quoted value. Returns whether its quotes count. An empty list writes nothing. */
+  pass({ start, end, filter }: Span): boolean {
+    if (this.end === start) {
+      this.end = end;
+      return true;
+    }
+    // Only the shell's quotes hold a stored line end as it is, which would end a comment.
+    if (filter === "shell") return start === end;
+    return this.#text[this.#start] === "#" && this.end >= end;
   }
 
-  causeFor({ filter }: Span): string {
+  isUnquotedAt(at: number): boolean {
+    if (this.end <= at) return this.end === at;
+    return !/['"`\\$<(#]/.test(this.#text.slice(this.#start, at));
+  }
+
+  causeFor(filter: string): string {
     const line = this.#text.slice(0, this.#start).split("\n").length;
     const advice = filter === "shell" ? "assign it to a variable before that" : "move it";
     return (
@@ -90,16 +115,16 @@ class Delimiters {
   #lineEnd = -1;
 
   constructor(text: string) {
-    const starts = text.matchAll(/<<-?[ \t]*([^\s;&|<>()]+)/g);
+    const starts = text.matchAll(/<<[-~]?[ \t]*([^\s;&|<>()]+)/g);
     this.#text = text;
     this.#words = new Set(Array.from(starts, ([, word]) => word!.replace(/['"\\]/g, "")));
   }
 
   /** Whether a value is a part of such a line. */
-  touch({ start, filter }: Span): boolean {
-    if (this.#words.size === 0 || filter === "raw" || start <= this.#lineEnd) return false;
+  touch({ start }: Span): boolean {
+    if (this.#words.size === 0 || start <= this.#lineEnd) return false;
     const [from, to] = [this.#text.lastIndexOf("\n", start - 1), this.#text.indexOf("\n", start)];
     this.#lineEnd = to < 0 ? this.#text.length : to;
-    return this.#words.has(this.#text.slice(from + 1, this.#lineEnd).replace(/^\t+/, ""));
+    return this.#words.has(this.#text.slice(from + 1, this.#lineEnd).trimStart());
   }
 }

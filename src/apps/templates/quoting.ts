@@ -28,9 +28,13 @@ const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", 
 const NOT_IN_NGINX = /[$\p{Cc}]/u;
 
 /** The filters that put their own quotes around a value. */
-export const QUOTING_FILTERS = { json, yaml: json, shell, nginx };
+const QUOTING_FILTERS = { json, yaml: json, shell, nginx };
 /** After any other filter, a value must be `plain`. */
 export const WRITING_FILTERS = { ...QUOTING_FILTERS, escape, raw };
+
+export function isQuoting(filter = ""): boolean {
+  return Object.hasOwn(QUOTING_FILTERS, filter);
+}
 
 /** Text, a number or a boolean as it is. */
 export function raw(value: unknown): string {

@@ -15,13 +15,14 @@ import {
   type Value,
 } from "liquidjs";
 import type { Output, Source } from "./output.ts";
-import { plain, WRITING_FILTERS } from "./quoting.ts";
+import { isQuoting, plain, WRITING_FILTERS } from "./quoting.ts";
 import { isWork } from "./slices.ts";
 
-/** What a part does: it writes its own text, or a value, or it is a tag. */
+/** A part writes its own text, or a value, or it is a tag. `json | raw` is unchecked. */
 type Step =
   | { readonly kind: "text"; readonly text: string }
   | ({ readonly kind: "value"; readonly value: Value; readonly isBare: boolean } & Source)
+  | { readonly kind: "unchecked"; readonly value: Value; readonly isBare: false }
   | { readonly kind: "tag" };
 
 const steps = new WeakMap<Part, Step>();
@@ -45,7 +46,8 @@ export function* renderParts(
         const value: unknown = toValue(isWork(found) ? yield found : found);
         const text = step.isBare ? plain(value) : (value as string);
         if (step.isBare) context.memoryLimit.use(text.length);
-        output.writeValue(text, step);
+        if (step.kind === "value") output.writeValue(text, step);
+        else output.write(text);
       }
     } catch (error) {
       throw LiquidError.is(error) ? error : new RenderError(error as Error, part);
@@ -64,5 +66,8 @@ function stepOf(part: Part): Step {
   const value = writtenBy(part);
   if (value === undefined) return { kind: "tag" };
   const filter = value.filters.at(-1)?.name ?? "";
+  if (filter === "raw" && isQuoting(value.filters.at(-2)?.name)) {
+    return { kind: "unchecked", value, isBare: false };
+  }
   return { kind: "value", value, part, filter, isBare: !Object.hasOwn(WRITING_FILTERS, filter) };
 }

@@ -1,6 +1,7 @@
 /** The text of a template: how it is read and checked, and how it becomes the bytes of a file. */
 import { Context, LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
+import { keptQuoting } from "./kept.ts";
 import { liquid } from "./language.ts";
 import { type Given, type Mistake, mistakesOf } from "./mistakes.ts";
 import { Output } from "./output.ts";
@@ -14,6 +15,7 @@ export class Template {
   readonly text: string;
   readonly #file: string;
   readonly #parts: Part[];
+  readonly #kept: readonly string[];
 
   /** Takes UTF-8, or UTF-16 with a byte order mark. All line ends become LF. */
   constructor(file: string, bytes: Uint8Array, given: Given) {
@@ -26,13 +28,14 @@ export class Template {
     }
     const [mistake] = mistakesOf(this.text, this.#parts, given);
     if (mistake !== undefined) throw errorOf(file, mistake);
+    this.#kept = keptQuoting(this.#parts);
   }
 
   /** Rejects on a missing key, on a value that its place cannot hold, and at the limits. */
   async render(snapshot: Snapshot): Promise<Uint8Array> {
     const variables = await runInSlices(variablesOf(snapshot));
     const context = new Context(variables, liquid.options, {}, { liquid });
-    const output = new Output();
+    const output = new Output(this.#kept);
     try {
       await runInSlices(renderParts(this.#parts, context, output));
       return anyTextToBytes(await runInSlices(output.checked()));

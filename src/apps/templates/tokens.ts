@@ -33,49 +33,106 @@ function endOf(pattern: RegExp, text: string, at: number): number | undefined {
 }
 
 const SINGLE_QUOTED = /'[^']*'/y;
-const BACKQUOTED = /`[^`\\]*`/y;
-const PARAMETER = /\$(?:[\w@*#?$!-]|\{[^{}'"\\`(]*\}|(?=[ \t\n/|)]))/y;
-const ARITHMETIC = /\$?\(\([^()'"\\`{]*\)\)/y;
+/** A shell that lacks `$'…'` finds the same end, unless a quote is escaped. */
+const DOLLAR_QUOTED = /\$'(?:[^'\\]|\\[^'])*'/y;
+const DOUBLE_QUOTED = enclosed(/"/y, either(/[^"\\$`]+|\\[^]|\$(?=')/y, expansion), /"/y);
 
-function shellString(...expansions: (RegExp | Rule)[]): Rule {
-  return enclosed(/"/y, either(/[^"\\$`]+|\\[^]|\$(?=")/y, PARAMETER, ...expansions), /"/y);
-}
+const TERM: Rule = either(
+  /[^()'"\\$`#]+|(?<=\w)#/y,
+  expansion,
+  enclosed(/\(/y, (text, at) => TERM(text, at), /\)/y),
+);
+const ARITHMETIC = enclosed(/\$\(\(/y, TERM, /\)\)/y);
 
-/** A `case`, a comment or a here-document could hide the end of a `$(…)` in double quotes. */
+/** In `"${a:-'…'}"`, shells disagree on whether the single quotes count. */
+const BRACED = enclosed(
+  /\$\{(?![\s|])/y,
+  either(/[^{}'"\\$`]+|\\[^]|'[^{}'"\\$`]*'/y, DOUBLE_QUOTED, expansion),
+  /\}/y,
+);
+
+/** A `case` or a comment could hide the end of a `$(…)` in double quotes. */
 const SUBSTITUTION = enclosed(
-  /\$\(/y,
-  either(/(?!\bcase\b)[^'"\\$`<#()]|<(?!<)/y, PARAMETER, SINGLE_QUOTED, shellString()),
+  /\$\((?![(\\])/y,
+  either(
+    /(?!\bcase\b)[^'"\\$`<#()]|<<<|<(?![<\\])|(?<=\w)#|\\[^\n]|(?<= )\\\n/y,
+    SINGLE_QUOTED,
+    DOUBLE_QUOTED,
+    expansion,
+    hereDocument,
+  ),
   /\)/y,
 );
+
+const EXPANSION = either(
+  /\$(?:[\w@*#?$!-]|(?![{(['\\]))|`(?:[^`\\]|\\[^])*`/y,
+  BRACED,
+  SUBSTITUTION,
+  ARITHMETIC,
+);
+
+/** Strings and expansions hold each other, so the rules above need this one before it exists. */
+function expansion(text: string, at: number): number | undefined {
+  return EXPANSION(text, at);
+}
+
+const HERE_OPERATOR = /<<(-?)[ \t]*(\\?)(['"]?)(\w[\w-]*)\3(?=[ \t\n;&|>])/y;
+/** A rest of the operator's line that cannot go on in the next one. */
+const REST_OF_LINE = /(?:[^\n'"\\`<(){]|\{\w+\}|'[^\n']*'|"(?:[^\n"\\`({]|\{\w+\})*")*(?=\n)/y;
+const HERE_TEXT = either(/[^\\$`\n]+|\n|\\[^]|\$(?=')/y, expansion);
+
+/** A here-document, from its operator to the end of its last line (§2.7.4). */
+function hereDocument(text: string, start: number): number | undefined {
+  HERE_OPERATOR.lastIndex = start;
+  const [operator, dash, backslash, quote, word] = HERE_OPERATOR.exec(text) ?? [];
+  if (operator === undefined) return undefined;
+  let at = endOf(REST_OF_LINE, text, start + operator.length);
+  if (at === undefined) return undefined;
+  // Within `$(…)`, bash also ends it at a line that only begins with the word.
+  const lastLine = new RegExp(`\\n${dash === "" ? "" : "\\t*"}${word}(?=\\n|.*\\))`, "g");
+  lastLine.lastIndex = at;
+  const last = lastLine.exec(text);
+  if (last === null || text[lastLine.lastIndex] !== "\n") return undefined;
+  if (backslash !== "" || quote !== "") return lastLine.lastIndex;
+  // Without quotes, a backslash or an expansion could hide that line.
+  while (at !== undefined && at < last.index) at = HERE_TEXT(text, at);
+  return at === last.index ? lastLine.lastIndex : undefined;
+}
 
 /** POSIX.1-2024, Shell Command Language, §2.2 and §2.3. */
 const SHELL = either(
   /[^'"\\$`<(#]+/y,
   SINGLE_QUOTED,
-  shellString(SUBSTITUTION, BACKQUOTED, ARITHMETIC),
-  BACKQUOTED,
-  PARAMETER,
-  ARITHMETIC,
+  DOUBLE_QUOTED,
+  DOLLAR_QUOTED,
   // Outside of quotes, a substitution has the syntax of the text around it.
   /\$?\((?![(\\])|<<<|<(?![<\\])/y,
+  expansion,
+  enclosed(/\(\(/y, TERM, /\)\)/y),
+  hereDocument,
   // `#` begins a comment only at the start of a word.
   /\\\n(?!#)|\\[^\n]#*|(?<![^ \t\n;&|])#[^\n]*|(?<![()<>])#/y,
 );
 
 /**
- * A quote counts only at the start of a word (ngx_conf_read_token). No word has `<<`: a
- * here-document would take the backslashes out of a value.
+ * `<<` in a file that may be or hold a script. A here-document whose word has no quotes would take
+ * the backslashes out of a value, so it is one token. Any other `<<` changes nothing.
  */
+const ANGLES = /<<(?![-~]?[ \t]*[a-z_])|<<[-~]?[ \t]*(\w+)\b[^]*?\n[ \t]*\1(?=\n)/iy;
+
+/** A quote counts only at the start of a word (ngx_conf_read_token). */
 const NGINX = either(
   /[ \t\r\n;{}]+|#[^\n]*|'(?:[^'\\]|\\[^])*'|"(?:[^"\\]|\\[^])*"/y,
   /(?!['"])(?:\$\{|<(?!<)|[^ \t\r\n;{\\<]|\\[^])+/y,
+  ANGLES,
 );
 
-/** What JSON, YAML and the languages that borrow JSON's strings share. `<<:` is YAML's. */
+/** What JSON, YAML and the languages that borrow JSON's strings share. `27"` are inches. */
 const JSON_LIKE = either(
-  /[\s,:=]+|[()[\]{}]|(?<!\S)#[^\n]*/y,
+  /[\s,:=]+|[()[\]{}]|(?<!\S)#[^\n]*|\d[\d.]*"(?=[^"\n]*\n)/y,
   SINGLE_QUOTED,
-  /(?!')(?:[^\s,:=()[\]{}"\\<]|<(?!<[^:])|\\[^]|"(?:[^"\\]|\\[^])*")+/y,
+  /(?!')(?:[^\s,:=()[\]{}"\\<]|<(?!<)|\\[^]|"(?:[^"\\]|\\[^])*")+/y,
+  ANGLES,
 );
 
 /** By the name of the filter. */
