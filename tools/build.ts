@@ -56,10 +56,12 @@ const asciiLiquid: Plugin = {
 
 /**
  * The commands for backups are half of quordutl, and a run without the start-up snapshot loads its
- * whole bundle. So they are only in a second one, for command lines that have their name.
+ * whole bundle. So they are only in a second one, for command lines with a word that may name them:
+ * any beginning of a command's name does.
  */
-const TO_BACKUP =
-  'if (process.argv.includes("backup", 2)) return require("./quordutl-backup.cjs");';
+const TO_BACKUP = `
+if (process.argv.slice(2).some((word) => word !== "" && "backup".startsWith(word)))
+  return require("./quordutl-backup.cjs");`;
 const withoutBackup: Plugin = {
   name: "without-backup",
   setup({ onLoad }) {
