@@ -201,6 +201,10 @@ async function checkUsers(): Promise<void> {
   const again = `--user=writer --password=writer rollback own/ --prefix --to=${to + 4} --yes`;
   const { err } = await runCtl([...access.slice(1), ...again.split(" ")], { env });
   assert.match(err, /To undo it: quordctl --user=writer rollback own/);
+  for (const line of ["add a:b --new-user-password=secret", "grant-role a:b root"])
+    await ctl(`--user=root:root user ${line}`);
+  const colon = await said(`--user=a:b --password=secret rollback own/ --prefix --to=${to} --yes`);
+  assert.match(colon, / --user=a:b --password=PASSWORD rollback /);
 }
 
 /** `/v1/` of the member, or in front of a client as in the agent. */
@@ -267,12 +271,16 @@ async function checkQuestion(): Promise<void> {
 }
 
 async function checkUndoLine(): Promise<void> {
-  const key = "-it's $HOME\n\u001b[2J é";
+  await undoIn("bash", "-it's $HOME\n\u001b[2J é");
+  await undoIn("sh", "it's $HOME");
+}
+
+async function undoIn(shell: string, key: string): Promise<void> {
   const { revision } = await client.put(key, "v");
   const { err } = await runCtl([...access, "rollback", `--to=${revision - 1}`, "--yes", "--", key]);
   const [, words] = /To undo it: quordctl ([ -~]*)\n$/.exec(err)!;
   const line = `"$0" ${access.slice(1).join(" ")} ${words!.replace(" rollback ", "$&--yes ")}`;
-  await run("bash", ["-c", line, ctlProgram("quord")]);
+  await run(shell, ["-c", line, ctlProgram("quord")]);
   assert.equal((await client.get(key))?.text, "v");
 }
 

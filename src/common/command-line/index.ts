@@ -54,6 +54,7 @@ export { Descriptor, type Output } from "./output.ts";
 export { ignoredSignals, inheritanceOf, isExecutable, userEnvironment } from "./launched.ts";
 export { Page } from "./page.ts";
 export { Progress } from "./progress.ts";
+export { shellWord } from "./shell-word.ts";
 export { columnsOf, type Table } from "./table.ts";
 export { usageText } from "./usage.ts";
 export { FORMATS, type Format, render, type View } from "./view.ts";

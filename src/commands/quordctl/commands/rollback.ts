@@ -5,6 +5,7 @@ import {
   EXIT,
   Exit,
   required,
+  shellWord,
   stringFlag,
   userOf,
   variableOf,
@@ -26,7 +27,6 @@ import { badArgs, define } from "../define.ts";
 import { keyRange, type RangeFlags } from "../key-range.ts";
 import { historyOf, pointOf, revisionOf } from "../points.ts";
 import { changeView } from "../printers/key-change.ts";
-import { argBytes } from "../raw-args.ts";
 
 /** Codes after which the rollback is certainly not made. A full database may have taken it. */
 const REFUSALS: ReadonlySet<number> = new Set([
@@ -140,10 +140,13 @@ function sums({ added, changed, deleted, skipped }: RollbackCounts): string {
  * variable has set is left out, because a flag beside its variable is an error.
  */
 function connectionWords(ctl: Ctl): string[] {
-  const shown = { ...ctl.flags, user: userOf(ctl.flags).name, "auth-jwt-token": "TOKEN" };
+  const { name: user } = userOf(ctl.flags);
+  const shown = { ...ctl.flags, user, password: "PASSWORD", "auth-jwt-token": "TOKEN" };
+  // Without --password, a colon in --user would begin the password.
+  const needsPassword = user.includes(":");
   return (Object.keys(connectionFlags) as (keyof typeof connectionFlags)[])
     .filter((name) => ctl.given(name) && ctl.variable(variableOf(name)) === "")
-    .filter((name) => name !== "password" && ctl.flags[name] !== "")
+    .filter((name) => (name !== "password" || needsPassword) && ctl.flags[name] !== "")
     .map((name) => `--${name}=${shellWord(String(shown[name]))}`);
 }
 
@@ -154,17 +157,6 @@ function undoWords(args: readonly string[], flags: RangeFlags, revision: number)
   const looksLikeFlag = args.some((arg) => arg.startsWith("-"));
   const words = looksLikeFlag ? [...options, "--", ...keys] : [...keys, ...options];
   return ["rollback", ...words];
-}
-
-/** A word that a shell reads as this argument, and that has no control character. */
-function shellWord(arg: string): string {
-  if (/^[\w@%+:,./-]+$/.test(arg)) return arg;
-  if (/^[\p{L}\p{N} -&(-~]*$/u.test(arg)) return `'${arg}'`;
-  const escaped = (byte: number): string =>
-    /[\w./-]/.test(String.fromCharCode(byte))
-      ? String.fromCharCode(byte)
-      : `\\x${byte.toString(16).padStart(2, "0")}`;
-  return `$'${Array.from(argBytes(arg), escaped).join("")}'`;
 }
 
 function refuse(error: unknown): never {

@@ -1,5 +1,6 @@
 /** What a replacement prints: sentences for people, or a line of JSON for each step. */
-import { quoteForShell, readableText } from "../../../common/base/index.ts";
+import { readableText } from "../../../common/base/index.ts";
+import { shellWord } from "../../../common/command-line/index.ts";
 import { type Goal, NAME, type Wish } from "./goal.ts";
 import { NO_ID, type Step } from "./plan.ts";
 import { hexId, label, type Member, votersOf } from "./roster.ts";
@@ -48,7 +49,9 @@ export function doneReport(member: Member, members: readonly Member[]): Report {
 /** Arguments that mean the same replacement at any later time. */
 export function resumeArguments(wish: Wish, { oldId, name, peerUrls }: Goal): string {
   const old = oldId === undefined ? wish.old : hexId({ id: oldId });
-  return [old, `--name=${name}`, `--peer-urls=${peerUrls.join()}`, "--resume"].map(word).join(" ");
+  return [old, `--name=${name}`, `--peer-urls=${peerUrls.join()}`, "--resume"]
+    .map(shellWord)
+    .join(" ");
 }
 
 function startSettings(
@@ -79,16 +82,11 @@ function startText(lead: string, flags: string[], variables: Record<string, stri
     lead,
     "with your flags for its addresses and certificates, and with these:",
     "",
-    `  ${flags.map(word).join(" \\\n  ")}`,
+    `  ${flags.map(shellWord).join(" \\\n  ")}`,
     "",
     "or with these variables:",
     "",
-    ...Object.entries(variables).map(([name, value]) => `  ${name}=${word(value)}`),
+    ...Object.entries(variables).map(([name, value]) => `  ${name}=${shellWord(value)}`),
     "",
   ].join("\n");
-}
-
-/** One word of a shell, in quotes if it needs them. */
-function word(text: string): string {
-  return /^[\w@:,./=-]+$/.test(text) ? text : quoteForShell(readableText(text));
 }

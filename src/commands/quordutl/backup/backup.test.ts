@@ -214,4 +214,7 @@ test("get prints keys below the last slash, in a file that holds any bytes", asy
   const [entry] = readKeyFile(Buffer.from((await run("get", "bin/x")).out));
   assert.deepEqual([...entry!.value], [...value]);
   assert.match((await run("get", "bin/x", "--format=json")).err, /only YAML holds/);
+  original.put("a\nb/x", "1");
+  await recorder.segment();
+  assert.match((await run("get", "a\nb/x")).err, / --prefix \$'a\\012b\/'\n/);
 });

@@ -1,10 +1,12 @@
+import { anyTextToBytes, quoteBytes } from "../../../common/base/index.ts";
 import {
-  anyTextToBytes,
-  quoteBytes,
-  quoteForShell,
-  readableText,
-} from "../../../common/base/index.ts";
-import { boolFlag, EXIT, Exit, offering, stringFlag } from "../../../common/command-line/index.ts";
+  boolFlag,
+  EXIT,
+  Exit,
+  offering,
+  shellWord,
+  stringFlag,
+} from "../../../common/command-line/index.ts";
 import { type Entry, KeyFileError, writeKeyFile } from "../../../wire/key-files/index.ts";
 import { prefixRange } from "../../../wire/proto/index.ts";
 import { defineSub } from "../define.ts";
@@ -55,7 +57,7 @@ quordctl import shop.yaml --prefix shop/ --prune --dry-run`,
           value: pair.value,
         }));
         for (const line of linesOf(entries, format)) utl.out(`${line}\n`);
-        const quoted = quoteForShell(readableText(folder));
+        const quoted = shellWord(folder);
         utl.err(`Keys at ${moment.text}: ${pairs.length}\n`);
         utl.err(`To store them: quordctl import FILE --format ${format} --prefix ${quoted}\n`);
         const leased = pairs.filter(({ lease }) => lease !== 0n).length;
