@@ -88,15 +88,28 @@ function hereDocument(text: string, start: number): number | undefined {
   if (operator === undefined) return undefined;
   let at = endOf(REST_OF_LINE, text, start + operator.length);
   if (at === undefined) return undefined;
-  // Within `$(…)`, bash also ends it at a line that only begins with the word.
-  const lastLine = new RegExp(`\\n${dash === "" ? "" : "\\t*"}${word}(?=\\n|.*\\))`, "g");
-  lastLine.lastIndex = at;
-  const last = lastLine.exec(text);
-  if (last === null || text[lastLine.lastIndex] !== "\n") return undefined;
-  if (backslash !== "" || quote !== "") return lastLine.lastIndex;
+  const last = lastLine(text, at, { word: word!, skipsTabs: dash !== "" });
+  if (last === undefined) return undefined;
+  if (backslash !== "" || quote !== "") return last.end;
   // Without quotes, a backslash or an expansion could hide that line.
-  while (at !== undefined && at < last.index) at = HERE_TEXT(text, at);
-  return at === last.index ? lastLine.lastIndex : undefined;
+  while (at !== undefined && at < last.start) at = HERE_TEXT(text, at);
+  return at === last.start ? last.end : undefined;
+}
+
+/** The line of only `word`. `from`, `start` and `end` are places of line feeds. */
+function lastLine(
+  text: string,
+  from: number,
+  { word, skipsTabs }: { readonly word: string; readonly skipsTabs: boolean },
+): { readonly start: number; readonly end: number } | undefined {
+  for (let start = from, end; (end = text.indexOf("\n", start + 1)) >= 0; start = end) {
+    const whole = text.slice(start + 1, end);
+    const line = skipsTabs ? whole.replace(/^\t+/, "") : whole;
+    if (line === word) return { start, end };
+    // Within `$(…)`, bash also ends a here-document at a line that only begins with the word.
+    if (line.startsWith(word) && line.includes(")")) return undefined;
+  }
+  return undefined;
 }
 
 /** POSIX.1-2024, Shell Command Language, §2.2 and §2.3. */
