@@ -16,6 +16,7 @@ test("an entry that cannot be read for a minute counts as gone", async () => {
   now += 60_000;
   await assert.rejects(read(2), /input.output/);
   now += 59_000;
+  assert.equal((await read(1)).done, true, "each of two backups has its own minute");
   await assert.rejects(read(2), /input.output/);
   now += 1000;
   assert.equal((await read(2)).done, true);

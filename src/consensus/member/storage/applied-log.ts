@@ -28,8 +28,8 @@ export class AppliedLog {
   /** The last entry that can be read, and the revision of the store right after it. */
   end = { index: 0, revision: 0 };
   readonly #options: AppliedLogOptions;
-  /** The last entry that could not be read, and the time of the first attempt. */
-  #unreadable = { index: 0, sinceMs: 0 };
+  /** When an entry first could not be read, by its index. Each backup may be stuck at its own. */
+  readonly #unreadableSince = new Map<number, number>();
 
   constructor(options: AppliedLogOptions) {
     this.#options = options;
@@ -84,10 +84,17 @@ export class AppliedLog {
         yield entries;
       }
     } catch (error) {
-      if (this.#unreadable.index !== index) this.#unreadable = { index, sinceMs: time.now() };
-      if (time.now() - this.#unreadable.sinceMs >= UNREADABLE_MS_MAX) return;
+      if (this.#isGone(index, time.now())) return;
       const reason = systemErrorText(error as Error);
       throw new UnreadableLog(`this member cannot read entry ${index} of its log: ${reason}`);
     }
+  }
+
+  /** Notes a failed read. Old notes go, so that a later failure gets its full time again. */
+  #isGone(index: number, nowMs: number): boolean {
+    const since = this.#unreadableSince;
+    for (const [other, ms] of since) if (nowMs - ms > 2 * UNREADABLE_MS_MAX) since.delete(other);
+    if (!since.has(index)) since.set(index, nowMs);
+    return nowMs - since.get(index)! >= UNREADABLE_MS_MAX;
   }
 }
