@@ -164,3 +164,12 @@ describe("with room for one more long body", () => {
     assert.ok(hasRoom());
   });
 });
+
+test("reads of a request over HTTP/2 that wait together take one place, and all run", () => {
+  const waiting: (() => void)[] = [];
+  const exchange = new Http2Exchange(plainCall((work) => waiting.push(work)));
+  const ran: string[] = [];
+  for (const name of ["a", "b"]) exchange.whenRoom(() => ran.push(name));
+  waiting.pop()!();
+  assert.deepEqual([ran, waiting], [["a", "b"], []]);
+});

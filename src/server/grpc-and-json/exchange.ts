@@ -56,7 +56,7 @@ export interface Exchange extends RequestHead {
    * request that was read, and whose response may take any time.
    */
   releaseBody(): void;
-  /** See `ServerCall`. */
+  /** See `ServerCall`. Several pieces of work may wait at once. */
   whenRoom(work: () => void): void;
   /** The whole response. */
   respond(status: number, fields: Fields, body: string | Uint8Array): void;
@@ -222,6 +222,8 @@ export class Http2Exchange implements Exchange {
   #body: Body | undefined;
   /** The request has its place among the answers in the making, and keeps it until its end. */
   #hasRoom = false;
+  /** Work that waits for that place. */
+  readonly #waiting: (() => void)[] = [];
 
   constructor(call: PlainCall, tls?: TlsClient) {
     this.tls = tls;
@@ -282,9 +284,10 @@ export class Http2Exchange implements Exchange {
   whenRoom(work: () => void): void {
     if (!this.#call.isOpen) return;
     if (this.#hasRoom) return work();
+    if (this.#waiting.push(work) > 1) return;
     this.#call.whenRoom(() => {
       this.#hasRoom = true;
-      work();
+      for (const each of this.#waiting.splice(0)) each();
     });
   }
 

@@ -80,8 +80,8 @@ class SocketConnection implements Worker {
   #isGivenAway = false;
   #isEnded = false;
   #isFlushing = false;
-  /** Work that waits for a turn with time for it. */
-  #work: (() => void) | undefined;
+  /** Work that waits for a turn with time for it. A request may make several reads at once. */
+  readonly #work: (() => void)[] = [];
 
   constructor(socket: Socket, server: Http1Server, ready: () => void) {
     this.#socket = socket;
@@ -107,8 +107,7 @@ class SocketConnection implements Worker {
 
   goOn(): boolean {
     if (this.#isGivenAway) return false;
-    const work = this.#work;
-    this.#work = undefined;
+    const work = this.#work.shift();
     try {
       if (work === undefined) this.#http.goOn();
       else work();
@@ -116,6 +115,7 @@ class SocketConnection implements Worker {
       this.#server.options.onError(error);
       this.#socket.destroy();
     }
+    if (this.#work.length > 0) return true;
     // The next request is read after this answer was sent.
     if (!this.#http.canGoOn) this.pause();
     return this.#http.canGoOn;
@@ -151,15 +151,14 @@ class SocketConnection implements Worker {
   };
 
   readonly #onClose = (): void => {
-    this.#work = undefined;
+    this.#work.length = 0;
     this.#http.abort();
   };
 
-  /** There is one request at a time, so at most one piece of work waits. */
   readonly #whenRoom = (work: () => void): void => {
     const { intake } = this.#server.options;
     if (intake.hasTime) return work();
-    this.#work = work;
+    this.#work.push(work);
     intake.wait(this);
   };
 
