@@ -136,7 +136,7 @@ test("a sender that goes away leaves nothing", async () => {
 
 test("a disk that is full while a snapshot arrives is the sender's trouble alone", async () => {
   const left = await taking({
-    fault: { nth: 2, how: "ENOSPC", of: /^write .*\/tmp/ },
+    fault: { nth: 1, how: "ENOSPC", of: /^write .*\/tmp/ },
     work: async (member) => {
       await assert.rejects(member.sendSnapshot(late!), /no space left on device/);
       await member.sendSnapshot(late!);
