@@ -5,6 +5,7 @@ import {
   auth,
   AUTHENTICATE,
   type Client,
+  lease,
   maintenance,
   prefixEnd,
 } from "../../../../src/client/core/index.ts";
@@ -96,6 +97,9 @@ export function usersContract(place: () => Place): void {
   claim(place, "a password is checked once, and stops working when it changes", async (at) => {
     const { site, rpc } = at;
     const entries = async () => (await rpc.call(maintenance.status, {})).raftIndex;
+    // The end of a lease from an earlier claim would be an entry, too. It may have ended just now.
+    const { leases } = await rpc.call(lease.leases, {});
+    await Promise.allSettled(leases.map(({ ID }) => rpc.call(lease.revoke, { ID })));
     await rpc.call(auth.userChangePassword, { name: "ann", password: "second" });
     const before = await entries();
     const ann = site.with(basic("ann:second"));
