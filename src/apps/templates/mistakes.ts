@@ -47,9 +47,11 @@ function* unknownNames(parts: Part[], { prefix, services = [] }: Given): Generat
  */
 function* quotedTwice(tokens: readonly TopLevelToken[]): Generator<Mistake> {
   let open = "";
-  for (const token of tokens) {
+  for (const [at, token] of tokens.entries()) {
+    // A value before the text may be the start of a word.
+    const stem = at > 0 && TypeGuards.isOutputToken(tokens[at - 1]) ? "." : "";
     // The content lacks the line ends that `{%-` and `-%}` remove.
-    if (TypeGuards.isHTMLToken(token)) open = openAfter(open, token.getContent());
+    if (TypeGuards.isHTMLToken(token)) open = openAfter(open, stem + token.getContent());
     if (open === "") continue;
     for (const output of outputsOf(token)) {
       const filter = output.split("|").slice(1).at(-1)?.split(":")[0]!.trim();

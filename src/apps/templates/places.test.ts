@@ -64,6 +64,10 @@ for (const [place, source] of Object.entries({
   capture: `{% capture q %}${X}{% endcapture %}echo "{{ q | raw }}"`,
   "quotes in a capture": `{% capture q %}echo "\n${X}"{% endcapture %}sh -c {{ q | shell }}`,
   "JSON in quotes from an earlier line": 'echo "\n{{ keys.x | json }}"',
+  "a here-document with its word in other letters":
+    "cat <<END\n  end\na {{ keys.x | nginx }};\nEND",
+  "a here-document with its word indented": "cat <<END\n  END\na {{ keys.x | nginx }};\nEND",
+  "the middle of a word of nginx": "{% assign h = keys.x | nginx %}a http://{{ h | raw }};",
   "nginx in a here-document": "cat <<EOF\na {{ keys.x | nginx }};\nEOF",
 })) {
   test(`a stored value does not become a command in ${place}`, async () => {
@@ -212,4 +216,14 @@ test("nginx, JSON and YAML take a quoted value only as a whole word", async () =
 test("an escaped value gives no attribute a value, and ends no string of a script", async () => {
   const x = "a onclick=b()`${c}\\\n</script>'\"";
   assert.doesNotMatch(await render("{{ keys.x | escape }}", { x }), /[=(`$\\\n<'"]/);
+});
+
+test("a plain word does not end a here-document by beginning a line with its word", async () => {
+  const source = "a=$(cat <<EOF\n{{ keys.x }} $(date)\nEOF\n)";
+  await assert.rejects(render(source, { x: "EOFid" }), /would end a here-document/);
+  assert.match(await render(source, { x: "id" }), /^id /m);
+});
+
+test("a # right after a value begins no comment", async () => {
+  assert.equal(await render("u={{ keys.x }}#{{ keys.x | shell }}", { x: "a" }), "u=a#'a'");
 });

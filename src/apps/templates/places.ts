@@ -8,6 +8,8 @@ import { SliceBudget, type Slices } from "../../common/base/index.ts";
 import { type Rule, TOKENS } from "./tokens.ts";
 
 const TOKEN_NANOSECONDS = 100;
+/** The word of a here-document is looked for in so many first characters of a line. */
+const WORD_CHARACTERS_MAX = 64;
 
 /** The characters `[start, end)` of a file, which one expression of its template has written. */
 export interface Span {
@@ -50,7 +52,7 @@ export function* misplacedIn<S extends Span>(
         budget.spend(TOKEN_NANOSECONDS);
         if (budget.isSpent()) yield;
       }
-      const isPlaced = isRaw ? cursor.isUnquotedAt(span.start) : cursor.pass(span);
+      const isPlaced = isRaw ? cursor.isUnquotedAt(span.start, filter) : cursor.pass(span);
       if (!isPlaced) return { span, cause: cursor.causeFor(filter) };
     }
   }
@@ -92,9 +94,11 @@ class Cursor {
     return this.#text[this.#start] === "#" && this.end >= end;
   }
 
-  isUnquotedAt(at: number): boolean {
+  isUnquotedAt(at: number, filter: string): boolean {
     if (this.end <= at) return this.end === at;
-    return !/['"`\\$<(#]/.test(this.#text.slice(this.#start, at));
+    const before = this.#text.slice(this.#start, at);
+    // Only the shell's quotes count in the middle of a word.
+    return !(filter === "shell" ? /['"`\\$<(#]/ : /[^\s,:=;{}]/).test(before);
   }
 
   causeFor(filter: string): string {
@@ -125,6 +129,10 @@ class Delimiters {
     if (this.#words.size === 0 || start <= this.#lineEnd) return false;
     const [from, to] = [this.#text.lastIndexOf("\n", start - 1), this.#text.indexOf("\n", start)];
     this.#lineEnd = to < 0 ? this.#text.length : to;
-    return this.#words.has(this.#text.slice(from + 1, this.#lineEnd).trimStart());
+    const line = this.#text.slice(from + 1, this.#lineEnd).trimStart();
+    // Within `$(…)`, bash also ends one at a line that only begins with the word.
+    const longest = line.includes(")") ? Math.min(line.length, WORD_CHARACTERS_MAX) : 0;
+    for (let end = 1; end <= longest; end++) if (this.#words.has(line.slice(0, end))) return true;
+    return this.#words.has(line);
   }
 }

@@ -127,17 +127,34 @@ const SHELL = either(
   /\\\n(?!#)|\\[^\n]#*|(?<![^ \t\n;&|])#[^\n]*|(?<![()<>])#/y,
 );
 
+const ANGLES = /<<([-~]?)(?:[ \t]*([A-Za-z_]\w*))?/y;
+
 /**
  * `<<` in a file that may be or hold a script. A here-document whose word has no quotes would take
  * the backslashes out of a value, so it is one token. Any other `<<` changes nothing.
  */
-const ANGLES = /<<(?![-~]?[ \t]*[a-z_])|<<[-~]?[ \t]*(\w+)\b[^]*?\n[ \t]*\1(?=\n)/iy;
+function angles(text: string, start: number): number | undefined {
+  ANGLES.lastIndex = start;
+  const [operator, dash, word] = ANGLES.exec(text) ?? [];
+  if (operator === undefined) return undefined;
+  if (word === undefined) return start + "<<".length;
+  // A script in YAML is indented as a whole, and `<<-` and `<<~` allow any indentation.
+  const own = text.slice(text.lastIndexOf("\n", start) + 1, start);
+  const indent = own.slice(0, own.length - own.trimStart().length);
+  const isLast = (line: string): boolean =>
+    line === word || line === indent + word || (dash !== "" && line.trimStart() === word);
+  for (let at = text.indexOf("\n", start), end; at >= 0; at = end) {
+    end = text.indexOf("\n", at + 1);
+    if (end >= 0 && isLast(text.slice(at + 1, end))) return end;
+  }
+  return undefined;
+}
 
 /** A quote counts only at the start of a word (ngx_conf_read_token). */
 const NGINX = either(
   /[ \t\r\n;{}]+|#[^\n]*|'(?:[^'\\]|\\[^])*'|"(?:[^"\\]|\\[^])*"/y,
   /(?!['"])(?:\$\{|<(?!<)|[^ \t\r\n;{\\<]|\\[^])+/y,
-  ANGLES,
+  angles,
 );
 
 /** What JSON, YAML and the languages that borrow JSON's strings share. `27"` are inches. */
@@ -145,7 +162,7 @@ const JSON_LIKE = either(
   /[\s,:=]+|[()[\]{}]|(?<!\S)#[^\n]*|\d[\d.]*"(?=[^"\n]*\n)/y,
   SINGLE_QUOTED,
   /(?!')(?:[^\s,:=()[\]{}"\\<]|<(?!<)|\\[^]|"(?:[^"\\]|\\[^])*")+/y,
-  ANGLES,
+  angles,
 );
 
 /** By the name of the filter. */
