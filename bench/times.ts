@@ -3,7 +3,7 @@
  * get the same small puts in turn. Two equal members differ by a tenth and more, so the result is
  * the median of several pairs.
  *
- *   npm run bench -- times [--pairs 7] [--puts 100000] [--before 2e5ce5d] [--after COMMIT]
+ *   npm run bench -- times [--pairs 8] [--puts 100000] [--before 2e5ce5d] [--after COMMIT]
  *
  * --after takes the place of this checkout. d56fd77 is the first commit with times.
  */
@@ -22,7 +22,7 @@ const BYTES_MAX = 4;
 
 const { values } = parseArgs({
   options: {
-    pairs: { type: "string", default: "7" },
+    pairs: { type: "string", default: "8" },
     puts: { type: "string", default: "100000" },
     before: { type: "string", default: "2e5ce5d" },
     after: { type: "string" },
@@ -36,7 +36,9 @@ const programs = [values.before, values.after].map((commit) =>
 /** The part by which the later program needs more CPU time, and its further bytes a revision. */
 async function measurePair(isReversed: boolean): Promise<{ more: number; bytes: number }> {
   const members: Member[] = [];
-  for (const program of programs) members.push(await startMember("quord", { program }));
+  for (const at of isReversed ? [1, 0] : [0, 1]) {
+    members[at] = await startMember("quord", { program: programs[at]! });
+  }
   const clients = members.map(clientOf);
   const inOrder = isReversed ? clients.toReversed() : clients;
   await putSmall(inOrder, WARM_UP_PUTS);
