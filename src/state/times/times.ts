@@ -112,7 +112,9 @@ export class Times {
       open = this.#open = new RowWriter(revision, origin);
       this.#rows.push(open.row);
     }
-    this.#unstored.set(open.row, open);
+    // The open row is the last that a commit stores, so it waits as long as any row does.
+    const isNoted = this.#unstored.size > 0 && open.row.first < revision;
+    if (!isNoted) this.#unstored.set(open.row, open);
   }
 
   // ---- reading

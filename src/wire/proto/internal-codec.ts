@@ -244,7 +244,7 @@ export class InternalRequest implements Identity {
     while (r.next()) {
       if (r.tag === HEADER_FIELD) {
         hasHeader = true;
-        this.#header(r.nested());
+        this.#header(r);
       } else if (r.tag === REQUEST.v2 * 8 + BYTES) {
         this.field = REQUEST.v2;
         this.body = new Reader(data);
@@ -258,7 +258,12 @@ export class InternalRequest implements Identity {
     return this;
   }
 
+  /** Narrows the entry's own reader: a stamped entry has two headers, and a new reader costs. */
   #header(r: Reader): void {
+    const { end } = r;
+    const length = r.uint();
+    if (length > end - r.at) r.fail("unexpected end of message");
+    r.end = r.at + length;
     while (r.next()) {
       if (r.tag === 8 + VARINT) {
         r.uint64();
@@ -270,6 +275,7 @@ export class InternalRequest implements Identity {
       else if (r.tag === CAUSE_FIELD) this.cause = r.uint();
       else r.skip();
     }
+    r.end = end;
   }
 }
 
