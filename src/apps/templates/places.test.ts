@@ -17,6 +17,7 @@ const ATTACKS = [
   "\\'; expr 40 + 2 #",
   "`; expr 40 + 2; `",
 ];
+const N = "a {{ keys.x | nginx }};";
 const X = "{{ keys.x | shell }}";
 
 function run(script: string): string {
@@ -68,6 +69,13 @@ for (const [place, source] of Object.entries({
     "cat <<END\n  end\na {{ keys.x | nginx }};\nEND",
   "a here-document with its word indented": "cat <<END\n  END\na {{ keys.x | nginx }};\nEND",
   "the middle of a word of nginx": "{% assign h = keys.x | nginx %}a http://{{ h | raw }};",
+  "a word of nginx that begins with a colon": "{% assign h = keys.x | nginx %}a :{{ h | raw }};",
+  "nginx in the second here-document": `cat <<A <<B\nA\n${N}\nB\n`,
+  "nginx after a continued end": `cat <<END\na\\\nEND\n${N}\nEND\n`,
+  "nginx after an end with spaces": `cat <<-END\n  END\n${N}\nEND\n`,
+  "nginx in an indented script": `if true; then\n  cat <<END\n  END\n${N}\nEND\nfi\n`,
+  "nginx after a part of the word": `cat <<END-X\nEND\n${N}\nEND-X\n`,
+  "nginx in a here-document that a digit ends": `cat <<1\n${N}\n1\n`,
   "nginx in a here-document": "cat <<EOF\na {{ keys.x | nginx }};\nEOF",
 })) {
   test(`a stored value does not become a command in ${place}`, async () => {

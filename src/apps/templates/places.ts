@@ -98,7 +98,8 @@ class Cursor {
     if (this.end <= at) return this.end === at;
     const before = this.#text.slice(this.#start, at);
     // Only the shell's quotes count in the middle of a word.
-    return !(filter === "shell" ? /['"`\\$<(#]/ : /[^\s,:=;{}]/).test(before);
+    if (filter === "nginx") return !/[^\s;{}]/.test(before);
+    return !(filter === "shell" ? /['"`\\$<(#]/ : /[^\s,:=]/).test(before);
   }
 
   causeFor(filter: string): string {

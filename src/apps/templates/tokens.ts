@@ -127,7 +127,7 @@ const SHELL = either(
   /\\\n(?!#)|\\[^\n]#*|(?<![^ \t\n;&|])#[^\n]*|(?<![()<>])#/y,
 );
 
-const ANGLES = /<<([-~]?)(?:[ \t]*([A-Za-z_]\w*))?/y;
+const ANGLES = /<<([-~]?)(?:[ \t]*(\w[\w.-]*))?/y;
 
 /**
  * `<<` in a file that may be or hold a script. A here-document whose word has no quotes would take
@@ -138,16 +138,25 @@ function angles(text: string, start: number): number | undefined {
   const [operator, dash, word] = ANGLES.exec(text) ?? [];
   if (operator === undefined) return undefined;
   if (word === undefined) return start + "<<".length;
-  // A script in YAML is indented as a whole, and `<<-` and `<<~` allow any indentation.
+  // A script in YAML is indented as a whole. `<<-` takes tabs away, and `<<~` any indentation.
   const own = text.slice(text.lastIndexOf("\n", start) + 1, start);
-  const indent = own.slice(0, own.length - own.trimStart().length);
-  const isLast = (line: string): boolean =>
-    line === word || line === indent + word || (dash !== "" && line.trimStart() === word);
-  for (let at = text.indexOf("\n", start), end; at >= 0; at = end) {
+  const isAtMargin = text.includes(`\n${word}\n`, start);
+  const indent = isAtMargin ? "" : own.slice(0, own.length - own.trimStart().length);
+  const bare = (line: string): string => {
+    if (dash === "~") return line.trimStart();
+    const rest = line.startsWith(indent) ? line.slice(indent.length) : line;
+    return dash === "-" ? rest.replace(/^\t+/, "") : rest;
+  };
+  const first = text.indexOf("\n", start);
+  // A second here-document of the line would begin where this one ends.
+  const hasSecond = text.slice(start + operator.length, first).includes("<<");
+  for (let at = first, end; at >= 0; at = end) {
     end = text.indexOf("\n", at + 1);
-    if (end >= 0 && isLast(text.slice(at + 1, end))) return end;
+    const isLast = end >= 0 && text[at - 1] !== "\\" && bare(text.slice(at + 1, end)) === word;
+    if (isLast) return hasSecond ? undefined : end;
   }
-  return undefined;
+  // `1 << 20` is a shift.
+  return /^\d/.test(word) ? start + "<<".length : undefined;
 }
 
 /** A quote counts only at the start of a word (ngx_conf_read_token). */
