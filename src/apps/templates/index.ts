@@ -4,7 +4,7 @@
  *
  * Read `options.ts` first, then `keeper.ts`, which follows `inputs.ts`, renders `template.ts` and
  * replaces `target.ts`. `language.ts` and `renderer.ts` set up Liquid; `quoting.ts` and
- * `places.ts` keep values from becoming code.
+ * `places/check.ts` keep values from becoming code, and `kept.ts` follows them through variables.
  */
 export type { Sources } from "./inputs.ts";
 export { type RunningTemplate, startTemplate } from "./keeper.ts";

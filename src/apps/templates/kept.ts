@@ -1,30 +1,108 @@
-/** Text that a template quotes in one place, and may write with `raw` in another. */
-import { CaptureTag, type Template as Part, toValueSync, Value } from "liquidjs";
-import { isQuoting } from "./quoting.ts";
-import { writtenBy } from "./renderer.ts";
+/**
+ * Quoted values that a template keeps in a variable or passes to further filters, and then writes
+ * with `raw`. Liquid's filters take and return plain strings, so a text is known by its content.
+ */
+import type { Context } from "liquidjs";
+import type { Span } from "./places/span.ts";
+import { isPlain, isQuoting } from "./quoting.ts";
 
-/** The quoting filters whose results go into a variable or into further filters. */
-export function keptQuoting(parts: readonly Part[]): string[] {
-  return [...new Set([...allParts(parts)].flatMap(keptBy).filter(isQuoting))];
-}
+/** A string of `shell`, or of the other filters. No match begins at an escaped quote. */
+const STRING = /(?<!\\'?)'[^']*'(?:\\''[^']*')*|(?<!\\)"[^"\\]*(?:\\.[^"\\]*)*"/g;
 
-function keptBy(part: Part): string[] {
-  if (part instanceof CaptureTag) return [...allParts(part.templates)].flatMap(filtersOf);
-  const names = filtersOf(part);
-  if (writtenBy(part) === undefined) return names;
-  return names.at(-1) === "raw" ? names.slice(0, -2) : [];
-}
+/** A text in which a filter has changed a quoted value, or from which it has cut one. */
+const BROKEN = "broken";
 
-/** The names of all filters of a part, in their order. */
-function filtersOf(part: Part): string[] {
-  const values = [...(part.arguments?.() ?? [])].filter((value) => value instanceof Value);
-  return values.flatMap(({ filters }) => filters.map(({ name }) => name));
-}
+/** Any other filter could cut a value out of its input, and put in a copy from an argument. */
+const JOINING_FILTERS: ReadonlySet<string> = new Set(["append", "prepend", "join"]);
 
-/** The parts, and all parts within them. */
-function* allParts(parts: readonly Part[]): Generator<Part> {
-  for (const part of parts) {
-    yield part;
-    if (part.children !== undefined) yield* allParts(toValueSync(part.children(false, true)));
+/** The texts of one rendering that hold quoted values. */
+export class Kept {
+  readonly #texts = new Map<string, readonly Span[] | typeof BROKEN>();
+
+  /** Only a template that has `raw` needs this. */
+  static startIn(context: Context): void {
+    context.setRegister("kept", new Kept());
   }
+
+  /** Undefined in any other template. */
+  static of(context: Context): Kept | undefined {
+    return context.getRegister("kept") as Kept | undefined;
+  }
+
+  /** Notes the values in the result of a quoting filter or a `capture`. */
+  add(text: string, spans: readonly Span[]): void {
+    const quoted = spans.filter(({ filter }) => isQuoting(filter));
+    if (quoted.length > 0) this.#texts.set(text, quoted);
+  }
+
+  /** Finds the quoted values of a filter's input and arguments again in its result. */
+  follow(filter: string, inputs: readonly unknown[], result: unknown): void {
+    const outputs = textsIn([result]);
+    if (outputs.length === 0) return;
+    const groups = inputs.map((input) => textsIn([input]).filter((text) => this.#texts.has(text)));
+    const sources = groups.filter((texts) => texts.length > 0);
+    if (sources.length === 0) return;
+    // A filter such as `default` or `sort` only picks from what it gets.
+    const unchanged = new Set(textsIn(inputs));
+    const made = outputs.filter((text) => !unchanged.has(text));
+    if (made.length === 0) return;
+    const strings = new Strings();
+    for (const text of sources.flat()) strings.expect(text, this.#texts.get(text)!);
+    const spans = made.map((text) => strings.findIn(text));
+    const areWhole = strings.areWhole() && (sources.length === 1 || JOINING_FILTERS.has(filter));
+    for (const [i, text] of made.entries()) {
+      if (areWhole) this.add(text, spans[i]!);
+      else if (!isPlain(text)) this.#texts.set(text, BROKEN);
+    }
+  }
+
+  /** The quoted values in a text that `raw` writes. Throws if a filter has broken their quotes. */
+  spansIn(text: string): readonly Span[] {
+    const spans = this.#texts.get(text) ?? [];
+    if (spans !== BROKEN) return spans;
+    throw new Error("a filter has changed a value after it was quoted: quote last");
+  }
+}
+
+/** The quoted strings that went into a filter. */
+class Strings {
+  /** For each string, its filter and how many of its copies are still to be found. */
+  readonly #strings = new Map<string, { readonly filter: string; missing: number }>();
+  #isBroken = false;
+
+  expect(text: string, spans: readonly Span[] | typeof BROKEN): void {
+    this.#isBroken ||= spans === BROKEN;
+    for (const { start, end, filter } of spans === BROKEN ? [] : spans) {
+      for (const [string] of text.slice(start, end).matchAll(STRING)) {
+        const missing = (this.#strings.get(string)?.missing ?? 0) + 1;
+        this.#strings.set(string, { filter, missing });
+      }
+    }
+  }
+
+  findIn(text: string): Span[] {
+    const spans: Span[] = [];
+    STRING.lastIndex = 0;
+    for (let match; (match = STRING.exec(text)) !== null; ) {
+      const expected = this.#strings.get(match[0]);
+      // An unknown match may have ended at the first quote of a known string.
+      if (expected === undefined) STRING.lastIndex = match.index + 1;
+      else {
+        expected.missing--;
+        spans.push({ start: match.index, end: STRING.lastIndex, filter: expected.filter });
+      }
+    }
+    return spans;
+  }
+
+  /** A plain value needs no quotes, so it may lose them. */
+  areWhole(): boolean {
+    const isLost = ([string, { missing }]: [string, { missing: number }]): boolean =>
+      missing > 0 && !isPlain(string.slice(1, -1));
+    return !this.#isBroken && ![...this.#strings].some(isLost);
+  }
+}
+
+function textsIn(values: readonly unknown[]): string[] {
+  return values.flat(Infinity).filter((value) => typeof value === "string");
 }

@@ -10,9 +10,11 @@ import {
   toValue,
   type Value,
 } from "liquidjs";
+import { Kept } from "./kept.ts";
 import { Output } from "./output.ts";
 import { number, raw, WRITING_FILTERS } from "./quoting.ts";
 import { renderParts } from "./renderer.ts";
+import { isWork } from "./slices.ts";
 import { type Dictionary, dictionary, isDictionary } from "./variables.ts";
 
 /** Characters and items of lists that all filters and ranges of one rendering may make. */
@@ -36,9 +38,11 @@ class StrictAssignTag extends AssignTag {
 /** A `capture` may become a script of its own, so it is checked as a file is. */
 class CheckedCaptureTag extends CaptureTag {
   override *render(context: Context, outer?: Emitter): Generator<unknown, void, string> {
-    const output = new Output((outer as Output).kept);
+    const output = new Output({ ...(outer as Output).origin, target: "" });
     yield renderParts(this.templates, context, output);
-    (context.bottom() as Dictionary)[this.variable] = yield output.checked();
+    const text = yield output.checked();
+    Kept.of(context)?.add(text, [...output.values()]);
+    (context.bottom() as Dictionary)[this.variable] = text;
   }
 }
 
@@ -58,20 +62,34 @@ for (const name of REMOVED_TAGS) delete liquid.tags[name];
 for (const name of REMOVED_FILTERS) liquid.unregisterFilter(name);
 liquid.registerTag("assign", StrictAssignTag);
 liquid.registerTag("capture", CheckedCaptureTag);
-for (const [name, write] of Object.entries(WRITING_FILTERS)) {
-  liquid.registerFilter(name, counted(write));
+for (const [name, filter] of Object.entries({ ...liquid.filters, under, size, split })) {
+  liquid.registerFilter(name, followed(name, filter as FilterImplOptions));
 }
-liquid.registerFilter("number", counted(number));
-liquid.registerFilter("under", under);
-liquid.registerFilter("size", size);
-liquid.registerFilter("split", split);
+for (const [name, write] of Object.entries({ ...WRITING_FILTERS, number })) {
+  liquid.registerFilter(name, writing(name, write));
+}
 
-/** Counts the text that a filter makes against the limit of memory. */
-function counted(write: (value: unknown, option?: number) => string): Handler {
+/** Counts the text that a filter makes against the limit of memory, and notes quoted text. */
+function writing(filter: string, write: (value: unknown, option?: number) => string): Handler {
   return function (value: unknown, option?: number): string {
     const text = write(toValue(value), option);
     this.context.memoryLimit.use(text.length);
+    Kept.of(this.context)?.add(text, [{ start: 0, end: text.length, filter }]);
     return text;
+  };
+}
+
+/** Follows quoted values through any other filter. */
+function followed(name: string, filter: FilterImplOptions): Handler {
+  const handler = typeof filter === "function" ? filter : filter.handler;
+  return function (...inputs): unknown {
+    const [kept, result] = [Kept.of(this.context), handler.apply(this, inputs)];
+    if (kept === undefined) return result;
+    return (function* (): Generator<unknown, unknown, unknown> {
+      const value: unknown = isWork(result) ? yield result : result;
+      kept.follow(name, inputs, value);
+      return value;
+    })();
   };
 }
 

@@ -43,7 +43,7 @@ function* unknownNames(parts: Part[], { prefix, services = [] }: Given): Generat
 
 /**
  * Finds `"{{ keys.x | shell }}"` within one line, also in a branch that is seldom taken.
- * `places.ts` finds much more, but only in a rendered file.
+ * `places/` finds much more, but only in a rendered file.
  */
 function* quotedTwice(tokens: readonly TopLevelToken[]): Generator<Mistake> {
   let open = "";

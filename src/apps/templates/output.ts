@@ -1,17 +1,11 @@
-import { type Emitter, RenderError, type Template as Part } from "liquidjs";
+import type { Emitter } from "liquidjs";
 import type { Slices } from "../../common/base/index.ts";
-import { misplacedIn, type Span } from "./places.ts";
+import { checkPlaces, type Origin } from "./places/check.ts";
+import type { Source, Span, Written } from "./places/span.ts";
 
 const CHARACTERS_MAX = 2 ** 23;
 const VALUES_MAX = 2 ** 20;
 const PIECES_PER_CHUNK = 256;
-
-/** An expression of a template that writes into the file. */
-export interface Source {
-  readonly part: Part;
-  /** Its last filter; "" if it has none. */
-  readonly filter: string;
-}
 
 /**
  * The text of a file or of a `capture`, with the places of the values in it. It keeps no object for
@@ -20,8 +14,7 @@ export interface Source {
 export class Output implements Emitter {
   /** The text without its latest pieces. */
   buffer = "";
-  /** The quoting filters whose results the template keeps for later. */
-  readonly kept: readonly string[];
+  readonly origin: Origin;
   readonly #pieces: string[] = [];
   #length = 0;
   /** These three have an item for each value. */
@@ -29,8 +22,8 @@ export class Output implements Emitter {
   readonly #starts: number[] = [];
   readonly #ends: number[] = [];
 
-  constructor(kept: readonly string[] = []) {
-    this.kept = kept;
+  constructor(origin: Origin) {
+    this.origin = origin;
   }
 
   write(text: string): void {
@@ -40,29 +33,39 @@ export class Output implements Emitter {
   }
 
   writeValue(text: string, source: Source): void {
-    if (this.#sources.push(source) > VALUES_MAX) throw tooMany(VALUES_MAX, "values");
-    this.#starts.push(this.#length);
+    this.#mark(0, text.length, source);
     this.write(text);
-    this.#ends.push(this.#length);
+  }
+
+  /** Writes a text that holds values at these places. */
+  writeKept(text: string, spans: readonly Span[], { part }: Source): void {
+    for (const { start, end, filter } of spans) this.#mark(start, end, { part, filter });
+    this.write(text);
   }
 
   /** The whole text. Throws if a value stands where it could become more than a value. */
   *checked(): Slices<string> {
     this.#flush();
-    const misplaced = yield* misplacedIn(this.buffer, this.#spans(), this.kept);
-    if (misplaced === undefined) return this.buffer;
-    throw new RenderError(new Error(misplaced.cause), misplaced.span.part);
+    yield* checkPlaces(this.buffer, this.values(), this.origin);
+    return this.buffer;
   }
 
-  #flush(): void {
-    this.buffer += this.#pieces.splice(0).join("");
-  }
-
-  *#spans(): Generator<Span & Source> {
+  *values(): Generator<Written> {
     for (let i = 0; i < this.#sources.length; i++) {
       const { part, filter } = this.#sources[i]!;
       yield { start: this.#starts[i]!, end: this.#ends[i]!, part, filter };
     }
+  }
+
+  /** Notes a value in the text that is written next. */
+  #mark(start: number, end: number, source: Source): void {
+    if (this.#sources.push(source) > VALUES_MAX) throw tooMany(VALUES_MAX, "values");
+    this.#starts.push(this.#length + start);
+    this.#ends.push(this.#length + end);
+  }
+
+  #flush(): void {
+    this.buffer += this.#pieces.splice(0).join("");
   }
 }
 

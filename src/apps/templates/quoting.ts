@@ -43,13 +43,17 @@ export function raw(value: unknown): string {
   return String(value);
 }
 
-/** A value without a quoting filter: as it is, if no format could take it for more than a word. */
+/** Whether no format could take a text for more than a word. */
+export function isPlain(text: string): boolean {
+  return !NOT_PLAIN.test(text) || IPV6_ADDRESS.test(text);
+}
+
+/** A value without a quoting filter: as it is, if it is plain. */
 export function plain(value: unknown): string {
   const text = raw(value);
-  const found = NOT_PLAIN.exec(text)?.[0];
-  if (found === undefined || IPV6_ADDRESS.test(text)) return text;
+  if (isPlain(text)) return text;
   throw new Error(
-    `the value contains ${named(found)}: ` +
+    `the value contains ${named(NOT_PLAIN.exec(text)![0])}: ` +
       "quote it with json, yaml, shell or nginx, or trust it with raw",
   );
 }

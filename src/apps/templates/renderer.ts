@@ -14,7 +14,9 @@ import {
   TypeGuards,
   type Value,
 } from "liquidjs";
-import type { Output, Source } from "./output.ts";
+import { Kept } from "./kept.ts";
+import type { Output } from "./output.ts";
+import type { Source } from "./places/span.ts";
 import { isQuoting, plain, WRITING_FILTERS } from "./quoting.ts";
 import { isWork } from "./slices.ts";
 
@@ -46,8 +48,9 @@ export function* renderParts(
         const value: unknown = toValue(isWork(found) ? yield found : found);
         const text = step.isBare ? plain(value) : (value as string);
         if (step.isBare) context.memoryLimit.use(text.length);
-        if (step.kind === "value") output.writeValue(text, step);
-        else output.write(text);
+        if (step.kind === "unchecked") output.write(text);
+        else if (step.filter !== "raw") output.writeValue(text, step);
+        else output.writeKept(text, Kept.of(context)!.spansIn(text), step);
       }
     } catch (error) {
       throw LiquidError.is(error) ? error : new RenderError(error as Error, part);
@@ -56,7 +59,7 @@ export function* renderParts(
 }
 
 /** The expression that a part writes, if it is `{{ … }}` or `echo`. */
-export function writtenBy(part: Part): Value | undefined {
+function writtenBy(part: Part): Value | undefined {
   if (part instanceof OutputPart) return part.value;
   return part instanceof EchoTag ? ([...part.arguments()][0] as Value | undefined) : undefined;
 }

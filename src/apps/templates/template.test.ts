@@ -119,7 +119,8 @@ test("errors name the file, the line and the column", async () => {
 });
 
 test("names that cannot exist are found without a cluster", () => {
-  const parse = (source: string): Template => new Template("t", Buffer.from(source), {});
+  const parse = (source: string): Template =>
+    new Template("t", Buffer.from(source), { target: "file" });
   assert.throws(() => parse("{{ key.x | default: 1 }}"), /t:1:4: undefined variable: key; /);
   assert.throws(() => parse("\n{% if keys.x %}{% endif %}"), /t:2:7: a template without a prefix/);
   assert.throws(() => parse("{{ services.db | size }}"), /t:1:4: db is not among the services/);
@@ -173,7 +174,7 @@ test("a rendering ends at its limit of time, with its place", async () => {
     "{% for i in (1..3000) %}{% for j in (1..3000) %}{% endfor %}{% endfor %}",
   );
   const context = new Context({}, liquid.options, {}, { liquid });
-  const work = renderParts(loops, context, new Output());
+  const work = renderParts(loops, context, new Output({ template: "", target: "" }));
   await assert.rejects(runInSlices(work, 3), /the rendering takes more than 3ms, line:1/);
 });
 

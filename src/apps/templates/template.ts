@@ -1,10 +1,11 @@
 /** The text of a template: how it is read and checked, and how it becomes the bytes of a file. */
 import { Context, LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
-import { keptQuoting } from "./kept.ts";
+import { Kept } from "./kept.ts";
 import { liquid } from "./language.ts";
 import { type Given, type Mistake, mistakesOf } from "./mistakes.ts";
 import { Output } from "./output.ts";
+import { withWords } from "./places/words.ts";
 import { renderParts } from "./renderer.ts";
 import { runInSlices } from "./slices.ts";
 import { type Snapshot, variablesOf } from "./variables.ts";
@@ -15,11 +16,12 @@ export class Template {
   readonly text: string;
   readonly #file: string;
   readonly #parts: Part[];
-  readonly #kept: readonly string[];
+  readonly #target: string;
 
   /** Takes UTF-8, or UTF-16 with a byte order mark. All line ends become LF. */
-  constructor(file: string, bytes: Uint8Array, given: Given) {
+  constructor(file: string, bytes: Uint8Array, given: Given & { readonly target: string }) {
     this.#file = file;
+    this.#target = given.target;
     this.text = decode(file, bytes);
     try {
       this.#parts = liquid.parse(this.text);
@@ -28,17 +30,18 @@ export class Template {
     }
     const [mistake] = mistakesOf(this.text, this.#parts, given);
     if (mistake !== undefined) throw errorOf(file, mistake);
-    this.#kept = keptQuoting(this.#parts);
   }
 
   /** Rejects on a missing key, on a value that its place cannot hold, and at the limits. */
   async render(snapshot: Snapshot): Promise<Uint8Array> {
     const variables = await runInSlices(variablesOf(snapshot));
     const context = new Context(variables, liquid.options, {}, { liquid });
-    const output = new Output(this.#kept);
+    if (this.text.includes("raw")) Kept.startIn(context);
+    const output = new Output({ template: this.text, target: this.#target });
     try {
       await runInSlices(renderParts(this.#parts, context, output));
-      return anyTextToBytes(await runInSlices(output.checked()));
+      const text = await runInSlices(output.checked());
+      return anyTextToBytes(await runInSlices(withWords(text, output.values(), this.#target)));
     } catch (error) {
       throw this.#placed(error);
     }

@@ -1,3 +1,5 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import type { Instance } from "../../client/directory/index.ts";
 import { pairOf } from "./keys.ts";
 import { Template } from "./template.ts";
@@ -11,6 +13,20 @@ export const TRICKY_TEXTS: readonly string[] = [
   ["\x7f", "\x85", "\xa0", "\u2028", "\u2029", "\ufeff", "\ufffe", "\uffff"],
 ].flat();
 
+/** Each prints 42 if a shell runs any part of it. */
+export const ATTACKS: readonly string[] = [
+  "$(expr 40 + 2)",
+  "`expr 40 + 2`",
+  "; expr 40 + 2 #",
+  "\nexpr 40 + 2\n",
+  "\nEOF\nexpr 40 + 2\n",
+  "'; expr 40 + 2; '",
+  '"; expr 40 + 2; "',
+  "\\'; expr 40 + 2 #",
+  "`; expr 40 + 2; `",
+  ",; expr 40 + 2 #,",
+];
+
 type Values = Readonly<Record<string, string | Uint8Array>>;
 
 /** The file that a template makes of these keys and of these instances of `api`. */
@@ -18,6 +34,7 @@ export async function render(
   source: string | Uint8Array,
   values: Values = {},
   api: readonly Instance[] = [],
+  target = "file",
 ): Promise<string> {
   const pairs = Object.entries(values).map(([name, value]) =>
     pairOf(
@@ -25,9 +42,24 @@ export async function render(
       Buffer.byteLength("shöp/"),
     ),
   );
-  const given = { prefix: "shöp/", services: ["api"] };
+  const given = { prefix: "shöp/", services: ["api"], target };
   const snapshot = { pairs, services: new Map([["api", api]]) };
   return Buffer.from(
     await new Template("t", Buffer.from(source), given).render(snapshot),
   ).toString();
+}
+
+/** What a real shell prints for a script. */
+export function run(script: string, shell = "sh"): string {
+  const { stdout, stderr } = spawnSync(shell, { input: script, encoding: "utf8" });
+  return stdout + stderr;
+}
+
+/** Fails if the template makes a file in which a shell runs the value of `keys.x`. */
+export async function assertHarmless(source: string, attacks = ATTACKS): Promise<void> {
+  for (const x of attacks) {
+    const script = await render(source, { x }).catch(() => undefined);
+    if (script === undefined) continue;
+    for (const shell of ["sh", "bash"]) assert.doesNotMatch(run(script, shell), /42/, script);
+  }
 }

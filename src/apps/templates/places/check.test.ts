@@ -1,37 +1,11 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import fc from "fast-check";
-import { Template } from "./template.ts";
-import { render } from "./testkit.ts";
+import { Template } from "../template.ts";
+import { ATTACKS, assertHarmless, render, run } from "../testkit.ts";
 
-/** Each prints 42 if a shell runs any part of it. */
-const ATTACKS = [
-  "$(expr 40 + 2)",
-  "`expr 40 + 2`",
-  "; expr 40 + 2 #",
-  "\nexpr 40 + 2\n",
-  "\nEOF\nexpr 40 + 2\n",
-  "'; expr 40 + 2; '",
-  '"; expr 40 + 2; "',
-  "\\'; expr 40 + 2 #",
-  "`; expr 40 + 2; `",
-];
 const N = "a {{ keys.x | nginx }};";
 const X = "{{ keys.x | shell }}";
-
-function run(script: string): string {
-  const { stdout, stderr } = spawnSync("/bin/sh", { input: script, encoding: "utf8" });
-  return stdout + stderr;
-}
-
-/** Fails if the template makes a file in which /bin/sh runs a stored value. */
-async function assertHarmless(source: string): Promise<void> {
-  for (const x of ATTACKS) {
-    const script = await render(source, { x }).catch(() => undefined);
-    if (script !== undefined) assert.doesNotMatch(run(script), /42/, script);
-  }
-}
 
 for (const [place, source] of Object.entries({
   "double quotes": `echo "a ${X}"`,
@@ -65,24 +39,48 @@ for (const [place, source] of Object.entries({
   capture: `{% capture q %}${X}{% endcapture %}echo "{{ q | raw }}"`,
   "quotes in a capture": `{% capture q %}echo "\n${X}"{% endcapture %}sh -c {{ q | shell }}`,
   "JSON in quotes from an earlier line": 'echo "\n{{ keys.x | json }}"',
-  "a here-document with its word in other letters":
-    "cat <<END\n  end\na {{ keys.x | nginx }};\nEND",
-  "a here-document with its word indented": "cat <<END\n  END\na {{ keys.x | nginx }};\nEND",
   "the middle of a word of nginx": "{% assign h = keys.x | nginx %}a http://{{ h | raw }};",
   "a word of nginx that begins with a colon": "{% assign h = keys.x | nginx %}a :{{ h | raw }};",
-  "nginx in the second here-document": `cat <<A <<B\nA\n${N}\nB\n`,
-  "nginx after a continued end": `cat <<END\na\\\nEND\n${N}\nEND\n`,
-  "nginx after an end with spaces": `cat <<-END\n  END\n${N}\nEND\n`,
-  "nginx in an indented script": `if true; then\n  cat <<END\n  END\n${N}\nEND\nfi\n`,
-  "nginx after a part of the word": `cat <<END-X\nEND\n${N}\nEND-X\n`,
-  "nginx in a here-document that a digit ends": `cat <<1\n${N}\n1\n`,
-  "nginx in a here-document": "cat <<EOF\na {{ keys.x | nginx }};\nEOF",
+  "a word of nginx that has <<": "a x<<{{ keys.x | nginx }};",
+  "a word of nginx that has a no-break space":
+    "{% assign h = keys.x | nginx %}a \xa0{{ h | raw }};",
 })) {
   test(`a stored value does not become a command in ${place}`, async () => {
     await assertHarmless(source);
     await assert.rejects(render(source, { x: "a" }), /^Error: t:\d+:\d+: .*quote/);
   });
 }
+
+for (const [place, source] of Object.entries({
+  "with an ordinary end": `cat <<EOF\n${N}\nEOF`,
+  "with its word in other letters": `cat <<END\n  end\n${N}\nEND`,
+  "with its word indented": `cat <<END\n  END\n${N}\nEND`,
+  "that is indented itself": `if true; then\n  cat <<END\n  END\n${N}\nEND\nfi\n`,
+  "that is the second of its line": `cat <<A <<B\nA\n${N}\nB\n`,
+  "that is the second of a continued line": `cat <<A \\\n<<B\nA\n${N}\nB\n`,
+  "after a continued end": `cat <<END\na\\\nEND\n${N}\nEND\n`,
+  "after an end with spaces": `cat <<-END\n  END\n${N}\nEND\n`,
+  "after a part of its word": `cat <<END+X\nEND\n${N}\nEND+X\n`,
+  "whose word is a digit": `cat <<1\n${N}\n1`,
+  "whose word is a sign": `cat <<!\n${N}\n!\n`,
+  "by way of a capture": `{% capture n %}${N}{% endcapture %}cat <<EOF\n{{ n | raw }}\nEOF`,
+})) {
+  test(`a shell changes no value of nginx in a here-document ${place}`, async () => {
+    await assertHarmless(source);
+    await assert.rejects(
+      render(source, { x: "\\" }),
+      /^Error: t:\d+:\d+: nginx does not quote for/,
+    );
+    assert.match(run(await render(source, { x: "b; c" })), /^a "b; c";$/m);
+  });
+}
+
+test("a script in YAML is checked only up to the end of its here-document", async () => {
+  const source =
+    "<<: *a\nrun: |\n  cat <<EOF\n  {{ keys.x | json }}\n  EOF\nb: {{ keys.y | yaml }}";
+  assert.match(await render(source, { x: "$a", y: "\\" }), /"\\u0024a"\n {2}EOF\nb: "\\\\"$/);
+  await assert.rejects(render(source, { x: "\\", y: "" }), /^Error: t:4:3: json does not quote/);
+});
 
 test("JSON is harmless where a script has it as a word, or in single quotes", async () => {
   await assertHarmless("echo {{ keys.x | json }}");
@@ -140,17 +138,6 @@ for (const source of [
   });
 }
 
-test("raw writes text that was quoted earlier, outside of other quotes", async () => {
-  const list = "{% capture list %} {{ keys.x | json }}, 1 {% endcapture %}";
-  for (const [source, file] of [
-    [`${list}a: [ {{ list | raw }}], [{{ list | strip | raw }}]`, 'a: [  "a b", 1 ], ["a b", 1]'],
-    [`${list}a: "{{ keys.x | raw }}" 'b {{ keys.x | json | raw }}'`, `a: "a b" 'b "a b"'`],
-    ["{% assign q = keys.x | shell %}a={{ q | raw }}", "a='a b'"],
-  ] as const) {
-    assert.equal(await render(source, { x: "a b" }), file);
-  }
-});
-
 test("a value in the quotes or the comment of its own line is found without a cluster", () => {
   for (const source of [
     `echo "Hello ${X}"`,
@@ -162,35 +149,66 @@ test("a value in the quotes or the comment of its own line is found without a cl
     'a="{% echo keys.x | shell %}"',
     'a="{% liquid\n  echo keys.x | shell\n  echo 1 %}"',
   ]) {
-    const parse = () => new Template("t", Buffer.from(source), { prefix: "a/" });
+    const parse = () => new Template("t", Buffer.from(source), { prefix: "a/", target: "f" });
     assert.throws(parse, /^Error: t:\d:\d+: \w+ writes its own/, source);
   }
 });
 
-test("whatever stands around a quoted value, a shell does not run it", async () => {
-  const marks = [
-    "$'",
-    "'",
-    '"',
-    "`",
-    "\\",
-    "$",
-    "$(echo ",
-    "${a:-",
-    "$((",
-    "(",
-    ")",
-    "}",
-    "#",
-    " #",
-  ];
-  const pieces = [...marks, " ", "a", "\\\n", "\necho ", ";echo ", "<<EOF\n", "\nEOF\necho "];
-  const text = fc.array(fc.constantFrom(...pieces), { maxLength: 5 }).map((all) => all.join(""));
-  const x = ATTACKS.join(" ");
-  for (const [before, after] of fc.sample(fc.tuple(text, text), 200)) {
-    const script = await render(`echo ${before}${X}${after}`, { x }).catch(() => undefined);
-    if (script !== undefined) assert.doesNotMatch(run(script), /42/, script);
+const AROUND = [
+  ["$'", "'", '"', "`", "\\", "$", "$(echo ", "${a:-", "$((", "(", ")", "}", "#", " #", " ", "a"],
+  ["1", "a: ", "\\\n", "\necho ", ";echo ", "<<EOF\n", "<<'EOF'\n", "\nEOF\necho "],
+].flat();
+
+for (const filter of ["shell", "json", "nginx", "escape"]) {
+  test(`whatever stands around a value of ${filter}, a script does not run it`, async () => {
+    const text = fc.array(fc.constantFrom(...AROUND), { maxLength: 5 }).map((all) => all.join(""));
+    // nginx refuses `$` and line ends anywhere.
+    const attacks = ATTACKS.filter((attack) => filter !== "nginx" || !/[$\n]/.test(attack));
+    await fc.assert(
+      fc.asyncProperty(text, text, fc.subarray(attacks, { minLength: 1 }), (before, after, xs) =>
+        assertHarmless(`#!/bin/sh\necho ${before}{{ keys.x | ${filter} }}${after}`, [xs.join(" ")]),
+      ),
+      { numRuns: 200 },
+    );
+  });
+}
+
+test("a script gives files of other formats their values whole", async () => {
+  const source = `#!/usr/bin/env bash
+cat <<'END'
+it's {{ keys.x | json }}
+END
+cat <<END
+$(echo 1) {{ keys.x | escape }}
+END
+echo "{{ keys.x | escape }}" '{{ keys.x | escape }}' {{ keys.x | nginx }} {{ 2 | json }}`;
+  const page = "a; &#34;b&#34;";
+  assert.equal(
+    run(await render(source, { x: 'a; "b"' })),
+    `it's "a; \\"b\\""\n1 ${page}\n${page} ${page} a; "b" 2\n`,
+  );
+  const bare = render("echo {{ keys.x | escape }}", { x: "; id" }, [], "run.sh");
+  await assert.rejects(bare, /^Error: t:1:6: escape does not quote for a shell/);
+});
+
+test("a value for a shell adds no line to a file that another program reads first", async () => {
+  const source = `* * * * * root job ${X}\n`;
+  for (const target of [
+    "/etc/cron.d/shop",
+    "/etc/systemd/system/shop.service",
+    "/etc/systemd/system/shop.service.d/run.conf",
+    "/etc/nginx/conf.d/shop.conf",
+    "/etc/haproxy/haproxy.cfg",
+    "Dockerfile",
+    "compose.yml",
+  ]) {
+    for (const x of ["\n* * * * * root id #", "\\"]) {
+      await assert.rejects(render(source, { x }, [], target), /line end or a backslash/, target);
+    }
+    assert.match(await render(source, { x: "it's" }, [], target), /job 'it'\\''s'$/m);
+    assert.match(await render(`#!/bin/sh\n${X}`, { x: "a\nb" }, [], target), /'a\nb'$/);
   }
+  assert.equal(await render(`A=${X}`, { x: "a\nb" }, [], "/etc/default/nginx"), "A='a\nb'");
 });
 
 test("nginx, JSON and YAML take a quoted value only as a whole word", async () => {
@@ -202,7 +220,6 @@ test("nginx, JSON and YAML take a quoted value only as a whole word", async () =
     'a: ["b\n  {{ keys.x | yaml }}"]',
     "a: [b{{ keys.x | yaml }}]",
     "# {{ keys | json: 2 }}",
-    "cat <<EOF\na: {{ keys.x | yaml }}\nEOF",
   ]) {
     await assert.rejects(render(source, { x: "" }), /^Error: t:\d:\d+: \w+ writes its own/, source);
   }
@@ -230,6 +247,13 @@ test("a plain word does not end a here-document by beginning a line with its wor
   const source = "a=$(cat <<EOF\n{{ keys.x }} $(date)\nEOF\n)";
   await assert.rejects(render(source, { x: "EOFid" }), /would end a here-document/);
   assert.match(await render(source, { x: "id" }), /^id /m);
+});
+
+test("a plain word in a capture does not end a here-document", async () => {
+  const source = "{% capture a %}{{ keys.x }}{% endcapture %}cat <<'A B'\nA {{ keys.y }}\nA B";
+  await assert.rejects(render(source, { x: "", y: "B" }), /^Error: t:2:3: the value would end/);
+  const kept = "{% capture a %}{{ keys.x }}{% endcapture %}cat <<EOF\n{{ a | raw }}\nEOF";
+  await assert.rejects(render(kept, { x: "EOF" }), /^Error: t:1:16: the value would end/);
 });
 
 test("a # right after a value begins no comment", async () => {

@@ -79,7 +79,8 @@ function expansion(text: string, at: number): number | undefined {
 const HERE_OPERATOR = /<<(-?)[ \t]*(\\?)(['"]?)(\w[\w-]*)\3(?=[ \t\n;&|>])/y;
 /** A rest of the operator's line that cannot go on in the next one. */
 const REST_OF_LINE = /(?:[^\n'"\\`<(){]|\{\w+\}|'[^\n']*'|"(?:[^\n"\\`({]|\{\w+\})*")*(?=\n)/y;
-const HERE_TEXT = either(/[^\\$`\n]+|\n|\\[^]|\$(?=')/y, expansion);
+/** The text of a here-document whose word has no quotes, or of a string in double quotes. */
+export const EXPANDED_TEXT = either(/[^\\$`\n]+|\n|\\[^]|\$(?=')/y, expansion);
 
 /** A here-document, from its operator to the end of its last line (§2.7.4). */
 function hereDocument(text: string, start: number): number | undefined {
@@ -92,17 +93,18 @@ function hereDocument(text: string, start: number): number | undefined {
   if (last === undefined) return undefined;
   if (backslash !== "" || quote !== "") return last.end;
   // Without quotes, a backslash or an expansion could hide that line.
-  while (at !== undefined && at < last.start) at = HERE_TEXT(text, at);
+  while (at !== undefined && at < last.start) at = EXPANDED_TEXT(text, at);
   return at === last.start ? last.end : undefined;
 }
 
-/** The line of only `word`. `from`, `start` and `end` are places of line feeds. */
+/** The line of only `word`. `from`, `start` and `end` are the ends of lines. */
 function lastLine(
   text: string,
   from: number,
   { word, skipsTabs }: { readonly word: string; readonly skipsTabs: boolean },
 ): { readonly start: number; readonly end: number } | undefined {
-  for (let start = from, end; (end = text.indexOf("\n", start + 1)) >= 0; start = end) {
+  for (let start = from, end; start < text.length; start = end) {
+    end = lineEndAt(text, start + 1);
     const whole = text.slice(start + 1, end);
     const line = skipsTabs ? whole.replace(/^\t+/, "") : whole;
     if (line === word) return { start, end };
@@ -112,8 +114,14 @@ function lastLine(
   return undefined;
 }
 
+/** The place of the next line feed, or the end of the text. */
+export function lineEndAt(text: string, at: number): number {
+  const end = text.indexOf("\n", at);
+  return end < 0 ? text.length : end;
+}
+
 /** POSIX.1-2024, Shell Command Language, §2.2 and §2.3. */
-const SHELL = either(
+export const SHELL = either(
   /[^'"\\$`<(#]+/y,
   SINGLE_QUOTED,
   DOUBLE_QUOTED,
@@ -127,51 +135,17 @@ const SHELL = either(
   /\\\n(?!#)|\\[^\n]#*|(?<![^ \t\n;&|])#[^\n]*|(?<![()<>])#/y,
 );
 
-const ANGLES = /<<([-~]?)(?:[ \t]*(\w[\w.-]*))?/y;
-
-/**
- * `<<` in a file that may be or hold a script. A here-document whose word has no quotes would take
- * the backslashes out of a value, so it is one token. Any other `<<` changes nothing.
- */
-function angles(text: string, start: number): number | undefined {
-  ANGLES.lastIndex = start;
-  const [operator, dash, word] = ANGLES.exec(text) ?? [];
-  if (operator === undefined) return undefined;
-  if (word === undefined) return start + "<<".length;
-  // A script in YAML is indented as a whole. `<<-` takes tabs away, and `<<~` any indentation.
-  const own = text.slice(text.lastIndexOf("\n", start) + 1, start);
-  const isAtMargin = text.includes(`\n${word}\n`, start);
-  const indent = isAtMargin ? "" : own.slice(0, own.length - own.trimStart().length);
-  const bare = (line: string): string => {
-    if (dash === "~") return line.trimStart();
-    const rest = line.startsWith(indent) ? line.slice(indent.length) : line;
-    return dash === "-" ? rest.replace(/^\t+/, "") : rest;
-  };
-  const first = text.indexOf("\n", start);
-  // A second here-document of the line would begin where this one ends.
-  const hasSecond = text.slice(start + operator.length, first).includes("<<");
-  for (let at = first, end; at >= 0; at = end) {
-    end = text.indexOf("\n", at + 1);
-    const isLast = end >= 0 && text[at - 1] !== "\\" && bare(text.slice(at + 1, end)) === word;
-    if (isLast) return hasSecond ? undefined : end;
-  }
-  // `1 << 20` is a shift.
-  return /^\d/.test(word) ? start + "<<".length : undefined;
-}
-
 /** A quote counts only at the start of a word (ngx_conf_read_token). */
 const NGINX = either(
   /[ \t\r\n;{}]+|#[^\n]*|'(?:[^'\\]|\\[^])*'|"(?:[^"\\]|\\[^])*"/y,
-  /(?!['"])(?:\$\{|<(?!<)|[^ \t\r\n;{\\<]|\\[^])+/y,
-  angles,
+  /(?!['"])(?:\$\{|[^ \t\r\n;{\\]|\\[^])+/y,
 );
 
 /** What JSON, YAML and the languages that borrow JSON's strings share. `27"` are inches. */
 const JSON_LIKE = either(
   /[\s,:=]+|[()[\]{}]|(?<!\S)#[^\n]*|\d[\d.]*"(?=[^"\n]*\n)/y,
   SINGLE_QUOTED,
-  /(?!')(?:[^\s,:=()[\]{}"\\<]|<(?!<)|\\[^]|"(?:[^"\\]|\\[^])*")+/y,
-  angles,
+  /(?!')(?:[^\s,:=()[\]{}"\\]|\\[^]|"(?:[^"\\]|\\[^])*")+/y,
 );
 
 /** By the name of the filter. */

@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import fc from "fast-check";
+import { ATTACKS, assertHarmless, render } from "./testkit.ts";
+
+const Q = "{% assign q = keys.x | shell %}";
+const LIST = "{% capture list %} {{ keys.x | json }}, 1, {% endcapture %}";
+
+for (const [change, source] of Object.entries({
+  "adds quotes": `${Q}echo {{ q | prepend: '"' | append: '"' | raw }}`,
+  "adds a backslash": `${Q}echo {{ q | prepend: "\\\\" | raw }}`,
+  "adds a comment": `echo {{ keys.x | shell | prepend: "# " | raw }}`,
+  "removes quotes": `${Q}echo {{ q | remove: "'" | raw }}`,
+  "cuts quotes off": `${Q}{% assign r = q | slice: 1, 99 %}echo {{ r | strip | raw }}`,
+  "has it as an argument": `${Q}echo {{ '"a X"' | replace: "X", q | raw }}`,
+  "puts a copy in place of its quotes": `${Q}echo {{ q | replace: "'", q | raw }}`,
+  "joins it with quotes": `${Q}echo {{ "" | split: "" | push: q | push: q | join: '"' | raw }}`,
+  "splits it": `${Q}{% assign all = q | split: "," %}{% for a in all %}{{ a | raw }}\n{% endfor %}`,
+})) {
+  test(`raw does not write a quoted value after a filter that ${change}`, async () => {
+    await assertHarmless(source);
+    await assert.rejects(render(source, { x: "a, b" }), /^Error: t:1:\d+: .*quote/);
+  });
+}
+
+test("whatever filters a quoted value passes before raw, a shell does not run it", async () => {
+  const text = fc.constantFrom(`"'"`, `'"'`, '"\\\\"', '" #"', '"`"', '","', '" "', '"x"', "q");
+  const filter = fc.oneof(
+    fc.constantFrom("strip", "downcase", "slice: 1, 99", "truncate: 22, ''", "default: q"),
+    fc
+      .tuple(fc.constantFrom("append", "prepend", "remove", "remove_first", "remove_last"), text)
+      .map(([name, argument]) => `${name}: ${argument}`),
+    fc.tuple(text, text).map(([from, to]) => `replace: ${from}, ${to}`),
+    fc.tuple(text, text).map(([at, by]) => `split: ${at} | reverse | join: ${by}`),
+  );
+  const filters = fc.array(filter, { minLength: 1, maxLength: 4 });
+  await fc.assert(
+    fc.asyncProperty(filters, fc.constantFrom(...ATTACKS), (all, x) =>
+      assertHarmless(`${Q}echo {{ q | ${all.join(" | ")} | raw }}`, [x]),
+    ),
+    { numRuns: 300 },
+  );
+});
+
+test("raw writes quoted values that filters have left whole", async () => {
+  for (const [source, file] of [
+    [`${LIST}a: [ {{ list | raw }}2]`, 'a: [  "a, b", 1, 2]'],
+    [`${LIST}a: [{{ list | remove_last: "," | strip | raw }}]`, 'a: ["a, b", 1]'],
+    [`${LIST}a: "{{ keys.x | raw }}" 'b {{ keys.x | json | raw }}'`, `a: "a, b" 'b "a, b"'`],
+    [`${Q}a={{ q | raw }}`, "a='a, b'"],
+    [`${Q}{{ keys.y | default: q | prepend: "a=" | append: q | raw }}`, "a='a, b''a, b'"],
+    ['a: {{ keys | json: 1 | replace: "\\n", "\\n " | raw }}', 'a: {\n  "x": "a, b"\n }'],
+    [
+      `${Q}{% capture all %}b {{ q | raw }}\na {{ q | raw }}{% endcapture %}` +
+        '{{ all | split: "\\n" | sort | join: "; " | raw }}',
+      "a 'a, b'; b 'a, b'",
+    ],
+    ["{{ keys.x | json | base64_encode | raw }}", btoa('"a, b"')],
+  ] as const) {
+    assert.equal(await render(source, { x: "a, b" }), file);
+  }
+});
+
+test("a plain value may lose its quotes", async () => {
+  assert.equal(await render(`${Q}{{ q | upcase | raw }}`, { x: "a" }), "'A'");
+});
+
+test("text of a capture that looks like a stored value is no value", async () => {
+  const source = '{% capture a %}["a","b",{{ keys.x | json }}]{% endcapture %}{{ a | raw }}';
+  assert.equal(await render(source, { x: "," }), '["a","b",","]');
+});

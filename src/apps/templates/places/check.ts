@@ -1,0 +1,97 @@
+/**
+ * Where a value may stand. Quotes protect a value only if the file's reader takes them for quotes,
+ * which depends on all text before them. So the finished text is split into the tokens of the
+ * filter's format, and each quoted value must begin one. Where `tokens.ts` knows no token the
+ * splitting stops, and no quoted value may follow.
+ *
+ * A text can have a second reader: a shell, if it is or holds a script; cron, systemd or YAML, if
+ * it holds a line for a shell. A value is refused if that reader would take it for more than text.
+ */
+import { SliceBudget, type Slices } from "../../../common/base/index.ts";
+import { isPlain } from "../quoting.ts";
+import { Cursor } from "./cursor.ts";
+import { HereDocuments } from "./here-documents.ts";
+import { hasOwnLines, isScript } from "./readers.ts";
+import { Script } from "./script.ts";
+import { refusal, type Span, type Written } from "./span.ts";
+import { TOKENS } from "./tokens.ts";
+
+const VALUE_NANOSECONDS = 400;
+const COMMENT = /#/y;
+
+/** What is known about a text, apart from its characters. */
+export interface Origin {
+  /** The text of the template. */
+  readonly template: string;
+  /** The path of the file; "" for a `capture`. */
+  readonly target: string;
+}
+
+/** Throws at the first value that could become more than a value. Takes them in the text's order. */
+export function* checkPlaces(
+  text: string,
+  values: Iterable<Written>,
+  origin: Origin,
+): Slices<void> {
+  const [budget, places] = [new SliceBudget(), new Places(text, origin)];
+  for (const value of values) {
+    const cause = (yield* places.faultInFormat(value)) ?? (yield* places.faultForOthers(value));
+    if (cause !== undefined) throw refusal(value, cause);
+    budget.spend(VALUE_NANOSECONDS);
+    if (budget.isSpent()) yield;
+  }
+}
+
+/** Each method returns the cause of a refusal, or undefined. */
+class Places {
+  readonly #text: string;
+  readonly #cursors: ReadonlyMap<string, Cursor>;
+  readonly #documents: HereDocuments;
+  readonly #script: Script | undefined;
+  readonly #hasOwnLines: boolean;
+
+  constructor(text: string, { template, target }: Origin) {
+    this.#text = text;
+    this.#cursors = new Map([...TOKENS].map(([filter, rule]) => [filter, new Cursor(text, rule)]));
+    this.#documents = new HereDocuments(text, template);
+    this.#script = isScript(target, text) ? new Script(text) : undefined;
+    this.#hasOwnLines = this.#script === undefined && hasOwnLines(target);
+  }
+
+  *faultInFormat(span: Span): Slices<string | undefined> {
+    const { start, end, filter } = span;
+    const cursor = this.#cursors.get(filter);
+    if (cursor === undefined) {
+      return this.#documents.mayEndAt(span) ? "the value would end a here-document" : undefined;
+    }
+    // An empty list writes nothing.
+    if (start === end) return undefined;
+    yield* cursor.reach(start);
+    // Only the shell's quotes hold a stored line end as it is, which would end a comment.
+    if (cursor.pass(span) || (filter !== "shell" && cursor.holds(COMMENT, end))) return undefined;
+    return (
+      `${filter} writes its own quotes, which may protect nothing after ${cursor.describe()}: ` +
+      (filter === "shell" ? "assign it to a variable before that" : "move it")
+    );
+  }
+
+  *faultForOthers(span: Span): Slices<string | undefined> {
+    const value = this.#text.slice(span.start, span.end);
+    if (span.filter === "shell") {
+      if (!this.#hasOwnLines || !/[\r\n\\]/.test(value.replaceAll("'\\''", ""))) return undefined;
+      return (
+        "the value has a line end or a backslash, which a file of this name reads before any " +
+        "shell does: quote the whole command for the file's format, or put it into a script"
+      );
+    }
+    const isText =
+      this.#script === undefined
+        ? !(this.#documents.mayExpand(span) && /`|\\\\/.test(value))
+        : isPlain(value) || (yield* this.#script.takesAsText(span));
+    if (isText) return undefined;
+    return (
+      `${span.filter} does not quote for a shell, which would read a part of this value: ` +
+      "use shell, or a here-document whose word has quotes, as in <<'EOF'"
+    );
+  }
+}
