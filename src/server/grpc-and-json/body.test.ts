@@ -41,7 +41,8 @@ function overHttp1(bytes: Uint8Array): Upload {
 
 function plainCall(whenRoom: PlainCall["whenRoom"] = (work) => work()): PlainCall {
   const head = { method: "POST", path: "/", remote: "@", fields: [], isOpen: true };
-  return { ...head, whenRoom, respond: ignore, write: ignore, end: ignore } as unknown as PlainCall;
+  const ignored = { releaseRoom: ignore, respond: ignore, write: ignore, end: ignore };
+  return { ...head, ...ignored, whenRoom } as unknown as PlainCall;
 }
 
 function overHttp2(bytes: Uint8Array): Upload {
@@ -129,6 +130,17 @@ describe("with room for one more long body", () => {
       assert.ok(hasRoom());
     });
   }
+
+  test("only a call that may wait for ever gives back its place among the answers", async (t) => {
+    const released: string[] = [];
+    for (const path of ["/v3/kv/range", "/v3/lock/lock", "/v3/kv/put"]) {
+      const call = Object.assign(plainCall(), { releaseRoom: () => released.push(path) });
+      t.after(() => call.onCancel());
+      await callOf(new Http2Exchange(call), path, () => (call.onData(PADDED), call.onEnd()));
+      call.onCancel();
+    }
+    assert.deepEqual(released, ["/v3/lock/lock"]);
+  });
 
   test("a stream over HTTP/1.1 that has no answer yet holds no room", async (t) => {
     const head = { method: "POST", target: "/", fields: [] };

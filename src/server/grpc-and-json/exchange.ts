@@ -52,10 +52,10 @@ export interface Exchange extends RequestHead {
     end: (problem?: string) => void,
   ): void;
   /**
-   * The body ceases to count against the bound for all, as it does when the response begins. For a
-   * request that was read, and whose response may take any time.
+   * For a request that was read, and whose response may take any time. Its body ceases to count
+   * against the bound for all, and it gives back its place among the answers of its connection.
    */
-  releaseBody(): void;
+  releaseRoom(): void;
   /** See `ServerCall`. Several pieces of work may wait at once. */
   whenRoom(work: () => void): void;
   /** The whole response. */
@@ -186,7 +186,7 @@ export class Http1Exchange extends Http1Head implements Exchange {
     });
   }
 
-  releaseBody(): void {
+  releaseRoom(): void {
     this.#body?.release();
   }
 
@@ -220,7 +220,7 @@ export class Http2Exchange implements Exchange {
   readonly tls: TlsClient | undefined;
   readonly #call: PlainCall;
   #body: Body | undefined;
-  /** The request has its place among the answers in the making, and keeps it until its end. */
+  /** The request has its place among the answers in the making, until its end or `releaseRoom`. */
   #hasRoom = false;
   /** Work that waits for that place. */
   readonly #waiting: (() => void)[] = [];
@@ -277,8 +277,11 @@ export class Http2Exchange implements Exchange {
     this.#call.onEnd = () => end();
   }
 
-  releaseBody(): void {
+  releaseRoom(): void {
     this.#body?.release();
+    if (!this.#hasRoom) return;
+    this.#hasRoom = false;
+    this.#call.releaseRoom();
   }
 
   whenRoom(work: () => void): void {

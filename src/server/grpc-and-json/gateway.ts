@@ -82,7 +82,7 @@ export class Gateway {
     const call = this.#begin(route, exchange, reply, timeoutMs);
     // Such a call waits for other clients. From here on it holds no more than one over gRPC.
     if (route.type !== "unary" || METHODS.get(route.method)?.kind === "waiting")
-      exchange.releaseBody();
+      exchange.releaseRoom();
     const message = read.kind === "message" ? read.message : EMPTY_BYTES;
     if (call.isOpen) this.#receive(call, message);
     if (call.isOpen) call.onHalfClose(call);
@@ -120,7 +120,7 @@ export class Gateway {
       unreadBytes: () => call.bufferedBytes,
       message: (message) => this.#receive(call, message),
       end: () => {
-        exchange.releaseBody();
+        exchange.releaseRoom();
         call.onHalfClose(call);
       },
       overflow: () => call.end(fail("tooManyRequests")),

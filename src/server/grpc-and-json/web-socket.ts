@@ -171,7 +171,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
     this.#onMessageEnd = () => feed(Uint8Array.of(NEWLINE));
   }
 
-  releaseBody(): void {
+  releaseRoom(): void {
     this.#body?.release();
   }
 
@@ -181,13 +181,13 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   }
 
   respond(_status: number, _fields: Fields, body: string): void {
-    this.releaseBody();
+    this.releaseRoom();
     this.write(`${body}\n`);
     this.end();
   }
 
   begin(): void {
-    this.releaseBody();
+    this.releaseRoom();
   }
 
   write(part: string | Uint8Array): void {
@@ -227,7 +227,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   }
 
   #gone(): void {
-    this.releaseBody();
+    this.releaseRoom();
     this.#isOver = true;
     this.onGone();
   }

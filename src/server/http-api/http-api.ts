@@ -60,6 +60,7 @@ export class HttpApi {
     if (body === TOO_MANY_BODIES) throw new Problem(429, body);
     if (typeof body === "string") throw new Problem(body.includes("too large") ? 413 : 400, body);
     if (head.method !== "GET") refuseIgnored(head, operation);
+    if (operation.isStream) head.releaseRoom();
     if (operation.holdsLine) await new Promise<void>((resolve) => head.whenRoom(resolve));
     const waitsForRoom = !operation.isStream && !operation.holdsLine;
     const session = new Session({

@@ -1,6 +1,8 @@
 /** The part of a call that the queue uses. */
 interface AnsweredCall {
   readonly isOpen: boolean;
+  /** It stays open, but has given its place back: perhaps within the work that got the place. */
+  readonly hasReleasedRoom?: boolean;
 }
 
 export interface AnswerQueueOptions {
@@ -45,7 +47,7 @@ export class AnswerQueue {
     }
   }
 
-  /** Removes the work of a call that is over. */
+  /** Removes the work of a call that is over, or that gives its place back. */
   forget(call: AnsweredCall): void {
     if (this.#waiting.size > 0) this.#waiting.delete(call);
     if (this.#making.size > 0 && this.#making.delete(call) && this.canGoOn) {
@@ -77,6 +79,6 @@ export class AnswerQueue {
 
   #begin(call: AnsweredCall, work: () => void): void {
     work();
-    if (call.isOpen) this.#making.add(call);
+    if (call.isOpen && call.hasReleasedRoom !== true) this.#making.add(call);
   }
 }

@@ -78,6 +78,11 @@ export interface PlainCall {
 
   /** See `ServerCall`. */
   whenRoom(work: () => void): void;
+  /**
+   * Gives back the place that `whenRoom` gave, for a call whose answer may take any time. Later
+   * work still waits for its turn, but keeps no place.
+   */
+  releaseRoom(): void;
   /** Sends the head of the answer. With `last` the answer has no body. */
   respond(
     status: number,

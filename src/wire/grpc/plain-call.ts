@@ -21,6 +21,7 @@ export class PlainStream implements PlainCall, StreamHandler {
   onEnd: () => void = ignore;
   onCancel: () => void = ignore;
   onDrain: () => void = ignore;
+  hasReleasedRoom = false;
 
   constructor(connection: GrpcServerConnection, stream: Stream<StreamHandler>, list: HeaderList) {
     this.#connection = connection;
@@ -60,6 +61,11 @@ export class PlainStream implements PlainCall, StreamHandler {
     // The connection tells a handler only of the resets that others make.
     this.#http.reset(this.#stream, ErrorCode.refusedStream);
     this.reset();
+  }
+
+  releaseRoom(): void {
+    this.hasReleasedRoom = true;
+    this.#connection.answers.forget(this);
   }
 
   respond(
