@@ -48,6 +48,11 @@ test("texts stay as typed, and a check has defaults", async () => {
   ]);
 });
 
+test("a block and quotes may hold no-break spaces anywhere", async () => {
+  const text = `${API}    metadata:\n      a: |\n        \u00a0b\n      c: "d\n        e:\u00a0f"`;
+  assert.equal(await errorOf(text), "accepted");
+});
+
 test("the file means the same however an editor has saved it", async () => {
   const expected = await settingsOf(SAMPLE);
   const windows = `\ufeff${SAMPLE.replaceAll("\n", "\r\n")}`;
@@ -105,6 +110,11 @@ const MISTAKES: readonly (readonly [text: string, error: string])[] = [
   [`${API}    name: b`, "4: services[0].name: this key occurs twice"],
   [`${API}\ttags: a`, "4: YAML is indented with spaces, not with tabs"],
   [API.replace("name: ", "name:\u00a0"), "2: a no-break space (U+00A0) stands in place of a space"],
+  [`${API}    metadata: {a:\u00a0b}`, "4: a no-break space (U+00A0) stands in place of a space"],
+  [
+    `${API}    metadata:\n      a.b:\u00a0c`,
+    "5: a no-break space (U+00A0) stands in place of a space",
+  ],
   [`${API}---\n${API}`, "4: the file has more than one document"],
   [API + API.slice(10), "4: services[1]: the service api at 10.0.0.7:80 occurs twice"],
   ["services:\n  name: api", "1: services: expected a list, found a map"],

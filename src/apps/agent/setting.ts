@@ -4,6 +4,7 @@ import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument 
 import type { Document } from "yaml";
 import { formatDuration, quoteText, systemErrorText } from "../../common/base/index.ts";
 import { parseDurationMs } from "../../common/command-line/index.ts";
+import { pastedSpaceInYaml, pastedSpaceProblem } from "../../wire/key-files/index.ts";
 import { type HostPort, PORT_MAX, splitHostPort } from "../../wire/sockets/index.ts";
 import { decodeYaml } from "../../server/config/index.ts";
 
@@ -55,8 +56,8 @@ export class Setting {
     const source = { file, document, lines };
     const refuse = (offset: number, problem: string): never =>
       new Setting(source, null, "", offset).fail(problem);
-    const pasted = text.search(PASTED_SPACE);
-    if (pasted >= 0) refuse(pasted, "a no-break space (U+00A0) stands in place of a space");
+    const pasted = pastedSpaceInYaml(text);
+    if (pasted !== undefined) refuse(pasted, pastedSpaceProblem(text, pasted)!);
     const [error] = [...document.errors, ...document.warnings];
     if (error === undefined) return new Setting(source, document.contents, "", 0);
     // Behind a colon the library quotes the file, where a password may stand.
@@ -231,9 +232,6 @@ export class Setting {
     return new Setting(this.#source, node, key, offset);
   }
 }
-
-/** Text that is copied from a web page may have these in its indentation, or behind a key. */
-const PASTED_SPACE = /^[ -]*(?:\w[\w-]*:)?\u00a0/m;
 
 /** Texts for the library's errors that speak of its own functions, or do not say what to do. */
 const SYNTAX_ERRORS: Readonly<Record<string, string>> = {

@@ -14,6 +14,7 @@ const BLANKS = /[ \t]*/y;
 const EXPORT = /export[ \t]+(?=\w)/y;
 const NAME = /[\w.-]+/y;
 const REST_OF_LINE = /[^\n]*/y;
+const SPACES_AND_QUOTE = /[^\S\n]+["'`]/y;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
 
 /** Values by their keys. Throws `KeyFileError`. */
@@ -51,8 +52,11 @@ function assignmentAt(source: Source, start: number): { name: string; value: str
   take(EXPORT);
   const name = take(NAME);
   take(BLANKS);
+  source.refusePastedSpace(at);
   if (name === "" || take(/=/y) === "") source.fail(at, "expected NAME=VALUE");
   const blanks = take(BLANKS);
+  // An unquoted value is trimmed, but quotes behind such a space would become part of the value.
+  if (source.match(SPACES_AND_QUOTE, at) !== undefined) source.refusePastedSpace(at);
   const quote = take(/["'`]/y);
   if (quote === "") {
     const [value] = (blanks + take(REST_OF_LINE)).split(/[ \t]#/);
@@ -62,6 +66,7 @@ function assignmentAt(source: Source, start: number): { name: string; value: str
   const inner = source.text.slice(at, close);
   at = close + 1;
   take(BLANKS);
+  source.refusePastedSpace(at);
   take(/#[^\n]*/y);
   if (source.match(REST_OF_LINE, at) !== "") source.fail(at, "text follows the closing quote");
   return { name, value: quote === '"' ? unescaped(inner) : inner, end: at };

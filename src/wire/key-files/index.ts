@@ -5,7 +5,7 @@
  * In reading order: `key-file.ts` chooses the format; `source.ts` decodes a file and names places
  * in it; `read-json.ts` and `read-yaml.ts` parse it into the tree that `flatten.ts` turns into keys;
  * `write-tree.ts` goes the other way. `variables.ts` makes keys an environment, which `dotenv.ts`
- * writes.
+ * writes. `pasted-space.ts` finds no-break spaces, also for the agent's file.
  */
 export { type Entry, KeyFileError } from "./entry.ts";
 export {
@@ -15,4 +15,5 @@ export {
   readKeyFile,
   writeKeyFile,
 } from "./key-file.ts";
+export { pastedSpaceInYaml, pastedSpaceProblem } from "./pasted-space.ts";
 export { variablesOf } from "./variables.ts";

@@ -153,6 +153,52 @@ test("a bad file is refused with its line and column", () => {
   }
 });
 
+/** `~` stands for the no-break space. */
+const PASTED: Readonly<Record<KeyFileFormat, readonly string[]>> = {
+  yaml: [
+    "a:\n~ b: 1",
+    "a:\n  ~- b",
+    "a: 1\n~\nb: 2",
+    "a: |\n~ text",
+    "a:~1",
+    "a: 1\nb.c/d:~2",
+    "a:\n  b:~1",
+    "a:~\n  b: 1",
+    "a: ~\n  b: 1",
+    "a:\n  -~b",
+    "a:\n  - b:~1",
+    '"a: b":~1',
+    'a: "b"~',
+    "a: {b:~1}",
+    "a: [b,~c]",
+  ],
+  env: ["A=1\n~B=2", "export~A=1", "A~=1", "A=~'b'", "A='b'~# c", "~\nA=1"],
+  json: ['{\n~"a": 1}', '{"a":~1}', '{"a": 1}~'],
+};
+
+test("a no-break space in place of a space is named, with its place", () => {
+  for (const format of ["yaml", "env", "json"] as const) {
+    for (const file of PASTED[format]) {
+      const lines = file.split("~")[0]!.split("\n");
+      const place = `line ${lines.length}, column ${lines.at(-1)!.length + 1}`;
+      const message = `${place}: a no-break space (U+00A0) stands in place of a space`;
+      assert.throws(() => read(file.replace("~", "\u00a0"), format), { message }, file);
+    }
+  }
+  assert.throws(() => read("a:\u202f1", "yaml"), /column 3: a no-break space \(U\+202F\)/);
+});
+
+test("a no-break space within a value or a comment stays", () => {
+  const texts = { a: "5~km", b: "Note:~x", c: "~x", d: "x\n~y\nk:~v\n", e: "x ~y", f: "~1" };
+  const file = `# k:~v\na: 5~km\nb: Note:~x\nc: "~x"\nd: |\n  x\n  ~y\n  k:~v\ne: 'x\n  ~y'\nf: ~1`;
+  const pasted = (text: string): string => text.replaceAll("~", "\u00a0");
+  const expected: Texts = JSON.parse(pasted(JSON.stringify(texts)));
+  assert.deepEqual(read(pasted(file), "yaml"), expected);
+  const entries = readKeyFile(Buffer.from(pasted(file)), "yaml");
+  for (const format of ["yaml", "env", "json"] as const)
+    assert.deepEqual(read(writeKeyFile(entries, format).join("\n"), format), expected);
+});
+
 test("a small file cannot stand for huge keys, and no export is such a file", () => {
   const folder = "k".repeat(5000);
   const names = Array.from({ length: 2000 }, (_, i) => `n${i}`);

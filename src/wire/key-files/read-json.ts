@@ -88,6 +88,7 @@ class JsonReader {
 
   #expected(what: string): never {
     const next = this.#peek();
+    this.#source.refusePastedSpace(this.#at);
     const hint = next === "/" || next === "#" ? "; JSON has no comments" : "";
     return this.#source.fail(this.#at, `expected ${what}${next ? hint : ", but the file ends"}`);
   }

@@ -3,6 +3,7 @@ import { isAlias, isMap, isScalar, type ParsedNode, parseAllDocuments } from "ya
 import type { Scalar, YAMLMap } from "yaml";
 import { base64ToBytes, bytesToAnyText, quoteText } from "../../common/base/index.ts";
 import { JSON_LITERAL, type Member, TOO_DEEP, type Tree } from "./flatten.ts";
+import { pastedSpaceInYaml } from "./pasted-space.ts";
 import type { Source } from "./source.ts";
 
 /** Nodes that all aliases together stand for. Nine lines of aliases can stand for a billion. */
@@ -11,6 +12,8 @@ const STANDARD_TAG = /^tag:yaml\.org,2002:(str|binary|int|float|bool|null|timest
 
 /** Undefined for a file without content. See `readKeyFile` for `document`. Throws `KeyFileError`. */
 export function readYaml(source: Source, document: number): Tree | undefined {
+  const pasted = pastedSpaceInYaml(source.text);
+  if (pasted !== undefined) source.refusePastedSpace(pasted);
   const documents = parseAllDocuments(source.text, {
     schema: "failsafe",
     resolveKnownTags: false,

@@ -1,5 +1,6 @@
 import { bytesToAnyText, encodingOf, quoteText } from "../../common/base/index.ts";
 import { KeyFileError } from "./entry.ts";
+import { pastedSpaceProblem } from "./pasted-space.ts";
 
 /** The text of a file, and errors that name a place in it. */
 export class Source {
@@ -28,6 +29,12 @@ export class Source {
     const lines = this.#linesBefore(at);
     const column = Array.from(lines.at(-1)!).length + 1;
     throw new KeyFileError(`line ${lines.length}, column ${column}: ${problem}`);
+  }
+
+  /** Fails if a no-break space stands at an index where the format allows a blank. */
+  refusePastedSpace(at: number): void {
+    const problem = pastedSpaceProblem(this.text, at);
+    if (problem !== undefined) this.fail(at, problem);
   }
 
   #linesBefore(at: number): string[] {
