@@ -41,4 +41,5 @@ export {
   type RolledBack,
   rollBack,
   rollbackChanges,
+  rollbackHasLease,
 } from "./rollback.ts";

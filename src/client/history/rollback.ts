@@ -55,6 +55,24 @@ export async function previewRollback(
   return { range, to, seen: plan.seen, ...plan.counts };
 }
 
+/**
+ * Whether a rollback writes a key that has a lease, or gets one. Skipped keys do not count. It
+ * costs no more than the preview. Rejects with `StatusError`.
+ */
+export async function rollbackHasLease(source: Source, query: RollbackQuery): Promise<boolean> {
+  const { range, to } = query;
+  // With `seen`, a later change would refuse the question. It refuses the rollback in any case.
+  const request = { ...range, toRevision: to, dryRun: true };
+  const answer = await ifImplemented(source.call(DRY_RUN, request));
+  if (answer?.hasLease !== undefined) return answer.hasLease;
+  const seen = await checkedRevision(source, query);
+  const isAlive = leaseLookup(source);
+  for await (const { before, after } of rollbackChanges(source, { range, to, seen, skipped: [] })) {
+    if ((before?.lease || after?.lease) && (await isAlive(after?.lease ?? 0n))) return true;
+  }
+  return false;
+}
+
 /** The writes of a preview in key order, with values: from the pair seen to the pair of `to`. */
 export async function* rollbackChanges(
   source: Source,

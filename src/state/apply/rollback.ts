@@ -55,6 +55,8 @@ export class RollbackPlan {
   readonly #query: RollbackQuery;
   readonly #arena = new Arena();
   readonly #budget = new SliceBudget();
+  /** Whether one of the writes is of a key that has a lease, or gets one. */
+  #hasLease = false;
   /** The keys that exist at `seen`. */
   readonly #present: Uint8Array[] = [];
   /** The keys that were written between the two revisions, and exist at one of them. */
@@ -109,7 +111,7 @@ export class RollbackPlan {
   /** The encoded RollbackResponse, but for its header and revision. All keys may be skipped. */
   *encodeOutcome(): Slices<Uint8Array> {
     const w = new Writer();
-    w.raw(encodeMessage(api.RollbackResponse, this.counts));
+    w.raw(encodeMessage(api.RollbackResponse, { ...this.counts, hasLease: this.#hasLease }));
     for (const key of this.skipped) {
       w.raw(encodeMessage(api.RollbackResponse, { skipped: [key] }));
       this.#budget.spend(ENCODE_NANOSECONDS + key.length);
@@ -163,6 +165,7 @@ export class RollbackPlan {
     }
     const kind = wanted === undefined ? "deleted" : current === undefined ? "created" : "updated";
     this.counts[kind]++;
+    if (lease || current?.lease) this.#hasLease = true;
     if (this.writes.push({ kind, key, value, lease }) > LIMITS.writes) return "rollbackTooMany";
     const valueBytes = Math.max(value.length, current?.value.length ?? 0);
     return this.#add(key.length + valueBytes + OPERATION_BYTES);

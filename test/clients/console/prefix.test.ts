@@ -4,20 +4,23 @@ import { after, before, test } from "node:test";
 import {
   deletePrefix,
   exportPrefix,
+  findRollbackLeases,
   importFile,
   previewImport,
 } from "../../../src/apps/console/api/prefix.ts";
 import type { ApiRequest } from "../../../src/apps/console/api/request.ts";
-import type { Client } from "../../../src/client/core/index.ts";
-import { connect, type Client as Sdk } from "../../../src/client/sdk/index.ts";
+import { type Client, history, StatusError } from "../../../src/client/core/index.ts";
+import { connect, op, type Client as Sdk } from "../../../src/client/sdk/index.ts";
 import { Space } from "../../../src/client/sdk/space.ts";
 import { Query } from "../../../src/server/http-api/index.ts";
+import { CODE } from "../../../src/wire/proto/index.ts";
 import { type Member, startMember } from "../../lib/processes.ts";
 import { eventually } from "../../lib/until.ts";
 
 let member: Member;
 let sdk: Sdk;
 let receivedBytes = 0;
+let calls = 0;
 
 before(async () => {
   member = await startMember("quord");
@@ -29,16 +32,17 @@ after(async () => {
   await member.stop();
 });
 
-/** A request with a query, and perhaps a file. It counts the bytes of the member's answers. */
+/** A request with a query, and perhaps a file. It counts calls, and the bytes of their answers. */
 function ask(query: string, file = ""): ApiRequest {
   const { rpc } = Space.coreOf(sdk);
   const forward: Client["forward"] = async (...args) => {
     const answer = await rpc.forward(...args);
+    calls++;
     receivedBytes += answer.length;
     return answer;
   };
   const known = query.split("&").map((pair) => pair.split("=")[0]!);
-  receivedBytes = 0;
+  receivedBytes = calls = 0;
   const client = { call: rpc.call, forward };
   const bytes: Uint8Array = Buffer.from(file);
   return { client, query: new Query(query, known), bytes, context: {} } as ApiRequest;
@@ -75,3 +79,50 @@ test("a repeated import names no revision, also if it only deletes", async () =>
     assert.deepEqual([await write(), await write()], [{ revision: seen + 1 }, {}]);
   }
 });
+
+test("the leases of a rollback take one call, however many keys it has", async () => {
+  const { revision: to } = await sdk.put("many/first", "");
+  const puts = Array.from({ length: 100 }, (_, at) => op.put(`many/${at}`, "x".repeat(1000)));
+  await sdk
+    .txn()
+    .do(...puts)
+    .commit();
+  const answer = await findRollbackLeases(ask(`prefix=many/&to=${to}&seen=${to + 1}`));
+  assert.deepEqual([answer, calls], [{ hasLease: false }, 1]);
+  assert.ok(receivedBytes < 100, `${receivedBytes}`);
+});
+
+/** Each makes the answer to a rollback that of another server. */
+const SERVERS: Readonly<Record<string, (answer: object) => object>> = {
+  "plans it": (answer) => answer,
+  "plans it, but says nothing of leases": (answer) => ({ ...answer, hasLease: undefined }),
+  "cannot plan it": () => {
+    throw new StatusError(CODE.unimplemented, "unknown service");
+  },
+};
+
+for (const [kind, rewrite] of Object.entries(SERVERS)) {
+  test(`only the keys that a rollback writes count for leases, if the server ${kind}`, async () => {
+    const warns = async (to: number): Promise<boolean> => {
+      const { revision: seen } = await sdk.put("outside", "");
+      const request = ask(`prefix=held/&to=${to}&seen=${seen}`);
+      const call = async (...args: Parameters<Client["call"]>): Promise<unknown> => {
+        const answer = await request.client.call(...args);
+        return args[0].path === history.rollback.path ? rewrite(answer as object) : answer;
+      };
+      return (await findRollbackLeases({ ...request, client: { call } as Client })).hasLease;
+    };
+    await using lease = await sdk.lease({ ttl: 600 });
+    await using other = await sdk.lease({ ttl: 600 });
+    const { revision: held } = await sdk.put("held/lock", "1", { lease });
+    assert.equal(await warns(held - 1), true, "it would delete the key");
+    await sdk.put("held/lock", "1", { lease });
+    assert.equal(await warns(held), false, "the key is as it was");
+    await sdk.delete("held/lock");
+    assert.equal(await warns(held), true, "it would bring the key back");
+    await lease.revoke();
+    assert.equal(await warns(held), false, "the key is skipped");
+    await sdk.put("held/lock", "2", { lease: other });
+    assert.equal(await warns(held), false, "the key is skipped, and keeps its new lease");
+  });
+}

@@ -9,12 +9,18 @@ import {
   EMPTY_BYTES,
   formatBytes,
 } from "../../../common/base/index.ts";
-import { asStatusError, folderPrefix, kv, prefixRange } from "../../../client/core/index.ts";
+import {
+  asStatusError,
+  Deadline,
+  folderPrefix,
+  kv,
+  prefixRange,
+} from "../../../client/core/index.ts";
 import {
   type KeyChange,
   kindOf,
   type Read,
-  rollbackChanges,
+  rollbackHasLease,
   sourceOf,
 } from "../../../client/history/index.ts";
 import {
@@ -61,6 +67,7 @@ const SAMPLE_KEYS = 8;
 const READ_MAX = { keys: 200_000, bytes: 32_000_000, keysPerCall: 250 };
 const PREVIEW_MAX = { changes: 200, bytes: 4_000_000 };
 const IMPORT_ATTEMPTS_MAX = 5;
+const ROLLBACK_CALL_MS = 10_000;
 
 export async function countPrefix({ client, query, context }: ApiRequest): Promise<PrefixAnswer> {
   const asked = { ...prefixRange(prefixToDelete(query)), keysOnly: true, limit: SAMPLE_KEYS };
@@ -142,17 +149,15 @@ async function commit({ client, context }: ApiRequest, plan: Plan): Promise<Writ
   return (await commitImport(send, plan)) === undefined ? undefined : writtenBy(answer!);
 }
 
-/** The page shows only the first keys of a rollback. Only a read of its value tells a key's lease. */
+/** The page shows only the first keys of a rollback. */
 export async function findRollbackLeases(request: ApiRequest): Promise<RollbackLeases> {
   const { client, query, context } = request;
   const to = query.number("to");
   if (to === undefined) throw new Problem(400, "to must be the revision of the rollback");
-  const preview = { range: rangeOf(query), to, seen: seenIn(query), skipped: [] };
-  const source = sourceOf(client, () => context);
-  for await (const { before, after } of rollbackChanges(source, preview)) {
-    if (before?.lease || after?.lease) return { hasLease: true };
-  }
-  return { hasLease: false };
+  // etcd takes calls for each key. As in the preview, each of them has a deadline of its own.
+  const source = sourceOf(client, () => ({ ...context, deadline: Deadline.in(ROLLBACK_CALL_MS) }));
+  const rollback = { range: rangeOf(query), to, seen: seenIn(query) };
+  return { hasLease: await rollbackHasLease(source, rollback) };
 }
 
 /** Reads the file, and plans its import at a revision: by default the latest. */

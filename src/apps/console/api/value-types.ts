@@ -86,7 +86,7 @@ export interface ImportChange extends KeyJson {
   readonly after?: PairJson | undefined;
 }
 
-/** `GET /api/rollback/leases?key=&prefix=&to=&seen=`: whether any key that differs has a lease. */
+/** `GET /api/rollback/leases?key=&prefix=&to=&seen=`: whether a key to be written has a lease. */
 export interface RollbackLeases {
   readonly hasLease: boolean;
 }

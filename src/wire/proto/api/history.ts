@@ -7,6 +7,7 @@ import {
   type MessageOf,
   message,
   one,
+  oneof,
   string,
 } from "../schema.ts";
 import { EVENT_TYPE, KeyValue, ResponseHeader } from "./store.ts";
@@ -99,5 +100,6 @@ export const RollbackResponse = message("quordpb.RollbackResponse", {
   updated: int64(4),
   deleted: int64(5),
   skipped: many(bytes(6)),
+  has_lease: oneof("leases", bool(7)),
 });
 export type RollbackResponse = MessageOf<typeof RollbackResponse>;
