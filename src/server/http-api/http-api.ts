@@ -1,5 +1,6 @@
 import { EMPTY_BYTES } from "../../common/base/index.ts";
 import { StatusError } from "../../client/core/index.ts";
+import type { CatalogView } from "../../client/directory/index.ts";
 import { type Exchange, TOO_MANY_BODIES } from "../grpc-and-json/index.ts";
 import type { Backend } from "./backends/backend.ts";
 import { credentialsOf, Tokens } from "./calls/credentials.ts";
@@ -19,6 +20,8 @@ export interface HttpApiOptions {
   readonly bodyBytesMax: number;
   /** Called with an error that no request should cause. Its client gets the status 500. */
   readonly onBug: (error: unknown) => void;
+  /** A copy of the services that every caller may see. It answers while the cluster is away. */
+  readonly catalog?: CatalogView | undefined;
   /** Replaces a problem whose advice does not fit the owner's callers. */
   readonly reword?: (problem: Problem) => Problem;
 }
@@ -51,7 +54,7 @@ export class HttpApi {
   }
 
   async #answer(head: Exchange, body: Uint8Array | string, reply: Reply): Promise<void> {
-    const { sites } = this.#options;
+    const { sites, catalog } = this.#options;
     reply.add(sites && admit(head, sites));
     if (head.method === "OPTIONS") return reply.send(200, {}, "");
     const { operations, parts } = route(head);
@@ -72,7 +75,7 @@ export class HttpApi {
       // HTTP/2 makes few answers of a connection at a time, and a stream would never give way.
       whenRoom: waitsForRoom ? (work) => head.whenRoom(work) : undefined,
     });
-    await operation.handler({ head, parts, query, body, session, reply });
+    await operation.handler({ head, parts, query, body, session, reply, catalog });
   }
 
   #problemOf(error: unknown): Problem {

@@ -40,7 +40,7 @@ export function httpApiOfAdmitted(
   });
 }
 
-export interface ClientMount extends Pick<HttpApiOptions, "onBug"> {
+export interface ClientMount extends Pick<HttpApiOptions, "onBug" | "catalog"> {
   /**
    * The kind of listener that serves this API; each listener needs an API of its own. Only on a
    * Unix socket, which the file system guards, does a caller without credentials get the user and
@@ -58,7 +58,7 @@ export interface ClientMount extends Pick<HttpApiOptions, "onBug"> {
  * when the listener is closed.
  */
 export function httpApiOfClient(client: Client, options: ClientMount): HttpApi {
-  const { listener, hosts = [], cors = [], onBug } = options;
+  const { listener, hosts = [], cors = [], onBug, catalog } = options;
   const access = new Access({ hostWhitelist: [], cors });
   return new HttpApi({
     backend: new ClientBackend(client, { lendsIdentity: listener === "unix" }),
@@ -68,5 +68,6 @@ export function httpApiOfClient(client: Client, options: ClientMount): HttpApi {
     },
     bodyBytesMax: CLIENT_BODY_BYTES_MAX,
     onBug,
+    catalog,
   });
 }

@@ -110,7 +110,11 @@ const SCHEMAS = {
     services: listOf(object({ service: TEXT, passing: COUNT, failing: COUNT, drained: COUNT })),
   }),
   Instance: object({ service: TEXT, address: TEXT, ...DESCRIPTION, health: HEALTH, reason: TEXT }),
-  Instances: object({ revision: REVISION, instances: listOf(schema("Instance")) }),
+  Instances: object({
+    revision: REVISION,
+    "stale?": about(FLAG, "The cluster is away, and this is the agent's last state"),
+    instances: listOf(schema("Instance")),
+  }),
   Registration: {
     ...object({
       "tags?": DESCRIPTION.tags,

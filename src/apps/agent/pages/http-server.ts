@@ -58,7 +58,13 @@ export class HttpServer implements Running {
     const { cluster, logger } = this.#agent;
     const { hosts, cors } = this.#options;
     const onError = (error: unknown): void => logger.error("serving HTTP failed", { error });
-    const mount = { listener: address.kind, hosts, cors, onBug: onError };
+    const mount = {
+      listener: address.kind,
+      hosts,
+      cors,
+      onBug: onError,
+      catalog: cluster.catalog(),
+    };
     const httpApi = httpApiOfClient(cluster.client, mount);
     const pages = agentPages(
       this.#agent,

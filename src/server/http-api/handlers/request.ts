@@ -1,3 +1,4 @@
+import type { CatalogView } from "../../../client/directory/index.ts";
 import type { RequestHead } from "../../grpc-and-json/index.ts";
 import type { Session } from "../calls/session.ts";
 import type { Query } from "./query.ts";
@@ -12,6 +13,8 @@ export interface ApiRequest {
   readonly body: Uint8Array;
   readonly session: Session;
   readonly reply: Reply;
+  /** See `HttpApiOptions`. */
+  readonly catalog?: CatalogView | undefined;
 }
 
 /** Answers through `reply`, or rejects with `Problem` or `StatusError`. */

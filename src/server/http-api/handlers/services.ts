@@ -1,11 +1,12 @@
 /** Registering and finding services, in the layout of `client/directory`. */
 import { bytesToText, encodingOf } from "../../../common/base/index.ts";
-import { kv } from "../../../client/core/index.ts";
+import { kv, StatusError } from "../../../client/core/index.ts";
 import {
   addressProblem,
   DIRECTORY,
   type Health,
   keyOf,
+  type Listing,
   type Named,
   nameProblem,
   type Offer,
@@ -67,19 +68,34 @@ function* instancesByService(table: Table) {
   }
 }
 
-export async function findService({ parts, query, session, reply }: ApiRequest): Promise<void> {
+export async function findService(request: ApiRequest): Promise<void> {
+  const { parts, query, reply } = request;
   const service = bytesToText(parts[0]!);
   refuse(nameProblem(service));
   const wanted = query.choice("health", ["passing", "any"]) === "any" ? "instances" : "healthy";
   const tagBytes = query.bytes("tag");
   const tag = tagBytes && bytesToText(tagBytes);
-  const answer = await session.call(READ, readTxn(service));
-  const table = new Table(ignoreBroken);
-  await fill(table, pairsIn(answer));
-  const all = table.listing(service)[wanted];
-  const found = all.filter(({ tags }) => tag === undefined || tags.includes(tag));
-  const start = `{"revision":${answer.header!.revision},"instances":`;
+  const { revision, listing, isStale } = await readService(request, service);
+  const found = listing[wanted].filter(({ tags }) => tag === undefined || tags.includes(tag));
+  const start = `{"revision":${revision},${isStale ? '"stale":true,' : ""}"instances":`;
   await reply.jsonInParts(listed(start, found, (instance) => instance));
+}
+
+async function readService(
+  { session, catalog }: ApiRequest,
+  service: string,
+): Promise<{ revision: number; listing: Omit<Listing, "drains">; isStale: boolean }> {
+  try {
+    const answer = await session.call(READ, readTxn(service));
+    const table = new Table(ignoreBroken);
+    await fill(table, pairsIn(answer));
+    return { revision: answer.header!.revision, listing: table.listing(service), isStale: false };
+  } catch (error) {
+    const isAway = error instanceof StatusError && error.isOutage;
+    if (!isAway || catalog === undefined || !catalog.isReady || !catalog.isStale) throw error;
+    const listing = { instances: catalog.instances(service), healthy: catalog.healthy(service) };
+    return { revision: catalog.revision, listing, isStale: true };
+  }
 }
 
 /** A request that repeats the one before it only renews the lease: it is a heartbeat. */

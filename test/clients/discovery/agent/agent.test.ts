@@ -134,6 +134,24 @@ test("Prometheus gets 503 before the first read, and then failing instances too"
   assert.ok((await metric(address, /^quord_agent_check_runs_total.*"failing"/)) > 0);
 });
 
+test("while the cluster is away, /v1/ finds a service in the agent's last state", async (t) => {
+  const own = await startMember("quord");
+  t.after(() => own.kill());
+  const address = `127.0.0.1:${await freePort()}`;
+  const services = [instance("kept", { tags: ["a"] })];
+  const file = { cluster: { endpoints: [own.endpoint] }, http: { listen: address }, services };
+  await using _ = await new AgentProcess(file).start();
+  const ask = async (path: string): Promise<any> =>
+    (await fetch(`http://${address}${path}`)).json();
+  await until(async () => (await ask("/v1/prometheus").catch(() => [])).length === 1);
+  const { instances, stale } = await ask("/v1/services/kept");
+  assert.deepEqual([instances.length, stale], [1, undefined]);
+  await own.kill();
+  const answers = await Promise.all(["a", "b"].map((tag) => ask(`/v1/services/kept?tag=${tag}`)));
+  assert.partialDeepStrictEqual(answers[0], { stale: true, instances });
+  assert.deepEqual(answers[1].instances, []);
+});
+
 test("--dry-run shows a template's change, --once makes it, and SIGHUP reads it anew", async () => {
   await client.put("shop/workers", "8");
   const templates = [{ source: "in", target: "out", prefix: "shop/", reload: ["touch", "told"] }];
