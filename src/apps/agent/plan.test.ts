@@ -97,6 +97,12 @@ test("the files in the manual and in the Debian package are valid", async () => 
   for (const text of [...blocks, read("tools/release/debian/agent.yaml")]) await planOf(text);
 });
 
+test("an origin may have its default port, as --cors has it", async () => {
+  const settings = await settingsOf("http: {cors: [https://a.example:443, http://a.example:81]}");
+  const cors = ["https://a.example", "http://a.example:81"];
+  assert.partialDeepStrictEqual(settings, [{ options: { cors } }]);
+});
+
 test("a password file may have a byte order mark and a line end", async () => {
   writeFileSync(join(dir, "secret"), Buffer.from("\ufeff sésame \r\n", "utf16le"));
   const { cluster } = await planOf(`${API}cluster: {user: ada, password-file: secret}`);
@@ -142,6 +148,16 @@ const MISTAKES: readonly (readonly [text: string, error: string])[] = [
   ["http:\n  listen: [':1', '8500']", '2: http.listen[1]: expected host:port, found "8500"'],
   ["http:\n  listen: unix:agent.yaml", "2: http.listen: agent.yaml exists, and is no socket"],
   ["http:\n  cors: '*'", "2: http.cors: expected an origin"],
+  ["http:\n  listen: [::1]:8500", "2: a text that begins with [ or a quotation mark needs quotes"],
+  [
+    withCheck("{command: [cat, {file}]}"),
+    "4: services[0].check.command[1]: expected one value, found a map; a text that begins with { needs quotes",
+  ],
+  [`${API}state-dir: ~/state`, "4: state-dir: only a shell knows ~"],
+  [
+    "templates:\n  - {source: a, target: agent.yaml}",
+    "2: templates[0].target: the target would replace this file",
+  ],
   ["templates:\n  - {source: no, target: b}", "2: templates[0]: no: no such file"],
   ["templates:\n  - {source: a, target: b, mode: 999}", "2: templates[0].mode: expected perm"],
   ["proxy:\n  auto-tls: maybe", '2: proxy.auto-tls: expected true or false, found "maybe"'],

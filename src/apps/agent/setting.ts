@@ -61,12 +61,18 @@ export class Setting {
     const [error] = [...document.errors, ...document.warnings];
     if (error === undefined) return new Setting(source, document.contents, "", 0);
     // Behind a colon the library quotes the file, where a password may stand.
-    return refuse(error.pos[0], SYNTAX_ERRORS[error.code] ?? error.message.split(": ")[0]!);
+    const said = error.message.split(": ")[0]!;
+    return refuse(error.pos[0], SYNTAX_ERRORS[error.code] ?? SYNTAX_ERRORS[said] ?? said);
+  }
+
+  /** The absolute path of the file. */
+  get file(): string {
+    return resolve(this.#source.file);
   }
 
   /** The folder of the file. Relative paths begin there, and commands run there. */
   get folder(): string {
-    return dirname(resolve(this.#source.file));
+    return dirname(this.file);
   }
 
   fail(problem: string): never {
@@ -150,7 +156,11 @@ export class Setting {
 
   text(): string {
     if (this.#isEmpty) this.fail("the value is missing");
-    if (!isScalar(this.#node)) this.fail(`expected one value, found ${this.#kind}`);
+    if (!isScalar(this.#node)) {
+      const hint =
+        isMap(this.#node) && this.#node.flow ? "; a text that begins with { needs quotes" : "";
+      this.fail(`expected one value, found ${this.#kind}${hint}`);
+    }
     return String(this.#node.value);
   }
 
@@ -195,6 +205,7 @@ export class Setting {
     const text = this.text();
     // The error of a missing file would print a private key.
     if (text.includes("-----BEGIN ")) this.fail("expected the path of a file, found PEM");
+    if (text.startsWith("~/")) this.fail("only a shell knows ~; write the folder's path");
     return resolve(this.folder, text);
   }
 
@@ -233,11 +244,12 @@ export class Setting {
   }
 }
 
-/** Texts for the library's errors that speak of its own functions, or do not say what to do. */
+/** By code or message: the library's errors that speak of its functions, or give no advice. */
 const SYNTAX_ERRORS: Readonly<Record<string, string>> = {
   MULTIPLE_DOCS: "the file has more than one document",
   TAB_AS_INDENT: "YAML is indented with spaces, not with tabs",
   TAG_RESOLVE_FAILED: "a text that begins with ! needs quotes",
+  "Unexpected scalar at node end": "a text that begins with [ or a quotation mark needs quotes",
 };
 
 function textOf(file: string, bytes: Uint8Array): string {

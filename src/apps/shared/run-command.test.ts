@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -31,6 +31,16 @@ test("a program that cannot be started is a failure, not an exception", async ()
   const { failure } = await runCommand(["/no/such/program"], LONG);
   assert.equal(failure, 'cannot run "/no/such/program": no such file or directory');
   assert.match((await runCommand([], LONG)).failure!, /^cannot run "": /);
+});
+
+test("a program that exists, but is not found, has the cause named", async (t) => {
+  const cwd = mkdtempSync(join(tmpdir(), "quord-"));
+  t.after(() => rmSync(cwd, { recursive: true }));
+  writeFileSync(join(cwd, "up.sh"), "#!/bin/sh\r\ntrue\r\n", { mode: 0o755 });
+  const failure = async (program: string): Promise<string | undefined> =>
+    (await runCommand([program], { ...LONG, cwd })).failure;
+  assert.equal(await failure("up.sh"), 'cannot run "up.sh": it is not in PATH; begin it with ./');
+  assert.match((await failure("./up.sh"))!, /interpreter .* CRLF/);
 });
 
 test("no shell reads the arguments", async () => {

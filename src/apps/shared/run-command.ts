@@ -1,4 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
+import { existsSync } from "node:fs";
+import { resolve as resolvePath } from "node:path";
 import {
   ByteCollector,
   bytesToText,
@@ -75,9 +77,17 @@ export async function runCommand(
     }
     return { failure, output: await takeOutput() };
   } catch (error) {
-    const failure = `cannot run ${quoteText(program)}: ${errnoText(error as Error)}`;
-    return { failure, output: "" };
+    const cause = causeOf(error as Error, program, options.cwd);
+    return { failure: `cannot run ${quoteText(program)}: ${cause}`, output: "" };
   }
+}
+
+/** The system says "no such file or directory" also of a file that the user can see. */
+function causeOf(error: NodeJS.ErrnoException, program: string, cwd = "."): string {
+  if (error.code !== "ENOENT" || !existsSync(resolvePath(cwd, program))) return errnoText(error);
+  return program.includes("/")
+    ? "the interpreter in its first line is missing, or that line ends in CRLF"
+    : "it is not in PATH; begin it with ./";
 }
 
 function inheritedVariables(): NodeJS.ProcessEnv {

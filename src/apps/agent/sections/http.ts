@@ -16,16 +16,18 @@ export const read: Section = (setting, cluster) => {
     listen: keys.listen?.oneOrMore().map(readAddress) ?? [LISTEN],
     tls: keys.tls && readServerTls(keys.tls),
     hosts: keys.hosts?.texts() ?? [],
-    cors: keys.cors?.oneOrMore().map((origin) => origin.checked(originProblem)) ?? [],
+    cors: keys.cors?.oneOrMore().map(readOrigin) ?? [],
   };
   // The API has connections of its own, for callers without the agent's identity.
   const settings = { options, cluster };
   return [{ name: "http", settings, start: (agent) => HttpServer.open(options, agent) }];
 };
 
-function originProblem(text: string): string | undefined {
-  const isOrigin = URL.parse(text)?.origin === text;
-  return isOrigin ? undefined : "expected an origin without a path, such as https://shop.example";
+/** As a browser sends it. The text may have the default port, which a member's `--cors` demands. */
+function readOrigin(setting: Setting): string {
+  const url = URL.parse(setting.text());
+  if (url !== null && url.href === `${url.origin}/`) return url.origin;
+  return setting.fail("expected an origin without a path, such as https://shop.example");
 }
 
 function readAddress(setting: Setting): Address {

@@ -35,6 +35,7 @@ function readOptions(setting: Setting): TemplateOptions {
       ...(["mode", "owner", "check", "reload", "timeout", "delay"] as const),
     ],
   });
+  if (keys.target.path() === setting.file) keys.target.fail("the target would replace this file");
   return {
     source: keys.source.path(),
     target: keys.target.path(),
