@@ -188,6 +188,19 @@ test("a no-break space in place of a space is named, with its place", () => {
   assert.throws(() => read("a:\u202f1", "yaml"), /column 3: a no-break space \(U\+202F\)/);
 });
 
+test("an invisible character before a name is refused, as where two files were joined", () => {
+  for (const [format, file] of [
+    ["yaml", "a: 1\n~b: 2"],
+    ["env", "A=1\n~B=2"],
+  ] as const) {
+    for (const code of ["FEFF", "200B"]) {
+      const message = `line 2, column 1: an invisible character (U+${code}) does not belong here`;
+      const text = file.replace("~", String.fromCharCode(parseInt(code, 16)));
+      assert.throws(() => read(text, format), { message });
+    }
+  }
+});
+
 test("a no-break space within a value or a comment stays", () => {
   const texts = { a: "5~km", b: "Note:~x", c: "~x", d: "x\n~y\nk:~v\n", e: "x ~y", f: "~1" };
   const file = `# k:~v\na: 5~km\nb: Note:~x\nc: "~x"\nd: |\n  x\n  ~y\n  k:~v\ne: 'x\n  ~y'\nf: ~1`;

@@ -1,10 +1,11 @@
 /**
  * Text that is copied from a web page may have no-break spaces where it shows spaces. No format
- * takes them for blanks, and YAML often reads such a file without an error, as other keys.
+ * takes them for blanks, and YAML often reads such a file without an error, as other keys. The same
+ * goes for a space of no width, and for the byte order mark of a file that was appended to another.
  */
 import { CST, Lexer } from "yaml";
 
-const NO_BREAK_SPACES = /[\u00a0\u2007\u202f]/g;
+const NO_BREAK_SPACES = /[\u00a0\u2007\u202f\u200b\ufeff]/g;
 
 /** Each ends with a no-break space that was meant as a blank, in a line of `structureOf`. */
 const MISPLACED: readonly RegExp[] = [
@@ -20,7 +21,9 @@ const MISPLACED: readonly RegExp[] = [
 export function pastedSpaceProblem(text: string, at: number): string | undefined {
   if (text.charAt(at).search(NO_BREAK_SPACES) < 0) return undefined;
   const code = text.charCodeAt(at).toString(16).toUpperCase().padStart(4, "0");
-  return `a no-break space (U+${code}) stands in place of a space`;
+  return /\p{Cf}/u.test(text[at]!)
+    ? `an invisible character (U+${code}) does not belong here`
+    : `a no-break space (U+${code}) stands in place of a space`;
 }
 
 /** The index of a no-break space that stands where YAML wants a blank. */
