@@ -221,6 +221,9 @@ async function checkVariables(): Promise<void> {
       .toSorted(),
     ["DB_HOST=a", "DB_PORT=$(exit 1) 'é'", "NODE_OPTIONS=--mine", "PATH=/bin:/usr/bin", "PWD=/"],
   );
+  assert.match(await sh("run --env app,typo -- true"), /^0 .*no key below "typo\/" sets a/);
+  assert.match(await sh("run --env app echo -w json"), /^0 .*took flags behind "echo" for its own/);
+  assert.equal(await sh("run --env app -- echo -w json"), "0 -w json");
   await out(`put long/a ${"x".repeat(128 * 1024)}`);
   for (const [line, error] of [
     ["common/ true", /^3 Error: below "common\/", the key "path" would set PATH/],
@@ -271,6 +274,7 @@ async function checkUsers(): Promise<void> {
   await out("auth enable");
   await out("import - --prefix=app --prune --user=u:p", numbered(100, "v"));
   assert.match(await refusal("import - --prefix=shop --user=u:p", "a: 1"), /permission denied/);
+  assert.match(await refusal("export shop --user=u:p"), /permission denied: cannot read "shop\/"$/);
   const exported = await ctl("export app --user=u", "p\n");
   assert.deepEqual([JSON.parse(String(exported.out)).k1, exported.err], ["v", "Password: \n"]);
   const secrets = "export ETCDCTL_USER=u ETCDCTL_PASSWORD=p";
@@ -289,6 +293,15 @@ async function checkUsers(): Promise<void> {
   const [, flags] = /typedtyped\s+flags:\s+(\d+)/.exec(shell.output)!;
   assert.equal(parseInt(flags!, 8) & constants.O_NONBLOCK, 0);
 }
+
+test("export and run say why the cluster gave no answer", async () => {
+  const nowhere = [`--endpoints=127.0.0.1:${await freePort()}`, "--command-timeout=2s"];
+  const runs = ["export a", "run --env a -- true"].map((line) =>
+    runCtl([...nowhere, ...line.split(" ")]),
+  );
+  for (const { err } of await Promise.all(runs))
+    assert.match(err, /^Error: context deadline exceeded: .*127\.0\.0\.1.*connection refused/);
+});
 
 test("an import that no nesting fits into --max-txn-ops is refused with what it needs", async () => {
   const strict = await startMember("quord", { flags: ["--max-txn-ops=5"] });

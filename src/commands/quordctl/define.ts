@@ -49,7 +49,7 @@ export interface CallStyle {
   /** The exit status if the call fails. */
   readonly status?: number;
   /** Makes the error message from the reason. */
-  readonly describe?: (reason: string) => string;
+  readonly describe?: (reason: string, error: Error) => string;
 }
 
 /** Makes one call. Throws `Exit` if the call fails. */
@@ -64,7 +64,7 @@ export async function callOrExit<Q, R>(
     return await client.call(method, request, style);
   } catch (error) {
     const reason = describeError(error, style.deadline);
-    throw new Exit(style.status ?? EXIT.error, style.describe?.(reason) ?? reason);
+    throw new Exit(style.status ?? EXIT.error, style.describe?.(reason, error as Error) ?? reason);
   }
 }
 

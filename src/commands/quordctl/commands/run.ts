@@ -12,7 +12,7 @@ import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
 import { entriesOf, list } from "../../../client/transfer/index.ts";
 import { badArgs, define } from "../define.ts";
-import { become, keepBlocking, launchOf } from "../program/launch.ts";
+import { become, keepBlocking, launchOf, warnOfTakenFlags } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
 import { allowFlag, below, folderOf, orInvalid } from "./folders.ts";
 import { reader } from "./stored-keys.ts";
@@ -40,16 +40,19 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
     ),
     "stop-timeout": durationFlag("time from SIGTERM to SIGKILL in a restart", 10_000),
   },
-  run: async ({ args, context: ctl }, flags) => {
+  run: async ({ args, argv, context: ctl }, flags) => {
     if (!args[0]) badArgs("run command needs a program, as in: run --env shop/ -- ./server");
     if (flags.env.length === 0 || flags.env.includes("")) badArgs("--env has an empty prefix");
+    warnOfTakenFlags(ctl, argv, args);
     ctl.isOutputData = true;
     const client = await ctl.connect(undefined, { isQuiet: true });
     if (ctl.hasAskedPassword) keepBlocking(process.stdin);
     const folders = flags.env.map(folderOf);
-    const prepare = async () =>
-      launchOf(args, await readVariables(reader(ctl, client), folders, flags.allow));
-    const launch = await prepare();
+    const read = () => readVariables(reader(ctl, client), folders, flags.allow);
+    const prepare = async () => launchOf(args, (await read()).variables);
+    const { variables, unused } = await read();
+    if (unused.length > 0) ctl.err(`quordctl: ${noVariables(unused)}\n`);
+    const launch = launchOf(args, variables);
     if (flags.restart) {
       const { runWithRestarts } = await import("./run-restarts.ts");
       const times = { withinMs: flags["restart-within"], stopMs: flags["stop-timeout"] };
@@ -61,25 +64,28 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
   },
 });
 
-/** All folders are read at one revision. Throws `Exit`. */
+/** All folders are read at one revision. `unused` are those that set nothing. Throws `Exit`. */
 async function readVariables(
   read: Read,
   folders: readonly Uint8Array[],
   allowed: readonly string[],
-): Promise<Map<string, string>> {
+): Promise<{ variables: Map<string, string>; unused: Uint8Array[] }> {
   const variables = new Map<string, string>();
+  const unused: Uint8Array[] = [];
   let revision = 0;
   for (const folder of folders) {
     const listing = await list(read, prefixRange(folder), revision);
     revision = listing.revision;
     const entries = entriesOf(folder, listing.pairs);
-    for (const { name, value } of orInvalid(below(folder), () => variablesOf(entries, allowed)))
-      variables.set(name, value);
+    const found = orInvalid(below(folder), () => variablesOf(entries, allowed));
+    if (found.length === 0) unused.push(folder);
+    for (const { name, value } of found) variables.set(name, value);
   }
-  if (variables.size > 0) return variables;
   // A typing mistake, or a store that was wiped, must not start a program without its settings.
-  throw new Exit(
-    EXIT.error,
-    `no key below ${folders.map(quoteBytes).join(" or ")} sets a variable`,
-  );
+  if (variables.size === 0) throw new Exit(EXIT.error, noVariables(folders));
+  return { variables, unused };
+}
+
+function noVariables(folders: readonly Uint8Array[]): string {
+  return `no key below ${folders.map(quoteBytes).join(" or ")} sets a variable`;
 }

@@ -3,7 +3,7 @@ import { Exit, intFlag, stringsFlag } from "../../../common/command-line/index.t
 import { describeError } from "../../../client/core/index.ts";
 import { offerProblem, Registrar } from "../../../client/directory/index.ts";
 import { badArgs, defineSub } from "../define.ts";
-import { keepBlocking, launchOf } from "../program/launch.ts";
+import { keepBlocking, launchOf, warnOfTakenFlags } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
 
 const TRYING = "quordctl: cannot register, and goes on trying";
@@ -22,7 +22,7 @@ quordctl service run api 10.0.0.7:80 --tag=v2 --meta=zone=b -- sleep 1`,
     tag: stringsFlag("tags of the instance, with commas between", []),
     meta: stringsFlag("metadata of the instance as name=value, with commas between", []),
   },
-  run: async ({ args: [service = "", address = "", ...command], context: ctl }, flags) => {
+  run: async ({ args: [service = "", address = "", ...command], argv, context: ctl }, flags) => {
     if (!command[0])
       badArgs("service run needs a name, an address and a program: api 10.0.0.7:80 -- ./server");
     if (flags.ttl < 1) badArgs("--ttl must be at least 1");
@@ -30,6 +30,7 @@ quordctl service run api 10.0.0.7:80 --tag=v2 --meta=zone=b -- sleep 1`,
     const offer = { service, address, tags: flags.tag, metadata };
     const problem = offerProblem(offer);
     if (problem !== undefined) badArgs(problem);
+    warnOfTakenFlags(ctl, argv, command);
     const launch = launchOf(command, new Map());
     ctl.isOutputData = true;
     const client = await ctl.connect(undefined, { isQuiet: true });

@@ -1,20 +1,26 @@
 /** The reads of `diff`, `export`, `import` and `run`. */
-import { fail } from "../../../wire/proto/index.ts";
+import { quoteBytes } from "../../../common/base/index.ts";
+import { type api, fail, type Init } from "../../../wire/proto/index.ts";
 import { type Client, kv } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { callOrExit, commandDeadline } from "../define.ts";
 
-/**
- * Each read has its own `--command-timeout`. It throws `Exit`, which names the revision if that is
- * at fault.
- */
+/** Each read has its own `--command-timeout`. It throws `Exit`, which names what is at fault. */
 export function reader(ctl: Ctl, client: Client): Read {
-  const ofRevision = new Set([fail("compacted").message, fail("futureRev").message]);
   return async (request) =>
     callOrExit(client, kv.range, request, {
       deadline: await commandDeadline(ctl),
-      describe: (reason) =>
-        ofRevision.has(reason) ? `cannot read revision ${request.revision}: ${reason}` : reason,
+      describe: (reason, error) => describe(request, reason, error),
     });
+}
+
+function describe(request: Init<api.RangeRequest>, reason: string, { message }: Error): string {
+  if (reason === fail("compacted").message || reason === fail("futureRev").message)
+    return `cannot read revision ${request.revision}: ${reason}`;
+  if (reason === fail("permissionDenied").message)
+    return `${reason}: cannot read ${quoteBytes(request.key!)}`;
+  // Most of these commands print no log lines, which would tell why no member was reached.
+  const refusal = message.split('connection error: desc = "')[1]?.slice(0, -1);
+  return refusal === undefined || reason.includes(refusal) ? reason : `${reason}: ${refusal}`;
 }

@@ -1,7 +1,9 @@
 /** Starts a user's program as its caller would have, as far as Node lets one. */
 import { existsSync } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
 import { quoteText } from "../../../common/base/index.ts";
 import { Exit, inheritanceOf, userEnvironment } from "../../../common/command-line/index.ts";
+import type { Ctl } from "../ctl.ts";
 import { rawEnv } from "../raw-args.ts";
 
 const SHELL = "/bin/sh";
@@ -51,6 +53,17 @@ export function launchOf(
   ];
   const argv = [SHELL, "-c", script.join("; "), "quordctl", ...command];
   return { argv, env, descriptors, canReplace: descriptors.length === 0 };
+}
+
+/** `argv` is quordctl's whole line. Without `--`, flags behind the program do not reach it. */
+export function warnOfTakenFlags(
+  ctl: Ctl,
+  argv: readonly string[],
+  command: readonly string[],
+): void {
+  if (isDeepStrictEqual(argv.slice(-command.length), command)) return;
+  const program = quoteText(command[0]!.toWellFormed());
+  ctl.err(`quordctl: took flags behind ${program} for its own; put -- before the program\n`);
 }
 
 /** Ends this process by making it the program. */
