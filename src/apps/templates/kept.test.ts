@@ -61,6 +61,19 @@ test("raw writes quoted values that filters have left whole", async () => {
   }
 });
 
+test("a text or a list can grow by one quoted value in each round of a loop", async () => {
+  const values = Object.fromEntries(Array.from({ length: 500 }, (_, i) => [1000 + i, `a ${i}`]));
+  for (const [first, next, last] of [
+    ['""', 'append: ", " | append: q', 'remove_first: ", "'],
+    ['"" | split: ""', "push: q", 'join: ", "'],
+  ]) {
+    const source =
+      `{% assign all = ${first} %}{% for pair in keys %}{% assign q = pair[1] | json %}` +
+      `{% assign all = all | ${next} %}{% endfor %}[{{ all | ${last} | raw }}]`;
+    assert.deepEqual(JSON.parse(await render(source, values)), Object.values(values));
+  }
+});
+
 test("a plain value may lose its quotes", async () => {
   assert.equal(await render(`${Q}{{ q | upcase | raw }}`, { x: "a" }), "'A'");
 });

@@ -12,9 +12,6 @@ const STRING = /(?<!\\'?)'[^']*'(?:\\''[^']*')*|(?<!\\)"[^"\\]*(?:\\.[^"\\]*)*"/
 /** A text in which a filter has changed a quoted value, or from which it has cut one. */
 const BROKEN = "broken";
 
-/** Any other filter could cut a value out of its input, and put in a copy from an argument. */
-const JOINING_FILTERS: ReadonlySet<string> = new Set(["append", "prepend", "join"]);
-
 /** The texts of one rendering that hold quoted values. */
 export class Kept {
   readonly #texts = new Map<string, readonly Span[] | typeof BROKEN>();
@@ -31,15 +28,22 @@ export class Kept {
 
   /** Notes the values in the result of a quoting filter or a `capture`. */
   add(text: string, spans: readonly Span[]): void {
-    const quoted = spans.filter(({ filter }) => isQuoting(filter));
+    const quoted = spans.filter(({ filter }) => isQuoting(filter) || filter === "escape");
     if (quoted.length > 0) this.#texts.set(text, quoted);
   }
 
   /** Finds the quoted values of a filter's input and arguments again in its result. */
   follow(filter: string, inputs: readonly unknown[], result: unknown): void {
+    const [input, argument] = inputs;
+    // A list that is made of a list has no new texts.
+    if (Array.isArray(input) && Array.isArray(result)) return;
+    if (typeof input === "string" && typeof argument === "string") {
+      if (filter === "append") return this.#join(input, argument);
+      if (filter === "prepend") return this.#join(argument, input);
+    }
     const outputs = textsIn([result]);
     if (outputs.length === 0) return;
-    const groups = inputs.map((input) => textsIn([input]).filter((text) => this.#texts.has(text)));
+    const groups = inputs.map((each) => textsIn([each]).filter((text) => this.#texts.has(text)));
     const sources = groups.filter((texts) => texts.length > 0);
     if (sources.length === 0) return;
     // A filter such as `default` or `sort` only picks from what it gets.
@@ -49,7 +53,8 @@ export class Kept {
     const strings = new Strings();
     for (const text of sources.flat()) strings.expect(text, this.#texts.get(text)!);
     const spans = made.map((text) => strings.findIn(text));
-    const areWhole = strings.areWhole() && (sources.length === 1 || JOINING_FILTERS.has(filter));
+    // `replace` could cut a value out of its input, and put in a copy from an argument.
+    const areWhole = strings.areWhole() && (sources.length === 1 || filter === "join");
     for (const [i, text] of made.entries()) {
       if (areWhole) this.add(text, spans[i]!);
       else if (!isPlain(text)) this.#texts.set(text, BROKEN);
@@ -61,6 +66,21 @@ export class Kept {
     const spans = this.#texts.get(text) ?? [];
     if (spans !== BROKEN) return spans;
     throw new Error("a filter has changed a value after it was quoted: quote last");
+  }
+
+  /** Needs no search, so a text can grow by one value in each round of a loop. */
+  #join(first: string, second: string): void {
+    const [before, after] = [this.#texts.get(first) ?? [], this.#texts.get(second) ?? []];
+    if (before === BROKEN || after === BROKEN) this.#texts.set(first + second, BROKEN);
+    else if (before.length + after.length > 0) {
+      const by = first.length;
+      const moved = after.map(({ start, end, filter }) => ({
+        start: start + by,
+        end: end + by,
+        filter,
+      }));
+      this.#texts.set(first + second, before.concat(moved));
+    }
   }
 }
 

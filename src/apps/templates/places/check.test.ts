@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { parse } from "yaml";
 import { Template } from "../template.ts";
 import { ATTACKS, assertHarmless, render, run } from "../testkit.ts";
 
@@ -118,6 +119,8 @@ for (const line of [
   'here="$(cd "$(dirname "$0")" && pwd)"',
   ': "${A:-"a b"}" ${B:-${C:-$(pwd)}} "${D:-\'\'}" "${0#\\/}"',
   ': $(( (1 + ${#0}) * 2 )) "5$, or 6$\'s" "$(echo \\"a#b)" `echo \\$`',
+  ': "$( (true) | cat)"',
+  ": <<'END' >\"${D:-/dev}/$(echo null)\" \\\n  2>&1 # it's\n\"\nEND",
   ': {{ "" | split: "," | shell }} a',
 ]) {
   test(`a script gets its values after ${JSON.stringify(line)}`, async () => {
@@ -149,14 +152,14 @@ test("a value in the quotes or the comment of its own line is found without a cl
     'a="{% echo keys.x | shell %}"',
     'a="{% liquid\n  echo keys.x | shell\n  echo 1 %}"',
   ]) {
-    const parse = () => new Template("t", Buffer.from(source), { prefix: "a/", target: "f" });
-    assert.throws(parse, /^Error: t:\d:\d+: \w+ writes its own/, source);
+    const load = () => new Template("t", Buffer.from(source), { prefix: "a/", target: "f" });
+    assert.throws(load, /^Error: t:\d:\d+: \w+ writes its own/, source);
   }
 });
 
 const AROUND = [
   ["$'", "'", '"', "`", "\\", "$", "$(echo ", "${a:-", "$((", "(", ")", "}", "#", " #", " ", "a"],
-  ["1", "a: ", "\\\n", "\necho ", ";echo ", "<<EOF\n", "<<'EOF'\n", "\nEOF\necho "],
+  ["1", "a: ", "\\\n", "\necho ", ";echo ", "<<EOF\n", "<<'EOF'\n", "<<EOF ", "\n", "\nEOF\necho "],
 ].flat();
 
 for (const filter of ["shell", "json", "nginx", "escape"]) {
@@ -199,16 +202,58 @@ test("a value for a shell adds no line to a file that another program reads firs
     "/etc/systemd/system/shop.service.d/run.conf",
     "/etc/nginx/conf.d/shop.conf",
     "/etc/haproxy/haproxy.cfg",
+    "/etc/crontabs/root",
     "Dockerfile",
+    "app.Dockerfile",
     "compose.yml",
   ]) {
-    for (const x of ["\n* * * * * root id #", "\\"]) {
+    for (const x of ["\n* * * * * root id #", "a\u2028b", "\\", "\\'", "'\\"]) {
       await assert.rejects(render(source, { x }, [], target), /line end or a backslash/, target);
     }
     assert.match(await render(source, { x: "it's" }, [], target), /job 'it'\\''s'$/m);
     assert.match(await render(`#!/bin/sh\n${X}`, { x: "a\nb" }, [], target), /'a\nb'$/);
   }
   assert.equal(await render(`A=${X}`, { x: "a\nb" }, [], "/etc/default/nginx"), "A='a\nb'");
+});
+
+test("a value adds no variable to a .env file, and no header to a server's", async () => {
+  const env = (x: string): Promise<string> => render(`A=${X}`, { x }, [], "/srv/.env");
+  await assert.rejects(env("a'\nNODE_OPTIONS=b\n#"), /take for another variable/);
+  assert.match(await env("-----BEGIN A-----\nYQ==\n-----END A-----"), /^A='-----BEGIN/);
+  for (const source of ["map $a $b { /old/ {{ keys.x | json }}; }", "a\n{{ keys.x | yaml }};"]) {
+    const file = (x: string): Promise<string> => render(source, { x }, [], "/etc/nginx/a.conf");
+    await assert.rejects(file("a\r\nSet-Cookie: b"), /would begin a new header/);
+    assert.match(await file("a\\n"), /"a\\\\n"/);
+  }
+});
+
+test("a script is known by its first line after a tag, and escape is followed into it", async () => {
+  await assertHarmless("{% assign a = 1 %}\n#!/bin/sh\necho {{ keys.x | nginx }}");
+  await assertHarmless("#!/bin/sh\n{% assign a = keys.x | escape %}echo {{ a | raw }}");
+  await assertHarmless("#!/bin/sh\ncat <<'EOF' - \\\n  {{ keys.x | escape }}\nEOF");
+});
+
+test("whatever a value is, a file of YAML keeps its structure", async () => {
+  const shapeOf = (text: string): string =>
+    JSON.stringify(parse(text), (_, value) => (typeof value === "string" ? "" : value));
+  const places = ["a: X", "a: [X, b]", "a: [--b=X, c]", "- A=X", "a: {b: c X}", "a: echo X b"];
+  const pieces = fc.constantFrom("a", " ", ",", ": ", " #", "]", "}", "'", '"', "\\", "\n", ":");
+  const file = (source: string, x: string): Promise<string> => render(source, { x }, [], "a.yml");
+  for (const x of fc.sample(fc.string({ unit: pieces, maxLength: 5 }), 100)) {
+    for (const filter of ["yaml", "shell", "escape"]) {
+      for (const place of [...places, "a: |\n  echo X\nb: c"]) {
+        const source = place.replace("X", `{{ keys.x | prepend: "a" | append: "a" | ${filter} }}`);
+        const text = await file(source, x).catch(() => undefined);
+        if (text !== undefined) assert.equal(shapeOf(text), shapeOf(await file(source, "")), text);
+      }
+    }
+  }
+  for (const x of ["a,--root", ",--root"])
+    await assert.rejects(file("a: [--b={{ keys.x }}]", x), /would end a scalar of YAML/);
+  assert.equal(await file("a: [{{ keys.x }}]", "b,c"), "a: [b,c]");
+  const whole = "a: [{{ keys.x | yaml }}, {{ keys | json }}]\nb: |\n  echo {{ keys.x | shell }}\n";
+  const x = "c, d: [it's] #";
+  assert.deepEqual(parse(await file(whole, x)).a, [x, { x }]);
 });
 
 test("nginx, JSON and YAML take a quoted value only as a whole word", async () => {

@@ -11,10 +11,11 @@ import { SliceBudget, type Slices } from "../../../common/base/index.ts";
 import { isPlain } from "../quoting.ts";
 import { Cursor } from "./cursor.ts";
 import { HereDocuments } from "./here-documents.ts";
-import { hasOwnLines, isScript } from "./readers.ts";
+import { isScript, isYaml, type Trap, trapsOf } from "./readers.ts";
 import { Script } from "./script.ts";
 import { refusal, type Span, type Written } from "./span.ts";
 import { TOKENS } from "./tokens.ts";
+import { YamlFile } from "./yaml.ts";
 
 const VALUE_NANOSECONDS = 400;
 const COMMENT = /#/y;
@@ -48,14 +49,16 @@ class Places {
   readonly #cursors: ReadonlyMap<string, Cursor>;
   readonly #documents: HereDocuments;
   readonly #script: Script | undefined;
-  readonly #hasOwnLines: boolean;
+  readonly #yaml: YamlFile | undefined;
+  readonly #traps: readonly Trap[];
 
   constructor(text: string, { template, target }: Origin) {
     this.#text = text;
     this.#cursors = new Map([...TOKENS].map(([filter, rule]) => [filter, new Cursor(text, rule)]));
     this.#documents = new HereDocuments(text, template);
     this.#script = isScript(target, text) ? new Script(text) : undefined;
-    this.#hasOwnLines = this.#script === undefined && hasOwnLines(target);
+    this.#yaml = isYaml(target) ? new YamlFile(text) : undefined;
+    this.#traps = this.#script === undefined ? trapsOf(target) : [];
   }
 
   *faultInFormat(span: Span): Slices<string | undefined> {
@@ -76,22 +79,25 @@ class Places {
   }
 
   *faultForOthers(span: Span): Slices<string | undefined> {
-    const value = this.#text.slice(span.start, span.end);
-    if (span.filter === "shell") {
-      if (!this.#hasOwnLines || !/[\r\n\\]/.test(value.replaceAll("'\\''", ""))) return undefined;
-      return (
-        "the value has a line end or a backslash, which a file of this name reads before any " +
-        "shell does: quote the whole command for the file's format, or put it into a script"
-      );
+    const { start, end, filter } = span;
+    const value = this.#text.slice(start, end);
+    const trap = this.#traps.find((it) => it.filters.includes(filter) && it.value.test(value));
+    if (trap !== undefined) return `the value contains ${trap.cause}`;
+    if (this.#yaml !== undefined && !(yield* this.#yaml.keepsWhole(span))) {
+      return "the value would end a scalar of YAML: build the whole scalar, and quote it last";
     }
-    const isText =
-      this.#script === undefined
-        ? !(this.#documents.mayExpand(span) && /`|\\\\/.test(value))
-        : isPlain(value) || (yield* this.#script.takesAsText(span));
-    if (isText) return undefined;
+    // For a shell, a plain word is text in any place, with quotes or without.
+    const word = value.startsWith('"') ? value.slice(1, -1) : value;
+    if (filter === "shell" || isPlain(word)) return undefined;
+    const advice = "use shell, or a here-document whose word has quotes, as in <<'EOF'";
+    if (this.#script === undefined) {
+      const isChanged = this.#documents.mayExpand(span) && /`|\\\\/.test(value);
+      return isChanged ? `${filter} does not quote for a here-document: ${advice}` : undefined;
+    }
+    if (yield* this.#script.takesAsText(span)) return undefined;
     return (
-      `${span.filter} does not quote for a shell, which would read a part of this value: ` +
-      "use shell, or a here-document whose word has quotes, as in <<'EOF'"
+      `${filter} does not quote for a shell, which may read a part of this value after ` +
+      `${this.#script.describe()}: ${advice}`
     );
   }
 }

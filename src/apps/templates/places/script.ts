@@ -1,7 +1,7 @@
 import type { Slices } from "../../../common/base/index.ts";
 import { Cursor } from "./cursor.ts";
 import type { Span } from "./span.ts";
-import { EXPANDED_TEXT, lineEndAt, SHELL } from "./tokens.ts";
+import { documentStartOf, EXPANDED_TEXT, SHELL } from "./tokens.ts";
 
 /** Single quotes, a comment, or a here-document whose word has quotes. */
 const LITERAL = /['#]|<<-?[ \t]*['"\\]/y;
@@ -35,8 +35,13 @@ export class Script {
     return cursor.holds(NO_EXPANSION, span.start + 1);
   }
 
+  /** For an error about the last value. */
+  describe(): string {
+    return this.#tokens.describe();
+  }
+
   #enter(token: number): void {
-    const from = this.#text.startsWith("<<", token) ? lineEndAt(this.#text, token) : token;
+    const from = documentStartOf(this.#text, token) ?? token;
     this.#inner = { token, from, cursor: new Cursor(this.#text, EXPANDED_TEXT, from) };
   }
 }

@@ -52,17 +52,15 @@ const BRACED = enclosed(
 );
 
 /** A `case` or a comment could hide the end of a `$(…)` in double quotes. */
-const SUBSTITUTION = enclosed(
-  /\$\((?![(\\])/y,
-  either(
-    /(?!\bcase\b)[^'"\\$`<#()]|<<<|<(?![<\\])|(?<=\w)#|\\[^\n]|(?<= )\\\n/y,
-    SINGLE_QUOTED,
-    DOUBLE_QUOTED,
-    expansion,
-    hereDocument,
-  ),
-  /\)/y,
+const COMMAND: Rule = either(
+  /(?!\bcase\b)[^'"\\$`<#()]|<<<|<(?![<\\])|(?<=\w)#|\\[^\n]|(?<= )\\\n/y,
+  SINGLE_QUOTED,
+  DOUBLE_QUOTED,
+  expansion,
+  hereDocument,
+  enclosed(/\((?![(\\])/y, (text, at) => COMMAND(text, at), /\)/y),
 );
+const SUBSTITUTION = enclosed(/\$\((?![(\\])/y, COMMAND, /\)/y);
 
 const EXPANSION = either(
   /\$(?:[\w@*#?$!-]|(?![{(['\\]))|`(?:[^`\\]|\\[^])*`/y,
@@ -77,18 +75,36 @@ function expansion(text: string, at: number): number | undefined {
 }
 
 const HERE_OPERATOR = /<<(-?)[ \t]*(\\?)(['"]?)(\w[\w-]*)\3(?=[ \t\n;&|>])/y;
-/** A rest of the operator's line that cannot go on in the next one. */
-const REST_OF_LINE = /(?:[^\n'"\\`<(){]|\{\w+\}|'[^\n']*'|"(?:[^\n"\\`({]|\{\w+\})*")*(?=\n)/y;
+/** A piece of the operator's line. A second here-document is none, nor the end of a `$(…)`. */
+const REST_OF_LINE = either(
+  /[^\n'"\\$`<()#]+|\\[^\n]|(?<=\w)#|(?<= )#[^\n]*/y,
+  SINGLE_QUOTED,
+  DOUBLE_QUOTED,
+  expansion,
+);
+const CONTINUATION = /(?<= )\\\n/y;
 /** The text of a here-document whose word has no quotes, or of a string in double quotes. */
 export const EXPANDED_TEXT = either(/[^\\$`\n]+|\n|\\[^]|\$(?=')/y, expansion);
 
+/** The line feed before the text of the here-document whose operator begins at `start`. */
+export function documentStartOf(text: string, start: number): number | undefined {
+  for (let at = endOf(HERE_OPERATOR, text, start), end; at !== undefined; at = end) {
+    if (text[at] === "\n") return at;
+    end = endOf(CONTINUATION, text, at);
+    if (end !== undefined) continue;
+    end = REST_OF_LINE(text, at);
+    // Shells disagree on where the text begins after an expansion of several lines.
+    if (text.slice(at, end ?? at).includes("\n")) return undefined;
+  }
+  return undefined;
+}
+
 /** A here-document, from its operator to the end of its last line (§2.7.4). */
 function hereDocument(text: string, start: number): number | undefined {
-  HERE_OPERATOR.lastIndex = start;
-  const [operator, dash, backslash, quote, word] = HERE_OPERATOR.exec(text) ?? [];
-  if (operator === undefined) return undefined;
-  let at = endOf(REST_OF_LINE, text, start + operator.length);
+  let at = documentStartOf(text, start);
   if (at === undefined) return undefined;
+  HERE_OPERATOR.lastIndex = start;
+  const [, dash, backslash, quote, word] = HERE_OPERATOR.exec(text)!;
   const last = lastLine(text, at, { word: word!, skipsTabs: dash !== "" });
   if (last === undefined) return undefined;
   if (backslash !== "" || quote !== "") return last.end;

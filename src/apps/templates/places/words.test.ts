@@ -21,15 +21,21 @@ test("a .env file that is made with json gives its readers the stored value", as
 
 test("a word in double quotes refuses what its reader would expand, or take for a header", async () => {
   await assertHarmless(`A=${J}`);
+  await assertHarmless(`echo -d'\na=${J}'`);
   for (const [source, x, found] of [
-    [`A=${J}`, "$HOME", "a $ or a backquote"],
-    [`requirepass ${J}`, "a`b", "a $ or a backquote"],
+    [`A=${J}`, "$HOME", "a backquote, or a $"],
+    [`requirepass ${J}`, "a`b", "a backquote"],
     [`add_header X ${J};`, "a\r\nSet-Cookie: b", "a line end"],
     [`/* made for ${J} */`, "*/ run()", "the end of a comment"],
-    [`echo -d'\na=${J}'`, "'; id; '", "a character that may end the quote"],
   ] as const) {
     const isNamed = (error: Error): boolean => error.message.includes(`contains ${found}`);
     await assert.rejects(render(source, { x }), isNamed);
+  }
+});
+
+test("an apostrophe is written as it is in a here-document and after a comment of INI", async () => {
+  for (const source of [`#!/bin/sh\ncat <<'EOF'\nA=${J}\nEOF\n`, `; don't edit\nA=${J}`]) {
+    assert.equal(await render(source, { x: "it's" }), source.replace(J, `"it's"`));
   }
 });
 
@@ -38,6 +44,7 @@ test("formats with JSON's strings get any value", async () => {
   for (const [source, target] of [
     [`{"a": ${J}, "b":[${J}]}`, "config"],
     [`a = ${J}\n- ${J}\nf(${J})`, "config"],
+    [`# made for ${J}`, "config"],
     [`a=${J}`, "config.toml"],
     [`export default ${J};`, "config.mjs"],
     ["a: !secret {{ keys.x | yaml }}", "config"],

@@ -14,6 +14,8 @@ const VALUE_NANOSECONDS = 400;
 const WORD = /(?<=\w=|[\w"')][ \t]+)"/y;
 /** The escapes of `$`, `'`, `/` and the backquote; any other one only to get past it. */
 const ESCAPE = /\\(?:u00(24|27|2f|60)|.)/g;
+/** In a comment any spelling will do, and in a shell's quotes the string is a part of JSON. */
+const ENCLOSING = /[#'"`$]/y;
 const EXPANSION = /`|\$(?! |$)/;
 
 /** The text of a file whose places are checked. Throws if a word cannot hold its value. */
@@ -32,17 +34,17 @@ export function* withWords(
     WORD.lastIndex = span.start;
     if (span.filter !== "json" || !WORD.test(text)) continue;
     const quoted = text.slice(span.start, span.end);
+    if (!quoted.includes("\\")) continue;
+    yield* shell.reach(span.start);
+    if (shell.holds(ENCLOSING, span.end)) continue;
     const value = JSON.parse(quoted) as string;
     // nginx and HAProxy decode `\n`, which would begin a new header.
     if (text[span.start - 1] !== "=" && /[\r\n]/.test(value)) throw unfit(span, "a line end");
-    if (EXPANSION.test(value)) throw unfit(span, "a $ or a backquote");
+    if (EXPANSION.test(value)) throw unfit(span, "a backquote, or a $ that a shell would expand");
     if (hasComments && value.includes("*/")) throw unfit(span, "the end of a comment");
     const word = quoted.replace(ESCAPE, (escape, code?: string) =>
       code === undefined ? escape : String.fromCharCode(parseInt(code, 16)),
     );
-    if (word === quoted) continue;
-    yield* shell.reach(span.start);
-    if (!shell.pass(span)) throw unfit(span, `a character that may end ${shell.describe()}`);
     result += text.slice(copied, span.start) + word;
     copied = span.end;
   }
