@@ -93,7 +93,11 @@ async function readService(
   } catch (error) {
     const isAway = error instanceof StatusError && error.isOutage;
     if (!isAway || catalog === undefined || !catalog.isReady || !catalog.isStale) throw error;
-    const listing = { instances: catalog.instances(service), healthy: catalog.healthy(service) };
+    // Nobody has checked the caller, so it gets no more than the targets for Prometheus show.
+    const instances = catalog
+      .instances(service)
+      .map((one) => Object.assign({}, one, { reason: "" }));
+    const listing = { instances, healthy: catalog.healthy(service) };
     return { revision: catalog.revision, listing, isStale: true };
   }
 }

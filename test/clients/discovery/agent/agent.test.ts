@@ -138,18 +138,23 @@ test("while the cluster is away, /v1/ finds a service in the agent's last state"
   const own = await startMember("quord");
   t.after(() => own.kill());
   const address = `127.0.0.1:${await freePort()}`;
-  const services = [instance("kept", { tags: ["a"] })];
+  const services = [
+    instance("kept", { tags: ["a"] }),
+    instance("ill", script("echo secret; false")),
+  ];
   const file = { cluster: { endpoints: [own.endpoint] }, http: { listen: address }, services };
   await using _ = await new AgentProcess(file).start();
   const ask = async (path: string): Promise<any> =>
     (await fetch(`http://${address}${path}`)).json();
-  await until(async () => (await ask("/v1/prometheus").catch(() => [])).length === 1);
+  await until(async () => (await ask("/v1/prometheus").catch(() => [])).length === 2);
   const { instances, stale } = await ask("/v1/services/kept");
   assert.deepEqual([instances.length, stale], [1, undefined]);
   await own.kill();
-  const answers = await Promise.all(["a", "b"].map((tag) => ask(`/v1/services/kept?tag=${tag}`)));
+  const queries = ["kept?tag=a", "kept?tag=b", "ill?health=any"];
+  const answers = await Promise.all(queries.map((query) => ask(`/v1/services/${query}`)));
   assert.partialDeepStrictEqual(answers[0], { stale: true, instances });
   assert.deepEqual(answers[1].instances, []);
+  assert.partialDeepStrictEqual(answers[2].instances, [{ health: "failing", reason: "" }]);
 });
 
 test("--dry-run shows a template's change, --once makes it, and SIGHUP reads it anew", async () => {
