@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "../../../test/lib/binaries.ts";
@@ -95,6 +95,11 @@ test("the files in the manual and in the Debian package are valid", async () => 
   const blocks = Array.from(manual.matchAll(/^```yaml\n(?!scrape)([^`]*)/gm), ([, text]) => text!);
   assert.equal(blocks.length, 3);
   for (const text of [...blocks, read("tools/release/debian/agent.yaml")]) await planOf(text);
+});
+
+test("no template replaces the agent's file by way of a link", async () => {
+  symlinkSync(file, join(dir, "link"));
+  assert.match(await errorOf("templates: [{source: a, target: link}]"), /would replace this file/);
 });
 
 test("an origin may have its default port, as --cors has it", async () => {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -41,6 +41,10 @@ test("a program that exists, but is not found, has the cause named", async (t) =
     (await runCommand([program], { ...LONG, cwd })).failure;
   assert.equal(await failure("up.sh"), 'cannot run "up.sh": it is not in PATH; begin it with ./');
   assert.match((await failure("./up.sh"))!, /interpreter .* CRLF/);
+  mkdirSync(join(cwd, "absent"));
+  assert.match((await failure("absent"))!, /no such file or directory$/);
+  const homeless = await runCommand(["/bin/sh"], { ...LONG, cwd: join(cwd, "gone") });
+  assert.match(homeless.failure!, /no such file or directory$/);
 });
 
 test("no shell reads the arguments", async () => {

@@ -84,7 +84,9 @@ export async function runCommand(
 
 /** The system says "no such file or directory" also of a file that the user can see. */
 function causeOf(error: NodeJS.ErrnoException, program: string, cwd = "."): string {
-  if (error.code !== "ENOENT" || !existsSync(resolvePath(cwd, program))) return errnoText(error);
+  const path = resolvePath(cwd, program);
+  const isThere = existsSync(cwd) && existsSync(path) && !existsSync(`${path}/`);
+  if (error.code !== "ENOENT" || !isThere) return errnoText(error);
   return program.includes("/")
     ? "the interpreter in its first line is missing, or that line ends in CRLF"
     : "it is not in PATH; begin it with ./";

@@ -1,3 +1,4 @@
+import { existsSync, realpathSync } from "node:fs";
 import { nameProblem } from "../../../client/directory/index.ts";
 import {
   loadTemplate,
@@ -35,10 +36,12 @@ function readOptions(setting: Setting): TemplateOptions {
       ...(["mode", "owner", "check", "reload", "timeout", "delay"] as const),
     ],
   });
-  if (keys.target.path() === setting.file) keys.target.fail("the target would replace this file");
+  const target = keys.target.path();
+  if (existsSync(target) && realpathSync(target) === realpathSync(setting.file))
+    keys.target.fail("the target would replace this file");
   return {
     source: keys.source.path(),
-    target: keys.target.path(),
+    target,
     prefix: keys.prefix?.text(),
     services: keys.services?.oneOrMore().map((name) => name.checked(nameProblem)),
     minKeys: keys["min-keys"]?.integer(),
