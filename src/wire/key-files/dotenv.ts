@@ -14,7 +14,7 @@ const BLANKS = /[ \t]*/y;
 const EXPORT = /export[ \t]+(?=\w)/y;
 const NAME = /[\w.-]+/y;
 const REST_OF_LINE = /[^\n]*/y;
-const SPACES_AND_QUOTE = /[^\S\n]+["'`]/y;
+const SPACES_AND_QUOTE = /(?:[^\S\n]|\u200b)+["'`]/y;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
 
 /** Values by their keys. Throws `KeyFileError`. */
@@ -54,12 +54,15 @@ function assignmentAt(source: Source, start: number): { name: string; value: str
   take(BLANKS);
   source.refusePastedSpace(at);
   if (name === "" || take(/=/y) === "") source.fail(at, "expected NAME=VALUE");
+  const valueAt = at;
   const blanks = take(BLANKS);
   // An unquoted value is trimmed, but quotes behind such a space would become part of the value.
   if (source.match(SPACES_AND_QUOTE, at) !== undefined) source.refusePastedSpace(at);
   const quote = take(/["'`]/y);
   if (quote === "") {
     const [value] = (blanks + take(REST_OF_LINE)).split(/[ \t]#/);
+    const comment = value!.search(/[^ -~]#/);
+    if (comment >= 0) source.refusePastedSpace(valueAt + comment);
     return { name, value: value!.trim(), end: at };
   }
   const close = closingQuote(source, at - 1);

@@ -12,7 +12,9 @@ const MISPLACED: readonly RegExp[] = [
   // In the indentation, or behind the dash of a list.
   /^[ \t-]*\u00a0/,
   // Behind the colon of a name, but not as the first character of a value, nor at a later colon.
-  /^[^:]*:(?:\u00a0|[ \t]+\u00a0(?=\s|$))/,
+  /^[^:]*:(?:\u00a0|[ \t]+\u00a0(?=[\s"']|$))/,
+  // Before a comment, or within an anchor.
+  /\u00a0(?=#)|[:-] &[\w-]+\u00a0/,
   // Behind a closing quote.
   /\0[ \t]*\u00a0/,
 ];
