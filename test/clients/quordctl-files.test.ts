@@ -222,7 +222,10 @@ async function checkVariables(): Promise<void> {
     ["DB_HOST=a", "DB_PORT=$(exit 1) 'é'", "NODE_OPTIONS=--mine", "PATH=/bin:/usr/bin", "PWD=/"],
   );
   assert.match(await sh("run --env app,typo -- true"), /^0 .*no key below "typo\/" sets a/);
-  assert.match(await sh("run --env app echo -w json"), /^0 .*took flags behind "echo" for its own/);
+  assert.match(
+    await sh("run --env app echo -w json"),
+    /^0 .*took options behind "echo" for its own/,
+  );
   assert.equal(await sh("run --env app -- echo -w json"), "0 -w json");
   await out(`put long/a ${"x".repeat(128 * 1024)}`);
   for (const [line, error] of [

@@ -56,8 +56,9 @@ export async function previewRollback(
 }
 
 /**
- * Whether a rollback writes a key that has a lease, or gets one. Skipped keys do not count. It
- * costs no more than the preview. Rejects with `StatusError`.
+ * Whether a rollback writes a key that has a lease, or gets one. Skipped keys do not count. That
+ * takes one call, but at etcd and older quord a read of each key that differs. Rejects with
+ * `StatusError`.
  */
 export async function rollbackHasLease(source: Source, query: RollbackQuery): Promise<boolean> {
   const { range, to } = query;

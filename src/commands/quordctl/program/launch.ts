@@ -63,7 +63,7 @@ export function warnOfTakenFlags(
 ): void {
   if (isDeepStrictEqual(argv.slice(-command.length), command)) return;
   const program = quoteText(command[0]!.toWellFormed());
-  ctl.err(`quordctl: took flags behind ${program} for its own; put -- before the program\n`);
+  ctl.err(`quordctl: took options behind ${program} for its own; put -- before the program\n`);
 }
 
 /** Ends this process by making it the program. */
