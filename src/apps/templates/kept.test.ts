@@ -75,6 +75,8 @@ test("a text or a list can grow by one quoted value in each round of a loop", as
 });
 
 test("a plain value may lose its quotes", async () => {
+  const words = "{% capture a %}{{ keys.x }} X{% endcapture %}{{ a | replace: 'X', a | raw }}";
+  assert.equal(await render(words, { x: "a" }), "a a X");
   assert.equal(await render(`${Q}{{ q | upcase | raw }}`, { x: "a" }), "'A'");
 });
 

@@ -4,7 +4,7 @@
  */
 import type { Context } from "liquidjs";
 import type { Span } from "./places/span.ts";
-import { isPlain, isQuoting } from "./quoting.ts";
+import { isPlain } from "./quoting.ts";
 
 /** A string of `shell`, or of the other filters. No match begins at an escaped quote. */
 const STRING = /(?<!\\'?)'[^']*'(?:\\''[^']*')*|(?<!\\)"[^"\\]*(?:\\.[^"\\]*)*"/g;
@@ -26,10 +26,9 @@ export class Kept {
     return context.getRegister("kept") as Kept | undefined;
   }
 
-  /** Notes the values in the result of a quoting filter or a `capture`. */
+  /** Notes the values in a text. */
   add(text: string, spans: readonly Span[]): void {
-    const quoted = spans.filter(({ filter }) => isQuoting(filter) || filter === "escape");
-    if (quoted.length > 0) this.#texts.set(text, quoted);
+    if (spans.length > 0) this.#texts.set(text, spans);
   }
 
   /** Finds the quoted values of a filter's input and arguments again in its result. */
@@ -54,7 +53,7 @@ export class Kept {
     for (const text of sources.flat()) strings.expect(text, this.#texts.get(text)!);
     const spans = made.map((text) => strings.findIn(text));
     // `replace` could cut a value out of its input, and put in a copy from an argument.
-    const areWhole = strings.areWhole() && (sources.length === 1 || filter === "join");
+    const areWhole = strings.areWhole(sources.length === 1 || filter === "join");
     for (const [i, text] of made.entries()) {
       if (areWhole) this.add(text, spans[i]!);
       else if (!isPlain(text)) this.#texts.set(text, BROKEN);
@@ -116,9 +115,9 @@ class Strings {
   }
 
   /** A plain value needs no quotes, so it may lose them. */
-  areWhole(): boolean {
+  areWhole(canCount: boolean): boolean {
     const isLost = ([string, { missing }]: [string, { missing: number }]): boolean =>
-      missing > 0 && !isPlain(string.slice(1, -1));
+      (missing > 0 || !canCount) && !isPlain(string.slice(1, -1));
     return !this.#isBroken && ![...this.#strings].some(isLost);
   }
 }

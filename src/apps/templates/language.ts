@@ -74,7 +74,8 @@ function writing(filter: string, write: (value: unknown, option?: number) => str
   return function (value: unknown, option?: number): string {
     const text = write(toValue(value), option);
     this.context.memoryLimit.use(text.length);
-    Kept.of(this.context)?.add(text, [{ start: 0, end: text.length, filter }]);
+    if (filter !== "raw")
+      Kept.of(this.context)?.add(text, [{ start: 0, end: text.length, filter }]);
     return text;
   };
 }

@@ -13,18 +13,18 @@ export const TRICKY_TEXTS: readonly string[] = [
   ["\x7f", "\x85", "\xa0", "\u2028", "\u2029", "\ufeff", "\ufffe", "\uffff"],
 ].flat();
 
-/** Each prints 42 if a shell runs any part of it. */
+/** Each prints 9999999 if a shell runs any part of it. No process id, as of `$$`, is that high. */
 export const ATTACKS: readonly string[] = [
-  "$(expr 40 + 2)",
-  "`expr 40 + 2`",
-  "; expr 40 + 2 #",
-  "\nexpr 40 + 2\n",
-  "\nEOF\nexpr 40 + 2\n",
-  "'; expr 40 + 2; '",
-  '"; expr 40 + 2; "',
-  "\\'; expr 40 + 2 #",
-  "`; expr 40 + 2; `",
-  ",; expr 40 + 2 #,",
+  "$(expr 9999990 + 9)",
+  "`expr 9999990 + 9`",
+  "; expr 9999990 + 9 #",
+  "\nexpr 9999990 + 9\n",
+  "\nEOF\nexpr 9999990 + 9\n",
+  "'; expr 9999990 + 9; '",
+  '"; expr 9999990 + 9; "',
+  "\\'; expr 9999990 + 9 #",
+  "`; expr 9999990 + 9; `",
+  ",; expr 9999990 + 9 #,",
 ];
 
 type Values = Readonly<Record<string, string | Uint8Array>>;
@@ -60,6 +60,6 @@ export async function assertHarmless(source: string, attacks = ATTACKS): Promise
   for (const x of attacks) {
     const script = await render(source, { x }).catch(() => undefined);
     if (script === undefined) continue;
-    for (const shell of ["sh", "bash"]) assert.doesNotMatch(run(script, shell), /42/, script);
+    for (const shell of ["sh", "bash"]) assert.doesNotMatch(run(script, shell), /9999999/, script);
   }
 }

@@ -121,6 +121,7 @@ for (const line of [
   ': $(( (1 + ${#0}) * 2 )) "5$, or 6$\'s" "$(echo \\"a#b)" `echo \\$`',
   ': "$( (true) | cat)"',
   ": <<'END' >\"${D:-/dev}/$(echo null)\" \\\n  2>&1 # it's\n\"\nEND",
+  ': "^a$\\"" \'b\'',
   ': {{ "" | split: "," | shell }} a',
 ]) {
   test(`a script gets its values after ${JSON.stringify(line)}`, async () => {
@@ -203,22 +204,31 @@ test("a value for a shell adds no line to a file that another program reads firs
     "/etc/nginx/conf.d/shop.conf",
     "/etc/haproxy/haproxy.cfg",
     "/etc/crontabs/root",
+    "shop.timer",
     "Dockerfile",
     "app.Dockerfile",
     "compose.yml",
   ]) {
-    for (const x of ["\n* * * * * root id #", "a\u2028b", "\\", "\\'", "'\\"]) {
-      await assert.rejects(render(source, { x }, [], target), /line end or a backslash/, target);
+    for (const x of ["\n* * * * * root id #", "a\u2028b"]) {
+      await assert.rejects(render(source, { x }, [], target), /contains a line end/, target);
     }
     assert.match(await render(source, { x: "it's" }, [], target), /job 'it'\\''s'$/m);
     assert.match(await render(`#!/bin/sh\n${X}`, { x: "a\nb" }, [], target), /'a\nb'$/);
+  }
+  for (const x of ["\\", "\\'", "'\\"]) {
+    await assert.rejects(render(source, { x }, [], "a.service"), /contains a backslash/);
+    assert.equal(
+      await render(`a: |\n  ${X}`, { x }, [], "a.yml"),
+      await render(`a: |\n  ${X}`, { x }),
+    );
   }
   assert.equal(await render(`A=${X}`, { x: "a\nb" }, [], "/etc/default/nginx"), "A='a\nb'");
 });
 
 test("a value adds no variable to a .env file, and no header to a server's", async () => {
-  const env = (x: string): Promise<string> => render(`A=${X}`, { x }, [], "/srv/.env");
-  await assert.rejects(env("a'\nNODE_OPTIONS=b\n#"), /take for another variable/);
+  const env = (x: string): Promise<string> => render(`A=${X}`, { x }, [], ".env.test.local");
+  for (const x of ["a'\nNODE_OPTIONS=b\n#", "'\nA=\n", "-----BEGIN '\nA==b\n"])
+    await assert.rejects(env(x), /take for another variable/);
   assert.match(await env("-----BEGIN A-----\nYQ==\n-----END A-----"), /^A='-----BEGIN/);
   for (const source of ["map $a $b { /old/ {{ keys.x | json }}; }", "a\n{{ keys.x | yaml }};"]) {
     const file = (x: string): Promise<string> => render(source, { x }, [], "/etc/nginx/a.conf");
@@ -248,8 +258,15 @@ test("whatever a value is, a file of YAML keeps its structure", async () => {
       }
     }
   }
-  for (const x of ["a,--root", ",--root"])
-    await assert.rejects(file("a: [--b={{ keys.x }}]", x), /would end a scalar of YAML/);
+  for (const [source, x] of [
+    ["a: [--b={{ keys.x }}]", "a,--root"],
+    ["a: [--b={{ keys.x }}]", ",--root"],
+    ["a: [--b, {{ keys.x }}]", "a,--root"],
+    ["{% capture a %}[--b={{ keys.x }}]{% endcapture %}a: {{ a | raw }}", "a,--root"],
+    ["- --b={{ keys.x }}\n", "a:"],
+    ["- {{ keys.x }}", "[::1]:80"],
+  ] as const)
+    await assert.rejects(file(source, x), /would end a scalar of YAML/, source);
   assert.equal(await file("a: [{{ keys.x }}]", "b,c"), "a: [b,c]");
   const whole = "a: [{{ keys.x | yaml }}, {{ keys | json }}]\nb: |\n  echo {{ keys.x | shell }}\n";
   const x = "c, d: [it's] #";

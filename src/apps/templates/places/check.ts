@@ -4,8 +4,9 @@
  * filter's format, and each quoted value must begin one. Where `tokens.ts` knows no token the
  * splitting stops, and no quoted value may follow.
  *
- * A text can have a second reader: a shell, if it is or holds a script; cron, systemd or YAML, if
- * it holds a line for a shell. A value is refused if that reader would take it for more than text.
+ * A text can have a second reader: a shell (`script.ts`, `here-documents.ts`), YAML (`yaml.ts`), or
+ * cron, systemd and others (`readers.ts`). A value is refused if that reader would take it for more
+ * than text. `words.ts` has the last step.
  */
 import { SliceBudget, type Slices } from "../../../common/base/index.ts";
 import { isPlain } from "../quoting.ts";
@@ -84,7 +85,7 @@ class Places {
     const trap = this.#traps.find((it) => it.filters.includes(filter) && it.value.test(value));
     if (trap !== undefined) return `the value contains ${trap.cause}`;
     if (this.#yaml !== undefined && !(yield* this.#yaml.keepsWhole(span))) {
-      return "the value would end a scalar of YAML: build the whole scalar, and quote it last";
+      return "the value would end a scalar of YAML: build the whole scalar, and quote it last with yaml";
     }
     // For a shell, a plain word is text in any place, with quotes or without.
     const word = value.startsWith('"') ? value.slice(1, -1) : value;

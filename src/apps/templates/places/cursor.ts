@@ -12,6 +12,7 @@ export class Cursor {
   readonly #text: string;
   readonly #token: Rule;
   readonly #budget = new SliceBudget();
+  #isStuck = false;
 
   constructor(text: string, token: Rule, from = 0) {
     this.#text = text;
@@ -21,10 +22,10 @@ export class Cursor {
 
   /** Goes to the token that holds the character before `at`. */
   *reach(at: number): Slices<void> {
-    while (this.end < at) {
+    while (this.end < at && !this.#isStuck) {
       this.start = this.end;
       this.end = this.#token(this.#text, this.start) ?? this.start;
-      if (this.end === this.start) return;
+      this.#isStuck = this.end === this.start;
       this.#budget.spend(TOKEN_NANOSECONDS);
       if (this.#budget.isSpent()) yield;
     }

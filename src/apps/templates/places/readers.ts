@@ -5,7 +5,10 @@ const SCRIPT = /\.(?:sh|bash)$/;
 const JSON_STRINGS = /\.(?:json[c5]?|ya?ml|toml|hcl|tf|tfvars|[cm]?[jt]s|py|html?)$/;
 const YAML = /\.ya?ml$/;
 
-const SERVERS = [/\/(?:nginx\.conf$|haproxy\.cfg$|etc\/(?:nginx|haproxy)\/)/];
+const CRONTAB = /\/(?:crontab$|cron\.d\/|crontabs\/|spool\/cron\/)/;
+const UNIT = /\.(?:service|socket|timer|mount|automount|swap|path|target|slice)(?:$|\.d\/)/;
+const DOCKERFILE = /[/.](?:[Dd]ocker|Container)file(?:\.\w+)?$/;
+const SERVER = /\/(?:nginx\.conf$|haproxy\.cfg$|etc\/(?:nginx|haproxy)\/)/;
 
 /** A program that reads a value before a shell does, or in place of a parser of JSON. */
 export interface Trap {
@@ -16,31 +19,32 @@ export interface Trap {
   readonly cause: string;
 }
 
+const INSTEAD = "quote the whole command for the file's format, or put it into a script";
+
 const TRAPS: readonly Trap[] = [
   {
-    paths: [
-      /\/(?:crontab$|cron\.d\/|crontabs\/|spool\/cron\/)/,
-      /\.(?:service|socket)(?:$|\.d\/)/,
-      /[/.](?:[Dd]ocker|Container)file(?:\.\w+)?$/,
-      /\.(?:json|ya?ml|toml)$/,
-      ...SERVERS,
-    ],
+    paths: [CRONTAB, UNIT, DOCKERFILE, SERVER, /\.(?:json|ya?ml|toml)$/],
     filters: ["shell"],
-    // YAML 1.1 has three more line ends. `'\''` is the filter's own spelling of a quote.
-    value: /[\r\n\x85\u2028\u2029]|\\(?!'')/,
-    cause:
-      "a line end or a backslash, which this file's reader takes before any shell does: " +
-      "quote the whole command for the file's format, or put it into a script",
+    // YAML 1.1 has three more line ends.
+    value: /[\r\n\x85\u2028\u2029]/,
+    cause: `a line end, which this file's reader takes before any shell does: ${INSTEAD}`,
   },
   {
-    paths: [/\.env(?:\.\w+)?$/],
+    paths: [UNIT, SERVER],
     filters: ["shell"],
-    // Only a shell knows `'\''`, and Docker knows no quotes at all. Base64 may end in `=`.
-    value: /[\r\n][ \t]*(?:export[ \t]+)?[\w.-]+[ \t]*(?:=[^=\r\n]|: )/,
+    // `'\''` is the filter's own spelling of a quote.
+    value: /\\(?!'')/,
+    cause: `a backslash, which this file's reader also takes within single quotes: ${INSTEAD}`,
+  },
+  {
+    paths: [/\.env(?:\.\w+){0,2}$/],
+    filters: ["shell"],
+    // Other readers than a shell end the value at an apostrophe. Lines of PEM may end in `=`.
+    value: /^(?!'-----BEGIN [^']*'$)[^]*[\r\n][ \t]*(?:export[ \t]+)?[\w.-]+[ \t]*(?:=|: )/,
     cause: "a line that some readers of .env files take for another variable",
   },
   {
-    paths: SERVERS,
+    paths: [SERVER],
     filters: ["json", "yaml"],
     value: /(?<!\\)(?:\\\\)*\\[rn]/,
     cause: "a line end, which would begin a new header: use nginx",

@@ -63,7 +63,7 @@ const COMMAND: Rule = either(
 const SUBSTITUTION = enclosed(/\$\((?![(\\])/y, COMMAND, /\)/y);
 
 const EXPANSION = either(
-  /\$(?:[\w@*#?$!-]|(?![{(['\\]))|`(?:[^`\\]|\\[^])*`/y,
+  /\$(?:[\w@*#?$!-]|(?![{([']|\\\n))|`(?:[^`\\]|\\[^])*`/y,
   BRACED,
   SUBSTITUTION,
   ARITHMETIC,
@@ -75,7 +75,7 @@ function expansion(text: string, at: number): number | undefined {
 }
 
 const HERE_OPERATOR = /<<(-?)[ \t]*(\\?)(['"]?)(\w[\w-]*)\3(?=[ \t\n;&|>])/y;
-/** A piece of the operator's line. A second here-document is none, nor the end of a `$(…)`. */
+/** A piece of the operator's line. It stops at a second here-document, and at any parenthesis. */
 const REST_OF_LINE = either(
   /[^\n'"\\$`<()#]+|\\[^\n]|(?<=\w)#|(?<= )#[^\n]*/y,
   SINGLE_QUOTED,

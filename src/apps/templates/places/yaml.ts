@@ -5,7 +5,9 @@ import type { Span } from "./span.ts";
 import type { Rule } from "./tokens.ts";
 
 /** Without these, a value ends no scalar (YAML 1.2, §7.3.3). The lexer is slow, and need not run. */
-const INDICATOR = /[,#[\]{}\\]|:\s/;
+const INDICATOR = /[,#[\]{}\\]|:(?:\s|$)/;
+const LIST_START = /(?<=\[ *)/y;
+const LIST_END = / *\]/y;
 const MARKS: ReadonlySet<string> = new Set([CST.DOCUMENT, CST.FLOW_END, CST.SCALAR]);
 
 /** Reads a file of YAML, in which quotes count only at the start of a scalar. */
@@ -23,11 +25,12 @@ export class YamlFile {
     if (!INDICATOR.test(this.#text.slice(start, end))) return true;
     const tokens = this.#tokens;
     yield* tokens.reach(start + 1);
-    if (tokens.start < start) return tokens.end >= end;
-    // A value without a filter may be the items of a list, as in `[{{ keys.hosts }}]`.
-    return filter === "shell" || filter === "escape"
-      ? tokens.end >= end
-      : this.#text[start] !== ",";
+    if (tokens.end >= end) return true;
+    if (tokens.start < start) return false;
+    if (filter === "json" || filter === "yaml") return true;
+    // A value without a filter may be all the items of a list, as in `[{{ keys.hosts }}]`.
+    [LIST_START.lastIndex, LIST_END.lastIndex] = [start, end];
+    return filter === "" && LIST_START.test(this.#text) && LIST_END.test(this.#text);
   }
 }
 
