@@ -74,6 +74,13 @@ test("a text or a list can grow by one quoted value in each round of a loop", as
   }
 });
 
+test("empty values do not pile up in a loop", async () => {
+  const source =
+    "{% assign a = keys.x | escape %}{% for i in (1..21) %}{% assign a = a | append: a %}" +
+    "{% endfor %}[{{ a | raw }}]";
+  assert.equal(await render(source, { x: "" }), "[]");
+});
+
 test("a plain value may lose its quotes", async () => {
   const words = "{% capture a %}{{ keys.x }} X{% endcapture %}{{ a | replace: 'X', a | raw }}";
   assert.equal(await render(words, { x: "a" }), "a a X");

@@ -26,9 +26,10 @@ export class Kept {
     return context.getRegister("kept") as Kept | undefined;
   }
 
-  /** Notes the values in a text. */
+  /** Notes the values in a text. Empty ones could multiply without the text growing. */
   add(text: string, spans: readonly Span[]): void {
-    if (spans.length > 0) this.#texts.set(text, spans);
+    const filled = spans.filter(({ start, end }) => start < end);
+    if (filled.length > 0) this.#texts.set(text, filled);
   }
 
   /** Finds the quoted values of a filter's input and arguments again in its result. */

@@ -61,7 +61,7 @@ async function refuseKeyOutside(
   if (equalBytes(key, folder)) return;
   // A user who may read only the folder is not asking for this key.
   const answer = await read({ key, revision, countOnly: true }).catch((error: Exit) => {
-    if (!error.message.startsWith(fail("permissionDenied").message)) throw error;
+    if (error.message !== fail("permissionDenied").message) throw error;
   });
   if (!answer?.count) return;
   const advice = `export ${quoteBytes(folder)} to leave it out, or a shorter prefix`;
