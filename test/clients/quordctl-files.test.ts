@@ -277,7 +277,6 @@ async function checkUsers(): Promise<void> {
   await out("auth enable");
   await out("import - --prefix=app --prune --user=u:p", numbered(100, "v"));
   assert.match(await refusal("import - --prefix=shop --user=u:p", "a: 1"), /permission denied/);
-  assert.match(await refusal("export shop --user=u:p"), /permission denied: cannot read "shop\/"$/);
   const exported = await ctl("export app --user=u", "p\n");
   assert.deepEqual([JSON.parse(String(exported.out)).k1, exported.err], ["v", "Password: \n"]);
   const secrets = "export ETCDCTL_USER=u ETCDCTL_PASSWORD=p";

@@ -85,6 +85,7 @@ export async function runCommand(
 /** The system says "no such file or directory" also of a file that the user can see. */
 function causeOf(error: NodeJS.ErrnoException, program: string, cwd = "."): string {
   const path = resolvePath(cwd, program);
+  // Only the path of a folder may end in a slash.
   const isThere = existsSync(cwd) && existsSync(path) && !existsSync(`${path}/`);
   if (error.code !== "ENOENT" || !isThere) return errnoText(error);
   return program.includes("/")
