@@ -55,6 +55,7 @@ test("raw writes quoted values that filters have left whole", async () => {
         '{{ all | split: "\\n" | sort | join: "; " | raw }}',
       "a 'a, b'; b 'a, b'",
     ],
+    [`${Q}{% assign n = 8 | number %}{{ q | append: " N" | replace: "N", n | raw }}`, "'a, b' 8"],
     ["{{ keys.x | json | base64_encode | raw }}", btoa('"a, b"')],
   ] as const) {
     assert.equal(await render(source, { x: "a, b" }), file);
@@ -79,6 +80,13 @@ test("empty values do not pile up in a loop", async () => {
     "{% assign a = keys.x | escape %}{% for i in (1..21) %}{% assign a = a | append: a %}" +
     "{% endfor %}[{{ a | raw }}]";
   assert.equal(await render(source, { x: "" }), "[]");
+});
+
+test("the places of kept values have a bound", async () => {
+  const source =
+    "{% assign n = 1 | number %}{% assign a = n %}" +
+    "{% for i in (1..3000) %}{% assign a = a | append: n %}{% endfor %}{{ a | raw }}";
+  await assert.rejects(render(source), /^Error: t:1:\d+: .* more than 4194304 values/);
 });
 
 test("a plain value may lose its quotes", async () => {

@@ -4,7 +4,7 @@
  */
 import type { Context } from "liquidjs";
 import type { Span } from "./places/span.ts";
-import { isPlain } from "./quoting.ts";
+import { isPlain, isQuoting } from "./quoting.ts";
 
 /** A string of `shell`, or of the other filters. No match begins at an escaped quote. */
 const STRING = /(?<!\\'?)'[^']*'(?:\\''[^']*')*|(?<!\\)"[^"\\]*(?:\\.[^"\\]*)*"/g;
@@ -12,9 +12,13 @@ const STRING = /(?<!\\'?)'[^']*'(?:\\''[^']*')*|(?<!\\)"[^"\\]*(?:\\.[^"\\]*)*"/
 /** A text in which a filter has changed a quoted value, or from which it has cut one. */
 const BROKEN = "broken";
 
+/** Each text has its own list, so a text that grows in a loop needs far more than its last one. */
+const SPANS_MAX = 2 ** 22;
+
 /** The texts of one rendering that hold quoted values. */
 export class Kept {
   readonly #texts = new Map<string, readonly Span[] | typeof BROKEN>();
+  #spanCount = 0;
 
   /** Only a template that has `raw` needs this. */
   static startIn(context: Context): void {
@@ -29,6 +33,9 @@ export class Kept {
   /** Notes the values in a text. Empty ones could multiply without the text growing. */
   add(text: string, spans: readonly Span[]): void {
     const filled = spans.filter(({ start, end }) => start < end);
+    this.#spanCount += filled.length;
+    if (this.#spanCount > SPANS_MAX)
+      throw new Error(`the template's variables would hold more than ${SPANS_MAX} values`);
     if (filled.length > 0) this.#texts.set(text, filled);
   }
 
@@ -43,7 +50,7 @@ export class Kept {
     }
     const outputs = textsIn([result]);
     if (outputs.length === 0) return;
-    const groups = inputs.map((each) => textsIn([each]).filter((text) => this.#texts.has(text)));
+    const groups = inputs.map((each) => textsIn([each]).filter((text) => this.#hasQuotes(text)));
     const sources = groups.filter((texts) => texts.length > 0);
     if (sources.length === 0) return;
     // A filter such as `default` or `sort` only picks from what it gets.
@@ -68,6 +75,11 @@ export class Kept {
     throw new Error("a filter has changed a value after it was quoted: quote last");
   }
 
+  #hasQuotes(text: string): boolean {
+    const spans = this.#texts.get(text) ?? [];
+    return spans === BROKEN || spans.some(({ filter }) => isQuoting(filter));
+  }
+
   /** Needs no search, so a text can grow by one value in each round of a loop. */
   #join(first: string, second: string): void {
     const [before, after] = [this.#texts.get(first) ?? [], this.#texts.get(second) ?? []];
@@ -79,7 +91,7 @@ export class Kept {
         end: end + by,
         filter,
       }));
-      this.#texts.set(first + second, before.concat(moved));
+      this.add(first + second, before.concat(moved));
     }
   }
 }

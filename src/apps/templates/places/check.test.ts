@@ -227,8 +227,9 @@ test("a value for a shell adds no line to a file that another program reads firs
 
 test("a value adds no variable to a .env file, and no header to a server's", async () => {
   const env = (x: string): Promise<string> => render(`A=${X}`, { x }, [], ".env.test.local");
-  for (const x of ["a'\nNODE_OPTIONS=b\n#", "'\nA=\n", "-----BEGIN '\nA==b\n"])
+  for (const x of ["a'\nNODE_OPTIONS=b\n#", "'\nA=\n", "-----BEGIN \nA=b\n"])
     await assert.rejects(env(x), /take for another variable/);
+  assert.equal(await env("YWJj\nYQ=="), "A='YWJj\nYQ=='");
   assert.match(await env("-----BEGIN A-----\nYQ==\n-----END A-----"), /^A='-----BEGIN/);
   for (const source of ["map $a $b { /old/ {{ keys.x | json }}; }", "a\n{{ keys.x | yaml }};"]) {
     const file = (x: string): Promise<string> => render(source, { x }, [], "/etc/nginx/a.conf");
@@ -268,6 +269,8 @@ test("whatever a value is, a file of YAML keeps its structure", async () => {
   ] as const)
     await assert.rejects(file(source, x), /would end a scalar of YAML/, source);
   assert.equal(await file("a: [{{ keys.x }}]", "b,c"), "a: [b,c]");
+  const joined = 'a: [\n  {{ keys.x | split: " " | join: "," }}\n  ]';
+  assert.deepEqual(parse(await file(joined, "b c")), { a: ["b", "c"] });
   const whole = "a: [{{ keys.x | yaml }}, {{ keys | json }}]\nb: |\n  echo {{ keys.x | shell }}\n";
   const x = "c, d: [it's] #";
   assert.deepEqual(parse(await file(whole, x)).a, [x, { x }]);

@@ -8,6 +8,7 @@ const YAML = /\.ya?ml$/;
 const CRONTAB = /\/(?:crontab$|cron\.d\/|crontabs\/|spool\/cron\/)/;
 const UNIT = /\.(?:service|socket|timer|mount|automount|swap|path|target|slice)(?:$|\.d\/)/;
 const DOCKERFILE = /[/.](?:[Dd]ocker|Container)file(?:\.\w+)?$/;
+const ENV = /\.env(?:\.\w+){0,2}$/;
 const SERVER = /\/(?:nginx\.conf$|haproxy\.cfg$|etc\/(?:nginx|haproxy)\/)/;
 
 /** A program that reads a value before a shell does, or in place of a parser of JSON. */
@@ -20,6 +21,7 @@ export interface Trap {
 }
 
 const INSTEAD = "quote the whole command for the file's format, or put it into a script";
+const VARIABLE = "a line that some readers of .env files take for another variable";
 
 const TRAPS: readonly Trap[] = [
   {
@@ -37,11 +39,18 @@ const TRAPS: readonly Trap[] = [
     cause: `a backslash, which this file's reader also takes within single quotes: ${INSTEAD}`,
   },
   {
-    paths: [/\.env(?:\.\w+){0,2}$/],
+    paths: [ENV],
     filters: ["shell"],
-    // Other readers than a shell end the value at an apostrophe. Lines of PEM may end in `=`.
-    value: /^(?!'-----BEGIN [^']*'$)[^]*[\r\n][ \t]*(?:export[ \t]+)?[\w.-]+[ \t]*(?:=|: )/,
-    cause: "a line that some readers of .env files take for another variable",
+    // Docker reads line by line. The last line of Base64 may end in `=` or `==`.
+    value: /[\r\n][ \t]*(?:export[ \t]+)?[\w.-]+[ \t]*(?:=(?!=?(?:[\r\n]|'$))|: )/,
+    cause: VARIABLE,
+  },
+  {
+    paths: [ENV],
+    filters: ["shell"],
+    // Node.js ends the value at an apostrophe, and would then take even that line for a variable.
+    value: /^(?=[^]*\\'')[^]*[\r\n][^\r\n=]*=/,
+    cause: VARIABLE,
   },
   {
     paths: [SERVER],

@@ -6,8 +6,8 @@ import type { Rule } from "./tokens.ts";
 
 /** Without these, a value ends no scalar (YAML 1.2, §7.3.3). The lexer is slow, and need not run. */
 const INDICATOR = /[,#[\]{}\\]|:(?:\s|$)/;
-const LIST_START = /(?<=\[ *)/y;
-const LIST_END = / *\]/y;
+const LIST_START = /(?<=\[\s*)/y;
+const LIST_END = /\s*\]/y;
 const MARKS: ReadonlySet<string> = new Set([CST.DOCUMENT, CST.FLOW_END, CST.SCALAR]);
 
 /** Reads a file of YAML, in which quotes count only at the start of a scalar. */
@@ -28,9 +28,10 @@ export class YamlFile {
     if (tokens.end >= end) return true;
     if (tokens.start < start) return false;
     if (filter === "json" || filter === "yaml") return true;
-    // A value without a filter may be all the items of a list, as in `[{{ keys.hosts }}]`.
+    if (filter === "shell" || filter === "escape") return false;
+    // A plain value may be all the items of a list, as in `[{{ keys.hosts }}]`.
     [LIST_START.lastIndex, LIST_END.lastIndex] = [start, end];
-    return filter === "" && LIST_START.test(this.#text) && LIST_END.test(this.#text);
+    return LIST_START.test(this.#text) && LIST_END.test(this.#text);
   }
 }
 
