@@ -61,8 +61,7 @@ function assignmentAt(source: Source, start: number): { name: string; value: str
   const quote = take(/["'`]/y);
   if (quote === "") {
     const [value] = (blanks + take(REST_OF_LINE)).split(/[ \t]#/);
-    const comment = value!.search(/[^ -~]#/);
-    if (comment >= 0) source.refusePastedSpace(valueAt + comment);
+    for (const { index } of value!.matchAll(/[^ -~]#/g)) source.refusePastedSpace(valueAt + index);
     return { name, value: value!.trim(), end: at };
   }
   const close = closingQuote(source, at - 1);

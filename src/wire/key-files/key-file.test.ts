@@ -175,7 +175,7 @@ const PASTED: Readonly<Record<KeyFileFormat, readonly string[]>> = {
     'a: ~"b"',
     "a: &b~c",
   ],
-  env: ["A=1\n~B=2", "export~A=1", "A~=1", "A=~'b'", "A='b'~# c", "A=b~# c", "~\nA=1"],
+  env: ["A=1\n~B=2", "export~A=1", "A~=1", "A=~'b'", "A='b'~# c", "A=b~# c", "A=é#b~# c", "~\nA=1"],
   json: ['{\n~"a": 1}', '{"a":~1}', '{"a": 1}~'],
 };
 
