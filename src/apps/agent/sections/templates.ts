@@ -1,4 +1,4 @@
-import { existsSync, realpathSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { nameProblem } from "../../../client/directory/index.ts";
 import {
   loadTemplate,
@@ -37,8 +37,7 @@ function readOptions(setting: Setting): TemplateOptions {
     ],
   });
   const target = keys.target.path();
-  if (existsSync(target) && realpathSync(target) === realpathSync(setting.file))
-    keys.target.fail("the target would replace this file");
+  if (isSameFile(target, setting.file)) keys.target.fail("the target would replace this file");
   return {
     source: keys.source.path(),
     target,
@@ -54,6 +53,12 @@ function readOptions(setting: Setting): TemplateOptions {
     delayMs: keys.delay?.durationMs(),
     cwd: setting.folder,
   };
+}
+
+function isSameFile(...paths: readonly [string, string]): boolean {
+  if (!paths.every(existsSync)) return false;
+  const [a, b] = paths.map((path) => statSync(path, { bigint: true }));
+  return a!.dev === b!.dev && a!.ino === b!.ino;
 }
 
 const modeProblem = (text: string): string | undefined =>
