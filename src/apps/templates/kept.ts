@@ -50,7 +50,7 @@ export class Kept {
     }
     const outputs = textsIn([result]);
     if (outputs.length === 0) return;
-    const groups = inputs.map((each) => textsIn([each]).filter((text) => this.#hasQuotes(text)));
+    const groups = inputs.map((each) => textsIn([each]).filter((text) => this.#isProtected(text)));
     const sources = groups.filter((texts) => texts.length > 0);
     if (sources.length === 0) return;
     // A filter such as `default` or `sort` only picks from what it gets.
@@ -75,9 +75,10 @@ export class Kept {
     throw new Error("a filter has changed a value after it was quoted: quote last");
   }
 
-  #hasQuotes(text: string): boolean {
+  /** Whether a text has a value that is more than a plain word, or had one before it broke. */
+  #isProtected(text: string): boolean {
     const spans = this.#texts.get(text) ?? [];
-    return spans === BROKEN || spans.some(({ filter }) => isQuoting(filter));
+    return spans === BROKEN || spans.some(({ filter }) => isQuoting(filter) || filter === "escape");
   }
 
   /** Needs no search, so a text can grow by one value in each round of a loop. */
@@ -127,7 +128,7 @@ class Strings {
     return spans;
   }
 
-  /** A plain value needs no quotes, so it may lose them. */
+  /** A plain value may lose its quotes. Without `canCount`, a match may be a copy. */
   areWhole(canCount: boolean): boolean {
     const isLost = ([string, { missing }]: [string, { missing: number }]): boolean =>
       (missing > 0 || !canCount) && !isPlain(string.slice(1, -1));

@@ -229,6 +229,9 @@ test("a value adds no variable to a .env file, and no header to a server's", asy
   const env = (x: string): Promise<string> => render(`A=${X}`, { x }, [], ".env.test.local");
   for (const x of ["a'\nNODE_OPTIONS=b\n#", "'\nA=\n", "-----BEGIN \nA=b\n"])
     await assert.rejects(env(x), /take for another variable/);
+  for (const x of ["a\nPATH=", "a\nTLS=\nb", "'\nA: b"])
+    await assert.rejects(env(x), /take for another variable/);
+  assert.match(await env("-----BEGIN A-----\nProc-Type: 4,ENCRYPTED\n\nYQ==\n"), /^A='-----/);
   assert.equal(await env("YWJj\nYQ=="), "A='YWJj\nYQ=='");
   assert.match(await env("-----BEGIN A-----\nYQ==\n-----END A-----"), /^A='-----BEGIN/);
   for (const source of ["map $a $b { /old/ {{ keys.x | json }}; }", "a\n{{ keys.x | yaml }};"]) {
@@ -241,6 +244,10 @@ test("a value adds no variable to a .env file, and no header to a server's", asy
 test("a script is known by its first line after a tag, and escape is followed into it", async () => {
   await assertHarmless("{% assign a = 1 %}\n#!/bin/sh\necho {{ keys.x | nginx }}");
   await assertHarmless("#!/bin/sh\n{% assign a = keys.x | escape %}echo {{ a | raw }}");
+  await assertHarmless(
+    "#!/bin/sh\n{% assign a = keys.x | escape %}" +
+      'echo {{ "b c" | shell | append: " N" | replace: "N", a | raw }}',
+  );
   await assertHarmless("#!/bin/sh\ncat <<'EOF' - \\\n  {{ keys.x | escape }}\nEOF");
 });
 

@@ -42,14 +42,15 @@ const TRAPS: readonly Trap[] = [
     paths: [ENV],
     filters: ["shell"],
     // Docker reads line by line. The last line of Base64 may end in `=` or `==`.
-    value: /[\r\n][ \t]*(?:export[ \t]+)?[\w.-]+[ \t]*(?:=(?!=?(?:[\r\n]|'$))|: )/,
+    value:
+      /[\r\n](?!(?:\w{4})*\w\w[\w=]=\r?(?:\n-----END|\n?'$))[ \t]*(?:export[ \t]+)?[\w.-]+[ \t]*=/,
     cause: VARIABLE,
   },
   {
     paths: [ENV],
     filters: ["shell"],
-    // Node.js ends the value at an apostrophe, and would then take even that line for a variable.
-    value: /^(?=[^]*\\'')[^]*[\r\n][^\r\n=]*=/,
+    // Node.js ends the value at an apostrophe, and then takes that line or `A: b` for a variable.
+    value: /^(?=[^]*\\'')[^]*[\r\n][^\r\n]*(?:=|: )/,
     cause: VARIABLE,
   },
   {
