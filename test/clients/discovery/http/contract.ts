@@ -19,8 +19,14 @@ export function claim(place: () => Place, name: string, check: (at: Place) => Pr
 
 export const statusOf = async (answer: Promise<Answer>): Promise<number> => (await answer).status;
 
-export async function leaseCount(rpc: Client): Promise<number> {
-  return (await rpc.call(lease.leases, {})).leases.length;
+/**
+ * Resolves with a function that counts the living leases that were granted after this call. Older
+ * leases do not count: those of earlier claims may expire at any moment.
+ */
+export async function countNewLeases(rpc: Client): Promise<() => Promise<number>> {
+  const living = async () => (await rpc.call(lease.leases, {})).leases.map(({ ID }) => ID);
+  const older = new Set(await living());
+  return async () => (await living()).filter((ID) => !older.has(ID)).length;
 }
 
 async function leaseOf(rpc: Client, key: string): Promise<bigint> {
@@ -173,7 +179,7 @@ function ttlContract(place: () => Place): void {
     place,
     "a repeated put renews its one lease, and changes nothing",
     async ({ site, rpc }) => {
-      const before = await leaseCount(rpc);
+      const newLeases = await countNewLeases(rpc);
       const first = await site.put("keys/beat?ttl=600", "up");
       const ID = await leaseOf(rpc, "beat");
       await until(async () => (await rpc.call(lease.timeToLive, { ID })).TTL < 599);
@@ -189,19 +195,19 @@ function ttlContract(place: () => Place): void {
       );
       assert.equal(await statusOf(site.put("keys/no-beat?ttl=keep")), 404);
       await site.delete("keys/beat");
-      assert.equal(await leaseCount(rpc), before);
+      assert.equal(await newLeases(), 0);
     },
   );
 
   claim(place, "leases do not pile up in races, or after a 412", async ({ site, rpc }) => {
-    const before = await leaseCount(rpc);
+    const newLeases = await countNewLeases(rpc);
     const puts = numbered(20, String).map((n, at) =>
       site.put(`keys/race?ttl=${600 + (at % 3)}`, n),
     );
     for (const put of puts) assert.equal(await statusOf(put), 200);
     const create = site.with({ "if-none-match": "*" });
     await Promise.all(numbered(10, String).map((n) => create.put("keys/race-once?ttl=600", n)));
-    assert.equal(await leaseCount(rpc), before + 2);
+    assert.equal(await newLeases(), 2);
     assert.equal((await site.get("keys?prefix=race")).json.keys.length, 2);
   });
 
@@ -281,7 +287,7 @@ function servicesContract(place: () => Place): void {
     (await site.get(`services/${path}`)).json.instances.map((i: any) => `${i.address} ${i.health}`);
 
   claim(place, "an instance is registered, found and removed", async ({ site, rpc }) => {
-    const before = await leaseCount(rpc);
+    const newLeases = await countNewLeases(rpc);
     const body = '\ufeff{"tags":["v2"],"metadata":{"zone":"a"}}';
     const first = await site.put("services/api/10.0.0.7:80?ttl=600", body);
     const again = site.put("services/api/10.0.0.7:80?ttl=600", Buffer.from(body, "utf16le"));
@@ -301,7 +307,7 @@ function servicesContract(place: () => Place): void {
       assert.equal(await statusOf(site.delete(`services/api/${address}`)), 200);
     }
     assert.equal(await statusOf(site.delete("services/api/db:80")), 404);
-    assert.deepEqual([await found(site, "api?health=any"), await leaseCount(rpc)], [[], before]);
+    assert.deepEqual([await found(site, "api?health=any"), await newLeases()], [[], 0]);
   });
 
   claim(

@@ -11,7 +11,7 @@ import { ROUTES } from "../../../../src/server/http-api/routes.ts";
 import { metrics } from "../../../lib/cluster/metrics.ts";
 import { until } from "../../../lib/until.ts";
 import { staged } from "../directory/stage.ts";
-import { leaseCount, statusOf } from "./contract.ts";
+import { countNewLeases, statusOf } from "./contract.ts";
 import { fuzz } from "./fuzz.ts";
 import { mount } from "./mount.ts";
 import { basic, Site, SOCKETS_MEGABYTES } from "./site.ts";
@@ -204,6 +204,7 @@ test("the member keeps only the position of a reader that stops", async (t) => {
 test("heartbeats keep a key alive with a full database, and their end removes it", async (t) => {
   const { server, stage } = await staged(t);
   const site = siteOf(server);
+  const newLeases = await countNewLeases(stage.rpc);
   const beat = () => Promise.all([site.put("keys/a?ttl=100"), site.put("services/a/a:1?ttl=100")]);
   const first = (await beat()).map(({ json }) => json);
   await server.fillDatabase();
@@ -216,7 +217,7 @@ test("heartbeats keep a key alive with a full database, and their end removes it
     );
   }
   await server.clock.advance(101_000);
-  await until(async () => (await leaseCount(stage.rpc)) === 0);
+  await until(async () => (await newLeases()) === 0);
   assert.equal(await statusOf(site.get("keys/a")), 404);
 });
 

@@ -10,7 +10,7 @@ import {
   prefixEnd,
 } from "../../../../src/client/core/index.ts";
 import { api } from "../../../../src/wire/proto/index.ts";
-import { claim, leaseCount, type Place, statusOf } from "./contract.ts";
+import { claim, countNewLeases, type Place, statusOf } from "./contract.ts";
 import { basic } from "./site.ts";
 
 export const ROOT_USER = { name: "root", password: "root's" };
@@ -85,9 +85,9 @@ export function usersContract(place: () => Place): void {
       }
       assert.equal(await statusOf(ann.get(`watch?prefix=&since=${first.json.revision}`)), 403);
     }
-    const leases = await leaseCount(rpc);
+    const newLeases = await countNewLeases(rpc);
     assert.equal(await statusOf(site.with(basic("rob:pä:ss")).put("keys/shop/b?ttl=600")), 403);
-    assert.equal(await leaseCount(rpc), leases);
+    assert.equal(await newLeases(), 0);
     const wes = site.with(basic("wes:pä:ss"));
     assert.equal(await statusOf(wes.put("keys/shop/b")), 200);
     assert.equal(await statusOf(wes.get("keys/shop/b")), 403);
