@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { folderPrefix } from "../../client/core/index.ts";
 import { errnoText } from "../../common/base/index.ts";
+import { isSameFile } from "../../common/files/index.ts";
 import { type Owner, ownerOf } from "./owner.ts";
 import { Template } from "./template.ts";
 
@@ -50,7 +51,7 @@ export interface LoadedTemplate {
  */
 export function loadTemplate(options: TemplateOptions): LoadedTemplate {
   const { source, target, prefix, check, owner = "" } = options;
-  if (source === target) throw new Error("the target would replace the template");
+  if (isSameFile(source, target)) throw new Error("the target would replace the template");
   if (prefix === "") throw new Error("prefix is empty: leave it out, or name the keys to follow");
   if (check !== undefined && !check.some((argument) => argument.includes(FILE_MARK))) {
     throw new Error(`check needs ${FILE_MARK} in an argument, or it would check the old file`);

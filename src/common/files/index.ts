@@ -1,3 +1,4 @@
-/** Calls on the file system that servers and tools share, where Node's own have a fault. */
+/** Calls on the file system that servers and tools share, where Node's own fall short. */
 export { makeDirectories } from "./make-directories.ts";
 export { replacePrivateFile } from "./replace-private-file.ts";
+export { isSameFile } from "./same-file.ts";

@@ -1,4 +1,4 @@
-import { existsSync, statSync } from "node:fs";
+import { isSameFile } from "../../../common/files/index.ts";
 import { nameProblem } from "../../../client/directory/index.ts";
 import {
   loadTemplate,
@@ -53,12 +53,6 @@ function readOptions(setting: Setting): TemplateOptions {
     delayMs: keys.delay?.durationMs(),
     cwd: setting.folder,
   };
-}
-
-function isSameFile(...paths: readonly [string, string]): boolean {
-  if (!paths.every(existsSync)) return false;
-  const [a, b] = paths.map((path) => statSync(path, { bigint: true }));
-  return a!.dev === b!.dev && a!.ino === b!.ino;
 }
 
 const modeProblem = (text: string): string | undefined =>

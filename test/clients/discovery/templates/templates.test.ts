@@ -274,6 +274,9 @@ test("wrong options are refused without a cluster", (t) => {
   assert.throws(() => stage.load({ owner: "no-such-user" }), /"no-such-user" is not in/);
   assert.throws(() => stage.load({ prefix: "" }), /prefix is empty/);
   assert.throws(() => stage.load({ source: stage.target }), /would replace the template/);
+  const link = join(stage.dir, "link");
+  symlinkSync("source", link);
+  assert.throws(() => stage.load({ target: link }), /would replace the template/);
   const source = join(stage.dir, "missing");
   assert.throws(() => stage.load({ source }), /missing: no such file or directory$/);
 });
