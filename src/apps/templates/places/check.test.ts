@@ -270,12 +270,14 @@ test("whatever a value is, a file of YAML keeps its structure", async () => {
     ["a: [--b={{ keys.x }}]", "a,--root"],
     ["a: [--b={{ keys.x }}]", ",--root"],
     ["a: [--b, {{ keys.x }}]", "a,--root"],
+    ["a: [--b, # was [\n  {{ keys.x }}]", "a,--root"],
     ["{% capture a %}[--b={{ keys.x }}]{% endcapture %}a: {{ a | raw }}", "a,--root"],
     ["- --b={{ keys.x }}\n", "a:"],
     ["- {{ keys.x }}", "[::1]:80"],
   ] as const)
     await assert.rejects(file(source, x), /would end a scalar of YAML/, source);
   assert.equal(await file("a: [{{ keys.x }}]", "b,c"), "a: [b,c]");
+  assert.deepEqual(parse(await file("a: [ # hosts\n  {{ keys.x }}]", "b,c")), { a: ["b", "c"] });
   const joined = 'a: [\n  {{ keys.x | split: " " | join: "," }}\n  ]';
   assert.deepEqual(parse(await file(joined, "b c")), { a: ["b", "c"] });
   const whole = "a: [{{ keys.x | yaml }}, {{ keys | json }}]\nb: |\n  echo {{ keys.x | shell }}\n";

@@ -2,22 +2,26 @@ import { CST, Lexer } from "yaml";
 import type { Slices } from "../../../common/base/index.ts";
 import { Cursor } from "./cursor.ts";
 import type { Span } from "./span.ts";
-import type { Rule } from "./tokens.ts";
 
 /** Without these, a value ends no scalar (YAML 1.2, §7.3.3). The lexer is slow, and need not run. */
 const INDICATOR = /[,#[\]{}\\]|:(?:\s|$)/;
-const LIST_START = /(?<=\[\s*)/y;
 const LIST_END = /\s*\]/y;
 const MARKS: ReadonlySet<string> = new Set([CST.DOCUMENT, CST.FLOW_END, CST.SCALAR]);
+const SPACE_OR_COMMENT = /^(?:#|\s*$)/;
 
 /** Reads a file of YAML, in which quotes count only at the start of a scalar. */
 export class YamlFile {
   readonly #text: string;
+  readonly #lexer: Iterator<string>;
   readonly #tokens: Cursor;
+  /** The last two tokens that are neither white space nor a comment. */
+  #previous = "";
+  #last = "";
 
   constructor(text: string) {
     this.#text = text;
-    this.#tokens = new Cursor(text, tokensOf(text));
+    this.#lexer = new Lexer().lex(text);
+    this.#tokens = new Cursor(text, (_, at) => this.#nextEnd(at));
   }
 
   /** Whether a value is a node of its own, or stays within one. Takes values in the file's order. */
@@ -30,19 +34,19 @@ export class YamlFile {
     if (filter === "json" || filter === "yaml") return true;
     if (filter === "shell" || filter === "escape") return false;
     // A plain value may be all the items of a list, as in `[{{ keys.hosts }}]`.
-    [LIST_START.lastIndex, LIST_END.lastIndex] = [start, end];
-    return LIST_START.test(this.#text) && LIST_END.test(this.#text);
+    LIST_END.lastIndex = end;
+    return this.#previous === "[" && LIST_END.test(this.#text);
   }
-}
 
-/** A rule that must be asked for each token in turn. */
-function tokensOf(text: string): Rule {
-  const tokens = new Lexer().lex(text);
-  return (_, at) => {
-    for (let next = tokens.next(); next.done !== true; next = tokens.next()) {
+  /** The end of the token that begins at `at`. Each token must be asked for in turn. */
+  #nextEnd(at: number): number | undefined {
+    for (let next = this.#lexer.next(); next.done !== true; next = this.#lexer.next()) {
+      const token = next.value;
       // The lexer adds these marks, which are not in the text.
-      if (next.value !== "" && !MARKS.has(next.value)) return at + next.value.length;
+      if (token === "" || MARKS.has(token)) continue;
+      if (!SPACE_OR_COMMENT.test(token)) [this.#previous, this.#last] = [this.#last, token];
+      return at + token.length;
     }
     return undefined;
-  };
+  }
 }
