@@ -174,7 +174,7 @@ test("a rendering ends at its limit of time, with its place", async () => {
     "{% for i in (1..3000) %}{% for j in (1..3000) %}{% endfor %}{% endfor %}",
   );
   const context = new Context({}, liquid.options, {}, { liquid });
-  const work = renderParts(loops, context, new Output({ template: "", target: "" }));
+  const work = renderParts(loops, context, new Output({ hereWords: new Set(), target: "" }));
   await assert.rejects(runInSlices(work, 3), /the rendering takes more than 3ms, line:1/);
 });
 

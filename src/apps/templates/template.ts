@@ -5,6 +5,7 @@ import { Kept } from "./kept.ts";
 import { liquid } from "./language.ts";
 import { type Given, type Mistake, mistakesOf } from "./mistakes.ts";
 import { Output } from "./output.ts";
+import { hereWordsIn } from "./places/here-documents.ts";
 import { withWords } from "./places/words.ts";
 import { renderParts } from "./renderer.ts";
 import { runInSlices } from "./slices.ts";
@@ -37,7 +38,7 @@ export class Template {
     const variables = await runInSlices(variablesOf(snapshot));
     const context = new Context(variables, liquid.options, {}, { liquid });
     if (this.text.includes("raw")) Kept.startIn(context);
-    const output = new Output({ template: this.text, target: this.#target });
+    const output = new Output({ hereWords: hereWordsIn(this.text), target: this.#target });
     try {
       await runInSlices(renderParts(this.#parts, context, output));
       const text = await runInSlices(output.checked());

@@ -23,8 +23,8 @@ const COMMENT = /#/y;
 
 /** What is known about a text, apart from its characters. */
 export interface Origin {
-  /** The text of the template. */
-  readonly template: string;
+  /** The words of the template's here-documents. */
+  readonly hereWords: ReadonlySet<string>;
   /** The path of the file; "" for a `capture`. */
   readonly target: string;
 }
@@ -53,10 +53,10 @@ class Places {
   readonly #yaml: YamlFile | undefined;
   readonly #traps: readonly Trap[];
 
-  constructor(text: string, { template, target }: Origin) {
+  constructor(text: string, { hereWords, target }: Origin) {
     this.#text = text;
     this.#cursors = new Map([...TOKENS].map(([filter, rule]) => [filter, new Cursor(text, rule)]));
-    this.#documents = new HereDocuments(text, template);
+    this.#documents = new HereDocuments(text, hereWords);
     this.#script = isScript(target, text) ? new Script(text) : undefined;
     this.#yaml = isYaml(target) ? new YamlFile(text) : undefined;
     this.#traps = this.#script === undefined ? trapsOf(target) : [];

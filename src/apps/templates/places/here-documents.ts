@@ -18,11 +18,15 @@ export class HereDocuments {
   /** The end of the line that was looked at last. */
   #lineEnd = -1;
 
-  /** The text may be a `capture`, which the template later writes into a here-document. */
-  constructor(text: string, template: string) {
-    const typed = new Set(wordsIn(template));
+  /**
+   * `typed` has the words of the whole template: the text may be a `capture`, which the template
+   * later writes into a here-document.
+   */
+  constructor(text: string, typed: ReadonlySet<string>) {
     this.#text = text;
-    this.#words = new Set([...typed, ...wordsIn(text)].map((word) => word.replace(/['"\\]/g, "")));
+    this.#words = new Set(
+      [...typed, ...hereWordsIn(text)].map((word) => word.replace(/['"\\]/g, "")),
+    );
     // `<<: *a` merges maps of YAML, and `1 << 20` is a shift unless a line begins with 20.
     const bare = [...typed].filter((word) => !/^:|['"\\]/.test(word));
     const ends = bare.map((word) => text.lastIndexOf(/^\d/.test(word) ? `\n${word}` : word));
@@ -48,6 +52,7 @@ export class HereDocuments {
   }
 }
 
-function wordsIn(text: string): string[] {
-  return Array.from(text.matchAll(OPERATOR), ([, word]) => word!);
+/** The words behind each `<<`, with their quotes. */
+export function hereWordsIn(text: string): Set<string> {
+  return new Set(Array.from(text.matchAll(OPERATOR), ([, word]) => word!));
 }
