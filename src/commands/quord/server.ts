@@ -3,6 +3,7 @@ import { systemErrorText } from "../../common/base/index.ts";
 import { Descriptor, parseBool } from "../../common/command-line/index.ts";
 import { Logger, openLogger } from "../../common/observe/index.ts";
 import { after } from "../../common/timers/index.ts";
+import { defaultHost } from "../../wire/sockets/index.ts";
 import { nodeFileIo, walExists } from "../../storage/disk/index.ts";
 import { SERVER_VERSION } from "../../state/cluster/index.ts";
 import { REMOVED } from "../../consensus/peer/index.ts";
@@ -24,7 +25,6 @@ import {
 import { QUORD_VERSION, startFields } from "../../server/monitoring/index.ts";
 import {
   checkMachine,
-  defaultHost,
   notifySystemd,
   settleEngine,
   stopInTime,

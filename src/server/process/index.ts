@@ -1,8 +1,7 @@
 /**
- * What a server has from the operating system: time, memory, open files, its address, signals, and
- * systemd. When memory is scarce, `memory.ts` has requests refused.
+ * What a server has from the operating system: time, memory, open files, signals, and systemd.
+ * When memory is scarce, `memory.ts` has requests refused.
  */
-export { defaultHost } from "./default-host.ts";
 export { collectGarbage, settleEngine } from "./engine.ts";
 export { type Host, machine } from "./host.ts";
 export { commandPath, serverArguments } from "./installation.ts";

@@ -16,6 +16,7 @@ export {
   splitHostPort,
 } from "./addresses.ts";
 export { DeadlineWatch } from "./deadline-watch.ts";
+export { defaultHost, withDefaultHost } from "./default-host.ts";
 export { dial, type Place } from "./dial.ts";
 export { dialInProcess, listenInProcess } from "./in-process.ts";
 export { keepAlive } from "./keep-alive.ts";

@@ -1,11 +1,10 @@
-import { joinHostPort } from "../../../wire/sockets/index.ts";
+import { withDefaultHost } from "../../../wire/sockets/index.ts";
 import {
   addressProblem,
   hostPortOf,
   nameProblem,
   offerProblem,
 } from "../../../client/directory/index.ts";
-import { defaultHost } from "../../../server/process/index.ts";
 import { CheckedInstance, type InstanceSettings } from "../checks/checked-instance.ts";
 import { readCheck } from "../checks/read-check.ts";
 import { partsOfList, type Section } from "../part.ts";
@@ -38,11 +37,8 @@ function readInstance(setting: Setting): Pick<InstanceSettings, "offer" | "check
   return { offer, check: keys.check && readCheck(keys.check, hostPortOf(offer.address)!) };
 }
 
-/** `:port` stands for this machine's address, so that many machines can have the same file. */
 function readAddress(setting: Setting): string {
-  if (!setting.text().startsWith(":")) return setting.checked(addressProblem);
-  const host = defaultHost() ?? setting.fail("this machine has no default route; name the host");
-  const address = joinHostPort(host, setting.hostPort().port);
+  const address = setting.blame(() => withDefaultHost(setting.text()));
   setting.refuse(addressProblem(address));
   return address;
 }

@@ -1,3 +1,4 @@
+import { defaultHost } from "../../../wire/sockets/index.ts";
 import {
   type Config,
   configFileOf,
@@ -10,7 +11,6 @@ import {
   readConfigFile,
   RefusedFlags,
 } from "../../../server/config/index.ts";
-import { defaultHost } from "../../../server/process/index.ts";
 import { openCredentials } from "../../../server/serve/index.ts";
 import { type Finding, isStop, note, ok, SILENT, stopsOf } from "./findings.ts";
 

@@ -1,5 +1,6 @@
 import { quoteText, readableText } from "../../../common/base/index.ts";
 import { Exit, intFlag, stringsFlag } from "../../../common/command-line/index.ts";
+import { withDefaultHost } from "../../../wire/sockets/index.ts";
 import { describeError } from "../../../client/core/index.ts";
 import { offerProblem, Registrar } from "../../../client/directory/index.ts";
 import { badArgs, defineSub } from "../define.ts";
@@ -14,7 +15,8 @@ export const serviceRun = defineSub({
   long: `
 The program gets quordctl's input, output and signals, and quordctl ends with
 its status. The program goes on while the cluster is away. Nothing checks its
-health: "quord agent" does that.`,
+health: "quord agent" does that. An address such as :8080 gets this machine's
+address on its default route.`,
   example: `
 quordctl service run api 10.0.0.7:80 --tag=v2 --meta=zone=b -- sleep 1`,
   flags: {
@@ -27,7 +29,7 @@ quordctl service run api 10.0.0.7:80 --tag=v2 --meta=zone=b -- sleep 1`,
       badArgs("service run needs a name, an address and a program: api 10.0.0.7:80 -- ./server");
     if (flags.ttl < 1) badArgs("--ttl must be at least 1");
     const metadata = flags.meta.length > 0 ? Object.fromEntries(flags.meta.map(fieldOf)) : null;
-    const offer = { service, address, tags: flags.tag, metadata };
+    const offer = { service, address: completed(address), tags: flags.tag, metadata };
     const problem = offerProblem(offer);
     if (problem !== undefined) badArgs(problem);
     warnOfTakenFlags(ctl, argv, command);
@@ -44,6 +46,14 @@ quordctl service run api 10.0.0.7:80 --tag=v2 --meta=zone=b -- sleep 1`,
     throw new Exit(await ended.finally(() => registrar.close({ withdraw: true })));
   },
 });
+
+function completed(address: string): string {
+  try {
+    return withDefaultHost(address);
+  } catch (error) {
+    return badArgs((error as Error).message);
+  }
+}
 
 function fieldOf(text: string): [string, string] {
   const equals = text.indexOf("=");

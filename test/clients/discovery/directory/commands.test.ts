@@ -5,6 +5,7 @@ import type { Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { describe, test, type TestContext } from "node:test";
 import { assertRefused, assertShown, runCtl } from "../../../../src/commands/quordctl/testkit.ts";
+import { defaultHost, joinHostPort } from "../../../../src/wire/sockets/index.ts";
 import { ctlProgram } from "../../../lib/binaries.ts";
 import { endWithUs } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
@@ -16,8 +17,8 @@ async function withCtl(t: TestContext) {
   const { server, stage } = await staged(t);
   const flags = [`--endpoints=${server.endpoints}`, "--command-timeout=1m"];
   const ctl = (line: string) => runCtl([...flags, "service", ...line.split(" ")]);
-  const run = (script: string, ...options: string[]) => {
-    const args = [...flags, "service", "run", "api", "a:1", ...options, "--", "sh", "-c", script];
+  const run = (script: string, options: readonly string[] = ["a:1"]) => {
+    const args = [...flags, "service", "run", "api", ...options, "--", "sh", "-c", script];
     const child = spawn(ctlProgram("quord"), args);
     endWithUs(child);
     return {
@@ -86,13 +87,27 @@ describe("quordctl service", { concurrency: true }, () => {
   test("run keeps a program registered, and passes on input, signals and status", async (t) => {
     const { stage, ctl, run } = await withCtl(t);
     const script = 'trap "exit 7" TERM; read word; echo "$word"; while :; do sleep 0.1; done';
-    const { child, output, status } = run(script, "--tag=v2", "--meta=a=b=c", "--ttl=600");
+    const { child, output, status } = run(script, ["a:1", "--tag=v2", "--meta=a=b=c", "--ttl=600"]);
     child.stdin.end("hello\n");
     await until(async () => (await stage.keys()).length === 1);
     await assertShown(ctl, [["show api", "a:1  passing  [v2]  a=b=c\n"]]);
     await until(() => hasSpoken(child));
     child.kill("SIGTERM");
     assert.deepEqual([await status, await output, await stage.keys()], [7, "hello\n", []]);
+  });
+
+  test("run completes :port with this machine's address, if it has a default route", async (t) => {
+    const { stage, ctl, run } = await withCtl(t);
+    const host = defaultHost();
+    if (host === undefined) {
+      const cause = "this machine has no default route; name the host";
+      return assertRefused(ctl, [["run api :80 -- true", 128, cause]]);
+    }
+    const { child, status } = run("cat", [":80"]);
+    await until(async () => (await stage.keys()).length === 1);
+    assert.deepEqual(await stage.keys(), [`services/api/${joinHostPort(host, 80)}`]);
+    child.stdin.end();
+    assert.equal(await status, 0);
   });
 
   test("run starts its program while the cluster is away, and obeys a drain", async (t) => {

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { joinHostPort, splitHostPort } from "./addresses.ts";
 
 const UP = 0x1;
 
@@ -13,6 +14,18 @@ export function defaultHost(): string | undefined {
   // An address with a scope is valid on one link only.
   const ipv6 = found[ipv6Interface()]?.find(({ family, scopeid }) => family !== "IPv4" && !scopeid);
   return (ipv4 ?? ipv6)?.address;
+}
+
+/**
+ * Completes `:port` with `defaultHost`, so that many machines can have the same setting. Returns any
+ * other text as it is. Throws if the machine has no default route.
+ */
+export function withDefaultHost(address: string): string {
+  const place = splitHostPort(address);
+  if (place === undefined || !address.startsWith(":")) return address;
+  const host = defaultHost();
+  if (host === undefined) throw new Error("this machine has no default route; name the host");
+  return joinHostPort(host, place.port);
 }
 
 /**
