@@ -9,7 +9,7 @@ await once(server.listen(0, "127.0.0.1"), "listening");
 const client = connect({ endpoints: ["127.0.0.1:2379"] });
 await register(client, "greeter", `127.0.0.1:${server.address().port}`, {
   directory: true,
-  ttl: 3,
+  ttl: 8,
   metadata: { name },
   check: () => server.listening,
 });
