@@ -21,10 +21,12 @@ async function problemsOf(program: string, i: number): Promise<string[]> {
     `QUORD_CLIENT_PROGRAM=${program}`,
     `QUORD_CLIENT_KILLS=${args.number("kills", { full: 100, quick: 4 })}`,
     `QUORD_CLIENT_SEED=${args.seed}`,
+    `QUORD_SEED=${args.seed}`,
     `QUORD_TEST_PORT_FIRST=${firstPort - 1_000 * i}`,
   ];
   const tests = [
     process.execPath,
+    `--import=${join(import.meta.dirname, "../../lib/preload.ts")}`,
     "--test",
     "--test-concurrency=1",
     "--test-reporter=spec",
