@@ -6,7 +6,7 @@
  *
  * The aim is 80 % of the puts, none longer than 200 ms, and 150 MiB. The command fails when quord
  * misses that by far: what lies between may be the machine's doing. `--sample` runs a few floods
- * for a moment.
+ * for a moment, beside other checks: there only a failed put and the growth decide, and no time.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -130,9 +130,11 @@ function lineOf({ name }: Flood, kind: string, outcome: Outcome | string): strin
   ].join(" ");
 }
 
-function isFarOff({ before, during, growth }: Outcome): boolean {
-  const isSlow = during.perSecond < RATE_MIN * before.perSecond;
-  return isSlow || during.longestMs > PUT_MS_MAX || growth.rss > GROWTH_MIB_MAX;
+function isFarOff(outcome: Outcome | string, isTimed: boolean): boolean {
+  if (typeof outcome === "string") return true;
+  const { before, during, growth } = outcome;
+  const isSlow = during.perSecond < RATE_MIN * before.perSecond || during.longestMs > PUT_MS_MAX;
+  return (isTimed && isSlow) || growth.rss > GROWTH_MIB_MAX;
 }
 
 async function main(): Promise<number> {
@@ -153,7 +155,7 @@ async function main(): Promise<number> {
   for (const flood of FLOODS.filter(({ name }) => only.test(name))) {
     for (const kind of kinds) {
       const outcome = await run(kind, flood, ms).catch((error: Error) => error.message);
-      const isFailure = kind === "quord" && (typeof outcome === "string" || isFarOff(outcome));
+      const isFailure = kind === "quord" && isFarOff(outcome, !values.sample);
       if (isFailure) failed++;
       console.log(lineOf(flood, kind, outcome) + (isFailure ? "  FAILED" : ""));
     }
