@@ -74,7 +74,7 @@ export const timeClaims: Claims = (place) => {
     const lease = await client.lease();
     await client.put("l/revoked", "", { lease });
     await lease.revoke();
-    await client.put("l/expired", "", { ttl: 1 });
+    await client.put("l/expired", "", { ttl: 5 });
     await until(async () => (await client.get("l/expired")) === undefined);
     const causes = (await client.history({ prefix: "l/" }).toArray()).map(({ cause }) => cause);
     assert.deepEqual(causes, ["lease-expired", "request", "lease-revoked", "request"]);

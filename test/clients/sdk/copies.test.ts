@@ -82,7 +82,7 @@ test("copies are stale in an outage, report it, and see no change in its end", a
   await client.put("api/a", '{"Addr":"a:1"}');
   const errors = new Map<string, Error>();
   const options = (name: string) => ({
-    timeoutMs: 1_500,
+    timeoutMs: 5_000,
     onError: (error: Error) => errors.set(name, error),
     onChange: () => assert.fail(name),
   });

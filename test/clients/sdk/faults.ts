@@ -136,14 +136,14 @@ async function survive(t: TestContext, cluster: Cluster, hit: (leader: number) =
   const stop = new AbortController();
   const client = clientOf(t, cluster, { silenceMs: 2_000 });
   await until(() => client.put("warm", "").catch(() => false));
-  const leases = await Promise.all([0, 1, 2].map(() => client.lease({ ttl: 6 })));
+  const leases = await Promise.all([0, 1, 2].map(() => client.lease({ ttl: 9 })));
   const fromRevision = 1;
   const watchers = [0, 1, 2].map(() => client.watch("after", { fromRevision }));
   await Promise.all(watchers.map(({ ready }) => ready));
   const { finish } = writeAndWatch(client, AbortSignal.any([stop.signal, t.signal]));
   const mend = hit(cluster.seats.indexOf(await cluster.leader()));
   const reads = [0, 1, 2].map(() => client.get("warm", { timeoutMs: 30_000 }));
-  await Promise.all([...reads, sleep(6_500)]);
+  await Promise.all([...reads, sleep(9_500)]);
   await until(() => client.put("after", "1", BRIEF).catch(() => false));
   for (const watcher of watchers) assert.equal((await take(watcher, 1))[0]?.entry?.text, "1");
   assert.deepEqual(

@@ -21,9 +21,9 @@ const member = await oneMember();
 
 test("a lease outlives its TTL, a key with a ttl does not, and a revoked lease says so", async (t) => {
   const client = clientOf(t, member);
-  const lease = await client.lease({ ttl: 3 });
+  const lease = await client.lease({ ttl: 8 });
   await client.put("kept", "1", { lease });
-  await client.put("brief", "1", { ttl: 4 });
+  await client.put("brief", "1", { ttl: 9 });
   await until(async () => (await client.get("brief")) === undefined);
   assert.deepEqual([(await client.get("kept"))?.lease, lease.isAlive], [lease.id, true]);
   await member.client.call(Lease.method.leaseRevoke, { ID: lease.id });

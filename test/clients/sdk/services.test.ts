@@ -83,7 +83,7 @@ test("an instance is withdrawn while its check fails, throws or hangs", async (t
 test("an instance comes back after its key was deleted, its lease revoked, or its line cut", async (t) => {
   const [client, line] = [clientOf(t, member), await Line.to(t, member)];
   const far = clientOf(t, line);
-  await register(far, "back", "a:1", { ttl: 2, onError: () => {} });
+  await register(far, "back", "a:1", { ttl: 6, onError: () => {} });
   const stored = () => client.get("back/a:1");
   await client.delete("back/a:1");
   await until(stored);

@@ -223,14 +223,18 @@ const MOVING: readonly Line[] = [
   },
 ];
 
-const scene = (name: string, lines: Scene["lines"]): Scene => ({
+/** An election on one side would change its terms and leaders, and a busy machine causes some. */
+const CALM = ["--election-timeout=5000"];
+
+const scene = (name: string, lines: Scene["lines"], flags: readonly string[] = []): Scene => ({
   name,
   cluster: true,
+  flags,
   lines,
 });
 
 export const CLUSTER_SCENES: readonly Scene[] = [
-  scene("a cluster", [...ASKED, ...FAILING, ...LEADERS, ...OLDER, ...MEETING]),
+  scene("a cluster", [...ASKED, ...FAILING, ...LEADERS, ...OLDER, ...MEETING], CALM),
   scene("members of a cluster", [...CHANGES, ...DYING]),
   scene("a cluster on the move", MOVING),
   scene("a cluster without a majority", ALONE),

@@ -6,10 +6,11 @@
 import { execFile, spawn } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Recorder } from "../../../src/commands/quordutl/backup/testkit.ts";
+import { Maintenance } from "../../lib/api.ts";
 import { ctlProgram, utlProgram } from "../../lib/binaries.ts";
+import { Client } from "../../lib/grpc.ts";
 import {
   endWithUs,
   freePort,
@@ -19,6 +20,7 @@ import {
   spawnMember,
   startMember,
 } from "../../lib/processes.ts";
+import { until } from "../../lib/until.ts";
 import { type HelpPage, helpPages } from "./help-pages.ts";
 
 const PROGRAMS = { quordctl: ctlProgram("quord"), quordutl: utlProgram("quord") } as const;
@@ -33,7 +35,6 @@ const STATUS_TIMEOUT = "124";
 const NEEDS_STOPPED = /^quordutl (defrag|migrate)$/;
 const NEEDS_LEARNER = /^quordctl member promote$/;
 const NEEDS_BACKUP = /^quordutl backup /;
-const LEARNER_MS = 3_000;
 
 interface Result {
   readonly tried: number;
@@ -92,15 +93,27 @@ async function addBackup(dir: string): Promise<void> {
   await recorder.original.close();
 }
 
-/** Starts a second member, which has no vote and soon has all of the first one's data. */
+/** Starts a second member, which has no vote. Resolves when it has all of the first one's data. */
 async function addLearner(dir: string, first: Member, ports: Ports): Promise<Member> {
   const url = (of: Ports) => `http://127.0.0.1:${of.peer}`;
   await type(`quordctl member add m2 --learner --peer-urls=${url(ports)}`, dir, first, false);
   const members = `m=${url(first.ports)},m2=${url(ports)}`;
   const flags = ["--initial-cluster", members, "--initial-cluster-state", "existing"];
   const learner = await spawnMember("quord", { name: "m2", ports, flags });
-  await sleep(LEARNER_MS);
+  await until(async () => (await appliedIndex(learner)) === (await appliedIndex(first)));
   return learner;
+}
+
+/** NaN while a member does not answer. */
+async function appliedIndex({ endpoint }: Member): Promise<number> {
+  const client = new Client(endpoint);
+  try {
+    return Number((await client.call(Maintenance.method.status, {})).raftAppliedIndex);
+  } catch {
+    return Number.NaN;
+  } finally {
+    client.close();
+  }
 }
 
 /** Types a script in a shell. Returns the output if a command of quord's does not end well. */

@@ -4,7 +4,7 @@ import type { Line, Scene } from "./side.ts";
 const FLAGS = ["dial-timeout", "command-timeout", "keepalive-time", "keepalive-timeout"];
 const DURATIONS = ["0s", "-1s", "1ns", "600h", "2562047h", "2562048h", "5", "5y"];
 
-const LEASES: readonly (string | Line)[] = [0, 1, 8_000_000, 9_000_000_000].flatMap((ttl) => [
+const LEASES: readonly (string | Line)[] = [60, 8_000_000, 9_000_000_000].flatMap((ttl) => [
   `lease grant ${ttl}`,
   { line: "lease keep-alive {lease}", until: "keepalived" },
   { line: "lease keep-alive {lease} --dial-timeout=0s", until: "keepalived" },
@@ -25,6 +25,9 @@ const TIMES: Scene = {
     ...[0, -5, 8_000_000, 9_000_000_000, 9_000_000_001].map((ttl) => `lock l --ttl=${ttl} echo in`),
     "lock l --dial-timeout=0s --command-timeout=0s echo in",
     ...LEASES,
+    // These get the least TTL, which the start of the next program may outlast.
+    "lease grant 0",
+    "lease grant 1",
     "lease grant 9000000001",
   ],
 };

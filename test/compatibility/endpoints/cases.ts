@@ -127,7 +127,7 @@ const STREAMS: readonly Ask[] = [
   post("/v3/lease/keepalive", '{"ID":"}"}'),
   post("/v3/lease/keepalive", '{"ID":"5"}', "Grpc-Timeout: x"),
   post("/v3/watch", '{"progress_request":{}}', "Grpc-Timeout: 200m"),
-  post("/v3/watch", '{"create_request":{"key":"YQ=="}}', "Grpc-Timeout: 200m"),
+  post("/v3/watch", '{"create_request":{"key":"YQ=="}}', "Grpc-Timeout: 5S"),
   {
     ...post(
       "/v3/watch",

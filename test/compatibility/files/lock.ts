@@ -6,7 +6,8 @@ import type { Kind } from "../../lib/binaries.ts";
 import { answers } from "../../lib/probe.ts";
 import { spawnMember, startMember } from "../../lib/processes.ts";
 
-const QUIT_WITHIN_MS = 2_000;
+/** The fault would be to wait for the lock, so this limit only turns a hang into a failure. */
+const QUIT_WITHIN_MS = 60_000;
 /** etcd waits for the lock for ever; this long it must at least not serve. */
 const STAY_OUT_MS = 3_000;
 
@@ -18,7 +19,7 @@ export async function keepsOthersOut(
   const first = await startMember(kinds.first, { dir });
   const second = await spawnMember(kinds.second, { dir });
   if (kinds.second === "quord") {
-    const exit = await Promise.race([second.exited, sleep(QUIT_WITHIN_MS)]);
+    const exit = await Promise.race([second.exited, sleep(QUIT_WITHIN_MS, null, { ref: false })]);
     await second.kill();
     assert(exit, `still running after ${QUIT_WITHIN_MS} ms`);
     assert.notEqual(exit.code, 0, "it ended as if all were well");

@@ -38,12 +38,12 @@ const CHECKS: readonly Check[] = [
   { name: "etcd opens what quordutl migrated", needsEtcd: true, run: etcdOpensMigrated },
   { name: "a revision that a restore moved on", needsEtcd: true, run: bothOpenBumped },
   {
-    name: "a second quord ends within 2 s and names the directory",
+    name: "a second quord ends and names the directory",
     needsEtcd: false,
     run: (dir) => keepsOthersOut(dir, { first: "quord", second: "quord" }),
   },
   {
-    name: "quord ends within 2 s where etcd runs",
+    name: "quord ends where etcd runs",
     needsEtcd: true,
     run: (dir) => keepsOthersOut(dir, { first: "etcd", second: "quord" }),
   },

@@ -10,8 +10,10 @@ import { KV, Maintenance, SnapshotResponseSchema } from "../../lib/api.ts";
 import { utlProgram, type Kind } from "../../lib/binaries.ts";
 import { Client, pathOf } from "../../lib/grpc.ts";
 import { freePort, run, startMember } from "../../lib/processes.ts";
+import { until } from "../../lib/until.ts";
 
 const LOAD_MS = 2_000;
+const COMPACTED = 100n;
 
 export const snapshotToEtcd = (dir: string) => handOver(dir, { from: "quord", to: "etcd" });
 export const snapshotToQuord = (dir: string) => handOver(dir, { from: "etcd", to: "quord" });
@@ -41,9 +43,14 @@ async function handOver(dir: string, kinds: { from: Kind; to: Kind }): Promise<v
   const load = new Load({ client, prng: new Prng(1), writes: [], round: 0 });
   const running = load.run();
   await sleep(LOAD_MS);
+  await until(async () => {
+    // etcd decides the version of its storage late.
+    const { header, storageVersion } = await client.call(Maintenance.method.status, {});
+    return header!.revision > COMPACTED && storageVersion === "3.7.0";
+  });
   load.stop();
   await running;
-  await client.call(KV.method.compact, { revision: 100n, physical: true });
+  await client.call(KV.method.compact, { revision: COMPACTED, physical: true });
   const before = await contents(client);
   await save(client, file);
   client.close();

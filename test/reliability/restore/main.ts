@@ -84,14 +84,17 @@ async function importsWhatGetPrints(): Promise<void> {
   await Promise.all([restored.kill(), empty.kill()]);
 }
 
-async function survives(signal: NodeJS.Signals): Promise<void> {
+/** A restore can end before its signal comes. That proves nothing, so another one begins. */
+async function survives(signal: NodeJS.Signals, attempts = 3): Promise<void> {
   const parent = freshDir();
   const child = spawn(UTL, restoreTo(join(parent, "new")), { stdio: "ignore" });
   endWithUs(child);
   const closed = once(child, "close");
-  await until(() => existsSync(join(parent, ".new.restoring/member/snap/db")));
+  const database = join(parent, ".new.restoring/member/snap/db");
+  await until(() => child.exitCode !== null || existsSync(database));
   child.kill(signal);
   const [status] = await closed;
+  if (status === 0 && attempts > 1) return survives(signal, attempts - 1);
   const expected = signal === "SIGKILL" ? [null, [".new.restoring"]] : [5, []];
   assert.deepEqual([status, readdirSync(parent)], expected);
   await succeeds(UTL, [...restoreTo(join(parent, "new")), "--at=2"]);

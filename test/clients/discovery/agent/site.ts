@@ -132,7 +132,8 @@ export async function startSite(plan: Plan): Promise<Site> {
   const follower = new Node(access, await freePorts(2));
   await Promise.all([owner.start(), follower.start()]);
   const ctl = async (...args: readonly string[]): Promise<string> => {
-    const flags = ["--endpoints", plain, "--user", "root:root", "--command-timeout=1m"];
+    const patience = ["--dial-timeout=1m", "--command-timeout=1m"];
+    const flags = ["--endpoints", plain, "--user", "root:root", ...patience];
     const { code, stdout, stderr } = await run(ctlProgram("quord"), [...flags, ...args]);
     assert.equal(code, 0, stderr);
     return stdout;

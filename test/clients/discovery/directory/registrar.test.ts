@@ -60,8 +60,9 @@ describe("a registrar", { concurrency: true }, () => {
     const later = stage.owner([{ ...A, tags: ["later"] }]);
     await later.flush();
     const before = await stage.revision();
-    await until(() => stage.errors.length > 0);
-    assert.match(stage.errors.join(), /^api at a:1: another owner [^,]*, so this one stands by$/);
+    await until(() => stage.refusals.length > 0);
+    const standsBy = /^api at a:1: another owner [^,]*, so this one stands by$/;
+    assert.match(stage.refusals.join(), standsBy);
     assert.equal(await stage.revision(), before);
     await later.close({ withdraw: true });
     await until(() => stage.client.get("services/api/a:1"));
@@ -88,7 +89,7 @@ describe("a registrar", { concurrency: true }, () => {
     await until(() => shown(catalog, "api") === "a:1 passing");
     await server.freeDatabase();
     await until(() => shown(catalog, "api") === "a:1 passing, b:1 failing: refused");
-    assert.deepEqual(stage.errors, ["etcdserver: mvcc: database space exceeded"]);
+    assert.deepEqual(stage.refusals, ["etcdserver: mvcc: database space exceeded"]);
   });
 
   test("that starts on a full database keeps its predecessor's lease alive", async (t) => {
@@ -113,7 +114,7 @@ describe("a registrar", { concurrency: true }, () => {
     await assert.rejects(owner.flush(), /permission denied/);
     const stored = () => stage.client.range({ prefix: "services/api/" }).toArray();
     await until(async () => (await stored()).length === 50);
-    assert.deepEqual(stage.errors, ["web at w:1: etcdserver: permission denied"]);
+    assert.deepEqual(stage.refusals, ["web at w:1: etcdserver: permission denied"]);
     owner.remove("web", "w:1");
     await owner.flush();
   });

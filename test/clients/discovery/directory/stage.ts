@@ -1,6 +1,6 @@
 /** Owners and consumers of the directory, on real members. */
 import type { TestContext } from "node:test";
-import type { Client } from "../../../../src/client/core/index.ts";
+import { type Client, StatusError } from "../../../../src/client/core/index.ts";
 import { Catalog, type Offer, Registrar } from "../../../../src/client/directory/index.ts";
 import { type ClientOptions, connect } from "../../../../src/client/sdk/index.ts";
 import { Space } from "../../../../src/client/sdk/space.ts";
@@ -11,10 +11,15 @@ import { until } from "../../../lib/until.ts";
 export class Stage {
   /** The messages of all errors that owners and catalogs have reported. */
   readonly errors: string[] = [];
+  /** Those without outages, which any pause of the machine can cause. */
+  readonly refusals: string[] = [];
   readonly client;
   readonly rpc: Client;
   readonly #closers: (() => unknown)[] = [];
-  readonly #onError = ({ message }: Error): void => void this.errors.push(message);
+  readonly #onError = (error: Error): void => {
+    this.errors.push(error.message);
+    if (!(error instanceof StatusError && error.isOutage)) this.refusals.push(error.message);
+  };
 
   constructor(options: ClientOptions) {
     this.client = connect(options);

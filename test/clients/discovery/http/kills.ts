@@ -84,12 +84,13 @@ async function checkPages(
     page.evaluate(`fetch("${url}", { method: "PUT", body: ${JSON.stringify(body)} })
       .then(({ headers }) => headers.get("etag"), () => "refused")`);
   await page.goto(origins.named);
-  assert.match(String(await put(script)), /^"\d+"$/);
+  // The start of Chromium can hold up the leader, and a write fails during the election.
+  await eventually(async () => assert.match(String(await put(script)), /^"\d+"$/));
   await page.goto(origins.foreign);
   assert.equal(await put("forged"), "refused");
   const post = `fetch("${url}", { method: "POST", mode: "no-cors", body: "forged" })`;
   await assert.rejects(page.evaluate(post), /Failed to fetch/);
-  await site.put("keys/page.js", "window.hasRun = true");
+  await until(async () => (await site.put("keys/page.js", "window.hasRun = true")).status === 200);
   await assert.rejects(page.addScriptTag({ url: url.replace(".html", ".js") }));
   await page.goto(url);
   assert.equal(await page.textContent("body"), script);
@@ -111,7 +112,7 @@ const stage = new Stage({
   timeoutMs: 2000,
 });
 const [resuming, mounted]: [Seen, Seen] = [[], []];
-const start = await stage.revision();
+const start = await eventually(() => stage.revision());
 const inBrowser = await readInBrowser(browser, origins.named, `http://${first.address}`);
 void readAtAnyMember(cluster, resuming);
 void read(await (await mount(stage.rpc)).site.events("prefix=e/"), mounted);

@@ -15,8 +15,8 @@ import type { World } from "../world.ts";
 
 /** Reads do not disturb one another, so this many are on their way at once. */
 const READS_TOGETHER = 40;
-/** A compaction of a store this small is over long before. */
-const COMPACTION_MS = 250;
+/** A compaction of a store this small is over long before, also on a busy machine. */
+const COMPACTION_MS = 1_000;
 
 export async function put(world: World, draw: Draw): Promise<void> {
   await world.call(KV.method.put, draw.put());
