@@ -99,3 +99,28 @@ test("text of a capture that looks like a stored value is no value", async () =>
   const source = '{% capture a %}["a","b",{{ keys.x | json }}]{% endcapture %}{{ a | raw }}';
   assert.equal(await render(source, { x: "," }), '["a","b",","]');
 });
+
+const E = "{% assign e = keys.x | escape %}";
+
+test("a script takes no value of escape that a filter has moved", async () => {
+  for (const source of [
+    "echo {{ e | upcase | raw }}",
+    "echo {{ 'b' | shell | append: ' N' | replace: 'N', e | raw }}",
+    "echo {{ 'b c' | shell | append: ' N' | replace: 'N', e | raw }}",
+    "{% capture c %}echo {{ e | raw }}{% endcapture %}{{ c | strip | downcase | raw }}",
+    "{% capture c %} {{ e | prepend: ' ' | lstrip | raw }}{% endcapture %}{{ c | prepend: 'echo' | raw }}",
+    "{% assign all = e | split: ',' %}{% for a in all %}echo {{ a | raw }}\n{% endfor %}",
+  ]) {
+    const script = `#!/bin/sh\n${E}${source}`;
+    await assert.rejects(render(script, { x: "&expr 9999990 + 9" }), /t:2:\d+: .*escape/, source);
+    await assert.doesNotReject(render(script, { x: "a" }), source);
+  }
+});
+
+test("a page takes such a value, also beside quoted ones", async () => {
+  const page = "{% capture p %}<h1>T</h1><script>c = {{ keys.y | json }};</script>{% endcapture %}";
+  assert.equal(
+    await render(`${E}${page}{{ p | replace: "T", e | raw }}`, { x: "a & b", y: "c d" }),
+    '<h1>a &amp; b</h1><script>c = "c d";</script>',
+  );
+});

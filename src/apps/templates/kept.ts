@@ -3,7 +3,7 @@
  * with `raw`. Liquid's filters take and return plain strings, so a text is known by its content.
  */
 import type { Context } from "liquidjs";
-import type { Span } from "./places/span.ts";
+import { ADRIFT, type Span } from "./places/span.ts";
 import { isPlain, isQuoting } from "./quoting.ts";
 
 /** A string of `shell`, or of the other filters. No match begins at an escaped quote. */
@@ -50,13 +50,25 @@ export class Kept {
     }
     const outputs = textsIn([result]);
     if (outputs.length === 0) return;
-    const groups = inputs.map((each) => textsIn([each]).filter((text) => this.#isProtected(text)));
-    const sources = groups.filter((texts) => texts.length > 0);
-    if (sources.length === 0) return;
     // A filter such as `default` or `sort` only picks from what it gets.
     const unchanged = new Set(textsIn(inputs));
     const made = outputs.filter((text) => !unchanged.has(text));
     if (made.length === 0) return;
+    this.#findQuoted(filter, inputs, made);
+    if ([...unchanged].some((text) => this.#hasEscaped(text))) this.#setAdrift(made);
+  }
+
+  /** The quoted values in a text that `raw` writes. Throws if a filter has broken their quotes. */
+  spansIn(text: string): readonly Span[] {
+    const spans = this.#texts.get(text) ?? [];
+    if (spans !== BROKEN) return spans;
+    throw new Error("a filter has changed a value after it was quoted: quote last");
+  }
+
+  #findQuoted(filter: string, inputs: readonly unknown[], made: readonly string[]): void {
+    const groups = inputs.map((each) => textsIn([each]).filter((text) => this.#hasQuotes(text)));
+    const sources = groups.filter((texts) => texts.length > 0);
+    if (sources.length === 0) return;
     const strings = new Strings();
     for (const text of sources.flat()) strings.expect(text, this.#texts.get(text)!);
     const spans = made.map((text) => strings.findIn(text));
@@ -68,17 +80,25 @@ export class Kept {
     }
   }
 
-  /** The quoted values in a text that `raw` writes. Throws if a filter has broken their quotes. */
-  spansIn(text: string): readonly Span[] {
+  #hasQuotes(text: string): boolean {
     const spans = this.#texts.get(text) ?? [];
-    if (spans !== BROKEN) return spans;
-    throw new Error("a filter has changed a value after it was quoted: quote last");
+    return spans === BROKEN || spans.some(({ filter }) => isQuoting(filter));
   }
 
-  /** Whether a text has a value that is more than a plain word, or had one before it broke. */
-  #isProtected(text: string): boolean {
+  /** Whether a text has a value of `escape` that is more than a plain word. */
+  #hasEscaped(text: string): boolean {
     const spans = this.#texts.get(text) ?? [];
-    return spans === BROKEN || spans.some(({ filter }) => isQuoting(filter) || filter === "escape");
+    const isEscaped = ({ start, end, filter }: Span): boolean =>
+      filter === ADRIFT || (filter === "escape" && !isPlain(text.slice(start, end)));
+    return spans !== BROKEN && spans.some(isEscaped);
+  }
+
+  #setAdrift(texts: readonly string[]): void {
+    for (const text of texts) {
+      const spans = this.#texts.get(text) ?? [];
+      if (spans === BROKEN || spans[0]?.filter === ADRIFT || isPlain(text)) continue;
+      this.add(text, [{ start: 0, end: 1, filter: ADRIFT }, ...spans]);
+    }
   }
 
   /** Needs no search, so a text can grow by one value in each round of a loop. */

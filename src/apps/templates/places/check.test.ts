@@ -225,15 +225,7 @@ test("a value for a shell adds no line to a file that another program reads firs
   assert.equal(await render(`A=${X}`, { x: "a\nb" }, [], "/etc/default/nginx"), "A='a\nb'");
 });
 
-test("a value adds no variable to a .env file, and no header to a server's", async () => {
-  const env = (x: string): Promise<string> => render(`A=${X}`, { x }, [], ".env.test.local");
-  for (const x of ["a'\nNODE_OPTIONS=b\n#", "'\nA=\n", "-----BEGIN \nA=b\n"])
-    await assert.rejects(env(x), /take for another variable/);
-  for (const x of ["a\nPATH=", "a\nTLS=\nb", "'\nA: b"])
-    await assert.rejects(env(x), /take for another variable/);
-  assert.match(await env("-----BEGIN A-----\nProc-Type: 4,ENCRYPTED\n\nYQ==\n"), /^A='-----/);
-  assert.equal(await env("YWJj\nYQ=="), "A='YWJj\nYQ=='");
-  assert.match(await env("-----BEGIN A-----\nYQ==\n-----END A-----"), /^A='-----BEGIN/);
+test("a value adds no header to a server's file", async () => {
   for (const source of ["map $a $b { /old/ {{ keys.x | json }}; }", "a\n{{ keys.x | yaml }};"]) {
     const file = (x: string): Promise<string> => render(source, { x }, [], "/etc/nginx/a.conf");
     await assert.rejects(file("a\r\nSet-Cookie: b"), /would begin a new header/);
@@ -244,10 +236,6 @@ test("a value adds no variable to a .env file, and no header to a server's", asy
 test("a script is known by its first line after a tag, and escape is followed into it", async () => {
   await assertHarmless("{% assign a = 1 %}\n#!/bin/sh\necho {{ keys.x | nginx }}");
   await assertHarmless("#!/bin/sh\n{% assign a = keys.x | escape %}echo {{ a | raw }}");
-  await assertHarmless(
-    "#!/bin/sh\n{% assign a = keys.x | escape %}" +
-      'echo {{ "b c" | shell | append: " N" | replace: "N", a | raw }}',
-  );
   await assertHarmless("#!/bin/sh\ncat <<'EOF' - \\\n  {{ keys.x | escape }}\nEOF");
 });
 

@@ -4,17 +4,18 @@
  * filter's format, and each quoted value must begin one. Where `tokens.ts` knows no token the
  * splitting stops, and no quoted value may follow.
  *
- * A text can have a second reader: a shell (`script.ts`, `here-documents.ts`), YAML (`yaml.ts`), or
- * cron, systemd and others (`readers.ts`). A value is refused if that reader would take it for more
- * than text. `words.ts` has the last step.
+ * A text can have a second reader: a shell (`script.ts`, `here-documents.ts`), YAML (`yaml.ts`), a
+ * reader of `.env` files (`env.ts`), or cron, systemd and others (`readers.ts`). A value is refused
+ * if that reader would take it for more than text. `words.ts` has the last step.
  */
 import { SliceBudget, type Slices } from "../../../common/base/index.ts";
 import { isPlain } from "../quoting.ts";
 import { Cursor } from "./cursor.ts";
+import { EnvFile } from "./env.ts";
 import { HereDocuments } from "./here-documents.ts";
-import { isScript, isYaml, type Trap, trapsOf } from "./readers.ts";
+import { isEnv, isScript, isYaml, type Trap, trapsOf } from "./readers.ts";
 import { Script } from "./script.ts";
-import { refusal, type Span, type Written } from "./span.ts";
+import { ADRIFT, refusal, type Span, type Written } from "./span.ts";
 import { TOKENS } from "./tokens.ts";
 import { YamlFile } from "./yaml.ts";
 
@@ -37,7 +38,7 @@ export function* checkPlaces(
 ): Slices<void> {
   const [budget, places] = [new SliceBudget(), new Places(text, origin)];
   for (const value of values) {
-    const cause = (yield* places.faultInFormat(value)) ?? (yield* places.faultForOthers(value));
+    const cause = yield* places.faultOf(value);
     if (cause !== undefined) throw refusal(value, cause);
     budget.spend(VALUE_NANOSECONDS);
     if (budget.isSpent()) yield;
@@ -51,6 +52,7 @@ class Places {
   readonly #documents: HereDocuments;
   readonly #script: Script | undefined;
   readonly #yaml: YamlFile | undefined;
+  readonly #env: EnvFile | undefined;
   readonly #traps: readonly Trap[];
 
   constructor(text: string, { hereWords, target }: Origin) {
@@ -59,10 +61,20 @@ class Places {
     this.#documents = new HereDocuments(text, hereWords);
     this.#script = isScript(target, text) ? new Script(text) : undefined;
     this.#yaml = isYaml(target) ? new YamlFile(text) : undefined;
+    this.#env = this.#script === undefined && isEnv(target) ? new EnvFile(text) : undefined;
     this.#traps = this.#script === undefined ? trapsOf(target) : [];
   }
 
-  *faultInFormat(span: Span): Slices<string | undefined> {
+  *faultOf(span: Span): Slices<string | undefined> {
+    if (span.filter !== ADRIFT) {
+      return (yield* this.#faultInFormat(span)) ?? (yield* this.#faultForOthers(span));
+    }
+    return (
+      this.#script && "a filter has moved a value of escape, which a shell may run: quote last"
+    );
+  }
+
+  *#faultInFormat(span: Span): Slices<string | undefined> {
     const { start, end, filter } = span;
     const cursor = this.#cursors.get(filter);
     if (cursor === undefined) {
@@ -79,11 +91,14 @@ class Places {
     );
   }
 
-  *faultForOthers(span: Span): Slices<string | undefined> {
+  *#faultForOthers(span: Span): Slices<string | undefined> {
     const { start, end, filter } = span;
     const value = this.#text.slice(start, end);
     const trap = this.#traps.find((it) => it.filters.includes(filter) && it.value.test(value));
     if (trap !== undefined) return `the value contains ${trap.cause}`;
+    if (this.#env?.mayAddVariable(span) === true) {
+      return "the value contains a line that some readers of .env files take for another variable";
+    }
     if (this.#yaml !== undefined && !(yield* this.#yaml.keepsWhole(span))) {
       return "the value would end a scalar of YAML: build the whole scalar, and quote it last with yaml";
     }

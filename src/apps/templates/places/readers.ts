@@ -21,7 +21,6 @@ export interface Trap {
 }
 
 const INSTEAD = "quote the whole command for the file's format, or put it into a script";
-const VARIABLE = "a line that some readers of .env files take for another variable";
 
 const TRAPS: readonly Trap[] = [
   {
@@ -39,21 +38,6 @@ const TRAPS: readonly Trap[] = [
     cause: `a backslash, which this file's reader also takes within single quotes: ${INSTEAD}`,
   },
   {
-    paths: [ENV],
-    filters: ["shell"],
-    // Docker reads line by line. The last line of Base64 may end in `=` or `==`.
-    value:
-      /[\r\n](?!(?:\w{4})*\w\w[\w=]=\r?(?:\n-----END|\n?'$))[ \t]*(?:export[ \t]+)?[\w.-]+[ \t]*=/,
-    cause: VARIABLE,
-  },
-  {
-    paths: [ENV],
-    filters: ["shell"],
-    // Node.js ends the value at an apostrophe, and then takes that line or `A: b` for a variable.
-    value: /^(?=[^]*\\'')[^]*[\r\n][^\r\n]*(?:=|: )/,
-    cause: VARIABLE,
-  },
-  {
     paths: [SERVER],
     filters: ["json", "yaml"],
     value: /(?<!\\)(?:\\\\)*\\[rn]/,
@@ -68,6 +52,10 @@ export function isScript(target: string, text: string): boolean {
 
 export function isYaml(target: string): boolean {
   return YAML.test(target);
+}
+
+export function isEnv(target: string): boolean {
+  return ENV.test(target);
 }
 
 /** Whether the format is known to decode JSON's `\u0024`. */

@@ -7,6 +7,12 @@ export interface Source {
   readonly filter: string;
 }
 
+/**
+ * In place of a filter: a value of `escape` lies somewhere in the text that begins here. The
+ * value has no quotes by which it could be found after another filter.
+ */
+export const ADRIFT = "adrift";
+
 /** A value: the characters `[start, end)` of a text. */
 export interface Span {
   readonly start: number;
