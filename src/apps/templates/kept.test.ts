@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
+import { Kept } from "./kept.ts";
 import { ATTACKS, assertHarmless, render } from "./testkit.ts";
 
 const Q = "{% assign q = keys.x | shell %}";
@@ -47,6 +48,7 @@ test("raw writes quoted values that filters have left whole", async () => {
     [`${LIST}a: [ {{ list | raw }}2]`, 'a: [  "a, b", 1, 2]'],
     [`${LIST}a: [{{ list | remove_last: "," | strip | raw }}]`, 'a: ["a, b", 1]'],
     [`${LIST}a: "{{ keys.x | raw }}" 'b {{ keys.x | json | raw }}'`, `a: "a, b" 'b "a, b"'`],
+    ["#!/bin/sh\n# {{ keys.x | escape | append: 1 | raw }}", "#!/bin/sh\n# a, b1"],
     [`${Q}a={{ q | raw }}`, "a='a, b'"],
     [`${Q}{{ keys.y | default: q | prepend: "a=" | append: q | raw }}`, "a='a, b''a, b'"],
     ['a: {{ keys | json: 1 | replace: "\\n", "\\n " | raw }}', 'a: {\n  "x": "a, b"\n }'],
@@ -123,4 +125,9 @@ test("a page takes such a value, also beside quoted ones", async () => {
     await render(`${E}${page}{{ p | replace: "T", e | raw }}`, { x: "a & b", y: "c d" }),
     '<h1>a &amp; b</h1><script>c = "c d";</script>',
   );
+});
+
+test("first and last cost nothing for the other items of their list", () => {
+  const list = new Proxy(["a", "b"], { get: () => assert.fail("the list was read") });
+  for (const filter of ["first", "last"]) new Kept().follow(filter, [list], "a");
 });

@@ -42,11 +42,14 @@ export class Kept {
   /** Finds the quoted values of a filter's input and arguments again in its result. */
   follow(filter: string, inputs: readonly unknown[], result: unknown): void {
     const [input, argument] = inputs;
-    // A list that is made of a list has no new texts.
-    if (Array.isArray(input) && Array.isArray(result)) return;
-    if (typeof input === "string" && typeof argument === "string") {
-      if (filter === "append") return this.#join(input, argument);
-      if (filter === "prepend") return this.#join(argument, input);
+    // A list that is made of a list has no new texts, and neither has one of its ends.
+    if (Array.isArray(input) && (Array.isArray(result) || /^(?:first|last)$/.test(filter))) return;
+    if (
+      typeof input === "string" &&
+      (typeof argument === "string" || typeof argument === "number")
+    ) {
+      if (filter === "append") return this.#join(input, String(argument));
+      if (filter === "prepend") return this.#join(String(argument), input);
     }
     const outputs = textsIn([result]);
     if (outputs.length === 0) return;
