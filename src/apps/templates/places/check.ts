@@ -61,7 +61,7 @@ class Places {
     this.#documents = new HereDocuments(text, hereWords);
     this.#script = isScript(target, text) ? new Script(text) : undefined;
     this.#yaml = isYaml(target) ? new YamlFile(text) : undefined;
-    this.#env = this.#script === undefined && isEnv(target) ? new EnvFile(text) : undefined;
+    this.#env = isEnv(target) ? new EnvFile(text) : undefined;
     this.#traps = this.#script === undefined ? trapsOf(target) : [];
   }
 

@@ -48,13 +48,28 @@ test("a further line is refused where a reader may have lost the value's quotes"
     [`A=${X}`, "'\nNODE_OPTIONS:\t--inspect #"],
     [`A=${X}`, "'\nA=\n"],
     [`A=${X}\nB=${Y}`, "a\\", line],
+    [`A='C:\\a\\'\nB=${Y}`, "", line],
     [`A={{ keys.x | json }}\nB=${Y}`, "a\\", `b"${line}`],
   ] as const)
     await assert.rejects(env(source, x, y), /take for another variable/, source);
 });
 
+test("a .env file is known by its usual names, also if a shell reads it, too", async () => {
+  const x = "'\nNODE_OPTIONS=--inspect #";
+  for (const target of [".env.us-east-1", "/a/.env-prod", "shop.env"])
+    for (const source of [`A=${X}`, `#!/usr/bin/env bash\nA=${X}`])
+      await assert.rejects(render(source, { x }, [], target), /another variable/, target);
+  await assert.doesNotReject(render(`A=${X}`, { x }, [], ".env.sh"));
+});
+
 test("a reader of lines, as Docker is, finds no variable but for the end of Base64", async () => {
-  for (const x of ["a\nTLS=no", "a\r export B =c", "a\nAPI_KEY=\n-----END", "a\nBASH_FUNC_a%%=()"])
+  for (const x of [
+    "a\nTLS=no",
+    "a\r export B =c",
+    "a\nB\r=c",
+    "a\nAPI_KEY=",
+    "a\nBASH_FUNC_a%%=()",
+  ])
     await assert.rejects(env(`A=${X}`, x), /take for another variable/, x);
 });
 
@@ -71,8 +86,9 @@ test("keys in armor and texts of several lines reach their readers whole", async
   );
   const bodies = [...wrapped, "Version: 1\n\nYQ==\n=abcd"];
   const armored = bodies.map((body) => `-----BEGIN A-----\n${body}\n-----END A-----\n`);
-  for (const y of [String(pem), ...armored, ...wrapped, 'a: 1\nb: "http://c?d=e"\n']) {
-    const text = await env(`A=${X}\nB=${Y} # a key\n`, "it's", y);
-    for (const read of READERS) assert.equal(read(text)["B"], y);
+  const documents = ['a: 1\nb: "http://c?d=e"\n', "ca: |\n  YWJj\n  YQ==\n"];
+  for (const y of [String(pem), ...armored, ...wrapped, ...documents]) {
+    const text = await env(`A=${X}\nB=${Y} # a key\nC = ${Y}\n`, "it's", y);
+    for (const read of READERS) assert.partialDeepStrictEqual({ ...read(text) }, { B: y, C: y });
   }
 });
