@@ -48,6 +48,7 @@ test("a further line is refused where a reader may have lost the value's quotes"
     [`A=${X}`, "'\nNODE_OPTIONS:\t--inspect #"],
     [`A=${X}`, "'\nA=\n"],
     [`A=${X}\nB=${Y}`, "a\\", line],
+    [`Z = \nA = ${X}`, "a\nNODE_\rOPTIONS=\r--inspect #"],
     [`A='C:\\a\\'\nB=${Y}`, "", line],
     [`A={{ keys.x | json }}\nB=${Y}`, "a\\", `b"${line}`],
   ] as const)
@@ -59,7 +60,8 @@ test("a .env file is known by its usual names, also if a shell reads it, too", a
   for (const target of [".env.us-east-1", "/a/.env-prod", "shop.env"])
     for (const source of [`A=${X}`, `#!/usr/bin/env bash\nA=${X}`])
       await assert.rejects(render(source, { x }, [], target), /another variable/, target);
-  await assert.doesNotReject(render(`A=${X}`, { x }, [], ".env.sh"));
+  for (const target of [".env.sh", "/usr/bin/shop.env-setup"])
+    await assert.doesNotReject(render(`A=${X}`, { x }, [], target));
 });
 
 test("a reader of lines, as Docker is, finds no variable but for the end of Base64", async () => {
@@ -91,4 +93,10 @@ test("keys in armor and texts of several lines reach their readers whole", async
     const text = await env(`A=${X}\nB=${Y} # a key\nC = ${Y}\n`, "it's", y);
     for (const read of READERS) assert.partialDeepStrictEqual({ ...read(text) }, { B: y, C: y });
   }
+});
+
+test("an escaped quote in a comment or within a value casts no doubt on later ones", async () => {
+  const source = `# a quote is \\"\nA={{ keys.x | json }}\nB=${X}\nC=${Y}\n`;
+  const text = await env(source, '{"color":"#fff","a":"\\"#top"}', "YWJj\nYQ==");
+  for (const read of READERS) assert.equal(read(text)["C"], "YWJj\nYQ==");
 });
