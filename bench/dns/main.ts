@@ -138,7 +138,8 @@ newest builds of conda-forge, and years old.
 
 The figures are µs of CPU time for a query, medians of ${ROUNDS} alternating rounds of ${SECONDS} s.
 Behind "+" stands etcd's time, where that adds a fifth or more. In brackets is the agent's time over
-the rival's, without etcd's.
+the rival's, without etcd's. At 1,000 a second, waking the process is most of the agent's cost. On
+a virtual machine that wakes slowly, the agent then needs about half of a rival's time.
 
 ${table(["server", ...LOADS.map(({ name }) => name), "peak memory, MiB"], rows)}`;
 }
