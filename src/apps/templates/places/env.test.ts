@@ -47,6 +47,9 @@ test("a further line is refused where a reader may have lost the value's quotes"
     [`A=https://${X}`, `a${line}`],
     [`A=${X}`, "'\nNODE_OPTIONS:\t--inspect #"],
     [`A=${X}`, "'\nA=\n"],
+    [`A=${X}`, "'\nA: b"],
+    [`A=${X}`, "a'\nNODE_OPTIONS=b\n#"],
+    [`A=${X}`, "-----BEGIN '\nA==b\n"],
     [`A=${X}\nB=${Y}`, "a\\", line],
     [`Z = \nA = ${X}`, "a\nNODE_\rOPTIONS=\r--inspect #"],
     [`A='C:\\a\\'\nB=${Y}`, "", line],
@@ -67,6 +70,7 @@ test("a .env file is known by its usual names, also if a shell reads it, too", a
 test("a reader of lines, as Docker is, finds no variable but for the end of Base64", async () => {
   for (const x of [
     "a\nTLS=no",
+    "-----BEGIN \nA=b\n",
     "a\r export B =c",
     "a\nB\r=c",
     "a\nAPI_KEY=",
