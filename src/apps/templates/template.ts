@@ -5,6 +5,7 @@ import { Kept } from "./kept.ts";
 import { liquid } from "./language.ts";
 import { type Given, type Mistake, mistakesOf } from "./mistakes.ts";
 import { Output } from "./output.ts";
+import type { Origin } from "./places/check.ts";
 import { hereWordsIn } from "./places/here-documents.ts";
 import { withWords } from "./places/words.ts";
 import { renderParts } from "./renderer.ts";
@@ -17,13 +18,13 @@ export class Template {
   readonly text: string;
   readonly #file: string;
   readonly #parts: Part[];
-  readonly #target: string;
+  readonly #origin: Origin;
 
   /** Takes UTF-8, or UTF-16 with a byte order mark. All line ends become LF. */
   constructor(file: string, bytes: Uint8Array, given: Given & { readonly target: string }) {
     this.#file = file;
-    this.#target = given.target;
     this.text = decode(file, bytes);
+    this.#origin = { hereWords: hereWordsIn(this.text), target: given.target };
     try {
       this.#parts = liquid.parse(this.text);
     } catch (error) {
@@ -38,11 +39,13 @@ export class Template {
     const variables = await runInSlices(variablesOf(snapshot));
     const context = new Context(variables, liquid.options, {}, { liquid });
     if (this.text.includes("raw")) Kept.startIn(context);
-    const output = new Output({ hereWords: hereWordsIn(this.text), target: this.#target });
+    const output = new Output(this.#origin);
     try {
       await runInSlices(renderParts(this.#parts, context, output));
       const text = await runInSlices(output.checked());
-      return anyTextToBytes(await runInSlices(withWords(text, output.values(), this.#target)));
+      return anyTextToBytes(
+        await runInSlices(withWords(text, output.values(), this.#origin.target)),
+      );
     } catch (error) {
       throw this.#placed(error);
     }

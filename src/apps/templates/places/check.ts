@@ -38,7 +38,10 @@ export function* checkPlaces(
 ): Slices<void> {
   const [budget, places] = [new SliceBudget(), new Places(text, origin)];
   for (const value of values) {
-    const cause = yield* places.faultOf(value);
+    const cause =
+      value.filter === ADRIFT
+        ? places.faultAdrift()
+        : ((yield* places.faultInFormat(value)) ?? (yield* places.faultForOthers(value)));
     if (cause !== undefined) throw refusal(value, cause);
     budget.spend(VALUE_NANOSECONDS);
     if (budget.isSpent()) yield;
@@ -65,16 +68,12 @@ class Places {
     this.#traps = this.#script === undefined ? trapsOf(target) : [];
   }
 
-  *faultOf(span: Span): Slices<string | undefined> {
-    if (span.filter !== ADRIFT) {
-      return (yield* this.#faultInFormat(span)) ?? (yield* this.#faultForOthers(span));
-    }
-    return (
-      this.#script && "a filter has moved a value of escape, which a shell may run: quote last"
-    );
+  faultAdrift(): string | undefined {
+    if (this.#script === undefined) return undefined;
+    return "a filter has moved a value of escape, which a shell may run: quote last";
   }
 
-  *#faultInFormat(span: Span): Slices<string | undefined> {
+  *faultInFormat(span: Span): Slices<string | undefined> {
     const { start, end, filter } = span;
     const cursor = this.#cursors.get(filter);
     if (cursor === undefined) {
@@ -91,7 +90,7 @@ class Places {
     );
   }
 
-  *#faultForOthers(span: Span): Slices<string | undefined> {
+  *faultForOthers(span: Span): Slices<string | undefined> {
     const { start, end, filter } = span;
     const value = this.#text.slice(start, end);
     const trap = this.#traps.find((it) => it.filters.includes(filter) && it.value.test(value));
