@@ -52,6 +52,10 @@ test("a further line is refused where a reader may have lost the value's quotes"
     [`A=${X}`, "-----BEGIN '\nA==b\n"],
     [`A=${X}\nB=${Y}`, "a\\", line],
     [`Z = \nA = ${X}`, "a\nNODE_\rOPTIONS=\r--inspect #"],
+    [`A='a\\'#b\nB=${Y}`, "", line],
+    [`A='a\nb\\'\nB=${Y}`, "", line],
+    [`A: 'a\\'\nB=${Y}`, "", line],
+    [`A=\n'a\\'\nB=${Y}`, "", line],
     [`A='C:\\a\\'\nB=${Y}`, "", line],
     [`A={{ keys.x | json }}\nB=${Y}`, "a\\", `b"${line}`],
   ] as const)
@@ -60,7 +64,7 @@ test("a further line is refused where a reader may have lost the value's quotes"
 
 test("a .env file is known by its usual names, also if a shell reads it, too", async () => {
   const x = "'\nNODE_OPTIONS=--inspect #";
-  for (const target of [".env.us-east-1", "/a/.env-prod", "shop.env"])
+  for (const target of [".env.us-east-1", ".env.prod.eu.local", "/a/.env-prod", "shop.env"])
     for (const source of [`A=${X}`, `#!/usr/bin/env bash\nA=${X}`])
       await assert.rejects(render(source, { x }, [], target), /another variable/, target);
   for (const target of [".env.sh", "/usr/bin/shop.env-setup"])

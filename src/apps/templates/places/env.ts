@@ -12,7 +12,8 @@ const VARIABLE = /\n(?![ \t]*[A-Za-z\d]+==?(?:\r?\n|'$))[ \t]*(?:export[ \t]+)?[
 const LONE_CR = /\r(?!\n)/;
 /** dotenv takes a backslash before a closing quote for an escape, and reads on. */
 const ESCAPED_END = /\\["']$/;
-const VARIABLE_WITH_ESCAPED_END = /^[\w \t.-]+=.*\\["'](?:[ \t]*$|[ \t]+#)/m;
+const VARIABLE_WITH_ESCAPED_END =
+  /^[\w \t.-]+=.*\\["'](?:[ \t]*$|[ \t]+#)|^[^#\r\n\u2028\u2029]*\\'[ \t]*(?:#|$)/m;
 
 /**
  * Reads a `.env` file as other programs than a shell do. Node.js and the package dotenv know quotes

@@ -8,7 +8,7 @@ const YAML = /\.ya?ml$/;
 const CRONTAB = /\/(?:crontab$|cron\.d\/|crontabs\/|spool\/cron\/)/;
 const UNIT = /\.(?:service|socket|timer|mount|automount|swap|path|target|slice)(?:$|\.d\/)/;
 const DOCKERFILE = /[/.](?:[Dd]ocker|Container)file(?:\.\w+)?$/;
-const ENV = /(?:\.env|(?:^|\/)\.env-[\w-]+)(?:\.[\w-]+){0,2}$/;
+const ENV = /(?:\.env|(?:^|\/)\.env-[\w-]+)(?:\.[\w-]+){0,6}$/;
 const SERVER = /\/(?:nginx\.conf$|haproxy\.cfg$|etc\/(?:nginx|haproxy)\/)/;
 
 /** A program that reads a value before a shell does, or in place of a parser of JSON. */
