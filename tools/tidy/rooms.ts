@@ -83,7 +83,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       kind: "edge",
       imports: "base timers proto http1 http2 grpc sockets tls api",
     },
-    credentials: { kind: "edge", imports: "base timers proto tls", types: "api" },
+    credentials: { kind: "edge", imports: "base timers proto x509 tls", types: "api" },
     tracing: { kind: "edge", imports: "base timers proto grpc sockets tls core", types: "observe" },
     config: { kind: "edge", imports: "base observe command-line sockets", types: "tls tracing" },
     process: {

@@ -1,5 +1,6 @@
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
 import { readFile, readPem } from "../../wire/tls/index.ts";
+import { pemBlocks, pemText } from "../../wire/x509/index.ts";
 
 /** The key that a signing method needs. */
 interface KeyKind {
@@ -86,10 +87,26 @@ function readKey(file: string, half: "private" | "public", method: string): KeyO
   return key;
 }
 
+/** The labels under which OpenSSL reads each encoding that Go tries. */
+const LABELS = {
+  private: ["PRIVATE KEY", "RSA PRIVATE KEY", "EC PRIVATE KEY"],
+  public: ["PUBLIC KEY", "CERTIFICATE", "RSA PUBLIC KEY"],
+} as const;
+
+/**
+ * Go's JWT library takes the first block, whatever its label says, and tries each encoding on it.
+ * If that block is no key, such as the parameters of a curve, the labels in the file decide.
+ */
 function parseKey(pem: Buffer, half: "private" | "public"): KeyObject {
-  try {
-    return half === "private" ? createPrivateKey(pem) : createPublicKey(pem);
-  } catch (cause) {
-    throw new Error("invalid key: Key must be a PEM encoded PKCS1 or PKCS8 key", { cause });
+  const [first] = pemBlocks(String(pem));
+  const relabelled = first ? LABELS[half].map((label) => pemText(first.der, label)) : [];
+  let cause: unknown;
+  for (const text of [...relabelled, pem]) {
+    try {
+      return half === "private" ? createPrivateKey(text) : createPublicKey(text);
+    } catch (error) {
+      cause = error;
+    }
   }
+  throw new Error("invalid key: Key must be a PEM encoded PKCS1 or PKCS8 key", { cause });
 }

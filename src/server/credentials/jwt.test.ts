@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { constants, sign } from "node:crypto";
-import { mkdtempSync, rmSync } from "node:fs";
+import { constants, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { fail } from "../../wire/proto/index.ts";
+import { pemBlocks, pemText, selfSign } from "../../wire/x509/index.ts";
 import { JWT_METHODS, type JwtKeyFiles, readJwtKeys } from "./jwt-keys.ts";
 import { JwtTokens } from "./jwt.ts";
 import { writeJwtKeys } from "./testkit.ts";
@@ -88,6 +89,52 @@ test("a public key alone verifies tokens and signs none", async () => {
   const token = String(await tokensOf(RSA).sign(ALICE));
   assert.deepEqual((await tokens.verify(token))?.identity, ALICE);
   assert.equal(await tokens.sign(ALICE), fail("verifyOnlyKey"));
+});
+
+/** Reads a file that has only this half of a key. */
+function readHalf(method: string, half: "private" | "public", pem: string): KeyObject {
+  const file = join(dir, "half");
+  writeFileSync(file, pem);
+  return readJwtKeys({ method, privateKeyFile: "", publicKeyFile: "", [`${half}KeyFile`]: file })
+    .verifying;
+}
+
+const LABELS = ["", "RSA ", "EC ", "ED25519 ", "ENCRYPTED "]
+  .flatMap((kind) => [`${kind}PRIVATE KEY`, `${kind}PUBLIC KEY`])
+  .concat("CERTIFICATE", "KEY");
+
+test("each encoding of a key is read under any label, as Go reads it", () => {
+  const encodings = { RS256: ["pkcs1"], ES256: ["sec1"], EdDSA: [] };
+  for (const [method, own] of Object.entries(encodings)) {
+    const keys = readJwtKeys(method === "RS256" ? RSA : writeJwtKeys(join(dir, "any"), method));
+    const halves = [
+      ...["pkcs8", ...own].map((type) => ["private", keys.signing!, type] as const),
+      ...["spki", ...own.filter((type) => type === "pkcs1")].map(
+        (type) => ["public", keys.verifying, type] as const,
+      ),
+    ];
+    for (const [half, key, type] of halves) {
+      const der = key.export({ type: type as "pkcs1", format: "der" });
+      for (const label of LABELS) {
+        const read = readHalf(method, half, pemText(der, label));
+        assert.ok(read.equals(keys.verifying), `${method} in ${type} as ${label}`);
+      }
+    }
+  }
+});
+
+test("a certificate is read under any label, and the first block of a file counts", () => {
+  const { cert, key } = selfSign({ hosts: [], from: new Date(0), until: new Date(0) });
+  const own = readHalf("ES512", "private", key);
+  const { publicKey } = generateKeyPairSync("ec", { namedCurve: "P-521" });
+  const other = publicKey.export({ type: "spki", format: "pem" });
+  for (const label of LABELS) {
+    const pem = pemText(pemBlocks(cert)[0]!.der, label) + other;
+    assert.ok(readHalf("ES512", "public", pem).equals(own), label);
+  }
+  // `openssl ecparam -genkey` writes the name of the curve first. Go refuses that file.
+  const curve = pemText(Buffer.from("06052b81040023", "hex"), "EC PARAMETERS");
+  assert.ok(readHalf("ES512", "private", curve + key).equals(own));
 });
 
 test("keys that cannot work are refused with the cause", () => {
