@@ -56,18 +56,39 @@ function* byteFields(bytes: Uint8Array): Generator<[number: number, value: Uint8
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
-// google.protobuf.FileDescriptorProto: 1 name, 2 package, 3 dependency, 4 message_type (1 name,
-// 3 nested_type), 5 enum_type, 6 service.
+const fieldsAt = (bytes: Uint8Array, number: number): Uint8Array[] =>
+  [...byteFields(bytes)].filter(([n]) => n === number).map(([, value]) => value);
+
+type Kind = "file" | "message" | "enum" | "service" | "leaf";
+
+/** What each kind of descriptor declares, by the numbers of the fields in descriptor.proto. */
+const DECLARES: Readonly<Record<Kind, Readonly<Record<number, Kind>>>> = {
+  file: { 4: "message", 5: "enum", 6: "service", 7: "leaf" },
+  message: { 2: "leaf", 3: "message", 4: "enum", 6: "leaf", 8: "leaf" },
+  enum: { 2: "leaf" },
+  service: { 2: "leaf" },
+  leaf: {},
+};
+
+/** The full names of all that a descriptor declares. The field 1 of each is its name. */
+function* symbolsIn(descriptor: Uint8Array, kind: Kind, scope: string): Generator<string> {
+  for (const [number, inner] of byteFields(descriptor)) {
+    const innerKind = DECLARES[kind][number];
+    if (innerKind === undefined) continue;
+    const name = `${scope}.${text(fieldsAt(inner, 1)[0]!)}`;
+    yield name;
+    // The values of an enum stand beside it, as in C++.
+    yield* symbolsIn(inner, innerKind, innerKind === "enum" ? scope : name);
+  }
+}
+
+// google.protobuf.FileDescriptorProto: 1 name, 2 package, 3 dependency.
 function describe(file: Uint8Array): string {
-  const fields = [...byteFields(file)];
-  const texts = (number: number) => fields.filter(([n]) => n === number).map(([, v]) => text(v));
-  const symbols = fields
-    .filter(([n]) => n >= 4 && n <= 6)
-    .map(([, v]) => `${texts(2)[0]}.${text([...byteFields(v)].find(([n]) => n === 1)![1])}`);
+  const texts = (number: number): string[] => fieldsAt(file, number).map(text);
   return JSON.stringify({
     name: texts(1)[0],
     imports: texts(3),
-    symbols,
+    symbols: [...symbolsIn(file, "file", texts(2)[0]!)],
     descriptor: Buffer.from(file).toString("base64"),
   });
 }
@@ -87,7 +108,7 @@ writeFileSync(
 export interface FileDescriptor {
   readonly name: string;
   readonly imports: readonly string[];
-  /** Full names of the messages, enums and services on the file's top level. */
+  /** Full names of its messages, fields, oneofs, enums, enum values, services and methods. */
   readonly symbols: readonly string[];
   /** An encoded google.protobuf.FileDescriptorProto, in base64. */
   readonly descriptor: string;
