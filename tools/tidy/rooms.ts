@@ -85,7 +85,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     },
     credentials: { kind: "edge", imports: "base timers proto x509 tls", types: "api" },
     tracing: { kind: "edge", imports: "base timers proto grpc sockets tls core", types: "observe" },
-    config: { kind: "edge", imports: "base observe command-line sockets", types: "tls tracing" },
+    config: { kind: "edge", imports: "base observe command-line sockets tls", types: "tracing" },
     process: {
       kind: "edge",
       imports: "base timers observe command-line wal disk config",

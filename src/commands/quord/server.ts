@@ -21,6 +21,8 @@ import {
   parseFlags,
   readConfigFile,
   usage,
+  withoutLeftover,
+  withoutRefusedLeftovers,
 } from "../../server/config/index.ts";
 import { QUORD_VERSION, startFields } from "../../server/monitoring/index.ts";
 import {
@@ -114,10 +116,9 @@ async function configure(argv: readonly string[]): Promise<Config | undefined> {
   }
   const path = configFileOf(line.values, process.env);
   const file = path === undefined ? undefined : await readConfigFile(path);
-  const flags = file ?? line;
-  const earlier = logger;
-  logger = openLog(flags);
-  earlier.flush();
+  const { flags, opened } = openLog(withoutRefusedLeftovers(file ?? line));
+  logger.flush();
+  logger = opened;
   const config = makeConfig(flags, { say, defaultHost });
   if (file !== undefined) {
     logger.info(LOADED, { path });
@@ -137,12 +138,16 @@ const LOADED =
   "loaded server configuration, other configuration command line flags and environment " +
   "variables will be ignored if provided";
 
-function openLog(flags: ParsedFlags): Logger {
+/** Also returns the settings that count: an old variable or key may name a log that is not there. */
+function openLog(flags: ParsedFlags): { flags: ParsedFlags; opened: Logger } {
   const options = logOptions(flags);
   try {
-    return openLogger(options);
+    return { flags, opened: openLogger(options) };
   } catch (error) {
-    throw new FlagError((error as Error).message);
+    const { message } = error as Error;
+    const leftover = flags.leftovers.find(({ successor }) => successor === "log-outputs");
+    if (leftover === undefined) throw new FlagError(message);
+    return openLog(withoutLeftover(flags, leftover, message));
   }
 }
 

@@ -31,7 +31,7 @@ export async function checkFounding(
 ): Promise<void> {
   if (config.hasV2Discovery) {
     throw startError(
-      "--discovery (ETCD_DISCOVERY) is not supported: begin a new cluster with " +
+      "--discovery is not supported: begin a new cluster with " +
         "--initial-cluster, or with --discovery-endpoints and --discovery-token",
     );
   }

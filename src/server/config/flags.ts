@@ -6,7 +6,7 @@ import { quoteText, systemErrorText } from "../../common/base/index.ts";
 import { parseBool } from "../../common/command-line/index.ts";
 import { FLAGS, type FlagName, flagNamed, variableOf } from "./flag-table.ts";
 import { type Syntax, valueProblem } from "./flag-values.ts";
-import { OLD_FLAGS, type Translation, translate } from "./old-flags.ts";
+import { type Given, type Leftover, OLD_FLAGS, translate } from "./old-flags.ts";
 
 /**
  * How the process reports the error before it ends, as etcd does in the same case:
@@ -74,12 +74,15 @@ export interface ParsedFlags {
   readonly source: "flags" | "file";
   /** A warning for each setting of an older etcd. `values` has the successors. */
   readonly outdated: readonly string[];
-  /** Whether the removed flag `--discovery` has a URL. */
+  /** Whether the command line gives the removed flag `--discovery` a URL. */
   readonly hasV2Discovery: boolean;
+  /** `leftovers.ts` takes those that cannot be followed out of `given`. */
+  readonly leftovers: readonly Leftover[];
+  readonly given: Given;
 }
 
 /** Values by the names of current and old flags. */
-type Given = Map<string, string>;
+type Values = Map<string, string>;
 
 const syntaxOf = (name: string): Syntax | undefined => flagNamed(name) ?? OLD_FLAGS.get(name);
 
@@ -104,26 +107,25 @@ export function parseFlags(
   if (!isRun || configFileOf(values, env) !== undefined) {
     if (isRun) refuseIgnoredHold(values, env);
     // The other flags do not count, so old ones among them are not refused.
-    return accept({ ...translate(values, () => "line"), warnings: [], problems: [] }, "flags");
+    const current = new Map([...values].filter(([name]) => !OLD_FLAGS.has(name)));
+    return accept({ values: current, originOf: () => "line" }, "flags");
   }
   const inLine = new Set(values.keys());
   addEnvironment(values, env, say);
   const originOf = (name: string) => (inLine.has(name) ? "line" : "variable");
-  return accept(translate(values, originOf), "flags");
+  return accept({ values, originOf }, "flags");
 }
 
-/** Throws RefusedFlags if the translation found problems. */
-export function accept(
-  { values, warnings, problems, hasV2Discovery }: Translation,
-  source: ParsedFlags["source"],
-): ParsedFlags {
-  const flags = { values, source, outdated: warnings, hasV2Discovery };
+/** Translates old settings. Throws RefusedFlags if that finds problems. */
+export function accept(given: Given, source: ParsedFlags["source"]): ParsedFlags {
+  const { warnings, problems, ...translated } = translate(given);
+  const flags = { ...translated, source, outdated: warnings, given };
   if (problems.length > 0) throw new RefusedFlags(problems, flags);
   return flags;
 }
 
 /** Beside a file the flag would be ignored like all others, and the way back to etcd would close. */
-function refuseIgnoredHold(values: Given, env: Environment): void {
+function refuseIgnoredHold(values: Values, env: Environment): void {
   const name = "max-cluster-version";
   if (!values.get(name) && !env[variableOf(name)]) return;
   throw new FlagError(`--${name} does not count beside --config-file; set ${name} in the file`);
@@ -137,8 +139,8 @@ export function configFileOf(
   return values.get("config-file") || env["ETCD_CONFIG_FILE"] || undefined;
 }
 
-function parseArguments(argv: readonly string[]): Given {
-  const values: Given = new Map();
+function parseArguments(argv: readonly string[]): Values {
+  const values: Values = new Map();
   for (let i = 0; i < argv.length; i++) {
     const argument = argv[i]!;
     if (argument === "--") {
@@ -166,7 +168,7 @@ function notAFlag(argument: string): FlagError {
   return new FlagError(`${quoteText(argument)} is not a valid flag`);
 }
 
-function setFlag(values: Given, name: string, value: string): void {
+function setFlag(values: Values, name: string, value: string): void {
   const problem = valueProblem(syntaxOf(name)!, value);
   if (problem === undefined) return store(values, name, value);
   const [kind, what] = syntaxOf(name)!.kind === "bool" ? ["boolean ", ""] : ["", "flag "];
@@ -175,14 +177,14 @@ function setFlag(values: Given, name: string, value: string): void {
 }
 
 /** The last value of a flag counts; those of `--feature-gates` are joined. */
-function store(values: Given, name: string, value: string): void {
+function store(values: Values, name: string, value: string): void {
   const before = values.get(name);
   const adds = syntaxOf(name)!.kind === "gates" && before !== undefined;
   values.set(name, adds ? `${before},${value}` : value);
 }
 
 /** Adds variables such as `ETCD_DATA_DIR` for flags that the command line does not set. */
-function addEnvironment(values: Given, env: Environment, say: Say): void {
+function addEnvironment(values: Values, env: Environment, say: Say): void {
   const given = new Set([...values.keys()].map(variableOf));
   const used = new Set<string>();
   if (env["ETCD_VERSION"]) {
@@ -204,7 +206,12 @@ function addEnvironment(values: Given, env: Environment, say: Say): void {
   if (problem !== undefined) throw problem;
 }
 
-function readVariable(values: Given, name: string, value: string, say: Say): FlagError | undefined {
+function readVariable(
+  values: Values,
+  name: string,
+  value: string,
+  say: Say,
+): FlagError | undefined {
   const variable = variableOf(name);
   const problem = valueProblem(syntaxOf(name)!, value);
   if (problem !== undefined) {

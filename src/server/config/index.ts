@@ -28,4 +28,5 @@ export {
 } from "./flags.ts";
 export { hint, usage } from "./help.ts";
 export { keepAlive } from "./intervals.ts";
+export { withoutLeftover, withoutRefusedLeftovers } from "./leftovers.ts";
 export { logOptions } from "./log-options.ts";

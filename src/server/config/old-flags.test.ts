@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "../../../test/lib/binaries.ts";
-import { freshDir } from "../../../test/lib/processes.ts";
+import { freshDir, startMember } from "../../../test/lib/processes.ts";
 import { Logger } from "../../common/observe/index.ts";
 import { bootstrap } from "../bootstrap/bootstrap.ts";
 import { flagWarnings } from "./config-checks.ts";
@@ -11,6 +11,7 @@ import { type Config, makeConfig } from "./config.ts";
 import { type FileFlags, readConfigFile } from "./file/config-file.ts";
 import { flagNamed, variableOf } from "./flag-table.ts";
 import { type ParsedFlags, parseFlags } from "./flags.ts";
+import { withoutRefusedLeftovers } from "./leftovers.ts";
 import { logOptions } from "./log-options.ts";
 import { OLD_FLAGS } from "./old-flags.ts";
 
@@ -81,13 +82,15 @@ test("a removed setting is accepted where it is harmless", async () => {
   }
 });
 
-test("other removed settings are refused with advice, all at once", async () => {
+test("other removed flags are refused, all at once; as variables and keys they get the advice", async () => {
   for (const [old, advice] of Object.entries({
     "enable-v2=true": /to v3/,
     "experimental-enable-v2v3=/v2": /to v3/,
     "proxy=on": /grpc-proxy/,
   })) {
-    for (const form of forms(old)) await assert.rejects(form, advice);
+    const [flag, ...others] = forms(old);
+    await assert.rejects(flag!, advice);
+    for (const form of others) assert.match((await form()).outdated[0]!, advice);
   }
   assert.throws(() => line("--enable-v2 --proxy readonly"), /enable-v2.*\n--proxy=readonly/);
   assert.equal(line("--enable-v2 --config-file=x").values.get("config-file"), "x");
@@ -131,17 +134,68 @@ test("an old variable or key with a malformed value counts as unknown, except ca
   assert.deepEqual([values.size, said], [0, ["unrecognized environment variable"]]);
   const { unknownKeys } = await file("proxy: off\nproxy-dial-timeout: 1s");
   assert.deepEqual(unknownKeys, ["proxy-dial-timeout"]);
-  await assert.rejects(file("proxy: on"), /grpc-proxy/);
+  assert.match((await file("proxy: on")).outdated[0]!, /grpc-proxy/);
   await assert.rejects(file("client-transport-security: { ca-file: [a] }"), /cannot unmarshal/);
 });
 
-test("v2 discovery is refused only to a member that would found a cluster", async () => {
-  for (const form of forms("discovery=http://127.0.0.1:1/token")) {
-    const flags = await form();
-    assert.match(flags.outdated[0]!, /remove it/);
-    const founding = bootstrap(makeConfig(flags), new Logger({ level: "fatal" }));
-    await assert.rejects(founding, /--discovery-endpoints/);
+test("no value of an old variable or key keeps the settings from being accepted", async () => {
+  const values = ["true", "false", "0", "-1", "2000000", "0s", "-1s", "junk", "default,stdout"];
+  for (const name of OLD_FLAGS.keys()) {
+    for (const value of values) {
+      const variable = parseFlags(
+        ["--auto-tls", "--peer-auto-tls", "--enable-distributed-tracing"],
+        {
+          [variableOf(name)]: value,
+        },
+      );
+      for (const flags of [variable, await file(`${name}: ${value}`)])
+        assert.doesNotThrow(() => effect(withoutRefusedLeftovers(flags)), `${name}=${value}`);
+    }
   }
+});
+
+test("an old variable that the checks refuse is ignored alone, and with the reason", () => {
+  const env = {
+    ETCD_DEBUG: "true",
+    ETCD_EXPERIMENTAL_ENABLE_LEASE_CHECKPOINT_PERSIST: "true",
+    ETCD_EXPERIMENTAL_INITIAL_CORRUPT_CHECK: "true",
+  };
+  const flags = withoutRefusedLeftovers(parseFlags([], env));
+  const same = "--log-level=debug --feature-gates=InitialCorruptCheck=true";
+  assert.deepEqual(effect(flags), effect(line(same)));
+  assert.equal(flags.outdated.length, 3);
+  assert.match(flags.outdated[2]!, /PERSIST=true cannot be used and is ignored: .*requires/);
+  const wrong = withoutRefusedLeftovers(parseFlags(["--heartbeat-interval=0"], env));
+  assert.throws(() => effect(wrong), /heartbeat-interval/);
+});
+
+test("old authorities that cannot be read stay in force for a member with a certificate", () => {
+  const env = { ETCD_CA_FILE: "none", ETCD_PEER_CA_FILE: "none" };
+  const given = parseFlags(["--cert-file=a", "--peer-cert-file=a"], env);
+  const { clientTls, peerTls } = makeConfig(withoutRefusedLeftovers(given));
+  assert.deepEqual([clientTls.trustedCaFile, peerTls.trustedCaFile], ["none", "none"]);
+});
+
+test("a member founds its cluster among variables that etcd 3.7 ignores, and names each", async () => {
+  const old = {
+    ETCD_ENABLE_V2: "true",
+    ETCD_PROXY: "on",
+    ETCD_DISCOVERY: "http://127.0.0.1:1/token",
+    ETCD_LOG_OUTPUT: join(freshDir(), "no/such/folder"),
+    ETCD_CA_FILE: join(freshDir(), "none"),
+    ETCD_PEER_CA_FILE: join(freshDir(), "none"),
+    ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME: "-1s",
+  };
+  const member = await startMember("quord", { env: { ...old, ETCD_LOG_LEVEL: "warn" } });
+  await member.stop();
+  for (const name of Object.keys(old)) assert.match(member.log(), new RegExp(`"msg":"${name}=`));
+});
+
+test("the flag for v2 discovery is refused only to a member that would found a cluster", async () => {
+  const flags = line("--discovery=http://127.0.0.1:1/token");
+  assert.match(flags.outdated[0]!, /remove it/);
+  const founding = bootstrap(makeConfig(flags), new Logger({ level: "fatal" }));
+  await assert.rejects(founding, /--discovery-endpoints/);
 });
 
 test("no other flag makes quord drop the authorities of --ca-file", () => {

@@ -31,7 +31,10 @@ const gate = (name: GateName): OldFlag => ({
   meaning: (value) => ({ is: "gate", name, isOpen: parseBool(value) }),
 });
 
-const needless = (kind: Kind): OldFlag => ({ kind, meaning: () => NEEDLESS });
+const needless = (kind: Kind, advice = "remove it"): OldFlag => ({
+  kind,
+  meaning: () => ({ is: "needless", advice }),
+});
 
 const removed = (kind: Kind, isHarmless: (value: string) => boolean, advice: string): OldFlag => ({
   kind,
@@ -86,15 +89,15 @@ export const OLD_FLAGS: ReadonlyMap<string, OldFlag> = new Map([
         parseBool(value) ? { is: "flag", name: "log-level", value: "debug" } : NEEDLESS,
     },
     "log-output": renamed("log-outputs", "default"),
-    "log-package-levels": {
-      kind: "string",
-      meaning: () => ({ is: "needless", advice: "the whole log has one level, use --log-level" }),
-    },
+    "log-package-levels": needless("string", "the whole log has one level, use --log-level"),
 
     "enable-v2": removed("bool", (value) => !parseBool(value), NO_V2),
     "experimental-enable-v2v3": removed("string", isEmpty, NO_V2),
-    // Only the founding of a cluster used the URL, and `checkFounding` refuses that.
-    discovery: needless("string"),
+    // Only the founding of a cluster used the URL, and `checkFounding` refuses that to the flag.
+    discovery: needless(
+      "string",
+      "remove it; --initial-cluster names the members of a new cluster",
+    ),
     "discovery-proxy": needless("string"),
     proxy: removed(
       "string",
@@ -119,52 +122,68 @@ const OLD_DEFAULTS: ReadonlyMap<string, string> = new Map<FlagName, string>([
   ["v2-deprecation", "not-yet"],
 ]);
 
+/** An old variable or key that sets its successor. etcd 3.7 starts whatever its value is. */
+export interface Leftover {
+  /** The name of the old flag. */
+  readonly name: string;
+  /** The setting as the operator wrote it. */
+  readonly setting: string;
+  readonly successor: FlagName;
+}
+
 export interface Translation {
   readonly values: Map<FlagName, string>;
-  /** One sentence for each old setting that works. */
+  /** One sentence for each old setting with which the member starts. */
   readonly warnings: string[];
-  /** One sentence for each old setting with which the member must not start. */
+  /** One sentence for each old flag with which the member must not start. */
   readonly problems: string[];
-  /** Whether `--discovery` has a URL. */
+  readonly leftovers: Leftover[];
+  /** Whether the command line gives `--discovery` a URL. */
   readonly hasV2Discovery: boolean;
 }
 
-type Origin = "line" | "variable" | "file";
+/** The settings as they were given, by the names of current and old flags. */
+export interface Given {
+  /** Each value fits the kind of its flag. */
+  readonly values: ReadonlyMap<string, string>;
+  readonly originOf: (name: string) => "line" | "variable" | "file";
+}
 
 /**
- * Turns old and current flags, whose values fit their kinds, into current flags. An old variable or
- * key yields to a successor with another value, because etcd 3.7 starts with such leftovers.
+ * Turns old and current flags into current flags. Only the command line has problems: etcd 3.7
+ * ignores old variables and keys, so one that cannot be followed gets a warning.
  */
-export function translate(
-  given: ReadonlyMap<string, string>,
-  originOf: (name: string) => Origin,
-): Translation {
-  const hasV2Discovery = Boolean(given.get("discovery"));
-  const result: Translation = { values: new Map(), warnings: [], problems: [], hasV2Discovery };
+export function translate({ values: given, originOf }: Given): Translation {
+  const hasV2Discovery = Boolean(given.get("discovery")) && originOf("discovery") === "line";
+  const values = new Map<FlagName, string>();
+  const result: Translation = { values, warnings: [], problems: [], leftovers: [], hasV2Discovery };
   const old = new Map<string, Meaning>();
   for (const [name, value] of given) {
     const meaning =
       OLD_DEFAULTS.get(name) === value ? NEEDLESS : OLD_FLAGS.get(name)?.meaning(value);
-    if (meaning === undefined) result.values.set(name as FlagName, value);
+    if (meaning === undefined) values.set(name as FlagName, value);
     else old.set(name, meaning);
   }
   for (const [name, meaning] of old) {
-    const isVariable = originOf(name) === "variable";
+    const [isLine, isVariable] = [originOf(name) === "line", originOf(name) === "variable"];
     const setting = `${isVariable ? variableOf(name) : `--${name}`}=${given.get(name)}`;
+    const refuse = (what: string, advice: string): void => {
+      if (isLine) result.problems.push(`${setting} ${what}: ${advice}`);
+      else result.warnings.push(`${setting} ${what} and is ignored: ${advice}`);
+    };
     if (meaning.is === "needless") {
       result.warnings.push(`${setting} has no effect any more; ${meaning.advice}`);
     } else if (meaning.is === "refused") {
-      result.problems.push(`${setting} is not supported: ${meaning.advice}`);
+      refuse("is not supported", meaning.advice);
     } else {
-      const { flag, value, conflict } = setSuccessor(result.values, meaning);
-      const successor = `--${flag}=${value}${isVariable ? ` (${variableOf(flag)})` : ""}`;
-      if (conflict === undefined) {
-        result.warnings.push(`${setting} is deprecated; use ${successor}`);
-      } else if (originOf(name) === "line") {
-        result.problems.push(`${setting} contradicts --${flag}: ${conflict}`);
-      } else {
-        result.warnings.push(`${setting} contradicts --${flag} and is ignored: ${conflict}`);
+      const { flag, value, conflict } = setSuccessor(values, meaning);
+      if (conflict !== undefined) {
+        refuse(`contradicts --${flag}`, conflict);
+        continue;
       }
+      const variable = isVariable ? ` (${variableOf(flag)})` : "";
+      result.warnings.push(`${setting} is deprecated; use --${flag}=${value}${variable}`);
+      if (!isLine) result.leftovers.push({ name, setting, successor: flag });
     }
   }
   return result;

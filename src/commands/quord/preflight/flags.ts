@@ -10,6 +10,7 @@ import {
   parseFlags,
   readConfigFile,
   RefusedFlags,
+  withoutRefusedLeftovers,
 } from "../../../server/config/index.ts";
 import { openCredentials } from "../../../server/serve/index.ts";
 import { type Finding, isStop, note, ok, SILENT, stopsOf } from "./findings.ts";
@@ -20,11 +21,12 @@ export async function checkFlags(
   env: NodeJS.ProcessEnv,
 ): Promise<{ config: Config; findings: Finding[] }> {
   const findings: Finding[] = [];
-  const flags = await readFlags(argv, env, findings).catch((error: unknown) => {
+  const given = await readFlags(argv, env, findings).catch((error: unknown) => {
     if (!(error instanceof RefusedFlags)) throw error;
     findings.push(...stopsOf(error));
     return error.others;
   });
+  const flags = withoutRefusedLeftovers(given);
   findings.push(...flagWarnings(flags).map(noteOf));
   logOptions(flags);
   const config = makeConfig(flags, { defaultHost });

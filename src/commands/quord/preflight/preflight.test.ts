@@ -46,7 +46,7 @@ test("old settings are named, and a refused one does not hide the other checks",
   );
   assert.match(
     await check(["--proxy=on"], { ETCD_ENABLE_V2: "true" }),
-    /^1 .*stop +--proxy.*stop +ETCD_ENABLE_V2.*\ndirectory\n/s,
+    /^1 .*stop +--proxy.*note +ETCD_ENABLE_V2.*\ndirectory\n/s,
   );
   assert.match(await check(["--bogus"]), /^1 .*stop .*-bogus/s);
   assert.match(await check(["--help"]), /^0 Usage/);

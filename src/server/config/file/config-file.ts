@@ -9,7 +9,7 @@ import { type Field, findField, type Group, TOP } from "./config-file-fields.ts"
 import { gatesProblem } from "../features.ts";
 import type { FlagName } from "../flag-table.ts";
 import { accept, FlagError, type ParsedFlags } from "../flags.ts";
-import { OLD_FLAGS, translate } from "../old-flags.ts";
+import { OLD_FLAGS } from "../old-flags.ts";
 import { isRecord, kindOf, textOfValue } from "./json-types.ts";
 import { readYaml, type YamlFile } from "./yaml.ts";
 import { YamlError } from "./yaml-text.ts";
@@ -34,14 +34,7 @@ export async function readConfigFile(path: string): Promise<FileFlags> {
   }
   dropEmpty(values);
   checkValues(values);
-  return {
-    ...accept(
-      translate(values, () => "file"),
-      "file",
-    ),
-    unknownKeys,
-    warnings,
-  };
+  return { ...accept({ values, originOf: () => "file" }, "file"), unknownKeys, warnings };
 }
 
 function readBytes(path: string): Uint8Array {
