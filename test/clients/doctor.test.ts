@@ -1,15 +1,15 @@
 /** `quordctl doctor` against real members, in which each finding is provoked. */
 import assert from "node:assert/strict";
-import { spawn, spawnSync } from "node:child_process";
-import { once } from "node:events";
+import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { describe, test, type TestContext } from "node:test";
 import { Client, dial, kv, LASTING_CLIENT } from "../../src/client/core/index.ts";
 import type { Diagnosis } from "../../src/client/doctor/index.ts";
 import { runCtl } from "../../src/commands/quordctl/testkit.ts";
 import { type Kind, peer } from "../lib/binaries.ts";
+import { slowDisk } from "../lib/cluster/disk-faults.ts";
 import { Pki } from "../lib/pki.ts";
-import { endWithUs, freePort, type Member, spawnMember, startMember } from "../lib/processes.ts";
+import { freePort, type Member, spawnMember, startMember } from "../lib/processes.ts";
 import { eventually, until } from "../lib/until.ts";
 import { inWaves } from "../lib/waves.ts";
 
@@ -150,13 +150,9 @@ async function checkAccess(kind: Kind, t: TestContext): Promise<void> {
 async function checkDisk(kind: Kind, t: TestContext): Promise<void> {
   const member = await startMember(kind);
   t.after(() => member.kill());
-  const calls = "fdatasync,fsync,pwrite64,pwritev";
-  const options = ["-f", "-e", `trace=${calls}`, "-e", `inject=${calls}:delay_enter=130000`];
-  const tracer = spawn("strace", [...options, "-o", "/dev/null", "-p", String(member.pid)]);
-  endWithUs(tracer);
-  t.after(() => tracer.kill());
-  const [said] = (await once(tracer.stderr, "data")) as [Buffer];
-  if (!said.includes("attached")) return t.skip(String(said));
+  const heal = await slowDisk(member.pid, 130).catch((error: Error) => t.skip(error.message));
+  if (heal === undefined) return;
+  t.after(heal);
   const put = writer(t, member);
   for (let i = 0; i < 11; i++) await put("a");
   const { verdict, text } = await doctor(member.endpoint);

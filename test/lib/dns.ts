@@ -10,31 +10,44 @@ export type Zone = Readonly<Record<string, readonly string[]>>;
 export interface DnsServer {
   /** Types and names, in the order in which they were asked for. */
   readonly asked: string[];
+  /** Names that fail after so many milliseconds, as if the server that knows them were away. */
+  readonly failing: Map<string, number>;
   readonly port: number;
   close(): void;
 }
 
 const ANSWER = 0x8580;
+const SERVER_FAILURE = 2;
 const NO_SUCH_NAME = 3;
 const HEAD_BYTES = 12;
 
 export async function serveDns(zone: Zone, address: string, port: number = 53): Promise<DnsServer> {
   const socket = createSocket("udp4");
   const asked: string[] = [];
+  const failing = new Map<string, number>();
+  let isOpen = true;
   socket.on("message", (query, from) => {
     const { name, type, end } = questionOf(query);
     asked.push(`${type} ${name}`);
-    const records = zone[`${type} ${name}`] ?? [];
+    const delayMs = failing.get(name);
+    const records = delayMs === undefined ? (zone[`${type} ${name}`] ?? []) : [];
     const isKnown = Object.keys(zone).some((key) => key.endsWith(` ${name}`));
-    const head = numbers(ANSWER | (isKnown ? 0 : NO_SUCH_NAME), 1, records.length, 0, 0);
+    const code = delayMs !== undefined ? SERVER_FAILURE : isKnown ? 0 : NO_SUCH_NAME;
+    const head = numbers(ANSWER | code, 1, records.length, 0, 0);
     const question = query.subarray(HEAD_BYTES, end);
     const answers = records.map((record) => answerOf(type, record));
     const message = Buffer.concat([query.subarray(0, 2), head, question, ...answers]);
-    socket.send(message, from.port, from.address);
+    const send = () => isOpen && socket.send(message, from.port, from.address);
+    if (delayMs === undefined) send();
+    else setTimeout(send, delayMs).unref();
   });
   socket.bind(port, address);
   await once(socket, "listening");
-  return { asked, port: socket.address().port, close: () => socket.close() };
+  const close = () => {
+    isOpen = false;
+    socket.close();
+  };
+  return { asked, failing, port: socket.address().port, close };
 }
 
 /** Each in two bytes. */

@@ -14,6 +14,7 @@ export const SYSTEM_PROGRAMS = {
   nginx: "nginx-light",
   prometheus: "prometheus",
   python3: "python3",
+  strace: "strace",
 } as const;
 
 export type SystemProgram = keyof typeof SYSTEM_PROGRAMS;

@@ -4,8 +4,6 @@
  *
  *   npm run suite -- faults [--rounds 2] [--seed N] [--only REGEXP]
  */
-import { execFileSync, spawn } from "node:child_process";
-import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -13,16 +11,10 @@ import { parseArgs } from "node:util";
 import { Prng } from "../../../src/common/base/index.ts";
 import { History } from "../crash/history.ts";
 import { Load, type Write } from "../crash/load.ts";
-import { EXIT_SKIPPED } from "../../lib/binaries.ts";
+import { inject, SYNCS, WRITES } from "../../lib/cluster/disk-faults.ts";
 import { Client } from "../../lib/grpc.ts";
-import {
-  dropDir,
-  endWithUs,
-  freePort,
-  freshDir,
-  startMember,
-  type Member,
-} from "../../lib/processes.ts";
+import { dropDir, freePort, freshDir, startMember, type Member } from "../../lib/processes.ts";
+import { needProgram } from "../../lib/system-programs.ts";
 
 interface Fault {
   readonly name: string;
@@ -34,8 +26,6 @@ interface Fault {
   readonly paddingBytes?: number;
 }
 
-const WRITES = "pwrite64,pwritev,pwritev2";
-const SYNCS = "fsync,fdatasync,sync_file_range";
 const RENAMES = "rename,renameat,renameat2";
 const SIZES = "ftruncate,fallocate";
 const LARGE = { paddingBytes: 24_000 };
@@ -56,25 +46,6 @@ const FAULTS: readonly Fault[] = [
 const FLAGS = ["--snapshot-count", "300"];
 const CALM_MS = 300;
 const FAULTY_MS = 4_000;
-
-/** Makes calls of a running server fail until it is ended. */
-async function inject(pid: number, fault: Fault, when: string, record: string) {
-  const injection = `inject=${fault.calls}:error=${fault.error}:when=${when}`;
-  const args = ["-f", "-p", `${pid}`, "-e", `trace=${fault.calls}`, "-e", injection, "-o", record];
-  const strace = spawn("strace", args, { stdio: ["ignore", "ignore", "pipe"] });
-  endWithUs(strace);
-  const closed = once(strace, "close");
-  const [said] = (await Promise.race([once(strace.stderr, "data"), closed])) as [unknown];
-  if (!`${said}`.includes("attached")) throw new Error(`strace: ${said}`);
-  return {
-    /** Ends the faults. Returns how many calls failed. */
-    async end(): Promise<number> {
-      strace.kill("SIGINT");
-      await closed;
-      return readFileSync(record, "utf8").split("(INJECTED)").length - 1;
-    },
-  };
-}
 
 async function underLoad(
   member: Member,
@@ -102,10 +73,12 @@ async function tryOut(fault: Fault, prng: Prng, round: number): Promise<string> 
   await underLoad(member, { prng, writes, round: 0 }, CALM_MS);
   // Strace counts calls for each thread by itself.
   const when = `${1 + prng.below(fault.afterMax)}${round % 2 === 0 ? "+" : ""}`;
-  const faults = await inject(member.pid, fault, when, join(parent, "strace"));
+  const [effect, record] = [`error=${fault.error}:when=${when}`, join(parent, "strace")];
+  const heal = await inject(member.pid, { calls: fault.calls, effect, record });
   await underLoad(member, { prng, writes, round: 1, paddingBytes }, FAULTY_MS);
   const ended = (await Promise.race([member.exited, sleep(500)])) !== undefined;
-  const failed = await faults.end();
+  await heal();
+  const failed = readFileSync(record, "utf8").split("(INJECTED)").length - 1;
   await member.kill();
 
   const again = await startMember("quord", options);
@@ -121,15 +94,6 @@ async function tryOut(fault: Fault, prng: Prng, round: number): Promise<string> 
   return `call ${when}: ${failed} failed, the server ${fate}; ${acknowledged} acknowledged writes`;
 }
 
-function straceWorks(): boolean {
-  try {
-    execFileSync("strace", ["-V"], { stdio: "ignore" });
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 async function main(): Promise<number> {
   const { values } = parseArgs({
     options: {
@@ -138,10 +102,7 @@ async function main(): Promise<number> {
       only: { type: "string", default: "" },
     },
   });
-  if (!straceWorks()) {
-    console.log("skipped: strace not found");
-    return EXIT_SKIPPED;
-  }
+  needProgram("strace");
   const prng = new Prng(Number(values.seed));
   const faults = FAULTS.filter(({ name }) => new RegExp(values.only).test(name));
   let failed = 0;

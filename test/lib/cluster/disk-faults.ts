@@ -1,0 +1,49 @@
+/** Faults of the disk of a running process, which strace injects into its system calls. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { endWithUs } from "../processes.ts";
+
+export const WRITES = "pwrite64,pwritev,pwritev2";
+export const SYNCS = "fsync,fdatasync,sync_file_range";
+
+/** No test waits for so long. */
+const HANG_MS = 3_600_000;
+
+/** Ends a fault: the calls that wait go on. It may be called again, and after the process ended. */
+export type Heal = () => Promise<void>;
+
+export interface Injection {
+  /** Names of system calls, with commas between them. */
+  readonly calls: string;
+  /** What strace does to each of them, in the words of its option `inject`: `error=EIO:when=3`. */
+  readonly effect: string;
+  /** The file to which strace writes a line for each of these calls. */
+  readonly record?: string;
+}
+
+/** Resolves when the fault is in force for all threads. Rejects if strace cannot attach. */
+export async function inject(pid: number, injection: Injection): Promise<Heal> {
+  const { calls, effect, record = "/dev/null" } = injection;
+  const options = ["-f", "-o", record, "-e", `trace=${calls}`, "-e", `inject=${calls}:${effect}`];
+  const strace = spawn("strace", [...options, "-p", `${pid}`], {
+    stdio: ["ignore", "ignore", "pipe"],
+  });
+  endWithUs(strace);
+  const closed = once(strace, "close");
+  const [said] = (await Promise.race([once(strace.stderr, "data"), closed])) as [unknown];
+  if (!`${said}`.includes("attached")) throw new Error(`strace: ${said}`);
+  return async () => {
+    strace.kill("SIGINT");
+    await closed;
+  };
+}
+
+/** Each write and each sync of a file begins so many milliseconds late. */
+export function slowDisk(pid: number, delayMs: number): Promise<Heal> {
+  return inject(pid, { calls: `${WRITES},${SYNCS}`, effect: `delay_enter=${delayMs}ms` });
+}
+
+/** No write and no sync of a file returns until the disk is healed. Reads go on. */
+export function hangDisk(pid: number): Promise<Heal> {
+  return slowDisk(pid, HANG_MS);
+}
