@@ -129,6 +129,16 @@ test("a write carried out twice is told, answered or not", () => {
   assert.match(violations([put("a", "1")], log), /carried out twice/);
 });
 
+test("a transaction without an answer that took both of its branches is told", () => {
+  const txn = call({
+    kind: "txn",
+    compares: [{ key: "a", modRevision: 0 }],
+    success: [{ kind: "put", key: "a", value: "1" }],
+    failure: [{ kind: "put", key: "b", value: "2" }],
+  });
+  assert.match(violations([txn], watch(pair("a", "1", 2), pair("b", "2", 3))), /carried out twice/);
+});
+
 test("a change that nobody asked for is told", () => {
   assert.match(violations([], watch(pair("a", "1", 2))), /nobody asked/);
 });

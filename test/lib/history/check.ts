@@ -140,18 +140,18 @@ class Check {
   #unanswered(changes: readonly Change[]): Operation | undefined {
     for (const { pair } of changes) {
       const sender = pair === undefined ? undefined : this.#senders.get(pair.value);
-      if (sender !== undefined) return this.#once(sender, pair!.value);
+      if (sender !== undefined) return this.#once(sender);
     }
     if (changes.some(({ pair }) => pair !== undefined)) return undefined;
     const at = this.#lostDeletes.findIndex((operation) => this.#fits(operation, changes));
     return at < 0 ? undefined : this.#lostDeletes.splice(at, 1)[0];
   }
 
-  readonly #seen = new Set<string>();
+  readonly #seen = new Set<Operation>();
 
-  #once(operation: Operation, value: string): Operation {
-    if (this.#seen.has(value)) this.#say(`carried out twice: ${show(operation)}`);
-    this.#seen.add(value);
+  #once(operation: Operation): Operation {
+    if (this.#seen.has(operation)) this.#say(`carried out twice: ${show(operation)}`);
+    this.#seen.add(operation);
     return operation;
   }
 
