@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import type { IncomingMessage } from "node:http";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
+import { text } from "node:stream/consumers";
 import type { Shell } from "./shell.ts";
 
 const profile = (...usages: string[]): object => ({
@@ -10,12 +11,15 @@ const profile = (...usages: string[]): object => ({
 });
 const PROFILES = { member: profile("server auth", "client auth"), client: profile("client auth") };
 
-/** Has cfssl make `NAME.pem` and `NAME-key.pem` for `ca`, `server`, `peer` and `client`. */
-export async function makeCertificates(shell: Shell): Promise<void> {
+/**
+ * Has cfssl make `NAME.pem` and `NAME-key.pem` for `ca`, `server`, `peer` and `client`. Those of
+ * members are valid for this machine and for `hosts`.
+ */
+export async function makeCertificates(shell: Shell, hosts: readonly string[] = []): Promise<void> {
   const signing = { default: { expiry: "8760h" }, profiles: PROFILES };
   writeFileSync(join(shell.dir, "ca-config.json"), JSON.stringify({ signing }));
   const signed = "-ca=ca.pem -ca-key=ca-key.pem -config=ca-config.json";
-  const member = `${signed} -profile=member -hostname=localhost,127.0.0.1`;
+  const member = `${signed} -profile=member -hostname=${["localhost", "127.0.0.1", ...hosts]}`;
   const recipes = {
     ca: "-initca",
     server: member,
@@ -44,8 +48,9 @@ export function httpsTo(port: number, { dir }: Shell): Send {
     new Promise((resolve, reject) => {
       request({ host: "127.0.0.1", port, method, path, agent, headers }, (response) => {
         if (response.statusCode! < 300) return resolve(response);
-        response.resume();
-        reject(new Error(`${method} ${path}: ${response.statusCode}`));
+        const refuse = (said: string) =>
+          reject(new Error(`${method} ${path}: ${response.statusCode} ${said}`));
+        text(response).then(refuse, reject);
       })
         .on("error", reject)
         .end(JSON.stringify(body));

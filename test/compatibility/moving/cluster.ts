@@ -166,7 +166,11 @@ export class Cluster {
 }
 
 /** Calls a method of the member's JSON API. */
-export async function call<T>({ send }: Member, method: string, request: object = {}): Promise<T> {
+export async function call<T>(
+  { send }: Pick<Member, "send">,
+  method: string,
+  request: object = {},
+): Promise<T> {
   return (await json(await send("POST", `/v3/${method}`, request))) as T;
 }
 

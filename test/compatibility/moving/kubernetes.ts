@@ -20,9 +20,20 @@ interface ConfigMap {
   readonly metadata: { readonly name: string; readonly resourceVersion: string };
 }
 
+/** One request of a writer. Times are values of `performance.now()`. */
+export interface Write {
+  readonly calledAt: number;
+  readonly endedAt: number;
+  /** What kube-apiserver answered, unless it acknowledged the write. */
+  readonly failure: string | undefined;
+}
+
 /** A kube-apiserver, with clients that create, update, delete and watch ConfigMaps. */
 export class Kubernetes {
-  readonly figures = { acknowledged: 0, failed: 0, slowestMs: 0 };
+  /** In the order in which they ended. */
+  readonly writes: Write[] = [];
+  /** Each new object gets a value of so many bytes. */
+  paddingBytes = 0;
   /** The last acknowledged revision of each object; undefined for a deleted object. */
   readonly #expected = new Map<string, string | undefined>();
   /** The revisions of all events of one watch, which is never opened again. */
@@ -49,6 +60,12 @@ export class Kubernetes {
     this.#send = httpsTo(port, shell);
   }
 
+  get figures(): { acknowledged: number; failed: number; slowestMs: number } {
+    const failed = this.writes.filter(({ failure }) => failure !== undefined).length;
+    const slowestMs = Math.max(0, ...this.writes.map((write) => write.endedAt - write.calledAt));
+    return { acknowledged: this.writes.length - failed, failed, slowestMs: Math.round(slowestMs) };
+  }
+
   async startClients(): Promise<void> {
     for (const path of ["/readyz", "/api/v1/namespaces/default"])
       await eventually(() => this.#send("GET", path).then(text));
@@ -60,7 +77,7 @@ export class Kubernetes {
   }
 
   /** Writes go on, and each member and the watch have all that were acknowledged so far. */
-  async assertNothingLost(members: readonly Member[]): Promise<void> {
+  async assertNothingLost(members: readonly Pick<Member, "name" | "send">[]): Promise<void> {
     const goal = this.figures.acknowledged + 50;
     await eventually(() => assert.ok(this.figures.acknowledged >= goal, "the writes have stopped"));
     const expected = [...this.#expected];
@@ -86,32 +103,34 @@ export class Kubernetes {
   async #keepWriting(writer: string): Promise<void> {
     for (let i = 0; !this.#isStopped; i++) {
       const name = `${writer}-${i}`;
+      const created = { metadata: { name }, data: { padding: "x".repeat(this.paddingBytes) } };
       try {
-        let object: ConfigMap | undefined = await this.#write("POST", "", { metadata: { name } });
+        let object: ConfigMap | undefined = await this.#write("POST", "", created);
         if (i % 3 === 1)
-          object = await this.#write("PUT", `/${name}`, { ...object, data: { name } });
+          object = await this.#write("PUT", `/${name}`, {
+            ...object,
+            data: { ...created.data, name },
+          });
         if (i % 3 === 2) object = await this.#write("DELETE", `/${name}`).then(() => undefined);
         this.#expected.set(name, object?.metadata.resourceVersion);
       } catch (error) {
         // After 404 or 409 the acknowledged creation is gone. After others the state is unknown.
-        assert.doesNotMatch((error as Error).message, /^(PUT|DELETE) .*: 40[49]$/);
-        this.figures.failed++;
+        assert.doesNotMatch((error as Error).message, /^(PUT|DELETE) .*: 40[49] /);
       }
     }
   }
 
   async #write(method: string, path: string, body?: object): Promise<ConfigMap> {
     await sleep(PAUSE_MS);
-    const started = performance.now();
+    const calledAt = performance.now();
+    let failure: string | undefined;
     try {
-      const object = await json(await this.#send(method, CONFIG_MAPS + path, body));
-      this.figures.acknowledged++;
-      return object as ConfigMap;
+      return (await json(await this.#send(method, CONFIG_MAPS + path, body))) as ConfigMap;
+    } catch (error) {
+      failure = (error as Error).message;
+      throw error;
     } finally {
-      this.figures.slowestMs = Math.max(
-        this.figures.slowestMs,
-        Math.round(performance.now() - started),
-      );
+      this.writes.push({ calledAt, endedAt: performance.now(), failure });
     }
   }
 }

@@ -103,7 +103,10 @@ export class Load {
   async #send(): Promise<void> {
     const seat = this.#choose();
     if (seat === undefined) return;
-    await this.perform(seat, this.#options.isPutsOnly === true ? this.#put() : this.#draw());
+    const request = this.#options.isPutsOnly === true ? this.#put() : this.#draw();
+    const { answer } = await this.perform(seat, request);
+    // The load revokes its leases, so it keeps only those that it has granted itself.
+    if (request.kind === "grant" && answer !== undefined) this.#leases.push(request.lease);
   }
 
   /** Few ask a member that is only just starting: clients go around those that do not answer. */
@@ -124,7 +127,8 @@ export class Load {
     this.#open--;
     operation.endedAt = performance.now();
     if ("failure" in outcome) {
-      this.#failed(kindOf(outcome.failure), seat);
+      operation.failure = kindOf(outcome.failure);
+      this.#failed(operation.failure, seat);
       operation.isVoid = isVoid(outcome.failure);
       if (/lease not found/.test(outcome.failure.text)) this.#forgetLease(request);
       return operation;
@@ -138,7 +142,6 @@ export class Load {
     this.revision = Math.max(this.revision, answer!.revision);
     if (request.kind === "put" || request.kind === "txn") this.acknowledgedAt.push(endedAt!);
     if (request.kind === "put") this.#known.set(request.key, answer!.revision);
-    if (request.kind === "grant") this.#leases.push(request.lease);
     if (request.kind === "renew" && answer!.ttlSeconds! <= 0) this.#forgetLease(request);
   }
 
@@ -260,7 +263,7 @@ export function kindOf({ code, text }: Failure): string {
   return `${code} ${plain.slice(0, 120)}`;
 }
 
-/** Refusals that are made before anything is proposed. */
+/** Refusals that promise that the request is not carried out, now or later. */
 function isVoid({ text }: Failure): boolean {
-  return /too many requests|not supported for learner|lease not found/.test(text);
+  return /too many requests|for learner|lease not found|no leader|proposal dropped/.test(text);
 }

@@ -13,6 +13,7 @@ import { Cluster as ClusterApi, KV, Maintenance, type StatusResponse } from "../
 export type Program =
   | "quord"
   | "quord-349ef9c"
+  | "quord-41e0e260"
   | "etcd"
   | "etcd-3.6"
   | "etcd-3.5"
@@ -34,6 +35,8 @@ export interface SeatOptions {
   readonly flags: readonly string[];
   /** A second URL for clients, with TLS. `flags` name the certificates. */
   readonly secureUrl?: string | undefined;
+  /** The name by which the other members know it, in place of its address. */
+  readonly host?: string | undefined;
   /** Where it lives, when not on loopback. */
   readonly place?: Place | undefined;
   /** The port that the others are told, where something stands between: from the real one. */
@@ -55,7 +58,8 @@ export interface Birth {
 
 export function pathOf(program: Program): string | undefined {
   if (program === "quord" || program === "etcd") return serverProgram(program);
-  if (program === "quord-349ef9c") return join(earlierQuord("349ef9c"), "quord");
+  if (program === "quord-349ef9c" || program === "quord-41e0e260")
+    return join(earlierQuord(program.slice("quord-".length)), "quord");
   if (program === "etcd-3.5" || program === "etcd-3.6") return peer(program);
   return join(debianEtcd(DEBIAN[program]), "etcd");
 }
@@ -109,7 +113,7 @@ export class Seat {
   }
 
   get peerUrl(): string {
-    return `http://${this.address}:${this.advertisedPeerPort}`;
+    return `http://${this.#options.host ?? this.address}:${this.advertisedPeerPort}`;
   }
 
   get pid(): number {

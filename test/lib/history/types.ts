@@ -74,6 +74,8 @@ export interface Operation {
   readonly request: Request;
   endedAt?: number;
   answer?: Answer;
+  /** The error of the call, for reports. */
+  failure?: string;
   /** Refused in a way that says it was not, and never will be, carried out. */
   isVoid?: boolean;
 }

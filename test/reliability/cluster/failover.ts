@@ -1,159 +1,199 @@
 /**
- * The leader of three is taken away under load, again and again, in three ways: kill -9, SIGSTOP
- * for five seconds, and a clean stop. How long does no write get acknowledged? Compared with real
- * etcd in the same run; and nothing may be lost.
+ * How long does a call through a healthy member wait when the leader is lost? A cluster of etcd and
+ * one of quord meet each fault in turn. No write and no renewed lease may be lost. The last scenes
+ * have no member to give up on, and count the elections.
  *
- *   npm run suite -- failover [--quick] [--kills 50] [--pauses 50] [--stops 50] [--rate 400]
- *                       [--only etcd|quord]
+ *   npm run suite -- failover [--trials 10] [--only etcd|quord] [--rate 100] [--seed N] [--quick]
+ *       [--faults kill,stop,pause,cut,disk,follower-disk,busy,slow-disks,slower-disks]
+ *       [--kills N] [--stops N] [--pauses N]
+ *
+ * `--quick` makes two trials of each fault, and no time decides: the callers only have to be served
+ * again while the fault lasts.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { quantile } from "../../lib/figures.ts";
-import { Cluster } from "../../lib/cluster/cluster.ts";
 import { blame, readArguments, runCommand, say } from "../../lib/cluster/command.ts";
-import { Load } from "../../lib/cluster/load.ts";
-import type { Program, Seat } from "../../lib/cluster/seat.ts";
-import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
+import { slowDisk } from "../../lib/cluster/disk-faults.ts";
+import type { Program } from "../../lib/cluster/seat.ts";
+import { median, quantile } from "../../lib/figures.ts";
+import { CALL_KINDS, type Call, Callers } from "./callers.ts";
+import { FAULTS, type Fault, needFaults, type Outcome, Trials } from "./trials.ts";
 
-/** The default of both; goals are told in it. */
-const ELECTION_MS = 1_000;
-const PAUSE_MS = 5_000;
-/** Kept calm before, and looked at after, a leader goes. */
-const CALM_MS = 700;
-const LOOK_MS = 4_000;
-/** How many in a row before the other program has its turn. */
-const BLOCK = 10;
-
-type Fault = "kill" | "pause" | "stop";
-
-const FAULTS: Readonly<Record<Fault, string>> = {
-  kill: "kill -9 of the leader",
-  pause: "SIGSTOP of the leader for 5 s",
-  stop: "clean stop of the leader",
+/** No call may wait longer, in nine of ten trials. */
+const GOAL_MS: Readonly<Record<Fault, number>> = {
+  kill: 1_000,
+  stop: 1_000,
+  pause: 3_000,
+  cut: 3_000,
+  disk: 3_000,
+  "follower-disk": 1_000,
 };
 
-const args = readArguments(["kills", "pauses", "stops", "rate", "only"]);
-const perSecond = args.number("rate", { full: 400, quick: 300 });
-const counts: Readonly<Record<Fault, number>> = {
-  kill: args.number("kills", { full: 50, quick: 2 }),
-  pause: args.number("pauses", { full: 50, quick: 1 }),
-  stop: args.number("stops", { full: 50, quick: 1 }),
+/** A fault outlasts a lease, so that the sick leader comes back to leases that it takes for dead. */
+const TIMED = { leaseTtlSeconds: 5, faultMsMin: 5_500, faultMsMax: 10_000 };
+const COUNTED = { leaseTtlSeconds: 600, faultMsMin: 3_000, faultMsMax: 120_000 };
+
+/** A trial of quord begins so long after that of etcd, whose election is over by then. */
+const TURN_MS = 2_000;
+
+/** All members are equally well, so an election helps nobody. */
+interface Strain {
+  readonly name: string;
+  readonly seconds: number;
+  /** For each write and sync of each member. Without it the members get all they can take. */
+  readonly diskMs?: number;
+  readonly electionsMax: number;
+}
+
+const STRAINS: Readonly<Record<string, Strain>> = {
+  busy: { name: "a busy cluster", seconds: 8, electionsMax: 0 },
+  "slow-disks": { name: "disks of 300 ms", seconds: 12, diskMs: 300, electionsMax: 0 },
+  // Each member may try once whether it does better.
+  "slower-disks": { name: "disks of 1.5 s", seconds: 30, diskMs: 1_500, electionsMax: 3 },
 };
 
-/** One fault, and what it takes to be whole again. Returns the longest gap in milliseconds. */
-async function strike(cluster: Cluster, load: Load, fault: Fault): Promise<number> {
-  const leader = await cluster.leader();
-  const from = performance.now();
-  const recovered = await take(leader, fault);
-  await sleep(Math.max(0, LOOK_MS - (performance.now() - from)));
-  const until = performance.now();
-  if (!leader.isRunning) leader.start(leader.program);
-  await recovered;
-  await cluster.serving();
-  await cluster.leader();
-  return longestGap(load.acknowledgedAt, from, until);
+/** Of each kind at each member, in the busy cluster. */
+const BUSY_CALLERS = 8;
+
+const args = readArguments(["trials", "faults", "kills", "pauses", "stops", "rate", "only"]);
+const { seed } = args;
+const perSecond = args.number("rate", { full: 100, quick: 100 });
+
+function trialsOf(fault: Fault): number {
+  const usual = args.number("trials", { full: fault === "follower-disk" ? 2 : 10, quick: 2 });
+  return args.number(`${fault}s`, { full: usual, quick: usual });
 }
 
-/** Takes the leader away, and says when it may be brought back. */
-async function take(leader: Seat, fault: Fault): Promise<void> {
-  if (fault === "kill") return leader.kill();
-  if (fault === "stop") return leader.stop();
-  leader.pause();
-  await sleep(PAUSE_MS);
-  leader.resume();
-}
-
-/** The longest time between two acknowledgements that ended between two moments. */
-function longestGap(acknowledgedAt: readonly number[], from: number, until: number): number {
-  let longest = 0;
-  let before = from;
-  for (let i = acknowledgedAt.length - 1; i >= 0; i--) {
-    if (acknowledgedAt[i]! <= from) {
-      before = acknowledgedAt[i]!;
-      break;
-    }
-  }
-  for (const at of acknowledgedAt) {
-    if (at <= before) continue;
-    longest = Math.max(longest, Math.min(at, until) - before);
-    before = at;
-    if (at > until) return longest;
-  }
-  return Math.max(longest, until - before);
-}
-
-/** A cluster meets a number of faults. */
-async function block(program: Program, fault: Fault, count: number, gaps: number[]) {
-  const cluster = await Cluster.start({ programs: [program, program, program] });
-  const load = new Load({
-    seats: () => cluster.running(),
-    seed: args.seed + gaps.length,
-    perSecond,
-  });
-  load.start();
-  for (let number = 0; number < count; number++) {
-    await sleep(CALM_MS);
-    gaps.push(await strike(cluster, load, fault));
-  }
-  await equalHashes(cluster);
-  const problems = await judge(cluster, load);
-  await cluster.stop();
-  return blame(
-    [program],
-    problems.map((problem) => `${program}, ${FAULTS[fault]}: ${problem}`),
-  );
-}
-
-/** Both programs in turn. */
+/** One cluster of each program meets the fault again and again. */
 async function series(fault: Fault, programs: readonly Program[]): Promise<string[]> {
-  const problems: string[] = [];
-  const gaps = new Map<Program, number[]>(programs.map((program) => [program, []]));
-  for (let done = 0; done < counts[fault]; done += BLOCK) {
-    const count = Math.min(BLOCK, counts[fault] - done);
-    for (const program of done % (2 * BLOCK) === 0 ? programs : programs.toReversed()) {
-      problems.push(...(await block(program, fault, count, gaps.get(program)!)));
-    }
-  }
-  for (const program of programs) {
-    say(`${FAULTS[fault]}: ${program}: ${describe(gaps.get(program)!)}`);
-  }
-  const ours = gaps.get("quord");
-  return ours === undefined ? problems : [...problems, ...goals(fault, ours, gaps.get("etcd"))];
-}
-
-function describe(gaps: readonly number[]): string {
-  const at = (part: number) => quantile(gaps, part).toFixed(0);
-  const inTime = gaps.filter((gap) => gap <= 2.5 * ELECTION_MS).length;
-  return (
-    `${gaps.length} gaps, median ${at(0.5)}, 90 % ${at(0.9)}, ` +
-    `longest ${at(1)} ms; ${inTime} within 2.5 election timeouts`
+  const options = { seed, perSecond, mayCut: fault === "cut" };
+  const sides = await Promise.all(
+    programs.map(async (program) => {
+      const trials = await Trials.start([program, program, program], options);
+      return { program, trials, term: await trials.term(), outcomes: [] as Outcome[] };
+    }),
   );
-}
-
-function goals(fault: Fault, ours: readonly number[], etcds: readonly number[] = []): string[] {
+  for (let number = 0; number < trialsOf(fault); number++) {
+    const round = sides.map(async ({ trials, outcomes }, turn) => {
+      await sleep(turn * TURN_MS);
+      outcomes.push(await trial(trials, fault, number));
+    });
+    await Promise.all(round);
+  }
   const problems: string[] = [];
-  const enough = counts[fault] >= 20;
-  const late = ours.filter((gap) => gap > 2.5 * ELECTION_MS).length;
-  // 48 of 50.
-  if (late > Math.max(1, ours.length * 0.04))
-    problems.push(`${late} gaps of ${FAULTS[fault]} too long`);
-  const mine = quantile(ours, 0.5);
-  const theirs = etcds.length > 0 ? quantile(etcds, 0.5) : Infinity;
-  // Few gaps say nothing about which median is the lower.
-  if (enough && mine > theirs)
-    problems.push(`${FAULTS[fault]}: median ${mine} above etcd's ${theirs}`);
-  if (fault === "stop" && Math.max(...ours) > (enough ? 500 : ELECTION_MS)) {
-    problems.push(`a gap of ${Math.max(...ours).toFixed(0)} ms at a clean stop`);
+  for (const { program, trials, term, outcomes } of sides) {
+    report(`${FAULTS[fault]}, ${program}`, outcomes);
+    for (const [kind, count] of trials.load.failures) say(`    all members: ${count} x ${kind}`);
+    const found = program === "quord" ? missedGoals(fault, outcomes) : [];
+    if (fault === "follower-disk" && !args.isQuick && (await trials.term()) > term)
+      found.push("there was an election");
+    found.push(...(await trials.end()));
+    if (found.length > 0) trials.keepLogs();
+    problems.push(...blame([program], found).map((problem) => `${FAULTS[fault]}: ${problem}`));
   }
   return problems;
 }
 
+async function trial(trials: Trials, fault: Fault, number: number): Promise<Outcome> {
+  const leader = await trials.cluster.leader();
+  const follower = trials.cluster.seats.find((seat) => seat !== leader)!;
+  const plan = { fault, number, ...(args.isQuick ? COUNTED : TIMED) };
+  return trials.run(fault === "follower-disk" ? follower : leader, plan);
+}
+
+const slowestOf = (calls: readonly Call[]): Call =>
+  calls.reduce((slowest, call) => (call.tookMs > slowest.tookMs ? call : slowest));
+const longestUnserved = (calls: readonly Call[]): number =>
+  calls.reduce((longest, { unservedMs }) => Math.max(longest, unservedMs), 0);
+
+/** The worst of each trial, and of these the median and the highest. */
+function report(title: string, outcomes: readonly Outcome[]): void {
+  const spread = (each: readonly number[]) =>
+    `${median(each).toFixed(0)} / ${quantile(each, 1).toFixed(0)}`.padStart(14);
+  const line = (name: string, trials: readonly (readonly Call[])[]) => {
+    const slowest = spread(trials.map((calls) => slowestOf(calls).tookMs));
+    const errors = trials.flat().filter(({ failure }) => failure !== undefined).length;
+    const unserved = spread(trials.map(longestUnserved));
+    say(`    ${name.padEnd(13)} call${slowest}   until success${unserved}   ${errors} errors`);
+  };
+  const lost = outcomes.reduce((sum, { lostLeases }) => sum + lostLeases, 0);
+  const trials = outcomes.map(({ calls }) => calls);
+  const each = trials.map((calls) => slowestOf(calls).tookMs.toFixed(0));
+  say(`${title}: ${lost} leases lost; the slowest call of each trial, in ms: ${each.join(" ")}`);
+  line("median / max", trials);
+  for (const kind of CALL_KINDS) {
+    const ofKind = trials.map((calls) => calls.filter((call) => call.kind === kind));
+    line(kind, ofKind);
+  }
+}
+
+function missedGoals(fault: Fault, outcomes: readonly Outcome[]): string[] {
+  const problems: string[] = [];
+  const late: string[] = [];
+  for (const [number, { calls, faultAt, isServed, lostLeases }] of outcomes.entries()) {
+    if (lostLeases > 0) problems.push(`trial ${number}: ${lostLeases} renewed leases were lost`);
+    if (!isServed) problems.push(`trial ${number}: callers were not served while the fault lasted`);
+    const { kind, through, calledAt, tookMs, failure = "success" } = slowestOf(calls);
+    if (tookMs <= GOAL_MS[fault] || args.isQuick) continue;
+    const what = `${kind} through ${through.name}, ${(calledAt - faultAt).toFixed(0)} ms into the fault`;
+    late.push(`trial ${number}: ${what}, took ${tookMs.toFixed(0)} ms: ${failure}`);
+  }
+  for (const text of late) say(`    late: ${text}`);
+  if (late.length > outcomes.length / 10)
+    problems.push(
+      `calls above ${GOAL_MS[fault]} ms in ${late.length} of ${outcomes.length} trials`,
+    );
+  return problems;
+}
+
+async function endure(strain: Strain, program: Program): Promise<string[]> {
+  const { name, seconds, diskMs, electionsMax } = strain;
+  const options = { seed, perSecond, mayCut: false };
+  const trials = await Trials.start([program, program, program], options);
+  const { cluster, load } = trials;
+  const term = await trials.term();
+  const callers = await Callers.open(load, cluster.seats, TIMED.leaseTtlSeconds);
+  callers.isRushing = diskMs === undefined;
+  for (let i = 0; i < (callers.isRushing ? BUSY_CALLERS : 1); i++) callers.start(CALL_KINDS);
+  const heals =
+    diskMs === undefined
+      ? []
+      : await Promise.all(cluster.seats.map(({ pid }) => slowDisk(pid, diskMs)));
+  await sleep(seconds * 500);
+  const before = load.acknowledgedAt.length;
+  await sleep(seconds * 500);
+  const writes = load.acknowledgedAt.length - before;
+  await Promise.all(heals.map((heal) => heal()));
+  await cluster.serving();
+  const lost = await callers.stop();
+  const elections = (await trials.term()) - term;
+  const slowest = slowestOf(callers.calls).tookMs.toFixed(0);
+  say(
+    `${name}, ${program}: ${elections} elections in ${seconds} s, ${writes} writes in the second ` +
+      `half, ${lost} leases lost, slowest call ${slowest} ms`,
+  );
+  const problems: string[] = [];
+  if (elections > electionsMax) problems.push(`${elections} elections`);
+  if (writes === 0) problems.push("no write was acknowledged in the second half");
+  if (lost > 0) problems.push(`${lost} renewed leases were lost`);
+  problems.push(...(await trials.end()));
+  if (problems.length > 0) trials.keepLogs();
+  return blame([program], problems).map((problem) => `${name}: ${problem}`);
+}
+
 async function main(): Promise<string[]> {
-  say(`seed ${args.seed}`);
   const only = args.text("only") as Program | undefined;
   const programs: readonly Program[] = only === undefined ? ["etcd", "quord"] : [only];
+  const known = Object.keys({ ...FAULTS, ...STRAINS });
+  const names = args.text("faults")?.split(",") ?? (args.isQuick ? Object.keys(FAULTS) : known);
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined) return [`there is no fault "${unknown}", only ${known.join(", ")}`];
+  needFaults(names);
+  say(`seed ${seed}`);
   const problems: string[] = [];
-  for (const fault of ["kill", "pause", "stop"] as const) {
-    if (counts[fault] > 0) problems.push(...(await series(fault, programs)));
+  for (const name of names) {
+    const [strain, fault] = [STRAINS[name], name as Fault];
+    if (strain !== undefined) problems.push(...(await endure(strain, only ?? "quord")));
+    else if (trialsOf(fault) > 0) problems.push(...(await series(fault, programs)));
   }
   return problems;
 }

@@ -1,0 +1,149 @@
+/** Three members under load, one of which meets a fault while callers use the two others. */
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Cluster } from "../../lib/cluster/cluster.ts";
+import { say, skip } from "../../lib/cluster/command.ts";
+import { hangDisk, type Heal } from "../../lib/cluster/disk-faults.ts";
+import { Load } from "../../lib/cluster/load.ts";
+import { hasNamespaces, Network } from "../../lib/cluster/network.ts";
+import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import { judge } from "../../lib/cluster/verdict.ts";
+import { needProgram } from "../../lib/system-programs.ts";
+import { CALL_KINDS, type Call, Callers, type CallKind } from "./callers.ts";
+
+export const FAULTS = {
+  kill: "kill -9 of the leader",
+  stop: "SIGTERM of the leader",
+  pause: "pause of the leader",
+  cut: "cut of the leader",
+  disk: "hung disk of the leader",
+  "follower-disk": "hung disk of a follower",
+} as const;
+
+export type Fault = keyof typeof FAULTS;
+
+/** Callers are at work for so long before a fault, and after the member is back. */
+const CALM_MS = 300;
+/** Callers make no pause for so long before a fault and after its start. */
+const RUSH_MS = 150;
+
+export interface Plan {
+  readonly fault: Fault;
+  /** Trials with an odd number send no large put before the fault has begun. */
+  readonly number: number;
+  readonly leaseTtlSeconds: number;
+  /** A pause, a cut or a hang lasts at least so long. */
+  readonly faultMsMin: number;
+  /** Each fault lasts until all callers are served again, but no longer than this. */
+  readonly faultMsMax: number;
+}
+
+export interface Outcome {
+  /** `performance.now()` at the start of the fault. */
+  readonly faultAt: number;
+  /** The calls through the healthy members, until after the return of the sick one. */
+  readonly calls: readonly Call[];
+  /** Whether all callers were served again while the fault lasted. */
+  readonly isServed: boolean;
+  readonly lostLeases: number;
+}
+
+/** Ends the command as skipped if this machine cannot make one of these faults. */
+export function needFaults(faults: readonly string[]): void {
+  if (faults.some((fault) => fault.includes("disk"))) needProgram("strace");
+  if (faults.includes("cut") && !hasNamespaces())
+    skip("this process may not make network namespaces");
+}
+
+export class Trials {
+  readonly cluster: Cluster;
+  readonly load: Load;
+  readonly #network: Network | undefined;
+
+  private constructor(cluster: Cluster, load: Load, network: Network | undefined) {
+    this.cluster = cluster;
+    this.load = load;
+    this.#network = network;
+  }
+
+  /** The load goes to all members, also to the sick one. */
+  static async start(
+    programs: readonly Program[],
+    options: { readonly seed: number; readonly perSecond: number; readonly mayCut: boolean },
+  ): Promise<Trials> {
+    const network = options.mayCut ? Network.make(programs.length) : undefined;
+    const seat = (number: number) => ({ place: network?.places[number] });
+    const cluster = await Cluster.start({ programs, seat });
+    const load = new Load({ ...options, seats: () => cluster.running() });
+    load.start();
+    return new Trials(cluster, load, network);
+  }
+
+  /** Resolves when all members serve again. */
+  async run(victim: Seat, plan: Plan): Promise<Outcome> {
+    const healthy = this.cluster.seats.filter((seat) => seat !== victim);
+    const callers = await Callers.open(this.load, healthy, plan.leaseTtlSeconds);
+    // The size of the first write that hangs decides whether quord's event loop hangs with it.
+    const later: CallKind[] = plan.number % 2 === 1 ? ["large put"] : [];
+    callers.start(CALL_KINDS.filter((kind) => !later.includes(kind)));
+    await sleep(CALM_MS);
+    callers.isRushing = true;
+    await sleep(RUSH_MS);
+    const faultAt = performance.now();
+    const heal = await this.#begin(plan.fault, victim);
+    await sleep(RUSH_MS);
+    callers.isRushing = false;
+    callers.start(later);
+    const inForceAt = performance.now();
+    const lastsMs = () => performance.now() - faultAt;
+    while (!callers.areServedSince(inForceAt) && lastsMs() < plan.faultMsMax) await sleep(20);
+    const isServed = callers.areServedSince(inForceAt);
+    if (victim.isRunning) await sleep(Math.max(0, plan.faultMsMin - lastsMs()));
+    await heal();
+    await this.cluster.serving();
+    await sleep(CALM_MS);
+    const lostLeases = await callers.stop();
+    return { faultAt, calls: callers.calls, isServed, lostLeases };
+  }
+
+  async #begin(fault: Fault, victim: Seat): Promise<Heal> {
+    switch (fault) {
+      case "kill":
+      case "stop":
+        await victim[fault]();
+        return async () => victim.start(victim.program);
+      case "pause":
+        victim.pause();
+        return async () => victim.resume();
+      case "cut":
+        this.#network!.isolate(this.cluster.seats.indexOf(victim));
+        return async () => this.#network!.healAll();
+      case "disk":
+      case "follower-disk":
+        return hangDisk(victim.pid);
+    }
+  }
+
+  /** The highest term of a member. */
+  async term(): Promise<number> {
+    const statuses = await Promise.all(this.cluster.seats.map((seat) => seat.status(20_000)));
+    return Math.max(...statuses.map((status) => Number(status?.raftTerm ?? 0)));
+  }
+
+  /** Stops the members. Resolves with all that is wrong with the history, watches and hashes. */
+  async end(): Promise<string[]> {
+    const problems = await judge(this.cluster, this.load);
+    await this.cluster.stop();
+    this.#network?.close();
+    return problems;
+  }
+
+  /** Writes the end of each member's log into a file that stays, and names it. */
+  keepLogs(): void {
+    const file = join(mkdtempSync(join(tmpdir(), "quord-trials-")), "members.log");
+    writeFileSync(file, this.cluster.logs(Infinity));
+    say(`    the logs are in ${file}`);
+  }
+}

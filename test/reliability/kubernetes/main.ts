@@ -1,0 +1,145 @@
+/**
+ * A real kube-apiserver writes to three members, which it and the members know by their names. The
+ * leader's disk hangs under small objects, and again under large ones. Then the leader is down, and
+ * DNS takes 4 s to fail for its name. The writes have to go on within 5 s, and none may be lost.
+ *
+ *   npm run suite -- kubernetes [--server quord|etcd] [--seconds 60]
+ *       [--faults disk,disk-large,name]
+ */
+import { rmSync, writeFileSync } from "node:fs";
+import { hostname } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { httpsTo, makeCertificates } from "../../compatibility/moving/certificates.ts";
+import { Kubernetes, type Write } from "../../compatibility/moving/kubernetes.ts";
+import { Shell } from "../../compatibility/moving/shell.ts";
+import { Cluster } from "../../lib/cluster/cluster.ts";
+import { blame, readArguments, runCommand, say, skip } from "../../lib/cluster/command.ts";
+import { hangDisk, type Heal } from "../../lib/cluster/disk-faults.ts";
+import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import { equalHashes } from "../../lib/cluster/verdict.ts";
+import { type DnsServer, serveDns } from "../../lib/dns.ts";
+import { isWithin, Machine, runWithin } from "../../lib/machine.ts";
+import { freePort } from "../../lib/processes.ts";
+import { needProgram } from "../../lib/system-programs.ts";
+
+const GAP_MS_MAX = 5_000;
+const DNS_FAILS_MS = 4_000;
+const NAME_SERVER = "127.0.0.53";
+const HOSTS = ["m1.test", "m2.test", "m3.test"];
+
+interface Scene {
+  readonly title: string;
+  /** quord writes up to 8 KiB within the event loop, and more in a thread. */
+  readonly objectBytes: number;
+  begin(leader: Seat, dns: DnsServer): Promise<Heal>;
+}
+
+const SCENES: Readonly<Record<string, Scene>> = {
+  disk: {
+    title: "the leader's disk hangs under small objects",
+    objectBytes: 0,
+    begin: ({ pid }) => hangDisk(pid),
+  },
+  "disk-large": {
+    title: "the leader's disk hangs under objects of 16 KiB",
+    objectBytes: 16_384,
+    begin: ({ pid }) => hangDisk(pid),
+  },
+  name: {
+    title: "the leader is down, and DNS is slow to fail for its name",
+    objectBytes: 0,
+    begin: async (leader, dns) => {
+      dns.failing.set(`${leader.name}.test`, DNS_FAILS_MS);
+      await leader.kill();
+      return async () => {
+        dns.failing.clear();
+        leader.start(leader.program);
+      };
+    },
+  },
+};
+
+const args = readArguments(["server", "seconds", "faults"]);
+const server = (args.text("server") ?? "quord") as Program;
+const faultMs = args.number("seconds", { full: 60, quick: 15 }) * 1_000;
+
+/** Clients come over TLS, with a certificate. */
+function startCluster({ dir }: Shell, ports: readonly number[]): Promise<Cluster> {
+  return Cluster.start({
+    programs: HOSTS.map(() => server),
+    flags: [
+      `--cert-file=${dir}/server.pem`,
+      `--key-file=${dir}/server-key.pem`,
+      `--trusted-ca-file=${dir}/ca.pem`,
+      "--client-cert-auth=true",
+      "--watch-progress-notify-interval=5s",
+    ],
+    seat: (number) => ({ host: HOSTS[number], secureUrl: `https://127.0.0.1:${ports[number]}` }),
+  });
+}
+
+/** The longest time between two moments in which no write was acknowledged. */
+function longestGapMs(writes: readonly Write[], from: number, until: number): number {
+  const acknowledged = writes.filter(({ failure }) => failure === undefined);
+  const moments = [from, ...acknowledged.map(({ endedAt }) => Math.min(endedAt, until)), until];
+  return Math.max(...moments.slice(1).map((at, i) => at - moments[i]!));
+}
+
+function report(writes: readonly Write[], until: number): void {
+  const acknowledged = writes.filter(({ failure, endedAt }) => !failure && endedAt <= until);
+  const slowestMs = Math.max(...writes.map(({ calledAt, endedAt }) => endedAt - calledAt));
+  say(`    ${acknowledged.length} writes during the fault, the slowest ${slowestMs.toFixed(0)} ms`);
+  const failures = writes.flatMap(({ failure }) => failure ?? []);
+  const kindOf = (failure: string) =>
+    `${/: (\d{3}) /.exec(failure)?.[1] ?? failure} ${/"message":"([^"]*)/.exec(failure)?.[1] ?? ""}`;
+  for (const [kind, { length }] of Map.groupBy(failures, kindOf)) say(`    ${length} x ${kind}`);
+}
+
+async function main(): Promise<string[]> {
+  const names = args.text("faults")?.split(",") ?? Object.keys(SCENES);
+  const unknown = names.find((name) => !(name in SCENES));
+  if (unknown !== undefined) return [`there is no fault "${unknown}"`];
+  const machine = new Machine();
+  machine.hosts = [`127.0.0.1 localhost ${hostname()}`];
+  machine.resolver = [`nameserver ${NAME_SERVER}`];
+  const zone = Object.fromEntries(HOSTS.map((host) => [`A ${host}`, ["127.0.0.1"]]));
+  const dns = await serveDns(zone, NAME_SERVER);
+  const shell = new Shell();
+  say(`${server}, in ${shell.dir}`);
+  await makeCertificates(shell, HOSTS);
+  const ports = await Promise.all(HOSTS.map(() => freePort()));
+  const cluster = await startCluster(shell, ports);
+  const members = HOSTS.map((name, i) => ({ name, send: httpsTo(ports[i]!, shell) }));
+  const endpoints = HOSTS.map((host, i) => `https://${host}:${ports[i]}`);
+  const kubernetes = new Kubernetes(shell, await freePort(), endpoints);
+  await kubernetes.startClients();
+  const problems: string[] = [];
+  for (const { title, objectBytes, begin } of names.map((name) => SCENES[name]!)) {
+    kubernetes.paddingBytes = objectBytes;
+    await kubernetes.assertNothingLost(members);
+    const leader = await cluster.leader();
+    const from = performance.now();
+    const heal = await begin(leader, dns);
+    await sleep(faultMs);
+    const until = performance.now();
+    await heal();
+    await cluster.serving();
+    await kubernetes.assertNothingLost(members);
+    await equalHashes(cluster);
+    const writes = kubernetes.writes.filter(({ endedAt }) => endedAt > from);
+    const gapMs = Math.round(longestGapMs(writes, from, until));
+    say(`${title}: nothing lost; the longest gap in the writes was ${gapMs} ms`);
+    report(writes, until);
+    if (gapMs > GAP_MS_MAX) problems.push(`${title}: no write for ${gapMs} ms`);
+  }
+  await kubernetes.stop();
+  await cluster.stop();
+  if (problems.length === 0) rmSync(shell.dir, { recursive: true });
+  else writeFileSync(join(shell.dir, "members.log"), cluster.logs(Infinity));
+  return blame([server], problems);
+}
+
+needProgram("strace");
+if (!isWithin()) process.exit(runWithin() ?? skip("this user can make no networks"));
+await runCommand("kubernetes", main);
