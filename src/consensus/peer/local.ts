@@ -48,7 +48,6 @@ export interface Local extends TransportOptions {
 export interface Remote {
   readonly id: bigint;
   readonly urls: UrlPicker;
-  readonly status: PeerStatus;
 }
 
 export const REMOVED = "the member has been permanently removed from the cluster";
@@ -90,43 +89,6 @@ export class UrlPicker {
   /** Chooses the next URL, unless another one is already in use. */
   failed(url: string): void {
     if (this.#urls[this.#picked] === url) this.#picked = (this.#picked + 1) % this.#urls.length;
-  }
-}
-
-/** Whether a peer is reachable, by the result of the last attempt. */
-export class PeerStatus {
-  readonly #id: bigint;
-  readonly #local: Local;
-  #activeSince: number | undefined;
-
-  constructor(local: Local, id: bigint) {
-    this.#local = local;
-    this.#id = id;
-  }
-
-  /** Since when the peer is reachable, in monotonic milliseconds; undefined if it is not. */
-  get activeSince(): number | undefined {
-    return this.#activeSince;
-  }
-
-  activate(): void {
-    if (this.#activeSince !== undefined) return;
-    this.#activeSince = performance.now();
-    this.#local.lines.info("peer became active", { "peer-id": hex(this.#id) });
-    this.#local.metrics.activePeers.add(this.#id, 1);
-  }
-
-  /** `source` names the channel (`stream Message`), `action` what failed on it (`dial`). */
-  deactivate(source: string, action: string, reason: string): void {
-    if (this.#activeSince === undefined) return;
-    this.#activeSince = undefined;
-    const { lines, metrics } = this.#local;
-    lines.warn("peer became inactive (message send to peer failed)", {
-      "peer-id": hex(this.#id),
-      error: `failed to ${action} ${hex(this.#id)} on ${source} (${reason})`,
-    });
-    metrics.activePeers.add(this.#id, -1);
-    metrics.disconnectedPeers.add(this.#id, 1);
   }
 }
 

@@ -6,10 +6,11 @@ import type { SnapshotImage } from "../member/index.ts";
 import { newAgent } from "./http/call.ts";
 import { isLinkHeartbeat } from "./decoders.ts";
 import { MessageEncoder, MsgAppEncoder, STREAM_NAMES, type StreamKind } from "./encoders.ts";
-import { hex, type Local, PeerStatus, type Remote, UrlPicker } from "./local.ts";
+import { hex, type Local, type Remote, UrlPicker } from "./local.ts";
 import { Pipeline } from "./pipeline.ts";
 import { Prober } from "./prober.ts";
 import { SnapshotSender } from "./snapshot-sender.ts";
+import { PeerStatus } from "./status.ts";
 import { StreamReader } from "./stream-reader.ts";
 import { StreamWriter } from "./stream-writer.ts";
 
@@ -28,6 +29,7 @@ const KINDS = ["msgapp", "message"] as const;
 export class Peer {
   readonly #local: Local;
   readonly #remote: Remote;
+  readonly #status: PeerStatus;
   readonly #receive: (m: Message, bytes: number) => void;
   readonly #writers: Partial<Record<StreamKind, StreamWriter>> = {};
   readonly #readers: readonly StreamReader[];
@@ -55,8 +57,8 @@ export class Peer {
     const { id } = peer;
     local.lines.info("starting remote peer", { "remote-peer-id": hex(id) });
     this.#local = local;
-    const status = new PeerStatus(local, id);
-    this.#remote = { id, urls: new UrlPicker(peer.urls), status };
+    this.#status = new PeerStatus(local, id);
+    this.#remote = { id, urls: new UrlPicker(peer.urls) };
     this.#receive = (m, bytes) => {
       local.metrics.receivedBytes.add(id, bytes);
       if (!isLinkHeartbeat(m)) receive(m);
@@ -72,7 +74,7 @@ export class Peer {
   }
 
   get activeSince(): number | undefined {
-    return this.#remote.status.activeSince;
+    return this.#status.activeSince;
   }
 
   get urls(): readonly string[] {
@@ -94,7 +96,7 @@ export class Peer {
     const { msgapp, message } = this.#writers;
     const stream = m.type === MESSAGE_TYPE.app ? (msgapp ?? message) : message;
     if (stream === undefined ? this.#pipeline.send(m) : stream.write(m)) return;
-    const { id, status } = this.#remote;
+    const { id } = this.#remote;
     this.#local.inbox.reportUnreachable(id);
     this.#local.metrics.sendFailures.add(id);
     this.#local.lines.warn("dropped internal Raft message since sending buffer is full", {
@@ -102,7 +104,7 @@ export class Peer {
       "local-member-id": hex(this.#local.memberId),
       from: hex(m.from),
       "remote-peer-id": hex(id),
-      "remote-peer-active": status.activeSince !== undefined,
+      "remote-peer-active": this.activeSince !== undefined,
     });
   }
 
@@ -117,7 +119,7 @@ export class Peer {
 
   /** The peer has opened a stream, and the head of the response was sent. */
   attach(kind: StreamKind, socket: Socket): void {
-    const { id, status } = this.#remote;
+    const { id } = this.#remote;
     this.#drop(kind, "close");
     const encoder = kind === "message" ? new MessageEncoder() : new MsgAppEncoder();
     const timeoutMs = this.#local.writeTimeoutMs;
@@ -130,7 +132,7 @@ export class Peer {
       },
     );
     this.#writers[kind] = writer;
-    status.activate();
+    for (const reader of this.#readers) reader.expectAnswer();
     this.#log("info", "established TCP streaming connection with remote peer", kind);
   }
 
@@ -151,11 +153,13 @@ export class Peer {
     return new StreamReader(this.#local, this.#remote, kind, {
       message: this.#receive,
       connected: () => {
+        this.#status.opened();
         this.#isGone = false;
         this.#refusals = 0;
         this.mayKnowBatches = true;
         this.#renew();
       },
+      ended: (failure) => this.#status.ended(kind, failure),
       silent: () => {
         this.#silentSince ??= performance.now() - this.#local.readTimeoutMs;
       },
@@ -170,7 +174,7 @@ export class Peer {
   #refused(): void {
     this.#refusals++;
     if (this.#isGone || this.#refusals < this.urls.length) return;
-    if (this.#readers.some((reader) => reader.isConnected)) return;
+    if (this.activeSince !== undefined) return;
     this.#isGone = true;
     this.#local.inbox.reportGone(this.#remote.id);
   }
@@ -224,18 +228,18 @@ export class Peer {
   #lost(kind: StreamKind, writer: StreamWriter, reason: string): void {
     if (this.#writers[kind] !== writer) return;
     delete this.#writers[kind];
-    const { id, status } = this.#remote;
-    status.deactivate(STREAM_NAMES[kind], "write", reason);
-    this.#log("warn", "lost TCP streaming connection with remote peer", kind);
+    const { id } = this.#remote;
+    this.#log("warn", "lost TCP streaming connection with remote peer", kind, { error: reason });
     this.#local.inbox.reportUnreachable(id);
     this.#local.metrics.sendFailures.add(id);
   }
 
-  #log(level: "info" | "warn", message: string, kind: StreamKind): void {
+  #log(level: "info" | "warn", message: string, kind: StreamKind, more: object = {}): void {
     this.#local.lines[level](message, {
       "stream-writer-type": STREAM_NAMES[kind],
       "local-member-id": hex(this.#local.memberId),
       "remote-peer-id": hex(this.#remote.id),
+      ...more,
     });
   }
 }

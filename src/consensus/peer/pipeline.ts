@@ -61,16 +61,14 @@ export class Pipeline {
   }
 
   async #deliver(body: Uint8Array): Promise<void> {
-    const { id, status } = this.#remote;
+    const { id } = this.#remote;
     const { metrics, inbox } = this.#local;
     const failure = await this.#post(body);
     if (this.#stop.signal.aborted) return;
     if (failure === undefined) {
-      status.activate();
       metrics.sentBytes.add(id, body.length);
       return;
     }
-    status.deactivate("pipeline", "write", failure);
     inbox.reportUnreachable(id);
     metrics.sendFailures.add(id);
   }

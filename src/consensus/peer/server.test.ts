@@ -4,16 +4,17 @@ import type { IncomingMessage } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { test } from "node:test";
 import { createPeerServer } from "./server.ts";
-import { FakeInbox, transportOptions } from "./testkit.ts";
+import { FakeInbox, KeptLines, transportOptions } from "./testkit.ts";
 import { Transport } from "./transport.ts";
 
-test("a peer that gave up before this member served is not taken for connected", async (t) => {
+test("a peer that gave up before this member served gets no stream", async (t) => {
   const ready = Promise.withResolvers<Transport>();
   const server = createPeerServer(ready.promise).listen(0, "127.0.0.1");
   await once(server, "listening");
   const nowhere = "http://127.0.0.1:1";
+  const lines = new KeptLines();
   const transport = new Transport(
-    transportOptions([nowhere]),
+    transportOptions([nowhere], { lines }),
     new FakeInbox({ memberId: 1n, clusterId: 2n }),
   );
   t.after(async () => {
@@ -36,8 +37,9 @@ test("a peer that gave up before this member served is not taken for connected",
   const { peer } = await askForStream(4n);
   ready.resolve(transport);
   await once(peer, "data");
-  const active = [3n, 4n].filter((id) => transport.activeSince(id) !== undefined);
-  assert.deepEqual(active, [4n]);
+  const opened = lines.kept.filter((line) => line.startsWith("established TCP"));
+  assert.equal(opened.length, 1);
+  assert.match(opened[0]!, /"remote-peer-id":"4"/);
 });
 
 test("peers may be silent for 600 hours, also between two requests", async (t) => {

@@ -31,7 +31,7 @@ export class SnapshotSender {
   /** Sends a snapshot. Reports the result to the inbox once, and closes the image. */
   async send(m: Message, image: SnapshotImage): Promise<void> {
     const { lines, metrics, inbox } = this.#local;
-    const { id, status, urls } = this.#remote;
+    const { id, urls } = this.#remote;
     const facts = {
       "snapshot-index": m.snapshot!.meta.index,
       "remote-peer-id": hex(id),
@@ -46,7 +46,6 @@ export class SnapshotSender {
     image.close();
     metrics.snapshotsSending.add(id, -1);
     if (failure === undefined) {
-      status.activate();
       inbox.reportSnapshot(id, true);
       lines.info("sent database snapshot", facts);
       metrics.sentBytes.add(id, image.sizeBytes);
@@ -56,7 +55,6 @@ export class SnapshotSender {
     }
     lines.warn("failed to send database snapshot", { ...facts, error: failure });
     urls.failed(url);
-    status.deactivate("sendMsgSnap", "post", failure);
     inbox.reportUnreachable(id);
     inbox.reportSnapshot(id, false);
     metrics.sendFailures.add(id);

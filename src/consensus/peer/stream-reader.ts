@@ -28,6 +28,8 @@ const STREAMS_SINCE = "2.1.0";
 export interface StreamReaderEvents {
   message(m: Message, bytes: number): void;
   connected(): void;
+  /** Follows each `connected`. There is no `failure` if the reader was stopped. */
+  ended(failure: string | undefined): void;
   /** The stream was closed because nothing was received in time. */
   silent(): void;
   /** A URL of the peer has refused the connection. */
@@ -44,17 +46,14 @@ export class StreamReader {
   readonly #kind: StreamKind;
   readonly #events: StreamReaderEvents;
   readonly #stop = new AbortController();
-  #isConnected = false;
+  /** The latest connection. It may wait for its answer, or have ended. */
+  #stream: Stream | undefined;
 
   constructor(local: Local, remote: Remote, kind: StreamKind, events: StreamReaderEvents) {
     this.#local = local;
     this.#remote = remote;
     this.#kind = kind;
     this.#events = events;
-  }
-
-  get isConnected(): boolean {
-    return this.#isConnected;
   }
 
   start(): void {
@@ -64,6 +63,11 @@ export class StreamReader {
 
   stop(): void {
     this.#stop.abort();
+  }
+
+  /** The peer has shown that it runs, so a request that waits no longer gets the time of a start. */
+  expectAnswer(): void {
+    this.#stream?.limitSilence();
   }
 
   async #run(): Promise<void> {
@@ -78,28 +82,23 @@ export class StreamReader {
 
   /** Opens a stream and reads it until it ends. */
   async #attempt(): Promise<void> {
-    const { urls, status } = this.#remote;
+    const { urls } = this.#remote;
     const url = urls.pick();
-    const source = STREAM_NAMES[this.#kind];
     let stream: Stream;
     try {
       stream = await this.#open(url);
     } catch (error) {
       if (this.#stop.signal.aborted) return;
       urls.failed(url);
-      if (error !== UNSUPPORTED) status.deactivate(source, "dial", reasonOf(error));
       if (isRefused(error)) this.#events.refused();
       return;
     }
-    this.#isConnected = true;
-    status.activate();
     this.#events.connected();
     this.#log("info", "established TCP streaming connection with remote peer");
     const reason = await stream.ended;
-    this.#isConnected = false;
-    if (this.#stop.signal.aborted) return;
+    if (this.#stop.signal.aborted) return this.#events.ended(undefined);
     this.#log("warn", "lost TCP streaming connection with remote peer", { error: reason });
-    if (reason !== END) status.deactivate(source, "read", reason);
+    this.#events.ended(reason);
     if (reason === SILENCE) this.#events.silent();
   }
 
@@ -115,6 +114,7 @@ export class StreamReader {
       signal: this.#stop.signal,
       timeoutMs: readTimeoutMs,
     });
+    this.#stream = stream;
     connection.socket.write(
       `GET ${path} HTTP/1.1\r\nHost: ${target.host}\r\n${lines.join("")}\r\n`,
     );
@@ -125,7 +125,7 @@ export class StreamReader {
       compareMajorMinor(version, STREAMS_SINCE) < 0
     ) {
       connection.socket.destroy();
-      throw UNSUPPORTED;
+      throw new Error("unsupported stream type");
     }
     if (status !== 200) await this.#refuse(status, found, stream);
     return stream;
@@ -174,7 +174,6 @@ export class StreamReader {
   }
 }
 
-const UNSUPPORTED = new Error("unsupported stream type");
 const END = "EOF";
 const SILENCE = "i/o timeout";
 
@@ -188,6 +187,9 @@ class Stream {
   readonly #decoder: Decoder;
   readonly #events: StreamReaderEvents;
   readonly #connection: Connection;
+  readonly #timeoutMs: number;
+  #silence = this.#giveUpAfter(START_MS);
+  #isStarting = true;
   #isOpen = false;
   #text = "";
   #reason = END;
@@ -201,6 +203,7 @@ class Stream {
     this.#connection = connection;
     this.#decoder = decoder;
     this.#events = events;
+    this.#timeoutMs = timeoutMs;
     const { socket } = connection;
     const stop = (): void => this.#fail("stream reader is stopped");
     signal.addEventListener("abort", stop);
@@ -208,14 +211,12 @@ class Stream {
     // peer, and a member of etcd may take either of them for the latest. So TCP checks meanwhile
     // that the peer's system answers.
     socket.setKeepAlive(true, timeoutMs, PROBE_MS, PROBES);
-    const giveUpAfter = (ms: number) => new IdleTimer(ms, () => this.#fail(SILENCE));
-    let silence = giveUpAfter(START_MS);
     socket.on("error", (error) => this.#fail(reasonOf(error)));
     socket.on("end", () => socket.destroy());
     this.ended = new Promise((resolve) => {
       socket.on("close", () => {
         signal.removeEventListener("abort", stop);
-        silence.stop();
+        this.#silence.stop();
         resolve(this.#reason);
       });
     });
@@ -230,8 +231,7 @@ class Stream {
     void this.ended.then((reason) => head.reject(new Error(reason)));
     const parser = new ResponseParser({
       head: (found) => {
-        silence.stop();
-        silence = giveUpAfter(timeoutMs);
+        this.limitSilence();
         this.#isOpen = found.status === 200;
         head.resolve(found);
       },
@@ -239,13 +239,25 @@ class Stream {
       end: () => (this.#isOpen ? socket.destroy() : body.resolve()),
     });
     connection.onBytes = (bytes) => {
-      silence.heard();
+      this.#silence.heard();
       try {
         parser.feed(bytes);
       } catch (error) {
         this.#fail(reasonOf(error));
       }
     };
+  }
+
+  /** Replaces the limit for a peer that starts by the one for a peer that runs. */
+  limitSilence(): void {
+    if (!this.#isStarting) return;
+    this.#isStarting = false;
+    this.#silence.stop();
+    this.#silence = this.#giveUpAfter(this.#timeoutMs);
+  }
+
+  #giveUpAfter(ms: number): IdleTimer {
+    return new IdleTimer(ms, () => this.#fail(SILENCE));
   }
 
   #body(bytes: Uint8Array): void {

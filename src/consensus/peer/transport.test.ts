@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import type { IncomingMessage, Server } from "node:http";
+import type { IncomingMessage, RequestListener, Server, ServerResponse } from "node:http";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { after, test } from "node:test";
 import { until } from "../../../test/lib/until.ts";
@@ -93,14 +93,14 @@ test("messages reach a peer before there are streams, and over streams after", a
     Array.from({ length: 20 }, (_, i) => i + 1),
   );
   assert.ok(apps.every(({ entries, index }) => entries[0]!.data[0] === index));
-  assert.notEqual(a.transport.activeSince(b.id), undefined);
+  await until(() => a.transport.activeSince(b.id) !== undefined);
   assert.deepEqual(a.inbox.unreachable, []);
 });
 
 /** Resolves when both streams to the peer are open. */
 async function linked(from: Node, to: Node): Promise<void> {
   await until(() => from.lines.kept.filter((line) => OPENED.test(line)).length >= 2);
-  await until(() => to.transport.activeSince(from.id) !== undefined);
+  await until(() => readersOf(from) >= 2 && readersOf(to) >= 2);
 }
 
 const OPENED = /^established TCP streaming connection .*stream-writer-type/;
@@ -120,6 +120,83 @@ test("a peer whose process is gone is told of once, and found again when it is b
   assert.deepEqual(a.inbox.gone, [b.id]);
   again.close();
   again.closeAllConnections();
+});
+
+/** Takes the requests to a node whose path matches, and leaves them without an answer. */
+function hold({ server }: Node, path: RegExp): ServerResponse[] {
+  const held: ServerResponse[] = [];
+  const [serve] = server.listeners("request") as RequestListener[];
+  server.removeAllListeners("request").on("request", (request, response) => {
+    if (path.test(request.url!)) held.push(response);
+    else serve!(request, response);
+  });
+  return held;
+}
+
+const readersOf = ({ lines }: Node): number =>
+  lines.kept.filter((line) => /^established .*stream-reader-type/.test(line)).length;
+
+const IMAGE = { sizeBytes: 0, read: () => Promise.resolve(), close: () => {} };
+
+for (const path of ["/raft", "/raft/snapshot"]) {
+  const post = (a: Node, b: Node): void =>
+    path === "/raft"
+      ? a.transport.send([app(a, b, 1)])
+      : a.transport.sendSnapshot(snapshotFor(a, b), IMAGE);
+
+  test(`a connected peer stays active when an older POST to ${path} fails`, async () => {
+    const [a, b] = [await start(0xan), await start(0xbn)];
+    const held = hold(b, new RegExp(`^${path}$`));
+    a.transport.setPeer(b.id, [b.url]);
+    post(a, b);
+    b.transport.setPeer(a.id, [a.url]);
+    await until(() => held.length === 1 && readersOf(a) === 2 && readersOf(b) === 2);
+    const since = a.transport.activeSince(b.id);
+    assert.notEqual(since, undefined);
+    held[0]!.destroy();
+    await a.inbox.until(() => a.inbox.unreachable.length > 0);
+    assert.equal(a.transport.activeSince(b.id), since);
+  });
+
+  test(`a peer without streams is not active when a POST to ${path} succeeds`, async () => {
+    const [a, b] = [await start(0xan), await start(0xbn)];
+    hold(b, /^\/raft\/stream/);
+    b.inbox.sink = sinkOf([], () => Promise.resolve());
+    a.transport.setPeer(b.id, [b.url]);
+    post(a, b);
+    await until(() => [...a.transport.metrics.sentBytes].length > 0);
+    assert.equal(a.transport.activeSince(b.id), undefined);
+    assert.deepEqual([...a.transport.metrics.activePeers], []);
+  });
+}
+
+test("a connected peer stays active when an older request for its other stream fails", async () => {
+  const [a, b] = [await start(0xan), await start(0xbn)];
+  const held = hold(b, /^\/raft\/stream\/msgapp/);
+  a.transport.setPeer(b.id, [b.url]);
+  b.transport.setPeer(a.id, [a.url]);
+  await until(() => held.length === 1 && readersOf(a) === 1 && readersOf(b) === 2);
+  const since = a.transport.activeSince(b.id);
+  assert.notEqual(since, undefined);
+  held[0]!.destroy();
+  await until(() => held.length === 2);
+  assert.equal(a.transport.activeSince(b.id), since);
+});
+
+test("a request for a stream that hangs is repeated when the peer shows that it runs", async () => {
+  const [a, b] = [await start(0xan, CLUSTER, { readTimeoutMs: 50 }), await start(0xbn)];
+  const held = hold(b, /^\/raft\/stream/);
+  a.transport.setPeer(b.id, [b.url]);
+  await until(() => held.length === 2);
+  b.transport.setPeer(a.id, [a.url]);
+  await until(() => held.length === 4, 30_000);
+});
+
+test("a peer that was removed no longer counts as active", async () => {
+  const [a, b] = await pair();
+  await until(() => readersOf(a) === 2);
+  a.transport.removePeer(b.id);
+  await until(() => [...a.transport.metrics.activePeers][0]![1] === 0, 10_000);
 });
 
 test("a member that was removed is told so by its peers", async () => {
@@ -404,9 +481,7 @@ test("a batch of renewals that is malformed or too long is refused", async () =>
 
 test("a peer that knows no batches is asked for one once, and again when it has connected anew", async () => {
   const [a, b] = await pair();
-  const streams = () =>
-    a.lines.kept.filter((line) => /^established .*stream-reader-type/.test(line)).length;
-  await until(() => streams() === 2);
+  await until(() => readersOf(a) === 2);
   let refused = 0;
   const asOlderProgram = (request: IncomingMessage): void => {
     if (request.url === BATCH_PATH) request.url = `/unknown/${++refused}`;
@@ -416,7 +491,7 @@ test("a peer that knows no batches is asked for one once, and again when it has 
   const none = { kind: "value", value: [] };
   assert.deepEqual([await renew(), await renew(), refused], [none, none, 1]);
   b.server.off("request", asOlderProgram).closeAllConnections();
-  await until(() => streams() === 4);
+  await until(() => readersOf(a) === 4);
   b.inbox.ttls = { kind: "value", value: [60] };
   assert.deepEqual(await renew(), b.inbox.ttls);
 });

@@ -16,7 +16,7 @@ import { newAgent } from "./http/call.ts";
 import * as calls from "./calls.ts";
 import { targetOf } from "./dial.ts";
 import type { StreamKind } from "./encoders.ts";
-import { hex, type Local, PeerStatus, type TransportOptions, UrlPicker } from "./local.ts";
+import { hex, type Local, type TransportOptions, UrlPicker } from "./local.ts";
 import { PeerMetrics } from "./metrics.ts";
 import { Peer } from "./peer.ts";
 import { Pipeline } from "./pipeline.ts";
@@ -114,8 +114,7 @@ export class Transport implements NetworkPort {
     if (this.#isStopped || this.#peers.has(id) || this.#strangers.has(id)) return;
     for (const url of urls) targetOf(url);
     if (this.#strangers.size >= STRANGERS_MAX) return;
-    const status = new PeerStatus(this.local, id);
-    const remote = { id, urls: new UrlPicker(urls), status };
+    const remote = { id, urls: new UrlPicker(urls) };
     this.#strangers.set(id, new Pipeline(this.local, remote, () => this.#agent));
     this.#log("added new remote peer", { "remote-peer-id": hex(id), "remote-peer-urls": urls });
   }
