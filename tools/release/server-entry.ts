@@ -17,8 +17,6 @@ function asset(name: string): Buffer {
 }
 
 settle(process.env);
-// The same as in bin/quord. libuv reads the variable at the first asynchronous file call.
-process.env["UV_THREADPOOL_SIZE"] = "8";
 
 const script = new Script(asset("quord.cjs").toString(), {
   filename: "quord.main.cjs",

@@ -27,7 +27,6 @@ const survivors = new Set<string>();
 const OWN_VARIABLES: ReadonlySet<string> = new Set([
   "MALLOC_ARENA_MAX",
   "MALLOC_TRIM_THRESHOLD_",
-  "UV_THREADPOOL_SIZE",
   "NOTIFY_SOCKET",
   "QUORD_NOTIFY_FD",
 ]);

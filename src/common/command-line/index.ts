@@ -51,7 +51,13 @@ export {
 } from "./go-text.ts";
 export { type Io, readAll, runIfMain } from "./io.ts";
 export { Descriptor, type Output } from "./output.ts";
-export { ignoredSignals, inheritanceOf, isExecutable, userEnvironment } from "./launched.ts";
+export {
+  ignoredSignals,
+  inheritanceOf,
+  isExecutable,
+  keepBlocking,
+  userEnvironment,
+} from "./launched.ts";
 export { Page } from "./page.ts";
 export { Progress } from "./progress.ts";
 export { shellWord } from "./shell-word.ts";

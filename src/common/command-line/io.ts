@@ -1,4 +1,5 @@
 import { realpathSync } from "node:fs";
+import { isPoolBusy } from "./launched.ts";
 import { Descriptor, type Output } from "./output.ts";
 
 /** The program's input and outputs, which tests replace. */
@@ -29,6 +30,8 @@ export async function runMain(main: Main, argv: readonly string[]): Promise<void
   process.exitCode = 1;
   const io = processIo();
   const status = await main(argv, process.env, io);
+  // A call on a file that has just ended is no reason to exit by way of a shell.
+  if (isPoolBusy()) await new Promise(setImmediate);
   await Promise.all([io.stdout.flushed(), io.stderr.flushed()]);
   process.exit(status);
 }

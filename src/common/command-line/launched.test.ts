@@ -135,7 +135,7 @@ test("variables for other programs on Node reach the programs that a command sta
   const [own, users] = JSON.parse(stdout) as NodeJS.ProcessEnv[];
   assert.deepEqual(users, given);
   assert.deepEqual(
-    Object.keys(own!).filter((name) => name in others),
+    Object.keys(own!).filter((name) => own![name] === (others as NodeJS.ProcessEnv)[name]),
     ["name"],
   );
   assert.deepEqual(userEnvironment(given), given);

@@ -9,7 +9,7 @@
  *   QUORD_TUNED      set if GLIBC_TUNABLES is the launcher's, and not the user's
  *   QUORD_KEPT_*     the user's variables for other programs on Node
  */
-import { writeFileSync } from "node:fs";
+import { accessSync, constants, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 
 /** Signals that Go programs ignore. In Node they end the process or open its debugger. */
@@ -29,12 +29,20 @@ const ENDING: readonly NodeJS.Signals[] = ["SIGHUP", "SIGINT", "SIGTERM"];
 /** The exit status of a Go program after SIGQUIT, and after any ending signal as process 1. */
 const STATUS_SIGNALLED = 2;
 
+/**
+ * The threads of libuv's pool. Look-ups by the C library may take half of them. The others have to
+ * outlast the calls that hang on a disk: one for each file that is written or followed.
+ */
+const POOL_THREADS = 24;
+
+const SHELL = "/bin/sh";
+
 /** Whether this process is an executable of a release, which has Node and the bundle inside. */
 export function isExecutable(): boolean {
   return process.getBuiltinModule("node:sea").isSea();
 }
 
-/** Sets the name of the process and its signal handlers. Programs call this first. */
+/** Sets the name of the process, its signal handlers and its threads. Programs call this first. */
 export function settle(env: NodeJS.ProcessEnv): void {
   if (isExecutable()) {
     env["QUORD_CALLED"] = basename(process.argv0);
@@ -43,6 +51,9 @@ export function settle(env: NodeJS.ProcessEnv): void {
   }
   if (env["QUORD_TUNED"] !== undefined) delete env["GLIBC_TUNABLES"];
   delete env["QUORD_TUNED"];
+  // libuv reads the variable at the first call that needs the pool.
+  env["UV_THREADPOOL_SIZE"] = String(POOL_THREADS);
+  exitWithoutPool();
   const ignored = ignoredSignals(env);
   for (const signal of [...WITHOUT_EFFECT, ...ignored]) process.on(signal, () => {});
   process.on("SIGQUIT", () => {
@@ -52,6 +63,43 @@ export function settle(env: NodeJS.ProcessEnv): void {
   if (process.pid === 1) ENDING.filter((signal) => !ignored.includes(signal)).forEach(endFirst);
   const name = env["QUORD_CALLED"];
   if (name !== undefined && process.platform === "linux") showName(name);
+}
+
+/**
+ * `process.exit` waits for the threads of the pool, which may hang in a look-up or on a disk. Node
+ * has no `_exit`, so a process with such calls under way becomes a shell that exits with the status.
+ */
+function exitWithoutPool(): void {
+  const internals = process as unknown as { reallyExit(status: number): never };
+  const { reallyExit } = internals;
+  internals.reallyExit = (status) => {
+    if (isPoolBusy() && canRun(SHELL)) {
+      for (const stream of [process.stdin, process.stdout, process.stderr]) keepBlocking(stream);
+      process.execve?.(SHELL, [SHELL, "-c", `exit ${status & 0xff}`], {});
+    }
+    return reallyExit(status);
+  };
+}
+
+/** Whether a look-up or a call on a file is under way, or has ended in this turn of the loop. */
+export function isPoolBusy(): boolean {
+  return process.getActiveResourcesInfo().some((kind) => /^(GetAddrInfo|FSReq)/.test(kind));
+}
+
+/** Node aborts if `execve` fails. */
+function canRun(program: string): boolean {
+  try {
+    accessSync(program, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** Node makes a pipe or a terminal non-blocking for all who share it. Most programs fail on that. */
+export function keepBlocking(stream: NodeJS.ReadStream | NodeJS.WriteStream): void {
+  const { _handle: handle } = stream as { _handle?: { setBlocking(on: boolean): void } };
+  handle?.setBlocking(true);
 }
 
 /** The kernel does not end process 1, as in a container, by a signal without a handler. */
@@ -97,14 +145,13 @@ export function inheritanceOf(env: NodeJS.ProcessEnv): Inheritance {
 }
 
 const KEPT = "QUORD_KEPT_";
+const OWN = new Set(["QUORD_CALLED", "QUORD_IGNORED", "QUORD_INHERITED", "UV_THREADPOOL_SIZE"]);
 
 /** The user's own environment, for programs that the user has quord start. */
 export function userEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  const { QUORD_CALLED: _, QUORD_IGNORED: __, QUORD_INHERITED: ___, ...rest } = env;
   return Object.fromEntries(
-    Object.entries(rest).map(([name, value]) => [
-      name.startsWith(KEPT) ? name.slice(KEPT.length) : name,
-      value,
-    ]),
+    Object.entries(env)
+      .filter(([name]) => !("QUORD_CALLED" in env && OWN.has(name)))
+      .map(([name, value]) => [name.startsWith(KEPT) ? name.slice(KEPT.length) : name, value]),
   );
 }

@@ -4,6 +4,7 @@ import {
   durationFlag,
   EXIT,
   Exit,
+  keepBlocking,
   required,
   stringsFlag,
 } from "../../../common/command-line/index.ts";
@@ -12,7 +13,7 @@ import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
 import { entriesOf, list } from "../../../client/transfer/index.ts";
 import { badArgs, define } from "../define.ts";
-import { become, keepBlocking, launchOf, warnOfTakenFlags } from "../program/launch.ts";
+import { become, launchOf, warnOfTakenFlags } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
 import { allowFlag, below, folderOf, orInvalid } from "./folders.ts";
 import { reader } from "./stored-keys.ts";

@@ -1,10 +1,10 @@
 import { quoteText, readableText } from "../../../common/base/index.ts";
-import { Exit, intFlag, stringsFlag } from "../../../common/command-line/index.ts";
+import { Exit, intFlag, keepBlocking, stringsFlag } from "../../../common/command-line/index.ts";
 import { withDefaultHost } from "../../../wire/sockets/index.ts";
 import { describeError } from "../../../client/core/index.ts";
 import { offerProblem, Registrar } from "../../../client/directory/index.ts";
 import { badArgs, defineSub } from "../define.ts";
-import { keepBlocking, launchOf, warnOfTakenFlags } from "../program/launch.ts";
+import { launchOf, warnOfTakenFlags } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
 
 const TRYING = "quordctl: cannot register, and goes on trying";

@@ -2,7 +2,12 @@
 import { existsSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { quoteText } from "../../../common/base/index.ts";
-import { Exit, inheritanceOf, userEnvironment } from "../../../common/command-line/index.ts";
+import {
+  Exit,
+  inheritanceOf,
+  keepBlocking,
+  userEnvironment,
+} from "../../../common/command-line/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { rawEnv } from "../raw-args.ts";
 
@@ -72,12 +77,6 @@ export function become({ argv, env }: Launch): never {
   // Node ignores these two, and a program would inherit that. `execve` resets a handler.
   for (const signal of ["SIGPIPE", "SIGXFSZ"]) process.on(signal, () => {});
   return process.execve!(argv[0]!, argv, env);
-}
-
-/** Node makes a pipe or a terminal non-blocking for all who share it. Most programs fail on that. */
-export function keepBlocking(stream: NodeJS.ReadStream | NodeJS.WriteStream): void {
-  const { _handle: handle } = stream as { _handle?: { setBlocking(on: boolean): void } };
-  handle?.setBlocking(true);
 }
 
 function check(command: readonly string[], env: Launch["env"]): void {

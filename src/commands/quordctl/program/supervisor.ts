@@ -2,9 +2,9 @@ import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { errnoText, quoteText } from "../../../common/base/index.ts";
-import { Exit, inheritanceOf } from "../../../common/command-line/index.ts";
+import { Exit, inheritanceOf, keepBlocking } from "../../../common/command-line/index.ts";
 import { sleep } from "../../../common/timers/index.ts";
-import { keepBlocking, type Launch, STATUS_CANNOT_RUN } from "./launch.ts";
+import { type Launch, STATUS_CANNOT_RUN } from "./launch.ts";
 
 const STATUS_NOT_FOUND = 127;
 /** A shell reports a program that a signal ended as this plus the signal's number. */
