@@ -41,10 +41,11 @@ const TIMEOUT_MS = 20_000;
  */
 export async function connectChannel(address: Address, options: DialOptions): Promise<Channel> {
   const { timeoutMs = TIMEOUT_MS, signal, ip } = options;
+  const until = performance.now() + timeoutMs;
   const socket = await openSocket(address, options.tls, { timeoutMs, signal, ip });
   const channel = new Channel(socket, address, options);
   const giveUp = (): void => void socket.destroy();
-  const timer = after(timeoutMs, giveUp);
+  const timer = after(until - performance.now(), giveUp);
   signal?.addEventListener("abort", giveUp);
   try {
     await channel.settled();

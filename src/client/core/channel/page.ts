@@ -22,11 +22,12 @@ export async function fetchPage(
   { tls, timeoutMs, onCertificates }: PageOptions,
 ): Promise<string> {
   const address = parseEndpoint(endpoint);
+  const until = performance.now() + timeoutMs;
   const socket = await openSocket(address, tlsFor(address, tls), {
     timeoutMs,
     protocol: "http/1.1",
   });
-  const timer = after(timeoutMs, () => socket.destroy());
+  const timer = after(until - performance.now(), () => socket.destroy());
   try {
     if ("encrypted" in socket) onCertificates?.(linkedCertificates(socket as TLSSocket));
     const request = { path, headers: { host: address.serverName }, createConnection: () => socket };

@@ -11,6 +11,7 @@ export interface TunnelOptions {
   readonly target: string;
   readonly userAgent: string;
   readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /**
@@ -19,10 +20,10 @@ export interface TunnelOptions {
  */
 export async function dialThrough(
   { host, port = PORT_DEFAULT, user }: Proxy,
-  { target, userAgent, timeoutMs }: TunnelOptions,
+  { target, userAgent, timeoutMs, signal }: TunnelOptions,
 ): Promise<Socket> {
   const until = performance.now() + timeoutMs;
-  const socket = await dial({ host, port }, { timeoutMs });
+  const socket = await dial({ host, port }, { timeoutMs, signal });
   const { request: begin } = process.getBuiltinModule("node:http");
   const credentials = `Basic ${Buffer.from(user).toString("base64")}`;
   const request = begin({
@@ -34,6 +35,7 @@ export async function dialThrough(
       ...(user !== "" && { "Proxy-Authorization": credentials }),
     },
     createConnection: () => socket,
+    ...(signal && { signal }),
   });
   request.removeHeader("Connection");
   const timer = after(until - performance.now(), () => request.destroy(new Error("i/o timeout")));
