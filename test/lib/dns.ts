@@ -30,6 +30,7 @@ export async function serveDns(zone: Zone, address: string, port: number = 53): 
     const { name, type, end } = questionOf(query);
     asked.push(`${type} ${name}`);
     const delayMs = failing.get(name);
+    if (delayMs === Infinity) return;
     const records = delayMs === undefined ? (zone[`${type} ${name}`] ?? []) : [];
     const isKnown = Object.keys(zone).some((key) => key.endsWith(` ${name}`));
     const code = delayMs !== undefined ? SERVER_FAILURE : isKnown ? 0 : NO_SUCH_NAME;

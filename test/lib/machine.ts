@@ -8,7 +8,11 @@ import { join } from "node:path";
 import { freshDir } from "./processes.ts";
 
 const WITHIN = "QUORD_TEST_MACHINE";
-const FILES = { hosts: "/etc/hosts", resolver: "/etc/resolv.conf" } as const;
+const FILES = {
+  hosts: "/etc/hosts",
+  resolver: "/etc/resolv.conf",
+  sources: "/etc/nsswitch.conf",
+} as const;
 
 /** Whether this process is on a machine of its own. */
 export const isWithin = (): boolean => process.env[WITHIN] === "yes";
@@ -33,18 +37,28 @@ export class Machine {
 
   constructor() {
     const dir = freshDir();
-    this.#files = { hosts: join(dir, "hosts"), resolver: join(dir, "resolver") };
+    this.#files = {
+      hosts: join(dir, "hosts"),
+      resolver: join(dir, "resolver"),
+      sources: join(dir, "sources"),
+    };
     for (const [name, path] of Object.entries(FILES)) {
       const own = this.#files[name as keyof typeof FILES];
       writeFileSync(own, "");
       must(`mount --bind ${own} ${path}`);
     }
+    this.sources = "files dns";
     must("ip link set dev lo up");
   }
 
   /** Lines of `/etc/hosts`. */
   set hosts(lines: readonly string[]) {
     writeFileSync(this.#files.hosts, lines.map((line) => `${line}\n`).join(""));
+  }
+
+  /** The sources of hosts in `/etc/nsswitch.conf`. */
+  set sources(sources: string) {
+    writeFileSync(this.#files.sources, `passwd: files\ngroup: files\nhosts: ${sources}\n`);
   }
 
   /** Lines of `/etc/resolv.conf`. */

@@ -20,7 +20,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   common: {
     base: { kind: "pure", imports: "" },
     timers: { kind: "edge", imports: "base" },
-    files: { kind: "edge", imports: "" },
+    files: { kind: "edge", imports: "timers" },
     observe: { kind: "edge", imports: "base timers files" },
     "command-line": { kind: "edge", imports: "base timers" },
     points: { kind: "edge", imports: "base" },
@@ -31,7 +31,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     http2: { kind: "pure", imports: "base" },
     grpc: { kind: "pure", imports: "base proto http2" },
     dns: { kind: "pure", imports: "base" },
-    sockets: { kind: "edge", imports: "base timers" },
+    sockets: { kind: "edge", imports: "base timers files dns" },
     x509: { kind: "edge", imports: "base" },
     tls: { kind: "edge", imports: "base timers sockets x509" },
     "key-files": { kind: "pure", imports: "base" },
@@ -61,7 +61,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       folders: "records key-index range compaction watch",
     },
     disk: { kind: "edge", imports: "base timers files proto wal bolt" },
-    "object-store": { kind: "edge", imports: "base timers files command-line tls" },
+    "object-store": { kind: "edge", imports: "base timers files command-line sockets tls" },
     archive: { kind: "edge", imports: "base command-line proto object-store" },
   },
   state: {

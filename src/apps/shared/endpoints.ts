@@ -1,13 +1,12 @@
 import { quoteText } from "../../common/base/index.ts";
 import {
   boolFlag,
-  type ClientRecord,
   type FlagValues,
-  lookUpClientRecords,
   stringFlag,
   stringsFlag,
 } from "../../common/command-line/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
+import { type ClientRecord, lookUpClientRecords } from "../../wire/sockets/index.ts";
 
 /** The flags that say where a proxy listens, and where its members are. */
 export const endpointFlags = {

@@ -62,8 +62,9 @@ async function start(
   const own = splitHostPort(address) ?? refuse(`failed to validate listen address: ${address}`);
   const listening = { addresses: await addressesOf(own.host), port: own.port };
   if (listening.addresses.length === 0) refuse(`failed to resolve listen host: ${own.host}`);
-  for (const { host, port } of targets) {
-    const addresses = await addressesOf(host);
+  const found = await Promise.all(targets.map(({ host }) => addressesOf(host)));
+  for (const [i, { host, port }] of targets.entries()) {
+    const addresses = found[i]!;
     if (addresses.length === 0) refuse(`failed to resolve endpoint host: ${host}`);
     const loop = addresses.find((each) => leadsBack(each, port, listening));
     if (loop === undefined) continue;

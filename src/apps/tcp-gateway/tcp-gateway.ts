@@ -1,4 +1,4 @@
-import type { Socket } from "node:net";
+import { isIP, type Socket } from "node:net";
 import { networkInterfaces } from "node:os";
 import { formatDuration, networkErrorText } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
@@ -7,6 +7,7 @@ import {
   dial,
   joinHostPort,
   keepAlive,
+  type LookUp,
   plainAddress,
   shortAddress,
   systemLookUp,
@@ -85,11 +86,14 @@ export class TcpGateway {
   async #connect(target: Target): Promise<Socket> {
     const { listening, logger } = this.#options;
     const { host, port } = target;
-    const found = await systemLookUp(host);
-    if (found.some(({ address }) => leadsBack(address, port, listening))) {
+    const lookUp: LookUp = async (name, signal) => {
+      const found = await systemLookUp(name, signal);
+      if (!found.some(({ address }) => leadsBack(address, port, listening))) return found;
       throw new Error("the endpoint is the gateway itself");
-    }
-    const socket = await dial({ host, port }, { timeoutMs: DIAL_MS, lookUp: async () => found });
+    };
+    // `dial` looks up only names.
+    if (isIP(host) !== 0) await lookUp(host);
+    const socket = await dial({ host, port }, { timeoutMs: DIAL_MS, lookUp });
     socket.on("error", () => socket.destroy());
     if (this.#inactive.delete(target))
       logger.info("activated", { address: joinHostPort(host, port) });

@@ -23,7 +23,7 @@ export class Resolver {
   readonly endpoint: string;
   /** Empty until the first look-up has ended. */
   targets: readonly Target[];
-  readonly #lookUp: (() => ReturnType<LookUp>) | undefined;
+  readonly #lookUp: ((signal: AbortSignal) => ReturnType<LookUp>) | undefined;
   /** Infinity during a look-up. */
   #resolvedAt = -Infinity;
   #isDoubted = false;
@@ -31,7 +31,7 @@ export class Resolver {
   constructor(endpoint: string, lookUp: LookUp | undefined) {
     const name = lookUp && nameToLookUp(parseEndpoint(endpoint));
     this.endpoint = endpoint;
-    this.#lookUp = name === undefined ? undefined : () => lookUp!(name);
+    this.#lookUp = name === undefined ? undefined : (signal) => lookUp!(name, signal);
     this.targets = name === undefined ? [{ endpoint }] : [];
   }
 
@@ -51,7 +51,7 @@ export class Resolver {
     this.#resolvedAt = Infinity;
     this.#isDoubted = false;
     const limits = { signal, deadline: Deadline.in(LOOK_UP_MS) };
-    const found = await within(this.#lookUp!(), limits).catch(() => []);
+    const found = await within(this.#lookUp!(signal), limits).catch(() => []);
     const ips = [...new Set(found.map(({ address }) => address))].slice(0, ADDRESSES_MAX);
     if (ips.length > 0) this.targets = ips.map((ip) => ({ endpoint, ip }));
     // Dialing the name itself reports why it has no address.

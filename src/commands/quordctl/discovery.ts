@@ -1,4 +1,5 @@
-import { EXIT, Exit, lookUpClientRecords } from "../../common/command-line/index.ts";
+import { EXIT, Exit } from "../../common/command-line/index.ts";
+import { lookUpClientRecords } from "../../wire/sockets/index.ts";
 
 /**
  * The endpoints in the SRV records of a domain, those with TLS first. Throws `Exit` if there are no

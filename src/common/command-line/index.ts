@@ -64,4 +64,3 @@ export { shellWord } from "./shell-word.ts";
 export { columnsOf, type Table } from "./table.ts";
 export { usageText } from "./usage.ts";
 export { FORMATS, type Format, render, type View } from "./view.ts";
-export { type ClientRecord, lookUpClientRecords, lookUpSrv, type SrvRecord } from "./srv.ts";

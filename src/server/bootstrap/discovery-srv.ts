@@ -1,9 +1,10 @@
-import { lookUpSrv, type SrvRecord } from "../../common/command-line/index.ts";
 import {
   ipv4First,
   joinHostPort,
   type LookUp,
+  lookUpSrv,
   parseAddress,
+  type SrvRecord,
   systemLookUp,
 } from "../../wire/sockets/index.ts";
 import type { LogLines } from "../../consensus/member/index.ts";
@@ -72,8 +73,12 @@ async function membersOf(
     let numbered = 0;
     const found: string[] = [];
     let problem: unknown;
-    for (const { host, port } of await records(`_${service}._tcp.${config.discoverySrv.domain}`)) {
-      const at = await place(host, port).catch((error: unknown) => void (problem = error));
+    const listed = await records(`_${service}._tcp.${config.discoverySrv.domain}`);
+    const places = await Promise.all(
+      listed.map(({ host, port }) => place(host, port).catch((error) => void (problem = error))),
+    );
+    for (const [i, { host, port }] of listed.entries()) {
+      const at = places[i];
       if (at === undefined) continue;
       const mine = own.get(at);
       const name = mine === undefined ? String(numbered++) : config.name;

@@ -6,7 +6,8 @@ import {
   type DialOptions,
   parseEndpoint,
 } from "../../client/core/index.ts";
-import { splitHostPort } from "../../wire/sockets/index.ts";
+import { after } from "../../common/timers/index.ts";
+import { lookUpAt, splitHostPort, systemLookUp } from "../../wire/sockets/index.ts";
 
 export interface Target {
   /** In a form that `parseEndpoint` reads. */
@@ -28,7 +29,7 @@ export function parseTarget(text: string): Target {
 /** Connects to the first address of the target that answers. Rejects with the last failure. */
 export async function dialTarget(
   { endpoint, nameServer }: Target,
-  options: DialOptions,
+  options: DialOptions & { readonly timeoutMs: number },
 ): Promise<ClientConnection> {
   const address = parseEndpoint(endpoint);
   // A header cannot hold the zero byte with which the name of an abstract socket begins.
@@ -39,10 +40,18 @@ export async function dialTarget(
     return dial(address, options);
   const { host, port } = place;
   const tls = options.tls && { ...options.tls, serverName: host };
+  const until = performance.now() + options.timeoutMs;
+  const late = new AbortController();
+  const timer = after(options.timeoutMs, () =>
+    late.abort(new Error(`lookup ${host}: i/o timeout`)),
+  );
+  const ips = await askFor(host, nameServer, late.signal).finally(() => timer.stop());
   let failure: unknown;
-  for (const ip of await askFor(host, nameServer)) {
+  for (const [i, ip] of ips.entries()) {
+    // Each address has its share of the time that is left.
+    const timeoutMs = (until - performance.now()) / (ips.length - i);
     try {
-      return await dial({ ...address, target: withPort(ip, port) }, { ...options, tls });
+      return await dial({ ...address, target: withPort(ip, port) }, { ...options, tls, timeoutMs });
     } catch (error) {
       failure = error;
     }
@@ -50,18 +59,14 @@ export async function dialTarget(
   throw failure;
 }
 
-async function askFor(host: string, nameServer: string): Promise<string[]> {
-  const { lookup, Resolver } = process.getBuiltinModule("node:dns").promises;
+async function askFor(host: string, nameServer: string, signal: AbortSignal): Promise<string[]> {
   const { host: name = "", port = 0 } = splitHostPort(nameServer) ?? {};
-  // Node aborts the process if it is given a server with the port 0.
   if (!(port >= 1 && port <= 0xffff)) throw new Error(`DNS server ${nameServer}: invalid port`);
-  const servers = await lookup(name, { all: true });
-  const resolver = new Resolver();
-  resolver.setServers(servers.map(({ address }) => withPort(address, port)));
-  const [v4, v6] = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)]);
-  const found = [v4, v6].flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
-  if (found.length > 0) return found;
-  throw v4.status === "rejected" ? v4.reason : new Error(`lookup ${host}: no such host`);
+  const servers = (await systemLookUp(name, signal)).map(({ address }) => ({
+    host: address,
+    port,
+  }));
+  return (await lookUpAt(servers)(host, signal)).map(({ address }) => address);
 }
 
 function withPort(text: string, port: number): string {

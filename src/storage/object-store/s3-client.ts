@@ -4,6 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import type { Agent, IncomingMessage } from "node:http";
+import type { LookupFunction } from "node:net";
 import { Readable } from "node:stream";
 import { AwsV4Signer } from "aws4fetch";
 import {
@@ -13,6 +14,7 @@ import {
   readableText,
 } from "../../common/base/index.ts";
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
+import { systemLookUp } from "../../wire/sockets/index.ts";
 import { ByteStream, type Chunks } from "./byte-stream.ts";
 import type { S3Settings } from "./s3-settings.ts";
 import { StoreError, type StoreProblem } from "./store.ts";
@@ -98,7 +100,7 @@ export class S3Client {
     this.#http = settings.bucketUrl.startsWith("https:")
       ? process.getBuiltinModule("node:https")
       : process.getBuiltinModule("node:http");
-    this.#agent = new this.#http.Agent({ keepAlive: true, ca: settings.authorities });
+    this.#agent = new this.#http.Agent({ keepAlive: true, ca: settings.authorities, lookup });
   }
 
   /** A request with a short answer, repeated while it fails for a cause that may pass. */
@@ -212,6 +214,14 @@ export class S3Client {
     });
   }
 }
+
+/** `systemLookUp` in the form that Node's sockets call. */
+const lookup: LookupFunction = (host, { all }, done) => {
+  systemLookUp(host).then(
+    (found) => (all ? done(null, [...found]) : done(null, found[0]!.address, found[0]!.family)),
+    (error: Error) => done(error, []),
+  );
+};
 
 async function readText({ body }: S3Response): Promise<string> {
   const stream = new ByteStream(body);

@@ -1,8 +1,10 @@
 /**
  * The messages of an authoritative DNS server (RFC 1035, with EDNS of RFC 6891). `decodeQuery`
  * reads what a client sent, `records.ts` makes records once, and `encodeResponse` copies as many of
- * them as fit into an answer. It uses no sockets, and knows no zone.
+ * them as fit into an answer. `asking.ts` is the side of a client. The room uses no sockets, and
+ * knows no zone.
  */
+export { type Answer, decodeReply, encodeQuery, isName, type Reply } from "./asking.ts";
 export { CLASS, CODE, type CodeName, type Octets, TYPE, UDP_BYTES_MAX } from "./message.ts";
 export { decodeQuery, type Query, type Question } from "./query.ts";
 export {

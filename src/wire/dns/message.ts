@@ -33,7 +33,9 @@ export const FLAG = {
   authoritative: 0x0400,
   truncated: 0x0200,
   recursionDesired: 0x0100,
+  recursionAvailable: 0x0080,
   checkingDisabled: 0x0010,
+  code: 0x000f,
 } as const;
 
 /** The one flag of EDNS (RFC 3225). */
@@ -43,6 +45,7 @@ export const TYPE = {
   A: 1,
   NS: 2,
   SOA: 6,
+  PTR: 12,
   AAAA: 28,
   SRV: 33,
   OPT: 41,

@@ -62,7 +62,7 @@ export function decodeQuery(message: Uint8Array): Query | undefined {
 }
 
 /** Refuses a pointer: no name stands before the first question. */
-function readQuestion(message: Uint8Array): Question | undefined {
+export function readQuestion(message: Uint8Array): Question | undefined {
   const labels: Octets[] = [];
   let at = HEADER_BYTES;
   for (let length = message[at++]; length !== 0; length = message[at++]) {
@@ -110,7 +110,7 @@ function readSections(message: Uint8Array): { edns: Edns | undefined; isWellForm
 }
 
 /** Follows no pointer. For a faulty name the result is beyond the message. */
-function endOfName(message: Uint8Array, start: number): number {
+export function endOfName(message: Uint8Array, start: number): number {
   for (let at = start; at < message.length; at += 1 + message[at]!) {
     const length = message[at]!;
     if (length === 0) return at + 1;

@@ -77,7 +77,7 @@ export function soaRecord({ server, mailbox, serial, negativeTtlSeconds }: Soa):
   return { type: TYPE.SOA, data, glue: undefined };
 }
 
-function u16(value: number): Octets {
+export function u16(value: number): Octets {
   assert(value === (value & 0xffff), "a number does not fit into two bytes");
   return String.fromCharCode(value >>> 8, value & 0xff);
 }

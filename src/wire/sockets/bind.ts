@@ -3,7 +3,7 @@ import { isIP, type ListenOptions, type Server } from "node:net";
 import { dirname } from "node:path";
 import { errnoWord, systemErrorText } from "../../common/base/index.ts";
 import { type Address, joinHostPort, plainAddress, PORT_MAX } from "./addresses.ts";
-import { ipv4First, type LookUp, systemLookUp } from "./look-up.ts";
+import { ipv4First, type LookUp, systemLookUp } from "./names/look-up.ts";
 
 /** Connections that may wait to be accepted. */
 const BACKLOG = 1024;

@@ -3,7 +3,7 @@ import { isIP, type NetConnectOpts, type OnReadOpts, type Socket } from "node:ne
 import { after, type Timer } from "../../common/timers/index.ts";
 import { joinHostPort, PORT_MAX } from "./addresses.ts";
 import { keepAlive } from "./keep-alive.ts";
-import { type LookUp, systemLookUp } from "./look-up.ts";
+import { type LookUp, systemLookUp } from "./names/look-up.ts";
 
 /** The next address is tried after this time, as in Go. */
 const STEP_MS = 300;
@@ -41,7 +41,8 @@ export async function dial(place: Place, options: DialOptions): Promise<Socket> 
   const abort = (): void => race.end(signal?.reason);
   signal?.addEventListener("abort", abort);
   if (signal?.aborted === true) abort();
-  placesOf(place, lookUp)
+  const over = new AbortController();
+  placesOf(place, (host) => lookUp(host, over.signal))
     .then((places) => from(options.localAddress, places))
     .then(
       (places) => race.begin(places),
@@ -53,6 +54,7 @@ export async function dial(place: Place, options: DialOptions): Promise<Socket> 
     return socket;
   } finally {
     timer.stop();
+    over.abort(null);
     signal?.removeEventListener("abort", abort);
   }
 }

@@ -1,6 +1,7 @@
 /**
  * Ports and connections, over TCP and Unix sockets: addresses, listening, dialling, and telling
- * HTTP/2 from HTTP/1 on one port. The room `tls` secures these connections.
+ * HTTP/2 from HTTP/1 on one port. `names/` finds the addresses of names. The room `tls` secures
+ * these connections.
  */
 export {
   type Address,
@@ -29,10 +30,11 @@ export {
   type Secure,
   type Takeover,
 } from "./listener.ts";
-export { ipv4First, type LookUp, systemLookUp } from "./look-up.ts";
+export { ipv4First, type LookUp, lookUpAt, namesOf, systemLookUp } from "./names/look-up.ts";
+export { type ClientRecord, lookUpClientRecords, lookUpSrv, type SrvRecord } from "./names/srv.ts";
 export { toNodeServer } from "./node-server.ts";
 export { type Acceptor, Port } from "./port.ts";
 export { type Proxy, proxyFor } from "./proxy.ts";
 export { carriedBy, resetConnection } from "./reset.ts";
-export { whyUrlsDiffer } from "./same-urls.ts";
+export { pairUrls, whyUrlsDiffer } from "./same-urls.ts";
 export { writeOutput } from "./write-output.ts";

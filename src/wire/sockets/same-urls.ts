@@ -1,8 +1,8 @@
 import { networkErrorText, quoteText } from "../../common/base/index.ts";
-import { sleep } from "../../common/timers/index.ts";
+import { after, sleep } from "../../common/timers/index.ts";
 import { joinHostPort, parseAddress, placeOf, shortAddress, urlOf } from "./addresses.ts";
 import type { Lines } from "./lines.ts";
-import { ipv4First, type LookUp, systemLookUp } from "./look-up.ts";
+import { ipv4First, type LookUp, systemLookUp } from "./names/look-up.ts";
 
 /** Names are looked up again for this long, with a pause between, as by etcd. */
 const RESOLVE_MS_MAX = 30_000;
@@ -11,6 +11,8 @@ const RETRY_MS = 1000;
 interface Options {
   readonly lines: Pick<Lines, "info" | "warn">;
   readonly lookUp?: LookUp;
+  /** The time of `performance.now()` after which no name is looked up. */
+  readonly until?: number;
 }
 
 /**
@@ -25,11 +27,13 @@ export async function whyUrlsDiffer(
 ): Promise<string | undefined> {
   if (a.length !== b.length) return `len(${quoteList(a)}) != len(${quoteList(b)})`;
   if (firstDifference(a, b) === undefined) return undefined;
-  const until = performance.now() + RESOLVE_MS_MAX;
+  const { until = performance.now() + RESOLVE_MS_MAX } = options;
+  const late = new AbortController();
+  const timer = after(until - performance.now(), () => late.abort(new Error("i/o timeout")));
   try {
     const resolved = async (urls: readonly string[]) => {
       const found: string[][] = [];
-      for (const url of urls) found.push(await resolveUrl(url, options, until));
+      for (const url of urls) found.push(await resolveUrl(url, options, until, late.signal));
       return found;
     };
     const [as, bs] = [await resolved(a), await resolved(b)];
@@ -38,7 +42,40 @@ export async function whyUrlsDiffer(
     return `resolved urls: ${quoteText(here)} != ${quoteText(there)}`;
   } catch (error) {
     return (error as Error).message;
+  } finally {
+    timer.stop();
   }
+}
+
+/**
+ * Finds for each list of URLs in `here` the one in `there` that has the same addresses. `why` says
+ * why the first list without a partner has none. Lists with the same texts are paired first, so a
+ * member whose name is gone delays nobody, and the look-ups of the others have one deadline.
+ */
+export async function pairUrls<Urls extends readonly string[]>(
+  here: readonly Urls[],
+  there: readonly Urls[],
+  options: Options,
+): Promise<{ readonly pairs: ReadonlyMap<Urls, Urls>; readonly why: string }> {
+  const { until = performance.now() + RESOLVE_MS_MAX } = options;
+  const pairs = new Map<Urls, Urls>();
+  const left = new Set(there);
+  for (const a of here) {
+    const b = [...left].find((one) => one.length === a.length && !firstDifference(a, one));
+    if (b !== undefined && left.delete(b)) pairs.set(a, b);
+  }
+  for (const a of here.filter((one) => !pairs.has(one))) {
+    let why: string | undefined = "";
+    for (const b of left) {
+      why = await whyUrlsDiffer(a, b, { ...options, until });
+      if (why !== undefined) continue;
+      pairs.set(a, b);
+      left.delete(b);
+      break;
+    }
+    if (why !== undefined) return { pairs, why };
+  }
+  return { pairs, why: "" };
 }
 
 const first = (urls: readonly string[]): string => urls[0]!;
@@ -73,13 +110,16 @@ async function resolveUrl(
   url: string,
   { lines, lookUp = systemLookUp }: Options,
   until: number,
+  signal: AbortSignal,
 ): Promise<string[]> {
   const address = parseAddress(url);
   if (address.kind === "unix" || address.host === "localhost") return [url];
   const fields = { url, host: placeOf(address) };
   for (;;) {
     try {
-      const found = ipv4First(await lookUp(address.host)).map((one) => shortAddress(one.address));
+      const found = ipv4First(await lookUp(address.host, signal)).map((one) =>
+        shortAddress(one.address),
+      );
       const { secure, port } = address;
       lines.info("resolved URL Host", {
         ...fields,

@@ -1,6 +1,4 @@
-import { lookup, reverse } from "node:dns/promises";
-import { readFile } from "node:fs/promises";
-import { plainAddress, shortAddress } from "../sockets/index.ts";
+import { namesOf, systemLookUp } from "../sockets/index.ts";
 import { type Certificate, hostProblem } from "../x509/index.ts";
 
 /**
@@ -21,30 +19,22 @@ export async function addressProblem(
   return `tls: "${address}" does not match any of DNSNames [${names}]`;
 }
 
-async function isNamed(address: string, dns: readonly string[]): Promise<boolean> {
-  const wildcards = dns.filter((name) => name.startsWith("*.")).map((name) => name.slice(1));
-  const names = dns.filter((name) => !name.startsWith("*."));
-  for (const found of await namesOf(address)) {
-    const name = found.replace(/\.$/, "");
-    if (names.includes(name) || wildcards.some((end) => name.endsWith(end))) return true;
-  }
-  for (const name of names) {
-    const found = await lookup(name, { all: true }).catch(() => []);
-    if (found.some((one) => one.address === address)) return true;
-  }
-  return false;
-}
-
-/** As Go's `LookupAddr`. Node's `reverse` leaves out the first name of a line in the hosts file. */
-async function namesOf(address: string): Promise<string[]> {
-  const listed = namesInHosts(await readFile("/etc/hosts", "utf8").catch(() => ""), address);
-  return listed.length > 0 ? listed : reverse(address).catch(() => []);
-}
-
-/** All names that the text of a hosts file has for an address. */
-export function namesInHosts(hosts: string, address: string): string[] {
-  return hosts.split("\n").flatMap((line) => {
-    const [first = "", ...names] = line.split("#", 1)[0]!.trim().split(/\s+/);
-    return shortAddress(plainAddress(first)) === address ? names : [];
-  });
+/** All look-ups run side by side and the first match decides, so a dead name delays no other. */
+function isNamed(address: string, dns: readonly string[]): Promise<boolean> {
+  const covers = (found: string): boolean =>
+    dns.some((given) => {
+      const [pattern, name] = [given.toLowerCase(), found.replace(/\.$/, "")];
+      return pattern.startsWith("*.") ? name.endsWith(pattern.slice(1)) : name === pattern;
+    });
+  const over = new AbortController();
+  const leadsHere = async (name: string): Promise<boolean> =>
+    (await systemLookUp(name, over.signal).catch(() => [])).some((one) => one.address === address);
+  const checks = [
+    namesOf(address).then((names) => names.some(covers)),
+    ...dns.filter((name) => !name.startsWith("*.")).map(leadsHere),
+  ];
+  return new Promise<boolean>((resolve) => {
+    const all = checks.map(async (check) => (await check) && resolve(true));
+    void Promise.allSettled(all).then(() => resolve(false));
+  }).finally(() => over.abort());
 }

@@ -157,13 +157,14 @@ function run(
 async function checkEndpoints(endpoints: readonly string[], own: HostPort): Promise<void> {
   if (endpoints.length === 0) throw new Error("etcdclient: no available endpoints");
   const listening = { addresses: await addressesOf(own.host), port: own.port };
-  for (const endpoint of endpoints) {
+  const check = async (endpoint: string): Promise<void> => {
     const place = splitHostPort(parseEndpoint(endpoint).target);
-    if (place?.port !== own.port) continue;
+    if (place?.port !== own.port) return;
     if ((await addressesOf(place.host)).some((each) => leadsBack(each, place.port, listening))) {
       throw new Error(`the endpoint ${endpoint} is the proxy itself`);
     }
-  }
+  };
+  await Promise.all(endpoints.map(check));
 }
 
 function newClient(flags: ProxyFlags, { endpoints, tls, logger }: Members): Client {

@@ -1,8 +1,8 @@
-import { getServers, type SrvRecord as Found } from "node:dns";
-import { resolveSrv } from "node:dns/promises";
-import { readFileSync } from "node:fs";
-import { hostname } from "node:os";
-import { fullNames, type NameSearch, readNameSearch } from "./name-search.ts";
+import { joinHostPort } from "../addresses.ts";
+import { askDns } from "./ask.ts";
+import { waitFor } from "./look-up.ts";
+import { thisMachine } from "./machine.ts";
+import type { ResolvConf } from "./resolv-conf.ts";
 
 /** One address of a service. */
 export interface SrvRecord {
@@ -50,52 +50,21 @@ export async function lookUpClientRecords(domain: string, name: string): Promise
  * The SRV records of a name such as `_etcd-client._tcp.example.com`, the lowest priority number
  * first. Short names are completed by the system's search domains. Rejects with Go's error text.
  */
-export async function lookUpSrv(
-  name: string,
-  ask: (name: string) => Promise<Found[]> = resolveSrv,
-  search: NameSearch = systemSearch(),
-): Promise<(SrvRecord & Rank)[]> {
-  let problem: unknown;
-  for (const full of fullNames(name, search)) {
-    try {
-      return places(await ask(full));
-    } catch (error) {
-      problem = error;
-    }
-  }
-  const { code = "" } = problem as NodeJS.ErrnoException;
-  const reason = REASONS[code] ?? "server misbehaving";
-  throw new Error(`lookup ${name} on ${server()}: ${reason}`, { cause: problem });
+export function lookUpSrv(name: string, conf?: ResolvConf): Promise<(SrvRecord & Rank)[]> {
+  return waitFor(askForSrv(name, conf), name);
 }
 
-function places(records: readonly Found[]): (SrvRecord & Rank)[] {
-  return records
+async function askForSrv(name: string, given?: ResolvConf): Promise<(SrvRecord & Rank)[]> {
+  const conf = given ?? (await thisMachine()).resolvConf;
+  const outcome = await askDns(name, "SRV", conf);
+  if (typeof outcome === "string" || outcome.length === 0) {
+    const { host, port } = conf.servers[0]!;
+    const reason = typeof outcome === "string" ? REASONS[outcome] : "no such host";
+    throw new Error(`lookup ${name} on ${joinHostPort(host, port)}: ${reason}`);
+  }
+  return outcome
     .toSorted((a, b) => a.priority - b.priority || b.weight - a.weight)
-    .map(({ name: host, port, priority, weight }) => ({
-      host: host.replace(/\.$/, ""),
-      port,
-      priority,
-      weight,
-    }));
+    .map(({ text: host, port, priority, weight }) => ({ host, port, priority, weight }));
 }
 
-function systemSearch(): NameSearch {
-  let text = "";
-  try {
-    text = readFileSync("/etc/resolv.conf", "utf8");
-  } catch {
-    // Not every system has one.
-  }
-  return readNameSearch(text, hostname());
-}
-
-const REASONS: Readonly<Record<string, string>> = {
-  ENOTFOUND: "no such host",
-  ENODATA: "no such host",
-  ETIMEOUT: "i/o timeout",
-};
-
-function server(): string {
-  const first = getServers()[0] ?? "127.0.0.1";
-  return /:\d+$/.test(first) && !/^[^[].*:.*:/.test(first) ? first : `${first}:53`;
-}
+const REASONS = { failed: "server misbehaving", silent: "i/o timeout" } as const;

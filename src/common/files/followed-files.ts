@@ -1,0 +1,83 @@
+import type { Stats } from "node:fs";
+import { readFile, stat } from "node:fs/promises";
+import { after } from "../timers/index.ts";
+
+/** How long callers wait for one check. After that they go on with the contents that they have. */
+const CHECK_MS_MAX = 500;
+
+/** Returns the contents of a file. Throws the system's error with the path. */
+export type ReadFile = (path: string) => Buffer;
+
+export interface FollowedFilesEvents {
+  /** The files were read. `hasChanged` is false if an error that may pass made it necessary. */
+  read(contents: ReadFile, occasion: { readonly hasChanged: boolean }): void;
+  /** A check has not ended in time. */
+  late?(): void;
+}
+
+/**
+ * Files that a running program reads again when they change. The thread pool does that, one call at
+ * a time, so a disk that hangs holds one thread and stops nobody.
+ */
+export class FollowedFiles {
+  readonly #paths: readonly string[];
+  readonly #events: FollowedFilesEvents;
+  /** The state of the files when they were last read. */
+  #stamp: string | undefined;
+  /** The last reading ended with an error, such as EMFILE, which may pass. */
+  #mustRetry = false;
+  /** Resolves when the check under way has ended, or is late. */
+  #checking: Promise<void> | undefined;
+
+  constructor(paths: readonly string[], events: FollowedFilesEvents) {
+    this.#paths = paths;
+    this.#events = events;
+  }
+
+  /**
+   * Resolves when every change before this call has been read: after 1 s at the latest, and at once
+   * while an earlier check is late. Never rejects.
+   */
+  async refresh(): Promise<void> {
+    // A check that is under way may have looked before the change.
+    if (this.#checking !== undefined) await this.#checking;
+    await (this.#checking ??= this.#begin());
+  }
+
+  #begin(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = after(CHECK_MS_MAX, () => {
+        this.#events.late?.();
+        resolve();
+      });
+      void this.#check().finally(() => {
+        timer.stop();
+        this.#checking = undefined;
+        resolve();
+      });
+    });
+  }
+
+  async #check(): Promise<void> {
+    // The stamp is taken before the files are read, so that the next check sees a write in between.
+    const stamps: string[] = [];
+    for (const path of this.#paths) stamps.push(stampOf(await stat(path).catch(() => undefined)));
+    const hasChanged = stamps.join() !== this.#stamp;
+    if (!hasChanged && !this.#mustRetry) return;
+    const found = new Map<string, Buffer | NodeJS.ErrnoException>();
+    for (const path of this.#paths) found.set(path, await readFile(path).catch((error) => error));
+    this.#stamp = stamps.join();
+    this.#mustRetry = [...found.values()].some((one) => "code" in one && one.code !== "ENOENT");
+    const contents: ReadFile = (path) => {
+      const one = found.get(path)!;
+      if (Buffer.isBuffer(one)) return one;
+      throw Object.assign(one, { path });
+    };
+    this.#events.read(contents, { hasChanged });
+  }
+}
+
+/** A text that changes with the file. Links are followed: Kubernetes renews secrets by a link. */
+function stampOf(stats: Stats | undefined): string {
+  return stats === undefined ? "unreadable" : `${stats.ctimeMs} ${stats.size} ${stats.ino}`;
+}

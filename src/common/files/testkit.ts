@@ -1,0 +1,25 @@
+import { execFileSync } from "node:child_process";
+import { closeSync, openSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { join } from "node:path";
+import { freshDir } from "../../../test/lib/processes.ts";
+
+/** Makes a named pipe. Opening it waits for the other end, as a call on a disk that hangs does. */
+export function makePipe(path: string = join(freshDir(), "pipe")): string {
+  execFileSync("mkfifo", [path]);
+  return path;
+}
+
+/** Holds all threads of this process's pool until the result is disposed of. */
+export function fillPool(): AsyncDisposable {
+  const pipe = makePipe();
+  const threads = Number(process.env["UV_THREADPOOL_SIZE"] ?? 4);
+  const opening = Array.from({ length: threads }, () => open(pipe, "r"));
+  return {
+    async [Symbol.asyncDispose]() {
+      const writer = openSync(pipe, "r+");
+      for (const handle of await Promise.all(opening)) await handle.close();
+      closeSync(writer);
+    },
+  };
+}

@@ -1,0 +1,134 @@
+/**
+ * Asks DNS on the event loop, as Go does. Node's `lookup` holds a thread of the pool for each name
+ * and cannot be ended, not even by `process.exit`. Its `Resolver` reads files on the event loop,
+ * and knows no search domains. Nothing here keeps the process alive: callers do, while they wait.
+ */
+import { connect, isIP } from "node:net";
+import { after } from "../../../common/timers/index.ts";
+import {
+  type Answer,
+  decodeReply,
+  encodeQuery,
+  isName,
+  type Reply,
+  TYPE,
+} from "../../dns/index.ts";
+import type { HostPort } from "../addresses.ts";
+import { fullNames, type ResolvConf } from "./resolv-conf.ts";
+
+/** The limit of a look-up, with all its search domains, servers and attempts. */
+export const LOOK_UP_MS_MAX = 15_000;
+
+/** Some servers never answer for IPv6. Addresses of IPv4 wait this long for the others. */
+const IPV6_MS_MAX = 500;
+
+/** No answers mean that the name has none. Otherwise the servers have failed, or were silent. */
+export type Outcome = readonly Answer[] | "failed" | "silent";
+
+/** "host" asks for the addresses of both families. */
+type Kind = "host" | "SRV" | "PTR";
+
+/** The answers for the first of a name's full forms that has any. Never rejects. */
+export async function askDns(name: string, kind: Kind, conf: ResolvConf): Promise<Outcome> {
+  const until = performance.now() + LOOK_UP_MS_MAX;
+  let worst: Outcome = [];
+  for (const full of fullNames(name, conf).filter(isName)) {
+    const ask = (type: number): Promise<Outcome> => askServers(full, type, conf, until);
+    const outcome = await (kind === "host" ? bothFamilies(ask, conf) : ask(TYPE[kind]));
+    if (typeof outcome === "string") worst = outcome;
+    else if (outcome.length > 0) return outcome;
+  }
+  return worst;
+}
+
+async function bothFamilies(
+  ask: (type: number) => Promise<Outcome>,
+  { options }: ResolvConf,
+): Promise<Outcome> {
+  if (options.includes("no-aaaa")) return ask(TYPE.A);
+  const [asked4, asked6] = [ask(TYPE.A), ask(TYPE.AAAA)];
+  const answersOf = (outcome: Outcome) => (typeof outcome === "string" ? [] : outcome);
+  const v4 = await asked4;
+  const late = Promise.withResolvers<Outcome>();
+  const timer = after(answersOf(v4).length > 0 ? IPV6_MS_MAX : Infinity, () => late.resolve([]));
+  timer.unref();
+  const v6 = await Promise.race([asked6, late.promise]);
+  timer.stop();
+  const found = [...answersOf(v4), ...answersOf(v6)];
+  return found.length > 0 ? found : v4;
+}
+
+async function askServers(
+  name: string,
+  type: number,
+  { servers, attempts, timeoutMs, options }: ResolvConf,
+  until: number,
+): Promise<Outcome> {
+  const hasEdns = type === TYPE.SRV || options.includes("edns0");
+  let outcome: Outcome = "silent";
+  for (let i = 0; i < attempts * servers.length && performance.now() < until; i++) {
+    const id = process.getBuiltinModule("node:crypto").randomInt(0x10000);
+    const query = encodeQuery({ id, name, type, hasEdns });
+    const over = (send: Send): Promise<Reply | "silent"> =>
+      exchange(send, servers[i % servers.length]!, query, {
+        timeoutMs: Math.min(timeoutMs, until - performance.now()),
+      });
+    let reply = options.includes("use-vc") ? "truncated" : await over(udp);
+    if (reply === "truncated") reply = await over(tcp);
+    if (typeof reply !== "string") return reply;
+    outcome = reply === "silent" ? "silent" : "failed";
+  }
+  return outcome;
+}
+
+/** Sends a query from a socket of its own. Returns the function that closes the socket. */
+type Send = (
+  server: HostPort,
+  query: Uint8Array,
+  events: { message(bytes: Uint8Array): void; failed(): void },
+) => () => void;
+
+async function exchange(
+  send: Send,
+  server: HostPort,
+  query: Uint8Array,
+  { timeoutMs }: { readonly timeoutMs: number },
+): Promise<Reply | "silent"> {
+  const { promise, resolve } = Promise.withResolvers<Reply | "silent">();
+  const close = send(server, query, {
+    message(bytes) {
+      const reply = decodeReply(bytes, query);
+      if (reply !== undefined) resolve(reply);
+    },
+    failed: () => resolve("failed"),
+  });
+  const timer = after(timeoutMs, () => resolve("silent")).unref();
+  const reply = await promise;
+  timer.stop();
+  close();
+  return reply;
+}
+
+/** The socket is connected, so that only the server can answer, and a closed port is an error. */
+const udp: Send = ({ host, port }, query, { message, failed }) => {
+  const { createSocket } = process.getBuiltinModule("node:dgram");
+  const socket = createSocket(isIP(host) === 6 ? "udp6" : "udp4").unref();
+  socket.on("message", message).on("error", failed);
+  socket.once("connect", () => socket.send(query, (error) => error && failed()));
+  socket.connect(port, host);
+  return () => socket.close();
+};
+
+/** Each message stands behind its length in two bytes. */
+const tcp: Send = (server, query, { message, failed }) => {
+  const socket = connect(server).unref().on("error", failed).on("close", failed);
+  socket.write(Uint8Array.of(query.length >> 8, query.length & 0xff, ...query));
+  let got = Buffer.alloc(0);
+  socket.on("data", (bytes: Buffer) => {
+    got = Buffer.concat([got, bytes]);
+    if (got.length < 2 || got.length < 2 + got.readUInt16BE()) return;
+    message(got.subarray(2, 2 + got.readUInt16BE()));
+    socket.destroy();
+  });
+  return () => socket.destroy();
+};

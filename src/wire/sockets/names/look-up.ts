@@ -1,0 +1,152 @@
+/** Addresses of names, and names of addresses. docs/reference/bounds.md has the rules in short. */
+import type { LookupAddress } from "node:dns";
+import { isIP } from "node:net";
+import { networkInterfaces } from "node:os";
+import { after } from "../../../common/timers/index.ts";
+import { isName } from "../../dns/index.ts";
+import { type HostPort, shortAddress } from "../addresses.ts";
+import { askDns, LOOK_UP_MS_MAX, type Outcome } from "./ask.ts";
+import { type Machine, thisMachine } from "./machine.ts";
+import { addressesInHosts, namesInHosts, sourcesFor } from "./sources.ts";
+
+/**
+ * Returns all addresses of a host, in the order to try them. Rejects with the error of Node's
+ * `lookup`, or with the reason of `signal`, after which nothing waits for the answer.
+ */
+export type LookUp = (host: string, signal?: AbortSignal) => Promise<readonly LookupAddress[]>;
+
+/** Looks a host up as the machine is set up to. Answers are not kept, so changes are followed. */
+export const systemLookUp: LookUp = (host, signal) =>
+  isIP(host) === 0
+    ? waitFor(addressesOf(host), host, signal)
+    : Promise.resolve([{ address: host, family: isIP(host) }]);
+
+/** The same, but only these DNS servers are asked, and no search domain is added. */
+export function lookUpAt(servers: readonly HostPort[]): LookUp {
+  const ask = async (host: string): Promise<LookupAddress[]> => {
+    const conf = { ...(await thisMachine()).resolvConf, servers, domains: [] };
+    const outcome = await askDns(host, "host", conf);
+    if (textsOf(outcome).length === 0) throw lookUpError(host, outcome);
+    return inOrder(textsOf(outcome));
+  };
+  return (host, signal) => waitFor(ask(host), host, signal);
+}
+
+/** The names of an address in lower case, as Go's `LookupAddr`; none if the look-up fails. */
+export async function namesOf(address: string): Promise<string[]> {
+  const { hosts, resolvConf } = await thisMachine();
+  const listed = namesInHosts(hosts, address);
+  if (listed.length > 0 || isIP(address) === 0) return listed;
+  const name = reverseName(address);
+  const names = textsOf(await shared(`PTR ${name}`, () => askDns(name, "PTR", resolvConf)));
+  return names.map((one) => one.toLowerCase());
+}
+
+/** Sorts addresses so that the one that Go would choose for the host is first. */
+export function ipv4First(found: readonly LookupAddress[]): LookupAddress[] {
+  return found.toSorted((a, b) => a.family - b.family);
+}
+
+/** Keeps the process alive until the answer, the limit or the signal. */
+export function waitFor<T>(answer: Promise<T>, host: string, signal?: AbortSignal): Promise<T> {
+  const { promise, resolve, reject } = Promise.withResolvers<T>();
+  // DNS has the same limit, and a moment to report it in its own words.
+  const timer = after(LOOK_UP_MS_MAX + 1000, () => reject(lookUpError(host, "silent")));
+  const abort = (): void => reject(signal?.reason);
+  signal?.addEventListener("abort", abort);
+  if (signal?.aborted === true) abort();
+  answer.then(resolve, reject);
+  return promise.finally(() => {
+    timer.stop();
+    signal?.removeEventListener("abort", abort);
+  });
+}
+
+const inFlight = new Map<string, Promise<unknown>>();
+
+/** Joins the question that is under way, or else begins it. */
+function shared<T>(question: string, begin: () => Promise<T>): Promise<T> {
+  const answer = inFlight.get(question) ?? begin().finally(() => inFlight.delete(question));
+  inFlight.set(question, answer);
+  return answer as Promise<T>;
+}
+
+async function addressesOf(host: string): Promise<readonly LookupAddress[]> {
+  try {
+    return await (isOrdinary(host) ? fromSources(host, await thisMachine()) : fromSystem(host));
+  } catch (error) {
+    // A container may have no `/etc/hosts`, but the meaning of "localhost" is fixed (RFC 6761
+    // §6.3).
+    if (host === "localhost") return inOrder(["127.0.0.1", "::1"]);
+    throw error;
+  }
+}
+
+/**
+ * Whether the files in `/etc` say all about a name. The C library also takes numbers such as
+ * `127.1`, and other systems have settings that are in no file.
+ */
+function isOrdinary(host: string): boolean {
+  const isNumber = /(^|\.)(\d+|0x[\da-f]+)$/i.test(host);
+  const hasAliases = process.env["HOSTALIASES"] !== undefined;
+  return process.platform === "linux" && isName(host) && !isNumber && !hasAliases;
+}
+
+async function fromSources(host: string, machine: Machine): Promise<readonly LookupAddress[]> {
+  const name = host.toLowerCase();
+  let outcome: Outcome = [];
+  for (const source of sourcesFor(name, machine.nsswitch, machine.name)) {
+    if (source === "system") return fromSystem(host);
+    if (source === "dns")
+      outcome = await shared(`host ${name}`, () => askDns(name, "host", machine.resolvConf));
+    const found = source === "dns" ? textsOf(outcome) : addressesInHosts(machine.hosts, name);
+    if (found.length > 0) return inOrder(found);
+  }
+  throw lookUpError(host, outcome);
+}
+
+function fromSystem(host: string): Promise<LookupAddress[]> {
+  const { promises } = process.getBuiltinModule("node:dns");
+  return shared(`system ${host}`, () => promises.lookup(host, { all: true, order: "verbatim" }));
+}
+
+function textsOf(outcome: Outcome): string[] {
+  return typeof outcome === "string" ? [] : outcome.map(({ text }) => shortAddress(text));
+}
+
+function lookUpError(hostname: string, outcome: Outcome): Error {
+  const code = typeof outcome === "string" ? "EAI_AGAIN" : "ENOTFOUND";
+  const syscall = "getaddrinfo";
+  return Object.assign(new Error(`${syscall} ${code} ${hostname}`), { code, syscall, hostname });
+}
+
+/** IPv6 comes first if this machine has such an address to send from (RFC 6724 §6, in short). */
+function inOrder(addresses: readonly string[]): LookupAddress[] {
+  const found = ipv4First(addresses.map((address) => ({ address, family: isIP(address) })));
+  const last = found.at(-1)!;
+  if (found[0]!.family === last.family || !canReach(last.address)) return found;
+  return found.toSorted((a, b) => b.family - a.family);
+}
+
+function canReach(ipv6: string): boolean {
+  const scopeOf = (address: string): string | undefined => /^(::1$|fe8|f[cd])/.exec(address)?.[0];
+  try {
+    const own = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
+    return own.some(
+      ({ family, address }) => family === "IPv6" && scopeOf(address) === scopeOf(ipv6),
+    );
+  } catch {
+    // A sandbox may hide the interfaces.
+    return false;
+  }
+}
+
+/** The name under which DNS has the names of an address (RFC 1035 §3.5, RFC 3596 §2.5). */
+function reverseName(address: string): string {
+  if (isIP(address) === 4) return `${address.split(".").toReversed().join(".")}.in-addr.arpa.`;
+  const halves = shortAddress(address.split("%")[0]!).split("::");
+  const [left = "", right = ""] = halves.map((half) =>
+    half.replace(/[^:]+/g, (group) => group.padStart(4, "0")).replaceAll(":", ""),
+  );
+  return `${[...(left + right.padStart(32 - left.length, "0"))].toReversed().join(".")}.ip6.arpa.`;
+}

@@ -1,0 +1,48 @@
+import { hostname } from "node:os";
+import { FollowedFiles, type ReadFile } from "../../../common/files/index.ts";
+import { readResolvConf, type ResolvConf } from "./resolv-conf.ts";
+
+/** What a machine's files say about names. A file that is missing counts as empty. */
+export interface Machine {
+  readonly name: string;
+  /** The text of `/etc/hosts`, in lower case. */
+  readonly hosts: string;
+  readonly nsswitch: string;
+  readonly resolvConf: ResolvConf;
+}
+
+const PATHS = ["/etc/hosts", "/etc/nsswitch.conf", "/etc/resolv.conf"];
+
+const first = Promise.withResolvers<void>();
+let machine: Machine | undefined;
+
+const files = new FollowedFiles(PATHS, {
+  read(contents) {
+    const [hosts, nsswitch, resolvConf] = PATHS.map((path) => textOf(path, contents));
+    // An error that may pass, such as EMFILE, does not take the known contents away.
+    if (machine !== undefined && [hosts, nsswitch, resolvConf].includes(undefined)) return;
+    const name = hostname();
+    machine = {
+      name,
+      hosts: hosts?.toLowerCase() ?? "",
+      nsswitch: nsswitch ?? "",
+      resolvConf: readResolvConf(resolvConf ?? "", name, process.env),
+    };
+    first.resolve();
+  },
+});
+
+/** The newest contents. While the files cannot be read in time, the last ones count. */
+export async function thisMachine(): Promise<Machine> {
+  await files.refresh();
+  await first.promise;
+  return machine!;
+}
+
+function textOf(path: string, contents: ReadFile): string | undefined {
+  try {
+    return contents(path).toString("latin1");
+  } catch (error) {
+    return /^(ENOENT|EACCES)$/.test((error as NodeJS.ErrnoException).code ?? "") ? "" : undefined;
+  }
+}

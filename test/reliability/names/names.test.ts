@@ -1,0 +1,16 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { test } from "node:test";
+
+const skip = spawnSync("unshare", ["-m", "-n", "ip", "link"]).status !== 0 && "needs root";
+
+test("names that DNS does not answer stop nobody (within.ts)", { skip }, () => {
+  const { NODE_TEST_CONTEXT: _, ...env } = process.env;
+  const command = ["-m", "-n", process.execPath, join(import.meta.dirname, "within.ts")];
+  const { status, stdout, stderr } = spawnSync("unshare", command, {
+    env: { ...env, QUORD_TEST_MACHINE: "yes" },
+    encoding: "utf8",
+  });
+  assert.equal(status, 0, stdout + stderr);
+});
