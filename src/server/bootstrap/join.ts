@@ -1,4 +1,4 @@
-import { type LookUp, whyUrlsDiffer } from "../../wire/sockets/index.ts";
+import { type LookUp, pairUrls } from "../../wire/sockets/index.ts";
 import {
   areQuorumWithout,
   clusterText,
@@ -97,8 +97,10 @@ async function askForMembers(
   urls: readonly string[],
   { config, lines }: JoinOptions,
 ): Promise<Running | string> {
-  for (const url of urls) {
-    const reply = await fetchMembers({ ...wayTo([url], config), timeoutMs: MEMBERS_MS });
+  // All are asked at once, so that members that are down share one timeout.
+  const asked = urls.map((url) => fetchMembers({ ...wayTo([url], config), timeoutMs: MEMBERS_MS }));
+  for (const [i, url] of urls.entries()) {
+    const reply = await asked[i]!;
     if (reply.kind !== "value") {
       const error = reply.kind === "unreached" ? reply.reason : reply.failure.message;
       lines.warn("failed to get cluster response", { address: `${url}/members`, error });
@@ -125,19 +127,9 @@ async function matchMembers(
     return startError(`error validating peerURLs ${cluster}: ${why}`);
   };
   if (running.members.length !== given.length) throw fail("member count is unequal");
-  const same = new Map<readonly string[], readonly string[]>();
-  let why = "";
-  for (const { peerUrls } of running.members) {
-    for (const member of given) {
-      const reason = await whyUrlsDiffer(peerUrls, member.peerUrls, options);
-      if (reason === undefined) {
-        same.set(peerUrls, member.peerUrls);
-        break;
-      }
-      why = reason;
-    }
-  }
-  const isSame = (a: readonly string[], b: readonly string[]) => same.get(a) === b;
+  const urlsOf = (all: readonly ClusterMember[]) => all.map(({ peerUrls }) => peerUrls);
+  const { pairs, why } = await pairUrls(urlsOf(running.members), urlsOf(given), options);
+  const isSame = (a: readonly string[], b: readonly string[]) => pairs.get(a) === b;
   const members = assignIds(running.members, given, isSame);
   if ("unmatched" in members) throw fail(unmatchedText(members.unmatched, why));
   const learners = new Set(running.members.filter((one) => one.isLearner).map(({ id }) => id));
@@ -182,9 +174,11 @@ async function isDowngradeEnabled(
   others: readonly ClusterMember[],
   { config, lines }: JoinOptions,
 ): Promise<boolean> {
-  for (const { id, peerUrls } of others) {
-    const failed = notReachedLines(lines, id);
-    const reply = await fetchDowngradeEnabled({ ...wayTo(peerUrls, config), failed });
+  const asked = others.map(({ id, peerUrls }) =>
+    fetchDowngradeEnabled({ ...wayTo(peerUrls, config), failed: notReachedLines(lines, id) }),
+  );
+  for (const [i, { id }] of others.entries()) {
+    const reply = await asked[i]!;
     if (reply.kind === "value") return reply.value;
     const error = reply.kind === "unreached" ? reply.reason : reply.failure.message;
     const fields = { "remote-member-id": idToHex(id), error };

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { isIP } from "node:net";
 import { test } from "node:test";
-import { whyUrlsDiffer } from "./same-urls.ts";
+import { pairUrls, whyUrlsDiffer } from "./same-urls.ts";
 
 const LINES = { info: () => {}, warn: () => {} };
 const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
@@ -42,4 +43,28 @@ test("others are told by what they lead to", async () => {
     await compare("http://a:80", "http://a:1"),
     differ("http://10.0.0.1:80", "http://10.0.0.1:1"),
   );
+});
+
+test("lists with the same texts are paired without a look-up", async () => {
+  const asked: string[] = [];
+  const lookUp = async (host: string) => {
+    asked.push(host);
+    return [{ address: "10.0.0.1", family: 4 }];
+  };
+  const here = [["http://gone:1"], ["http://a:1"]];
+  const there = [["http://10.0.0.1:1"], ["http://gone:1"]];
+  const { pairs } = await pairUrls(here, there, { lines: LINES, lookUp });
+  assert.deepEqual([pairs.get(here[0]!), pairs.get(here[1]!)], there.toReversed());
+  assert.deepEqual(asked, ["a", "10.0.0.1"]);
+});
+
+test("the deadline of a pairing ends a look-up that hangs, and is not renewed", async () => {
+  const lookUp = async (_host: string, signal?: AbortSignal) => {
+    await once(signal!, "abort");
+    throw signal!.reason;
+  };
+  const there = Array.from({ length: 9 }, (_, i) => [`http://10.0.0.${i}:1`]);
+  const options = { lines: LINES, lookUp, until: performance.now() + 10 };
+  const { why } = await pairUrls([["http://gone:1"]], there, options);
+  assert.equal(why, 'failed to resolve "http://gone:1" (i/o timeout)');
 });
