@@ -1,10 +1,9 @@
-import { join } from "node:path";
 import { systemErrorText } from "../../common/base/index.ts";
 import { Descriptor, parseBool } from "../../common/command-line/index.ts";
 import { Logger, openLogger } from "../../common/observe/index.ts";
 import { after } from "../../common/timers/index.ts";
 import { defaultHost } from "../../wire/sockets/index.ts";
-import { nodeFileIo, walExists } from "../../storage/disk/index.ts";
+import { dataDirPaths, nodeFileIo, walExists } from "../../storage/disk/index.ts";
 import { SERVER_VERSION } from "../../state/cluster/index.ts";
 import { REMOVED } from "../../consensus/peer/index.ts";
 import {
@@ -24,6 +23,7 @@ import {
   withoutLeftover,
   withoutRefusedLeftovers,
 } from "../../server/config/index.ts";
+import { namingDamage } from "../../server/data-dir/index.ts";
 import { QUORD_VERSION, startFields } from "../../server/monitoring/index.ts";
 import {
   checkMachine,
@@ -73,11 +73,13 @@ async function main(argv: readonly string[]): Promise<void> {
   const config = await configure(argv);
   if (config === undefined) return;
   await checkMachine(config);
-  const walDir = config.walDir || join(config.dataDir, "member", "wal");
-  const isInitialized = await walExists(nodeFileIo, walDir).catch(() => false);
+  const dir = dataDirPaths(config);
+  const isInitialized = await walExists(nodeFileIo, dir.wal).catch(() => false);
   logger.info("starting an etcd server", startFields(config, { isInitialized }));
   const die = (error: unknown): never => {
-    logger.fatal("stopping: the member cannot continue safely", { error: asError(error) });
+    logger.fatal("stopping: the member cannot continue safely", {
+      error: asError(namingDamage(error, dir)),
+    });
     process.exit(1);
   };
   process.on("uncaughtException", die);
@@ -88,7 +90,9 @@ async function main(argv: readonly string[]): Promise<void> {
   // A script may stop the member as soon as it is ready. A leader has to hand over even then.
   const running: Running = await serve(config, logger, die, () =>
     stopOnSignals({ logger, stop: () => running.stop(), die }),
-  );
+  ).catch((error: unknown) => {
+    throw namingDamage(error, dir);
+  });
   let wasReady = false;
   void running.removed.then(() => endRemoved(running, { wasReady }, die));
   await running.ready;

@@ -6,9 +6,8 @@ import {
   textToBytes,
 } from "../../common/base/index.ts";
 import { EXIT, Exit, type Progress } from "../../common/command-line/index.ts";
-import { ProtoError } from "../../wire/proto/index.ts";
 import { runSlices, withPages } from "../../storage/disk/index.ts";
-import { isTombstone, KeyValueReader, readMain } from "../../storage/mvcc/index.ts";
+import { isTombstone, KeyValueReader, readMain, StoreError } from "../../storage/mvcc/index.ts";
 import { type OpenDatabase, readDatabase } from "./database.ts";
 import { KeyCount } from "./key-count.ts";
 import type { Utl } from "./utl.ts";
@@ -114,9 +113,9 @@ class KeyRecords {
     try {
       this.#pair.read(value);
     } catch (error) {
-      if (!(error instanceof ProtoError)) throw error;
+      if (!(error instanceof StoreError)) throw error;
       const where = `key: ${quoteBytes(revisionKey)} value: ${quoteBytes(value)}`;
-      refuse(`cannot unmarshal value, ${where} err: proto: ${error.message}`);
+      refuse(`cannot unmarshal value, ${where} err: proto: ${(error.cause as Error).message}`);
     }
   }
 }

@@ -18,10 +18,11 @@ import {
 } from "../../state/cluster/index.ts";
 import type { Bootstrap } from "../bootstrap/index.ts";
 import type { Host } from "../process/index.ts";
+import { readingPages } from "./damage.ts";
 import { auditDirectory, correctMembers } from "./older-release.ts";
 import { openPageFile } from "./page-file.ts";
 import { BootError, missingData, refuseGap, refuseMember, refuseVersions } from "./refusals.ts";
-import { newState, restoreState, type StateParts } from "./state.ts";
+import { openState, type StateParts } from "./state.ts";
 
 type Ids = Bootstrap["ids"];
 
@@ -105,11 +106,9 @@ async function readState(
   const { host, snapshots, checkPeers } = options;
   const parts = { ...options.parts, ids };
   const { config, logger } = parts;
-  const db = await pageFile.openDb();
-  const state = newState(db, parts);
-  await restoreState(state, pageFile, db, parts);
+  const { db, state } = await readingPages(pageFile.path, () => openState(pageFile, parts));
   refuseVersions(state, config);
-  refuseGap(state, log);
+  refuseGap(state, log, pageFile.path);
   const files = log && { io: host.io, walDir: dir.wal, log, snapshots };
   const audit = files && (await auditDirectory(state, files, config));
   if (audit !== undefined) await correctMembers(audit, { state, pageFile, logger });
@@ -135,7 +134,7 @@ async function pageFilePath(
   const { index } = (await readWal(io, dir.wal)).snapshot;
   if (index === 0) return path;
   if (await snapshots.hasDatabase(index)) return snapshots.databasePath(index);
-  throw missingData(0, index);
+  throw missingData(path, 0, index);
 }
 
 /**
@@ -149,12 +148,12 @@ async function openNewerSnapshot(
 ): Promise<PageFile | undefined> {
   if (snapshotIndex === 0 || own.path === snapshots.databasePath(snapshotIndex)) return undefined;
   const isBlank = await own.isBlank();
-  const stored = isBlank ? 0 : await storedIndexIn(own);
+  const stored = isBlank ? 0 : await readingPages(own.path, () => storedIndexIn(own));
   if (stored >= snapshotIndex) return undefined;
   if (await snapshots.hasDatabase(snapshotIndex)) {
     return openPageFile(snapshots.databasePath(snapshotIndex), { config, host });
   }
-  throw missingData(stored, snapshotIndex);
+  throw missingData(own.path, stored, snapshotIndex);
 }
 
 async function storedIndexIn(file: PageFile): Promise<number> {

@@ -3,4 +3,5 @@
  * served, and `boot.ts` repairs the rest and makes a member of it.
  */
 export { type Booted, bootIn, type BootOptions } from "./boot.ts";
+export { namingDamage } from "./damage.ts";
 export { inspectDirectory, type Inspection } from "./inspect.ts";

@@ -17,6 +17,7 @@ import type { State } from "../../state/apply/index.ts";
 import type { ClusterMember } from "../../state/cluster/index.ts";
 import type { Config } from "../config/index.ts";
 import { machine } from "../process/index.ts";
+import { namingDamage, readingPages } from "./damage.ts";
 import { auditDirectory } from "./older-release.ts";
 import { BootError, refuseGap, refuseMember, refuseVersions } from "./refusals.ts";
 import { newState } from "./state.ts";
@@ -70,7 +71,7 @@ async function inspect(
     if (!(await walExists(io, dir.wal))) {
       // A wrong --wal-dir leaves the data without their log.
       if (statSync(path, { throwIfNoEntry: false })?.size) {
-        refuseGap(await readPageFile(path, config), undefined);
+        refuseGap(await readPageFile(path, config), undefined, path);
       }
       return undefined;
     }
@@ -87,12 +88,12 @@ async function inspect(
     const { version } = state.members;
     found = { ...found, memberId, clusterId, version, members: stored.members };
     refuseVersions(state, config);
-    if (!isGrowing) refuseGap(state, log);
+    if (!isGrowing) refuseGap(state, log, path);
     const audit = await auditDirectory(state, { io, walDir: dir.wal, log, snapshots }, config);
     refuseMember(memberId, audit?.correction.roster ?? stored, config);
     return audit ? { ...found, members: audit.latest.members, corrections: audit.faults } : found;
   } catch (error) {
-    return { ...found, refusals: [systemErrorText(error as Error)] };
+    return { ...found, refusals: [systemErrorText(namingDamage(error, dir) as Error)] };
   }
 }
 
@@ -103,11 +104,13 @@ async function readPageFile(path: string, config: Config): Promise<State> {
     if (await file.isBlank()) throw new BootError(`the page file ${path} is empty`);
     const logger = new Logger({ level: "fatal" });
     const parts = { config, logger, ids: NO_IDS, time: machine().time, onRevision: () => {} };
-    const state = newState(await file.openDb(), parts);
-    await withPages(file, () => state.members.restore());
-    await runSlices(file, state.auth.restore());
-    await withPages(file, () => state.restore());
-    return state;
+    return await readingPages(path, async () => {
+      const state = newState(await file.openDb(), parts);
+      await withPages(file, () => state.members.restore());
+      await runSlices(file, state.auth.restore());
+      await withPages(file, () => state.restore());
+      return state;
+    });
   } finally {
     await file.close();
   }

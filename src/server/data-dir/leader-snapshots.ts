@@ -3,9 +3,14 @@ import type { PageFiles, SnapshotFiles } from "../../storage/disk/index.ts";
 import { Audit, isOfOlderRelease, Unsupported } from "../../state/apply/index.ts";
 import type { ReceivedFile, ReceivedPort, ReceivedState } from "../../consensus/member/index.ts";
 import type { Host } from "../process/index.ts";
+import { readingPages } from "./damage.ts";
 import { correctMembers } from "./older-release.ts";
 import { openPageFile } from "./page-file.ts";
-import { newState, restoreState, type StateParts } from "./state.ts";
+import { openState, type StateParts } from "./state.ts";
+
+const LEADERS_FAULT =
+  "It is a copy of the leader's member/snap/db. If this repeats, move the lead and replace that " +
+  'member with "quordctl member replace"';
 
 export interface LeaderSnapshotsOptions {
   readonly parts: StateParts;
@@ -34,9 +39,11 @@ export class LeaderSnapshots implements ReceivedPort {
     const { index } = snapshot.meta;
     const file = await openPageFile(snapshots.databasePath(index), { config, host });
     try {
-      const db = await file.openDb();
-      const state = newState(db, parts);
-      await restoreState(state, file, db, parts);
+      const { db, state } = await readingPages(
+        file.path,
+        () => openState(file, parts),
+        LEADERS_FAULT,
+      );
       // The caller refuses a page file that ends before its snapshot.
       if (state.storedIndex >= index && isOfOlderRelease(state.members)) {
         await correctMembers(new Audit(state, snapshot, config), { state, pageFile: file, logger });

@@ -128,7 +128,7 @@ const REFUSED: readonly [string, RegExp, ((path: string) => void)?][] = [
   ["3.5-v2-in-log", /writes the key .config.db.host of the v2 API/],
   ["3.5-v2-in-snap", /holds keys .* of the v2 API/],
   ["3.5-aged", /no such file/, (path) => rmSync(path)],
-  ["3.4-aged", /empty snapshot/, (path) => writeFileSync(path, "")],
+  ["3.4-aged", /member.snap.\w+-\w+\.snap.*empty snapshot/, (path) => writeFileSync(path, "")],
 ];
 
 for (const [name, says, damage] of REFUSED) {

@@ -45,7 +45,7 @@ export async function auditDirectory(
     const isMissing = error instanceof DiskError && error.code === "ENOENT";
     if (!isMissing && !(error instanceof ProtoError)) throw error;
     if (!isOldRecord && !isBelow(state.members.version, WITHOUT_V2)) return undefined;
-    throw lostSnapshot(meta.index, error);
+    throw lostSnapshot(snapshots.pathOf(meta), meta.index, error);
   }
   const audit = new Audit(state, snapshot, config);
   for await (const entries of readEntries(io, walDir, log)) {
@@ -67,9 +67,10 @@ export async function correctMembers(
   for (const fault of faults) logger.warn("following raft's configuration of members", { fault });
 }
 
-function lostSnapshot(index: number, { message }: Error): BootError {
+function lostSnapshot(path: string, index: number, { message }: Error): BootError {
   return new BootError(
-    `cannot read the .snap file of entry ${index}, where etcd before 3.6 keeps the members and ` +
-      `v2 keys (${message}). Replace this member, or restore a backup with quordutl; ${SEE_GUIDE}`,
+    `cannot read the .snap file of entry ${index}, ${path}, where etcd before 3.6 keeps the ` +
+      `members and v2 keys (${message}). Replace this member, or restore a backup with ` +
+      `quordutl; ${SEE_GUIDE}`,
   );
 }

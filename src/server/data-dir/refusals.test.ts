@@ -22,6 +22,7 @@ import type { Db } from "../../storage/bolt/index.ts";
 import {
   commitTo,
   createWal,
+  dataDirPaths,
   lockFile,
   nodeFileIo,
   PageFile,
@@ -34,6 +35,7 @@ import { makeConfig } from "../config/config.ts";
 import { parseFlags } from "../config/flags.ts";
 import { machine } from "../process/host.ts";
 import { bootIn } from "./boot.ts";
+import { namingDamage } from "./damage.ts";
 
 // A directory that etcd 3.7.3 wrote: the log's snapshot is at entry 153, its last entry is 160, and
 // the page file holds all of them.
@@ -188,7 +190,7 @@ const REFUSALS: readonly Refusal[] = [
       const bytes = readFileSync(join(dataDir, PAGES));
       writeFileSync(join(dataDir, PAGES), bytes.fill(7, 2 * 4096));
     },
-    says: /^page \d+ at offset \d+ of .* claims \d+ bytes, beyond the file$/,
+    says: /snap\/db is damaged: page \d+ at offset \d+ of .* claims \d+ bytes, beyond the file/,
   },
   {
     what: "a page file that a leader sent, with a newer storage version",
@@ -253,6 +255,65 @@ test("refused, with every file as it was: a directory that another process uses"
     await assert.rejects(start(dataDir), { message: /another process is using it$/ });
     assert.deepEqual(contentsOf(dataDir), contents);
     closeSync(file);
+  }));
+
+/** Whether the start is refused. A refusal must name the file and the way out. */
+async function isRefused(dataDir: string, file: string, what: string): Promise<boolean> {
+  try {
+    await (await start(dataDir)).member.stop();
+    return false;
+  } catch (error) {
+    const { message } = namingDamage(error, dataDirPaths({ dataDir, walDir: "" })) as Error;
+    const isNamed = message.includes(join(dataDir, file)) && message.includes("member replace");
+    assert.ok(isNamed, `${what}: ${message}`);
+    return true;
+  }
+}
+
+test("a malformed record in any bucket is refused with the file and the way out", async () => {
+  const revision = `${"\0".repeat(7)}\x01_${"\0".repeat(8)}`;
+  const junk = Uint8Array.of(0x0a, 0x4c, 1);
+  for (const [bucket, key] of [
+    ["key", revision],
+    ["key", "no revision"],
+    ["lease", "12345678"],
+    ["alarm", "\x0a\x4c"],
+    ["authUsers", "root"],
+    ["authRoles", "root"],
+    ["members", MEMBER],
+    ["members_removed", "no id"],
+    ["cluster", "downgrade"],
+    ["meta", "consistent_index"],
+    ["meta", "finishedCompactRev"],
+  ] as const) {
+    await inCopy(async (dataDir) => {
+      await edit(join(dataDir, PAGES), put(bucket, key, junk));
+      assert.ok(await isRefused(dataDir, PAGES, bucket), `${bucket} ${key}`);
+    });
+  }
+});
+
+test("lost pages are refused with the file and the way out, except for one meta page", async () => {
+  const whole = readFileSync(join(root, PAGES));
+  const all = Array.from({ length: whole.length / 4096 }, (_, page) => page);
+  const holding = (text: string): number[] =>
+    all.filter((page) => whole.subarray(page * 4096, (page + 1) * 4096).includes(text));
+  for (const lost of [[0], [1], [0, 1], holding("members_removed"), holding("\0\0_\0\0")]) {
+    await inCopy(async (dataDir) => {
+      const bytes = Buffer.from(whole);
+      for (const page of lost) bytes.fill(0, page * 4096, (page + 1) * 4096);
+      writeFileSync(join(dataDir, PAGES), bytes);
+      assert.equal(await isRefused(dataDir, PAGES, lost.join()), lost.length > 1 || lost[0]! > 1);
+    });
+  }
+});
+
+test("a damaged page file that a leader sent is named, and not the member's own", () =>
+  inCopy(async (dataDir) => {
+    cpSync(join(dataDir, PAGES), join(dataDir, RECEIVED));
+    await edit(join(dataDir, RECEIVED), put("members", MEMBER, "{"));
+    await edit(join(dataDir, PAGES), holdUpTo(100));
+    assert.ok(await isRefused(dataDir, RECEIVED, "received"));
   }));
 
 test("a directory that is served is repaired", () =>

@@ -11,6 +11,11 @@ import { type Config, startError } from "../config/index.ts";
 /** A reason not to start that the operator can do something about. */
 export class BootError extends Error {}
 
+/** What to do about a member whose files are damaged or incomplete. */
+export const WAY_OUT =
+  'If most members work, replace this one with "quordctl member replace"; otherwise restore a ' +
+  "backup or a snapshot with quordutl. See docs/guides/recovery.md";
+
 /**
  * Refuses a data directory with a version that cannot be served. Throws the FlagError that
  * `startError` makes for a storage version that does not fit, and BootError for all other reasons.
@@ -24,12 +29,12 @@ export function refuseVersions({ members }: State, config: Config): void {
   if (hold !== undefined) throw new BootError(hold);
 }
 
-/** Refuses a log that does not continue the page file. Throws BootError. */
-export function refuseGap({ storedIndex }: State, log: WalContent | undefined): void {
+/** Refuses a log that does not continue the page file at `path`. Throws BootError. */
+export function refuseGap({ storedIndex }: State, log: WalContent | undefined, path: string): void {
   const snapshotIndex = log?.snapshot.index ?? 0;
-  if (storedIndex < snapshotIndex) throw missingData(storedIndex, snapshotIndex);
+  if (storedIndex < snapshotIndex) throw missingData(path, storedIndex, snapshotIndex);
   const lastIndex = Math.max(log?.lastIndex ?? 0, snapshotIndex);
-  if (storedIndex > lastIndex) throw missingEntries(storedIndex, lastIndex);
+  if (storedIndex > lastIndex) throw missingEntries(path, storedIndex, lastIndex);
 }
 
 /** Refuses a member that cannot start among these members. Throws BootError. */
@@ -41,19 +46,19 @@ export function refuseMember(id: bigint, { members, removedIds }: Roster, config
 }
 
 /** The log continues a snapshot, and the page file ends before that. */
-export function missingData(storedIndex: number, snapshotIndex: number): BootError {
+export function missingData(path: string, storedIndex: number, snapshotIndex: number): BootError {
   return new BootError(
-    `the page file (member/snap/db) ends at entry ${storedIndex}, before the log's ` +
+    `the page file (${path}) ends at entry ${storedIndex}, before the log's ` +
       `snapshot at ${snapshotIndex}: the data between them is missing: ` +
       // Runbooks search for etcd's words.
-      "failed to find database snapshot file (snap: snapshot file doesn't exist)",
+      `failed to find database snapshot file (snap: snapshot file doesn't exist). ${WAY_OUT}`,
   );
 }
 
-function missingEntries(storedIndex: number, lastIndex: number): BootError {
+function missingEntries(path: string, storedIndex: number, lastIndex: number): BootError {
   return new BootError(
-    `the page file (member/snap/db) is ahead of the log: it holds entry ${storedIndex}, ` +
+    `the page file (${path}) is ahead of the log: it holds entry ${storedIndex}, ` +
       `the log ends at ${lastIndex}. The log has lost entries, and a member without them would ` +
-      "ignore as many new writes; restore a snapshot instead",
+      `ignore as many new writes. ${WAY_OUT}`,
   );
 }

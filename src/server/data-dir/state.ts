@@ -19,7 +19,7 @@ export interface StateParts {
 /** Time between two checkpoints of a lease (etcd: `defaultLeaseCheckpointInterval`). */
 const LEASE_CHECKPOINT_SECONDS = 300;
 
-/** An empty state over a page file, for `restoreState` to fill. */
+/** An empty state over a page file, for `openState` to fill. */
 export function newState(db: Db, { config, logger, ids, time, onRevision }: StateParts): State {
   const { leaseCheckpoint, leaseCheckpointPersist } = config.features;
   return assembleState(db, {
@@ -43,14 +43,15 @@ function ttlSecondsMin({ electionMs, tickMs }: Config): number {
   return Math.ceil((Math.floor((3 * ticks) / 2) * tickMs) / 1000);
 }
 
-/** Reads the state from the page file, in slices. */
-export async function restoreState(
-  state: State,
+/** Opens the database in a page file, and reads the state from it, in slices. */
+export async function openState(
   pageFile: PageFile,
-  db: Db,
-  { time }: StateParts,
-): Promise<void> {
-  await Slicer.alone({ time, pageFile }).run(readState(state, db));
+  parts: StateParts,
+): Promise<{ readonly db: Db; readonly state: State }> {
+  const db = await pageFile.openDb();
+  const state = newState(db, parts);
+  await Slicer.alone({ time: parts.time, pageFile }).run(readState(state, db));
+  return { db, state };
 }
 
 /** Defragments before the start, if the flag asks for it and enough pages are free. */

@@ -4,8 +4,8 @@ import { systemErrorText } from "../../common/base/index.ts";
 import { makeDirectories } from "../../common/files/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { parseAddress } from "../../wire/sockets/index.ts";
-import type { TlsSettings } from "../../wire/tls/index.ts";
-import { selfSign } from "../../wire/x509/index.ts";
+import { readPem, type TlsSettings } from "../../wire/tls/index.ts";
+import { parseKeyPair, selfSign } from "../../wire/x509/index.ts";
 import { type Config, FlagError } from "../config/index.ts";
 
 const YEAR_MS = 365 * 24 * 3600 * 1000;
@@ -13,6 +13,7 @@ const YEAR_MS = 365 * 24 * 3600 * 1000;
 const UNTIL_MAX = Date.UTC(9999, 11, 31, 23, 59, 59);
 
 type Side = "client" | "peer";
+type PairFiles = Pick<TlsSettings, "certFile" | "keyFile">;
 
 /**
  * The settings of TLS with clients or with peers. With `--auto-tls` or `--peer-auto-tls` and
@@ -43,7 +44,7 @@ export function tlsOf(side: Side, config: Config, logger: Logger): TlsSettings {
 export function selfSigned(
   { folder, urls, years }: { folder: string; urls: readonly string[]; years: number },
   logger: Logger,
-): Pick<TlsSettings, "certFile" | "keyFile"> {
+): PairFiles {
   if (years === 0) {
     const error = "selfSignedCertValidity is invalid,it should be greater than 0";
     logger.warn("cannot generate cert", { error });
@@ -51,7 +52,10 @@ export function selfSigned(
   }
   makeDirectories(folder, 0o700);
   const files = { certFile: join(folder, "cert.pem"), keyFile: join(folder, "key.pem") };
-  if (isThere(files.certFile) && isThere(files.keyFile)) return files;
+  if (isThere(files.certFile) && isThere(files.keyFile)) {
+    reportDamage(files, logger);
+    return files;
+  }
   const from = new Date();
   const until = new Date(Math.min(from.getTime() + years * YEAR_MS, UNTIL_MAX));
   logger.warn("automatically generate certificates", {
@@ -64,6 +68,16 @@ export function selfSigned(
   write(files.keyFile, key, 0o600);
   logger.info("created key file", { path: files.keyFile });
   return files;
+}
+
+/** The error with which a port refuses a pair is Go's, and names no file. */
+function reportDamage({ certFile, keyFile }: PairFiles, logger: Logger): void {
+  try {
+    parseKeyPair({ cert: String(readPem(certFile)), key: String(readPem(keyFile)) });
+  } catch (error) {
+    const message = `${certFile} or ${keyFile} is damaged; delete both, and a start makes new ones`;
+    logger.error(message, { error: systemErrorText(error as Error) });
+  }
 }
 
 /** Empty for sockets in the file system. */

@@ -65,6 +65,8 @@ export class DiskError extends Error {
   readonly offset: number | undefined;
   /** The system's name of the error, such as ENOSPC. */
   readonly code: string;
+  /** Whether a read has met a bad sector, or the end of a file that must be longer. */
+  readonly isUnreadable: boolean;
 
   constructor(what: { path: string; offset?: number; doing: string; cause: unknown }) {
     const code = (what.cause as NodeJS.ErrnoException).code ?? "EIO";
@@ -74,6 +76,7 @@ export class DiskError extends Error {
     this.path = what.path;
     this.offset = what.offset;
     this.code = code;
+    this.isUnreadable = what.doing === "read" && code === "EIO";
   }
 }
 

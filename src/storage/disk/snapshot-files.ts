@@ -51,9 +51,9 @@ export class SnapshotFiles {
   }
 
   /** Reads the `.snap` file of a position. Throws DiskError, or ProtoError if it is damaged. */
-  async load({ term, index }: SnapshotMeta): Promise<Snapshot> {
-    const { io, directory } = this.#options;
-    const path = join(directory, snapFileName(term, index));
+  async load(meta: SnapshotMeta): Promise<Snapshot> {
+    const { io } = this.#options;
+    const path = this.pathOf(meta);
     const fd = await orDiskError(io.open(path, constants.O_RDONLY, 0), { path, doing: "open" });
     try {
       const bytes = new Uint8Array(await orDiskError(io.size(fd), { path, doing: "stat" }));
@@ -62,6 +62,11 @@ export class SnapshotFiles {
     } finally {
       await io.close(fd);
     }
+  }
+
+  /** The path of the `.snap` file of a position. */
+  pathOf({ term, index }: SnapshotMeta): string {
+    return join(this.#options.directory, snapFileName(term, index));
   }
 
   /** Creates a file for a database that a leader is sending. Throws DiskError. */

@@ -29,7 +29,8 @@ export {
 } from "./records/revision.ts";
 export { storedRevisionOf } from "./restore.ts";
 export { Store } from "./store.ts";
-export { type RevisionRefusal, StoreError } from "./store-state.ts";
+export { StoreError } from "./records/errors.ts";
+export type { RevisionRefusal } from "./store-state.ts";
 export type { WriteTxn } from "./txn.ts";
 export { type WatchCounters, WatchHub } from "./watch/hub.ts";
 export type { EventBatch } from "./watch/events.ts";

@@ -11,7 +11,8 @@ import { type KeyRange, KeyWalk, keyRange } from "./key-index/key-walk.ts";
 import { NO_ROW } from "./key-index/row-slab.ts";
 import { KeyValueReader } from "./records/key-value.ts";
 import { isTombstone, readMain, readSub, revisionKey, tombstoneKey } from "./records/revision.ts";
-import { StoreError, type StoreState } from "./store-state.ts";
+import { StoreError } from "./records/errors.ts";
+import type { StoreState } from "./store-state.ts";
 
 /** The keys of a range that a page merges, and the nanoseconds for which it then reads records. */
 export const PAGE_WORK = { keys: 100_000, nanoseconds: 50_000_000 };

@@ -4,7 +4,8 @@ import { type Compactions, SCHEDULED } from "./compaction/compaction.ts";
 import { RecordScan } from "./records/record-scan.ts";
 import { readMain } from "./records/revision.ts";
 import { KEY_COST } from "./costs.ts";
-import { StoreError, type StoreState } from "./store-state.ts";
+import { StoreError } from "./records/errors.ts";
+import type { StoreState } from "./store-state.ts";
 
 /** Cost of reading a record and adding it to the index. */
 const RESTORE_COST = 2000;

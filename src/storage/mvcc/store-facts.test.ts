@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { test } from "node:test";
 import fc from "fast-check";
 import { bytesToText, EMPTY_BYTES, Prng, textToBytes } from "../../common/base/index.ts";
-import { ProtoError } from "../../wire/proto/index.ts";
 import { Db } from "../bolt/index.ts";
 import { hashAll } from "./compaction/file-hash.ts";
 import type { KvHash } from "./compaction/kv-hash.ts";
@@ -14,7 +13,7 @@ import { decodeKeyValue, encodeKeyValue } from "./records/key-value.ts";
 import type { RangeQuery } from "./range/range.ts";
 import { RevisionError, revisionKey, tombstoneKey } from "./records/revision.ts";
 import type { Store } from "./store.ts";
-import { StoreError } from "./store-state.ts";
+import { StoreError } from "./records/errors.ts";
 import { TestFile } from "./testkit.ts";
 
 // Facts about etcd 3.7, observed on a real server. Sources: server/storage/mvcc and
@@ -348,7 +347,7 @@ test("any bucket is restored, or refused as damaged", () => {
       try {
         store = file.openStore();
       } catch (error) {
-        const known = [StoreError, RevisionError, ProtoError];
+        const known = [StoreError, RevisionError];
         assert.ok(known.some((kind) => error instanceof kind));
         return;
       }

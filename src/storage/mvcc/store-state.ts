@@ -2,6 +2,7 @@ import { Arena } from "../../common/base/index.ts";
 import { type Bucket, Lookup } from "../bolt/index.ts";
 import { StoreCounters } from "./counters.ts";
 import { KeyIndex } from "./key-index/key-index.ts";
+import { StoreError } from "./records/errors.ts";
 import { REVISION_BYTES, writeRevision } from "./records/revision.ts";
 
 /** Why a read or a compaction at a revision is refused: names of errors in `proto`. */
@@ -9,11 +10,6 @@ export type RevisionRefusal = "compacted" | "futureRev";
 
 /** Revision keys come in ascending order, so pages can be filled nearly completely. */
 const RECORDS_FILL_PERCENT = 0.9;
-
-/** The page file lacks records that the index has: the file is damaged. */
-export class StoreError extends Error {
-  override readonly name = "StoreError";
-}
 
 /** An unfinished read, and the revision that it needs. */
 interface Pin {

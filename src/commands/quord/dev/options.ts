@@ -59,12 +59,21 @@ function readShape(
   asked: { readonly members?: string; readonly port?: string },
 ): Shape {
   const file = join(dir, SHAPE_FILE);
-  const kept = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as Shape) : undefined;
+  const kept = existsSync(file) ? shapeIn(file) : undefined;
   const { members, port } = { ...DEFAULT_SHAPE, ...kept };
   const shape = { members: Number(asked.members ?? members), port: Number(asked.port ?? port) };
   if (kept === undefined || (shape.members === members && shape.port === port)) return shape;
   const flags = `--members ${members} --port ${port}`;
   throw new DevError(`${dir} holds a cluster of ${flags}: take these, or another --data-dir`);
+}
+
+function shapeIn(file: string): Shape {
+  try {
+    return JSON.parse(readFileSync(file, "utf8")) as Shape;
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    throw new DevError(`${file} is damaged: delete it, and give --members and --port as before`);
+  }
 }
 
 function parse(argv: readonly string[]) {

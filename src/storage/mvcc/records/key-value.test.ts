@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { EMPTY_BYTES, textToBytes } from "../../../common/base/index.ts";
-import { api, encodeMessage, ProtoError } from "../../../wire/proto/index.ts";
+import { api, encodeMessage } from "../../../wire/proto/index.ts";
+import { StoreError } from "./errors.ts";
 import { bareKeyBytes, decodeKeyValue, encodeKeyValue, writeBareKey } from "./key-value.ts";
 
 const counter = fc.oneof(fc.nat(300), fc.maxSafeNat());
@@ -51,15 +52,15 @@ function decodesOrRefuses(bytes: Uint8Array): void {
   try {
     decodeKeyValue(bytes);
   } catch (error) {
-    assert.ok(error instanceof ProtoError);
+    assert.ok(error instanceof StoreError);
   }
 }
 
-test("any bytes are a pair or a ProtoError", () => {
+test("any bytes are a pair or a StoreError", () => {
   fc.assert(fc.property(fc.uint8Array({ maxLength: 60 }), decodesOrRefuses));
 });
 
-test("a pair with bytes changed or cut off is a pair or a ProtoError", () => {
+test("a pair with bytes changed or cut off is a pair or a StoreError", () => {
   fc.assert(
     fc.property(pairs, fc.nat(), fc.nat(255), fc.nat(), (pair, at, byte, length) => {
       const bytes = encodeKeyValue(pair);

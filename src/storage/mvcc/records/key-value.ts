@@ -5,7 +5,8 @@
  *   1 key   2 create_revision   3 mod_revision   4 version   5 value   6 lease
  */
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
-import { BYTES, Reader, VARINT, varintBytes } from "../../../wire/proto/index.ts";
+import { BYTES, ProtoError, Reader, VARINT, varintBytes } from "../../../wire/proto/index.ts";
+import { StoreError } from "./errors.ts";
 
 export interface KeyValue {
   readonly key: Uint8Array;
@@ -65,7 +66,7 @@ export function writeBareKey(target: Uint8Array, key: Uint8Array): void {
   writeBytesField(target, 0, KEY_TAG, key);
 }
 
-/** Key and value are views of `bytes`. Throws ProtoError. */
+/** Key and value are views of `bytes`. Throws StoreError. */
 export function decodeKeyValue(bytes: Uint8Array): KeyValue {
   const reader = new KeyValueReader();
   reader.read(bytes);
@@ -88,14 +89,19 @@ export class KeyValueReader {
   modRevision = 0;
   version = 0;
 
-  /** Throws ProtoError. */
+  /** Throws StoreError: a ProtoError would be taken for the fault of a client's request. */
   read(bytes: Uint8Array): void {
     const reader = this.#reader;
     reader.bytes = bytes;
     reader.at = 0;
     reader.end = bytes.length;
     this.#clear();
-    while (reader.next()) this.#field(reader);
+    try {
+      while (reader.next()) this.#field(reader);
+    } catch (error) {
+      if (!(error instanceof ProtoError)) throw error;
+      throw new StoreError(`the record of a key is malformed: ${error.message}`, { cause: error });
+    }
   }
 
   get key(): Uint8Array {

@@ -41,7 +41,7 @@ export class RecordScan {
 
   /**
    * Moves to the next record. False at the end of the finished history; later there may be more.
-   * Throws PageMiss, and then has not moved; RevisionError or ProtoError when the page file is
+   * Throws PageMiss, and then has not moved; RevisionError or StoreError when the page file is
    * damaged.
    */
   next(): boolean {
