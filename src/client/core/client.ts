@@ -274,7 +274,7 @@ export class Client {
     }
     const isLearner = error.is("notSupportedForLearner");
     if (isLearner || error.isOutage) this.#balancer.demote(connection, error);
-    if (isLearner) return this.#balancer.size > 1;
+    if (isLearner || error.is("diskStalled")) return this.#balancer.size > 1;
     if (error.is("noLeader") || error.is("proposalDropped")) return "hasleader" in metadata;
     return error.isUnprocessed;
   }

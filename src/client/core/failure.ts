@@ -13,5 +13,6 @@ export function errorNameOf({ message }: StatusError): ErrorName | undefined {
 /** Whether an outage kept the call out of the log, so that a write has surely not happened. */
 export function wasRefused(error: StatusError): boolean {
   const name = errorNameOf(error);
-  return name === "noLeader" || name === "proposalDropped" || error.message.startsWith(UNREACHABLE);
+  const isRefusal = name === "noLeader" || name === "proposalDropped" || name === "diskStalled";
+  return isRefusal || error.message.startsWith(UNREACHABLE);
 }

@@ -11,7 +11,7 @@ import {
   versions,
   voters,
 } from "./rules/members.ts";
-import { alarms, compaction, disk, quota } from "./rules/storage.ts";
+import { alarms, compaction, disk, quota, stalledDisks } from "./rules/storage.ts";
 
 export interface Diagnosis {
   /** The worst level of the findings, notes aside; "unknown" if no member has told anything. */
@@ -24,6 +24,7 @@ export interface Diagnosis {
 /** Among findings of one level, causes stand before their effects. */
 const RULES: readonly ((examination: Examination) => Finding[])[] = [
   certificates,
+  stalledDisks,
   leader,
   alarms,
   absences,

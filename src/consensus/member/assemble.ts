@@ -4,6 +4,7 @@ import { Applier } from "./writes/applier.ts";
 import { ClusterLines } from "./membership/cluster-lines.ts";
 import { Compactor } from "./storage/compactor.ts";
 import { CorruptionChecker } from "./checks/corruption-checker.ts";
+import { DiskMonitor } from "./storage/disk-monitor.ts";
 import { Events } from "./events.ts";
 import { ForwardedProposals } from "./writes/forwarded-proposals.ts";
 import { HeartbeatMonitor } from "./leader/heartbeat-monitor.ts";
@@ -15,6 +16,7 @@ import { LeaseExpiry } from "./leases/lease-expiry.ts";
 import { LogSnapshotter } from "./storage/log-snapshotter.ts";
 import { LogSize } from "./storage/log-size.ts";
 import { LogWriter } from "./writes/log-writer.ts";
+import { LostProposals } from "./writes/lost-proposals.ts";
 import { Maintenance } from "./storage/maintenance.ts";
 import { MemberChanges } from "./writes/member-changes.ts";
 import { Membership } from "./membership/membership.ts";
@@ -74,6 +76,8 @@ interface WriteParts {
   readonly proposals: Proposals;
   readonly changes: MemberChanges;
   readonly forwarded: ForwardedProposals;
+  readonly lost: LostProposals;
+  readonly logWriter: LogWriter;
   readonly heartbeats: HeartbeatMonitor;
   readonly applier: Applier;
 }
@@ -116,12 +120,13 @@ export interface Parts extends WriteParts, StorageParts, ClusterParts, LeasePart
   readonly network: NetworkPort;
   readonly leadership: Leadership;
   readonly elections: Elections;
+  readonly diskMonitor: DiskMonitor;
   readonly leaderTransfer: LeaderTransfer;
   readonly reads: LinearizableReads;
 }
 
 /** The context and the parts that are made first. */
-type Base = Context & Pick<Parts, "network" | "leadership" | "elections">;
+type Base = Context & Pick<Parts, "network" | "leadership" | "elections" | "diskMonitor">;
 
 /**
  * Creates the parts of a member and connects them. Some parts need each other. The first of them
@@ -134,7 +139,9 @@ export function assemble(options: MemberOptions): Parts {
   const network = context.connect(new Inbox(options.ids, later));
   const leadership = new Leadership({ ...context, network });
   const elections = new Elections({ ...context, network, leadership });
-  const base = { ...context, network, leadership, elections };
+  const oldestWrite = (): number | undefined => later().logWriter.oldestWrite;
+  const diskMonitor = new DiskMonitor({ ...context, oldestWrite });
+  const base = { ...context, network, leadership, elections, diskMonitor };
   const writes = newWriteParts(base);
   const storage = newStorageParts(base, writes);
   const parts: Parts = {
@@ -143,6 +150,7 @@ export function assemble(options: MemberOptions): Parts {
     network,
     leadership,
     elections,
+    diskMonitor,
     leaderTransfer: new LeaderTransfer(base),
     ...writes,
     reads: newReads(base, writes),
@@ -209,7 +217,8 @@ function newWriteParts(base: Base): WriteParts {
     reply: (applied) => loop.reply(applied),
   });
   const loop = new RaftLoop({ ...base, proposals, changes, forwarded, outbox, log, applier });
-  return { applier, changes, forwarded, heartbeats, loop, proposals };
+  const lost = new LostProposals({ ...base, proposals, changes });
+  return { applier, changes, forwarded, heartbeats, logWriter: log, loop, lost, proposals };
 }
 
 function newReads(base: Base, { loop, proposals }: WriteParts): LinearizableReads {

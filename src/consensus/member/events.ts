@@ -25,14 +25,13 @@ export class Events implements LoopEvents, ApplierEvents {
     const { context, leadership, elections, heartbeats, reads, forwarded, loop } = this.#parts();
     const { node, state, metrics } = context;
     node.logLeader(leadership.leader);
-    const { isOther, isNew } = leadership.change(soft);
+    const { isNew } = leadership.change(soft);
     if (soft.role !== "leader" && state.lessor.isPrimary) state.lessor.demote();
     if (isNew) {
       elections.cancel();
       metrics.leaderChanges++;
       heartbeats.restart();
     }
-    if (isOther) reads.failAsking();
     if (!isNew) return;
     this.#parts().peerCheck.leaderFound();
     forwarded.retry();
@@ -54,6 +53,27 @@ export class Events implements LoopEvents, ApplierEvents {
 
   messageDropped(message: Message): void {
     this.#parts().peers.dropped(message);
+  }
+
+  // ---- the disk
+
+  /** This member cannot apply entries now, so its clients are better off at another one. */
+  diskStalled(): void {
+    const { context, diskMonitor, proposals, changes, reads } = this.#parts();
+    const { refusal } = diskMonitor;
+    if (refusal === undefined) return;
+    context.node.abstain(true);
+    proposals.abandon(refusal);
+    changes.abandon(refusal);
+    reads.failAll(refusal);
+    context.flush();
+  }
+
+  diskRecovered(): void {
+    const { context, forwarded, loop } = this.#parts();
+    context.node.abstain(false);
+    forwarded.retry();
+    loop.wake();
   }
 
   // ---- applied entries
@@ -90,12 +110,13 @@ export class Events implements LoopEvents, ApplierEvents {
   }
 
   applied(): void {
-    const { clusterLines, versions, reads, leaseExpiry, appliedLog } = this.#parts();
+    const { clusterLines, versions, reads, leaseExpiry, appliedLog, lost } = this.#parts();
     appliedLog.applied();
     clusterLines.applied();
     versions.applied();
     reads.release();
     leaseExpiry.settle();
+    lost.check();
   }
 
   outOfSpace(): Promise<void> {

@@ -10,7 +10,8 @@
  * - `leader/`: who leads, elections, and handing the lead over.
  * - `leases/`: the leader counts the time of leases, renews them and revokes expired ones.
  * - `membership/`: changes of the members, their versions, and what they ask of one another.
- * - `storage/`: commits of the page file, the end of the log, compaction, snapshots, the quota.
+ * - `storage/`: commits of the page file, the end of the log, compaction, snapshots, the quota,
+ *   and whether the disk is stalled.
  * - `checks/`: comparing the members' data; figures and log lines about requests.
  * - `work/`: long work in slices, turns among it, work at intervals.
  * - `assemble.ts` joins all parts, `events.ts` says what they do when the loop has news,

@@ -12,6 +12,7 @@ import type { State } from "../../state/apply/index.ts";
 import type { RawNode } from "../raft/index.ts";
 import { assemble, type Parts } from "./assemble.ts";
 import type { AppliedLog } from "./storage/applied-log.ts";
+import type { DiskMonitor } from "./storage/disk-monitor.ts";
 import type { HashedImage } from "./storage/image.ts";
 import type { Leadership } from "./leader/leadership.ts";
 import type { LeaseExpiry } from "./leases/lease-expiry.ts";
@@ -48,6 +49,7 @@ export class Member {
   readonly storageLines: StorageLines;
   readonly appliedLog: AppliedLog;
   readonly leadership: Leadership;
+  readonly disk: DiskMonitor;
   readonly membership: Membership;
   readonly versions: VersionMonitor;
   readonly leaseExpiry: LeaseExpiry;
@@ -69,6 +71,7 @@ export class Member {
     this.storageLines = parts.storageLines;
     this.appliedLog = parts.appliedLog;
     this.leadership = parts.leadership;
+    this.disk = parts.diskMonitor;
     this.membership = parts.membership;
     this.versions = parts.versions;
     this.leaseExpiry = parts.leaseExpiry;
@@ -226,7 +229,8 @@ export class Member {
       failure ??= await loop.proposeOnce(REQUEST.clusterMemberAttrSet, request);
       if (this.isStopped) return;
       // While a long log is applied after the start, requests are refused as too many.
-      if (failure !== fail("tooManyRequests")) clusterLines.published(published, failure);
+      const isPassing = failure === fail("tooManyRequests") || failure === fail("diskStalled");
+      if (!isPassing) clusterLines.published(published, failure);
       if (failure === undefined) return;
       await context.time.sleep(PROPOSE_AGAIN_MS);
     }

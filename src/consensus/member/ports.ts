@@ -59,6 +59,19 @@ export interface PageFilePort {
   close(): Promise<void>;
 }
 
+/** A file call that is under way. It is the same object for as long as the call lasts. */
+export interface DiskCall {
+  /** The kind of call, such as `write`. */
+  readonly doing: string;
+  readonly path: string;
+}
+
+/** The disks under the log, the page file and the snapshots. */
+export interface DiskPort {
+  /** The call that has been under way for the longest time, if there is any. */
+  readonly oldestCall: DiskCall | undefined;
+}
+
 /** An open page file. */
 export interface RawFile {
   /** Fills the bytes with those from the offset on. */
@@ -293,6 +306,7 @@ export interface Ports {
   readonly log: LogPort;
   readonly pageFile: PageFilePort;
   readonly received: ReceivedPort;
+  readonly disk: DiskPort;
   /** Creates the links to the other members. They call this member through the inbox. */
   readonly connect: (inbox: PeerInbox) => NetworkPort;
   readonly time: TimePort;

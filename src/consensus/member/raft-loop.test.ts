@@ -54,6 +54,7 @@ class Bench {
   readonly replies: string[] = [];
   readonly failures: unknown[] = [];
   readonly sleepers: Deferred<void>[] = [];
+  readonly disk = { isBlocking: false };
   now = 0;
   /** Turns that are due. */
   soon: (() => void)[] = [];
@@ -90,6 +91,7 @@ class Bench {
       state: this.#state,
       logSize: new LogSize(),
       heartbeats: { sent: () => {} },
+      diskMonitor: this.disk,
       leadership: { isKnown: true },
       elections: { ticked: () => {} },
       log: { append: (batch: Batch) => this.#append(batch) },
@@ -584,4 +586,33 @@ test("a message for which there is no room is told to be dropped", () => {
   assert.deepEqual(it.dropped, []);
   it.loop.receive(beat);
   assert.deepEqual(it.dropped, [beat]);
+});
+
+test("a follower whose disk blocks queues no further write, and still answers heartbeats", () => {
+  const bench = new Bench();
+  bench.receive(app({ entries: [entry(1)] }));
+  bench.disk.isBlocking = true;
+  const { heartbeat, heartbeatResp, preVote } = MESSAGE_TYPE;
+  bench.receive(
+    app({ index: 1, entries: [entry(2)] }),
+    message({ type: preVote, to: 1n, from: 2n, term: 2, index: 2, logTerm: 1 }),
+    message({ type: heartbeat, to: 1n, from: 2n, term: 1 }),
+  );
+  assert.deepEqual([bench.writes.length, bench.node.lastIndex], [1, 1]);
+  assert.deepEqual(
+    bench.takeSent().map(({ type }) => type),
+    [heartbeatResp],
+  );
+});
+
+test("a forwarded proposal carries the term in which it was proposed first", async () => {
+  const bench = new Bench();
+  bench.receive(app({ term: 3 }));
+  await bench.syncAll();
+  bench.propose("a");
+  const proposals = () => bench.takeSent().filter(({ type }) => type === MESSAGE_TYPE.prop);
+  const [first] = proposals();
+  assert.equal(first?.logTerm, 3);
+  bench.receive(app({ term: 4 }), { ...first, to: 1n });
+  assert.equal(proposals()[0]?.logTerm, 3);
 });

@@ -12,7 +12,8 @@ import {
 import type { Applied, State } from "../../state/apply/index.ts";
 import type { RawNode, ReadState, Ready, SoftState } from "../raft/index.ts";
 import type { Applier } from "./writes/applier.ts";
-import type { ForwardedProposals } from "./writes/forwarded-proposals.ts";
+import type { DiskMonitor } from "./storage/disk-monitor.ts";
+import { type ForwardedProposals, withTerm } from "./writes/forwarded-proposals.ts";
 import type { Elections } from "./leader/elections.ts";
 import type { Leadership } from "./leader/leadership.ts";
 import type { LogWriter } from "./writes/log-writer.ts";
@@ -25,6 +26,13 @@ import { ReceivedMessages } from "./writes/received-messages.ts";
 /** When more committed entries than this wait to be applied, requests are refused, as in etcd. */
 const APPLY_GAP_MAX = 5000;
 const APPLY_GAP_PRIORITY_MAX = 2 * APPLY_GAP_MAX;
+
+/** Messages that raft answers only after a write of the log. */
+const ANSWERED_AFTER_WRITE: ReadonlySet<number> = new Set([
+  MESSAGE_TYPE.app,
+  MESSAGE_TYPE.vote,
+  MESSAGE_TYPE.preVote,
+]);
 
 /** What the loop calls in the rest of the member. */
 export interface LoopEvents {
@@ -50,6 +58,7 @@ export interface RaftLoopOptions {
   readonly state: Pick<State, "appliedIndex" | "alarms" | "auth" | "request">;
   readonly leadership: Pick<Leadership, "isKnown">;
   readonly elections: Pick<Elections, "electAlone" | "ticked">;
+  readonly diskMonitor: Pick<DiskMonitor, "refusal" | "isBlocking">;
   readonly proposals: Proposals;
   readonly changes: MemberChanges;
   readonly forwarded: ForwardedProposals;
@@ -143,15 +152,16 @@ export class RaftLoop {
 
   /** The same for requests that only the leader may make, such as to revoke an expired lease. */
   proposeAsLeader(field: number, request: Uint8Array, waiter: ProposalWaiter): void {
-    const term = this.#ledTerm();
-    if (term === undefined) return waiter.fail(fail("notLeader"));
+    const { term, leads } = this.#position();
+    if (!leads) return waiter.fail(fail("notLeader"));
     const cause = field === REQUEST.leaseRevoke ? api.CAUSE.LEASE_EXPIRED : 0;
     this.propose(field, request, waiter, { ...this.#options.state.auth.ownIdentity, cause }, term);
   }
 
   #refusal(field: number): Failure | undefined {
-    const { state, prioritizesRevokes, isStopped } = this.#options;
+    const { state, prioritizesRevokes, isStopped, diskMonitor } = this.#options;
     if (isStopped()) return fail("stopped");
+    if (diskMonitor.refusal !== undefined) return diskMonitor.refusal;
     const isPriority = prioritizesRevokes && field === REQUEST.leaseRevoke;
     const gap = this.#node.status().commit - state.appliedIndex;
     const isBehind = gap > (isPriority ? APPLY_GAP_PRIORITY_MAX : APPLY_GAP_MAX);
@@ -160,17 +170,19 @@ export class RaftLoop {
 
   /** Adds a change of the members. */
   changeMembers(change: Omit<ConfChange, "id">, waiter: ChangeWaiter): void {
-    const { time, isStopped } = this.#options;
-    const failure = isStopped()
-      ? fail("stopped")
-      : this.#changes.add({ ...change, id: this.#proposals.nextId() }, waiter, time.now());
+    const { time, isStopped, diskMonitor } = this.#options;
+    const refusal = isStopped() ? fail("stopped") : diskMonitor.refusal;
+    const failure =
+      refusal ?? this.#changes.add({ ...change, id: this.#proposals.nextId() }, waiter, time.now());
     if (failure === undefined) this.wake();
     else waiter.fail(failure);
   }
 
   /** Adds a message of another member. */
   receive(m: Message): void {
-    if (this.#options.isStopped()) return;
+    const { isStopped, diskMonitor } = this.#options;
+    // Entries and answers would pile up until the disk returns. Raft sends these messages again.
+    if (isStopped() || (diskMonitor.isBlocking && ANSWERED_AFTER_WRITE.has(m.type))) return;
     if (this.#received.add(m)) this.wake();
     else this.#events.messageDropped(m);
   }
@@ -220,9 +232,10 @@ export class RaftLoop {
     const { leadership, elections } = this.#options;
     if (!leadership.isKnown) elections.electAlone();
     if (!this.#canPropose()) return;
-    this.#changes.offer((change) => this.#node.proposeConfChange(change));
+    const position = this.#position();
+    this.#changes.offer(position.term, (change) => this.#node.proposeConfChange(change));
     if (!this.#proposals.hasGathered || this.#log.isWriting) return;
-    this.#proposals.offer(this.#ledTerm(), (datas) => this.#node.propose(datas));
+    this.#proposals.offer(position, (datas) => this.#node.propose(datas));
   }
 
   /** Without a leader, requests wait for the next one, or until they time out. */
@@ -233,10 +246,10 @@ export class RaftLoop {
     return softState.lead !== 0n && leadTransferee === 0n;
   }
 
-  /** The current term if this member leads, by what raft says at this moment. */
-  #ledTerm(): number | undefined {
+  /** The current term and whether this member leads, by what raft says at this moment. */
+  #position(): { readonly term: number; readonly leads: boolean } {
     const { term, softState } = this.#node.status();
-    return softState.role === "leader" ? term : undefined;
+    return { term, leads: softState.role === "leader" };
   }
 
   // ---- 3. ready
@@ -249,7 +262,7 @@ export class RaftLoop {
       if (m.type === MESSAGE_TYPE.storageAppend) write = m;
       else if (m.type === MESSAGE_TYPE.storageApply) apply = m;
       else if (m.type === MESSAGE_TYPE.snap) this.#events.sendSnapshot(m);
-      else this.#outbox.add(m);
+      else this.#outbox.add(this.#isOwnProposal(m) ? withTerm(m, this.#position().term) : m);
     }
     // The messages are sent first: the other members work on them during the write.
     if (write !== undefined || apply !== undefined) this.#outbox.flush();
@@ -257,6 +270,11 @@ export class RaftLoop {
     if (softState !== undefined) this.#events.leaderChanged(softState);
     if (readStates.length > 0) this.#events.readsConfirmed(readStates);
     if (apply !== undefined) this.#apply(apply);
+  }
+
+  /** A proposal that comes back from a former leader keeps its first term. */
+  #isOwnProposal({ type, from, logTerm }: Message): boolean {
+    return type === MESSAGE_TYPE.prop && from === this.#options.memberId && logTerm === 0;
   }
 
   // ---- 4. write

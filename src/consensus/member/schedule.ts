@@ -6,6 +6,9 @@ import { AutoCompactor } from "./storage/auto-compactor.ts";
 /** How often expired leases are revoked (etcd: `lessor.runLoop`). */
 const LEASE_CHECK_MS = 500;
 
+/** After each tick at which the leader can take renewals, the clock of leases runs so long. */
+const leaseClockRunMs = (tickMs: number): number => Math.max(300, 3 * tickMs);
+
 /** How often the NOSPACE alarm is checked, if it is cleared automatically. */
 const QUOTA_CHECK_MS = 1000;
 
@@ -17,6 +20,9 @@ export function startSchedule(parts: Parts): void {
   elections.ticked();
   every(tickMs, () => {
     loop.tick();
+    watchDisk(parts);
+    runLeaseClock(parts);
+    parts.lost.check();
     leaseExpiry.settle();
     reads.tick();
   });
@@ -27,6 +33,19 @@ export function startSchedule(parts: Parts): void {
   startCorruptionChecks(parts);
   versions.start();
   context.spawn(elections.advance());
+}
+
+function watchDisk({ context, diskMonitor, leadership, leaderTransfer }: Parts): void {
+  diskMonitor.ticked();
+  const isUnfit = (): boolean => diskMonitor.isOverdue;
+  if (leadership.isOwn && isUnfit()) context.spawn(leaderTransfer.resign(isUnfit));
+}
+
+/** A renewal through another member needs a quorum, and waits for all committed entries. */
+function runLeaseClock({ context, diskMonitor, leadership }: Parts): void {
+  const { refusal, isApplyingStuck } = diskMonitor;
+  if (refusal !== undefined || isApplyingStuck || !leadership.isBacked) return;
+  context.state.lessor.clock.allow(context.time.now(), leaseClockRunMs(context.tickMs));
 }
 
 function startAutoCompactor({ context, leadership }: Parts): void {

@@ -43,7 +43,8 @@ export class Raft {
   vote = NONE;
   role: Role = "follower";
   lead = NONE;
-  isLearner = false;
+  /** The owner knows that this member cannot lead now. It still votes. */
+  isAbstaining = false;
   /** The member to which the leadership is being transferred. */
   leadTransferee = NONE;
 
@@ -97,6 +98,10 @@ export class Raft {
 
   get id(): bigint {
     return this.config.id;
+  }
+
+  get isLearner(): boolean {
+    return this.tracker.progress.get(this.id)?.isLearner ?? false;
   }
 
   #loadState({ term, vote, commit }: HardState): void {
@@ -255,6 +260,7 @@ export class Raft {
 
   /** Whether this member may campaign: a voter that is not waiting for a snapshot. */
   get isPromotable(): boolean {
+    if (this.isAbstaining) return false;
     const own = this.tracker.progress.get(this.id);
     return own !== undefined && !own.isLearner && this.log.unstable.snapshot === undefined;
   }
@@ -277,7 +283,6 @@ export class Raft {
       `${hex(this.id)} switched to configuration ` +
         describeConfiguration(membership.configuration),
     );
-    this.isLearner = membership.progress.get(this.id)?.isLearner ?? false;
   }
 
   /** The other members, and what is known about their logs, in ascending order. */

@@ -192,6 +192,11 @@ export class RawNode {
     step(this.#raft, message({ type: MESSAGE_TYPE.transferLeader, to: NONE, from: to }));
   }
 
+  /** While a member abstains it does not campaign, even if the leader asks it to take over. */
+  abstain(isAbstaining: boolean): void {
+    this.#raft.isAbstaining = isAbstaining;
+  }
+
   /** Makes a follower forget its leader, so that it can vote for another one at once. */
   forgetLeader(): void {
     step(this.#raft, message({ type: MESSAGE_TYPE.forgetLeader, to: NONE }));

@@ -86,6 +86,11 @@ export class ApiServer {
     const noticeTickMs = Math.min(TICK_MS, options.progressIntervalMs / TICKS_PER_NOTICE_MIN);
     member.every(noticeTickMs, () => watches.tick(member.now()));
     member.every(TICK_MS, () => activity.tick());
+    member.every(TICK_MS, () => {
+      dispatcher.diskDependent.endIfStalled();
+      this.health.followDisk(member.disk.refusal);
+    });
+    member.every(electionMs, () => dispatcher.diskDependent.prune());
     member.every(electionMs, () => dispatcher.lookForLeader());
     member.every(electionMs, () => member.state.auth.tokens.expire());
   }

@@ -13,7 +13,7 @@ const authorizer = { prepare: () => undefined, refusal: () => undefined };
 
 /** The parts of the context that the dispatcher itself uses. A request that reaches a handler fails. */
 function dispatcherOf({ isLearner = false, hasLeader = true }) {
-  const member = { hasLeader, requestLog: { shouldLog: () => false }, now: () => 0 };
+  const member = { hasLeader, disk: {}, requestLog: { shouldLog: () => false }, now: () => 0 };
   const notHere = () => assert.fail("served");
   const watches = { serve: () => {} };
   const context = {
@@ -82,6 +82,7 @@ test("unary calls, streams and the requests behind a lock all carry their caller
   const keep = (call: Pick<ServerCall, "caller">) => callers.push(call.caller);
   const member = {
     hasLeader: true,
+    disk: {},
     now: () => 0,
     spawn: () => {},
   };

@@ -2,6 +2,7 @@ import type { ServerCall } from "../../wire/grpc/index.ts";
 import { CODE, fail } from "../../wire/proto/index.ts";
 import { HeldCalls } from "./access/held-calls.ts";
 import type { HandlerContext } from "./context.ts";
+import { DiskDependentCalls } from "./load/stalled-disk.ts";
 import { malformed } from "./malformed.ts";
 import {
   METHODS,
@@ -23,6 +24,7 @@ export class Dispatcher {
   readonly #needLeader = new Set<ServerCall>();
   readonly #held = new HeldCalls(() => this.#context.member.nextTurn());
   #leaderlessLooks = 0;
+  readonly diskDependent: DiskDependentCalls;
   readonly requests = new ClientRequests();
   /** One function for all unary calls; `call.context` holds the method. */
   readonly #onUnaryMessage = (request: Uint8Array, call: ServerCall) => {
@@ -40,6 +42,7 @@ export class Dispatcher {
 
   constructor(context: HandlerContext) {
     this.#context = context;
+    this.diskDependent = new DiskDependentCalls(context.member);
   }
 
   /** Serves a call whose headers have arrived. The transport has refused unknown paths. */
@@ -50,6 +53,7 @@ export class Dispatcher {
     this.requests.count(method.kind === "stream" ? "stream" : "unary", call.metadata);
     const needsLeader = call.metadata.get("hasleader") === "true";
     if (needsLeader && !member.hasLeader) return call.end(fail("noLeader"));
+    if (method.needsDisk && !this.diskDependent.admit(call)) return;
     if (needsLeader && method.kind === "stream") this.#needLeader.add(call);
     const prepared = authorizer.prepare(call, method.needs);
     const served = isLearner && method.kind === "unary" ? forLearners(method) : method;

@@ -31,6 +31,8 @@ interface Row<Kind, Handler> {
   /** What the caller needs while authentication is on. */
   readonly needs: Need;
   readonly handler: Handler;
+  /** The call may wait for the disk outside of a proposal or a read, see `DiskDependentCalls`. */
+  readonly needsDisk?: true;
 }
 
 export interface UnaryMethod extends Row<"unary", UnaryHandler> {
@@ -67,6 +69,10 @@ function stream(needs: Need, handler: StreamHandler): StreamMethod {
   return { kind: "stream", needs, handler };
 }
 
+function onDisk<M extends Method>(method: M): M {
+  return { ...method, needsDisk: true };
+}
+
 /** A stream of answers to one request. The texts are those of grpc-go's `stream.go`. */
 function serverStream(needs: Need, handler: WaitingHandler): StreamMethod {
   return stream(needs, (context, call) => {
@@ -95,11 +101,11 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/etcdserverpb.KV/Txn": measured("keys", txn),
     "/etcdserverpb.KV/Compact": unary("root", kv.compact),
 
-    "/etcdserverpb.Watch/Watch": stream("keys", watch),
+    "/etcdserverpb.Watch/Watch": onDisk(stream("keys", watch)),
 
     "/etcdserverpb.Lease/LeaseGrant": unary("user", lease.grant),
     "/etcdserverpb.Lease/LeaseRevoke": unary("user", lease.revoke),
-    "/etcdserverpb.Lease/LeaseKeepAlive": stream("keys", lease.keepAlive),
+    "/etcdserverpb.Lease/LeaseKeepAlive": onDisk(stream("keys", lease.keepAlive)),
     "/etcdserverpb.Lease/LeaseTimeToLive": unary("user", lease.timeToLive),
     "/etcdserverpb.Lease/LeaseLeases": unary("user", lease.leases),
 
@@ -114,13 +120,13 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
       learner: () => true,
     },
     "/etcdserverpb.Maintenance/Alarm": unary("user", maintenance.alarm),
-    "/etcdserverpb.Maintenance/Hash": unary("root", maintenance.hash),
+    "/etcdserverpb.Maintenance/Hash": onDisk(unary("root", maintenance.hash)),
     "/etcdserverpb.Maintenance/HashKV": unary("root", maintenance.hashKv),
     "/etcdserverpb.Maintenance/Snapshot": {
-      ...serverStream("root", maintenance.snapshot),
+      ...onDisk(serverStream("root", maintenance.snapshot)),
       learner: true,
     },
-    "/etcdserverpb.Maintenance/Defragment": unary("root", maintenance.defragment),
+    "/etcdserverpb.Maintenance/Defragment": onDisk(unary("root", maintenance.defragment)),
     "/etcdserverpb.Maintenance/MoveLeader": unary("root", maintenance.moveLeader),
     "/etcdserverpb.Maintenance/Downgrade": unary("root", maintenance.downgrade),
 
@@ -142,15 +148,15 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/etcdserverpb.Auth/RoleGrantPermission": unary("root", auth.grantPermission),
     "/etcdserverpb.Auth/RoleRevokePermission": unary("root", auth.revokePermission),
 
-    "/v3lockpb.Lock/Lock": waiting("keys", lock.lock),
+    "/v3lockpb.Lock/Lock": onDisk(waiting("keys", lock.lock)),
     "/v3lockpb.Lock/Unlock": waiting("keys", lock.unlock),
-    "/v3electionpb.Election/Campaign": waiting("keys", election.campaign),
+    "/v3electionpb.Election/Campaign": onDisk(waiting("keys", election.campaign)),
     "/v3electionpb.Election/Proclaim": waiting("keys", election.proclaim),
     "/v3electionpb.Election/Leader": waiting("keys", election.leader),
-    "/v3electionpb.Election/Observe": serverStream("keys", election.observe),
+    "/v3electionpb.Election/Observe": onDisk(serverStream("keys", election.observe)),
     "/v3electionpb.Election/Resign": waiting("keys", election.resign),
 
-    "/quordpb.Backup/Entries": serverStream("root", backup.entries),
+    "/quordpb.Backup/Entries": onDisk(serverStream("root", backup.entries)),
     "/quordpb.History/Changes": unary("keys", history.changes),
     "/quordpb.History/RevisionAt": unary("user", history.revisionAt),
     "/quordpb.History/Times": unary("user", history.times),

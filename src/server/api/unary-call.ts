@@ -3,6 +3,7 @@ import type { Caller, Message, ServerCall, Span, Ownership } from "../../wire/gr
 import { type Failure, fail } from "../../wire/proto/index.ts";
 import type { Applied } from "../../state/apply/index.ts";
 import type { Member, Outcome, ProposalWaiter } from "../../consensus/member/index.ts";
+import { failureFor } from "./load/stalled-disk.ts";
 import { type Counts, countsOf, traceOf, UNCOUNTED } from "./stats/slow-requests.ts";
 
 /**
@@ -61,7 +62,7 @@ export class RemoteCall implements UnaryCall {
   }
 
   fail(failure: Failure): void {
-    this.#call.end(failure);
+    this.#call.end(failureFor(this.#call, failure));
   }
 
   settle(applied: Applied): void {

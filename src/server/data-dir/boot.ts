@@ -12,6 +12,7 @@ import {
   SnapshotFiles,
   type WalFiles,
   type WalOptions,
+  WatchedIo,
 } from "../../storage/disk/index.ts";
 import type { ChangeList, Store } from "../../storage/mvcc/index.ts";
 import { v2StoreJson } from "../../storage/wal/index.ts";
@@ -68,7 +69,9 @@ const SNAPSHOT_CATCH_UP_BYTES = 16 * 1024 * 1024;
 const TRIM_MS = 30_000;
 
 /** Opens or creates the data directory, and makes the member from it. */
-export async function bootIn(dir: DataDir, options: BootOptions, host: Host): Promise<Booted> {
+export async function bootIn(dir: DataDir, options: BootOptions, machine: Host): Promise<Booted> {
+  const io = new WatchedIo(machine.io);
+  const host = { ...machine, io };
   const { config, logger, onRevision } = options;
   logRequestLimit(logger, config.requestBytesMax);
   const snapshots = snapshotFiles(dir.snap, options, host);
@@ -85,7 +88,10 @@ export async function bootIn(dir: DataDir, options: BootOptions, host: Host): Pr
   logQuota(logger, state.quota, config.quotaBytes);
   await removeUnfinished(dir, host.io);
   const metrics = new MemberMetrics();
-  const { wal, opened } = await openLog(found, walOptionsFor(dir, options, host, metrics));
+  // A member that has others must stay awake when its disk hangs, to send its clients to them.
+  const mayBlock = (): boolean => state.members.count === 1;
+  const walOptions = { ...walOptionsFor(dir, options, host, metrics), mayBlock };
+  const { wal, opened } = await openLog(found, walOptions);
   await settlePageFile(found, snapshots);
   await maybeDefragment(pageFile, db, parts);
   logStore(logger, db, state.store);
@@ -97,6 +103,7 @@ export async function bootIn(dir: DataDir, options: BootOptions, host: Host): Pr
   if (bootstrap?.isFounder && storage.lastIndex === 0) writeFounders(node, bootstrap);
   const files = new PageFiles(pageFile, (text) => logger.warn(text));
   const ports = portsOf(options, host, {
+    disk: io,
     log: new DurableLog(wal, snapshots),
     pageFile: files,
     received: new LeaderSnapshots({ parts, host, snapshots, files, onFatal: options.onFatal }),
@@ -156,7 +163,7 @@ async function settlePageFile(
 function portsOf(
   { connect, logger }: BootOptions,
   { time, wallMs }: Host,
-  disk: Pick<Ports, "log" | "pageFile" | "received">,
+  disk: Pick<Ports, "disk" | "log" | "pageFile" | "received">,
 ): Ports {
   return {
     ...disk,

@@ -291,6 +291,7 @@ export class LocalCluster implements TestCluster {
   }
 
   async #push(ms: number): Promise<void> {
+    for (const { member } of this.#running) member.state.lessor.clock.skip(ms);
     await Promise.all(this.#running.map(({ clock }) => clock.push(ms)));
   }
 

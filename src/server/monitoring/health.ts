@@ -38,10 +38,10 @@ export class Health {
       logger.warn("serving /health false; no leader");
       return "RAFT NO LEADER";
     }
-    const failure = isSerializable ? undefined : await this.#member.caughtUp();
-    if (failure !== undefined) {
-      logger.warn("serving /health false; Range fails", { error: failure.message });
-      return `RANGE ERROR:${failure.message}`;
+    const error = isSerializable ? undefined : await readProblem(this.#member);
+    if (error !== undefined) {
+      logger.warn("serving /health false; Range fails", { error });
+      return `RANGE ERROR:${error}`;
     }
     logger.debug("serving /health true");
     return undefined;
@@ -60,6 +60,15 @@ export class Health {
     }
     return undefined;
   }
+}
+
+/**
+ * Why a linearizable read fails, if it does. A stalled disk counts as such a failure, so that the
+ * pages need no check that etcd lacks.
+ */
+export async function readProblem(member: Member): Promise<string | undefined> {
+  const failure = member.disk.isStalled ? undefined : await member.caughtUp();
+  return member.disk.problem ?? failure?.message;
 }
 
 /** Makes and logs the answer to `/health`. Without a reason it says that all is well. */

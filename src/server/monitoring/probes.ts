@@ -3,14 +3,13 @@ import type { Logger } from "../../common/observe/index.ts";
 import { api } from "../../wire/proto/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { errorPage, type Page, type PageMaker, type RequestHead } from "../grpc-and-json/index.ts";
+import { readProblem } from "./health.ts";
 
 /** One check of `/livez` or `/readyz`. Resolves to the reason for a failure, or undefined. */
 type Check = (member: Member) => Promise<string | undefined>;
 
 const serializableRead: Check = async (member) =>
   member.isStopped ? "etcdserver: server stopped" : undefined;
-
-const linearizableRead: Check = async (member) => (await member.caughtUp())?.message;
 
 const nonLearner: Check = async ({ state, ids }) =>
   state.members.get(ids.memberId)?.isLearner ? "not supported for learner" : undefined;
@@ -25,7 +24,7 @@ const PROBES: Readonly<Record<string, Checks>> = {
   readyz: {
     data_corruption: dataCorruption,
     serializable_read: serializableRead,
-    linearizable_read: linearizableRead,
+    linearizable_read: readProblem,
     non_learner: nonLearner,
   },
 };

@@ -97,6 +97,11 @@ export class Members {
     return ascending([...this.#members.values(), ...this.#expected.values()]);
   }
 
+  /** The length of `list`. */
+  get count(): number {
+    return this.#members.size + this.#expected.size;
+  }
+
   /** From the replicated member list only. */
   known(id: bigint): ClusterMember | undefined {
     return this.#members.get(id);

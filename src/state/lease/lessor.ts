@@ -21,6 +21,7 @@ import {
   NO_KEYS,
   secondsToLive,
 } from "./lease.ts";
+import { LeaseClock } from "./lease-clock.ts";
 import { spread } from "./spread.ts";
 
 /** Largest TTL that may be asked for (etcd: `lease.MaxLeaseTTL`). */
@@ -50,8 +51,12 @@ export interface LessorOptions {
   readonly checkpointSeconds?: number | undefined;
 }
 
-/** Holds all leases. Only the room `apply` may call `grant`, `remove`, `attach` and `detach`. */
+/**
+ * Holds all leases. Only the room `apply` may call `grant`, `remove`, `attach` and `detach`. Each
+ * `now` is the monotonic time of the machine; deadlines are times of `clock`.
+ */
 export class Lessor {
+  readonly clock = new LeaseClock();
   #bucket: Bucket;
   readonly ttlSecondsMin: number;
   readonly #checkpointSeconds: number;
@@ -129,7 +134,7 @@ export class Lessor {
     this.granted++;
     this.ttls.observe(lease.ttlSeconds);
     if (this.#primary) {
-      lease.expiresAt = now + lease.ttlSeconds * 1000;
+      lease.expiresAt = this.clock.at(now) + lease.ttlSeconds * 1000;
       this.#schedule(lease, now);
     }
     return lease;
@@ -195,8 +200,9 @@ export class Lessor {
   *promote(now: number, extendMs: number): Slices<void> {
     this.#expiries.clear();
     this.#checkpoints.clear();
+    const start = this.clock.at(now) + extendMs;
     for (const lease of this.#leases.values()) {
-      lease.expiresAt = now + extendMs + secondsToLive(lease) * 1000;
+      lease.expiresAt = start + secondsToLive(lease) * 1000;
     }
     yield;
     const leases = [...this.#leases.values()];
@@ -225,18 +231,18 @@ export class Lessor {
   renew(lease: Lease, now: number): number {
     assert(this.#primary, "only the primary renews leases");
     this.renewed++;
-    lease.expiresAt = now + lease.ttlSeconds * 1000;
+    lease.expiresAt = this.clock.at(now) + lease.ttlSeconds * 1000;
     return lease.ttlSeconds;
   }
 
   isExpired(lease: Lease, now: number): boolean {
-    return lease.expiresAt <= now;
+    return lease.expiresAt <= this.clock.at(now);
   }
 
   /** Whole seconds, as TimeToLive returns them. */
   remainingSeconds(lease: Lease, now: number): number {
     if (lease.expiresAt === FOREVER) return lease.ttlSeconds;
-    return Math.trunc((lease.expiresAt - now) / 1000);
+    return Math.trunc((lease.expiresAt - this.clock.at(now)) / 1000);
   }
 
   /** Ids in ascending order of the remaining time. */
@@ -249,14 +255,15 @@ export class Lessor {
 
   /** Expired leases, at most `max`. A lease that still exists after `retryMs` is returned again. */
   takeExpired(now: number, max: number, retryMs: number): Lease[] {
+    const time = this.clock.at(now);
     const expired: Lease[] = [];
     for (let looks = 0; looks < LOOKS_MAX && expired.length < max; looks++) {
       const lease = this.#expiries.next;
-      if (lease === undefined || lease.at > now) break;
-      if (lease.expiresAt > now) this.#expiries.set(lease, lease.expiresAt);
+      if (lease === undefined || lease.at > time) break;
+      if (lease.expiresAt > time) this.#expiries.set(lease, lease.expiresAt);
       else {
         expired.push(lease);
-        this.#expiries.set(lease, now + retryMs);
+        this.#expiries.set(lease, time + retryMs);
       }
     }
     return expired;
@@ -264,18 +271,19 @@ export class Lessor {
 
   /** Whether `takeExpired` has more leases to look at. */
   hasDue(now: number): boolean {
-    return (this.#expiries.next?.at ?? FOREVER) <= now;
+    return (this.#expiries.next?.at ?? FOREVER) <= this.clock.at(now);
   }
 
   /** Checkpoints that are due, at most `max` (etcd: `findDueScheduledCheckpoints`). */
   takeCheckpoints(now: number, max: number): Checkpoint[] {
+    const time = this.clock.at(now);
     const due: Checkpoint[] = [];
     while (due.length < max) {
       const next = this.#checkpoints.next;
-      if (next === undefined || next.at > now) break;
+      if (next === undefined || next.at > time) break;
       this.#checkpoints.delete(next);
       const { id, expiresAt, ttlSeconds } = next.lease;
-      const remainingTTL = Math.ceil((expiresAt - now) / 1000);
+      const remainingTTL = Math.ceil((expiresAt - time) / 1000);
       // No checkpoint for a lease that has just been renewed, or that is about to expire.
       if (remainingTTL > 0 && remainingTTL < ttlSeconds) due.push({ ID: id, remainingTTL });
     }
@@ -300,7 +308,7 @@ export class Lessor {
   #scheduleCheckpoint(lease: Lease, now: number): void {
     if (secondsToLive(lease) <= this.#checkpointSeconds) return;
     lease.checkpoint ??= { lease, at: FOREVER, place: -1 };
-    this.#checkpoints.set(lease.checkpoint, now + this.#checkpointSeconds * 1000);
+    this.#checkpoints.set(lease.checkpoint, this.clock.at(now) + this.#checkpointSeconds * 1000);
   }
 
   #persist(lease: Lease): void {

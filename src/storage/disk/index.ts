@@ -26,6 +26,7 @@ export {
   WalFiles,
   type WalOptions,
 } from "./wal-files.ts";
+export { WatchedIo } from "./watched-io.ts";
 export { readEntries, readWal, type WalContent, walExists } from "./wal-reader.ts";
 export {
   commitTo,

@@ -11,12 +11,13 @@ const SMALL = new Uint8Array(300).fill(7);
 async function onSegment(
   io: FileIo,
   work: (segment: SegmentFile, path: string) => Promise<void>,
+  mayBlock = (): boolean => true,
 ): Promise<void> {
   const parent = mkdtempSync(join(tmpdir(), "segment-"));
   const path = join(parent, "s.wal");
   const at = { path, position: 0, create: true, segmentBytes: 1 << 20 };
   const time = { now: () => performance.now(), sleep: async () => {} };
-  const segment = await SegmentFile.open({ io, time, warn: () => {} }, at);
+  const segment = await SegmentFile.open({ io, time, warn: () => {}, mayBlock }, at);
   try {
     await work(segment, path);
   } finally {
@@ -64,4 +65,13 @@ test("after a slow write none is waited for, for a while", async () => {
     assert.equal(waited, 1);
     assert.equal(readFileSync(path).length, 3 * SMALL.length);
   });
+});
+
+test("no write blocks the event loop if the owner of the log forbids it", async () => {
+  const io: FileIo = { ...nodeFileIo, writeSync: () => assert.fail("the loop is blocked") };
+  const write = async (segment: SegmentFile, path: string): Promise<void> => {
+    await segment.write(SMALL);
+    assert.deepEqual(new Uint8Array(readFileSync(path)), SMALL);
+  };
+  await onSegment(io, write, () => false);
 });

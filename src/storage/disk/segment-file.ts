@@ -27,6 +27,8 @@ export interface SegmentPort {
   readonly io: FileIo;
   readonly warn: (text: string) => void;
   readonly time: SegmentTime;
+  /** Whether a small write may block the event loop, see `SegmentFile.#mayBlock`. */
+  readonly mayBlock: () => boolean;
 }
 
 /** Monotonic milliseconds, and pauses that do not keep the process running. */
@@ -123,11 +125,12 @@ export class SegmentFile {
   /**
    * Whether to write within this turn of the event loop. A thread would take as long as a fast disk
    * takes to sync: a single client would wait twice. So small writes block the loop, unless the
-   * disk was slow lately or is writing zeros for this file.
+   * disk was slow lately or is writing zeros for this file, or the owner of the log forbids it.
    */
   #mayBlock(bytes: Uint8Array): boolean {
     const isSmall = bytes.length <= SMALL_BYTES && WRITES_ARE_SYNCED;
-    return isSmall && this.#piece === undefined && this.#port.time.now() >= this.#slowUntilMs;
+    if (!isSmall || this.#piece !== undefined || !this.#port.mayBlock()) return false;
+    return this.#port.time.now() >= this.#slowUntilMs;
   }
 
   /** Returns how many bytes were written. Throws DiskError. */

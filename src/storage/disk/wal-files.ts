@@ -60,6 +60,11 @@ export interface WalOptions {
   readonly segmentBytes?: number;
   readonly io?: FileIo;
   readonly time?: SegmentTime;
+  /**
+   * Whether a small write may block the event loop, which is faster. If it hangs, so does the
+   * process. True by default.
+   */
+  readonly mayBlock?: () => boolean;
   /** Called for problems that an operator should know and that do not stop the log. */
   readonly warn?: (text: string) => void;
   /** Called after each synced write. */
@@ -456,8 +461,8 @@ const POSITION_0: SnapshotMeta = {
 const TEMPORARY = "0.tmp";
 
 function segmentPort(options: WalOptions): SegmentPort {
-  const { io = nodeFileIo, warn = () => {}, time = REAL_TIME } = options;
-  return { io, warn, time };
+  const { io = nodeFileIo, warn = () => {}, time = REAL_TIME, mayBlock = () => true } = options;
+  return { io, warn, time, mayBlock };
 }
 
 const REAL_TIME: SegmentTime = {

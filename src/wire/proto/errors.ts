@@ -178,6 +178,8 @@ const TABLE = {
   ),
   timeoutLeaderTransfer: row("unknown", "request timed out, leader transfer took too long"),
   unhealthy: row("unavailable", "unhealthy cluster"),
+  // Only quord has this error. A write that gets it has not entered the log.
+  diskStalled: row("unavailable", "disk is stalled"),
   corrupt: row("dataLoss", "corrupt cluster"),
   notSupportedForLearner: row("failedPrecondition", "rpc not supported for learner"),
   badLeaderTransferee: row("failedPrecondition", "bad leader transferee"),

@@ -1,5 +1,6 @@
 /** Findings on the database and the disk under it. */
 import { formatBytes } from "../../../common/base/index.ts";
+import { fail } from "../../../wire/proto/index.ts";
 import type { Examination, Patient } from "../examine.ts";
 import type { Buckets } from "../metrics.ts";
 import { counted, DAY_MS, type Finding, nameOf, namesOf, percentOf, spanOf } from "./finding.ts";
@@ -122,6 +123,32 @@ export function compaction({ members, nowMs }: Examination): Finding[] {
       next: `Start the members with \`--auto-compaction-retention\`, such as \`24h\`, or run ${COMPACT}. History and rollback reach back only to the last compaction.`,
     },
   ];
+}
+
+/** A member says so in its status, or with the refusal of a sign-in, which needs its log. */
+export function stalledDisks({ members, strays }: Examination): Finding[] {
+  const { message } = fail("diskStalled");
+  const reports = [
+    ...members.map((member) => ({
+      name: nameOf(member),
+      texts: [...(member.status?.errors ?? []), member.error?.reason ?? ""],
+    })),
+    ...strays.map(({ endpoint, error }) => ({ name: endpoint, texts: [error.reason] })),
+  ];
+  return reports.flatMap(({ name, texts }): Finding[] => {
+    const text = texts.find((each) => each.startsWith(message));
+    if (text === undefined) return [];
+    const call = text.slice(message.length + 2) || "its log and `/readyz` name the file";
+    return [
+      {
+        check: "disk",
+        level: "critical",
+        title: `The disk of ${name} is stalled`,
+        detail: `A file call hangs: ${call}. Until the disk works, the member stores nothing and does not help to make a majority.`,
+        next: "Check the volume and the kernel's log of that machine. The member goes on by itself when the disk returns. If it does not, use `quordctl member replace`.",
+      },
+    ];
+  });
 }
 
 export function disk({ members }: Examination): Finding[] {

@@ -28,3 +28,18 @@ test("a successor that stops, too, is waited for no longer than raft tries", asy
   assert.deepEqual(lines.at(-1), "leadership transfer failed");
   assert.ok(now() > ELECTION_MS && now() <= 2 * ELECTION_MS + 100, `${now()} ms`);
 });
+
+test("a leader that resigns asks each voter in turn, and keeps the lead if none takes it", async () => {
+  const { leadership, transfer, asked } = newWorld({ 2: 5, 3: 8, 4: 9 }, { takesOver: false });
+  await Promise.all([transfer.resign(() => true), transfer.resign(() => true)]);
+  assert.deepEqual([asked, leadership.isOwn], [[3n, 2n], true]);
+});
+
+test("a leader stops resigning when another leads, or when it is fit again", async () => {
+  const taken = newWorld({ 2: 5, 3: 8 });
+  await taken.transfer.resign(() => true);
+  assert.deepEqual(taken.asked, [3n]);
+  const { transfer, asked } = newWorld({ 2: 5, 3: 8 }, { takesOver: false });
+  await transfer.resign(() => asked.length === 0);
+  assert.deepEqual(asked, [3n]);
+});

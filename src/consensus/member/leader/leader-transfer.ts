@@ -24,6 +24,7 @@ export interface LeaderTransferOptions extends VoterOptions {
 /** Hands the lead of this member to another voter. */
 export class LeaderTransfer {
   readonly #options: LeaderTransferOptions;
+  #isResigning = false;
 
   constructor(options: LeaderTransferOptions) {
     this.#options = options;
@@ -79,7 +80,7 @@ export class LeaderTransfer {
       lines.info("skipped leadership transfer for single voting member cluster", ids);
       return;
     }
-    const successor = this.#successor();
+    const [successor] = this.#successors();
     const timeoutMs = Math.min(requestTimeoutMs, STOP_TIMEOUTS * electionMs);
     const failure =
       successor === undefined ? fail("unhealthy") : await this.moveTo(successor, timeoutMs);
@@ -90,10 +91,28 @@ export class LeaderTransfer {
     });
   }
 
-  #successor(): bigint | undefined {
+  /**
+   * Offers the lead to one voter after the other, for as long as `isUnfit` holds. To be called
+   * again while it does. The leader does not just step down: if nobody can take over, it still
+   * confirms the reads of the others, and the cluster needs no election when its disk returns.
+   */
+  async resign(isUnfit: () => boolean): Promise<void> {
+    const { leadership, time, electionMs } = this.#options;
+    if (this.#isResigning) return;
+    this.#isResigning = true;
+    for (const successor of this.#successors()) {
+      if (leadership.isOwn && isUnfit()) await this.moveTo(successor, electionMs);
+    }
+    // Raft takes no proposals during a transfer, so failed attempts must not follow without a gap.
+    if (leadership.isOwn) await time.sleep(electionMs);
+    this.#isResigning = false;
+  }
+
+  /** The connected voters, those with most of the log first. */
+  #successors(): bigint[] {
     const { progress } = this.#options.node.status();
     const match = (id: bigint) => progress.get(id)?.match ?? 0;
     const voters = connected(otherVoters(this.#options), this.#options);
-    return voters.sort((a, b) => match(b) - match(a))[0];
+    return voters.sort((a, b) => match(b) - match(a));
   }
 }

@@ -32,3 +32,17 @@ test("a leader without a quorum of connections doubts it, too", () => {
     assert.equal(leadership.isCertain, isCertain);
   }
 });
+
+test("a call that hangs at a former leader goes to the new one at once", async () => {
+  const { leadership, now } = newWorld({ 1: 9, 2: 9, 3: 9 });
+  leadership.change({ lead: 2n, role: "follower" });
+  const asked: bigint[] = [];
+  const answer = leadership.reach(async (leader) => {
+    asked.push(leader);
+    if (leader === 3n) return "renewed";
+    queueMicrotask(() => leadership.change({ lead: 3n, role: "follower" }));
+    return new Promise<string>(() => {});
+  });
+  assert.deepEqual([await answer, asked], ["renewed", [2n, 3n]]);
+  assert.ok(now() < 100);
+});

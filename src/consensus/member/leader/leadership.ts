@@ -1,3 +1,4 @@
+import { deferred } from "../../../common/base/index.ts";
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 import { NONE, type Role, type SoftState } from "../../raft/index.ts";
 import type { TimePort } from "../ports.ts";
@@ -23,8 +24,8 @@ export class Leadership {
   /** 0: no leader is known. */
   leader = NONE;
   role: Role = "follower";
-  /** The last leader that was known; 0 before the first. */
-  #lastLeader = NONE;
+  /** Functions that end the attempts to reach the current leader. */
+  readonly #attempts = new Set<(answer: undefined) => void>();
   /** This member leads, and has applied an entry of its own term. */
   isEstablished = false;
   /** A quorum was connected at the last tick: without it, the cluster cannot agree on anything. */
@@ -82,21 +83,15 @@ export class Leadership {
     this.isBacked = hasQuorum(this.#options);
   }
 
-  /**
-   * Takes over what raft says. `isNew`: there is a leader now that was not known before. `isOther`:
-   * and another member led before.
-   */
-  change({ lead, role }: SoftState): { readonly isOther: boolean; readonly isNew: boolean } {
+  /** Takes over what raft says. `isNew`: there is a leader now that was not known before. */
+  change({ lead, role }: SoftState): { readonly isNew: boolean } {
     const isNew = lead !== NONE && lead !== this.leader;
-    const isOther = isNew && this.#lastLeader !== NONE && lead !== this.#lastLeader;
-    if (isNew) {
-      this.#ledSince = this.#options.time.now();
-      this.#lastLeader = lead;
-    }
+    if (isNew) this.#ledSince = this.#options.time.now();
+    if (lead !== this.leader) for (const end of this.#attempts) end(undefined);
     this.leader = lead;
     this.role = role;
     if (role !== "leader") this.isEstablished = false;
-    return { isOther, isNew };
+    return { isNew };
   }
 
   /**
@@ -139,6 +134,7 @@ export class Leadership {
   /**
    * Repeats an attempt with the current leader, which may be this member, until the attempt has an
    * answer or the time of a request is over. An attempt without an answer resolves to undefined.
+   * An attempt is given up as soon as its leader is no longer the leader of this member.
    */
   async reach<T>(
     attempt: (leader: bigint, timeoutMs: number) => Promise<T | Failure | undefined>,
@@ -149,10 +145,21 @@ export class Leadership {
       const leader = await this.#known(until);
       if (isStopped()) return fail("stopped");
       if (leader === NONE) return fail("noLeader");
-      const answer = await attempt(leader, until - time.now());
+      if (leader !== this.leader) continue;
+      const answer = await this.#whileLeaderStays(attempt(leader, until - time.now()));
       if (answer !== undefined) return answer;
       await time.sleep(RETRY_MS);
     }
     return fail("timeout");
+  }
+
+  async #whileLeaderStays<T>(attempt: Promise<T>): Promise<T | undefined> {
+    const { promise, resolve } = deferred<undefined>();
+    this.#attempts.add(resolve);
+    try {
+      return await Promise.race([attempt, promise]);
+    } finally {
+      this.#attempts.delete(resolve);
+    }
   }
 }

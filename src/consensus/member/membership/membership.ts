@@ -127,11 +127,20 @@ export class Membership {
     };
     const here = await promoteHere();
     if (here !== undefined) return here;
-    return leadership.reach(async (leader) => {
+    const promoteAt = async (leader: bigint): Promise<ChangeOutcome | undefined> => {
       if (leadership.isOwn) return promoteHere();
       const reply = await network.promote(leader, id, token);
       if (reply.kind === "value") return membersFromJson(reply.value);
       return reply.kind === "refused" && FINAL.has(reply.failure) ? reply.failure : undefined;
+    };
+    let isAsking = false;
+    return leadership.reach(async (leader) => {
+      // The former leader has not answered, and may have proposed the promotion.
+      if (isAsking) return fail("timeoutDueToLeaderFail");
+      isAsking = true;
+      const outcome = await promoteAt(leader);
+      isAsking = false;
+      return outcome;
     });
   }
 

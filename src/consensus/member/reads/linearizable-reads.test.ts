@@ -19,6 +19,7 @@ function world() {
     state: { appliedIndex: 5 },
     node: { readIndex: (context: Uint8Array) => asked.push(context), takeReadStates: () => [] },
     leadership: { isEstablished: true, isOwn: true },
+    diskMonitor: {},
     time: { now: () => is.now, soon: (work: () => void) => soon.push(work) },
     lines: { info: at("info"), warn: at("warn") },
     text: { duration: (ms: number) => `${ms}ms` },

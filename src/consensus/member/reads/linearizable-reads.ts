@@ -5,6 +5,7 @@ import { message, type RawNode, type ReadState } from "../../raft/index.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { LogLines, TextPort, TimePort } from "../ports.ts";
+import type { DiskMonitor } from "../storage/disk-monitor.ts";
 import { ReadQueue, type ReadWaiter } from "./read-queue.ts";
 
 /** After this time raft is asked again (etcd: `readIndexRetryTime`). */
@@ -15,6 +16,7 @@ export interface LinearizableReadsOptions {
   readonly state: State;
   readonly node: RawNode;
   readonly leadership: Leadership;
+  readonly diskMonitor: Pick<DiskMonitor, "refusal">;
   readonly time: TimePort;
   readonly lines: LogLines;
   readonly text: TextPort;
@@ -49,7 +51,10 @@ export class LinearizableReads {
 
   /** Calls the waiter when everything acknowledged before this call has been applied here. */
   linearizable(waiter: ReadWaiter): void {
-    const refusal = this.#options.isStopped() ? fail("stopped") : this.#reads.add(waiter);
+    const { isStopped, diskMonitor } = this.#options;
+    const refusal = isStopped()
+      ? fail("stopped")
+      : (diskMonitor.refusal ?? this.#reads.add(waiter));
     if (refusal === undefined) this.#beginSoon();
     else waiter.fail(refusal);
   }
@@ -102,7 +107,7 @@ export class LinearizableReads {
     this.askAgain();
   }
 
-  /** Asks again with a new context. Raft drops questions while there is no leader. */
+  /** Asks again with a new context. A question is lost with its leader, or if there was none. */
   askAgain(): void {
     const { nextId, metrics, isStopped } = this.#options;
     if (!this.#reads.isAsking || isStopped()) return;
@@ -174,14 +179,6 @@ export class LinearizableReads {
       "retry-timeout": text.duration(RETRY_MS),
     });
     this.askAgain();
-  }
-
-  /**
-   * There is another leader: the question to the former one may be lost. As in etcd, the reads
-   * fail, and clients try again.
-   */
-  failAsking(): void {
-    if (this.#reads.failAsking(fail("leaderChanged"))) this.#options.metrics.readIndexesFailed++;
   }
 
   failAll(failure: Failure): void {

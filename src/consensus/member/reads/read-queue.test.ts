@@ -52,23 +52,6 @@ test("a question that raft dropped is repeated, and either answer counts", () =>
   assert.deepEqual(reader.told, ["ready"]);
 });
 
-test("a change of leaders fails the unanswered batch, and no other", () => {
-  const reads = new ReadQueue();
-  const [confirmed, asking, arriving] = [recorder(), recorder(), recorder()];
-  reads.add(confirmed);
-  reads.begin(1n, 0);
-  reads.confirm(1n, 7);
-  reads.add(asking);
-  reads.begin(2n, 0);
-  reads.add(arriving);
-  assert.ok(reads.failAsking(fail("leaderChanged")));
-  assert.ok(!reads.failAsking(fail("leaderChanged")));
-  reads.release(7);
-  assert.deepEqual(confirmed.told, ["ready"]);
-  assert.deepEqual(asking.told, ["etcdserver: leader changed"]);
-  assert.deepEqual(arriving.told, []);
-});
-
 test("a read without an answer of raft times out", () => {
   const reads = new ReadQueue();
   const reader = recorder();
@@ -103,6 +86,6 @@ test("other members share the batch of the leader, and get the index when it is 
   assert.deepEqual(heard, [7]);
   assert.ok(reads.mayBegin);
   reads.begin(2n, 0);
-  reads.failAsking(fail("leaderChanged"));
+  reads.failAll(fail("stopped"));
   assert.deepEqual(heard, [7]);
 });

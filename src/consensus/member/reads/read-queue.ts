@@ -107,13 +107,6 @@ export class ReadQueue {
     }
   }
 
-  /** Fails the unanswered batch. Returns whether there was one. */
-  failAsking(failure: Failure): boolean {
-    if (this.#asking === undefined) return false;
-    for (const waiter of this.#batches.pop()!.waiters) waiter.fail(failure);
-    return true;
-  }
-
   failAll(failure: Failure): void {
     const waiters = [...this.#batches.flatMap((batch) => batch.waiters), ...this.#arriving];
     this.#batches.length = 0;

@@ -64,6 +64,7 @@ function newWorld({ wants = true, storedIndex = INDEX } = {}) {
     logSnapshotter: { settled: noteLater("the old record is made"), restart: () => {} },
     applier: { alone: (work: () => Promise<void>) => work() },
     isStopped: () => false,
+    diskMonitor: {},
     node: { step: () => {}, restoringIndex: wants ? INDEX : 0 },
     events: { snapshotInstalled: note("installed") },
     wake: () => {},

@@ -11,6 +11,7 @@ import type { State } from "../../../state/apply/index.ts";
 import type { MemoryStorage, RawNode } from "../../raft/index.ts";
 import type { Applier } from "../writes/applier.ts";
 import type { Compactor } from "./compactor.ts";
+import type { DiskMonitor } from "./disk-monitor.ts";
 import type { LogSnapshotter } from "./log-snapshotter.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { PageCommitter } from "./page-committer.ts";
@@ -41,6 +42,7 @@ export interface ReceivedSnapshotsOptions {
   readonly pages: Pick<PageCommitter, "flush" | "restart">;
   readonly compactor: Pick<Compactor, "restart">;
   readonly logSnapshotter: Pick<LogSnapshotter, "restart" | "settled" | "snapshotIndex">;
+  readonly diskMonitor: Pick<DiskMonitor, "refusal">;
   readonly applier: Pick<Applier, "alone">;
   readonly isStopped: () => boolean;
   readonly node: Pick<RawNode, "restoringIndex" | "step">;
@@ -74,11 +76,13 @@ export class ReceivedSnapshots {
 
   /**
    * Begins to receive a snapshot. It replaces one that is still arriving, because the sender of
-   * that may have crashed. Refused while a received snapshot is not installed.
+   * that may have crashed. Refused while a received snapshot is not installed, and while the disk
+   * is stalled: each attempt would leave another file call hanging.
    */
   receive(message: Message): SnapshotSink | Failure {
-    const { isStopped, received, time } = this.#options;
+    const { isStopped, received, time, diskMonitor } = this.#options;
     if (isStopped()) return fail("stopped");
+    if (diskMonitor.refusal !== undefined) return diskMonitor.refusal;
     if (this.#isSettling || this.#accepted !== undefined) return fail("tooManyRequests");
     const begun = time.now();
     const arrival: Arrival = new Arrival(received.create(), {

@@ -5,11 +5,13 @@ import {
   ENTRY_TYPE,
   encodeInternalRequest,
   entryTimeMs,
+  MESSAGE_TYPE,
   type Message,
   REQUEST,
   withStamp,
 } from "../../../wire/proto/index.ts";
-import type { RawNode } from "../../raft/index.ts";
+import { message, type RawNode } from "../../raft/index.ts";
+import { lateProposalMs } from "../timeouts.ts";
 import { ForwardedProposals } from "./forwarded-proposals.ts";
 
 const LEADER_MS = 2000;
@@ -27,16 +29,52 @@ const request = (field: number, user: string): Uint8Array =>
 
 /** The data that a leader gives to raft. */
 function proposed(data: Uint8Array): Uint8Array {
-  const stepped: Message[] = [];
-  const node = {
-    status: () => ({ softState: { role: "leader" } }),
-    step: (m: Message) => void stepped.push(m),
-  } as unknown as RawNode;
-  const options = { node, time: { now: () => 0 }, wallMs: () => LEADER_MS, electionMs: 1000 };
-  const entries = [{ type: ENTRY_TYPE.normal, term: 0, index: 0, data }];
-  new ForwardedProposals(options).propose({ entries } as unknown as Message);
+  const { stepped, forward } = newLeader();
+  forward(0, data);
   return stepped[0]!.entries[0]!.data;
 }
+
+/** A member that has become the leader of term 5 at time 0. */
+function newLeader() {
+  const stepped: Message[] = [];
+  const is = { now: 0, isBlocking: false };
+  const node = {
+    status: () => ({ term: 5, softState: { role: "leader", lead: 1n } }),
+    step: (m: Message) => void stepped.push(m),
+  } as unknown as RawNode;
+  const forwarded = new ForwardedProposals({
+    node,
+    time: { now: () => is.now },
+    wallMs: () => LEADER_MS,
+    electionMs: 1000,
+    diskMonitor: is,
+  });
+  forwarded.retry();
+  const forward = (logTerm: number, data: Uint8Array = EMPTY_BYTES): void => {
+    const entries = [{ type: ENTRY_TYPE.normal, term: 0, index: 0, data }];
+    forwarded.propose(message({ type: MESSAGE_TYPE.prop, to: 1n, logTerm, entries }));
+  };
+  return { forwarded, stepped, forward, is, terms: () => stepped.splice(0).map((m) => m.logTerm) };
+}
+
+test("a new leader takes proposals of the term before only at first, and older ones never", () => {
+  const { forward, is, terms } = newLeader();
+  for (const term of [0, 3, 4, 5]) forward(term);
+  assert.deepEqual(terms(), [0, 4, 5]);
+  is.now = lateProposalMs(1000);
+  for (const term of [0, 3, 4, 5]) forward(term);
+  assert.deepEqual(terms(), [0, 5]);
+});
+
+test("a leader whose disk blocks keeps proposals out of its log until the disk is back", () => {
+  const { forwarded, forward, is, terms } = newLeader();
+  is.isBlocking = true;
+  forward(5);
+  assert.deepEqual(terms(), []);
+  is.isBlocking = false;
+  forwarded.retry();
+  assert.deepEqual(terms(), [5]);
+});
 
 test("a revoke from etcd that may be the end of a lease gets no time, and so no author", () => {
   const { put, leaseRevoke } = REQUEST;

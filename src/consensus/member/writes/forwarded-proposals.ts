@@ -1,10 +1,11 @@
 import { Arena } from "../../../common/base/index.ts";
 import { ENTRY_TYPE, type Message, requestIn, withStamp } from "../../../wire/proto/index.ts";
 import { hasUnclearOrigin } from "../../../state/apply/index.ts";
-import type { RawNode } from "../../raft/index.ts";
+import { NONE, type RawNode } from "../../raft/index.ts";
 import type { TimePort } from "../ports.ts";
+import type { DiskMonitor } from "../storage/disk-monitor.ts";
 import { sizeOf } from "./received-messages.ts";
-import { requestTimeoutMs } from "../timeouts.ts";
+import { lateProposalMs, requestTimeoutMs } from "../timeouts.ts";
 
 /** Proposals that may wait for a leader. Further ones are dropped, and their clients time out. */
 const WAITING_MAX = 1000;
@@ -15,9 +16,22 @@ export interface ForwardedProposalsOptions {
   readonly time: Pick<TimePort, "now">;
   readonly wallMs: () => number;
   readonly electionMs: number;
+  readonly diskMonitor: Pick<DiskMonitor, "isBlocking">;
 }
 
-/** Proposals that other members forward to this one, as the leader. */
+/**
+ * A proposal of this member as it leaves for the leader: with the current term in `logTerm`. Raft's
+ * proposals have no term, and etcd neither reads nor changes that field of them.
+ */
+export const withTerm = (m: Message, term: number): Message => ({ ...m, logTerm: term });
+
+/**
+ * Proposals that other members forward to this one, as the leader.
+ *
+ * Soon after a new term begins, members give up what they proposed before (`LostProposals`). Such a
+ * proposal may still arrive, for example through a former leader that was paused. It is dropped,
+ * because it could overwrite what its client has written since.
+ */
 export class ForwardedProposals {
   readonly #node: RawNode;
   readonly #time: Pick<TimePort, "now">;
@@ -25,12 +39,18 @@ export class ForwardedProposals {
   readonly #arena = new Arena();
   /** How long a proposal may wait for a leader. */
   readonly #waitMs: number;
+  readonly #lateMs: number;
+  readonly #diskMonitor: Pick<DiskMonitor, "isBlocking">;
+  /** The latest term with a leader, and since when this member has known that leader. */
+  #led = { term: 0, since: 0 };
   #waiting: { readonly message: Message; readonly until: number }[] = [];
   #waitingBytes = 0;
   /** The log indices of each member's proposals that it does not know to be committed. */
   readonly #uncommitted = new Map<bigint, { from: number; readonly to: number }>();
 
-  constructor({ node, time, wallMs, electionMs }: ForwardedProposalsOptions) {
+  constructor({ node, time, wallMs, electionMs, diskMonitor }: ForwardedProposalsOptions) {
+    this.#diskMonitor = diskMonitor;
+    this.#lateMs = lateProposalMs(electionMs);
     this.#node = node;
     this.#time = time;
     this.#wallMs = wallMs;
@@ -39,8 +59,10 @@ export class ForwardedProposals {
     this.#waitMs = requestTimeoutMs(electionMs) - electionMs;
   }
 
-  /** Gives a proposal to raft. If there is no leader, the proposal waits. */
+  /** Gives a proposal to raft. Without a leader that can take it, the proposal waits. */
   propose(m: Message): void {
+    if (this.#isOutdated(m)) return;
+    if (this.#diskMonitor.isBlocking && this.#leads) return this.#wait(m);
     const before = this.#node.lastIndex;
     const refusal = this.#node.step(this.#stamped(m));
     if (refusal !== undefined) this.#wait(m);
@@ -50,9 +72,21 @@ export class ForwardedProposals {
     }
   }
 
+  get #leads(): boolean {
+    return this.#node.status().softState.role === "leader";
+  }
+
+  /** Proposals of etcd and of earlier versions have no term, and are never outdated. */
+  #isOutdated({ logTerm }: Message): boolean {
+    const { term } = this.#node.status();
+    if (logTerm === 0 || logTerm >= term) return false;
+    if (logTerm < term - 1) return true;
+    return this.#led.term === term && this.#time.now() - this.#led.since >= this.#lateMs;
+  }
+
   /** The leader adds its own time, so that a term has one clock, and etcd's proposals a time. */
   #stamped(m: Message): Message {
-    if (this.#node.status().softState.role !== "leader") return m;
+    if (!this.#leads) return m;
     const timeMs = this.#wallMs();
     const entries = m.entries.map((entry) => {
       const request = entry.type === ENTRY_TYPE.normal ? requestIn(entry.data) : undefined;
@@ -75,9 +109,11 @@ export class ForwardedProposals {
     this.#waitingBytes += bytes;
   }
 
-  /** There is a leader: gives it the waiting proposals. */
+  /** There is a new leader, or the disk works again: gives raft the waiting proposals. */
   retry(): void {
     const now = this.#time.now();
+    const { term, softState } = this.#node.status();
+    if (softState.lead !== NONE && term !== this.#led.term) this.#led = { term, since: now };
     const waiting = this.#waiting;
     this.#waiting = [];
     this.#waitingBytes = 0;

@@ -22,6 +22,7 @@ export class LogWriter {
   readonly #options: LogWriterOptions;
   /** Writes that are not durable yet. */
   #writes = 0;
+  #written = 0;
   #last: Promise<void> = DONE;
   #installing: Promise<void> | undefined;
 
@@ -31,6 +32,11 @@ export class LogWriter {
 
   get isWriting(): boolean {
     return this.#writes > 0;
+  }
+
+  /** The serial number of the oldest write that is not durable, if there is one. */
+  get oldestWrite(): number | undefined {
+    return this.isWriting ? this.#written : undefined;
   }
 
   /**
@@ -55,6 +61,7 @@ export class LogWriter {
     }
     this.#last = writing.then(() => {
       this.#writes--;
+      this.#written++;
       written();
     }, stopProcess);
   }

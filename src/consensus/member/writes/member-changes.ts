@@ -13,7 +13,8 @@ interface Pending {
   readonly change: ConfChange;
   readonly waiter: ChangeWaiter;
   readonly since: number;
-  isProposed: boolean;
+  /** The term in which it was proposed to raft. */
+  term: number | undefined;
 }
 
 /** Changes that may wait. Further ones are refused (too many requests). */
@@ -31,21 +32,21 @@ export class MemberChanges {
   }
 
   get hasGathered(): boolean {
-    for (const { isProposed } of this.#pending.values()) if (!isProposed) return true;
+    for (const { term } of this.#pending.values()) if (term === undefined) return true;
     return false;
   }
 
   add(change: ConfChange, waiter: ChangeWaiter, now: number): Failure | undefined {
     if (this.#pending.size >= PENDING_MAX) return fail("tooManyRequests");
-    this.#pending.set(change.id, { change, waiter, since: now, isProposed: false });
+    this.#pending.set(change.id, { change, waiter, since: now, term: undefined });
     return undefined;
   }
 
-  /** Proposes the new changes to raft. */
-  offer(propose: (change: ConfChange) => Refusal | undefined): void {
+  /** Proposes the new changes to raft, in the current term. */
+  offer(term: number, propose: (change: ConfChange) => Refusal | undefined): void {
     for (const pending of this.#pending.values()) {
-      if (pending.isProposed) continue;
-      pending.isProposed = true;
+      if (pending.term !== undefined) continue;
+      pending.term = term;
       if (propose(pending.change) !== undefined) this.#fail(pending, fail("proposalDropped"));
     }
   }
@@ -58,9 +59,24 @@ export class MemberChanges {
 
   expire(now: number): void {
     for (const pending of this.#pending.values()) {
-      const { since, isProposed } = pending;
+      const { since, term } = pending;
+      const isProposed = term !== undefined;
       if (now - since < this.#timeoutMs) return;
       this.#fail(pending, isProposed ? this.#timeoutOf(since) : fail("contextDeadlineExceeded"));
+    }
+  }
+
+  /** See `Proposals.failBefore`. */
+  failBefore(term: number, failure: Failure): void {
+    for (const pending of this.#pending.values()) {
+      if (pending.term !== undefined && pending.term < term) this.#fail(pending, failure);
+    }
+  }
+
+  /** See `Proposals.abandon`. */
+  abandon(refusal: Failure): void {
+    for (const pending of this.#pending.values()) {
+      this.#fail(pending, pending.term === undefined ? refusal : fail("timeout"));
     }
   }
 

@@ -22,10 +22,10 @@ function newProposals(requestBytesMax = 1000): Proposals {
   });
 }
 
-/** What is offered to raft at once, by the leader of a term or by a follower. */
-function take(proposals: Proposals, ledTerm: number | undefined = 2): Uint8Array[] {
+/** What is offered to raft at once, by the leader of a term. */
+function take(proposals: Proposals, term = 2): Uint8Array[] {
   let taken: Uint8Array[] = [];
-  proposals.offer(ledTerm, (datas) => {
+  proposals.offer({ term, leads: true }, (datas) => {
     taken = datas;
     return undefined;
   });
@@ -114,19 +114,22 @@ test("what raft drops has failed", () => {
   const proposals = newProposals();
   const waiter = recorder();
   proposals.add(REQUEST.put, textToBytes("a"), waiter, 0);
-  proposals.offer(2, () => "proposal dropped" as Refusal);
+  proposals.offer({ term: 2, leads: true }, () => "proposal dropped" as Refusal);
   assert.deepEqual(waiter.told, ["raft proposal dropped"]);
   assert.equal(proposals.pendingCount, 0);
 });
 
 test("what a leader proposes by its own knowledge is not handed to another, nor kept for later", () => {
-  for (const ledTerm of [undefined, 4]) {
+  for (const position of [
+    { term: 2, leads: false },
+    { term: 4, leads: true },
+  ]) {
     const proposals = newProposals();
     const [revoke, put] = [recorder(), recorder()];
     proposals.add(REQUEST.leaseRevoke, textToBytes("r"), revoke, 0, 2);
     proposals.add(REQUEST.put, textToBytes("p"), put, 0);
     let taken = 0;
-    proposals.offer(ledTerm, (datas) => {
+    proposals.offer(position, (datas) => {
       taken = datas.length;
       return undefined;
     });
@@ -134,6 +137,18 @@ test("what a leader proposes by its own knowledge is not handed to another, nor 
     assert.deepEqual(revoke.told, [fail("notLeader").message]);
     assert.deepEqual(put.told, []);
   }
+});
+
+test("with a stalled disk, only a request that was never proposed gets a refusal", () => {
+  const proposals = newProposals();
+  const [proposed, gathered] = [recorder(), recorder()];
+  proposals.add(REQUEST.put, textToBytes("a"), proposed, 0);
+  take(proposals);
+  proposals.add(REQUEST.put, textToBytes("b"), gathered, 0);
+  proposals.abandon(fail("diskStalled"));
+  assert.deepEqual(proposed.told, [fail("timeout").message]);
+  assert.deepEqual(gathered.told, [fail("diskStalled").message]);
+  assert.deepEqual([take(proposals), proposals.pendingCount], [[], 0]);
 });
 
 test("ids are the member's part and a counter (etcd pkg/idutil)", () => {

@@ -42,6 +42,8 @@ interface Pending {
   readonly inTerm: number | undefined;
   /** The data of the entry; undefined after it was proposed to raft. */
   data: Uint8Array | undefined;
+  /** The term in which it was proposed to raft; infinite before. */
+  term: number;
 }
 
 type Taken = readonly Pending[];
@@ -124,7 +126,7 @@ export class Proposals {
     const data = encodeInternalRequest(this.#arena, field, request, id, identity, STAMP_BYTES);
     const isTooLarge = data.length - STAMP_BYTES > this.#options.requestBytesMax;
     if (isTooLarge && !waiter?.isOwnRequest) return fail("requestTooLarge");
-    const pending = { sequence, field, waiter, since: now, inTerm, data };
+    const pending = { sequence, field, waiter, since: now, inTerm, data, term: Infinity };
     this.#pending.add(sequence, pending);
     this.#gathered.push(pending);
     this.#gatheredBytes += data.length;
@@ -134,9 +136,13 @@ export class Proposals {
   /**
    * Proposes the gathered requests in the order of their arrival. If they are too many for one
    * write, proposes the oldest request and those that fit beside it. Requests that raft refuses
-   * fail. `ledTerm`: the term in which this member leads, if it does.
+   * fail. `term` is the current term, and `leads` whether this member is its leader.
    */
-  offer(ledTerm: number | undefined, propose: (datas: Uint8Array[]) => Refusal | undefined): void {
+  offer(
+    { term, leads }: { readonly term: number; readonly leads: boolean },
+    propose: (datas: Uint8Array[]) => Refusal | undefined,
+  ): void {
+    const ledTerm = leads ? term : undefined;
     const taken = this.#take();
     const datas: Uint8Array[] = [];
     for (const pending of taken) {
@@ -144,6 +150,7 @@ export class Proposals {
       if (inTerm !== undefined && inTerm !== ledTerm) this.#fail(pending, fail("notLeader"));
       else if (pending.data !== undefined) datas.push(pending.data);
       pending.data = undefined;
+      pending.term = term;
     }
     // Stamped only now, so that the times in the log rise as long as the clock does.
     const timeMs = this.#options.wallMs();
@@ -208,6 +215,23 @@ export class Proposals {
     }
     // Requests that were not proposed are the first ones here, too.
     if (withdrawn > 0) this.#gathered.splice(0, withdrawn);
+  }
+
+  /** Fails the requests that were proposed in terms before this one. */
+  failBefore(term: number, failure: Failure): void {
+    const lost = [...this.#pending.values()].filter((pending) => pending.term < term);
+    for (const pending of lost) this.#fail(pending, failure);
+  }
+
+  /**
+   * Fails all requests, because this member cannot apply their entries. Those that were not
+   * proposed get the refusal. The others time out, since other members may apply them.
+   */
+  abandon(refusal: Failure): void {
+    const all = [...this.#pending.values()];
+    this.#gathered = [];
+    this.#gatheredBytes = 0;
+    for (const pending of all) this.#fail(pending, pending.data ? refusal : fail("timeout"));
   }
 
   #fail(pending: Pending, failure: Failure): void {

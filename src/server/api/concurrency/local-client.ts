@@ -37,6 +37,7 @@ export class Refused extends Error {
 const KEPT: ReadonlySet<Failure> = new Set([
   fail("contextDeadlineExceeded"),
   fail("contextCanceled"),
+  fail("diskStalled"),
 ]);
 
 /**

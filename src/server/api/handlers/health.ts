@@ -1,5 +1,11 @@
 import type { ServerCall } from "../../../wire/grpc/index.ts";
-import { api, CODE, decodeMessage, encodeMessage } from "../../../wire/proto/index.ts";
+import {
+  api,
+  CODE,
+  decodeMessage,
+  encodeMessage,
+  type Failure,
+} from "../../../wire/proto/index.ts";
 import type { LogLines } from "../../../consensus/member/index.ts";
 import type { UnaryCall } from "../unary-call.ts";
 import type { HandlerContext } from "../context.ts";
@@ -14,13 +20,14 @@ export class Health {
   readonly #lines: LogLines;
   readonly #watchers = new Set<() => void>();
   #reason: string | undefined;
+  #diskRefusal: Failure | undefined;
 
   constructor(lines: LogLines) {
     this.#lines = lines;
   }
 
   get status(): number {
-    return this.#reason === undefined ? SERVING : NOT_SERVING;
+    return this.#reason === undefined && this.#diskRefusal === undefined ? SERVING : NOT_SERVING;
   }
 
   startServing(): void {
@@ -32,14 +39,22 @@ export class Health {
     this.#change(reason);
   }
 
+  /** The server does not serve while it refuses calls because of its disk. */
+  followDisk(refusal: Failure | undefined): void {
+    if (refusal === this.#diskRefusal) return;
+    this.#diskRefusal = refusal;
+    this.#change(this.#reason);
+  }
+
   /** Calls `tell` at each change. The returned function ends that. */
   watch(tell: () => void): () => void {
     this.#watchers.add(tell);
     return () => this.#watchers.delete(tell);
   }
 
-  #change(reason: string | undefined): void {
-    this.#reason = reason;
+  #change(own: string | undefined): void {
+    this.#reason = own;
+    const reason = own ?? this.#diskRefusal?.message;
     const fields = { service: "", status: reason === undefined ? "SERVING" : "NOT_SERVING" };
     if (reason === undefined) this.#lines.info("grpc service status changed", fields);
     else this.#lines.warn("grpc service status changed", { ...fields, reason });

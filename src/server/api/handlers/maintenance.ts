@@ -42,7 +42,8 @@ export function status(context: HandlerContext, bytes: Uint8Array, call: UnaryCa
 
 function statusErrors({ member, state }: HandlerContext): string[] {
   const alarms = state.alarms.list().map(alarmText);
-  return member.leader === 0n ? [fail("noLeader").message, ...alarms] : alarms;
+  const noLeader = member.hasLeader ? undefined : fail("noLeader").message;
+  return [noLeader, ...alarms, member.disk.problem].filter((error) => error !== undefined);
 }
 
 export function hashKv(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {

@@ -29,6 +29,20 @@ export function quordFamilies({ member, grpc, loop, memory }: Sources): Family[]
       help: "Pauses of the garbage collector.",
       samples: () => [...loop.pauses].map(([kind, pauses]): Sample => [{ kind }, pauses]),
     },
+    gauge("quord_disk_stalled", "1 while the disk is stalled.", () =>
+      Number(member.disk.isStalled),
+    ),
+    gauge(
+      "quord_disk_oldest_call_seconds",
+      "For how long the oldest file call in the data directory has been under way.",
+      () => member.disk.oldestCallMs / 1000,
+    ),
+    {
+      name: "quord_disk_stalls_total",
+      type: "counter",
+      help: "Times that the disk has stalled.",
+      samples: () => [[{}, member.disk.stalls]],
+    },
     gauge("quord_leases", "Leases that exist.", () => member.state.lessor.size),
     gauge("quord_client_connections", "HTTP/2 connections of clients.", () => grpc.connections),
     gauge("quord_open_calls", "gRPC calls that are open.", () => grpc.openCalls),

@@ -200,7 +200,7 @@ const STATE_PLANTS: readonly Plant[] = [
     "lease-not-extended",
     "a new leader keeps the old expiry times of leases",
     "state/lease/lessor.ts",
-    "      lease.expiresAt = now + extendMs + secondsToLive(lease) * 1000;",
+    "      lease.expiresAt = start + secondsToLive(lease) * 1000;",
     "      lease.expiresAt = now + 300;",
   ),
   plant(
@@ -213,10 +213,9 @@ const STATE_PLANTS: readonly Plant[] = [
   plant(
     "revoke-by-deposed",
     "a deposed leader revokes a lease that the new leader has renewed (etcd #15247)",
-    "consensus/member/raft-loop.ts",
-    '    return softState.role === "leader" ? term : undefined;',
-    "    const { role } = this.#options.leadership;\n" +
-      '    return role === "leader" ? Math.min(1, term) : softState.lead && undefined;',
+    "consensus/member/writes/proposals.ts",
+    "inTerm !== undefined && inTerm !== ledTerm",
+    "inTerm === -1 && inTerm !== ledTerm",
   ),
   plant(
     "renewal-by-deposed",
@@ -488,7 +487,6 @@ export const FOCUS: Readonly<Record<string, string>> = {
   "index-before-data": "kill",
   "meta-before-pages": "power,crashAt",
   "log-not-synced": "power",
-  "revoke-by-deposed": "pause",
   "proposals-held-twice": "move",
   "states-within-write": "crashAt",
   "log-released-early": "kill,power",
@@ -526,6 +524,7 @@ export const TOLD_BY: Readonly<Record<string, string>> = {
   "compaction-races-range": "src/storage/mvcc/store-large.test.ts",
   "lease-not-extended": "src/state/lease/lessor.test.ts",
   "progress-overtakes": "src/storage/mvcc/watch/hub.test.ts",
+  "revoke-by-deposed": "src/consensus/member/writes/proposals.test.ts",
   "renewal-by-deposed": "src/consensus/member/leases/lease-renewals.test.ts",
   "directory-not-synced": "test/reliability/sim/member/power.test.ts",
   "snapshot-index-forgotten": "src/state/apply/replace.test.ts",

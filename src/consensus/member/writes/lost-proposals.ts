@@ -1,0 +1,61 @@
+import { fail } from "../../../wire/proto/index.ts";
+import type { State } from "../../../state/apply/index.ts";
+import type { RawNode } from "../../raft/index.ts";
+import type { TimePort } from "../ports.ts";
+import { lateProposalMs } from "../timeouts.ts";
+import type { MemberChanges } from "./member-changes.ts";
+import type { Proposals } from "./proposals.ts";
+
+/** The clock of the leader may run slower than the clock of this member. */
+const CLOCK_MARGIN = 1.25;
+
+export interface LostProposalsOptions {
+  readonly state: Pick<State, "appliedIndex" | "appliedTerm">;
+  readonly node: Pick<RawNode, "lastIndex">;
+  readonly time: Pick<TimePort, "now">;
+  readonly electionMs: number;
+  readonly proposals: Pick<Proposals, "failBefore">;
+  readonly changes: Pick<MemberChanges, "failBefore">;
+}
+
+type Phase =
+  | { readonly kind: "settled" }
+  /** The new leader still takes proposals that the former one passes on. */
+  | { readonly kind: "arriving"; readonly until: number }
+  /** The new leader has taken the last of them. They are not after this index, as far as known. */
+  | { readonly kind: "applying"; readonly index: number };
+
+/**
+ * Ends the requests that were proposed to a former leader and are not in the log of the new one.
+ * They would otherwise wait for their timeout, although the cluster serves again.
+ *
+ * They are not proposed again, and their error says that the result is unknown: a leader of etcd
+ * may still get the first copy. A leader of quord drops it, see `ForwardedProposals`.
+ */
+export class LostProposals {
+  readonly #options: LostProposalsOptions;
+  #term = 0;
+  #phase: Phase = { kind: "settled" };
+
+  constructor(options: LostProposalsOptions) {
+    this.#options = options;
+  }
+
+  /** To be called after entries were applied, and with each tick. */
+  check(): void {
+    const { state, node, time, electionMs, proposals, changes } = this.#options;
+    if (state.appliedTerm > this.#term) {
+      this.#term = state.appliedTerm;
+      const until = time.now() + CLOCK_MARGIN * lateProposalMs(electionMs);
+      this.#phase = { kind: "arriving", until };
+    }
+    if (this.#phase.kind === "arriving" && time.now() >= this.#phase.until) {
+      this.#phase = { kind: "applying", index: node.lastIndex };
+    }
+    if (this.#phase.kind !== "applying" || state.appliedIndex < this.#phase.index) return;
+    this.#phase = { kind: "settled" };
+    const failure = fail("timeoutDueToLeaderFail");
+    proposals.failBefore(this.#term, failure);
+    changes.failBefore(this.#term, failure);
+  }
+}

@@ -1,0 +1,71 @@
+import type { Slices } from "../../../common/base/index.ts";
+import type { ServerCall } from "../../../wire/grpc/index.ts";
+import { CODE, type Failure, fail } from "../../../wire/proto/index.ts";
+import type { Member } from "../../../consensus/member/index.ts";
+
+/** Calls that are ended in one slice. */
+const CALLS_PER_SLICE = 100;
+
+/**
+ * Calls that would wait in silence while the disk is stalled, such as watches and locks. They are
+ * refused or ended then, so that their clients go on at another member. Writes and linearizable
+ * reads are not kept here: the member itself refuses them.
+ */
+export class DiskDependentCalls {
+  readonly #member: Member;
+  /** Calls that have ended stay until `prune`. */
+  readonly #calls = new Set<ServerCall>();
+
+  constructor(member: Member) {
+    this.#member = member;
+  }
+
+  /** Returns false if the call was refused. */
+  admit(call: ServerCall): boolean {
+    const { refusal } = this.#member.disk;
+    if (refusal === undefined) this.#calls.add(call);
+    else call.end(refusal);
+    return refusal === undefined;
+  }
+
+  /** To be called several times in an election timeout. */
+  endIfStalled(): void {
+    const { refusal } = this.#member.disk;
+    if (refusal === undefined || this.#calls.size === 0) return;
+    const calls = [...this.#calls];
+    this.#calls.clear();
+    this.#member.runSoon(() => endAll(calls, refusal));
+  }
+
+  prune(): void {
+    for (const call of this.#calls) if (!call.isOpen) this.#calls.delete(call);
+  }
+}
+
+function* endAll(calls: readonly ServerCall[], failure: Failure): Slices<void> {
+  for (const [i, call] of calls.entries()) {
+    call.end(failure);
+    if (i % CALLS_PER_SLICE === 0) yield;
+  }
+}
+
+/**
+ * etcd's Go client sends its calls to all endpoints in turn, and repeats a write only after this
+ * error (etcd: `client/v3/retry.go`, `isSafeRetryMutableRPC`). With any other, a share of the writes
+ * of Kubernetes would fail for as long as the disk is stalled.
+ */
+const REPEATED_BY_GO: Failure = {
+  code: CODE.unavailable,
+  message: "there is no connection available",
+};
+
+const WRITES: ReadonlySet<string> = new Set(
+  ["Put", "DeleteRange", "Txn", "Compact"].map((name) => `/etcdserverpb.KV/${name}`),
+);
+
+/** The failure of a unary call in the words at which its client tries another member. */
+export function failureFor({ path, metadata }: ServerCall, failure: Failure): Failure {
+  if (failure !== fail("diskStalled") || !WRITES.has(path)) return failure;
+  const isGo = metadata.get("user-agent")?.includes("grpc-go/") === true;
+  return isGo && metadata.get("client-api-version") !== undefined ? REPEATED_BY_GO : failure;
+}
