@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -87,4 +87,19 @@ test("quord dev names the ports that are in use, and starts nothing", async () =
   assert.equal(dev.text(), `quord dev: ports in use: ${port}; --port chooses others\n`);
   assert.ok(!existsSync(join(dir, "m1")));
   other.close();
+});
+
+test("a signal during the check of the ports starts no member", async () => {
+  const dir = join(freshDir(), "dev");
+  const args = ["--members=1", `--port=${await freePortPair()}`, `--data-dir=${dir}`];
+  // A member would be started with this script, too, and must not start another.
+  const script = `
+    if (process.argv.includes("--name")) process.exit(1);
+    const { runDev } = await import(${JSON.stringify(join(import.meta.dirname, "dev.ts"))});
+    const running = runDev(${JSON.stringify(args)});
+    process.emit("SIGTERM");
+    process.exit(await running);`;
+  const child = spawn(process.execPath, ["--input-type=module", "-e", script], { stdio: "ignore" });
+  assert.deepEqual(await once(child, "exit"), [0, null]);
+  assert.ok(!readdirSync(dir).includes("m1.log"));
 });

@@ -80,6 +80,7 @@ class Dev {
     // The terminal was closed.
     process.stdout.on("error", () => this.#stop(1));
     await this.#checkPorts();
+    if (this.#isStopping) return this.#stopped.promise;
     for (const member of this.#members) member.start();
     const ready = Promise.all(this.#members.map((member) => member.ready()));
     ready.then(
