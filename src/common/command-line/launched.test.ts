@@ -89,6 +89,18 @@ test("a command starts although its parent blocks signals, as Java does with SIG
   }
 });
 
+test("a signal that comes while the launcher runs is not lost", () => {
+  // The launcher of the server reads this file just before it becomes Node.
+  const server = join(root, "bin", "quord");
+  copyFileSync(launcher, server);
+  writeFileSync(join(root, "dist", "quord.cjs"), "");
+  for (const name of ["HUP", "INT", "TERM"]) {
+    writeFileSync(join(root, "dist", "notify-socket.sh"), `kill -${name} $$`);
+    const { signal } = spawnSync(server, { env: { ...env, NOTIFY_SOCKET: "none" } });
+    assert.equal(signal, `SIG${name}`);
+  }
+});
+
 test("run learns of all descriptors that Node would close", () => {
   program("process.stdout.write(launched.inheritanceOf(process.env).descriptors.join());");
   const passed = Array.from({ length: 20 }, (_, i) => i + 3);
