@@ -144,8 +144,8 @@ async function buildSnapshot(): Promise<void> {
 async function startOfProcess(): Promise<string> {
   const { outputFiles } = await build({
     stdin: {
-      contents:
-        'import { settle } from "./src/common/command-line/launched.ts"; settle(process.env);',
+      contents: `import { settle } from "./src/common/command-line/launched.ts";
+        settle(process.env, { isTool: !__filename.endsWith("/quord.cjs") });`,
       resolveDir: root,
     },
     write: false,

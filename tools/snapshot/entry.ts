@@ -48,7 +48,7 @@ function resetTimers(): void {
 }
 
 function start(): void {
-  settle(process.env);
+  settle(process.env, { isTool: true });
   // The launcher passes the command's name. An executable finds here the path it was called by.
   const [, command = "", ...argv] = process.argv;
   if (basename(command).includes("utl")) void runMain(utl, argv);

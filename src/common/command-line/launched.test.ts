@@ -101,6 +101,15 @@ test("a signal that comes while the launcher runs is not lost", () => {
   }
 });
 
+test("a process exits although a thread of V8 waits for a collection (nodejs/node#54918)", () => {
+  program("setTimeout(() => process.exit(7), 20);");
+  const stressed = { ...env, QUORD_NODE_OPTIONS: "--stress-concurrent-allocation" };
+  for (let run = 0; run < 8; run++) {
+    const options = { env: stressed, timeout: 60_000, killSignal: "SIGKILL" } as const;
+    assert.equal(spawnSync(launcher, options).status, 7);
+  }
+});
+
 test("run learns of all descriptors that Node would close", () => {
   program("process.stdout.write(launched.inheritanceOf(process.env).descriptors.join());");
   const passed = Array.from({ length: 20 }, (_, i) => i + 3);

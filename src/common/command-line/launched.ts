@@ -36,6 +36,8 @@ const STATUS_SIGNALLED = 2;
 const POOL_THREADS = 24;
 
 const SHELL = "/bin/sh";
+/** The exit by way of a shell takes some milliseconds, which only so short a run would notice. */
+const SHORT_RUN_SECONDS = 1;
 
 /** Whether this process is an executable of a release, which has Node and the bundle inside. */
 export function isExecutable(): boolean {
@@ -43,7 +45,7 @@ export function isExecutable(): boolean {
 }
 
 /** Sets the name of the process, its signal handlers and its threads. Programs call this first. */
-export function settle(env: NodeJS.ProcessEnv): void {
+export function settle(env: NodeJS.ProcessEnv, { isTool = false } = {}): void {
   if (isExecutable()) {
     env["QUORD_CALLED"] = basename(process.argv0);
     // The prelude has passed QUORD_NODE_OPTIONS to Node under this name.
@@ -53,7 +55,7 @@ export function settle(env: NodeJS.ProcessEnv): void {
   delete env["QUORD_TUNED"];
   // libuv reads the variable at the first call that needs the pool.
   env["UV_THREADPOOL_SIZE"] = String(POOL_THREADS);
-  exitWithoutPool();
+  exitWithoutThreads({ isTool });
   const ignored = ignoredSignals(env);
   for (const signal of [...WITHOUT_EFFECT, ...ignored]) process.on(signal, () => {});
   process.on("SIGQUIT", () => {
@@ -66,14 +68,17 @@ export function settle(env: NodeJS.ProcessEnv): void {
 }
 
 /**
- * `process.exit` waits for the threads of the pool, which may hang in a look-up or on a disk. Node
- * has no `_exit`, so a process with such calls under way becomes a shell that exits with the status.
+ * `process.exit` waits for all threads. One of the pool may hang in a look-up or on a disk, and one
+ * of V8 may wait for a collection that the main thread never makes (nodejs/node#54918). Node has no
+ * `_exit`, so the process becomes a shell that exits with the status.
  */
-function exitWithoutPool(): void {
+function exitWithoutThreads({ isTool }: { readonly isTool: boolean }): void {
   const internals = process as unknown as { reallyExit(status: number): never };
   const { reallyExit } = internals;
   internals.reallyExit = (status) => {
-    if (isPoolBusy() && canRun(SHELL)) {
+    const isShortRun = isTool && process.uptime() < SHORT_RUN_SECONDS;
+    if ((!isShortRun || isPoolBusy()) && canRun(SHELL)) {
+      if (process.stdin.isRaw) process.stdin.setRawMode(false);
       for (const stream of [process.stdin, process.stdout, process.stderr]) keepBlocking(stream);
       process.execve?.(SHELL, [SHELL, "-c", `exit ${status & 0xff}`], {});
     }
