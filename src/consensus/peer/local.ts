@@ -11,6 +11,14 @@ export interface Lines {
   error(message: string, fields?: object): void;
 }
 
+/** Judges other members of quord by the data directories on which members have served. */
+export interface Guard {
+  /** What this member knows about directories. It is sent with each raft request and probe. */
+  readonly text: string;
+  /** Why the sender of such a text is refused. `isPeer`: it is in this member's list. */
+  refusalOf(id: bigint, text: string, sender: { readonly isPeer: boolean }): string | undefined;
+}
+
 export interface TransportOptions {
   /** This member's peer URLs. */
   readonly peerUrls: readonly string[];
@@ -31,6 +39,7 @@ export interface TransportOptions {
   /** How long a write may wait for the peer (etcd: `ConnWriteTimeout`). */
   readonly writeTimeoutMs: number;
   readonly identity?: Identity | undefined;
+  readonly guard?: Guard;
   readonly lines: Lines;
   /** Called when a peer reports that this member was removed. The member must stop. */
   readonly onRemoved: (reason: string) => void;

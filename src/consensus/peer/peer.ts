@@ -136,6 +136,16 @@ export class Peer {
     this.#log("info", "established TCP streaming connection with remote peer", kind);
   }
 
+  announce(): void {
+    this.#probers[0]?.announce();
+  }
+
+  /** Ends the open streams in both directions. New ones have to be admitted again. */
+  disconnect(): void {
+    for (const kind of KINDS) this.#drop(kind, "reset");
+    for (const reader of this.#readers) reader.disconnect();
+  }
+
   stop(): void {
     const id = { "remote-peer-id": hex(this.#remote.id) };
     this.#local.lines.info("stopping remote peer", id);

@@ -3,13 +3,13 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Local } from "./local.ts";
 import { Prober } from "./prober.ts";
-import { KeptLines } from "./testkit.ts";
+import { KeptLines, transportOptions } from "./testkit.ts";
 
 test("a peer that is not reached is in the log with Go's times and reasons", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
   const lines = new KeptLines();
   const metrics = { roundTripSeconds: { observe: () => {} } };
-  const local = { lines, metrics, identity: undefined, dialTimeoutMs: 1000 };
+  const local = { ...transportOptions([], { lines }), metrics, memberId: 1n, clusterId: 2n };
   const peer = { id: 0xabn, urls: ["http://127.0.0.1:1"] };
   const prober = new Prober(local as unknown as Local, peer, "ROUND_TRIPPER_SNAPSHOT");
   t.mock.timers.tick(4000);

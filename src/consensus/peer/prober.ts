@@ -2,6 +2,7 @@ import type { Agent } from "node:http";
 import { bytesToText, formatDuration } from "../../common/base/index.ts";
 import { after, every, type Timer } from "../../common/timers/index.ts";
 import { call } from "./http/call.ts";
+import { identityFields } from "./identity.ts";
 import { hex, type Local, reasonOf } from "./local.ts";
 
 /** Interval of probes, shorter than the timeout of an idle connection (etcd: `proberInterval`). */
@@ -57,6 +58,11 @@ export class Prober {
     this.#monitor.stop();
   }
 
+  /** Sends a probe for the sake of its fields. It is not measured: the peer may still be starting. */
+  announce(): void {
+    this.#ask(this.#urls[this.#url]!).catch(() => {});
+  }
+
   async #probe(): Promise<void> {
     const begun = performance.now();
     try {
@@ -78,6 +84,7 @@ export class Prober {
       url,
       method: "GET",
       path: "/raft/probing",
+      fields: identityFields(this.#local),
       agent: this.#agent?.(),
       identity: this.#local.identity,
       dialTimeoutMs: this.#local.dialTimeoutMs,

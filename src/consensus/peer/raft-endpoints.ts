@@ -44,16 +44,27 @@ function meetSender(transport: Transport, request: IncomingMessage): void {
   if (from !== undefined && urls) transport.meet(from, urls.split(","));
 }
 
+/** Why the guard refuses the sender. etcd and earlier versions of quord tell it nothing. */
+function refusalOfSender(transport: Transport, request: IncomingMessage): string | undefined {
+  const field = fieldOf(request);
+  const from = idOf(field("x-server-from") ?? "");
+  const directories = field("x-quord-directories");
+  const isOurs = field("x-etcd-cluster-id") === hex(transport.local.clusterId);
+  if (!isOurs || from === undefined || directories === undefined) return undefined;
+  return transport.judge(from, directories);
+}
+
 /**
- * Whether a request has this cluster's id and a compatible version. If not, it was already
- * answered.
+ * Whether a request has this cluster's id, a compatible version, and a sender that the guard
+ * admits. If not, it was already answered.
  */
 function isCompatible(
   transport: Transport,
   request: IncomingMessage,
   response: ServerResponse,
 ): boolean {
-  const refusal = refusalOf(transport.local, fieldOf(request));
+  const refusal =
+    refusalOf(transport.local, fieldOf(request)) ?? refusalOfSender(transport, request);
   if (refusal === undefined) return true;
   if (refusal === "unreadable") throw new Error("not a version");
   refuse(response, 412, refusal);
@@ -265,8 +276,10 @@ async function receive(
   return undefined;
 }
 
-/** `/raft/probing`: the time. */
-export const probing: Handler = (_transport, _request, response) => {
+/** `/raft/probing`: the time. Probes also bring what a peer has learned since it opened its streams. */
+export const probing: Handler = (transport, request, response) => {
+  const refusal = refusalOfSender(transport, request);
+  if (refusal !== undefined) return refuse(response, 412, refusal);
   const body = `${JSON.stringify({ OK: true, Now: new Date().toISOString() })}\n`;
   respond(response, 200, { "Content-Type": "text/plain; charset=utf-8" }, body);
 };

@@ -70,6 +70,11 @@ export class StreamReader {
     this.#stream?.limitSilence();
   }
 
+  /** Ends the stream if it is open. The reader then asks for a new one. */
+  disconnect(): void {
+    this.#stream?.endIfOpen("the peer was refused");
+  }
+
   async #run(): Promise<void> {
     const { signal } = this.#stop;
     while (!signal.aborted) {
@@ -254,6 +259,10 @@ class Stream {
     this.#isStarting = false;
     this.#silence.stop();
     this.#silence = this.#giveUpAfter(this.#timeoutMs);
+  }
+
+  endIfOpen(reason: string): void {
+    if (this.#isOpen) this.#fail(reason);
   }
 
   #giveUpAfter(ms: number): IdleTimer {

@@ -220,6 +220,40 @@ test("members of another cluster hear nothing of each other", async () => {
   assert.equal(a.transport.activeSince(b.id), undefined);
 });
 
+test("a peer that the guard refuses loses its open streams, and gets no message through", async () => {
+  const guardOf = () => ({
+    text: "good",
+    refusalOf(_id: bigint, text: string): string | undefined {
+      return text === this.text ? undefined : "no";
+    },
+  });
+  const guard = guardOf();
+  const [a, b] = [
+    await start(0xan, CLUSTER, { guard }),
+    await start(0xbn, CLUSTER, { guard: guardOf() }),
+  ];
+  a.transport.setPeer(b.id, [b.url]);
+  b.transport.setPeer(a.id, [a.url]);
+  await linked(a, b);
+  guard.text = "bad";
+  a.transport.announce();
+  await until(() => (a.transport.activeSince(b.id) ?? b.transport.activeSince(a.id)) === undefined);
+  await until(() => a.lines.kept.filter((line) => /^lost TCP.*-writer-/.test(line)).length === 2);
+  const before = a.inbox.unreachable.length;
+  a.transport.send([app(a, b, 1)]);
+  await a.inbox.until(() => a.inbox.unreachable.length > before);
+  assert.equal(
+    await sendSnapshot(
+      a,
+      b,
+      sinkOf([], async () => {}),
+      Buffer.alloc(1),
+    ),
+    false,
+  );
+  assert.deepEqual(b.inbox.received, []);
+});
+
 test("a peer that is silent, or does not read, is given up", async () => {
   const a = await start(0xan, CLUSTER, { readTimeoutMs: 200, writeTimeoutMs: 300 });
   // This server answers the requests for streams, and then sends nothing more, or only a part of a

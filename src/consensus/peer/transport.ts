@@ -123,6 +123,19 @@ export class Transport implements NetworkPort {
     return this.#peers.has(id);
   }
 
+  /** Returns why the guard refuses a member that has sent this text, and ends its streams then. */
+  judge(id: bigint, directories: string): string | undefined {
+    const peer = this.#peers.get(id);
+    const refusal = this.local.guard?.refusalOf(id, directories, { isPeer: peer !== undefined });
+    if (refusal !== undefined) peer?.disconnect();
+    return refusal;
+  }
+
+  /** Sends the guard's text to all peers now. Those that miss it get it with the next probe. */
+  announce(): void {
+    for (const peer of this.#peers.values()) peer.announce();
+  }
+
   /** Takes a stream that a peer has opened. */
   attach(id: bigint, kind: StreamKind, socket: Socket): void {
     const peer = this.#peers.get(id);

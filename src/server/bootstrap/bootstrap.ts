@@ -21,6 +21,8 @@ export interface Bootstrap {
   readonly members: readonly ClusterMember[];
   /** True when these members begin the cluster; false when this member joins a running one. */
   readonly isFounder: boolean;
+  /** Whether a running member lists client URLs for this id, as it does once the id has served. */
+  readonly hasServed: boolean;
 }
 
 /**
@@ -44,11 +46,9 @@ export async function bootstrap(
   const named = found(config, names);
   const founding =
     config.discovery.token === "" ? named : await discoverMembers(named, config, lines);
-  if (founding.members.length > 1) {
-    const { checkFounders } = await import("./join.ts");
-    await checkFounders(founding, config);
-  }
-  return founding;
+  if (founding.members.length === 1) return founding;
+  const { askFounders } = await import("./join.ts");
+  return { ...founding, ...(await askFounders(founding, config)) };
 }
 
 /** The settings with `initialCluster` from DNS, if they name a domain. */
@@ -97,7 +97,12 @@ function found(config: Config, names: UrlsMap): Bootstrap {
   if (typeof founding === "string") throw startError(founding);
   const { members, clusterId: cluster } = founding;
   const self = members.find(({ name }) => name === config.name)!;
-  return { ids: { memberId: self.id, clusterId: cluster }, members, isFounder: true };
+  return {
+    ids: { memberId: self.id, clusterId: cluster },
+    members,
+    isFounder: true,
+    hasServed: false,
+  };
 }
 
 /**

@@ -64,25 +64,26 @@ export async function join(names: UrlsMap, options: JoinOptions): Promise<Bootst
     throw startError("membership: too many learner members in cluster");
   }
   const ids = { memberId: self.id, clusterId: running.clusterId };
-  return { ids, members, isFounder: false };
+  return { ids, members, isFounder: false, hasServed: hasServed(self.id, running.members) };
 }
 
-/**
- * Asks the founders that run already. Throws FlagError if their versions do not fit, or if this
- * member has served in the cluster. Then its data directory got lost, and it must not found the
- * cluster again: it would not know how it has voted.
- */
-export async function checkFounders({ members, ids }: Bootstrap, config: Config): Promise<void> {
+/** Asks the founders that run already. Throws FlagError if their versions do not fit. */
+export async function askFounders(
+  { members, ids }: Bootstrap,
+  config: Config,
+): Promise<Pick<Bootstrap, "hasServed">> {
   const asked = otherUrls(members, config.name).map(async (url) => {
     const reply = await fetchMembers({ ...wayTo([url], config), timeoutMs: FOUNDED_MS });
     return reply.kind === "value" ? [{ peerUrls: [url], json: reply.value.json }] : [];
   });
   const running = (await Promise.all(asked)).flat();
-  if (running.length === 0) return;
   checkVersions(await askVersions(running, config), config);
-  const self = membersFromJson(running[0]!.json).find(({ id }) => id === ids.memberId);
-  if (self === undefined || self.clientUrls.length === 0) return;
-  throw startError(`member ${idToHex(self.id)} has already been bootstrapped`);
+  const listed = running.flatMap(({ json }) => membersFromJson(json));
+  return { hasServed: hasServed(ids.memberId, listed) };
+}
+
+function hasServed(self: bigint, listed: readonly ClusterMember[]): boolean {
+  return listed.some(({ id, clientUrls }) => id === self && clientUrls.length > 0);
 }
 
 /** URLs of all but one member, sorted. */

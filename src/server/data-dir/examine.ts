@@ -11,12 +11,14 @@ import {
 } from "../../storage/disk/index.ts";
 import { type State, storedIndexOf } from "../../state/apply/index.ts";
 import {
+  alreadyServedText,
   type ClusterMember,
   idToHex,
   isBelow,
   MIN_PEER_VERSION,
 } from "../../state/cluster/index.ts";
 import type { Bootstrap } from "../bootstrap/index.ts";
+import { startError } from "../config/index.ts";
 import type { Host } from "../process/index.ts";
 import { readingPages } from "./damage.ts";
 import { auditDirectory, correctMembers } from "./older-release.ts";
@@ -75,6 +77,8 @@ export async function examine(dir: DataDir, options: ExamineOptions): Promise<Ex
     const isAgain = log !== undefined && isEmpty(log);
     const cluster = isAgain ? await bootstrapAgain(idsOf(log), bootstrap) : await begun;
     const ids = cluster?.ids ?? idsOf(log!);
+    // A log that is still empty has its votes, and its member may have published before a crash.
+    if (isNew && cluster?.hasServed) throw startError(alreadyServedText(ids.memberId));
     const received = await openNewerSnapshot(own, log?.snapshot.index ?? 0, options);
     const common = { log, bootstrap: cluster };
     const read = (file: PageFile) => readState(file, { dir, log, ids }, options);

@@ -180,6 +180,7 @@ async function receive(name: string, more: Partial<BootOptions> = {}) {
       ids: { memberId: to, clusterId: 1n },
       members: [],
       isFounder: false,
+      hasServed: false,
     }),
     connect: (own) => {
       inbox = own;

@@ -34,7 +34,7 @@ import {
 import { makeConfig } from "../config/config.ts";
 import { parseFlags } from "../config/flags.ts";
 import { machine } from "../process/host.ts";
-import { bootIn } from "./boot.ts";
+import { bootIn, type BootOptions } from "./boot.ts";
 import { namingDamage } from "./damage.ts";
 
 // A directory that etcd 3.7.3 wrote: the log's snapshot is at entry 153, its last entry is 160, and
@@ -83,8 +83,11 @@ async function inCopy(run: (dataDir: string) => Promise<void>): Promise<void> {
   }
 }
 
-async function start(dataDir: string, ...flags: string[]) {
+const start = (dataDir: string, ...flags: string[]) => startWith({}, dataDir, flags);
+
+async function startWith(more: Partial<BootOptions>, dataDir: string, flags: string[] = []) {
   const options = {
+    ...more,
     config: makeConfig(parseFlags([`--data-dir=${dataDir}`, ...flags], {})),
     logger: new Logger({ level: "fatal" }),
     onRevision: () => {},
@@ -314,6 +317,19 @@ test("a damaged page file that a leader sent is named, and not the member's own"
     await edit(join(dataDir, RECEIVED), put("members", MEMBER, "{"));
     await edit(join(dataDir, PAGES), holdUpTo(100));
     assert.ok(await isRefused(dataDir, RECEIVED, "received"));
+  }));
+
+test("an id that has served is refused without a log, but not with one that is still empty", () =>
+  inCopy(async (dataDir) => {
+    rmSync(join(dataDir, "member"), { recursive: true });
+    const ids = { memberId: 1n, clusterId: 2n };
+    const bootstrap = async () => ({ ids, members: [], isFounder: false, hasServed: true });
+    await assert.rejects(startWith({ bootstrap }, dataDir), /member replace 1/);
+    await assert.rejects(startWith({ bootstrap }, dataDir), /member replace 1/);
+    // A member that joins may publish its name, and crash before its first entries arrive.
+    const directory = join(dataDir, "member/wal");
+    await (await createWal({ directory }, { nodeId: 1n, clusterId: 2n })).close();
+    await (await startWith({ bootstrap }, dataDir)).member.stop();
   }));
 
 test("a directory that is served is repaired", () =>

@@ -6,10 +6,12 @@ import { dialTimeoutMs, type PeerInbox, requestTimeoutMs } from "../../consensus
 import { type PeerMetrics, Transport } from "../../consensus/peer/index.ts";
 import { checkAtStart, type Config, startError } from "../config/index.ts";
 import { tlsFields } from "../monitoring/index.ts";
+import { DirectoryGuard } from "./directory-guard.ts";
 import { PeerPort } from "./peer-port.ts";
 
 /** Connections between this member and the others: its peer ports, and the links that it opens. */
 export class Links {
+  readonly guard: DirectoryGuard;
   readonly #config: Config;
   readonly #logger: Logger;
   readonly #identity: TlsIdentity;
@@ -20,6 +22,7 @@ export class Links {
   constructor(config: Config, logger: Logger) {
     this.#config = config;
     this.#logger = logger;
+    this.guard = new DirectoryGuard(logger);
     this.#identity = new TlsIdentity(config.peerTls, logger);
     const { readTimeoutMs } = config.peerTimes;
     const options = {
@@ -78,6 +81,7 @@ export class Links {
       requestTimeoutMs: requestTimeoutMs(electionMs),
       ...peerTimes,
       identity: { client: () => this.#identity.client(), localAddress },
+      guard: this.guard,
       lines: this.#logger,
       onRemoved: this.remove,
     };
@@ -99,6 +103,11 @@ export class Links {
   /** Starts to answer other members. */
   serve(): void {
     this.#port.serve(this.#transport!);
+  }
+
+  /** This member begins to serve clients. From now on its id belongs to its data directory. */
+  noteServing(): void {
+    if (this.guard.noteServing()) this.#transport!.announce();
   }
 
   /** Accepts no new connections. */

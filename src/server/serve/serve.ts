@@ -14,6 +14,7 @@ import {
 } from "../monitoring/index.ts";
 import { cgroupLimitBytes, collectGarbage, machine, MemoryGauge } from "../process/index.ts";
 import { openCredentials } from "./credentials.ts";
+import type { DirectoryGuard } from "./directory-guard.ts";
 import { type Front, newFront } from "./front.ts";
 import { type ClientPorts, openClientPorts } from "./client-ports.ts";
 import { Links } from "./links.ts";
@@ -60,7 +61,7 @@ export async function serve(
   const tracer = config.tracing && (await openTracer(config.tracing, logger));
   // The member flushes replies, and needs this function before there is a gRPC server.
   let front: Front | undefined = undefined;
-  const server = await openServer(config, {
+  const server = await openServer(config, links.guard, {
     logger,
     memory,
     credentials: openCredentials(config, logger),
@@ -105,6 +106,7 @@ export async function serve(
       logger.info("closing etcd server", nameFields(config));
       await server.stop(endCalls);
       links.close();
+      await links.guard.saved();
       await tracer?.close();
       logger.info("closed etcd server", nameFields(config));
     },
@@ -113,6 +115,7 @@ export async function serve(
 
 async function openServer(
   config: Config,
+  guard: DirectoryGuard,
   options: Omit<KvServerOptions, "config"> & { readonly memory: MemoryGauge },
 ): Promise<KvServer> {
   const { logger, memory } = options;
@@ -120,7 +123,10 @@ async function openServer(
   const dir = await prepareDataDir({ dataDir, walDir, warn: (text) => logger.warn(text) });
   spareMemory.bytesMax = memory.spareBytes;
   const fitting = { ...config, ...memory.fit(config) };
-  return KvServer.open(dir, { ...options, config: fitting }, machine());
+  await guard.read(dir.wal);
+  const server = await KvServer.open(dir, { ...options, config: fitting }, machine());
+  await guard.begin(server.member.ids.memberId, server.member.raftStatus().term);
+  return server;
 }
 
 /** Starts the member, and serves clients once the cluster knows the member. */
@@ -143,8 +149,9 @@ async function beReady(
   const own = { "local-member-id": idToHex(member.ids.memberId) };
   logger.info("now serving peer/client/metrics", { ...own, ...urlFields(config) });
   links.serve();
-  await started;
+  await Promise.race([links.guard.refused, started]);
   if (member.isStopped) return;
+  links.noteServing();
   parts.beforeReady();
   ports.serveClients(config);
   loop.start(LOOP_METER_MS);

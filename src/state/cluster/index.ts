@@ -11,6 +11,17 @@ export {
   textOfVoid,
 } from "./changes.ts";
 export {
+  alreadyServedText,
+  type Directories,
+  directoriesFromText,
+  directoriesToText,
+  findTakenTwice,
+  takenTwiceText,
+  UNKNOWN_DIRECTORY,
+  type Witness,
+  withServed,
+} from "./directories.ts";
+export {
   attributesText,
   clusterText,
   newCluster,

@@ -12,7 +12,7 @@ export {
 } from "./data-dir.ts";
 export { defragment } from "./defragment.ts";
 export { DurableLog } from "./durable-log.ts";
-export { DiskError, type FileIo, nodeFileIo } from "./file-io.ts";
+export { DiskError, type FileIo, nodeFileIo, renameFile, writeNewFile } from "./file-io.ts";
 export { LockError, lockFile } from "./lock.ts";
 export { makeDirectories } from "../../common/files/index.ts";
 export { MemoryFiles } from "./memory-files.ts";

@@ -107,7 +107,12 @@ export class Operator {
       return;
     }
     const { clusterId } = this.#cluster.founding.ids;
-    spare.join({ ids: { memberId: self.id, clusterId }, members, isFounder: false });
+    spare.join({
+      ids: { memberId: self.id, clusterId },
+      members,
+      isFounder: false,
+      hasServed: false,
+    });
     const until = this.#cluster.clock.now + TRY_MS;
     while (this.#cluster.clock.now < until && !this.#isOver) {
       await this.#cluster.clock.sleep(this.#random.below(2 * RETRY_MS));

@@ -1,0 +1,139 @@
+import { randomBytes } from "node:crypto";
+import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { systemErrorText, textToBytes } from "../../common/base/index.ts";
+import { nodeFileIo, renameFile, walExists, writeNewFile } from "../../storage/disk/index.ts";
+import {
+  alreadyServedText,
+  type Directories,
+  directoriesFromText,
+  directoriesToText,
+  findTakenTwice,
+  idToHex,
+  takenTwiceText,
+  UNKNOWN_DIRECTORY,
+  type Witness,
+  withServed,
+} from "../../state/cluster/index.ts";
+import type { Guard, Lines } from "../../consensus/peer/index.ts";
+import { startError } from "../config/index.ts";
+
+/** The file lies beside the log, so that it is copied, moved and deleted with the votes. */
+const FILE = "directory-ids";
+const UNFINISHED = `${FILE}.tmp`;
+
+/** The term of the entries that name the founders. Leaders have higher ones. */
+const FIRST_TERM = 1;
+
+/** Least time between two lines about refusals. A refused peer asks twenty times a second. */
+const LOG_MS = 5000;
+
+/**
+ * Keeps what this member knows about data directories (see `state/cluster/directories.ts`) in a
+ * file, and judges its peers by it. A file that cannot be read or written only gives a warning:
+ * a member that knows less refuses less.
+ */
+export class DirectoryGuard implements Guard {
+  readonly #lines: Lines;
+  readonly #refusal = Promise.withResolvers<never>();
+  #walDir = "";
+  #stored: Directories | undefined;
+  #known: Witness = { id: 0n, own: UNKNOWN_DIRECTORY, served: new Map() };
+  #saved: Promise<void> = Promise.resolve();
+  #loggedAt = Number.NEGATIVE_INFINITY;
+
+  constructor(lines: Lines) {
+    this.#lines = lines;
+    this.#refusal.promise.catch(() => {});
+  }
+
+  /** Reads the file. Call this before the log is created: a file without a log is left over. */
+  async read(walDir: string): Promise<void> {
+    this.#walDir = walDir;
+    try {
+      if (!(await walExists(nodeFileIo, walDir))) return;
+      this.#stored = directoriesFromText(await readFile(join(walDir, FILE), "utf8"));
+      if (this.#stored === undefined) throw new Error("it is damaged, or of a later version");
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT") this.#warn("read", error);
+    }
+  }
+
+  /** Gives the directory an id if it has none. `term` is that of the log before the member starts. */
+  async begin(id: bigint, term: number): Promise<void> {
+    const own = term > FIRST_TERM ? UNKNOWN_DIRECTORY : randomBytes(8).toString("hex");
+    this.#known = { id, own, served: new Map(), ...this.#stored };
+    if (this.#stored === undefined) await this.#save();
+  }
+
+  /** Rejects with FlagError if a peer shows, before this member serves, that its id has served. */
+  get refused(): Promise<never> {
+    return this.#refusal.promise;
+  }
+
+  /** The cluster has taken this member in. Returns whether that is new to the directory. */
+  noteServing(): boolean {
+    return this.#remember(this.#known.id, this.#known.own);
+  }
+
+  get text(): string {
+    return directoriesToText(this.#known);
+  }
+
+  refusalOf(
+    id: bigint,
+    text: string,
+    { isPeer }: { readonly isPeer: boolean },
+  ): string | undefined {
+    const told = directoriesFromText(text);
+    if (told === undefined) return undefined;
+    const twice = findTakenTwice(this.#known, { id, ...told });
+    if (twice === undefined) {
+      if (isPeer && told.served.has(id)) this.#remember(id, told.own);
+      return undefined;
+    }
+    // A member that serves has a quorum behind it, which one returning member must not stop.
+    if (twice === this.#known.id && !this.#known.served.has(twice)) {
+      this.#refusal.reject(startError(alreadyServedText(twice)));
+    }
+    const error = takenTwiceText(twice);
+    if (performance.now() - this.#loggedAt >= LOG_MS) {
+      this.#loggedAt = performance.now();
+      const ids = { "local-member-id": idToHex(this.#known.id), "remote-peer-id": idToHex(id) };
+      this.#lines.error("refused a peer whose data has another origin", { ...ids, error });
+    }
+    return error;
+  }
+
+  /** Resolves when all that is known is in the file. */
+  saved(): Promise<void> {
+    return this.#saved;
+  }
+
+  #remember(id: bigint, directory: string): boolean {
+    const before = this.#known;
+    this.#known = withServed(before, id, directory);
+    if (this.#known === before) return false;
+    void this.#save();
+    return true;
+  }
+
+  /** Writes wait for each other. There is one for each member that was met. */
+  #save(): Promise<void> {
+    this.#saved = this.#saved
+      .then(() => this.#write())
+      .catch((error) => this.#warn("write", error));
+    return this.#saved;
+  }
+
+  async #write(): Promise<void> {
+    const directory = this.#walDir;
+    await writeNewFile(nodeFileIo, join(directory, UNFINISHED), [textToBytes(`${this.text}\n`)]);
+    await renameFile(nodeFileIo, { directory, from: UNFINISHED, to: FILE });
+  }
+
+  #warn(doing: "read" | "write", error: unknown): void {
+    const fields = { path: join(this.#walDir, FILE), error: systemErrorText(error as Error) };
+    this.#lines.warn(`failed to ${doing} the ids of data directories`, fields);
+  }
+}
