@@ -33,7 +33,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     dns: { kind: "pure", imports: "base" },
     sockets: { kind: "edge", imports: "base timers files dns" },
     x509: { kind: "edge", imports: "base" },
-    tls: { kind: "edge", imports: "base timers sockets x509" },
+    tls: { kind: "edge", imports: "base timers files sockets x509" },
     "key-files": { kind: "pure", imports: "base" },
   },
   client: {
@@ -83,8 +83,12 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       kind: "edge",
       imports: "base timers proto http1 http2 grpc sockets tls api",
     },
-    credentials: { kind: "edge", imports: "base timers proto x509 tls", types: "api" },
-    tracing: { kind: "edge", imports: "base timers proto grpc sockets tls core", types: "observe" },
+    credentials: { kind: "edge", imports: "base timers files proto x509 tls", types: "api" },
+    tracing: {
+      kind: "edge",
+      imports: "base timers proto grpc sockets tls core",
+      types: "files observe",
+    },
     config: { kind: "edge", imports: "base observe command-line sockets tls", types: "tracing" },
     process: {
       kind: "edge",

@@ -1,5 +1,5 @@
 import { encodingOf, trimEnd } from "../../common/base/index.ts";
-import { readFile } from "../../wire/tls/index.ts";
+import { readFileInTime, readFileNow } from "../../common/files/index.ts";
 import { checkEndpoint } from "../../client/core/index.ts";
 import type { Setting } from "./setting.ts";
 import { readTls, type TlsSettings } from "./tls.ts";
@@ -36,12 +36,15 @@ export function readCluster(setting: Setting | undefined): ClusterSettings {
   };
 }
 
-/** A file is read at each call, so a new password needs no reload. Throws if that fails. */
-export function passwordOf(user: User): string {
+/** A file is read at each call, so a new password needs no reload. Rejects if that fails. */
+export async function passwordOf(user: User): Promise<string> {
   if ("password" in user) return user.password;
-  const bytes = readFile(user.passwordFile);
+  return passwordIn(await readFileInTime(user.passwordFile), user.passwordFile);
+}
+
+function passwordIn(bytes: Uint8Array, file: string): string {
   const password = trimEnd(new TextDecoder(encodingOf(bytes)).decode(bytes), "\r\n");
-  if (password === "") throw new Error(`${user.passwordFile} is empty`);
+  if (password === "") throw new Error(`${file} is empty`);
   return password;
 }
 
@@ -64,7 +67,7 @@ function readUser(
     return { name: user.text(), password: password.text() };
   }
   if (file === undefined) return user.fail("the key password or password-file is missing");
-  const withFile = { name: user.text(), passwordFile: file.path() };
-  file.blame(() => passwordOf(withFile));
-  return withFile;
+  const [name, passwordFile] = [user.text(), file.path()];
+  file.blame(() => passwordIn(readFileNow(passwordFile), passwordFile));
+  return { name, passwordFile };
 }

@@ -45,8 +45,9 @@ export class Cluster {
     this.client = new Client({
       ...CLIENT_OPTIONS,
       endpoints: settings.endpoints,
-      dial: (endpoint, limits) => dial(endpoint, { ...limits, tls: this.#tls?.current() }),
-      askCredentials: async () => this.#credentials(),
+      dial: async (endpoint, limits) =>
+        dial(endpoint, { ...limits, tls: await this.#tls?.fresh() }),
+      askCredentials: () => this.#credentials(),
       onConnection: (event) => this.#log(event),
     });
   }
@@ -119,10 +120,10 @@ export class Cluster {
   }
 
   /** An empty token stands for no user. A missing file counts as an outage, so callers try again. */
-  #credentials(): { name: string; password: string } | string {
+  async #credentials(): Promise<{ name: string; password: string } | string> {
     const { user } = this.#settings;
     try {
-      return user === undefined ? "" : { name: user.name, password: passwordOf(user) };
+      return user === undefined ? "" : { name: user.name, password: await passwordOf(user) };
     } catch (error) {
       throw new StatusError(CODE.unavailable, systemErrorText(error as Error), true);
     }

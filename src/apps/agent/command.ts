@@ -15,7 +15,7 @@ import { notifySystemd, settleEngine } from "../../server/process/index.ts";
 import { openLog, stopAtSignal } from "../shared/index.ts";
 import { Agent } from "./agent.ts";
 import type { OnceOptions } from "./part.ts";
-import { readPlan } from "./plan.ts";
+import { readPlan, readPlanAgain } from "./plan.ts";
 
 /** `quord agent`. Its context is the standard output. */
 export const agentCommand: CommandBody<Output> = command({
@@ -62,7 +62,9 @@ SIGHUP makes the agent read the file again. docs/reference/agent.md has all keys
 async function serve(file: string): Promise<void> {
   const started = Promise.withResolvers<Agent>();
   // Without a listener from the beginning, an early SIGHUP would end the process.
-  process.on("SIGHUP", () => started.promise.then((agent) => agent.reload(() => readPlan(file))));
+  process.on("SIGHUP", () =>
+    started.promise.then((agent) => agent.reload(() => readPlanAgain(file))),
+  );
   const plan = await readPlan(file);
   const logger = openLog(plan.logLevel);
   // Only the proxy carries traffic that needs all speed. The start reads the stored copy, and what

@@ -111,7 +111,7 @@ test("an origin may have its default port, as --cors has it", async () => {
 test("a password file may have a byte order mark and a line end", async () => {
   writeFileSync(join(dir, "secret"), Buffer.from("\ufeff sésame \r\n", "utf16le"));
   const { cluster } = await planOf(`${API}cluster: {user: ada, password-file: secret}`);
-  assert.equal(passwordOf(cluster.user!), " sésame ");
+  assert.equal(await passwordOf(cluster.user!), " sésame ");
 });
 
 const MISTAKES: readonly (readonly [text: string, error: string])[] = [

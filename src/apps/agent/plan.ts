@@ -1,5 +1,5 @@
+import { readFileInTime, readFileNow } from "../../common/files/index.ts";
 import { LOG_LEVELS, type LogLevel } from "../../common/observe/index.ts";
-import { readFile } from "../../wire/tls/index.ts";
 import { type ClusterSettings, readCluster } from "./cluster-settings.ts";
 import type { Part, Section } from "./part.ts";
 import { Setting } from "./setting.ts";
@@ -27,7 +27,28 @@ export interface Plan {
 
 /** Throws `FileError`, or the system's error if the file cannot be read. */
 export async function readPlan(file: string): Promise<Plan> {
-  const root = Setting.parse(file, readFile(file));
+  return planOf(Setting.parse(file, readFileNow(file)));
+}
+
+/** The keys that name a file which is read. */
+const FILE_KEY = /^(source|cacert|cert|key)$|-file$/;
+
+/**
+ * The same for an agent that serves. The sections read their files on the event loop, so each is
+ * tried in the thread pool first, and one that hangs fails the reload.
+ */
+export async function readPlanAgain(file: string): Promise<Plan> {
+  const root = Setting.parse(file, await readFileInTime(file));
+  for (const path of root.pathsUnder(FILE_KEY)) {
+    await readFileInTime(path).catch((error: NodeJS.ErrnoException) => {
+      // Its section reports any other error, with the line.
+      if (error.code === "ETIMEDOUT") throw error;
+    });
+  }
+  return planOf(root);
+}
+
+async function planOf(root: Setting): Promise<Plan> {
   const sections = Object.keys(SECTIONS);
   const keys = root.keys({ optional: ["cluster", "state-dir", "log-level", ...sections] });
   // A reload may meet a file that an editor has just emptied, and would withdraw all instances.

@@ -1,6 +1,15 @@
 import { existsSync } from "node:fs";
 import { dirname, resolve } from "node:path";
-import { isAlias, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from "yaml";
+import {
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  type Node,
+  parseDocument,
+  visit,
+} from "yaml";
 import type { Document } from "yaml";
 import { formatDuration, quoteText, systemErrorText } from "../../common/base/index.ts";
 import { parseDurationMs } from "../../common/command-line/index.ts";
@@ -207,6 +216,18 @@ export class Setting {
     if (text.includes("-----BEGIN ")) this.fail("expected the path of a file, found PEM");
     if (text.startsWith("~/")) this.fail("only a shell knows ~; write the folder's path");
     return resolve(this.folder, text);
+  }
+
+  /** The values of all keys in the file that match, as absolute paths. */
+  pathsUnder(keys: RegExp): string[] {
+    const paths: string[] = [];
+    visit(this.#source.document, {
+      Pair: (_, { key, value }) => {
+        if (isScalar(key) && isScalar(value) && keys.test(`${key.value}`))
+          paths.push(resolve(this.folder, `${value.value}`));
+      },
+    });
+    return paths;
   }
 
   /** `host:port` or `[host]:port`. The host may be empty. */

@@ -95,7 +95,7 @@ export async function optionsOf(
     endpoints,
     access: {
       ...credentialsOf(flags),
-      dial: (endpoint, limits) => dial(endpoint, { ...limits, tls: tls?.current() }),
+      dial: async (endpoint, limits) => dial(endpoint, { ...limits, tls: await tls?.fresh() }),
       patienceMs: flags["dial-timeout"],
     },
     archive: openArchive(flags.to, { flags, given, env }),

@@ -11,7 +11,7 @@ import type { Stats } from "node:fs";
 import { open, readdir, readFile, readlink, realpath, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { equalBytes, systemErrorText } from "../../common/base/index.ts";
-import { makeDirectories } from "../../common/files/index.ts";
+import { makeDirectoriesInPool } from "../../common/files/index.ts";
 import { runCommand } from "../shared/index.ts";
 import { FILE_MARK, type LoadedTemplate, type TemplateOptions } from "./options.ts";
 import type { Owner } from "./owner.ts";
@@ -61,7 +61,7 @@ export class Target {
   /** Readers see the old file or the new one, also after a crash of the machine. */
   async replace({ path, after }: Change): Promise<void> {
     const { check, reload } = this.#options;
-    makeDirectories(dirname(path), NEW_FOLDER_MODE);
+    await makeDirectoriesInPool(dirname(path), NEW_FOLDER_MODE);
     await removeLeftovers(path);
     const next = beside(path, `new-${this.#id}`);
     try {

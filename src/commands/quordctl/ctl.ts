@@ -65,7 +65,7 @@ export interface Access {
 export interface Connection {
   readonly endpoints: readonly string[];
   readonly credentials: Credentials;
-  readonly tls: () => ClientTls | undefined;
+  readonly tls: Reloaded<ClientTls> | undefined;
   readonly limits: Omit<ClientOptions, "endpoints" | "dial" | "tls">;
 }
 
@@ -206,7 +206,7 @@ export class Ctl {
     const report = failureReport(targets[0]!, options.logger ?? "etcd-client");
     const client = new Client({
       endpoints: targets,
-      dial: (endpoint, limits) => dial(endpoint, { ...limits, tls: tls?.current() }),
+      dial: async (endpoint, limits) => dial(endpoint, { ...limits, tls: await tls?.fresh() }),
       ...credentials,
       ...this.#limits(status),
       tls: undefined,
@@ -232,7 +232,7 @@ export class Ctl {
     return {
       endpoints,
       credentials,
-      tls: () => tls?.current(),
+      tls,
       limits: this.#limits(EXIT.badArgs),
     };
   }

@@ -1,12 +1,12 @@
-import type { Stats } from "node:fs";
+import { type Stats, statSync } from "node:fs";
 import { readFile, stat } from "node:fs/promises";
 import { after } from "../timers/index.ts";
+import { type ReadFile, readFileNow } from "./read-file.ts";
 
 /** How long callers wait for one check. After that they go on with the contents that they have. */
 const CHECK_MS_MAX = 500;
 
-/** Returns the contents of a file. Throws the system's error with the path. */
-export type ReadFile = (path: string) => Buffer;
+type Found = Buffer | NodeJS.ErrnoException;
 
 export interface FollowedFilesEvents {
   /** The files were read. `hasChanged` is false if an error that may pass made it necessary. */
@@ -32,6 +32,20 @@ export class FollowedFiles {
   constructor(paths: readonly string[], events: FollowedFilesEvents) {
     this.#paths = paths;
     this.#events = events;
+  }
+
+  /** For the start of a program, which cannot do without the files: reads on the event loop. */
+  readFirst(): void {
+    const stamp = this.#paths.map((path) => stampOf(statNow(path))).join();
+    const found = new Map<string, Found>();
+    for (const path of this.#paths) {
+      try {
+        found.set(path, readFileNow(path));
+      } catch (error) {
+        found.set(path, error as Error);
+      }
+    }
+    this.#take(stamp, found);
   }
 
   /**
@@ -62,11 +76,15 @@ export class FollowedFiles {
     // The stamp is taken before the files are read, so that the next check sees a write in between.
     const stamps: string[] = [];
     for (const path of this.#paths) stamps.push(stampOf(await stat(path).catch(() => undefined)));
-    const hasChanged = stamps.join() !== this.#stamp;
-    if (!hasChanged && !this.#mustRetry) return;
-    const found = new Map<string, Buffer | NodeJS.ErrnoException>();
+    if (stamps.join() === this.#stamp && !this.#mustRetry) return;
+    const found = new Map<string, Found>();
     for (const path of this.#paths) found.set(path, await readFile(path).catch((error) => error));
-    this.#stamp = stamps.join();
+    this.#take(stamps.join(), found);
+  }
+
+  #take(stamp: string, found: ReadonlyMap<string, Found>): void {
+    const hasChanged = stamp !== this.#stamp;
+    this.#stamp = stamp;
     this.#mustRetry = [...found.values()].some((one) => "code" in one && one.code !== "ENOENT");
     const contents: ReadFile = (path) => {
       const one = found.get(path)!;
@@ -74,6 +92,14 @@ export class FollowedFiles {
       throw Object.assign(one, { path });
     };
     this.#events.read(contents, { hasChanged });
+  }
+}
+
+function statNow(path: string): Stats | undefined {
+  try {
+    return statSync(path);
+  } catch {
+    return undefined;
   }
 }
 

@@ -1,4 +1,5 @@
 import { mkdirSync, type Stats, statSync } from "node:fs";
+import { mkdir, stat } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
 /**
@@ -8,26 +9,47 @@ import { dirname, resolve } from "node:path";
  * Node's `recursive` option takes every ENOENT for a missing parent. It repeats the call for ever
  * where the parent exists: in /proc, and in a volume whose directory was deleted.
  */
-export function makeDirectories(path: string, mode = 0o777): string | undefined {
-  return make(resolve(path), mode);
-}
-
-function make(path: string, mode: number): string | undefined {
-  if (isDirectory(path)) return undefined;
-  const first = make(dirname(path), mode);
+export async function makeDirectoriesInPool(
+  given: string,
+  mode = 0o777,
+): Promise<string | undefined> {
+  const path = resolve(given);
+  const isThere = async (): Promise<boolean> => isDirectory(path, await stat(path).catch(absent));
+  if (await isThere()) return undefined;
+  const first = await makeDirectoriesInPool(dirname(path), mode);
   try {
-    mkdirSync(path, { mode });
+    await mkdir(path, { mode });
   } catch (error) {
-    // Another process has created the directory meanwhile.
-    if ((error as NodeJS.ErrnoException).code === "EEXIST" && isDirectory(path)) return first;
+    if (isTaken(error) && (await isThere())) return first;
     throw error;
   }
   return first ?? path;
 }
 
+/** The same on the event loop, for a tool, or a program that does not serve yet. */
+export function makeDirectories(given: string, mode = 0o777): string | undefined {
+  const path = resolve(given);
+  const isThere = (): boolean => isDirectory(path, statSync(path, { throwIfNoEntry: false }));
+  if (isThere()) return undefined;
+  const first = makeDirectories(dirname(path), mode);
+  try {
+    mkdirSync(path, { mode });
+  } catch (error) {
+    if (isTaken(error) && isThere()) return first;
+    throw error;
+  }
+  return first ?? path;
+}
+
+/** Another process may have created the directory meanwhile. */
+const isTaken = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === "EEXIST";
+
+function absent(error: NodeJS.ErrnoException): undefined {
+  if (error.code !== "ENOENT" && error.code !== "ENOTDIR") throw error;
+}
+
 /** False when nothing exists at the path. Throws when something else than a directory does. */
-function isDirectory(path: string): boolean {
-  const stats: Stats | undefined = statSync(path, { throwIfNoEntry: false });
+function isDirectory(path: string, stats: Stats | undefined): boolean {
   if (stats === undefined || stats.isDirectory()) return stats !== undefined;
   const code = "ENOTDIR";
   throw Object.assign(new Error(`${code}: ${path}`), { code, syscall: "mkdir", path });

@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { rename, rm, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
-import { makeDirectories } from "./make-directories.ts";
+import { makeDirectoriesInPool } from "./make-directories.ts";
 
 /**
  * Writes a file that only its owner may read, and makes its directory. Readers, and the next start
@@ -13,7 +13,7 @@ export async function replacePrivateFile(
 ): Promise<void> {
   const part = `${path}.${randomUUID()}`;
   try {
-    makeDirectories(dirname(part));
+    await makeDirectoriesInPool(dirname(part));
     await writeFile(part, content, { mode: 0o600, flag: "wx", flush: true });
     await rename(part, path);
   } catch (error) {

@@ -35,9 +35,10 @@ export interface OpenOptions {
  */
 export async function open({ isSecure, place }: Target, options: OpenOptions): Promise<Socket> {
   const { identity, timeoutMs, signal } = options;
-  const side = isSecure ? (identity?.client() ?? clientSide({})) : undefined;
   const until = performance.now() + timeoutMs;
-  const raw = await dialPlace(place, { ...options, localAddress: identity?.localAddress });
+  const side = isSecure ? ((await identity?.client()) ?? clientSide({})) : undefined;
+  const left = { timeoutMs: until - performance.now(), localAddress: identity?.localAddress };
+  const raw = await dialPlace(place, { ...options, ...left });
   if (side === undefined) return raw;
   const host = "host" in place ? place.host : "";
   return handshake(raw, side, { host, timeoutMs: until - performance.now(), signal });

@@ -1,5 +1,6 @@
 import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from "node:crypto";
-import { readFile, readPem } from "../../wire/tls/index.ts";
+import { type ReadFile, readFileNow } from "../../common/files/index.ts";
+import { readPem } from "../../wire/tls/index.ts";
 import { pemBlocks, pemText } from "../../wire/x509/index.ts";
 
 /** The key that a signing method needs. */
@@ -53,10 +54,13 @@ export interface JwtKeys {
 }
 
 /** Reads and checks the keys. Throws the system's error, or an Error with etcd's text. */
-export function readJwtKeys({ method, publicKeyFile, privateKeyFile }: JwtKeyFiles): JwtKeys {
-  if (JWT_METHODS.get(method) === SECRET) return readSecret(privateKeyFile);
-  const signing = readKey(privateKeyFile, "private", method);
-  const given = readKey(publicKeyFile, "public", method);
+export function readJwtKeys(
+  { method, publicKeyFile, privateKeyFile }: JwtKeyFiles,
+  read: ReadFile = readFileNow,
+): JwtKeys {
+  if (JWT_METHODS.get(method) === SECRET) return readSecret(privateKeyFile, read);
+  const signing = readKey(privateKeyFile, "private", method, read);
+  const given = readKey(publicKeyFile, "public", method, read);
   const verifying = signing === undefined ? given : createPublicKey(signing);
   if (verifying === undefined) throw new Error(MISSING);
   if (given?.equals(verifying) === false) {
@@ -65,16 +69,21 @@ export function readJwtKeys({ method, publicKeyFile, privateKeyFile }: JwtKeyFil
   return { verifying, signing };
 }
 
-function readSecret(file: string): JwtKeys {
-  const secret = file === "" ? undefined : readFile(file);
+function readSecret(file: string, read: ReadFile): JwtKeys {
+  const secret = file === "" ? undefined : read(file);
   if (!secret?.length) throw new Error(MISSING);
   const key = createSecretKey(secret);
   return { verifying: key, signing: key };
 }
 
-function readKey(file: string, half: "private" | "public", method: string): KeyObject | undefined {
+function readKey(
+  file: string,
+  half: "private" | "public",
+  method: string,
+  read: ReadFile,
+): KeyObject | undefined {
   if (file === "") return undefined;
-  const key = parseKey(readPem(file), half);
+  const key = parseKey(readPem(file, read), half);
   const { name, type, curve } = JWT_METHODS.get(method)!;
   if (key.asymmetricKeyType !== type) throw new Error(`key is not a valid ${name} ${half} key`);
   const { namedCurve, modulusLength: bits = RSA_BITS_MIN } = key.asymmetricKeyDetails!;

@@ -2,7 +2,9 @@ import { systemErrorText } from "../../common/base/index.ts";
 import { parseDurationMs } from "../../common/command-line/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { fail } from "../../wire/proto/index.ts";
-import { readFile, Reloaded } from "../../wire/tls/index.ts";
+import { readFileNow } from "../../common/files/index.ts";
+import { every } from "../../common/timers/index.ts";
+import { Reloaded } from "../../wire/tls/index.ts";
 import type { CredentialsPort } from "../api/index.ts";
 import { type Config, startError } from "../config/index.ts";
 import {
@@ -72,7 +74,7 @@ function jwtTokens(options: ReadonlyMap<string, string>, logger: Logger): JwtTok
   try {
     ttlMs = parseDurationMs(options.get("ttl") || "5m");
     // etcd reports a file that it cannot read as a wrong option, and a wrong key otherwise.
-    for (const file of files) readFile(file);
+    for (const file of files) readFileNow(file);
     if (!JWT_METHODS.has(method)) throw new Error("auth: invalid auth signature method");
   } catch (cause) {
     logger.error("problem loading JWT options", { error: systemErrorText(cause as Error) });
@@ -82,12 +84,12 @@ function jwtTokens(options: ReadonlyMap<string, string>, logger: Logger): JwtTok
   if (unknown.length > 0) logger.warn("unknown JWT options", { keys: unknown });
   const keys = new Reloaded({
     files,
-    load: () => readJwtKeys({ method, publicKeyFile, privateKeyFile }),
+    load: ({ read }) => readJwtKeys({ method, publicKeyFile, privateKeyFile }, read),
     lines: logger,
-    checkEveryMs: KEYS_CHECK_MS,
   });
   // Wrong keys must end the start, not the first log-in.
   keys.current();
+  every(KEYS_CHECK_MS, () => void keys.refresh()).unref();
   return new JwtTokens({
     method,
     keys: () => keys.current(),

@@ -162,10 +162,12 @@ function raw(url: string, who: Parameters<typeof settings>[0], more: object): Pr
 
 test("a peer whose connection ends during the name look-up is logged, too", async (t) => {
   const url = await listen(settings("peer", { trustedCaFile: file("stranger.crt") }));
-  const [asked, answered] = [Promise.withResolvers<void>(), Promise.withResolvers<string>()];
-  const hostsFile = t.mock.method(fs, "readFile", () => {
+  const [asked, answered] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  const { stat } = fs;
+  const hostsFile = t.mock.method(fs, "stat", (path: string) => {
+    if (path !== "/etc/hosts") return stat(path);
     asked.resolve();
-    return answered.promise;
+    return answered.promise.then(() => stat(path));
   });
   syncBuiltinESMExports();
   const before = lines.length;
@@ -174,7 +176,7 @@ test("a peer whose connection ends during the name look-up is logged, too", asyn
   ports.at(-1)!.close();
   assert.equal(await answer, "");
   await new Promise((done) => setImmediate(done));
-  answered.resolve("127.0.0.1 elsewhere.invalid");
+  answered.resolve();
   hostsFile.mock.restore();
   syncBuiltinESMExports();
   while (lines.length === before) await new Promise((done) => setTimeout(done, 5));

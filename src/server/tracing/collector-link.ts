@@ -54,9 +54,9 @@ export class CollectorLink {
     this.#connection?.close();
   }
 
-  #dial(): Promise<ClientConnection> {
+  async #dial(): Promise<ClientConnection> {
     return dialTarget(this.#target, {
-      tls: this.#settings.readTls(),
+      tls: await this.#settings.readTls(),
       timeoutMs: this.#settings.timeoutMs,
       signal: this.#closed.signal,
       keepAliveMs: 0,

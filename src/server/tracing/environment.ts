@@ -1,5 +1,6 @@
 /** The variables of OpenTelemetry's specification, for the settings that have no flag. */
-import { readTlsFiles, readUsableAuthorities } from "../../wire/tls/index.ts";
+import type { ReadFile } from "../../common/files/index.ts";
+import { readTlsFiles, readUsableAuthorities, Reloaded } from "../../wire/tls/index.ts";
 import type { ClientTls } from "../../client/core/index.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -9,8 +10,8 @@ export interface ExportSettings {
   readonly resource: Readonly<Record<string, string>>;
   /** Metadata of each request to the collector; names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
-  /** Reads the files for a new connection. Undefined if no variable asks for TLS. */
-  readonly readTls: () => ClientTls | undefined;
+  /** The newest files, for a new connection. Undefined if no variable asks for TLS. */
+  readonly readTls: () => Promise<ClientTls | undefined>;
   readonly compression: "gzip" | "none";
   /** The limit for connecting, and for one request. */
   readonly timeoutMs: number;
@@ -25,6 +26,7 @@ type Pair = readonly [name: string, value: string];
 
 /** A valid variable for traces counts before the one for all signals. */
 const PREFIXES = ["OTEL_EXPORTER_OTLP_TRACES_", "OTEL_EXPORTER_OTLP_"];
+const TLS_FILES = ["CERTIFICATE", "CLIENT_CERTIFICATE", "CLIENT_KEY"];
 const ofExporter = (setting: string): string[] => PREFIXES.map((prefix) => prefix + setting);
 
 /**
@@ -35,12 +37,18 @@ export function readEnvironment(env: Environment, onInvalid: OnInvalid): ExportS
   const variables = new Variables(env, onInvalid);
   const queueSpansMax = variables.first(["OTEL_BSP_MAX_QUEUE_SIZE"], positive) ?? 2048;
   const batchSpansMax = variables.first(["OTEL_BSP_MAX_EXPORT_BATCH_SIZE"], positive) ?? 512;
+  const followed = new Reloaded({
+    files: TLS_FILES.flatMap(ofExporter)
+      .map((name) => variables.text(name))
+      .filter(Boolean),
+    load: ({ read }) => ({ tls: readTls(variables, read) }),
+  });
   // The operator hears of a bad file at the start, and not only with the first span.
-  readTls(variables);
+  followed.current();
   return {
     resource: variables.pairs(["OTEL_RESOURCE_ATTRIBUTES"], attribute),
     headers: variables.pairs(ofExporter("HEADERS"), header),
-    readTls: () => readTls(variables),
+    readTls: async () => (await followed.fresh()).tls,
     compression: variables.first(ofExporter("COMPRESSION"), compression) ?? "none",
     timeoutMs: variables.first(ofExporter("TIMEOUT"), positive) ?? 10_000,
     delayMs: variables.first(["OTEL_BSP_SCHEDULE_DELAY"], positive) ?? 5000,
@@ -99,10 +107,10 @@ class Variables {
  * Go's exporter falls back to plain text if it can read no file. Spans show keys, and headers hold
  * secrets, so here TLS stays on, and a bad file of authorities trusts no collector.
  */
-function readTls(variables: Variables): ClientTls | undefined {
+function readTls(variables: Variables, read: ReadFile): ClientTls | undefined {
   const [ofAuthorities, ofPair] = [ofExporter("CERTIFICATE"), ofExporter("CLIENT_CERTIFICATE")];
   const trust = variables.first(ofAuthorities, (caFile) => {
-    const authorities = readUsableAuthorities(caFile);
+    const authorities = readUsableAuthorities(caFile, read);
     if (authorities.length === 0) throw new Error(`${caFile} holds no certificate in PEM`);
     return { authorities };
   });
@@ -110,7 +118,10 @@ function readTls(variables: Variables): ClientTls | undefined {
     const keyFile =
       variables.text(variable.replace("CERTIFICATE", "KEY")) ||
       variables.first(ofExporter("CLIENT_KEY"), String);
-    return readTlsFiles({ caFile: "", certFile, keyFile: keyFile ?? "" });
+    return readTlsFiles(
+      { caFile: "", certFile, keyFile: keyFile ?? "" },
+      { read, isReload: false },
+    );
   });
   const isSet = (variable: string): boolean => variables.text(variable) !== "";
   if (ofAuthorities.some(isSet)) return { authorities: [], ...trust, ...pair };

@@ -3,14 +3,15 @@ import { createReadStream } from "node:fs";
 import { open, readdir, rename, rmdir, stat, unlink, writeFile } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { type SystemError, systemErrorText } from "../../common/base/index.ts";
-import { makeDirectories } from "../../common/files/index.ts";
+import { makeDirectoriesInPool } from "../../common/files/index.ts";
 import type { Chunks } from "./byte-stream.ts";
 import { type ObjectStore, type StoredObject, StoreError, type StoreProblem } from "./store.ts";
 
 /** The end of the name of a file that is still being written. */
 const UNFINISHED = ".unfinished";
 const CHUNK_BYTES = 256 * 1024;
-const STATS_AT_ONCE = 256;
+/** A share that hangs holds so many threads of the pool. */
+const STATS_AT_ONCE = 8;
 
 const PROBLEMS: Readonly<Record<string, StoreProblem>> = {
   ENOSPC: "full",
@@ -34,7 +35,7 @@ export class FolderStore implements ObjectStore {
     const path = join(this.url, name);
     const part = `${path}.${randomUUID()}${UNFINISHED}`;
     try {
-      const topmost = makeDirectories(dirname(path), 0o700) ?? path;
+      const topmost = (await makeDirectoriesInPool(dirname(path), 0o700)) ?? path;
       // A new directory survives a power cut only if its parent is synced.
       for (let made = dirname(path); made.length >= topmost.length; made = dirname(made)) {
         await syncDirectory(dirname(made));

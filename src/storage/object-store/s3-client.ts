@@ -146,7 +146,7 @@ export class S3Client {
     const hash = createHash("sha256").update(body);
     if (this.#signingKeys.size > 8) this.#signingKeys.clear();
     const signed = await new AwsV4Signer({
-      ...credentials(),
+      ...(await credentials()),
       method,
       url,
       headers: { ...headers, "x-amz-content-sha256": hash.digest("hex") },

@@ -1,6 +1,6 @@
 /** Where a bucket is and who asks. Only flags and variables say so: nothing is searched for. */
-import { readFileSync } from "node:fs";
 import { quoteText, systemErrorText } from "../../common/base/index.ts";
+import { readFileInTime, readFileNow } from "../../common/files/index.ts";
 import { readUsableAuthorities } from "../../wire/tls/index.ts";
 import type { StoreOptions } from "./open.ts";
 import { StoreError } from "./store.ts";
@@ -22,7 +22,7 @@ export interface S3Settings {
   /** PEM certificates; undefined for Node's. */
   readonly authorities: string[] | undefined;
   /** Called for each request, since keys of a session expire. */
-  credentials(): Credentials;
+  credentials(): Promise<Credentials>;
 }
 
 type Variables = StoreOptions["env"];
@@ -45,11 +45,9 @@ export function s3Settings(url: string, { flags, env }: StoreOptions): S3Setting
   if (!/^[\w-]+$/.test(region)) refuse(`${quoteText(region)} is not the name of a region`);
   const endpoint = flags["s3-endpoint"] || env.AWS_ENDPOINT_URL_S3 || env.AWS_ENDPOINT_URL;
   const file = flags["s3-credentials-file"];
-  const credentials = (): Credentials =>
-    file
-      ? credentialsIn(readVariables(file, env.AWS_PROFILE || "default"), file)
-      : credentialsIn(env, "the environment");
-  credentials();
+  const credentials = file
+    ? followCredentials(file, env.AWS_PROFILE || "default")
+    : fixedCredentials(env);
   const caFile = flags["s3-cacert"] || env.AWS_CA_BUNDLE;
   return {
     url: ["s3:/", bucket, ...folders].join("/"),
@@ -79,6 +77,22 @@ function bucketAt(endpoint: string, bucket: string, isInHost: boolean): string {
   return URL.canParse(named) ? named : refuse(`a bucket cannot stand before the host ${url.host}`);
 }
 
+function fixedCredentials(env: Variables): () => Promise<Credentials> {
+  const credentials = credentialsIn(env, "the environment");
+  return async () => credentials;
+}
+
+/** Throws at once if the file is not valid now. */
+function followCredentials(path: string, profile: string): () => Promise<Credentials> {
+  const parse = (bytes: Buffer): Credentials =>
+    credentialsIn(readVariables(bytes.toString(), path, profile), path);
+  parse(orRefuse("the S3 credentials", () => readFileNow(path)));
+  return () =>
+    readFileInTime(path).then(parse, (error: Error) =>
+      refuse(`cannot read the S3 credentials: ${systemErrorText(error)}`),
+    );
+}
+
 function credentialsIn(variables: Variables, source: string): Credentials {
   const read = (name: string): string | undefined => {
     const value = variables[name]?.trim() || undefined;
@@ -99,8 +113,7 @@ function credentialsIn(variables: Variables, source: string): Credentials {
 }
 
 /** Reads lines of `NAME=value`: a file for a shell or systemd, or one profile of Amazon's file. */
-function readVariables(path: string, profile: string): Variables {
-  const text = orRefuse("the S3 credentials", () => readFileSync(path, "utf8"));
+function readVariables(text: string, path: string, profile: string): Variables {
   if (text.includes("\0")) refuse(`cannot read the S3 credentials: ${path} is not text in UTF-8`);
   const variables = new Map<string, string>();
   let section = profile;

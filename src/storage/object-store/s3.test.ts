@@ -119,7 +119,7 @@ test("flags and variables say where a bucket is", () => {
   assert.throws(() => at("s3://b/../c"), /"\.\."/);
 });
 
-test("keys come from the variables or the named file, and from nowhere else", () => {
+test("keys come from the variables or the named file, and from nowhere else", async () => {
   assert.throws(() => s3Settings("s3://b", { flags: {}, env: {} }), /AWS_ACCESS_KEY_ID is not set/);
   const profiles =
     "[default]\r\naws_access_key_id = a\r\naws_secret_access_key = b=\r\n[other]\r\n";
@@ -128,9 +128,13 @@ test("keys come from the variables or the named file, and from nowhere else", ()
     flags: { "s3-credentials-file": file },
     env: KEYS,
   });
-  assert.deepEqual(credentials(), { accessKeyId: "a", secretAccessKey: "b=" });
+  assert.deepEqual(await credentials(), { accessKeyId: "a", secretAccessKey: "b=" });
   writeFileSync(file, 'export AWS_ACCESS_KEY_ID="c"\nAWS_SECRET_ACCESS_KEY=d\nAWS_SESSION_TOKEN=e');
-  assert.deepEqual(credentials(), { accessKeyId: "c", secretAccessKey: "d", sessionToken: "e" });
+  assert.deepEqual(await credentials(), {
+    accessKeyId: "c",
+    secretAccessKey: "d",
+    sessionToken: "e",
+  });
 });
 
 test("fuzz: any text passes through XML, and any XML gives a text", () => {

@@ -45,30 +45,30 @@ function writeFiles() {
   };
 }
 
-test("a client follows its files, and keeps the old contents while they are half written", () => {
+test("a client follows its files, and keeps the old contents while they are half written", async () => {
   const files = writeFiles();
   const followed = followTlsFiles(files, (texts) => texts);
   const old = followed.current();
   writeFileSync(files.caFile, "");
-  assert.equal(followed.current(), old);
+  assert.equal(await followed.fresh(), old);
   writeFileSync(files.caFile, CERTIFICATES["ca.crt"]);
   writeFileSync(files.certFile, CERTIFICATES["other.crt"]);
-  assert.equal(followed.current(), old);
+  assert.equal(await followed.fresh(), old);
   writeFileSync(files.keyFile, CERTIFICATES["other.key"]);
-  assert.equal(followed.current().certificate, String(CERTIFICATES["other.crt"]));
+  assert.equal((await followed.fresh()).certificate, String(CERTIFICATES["other.crt"]));
 });
 
-test("a renewed file may end with text, as the output of openssl s_client does", () => {
+test("a renewed file may end with text, as the output of openssl s_client does", async () => {
   const files = writeFiles();
   const followed = followTlsFiles(files, (texts) => texts);
   const two = String(CERTIFICATES["ca.crt"]) + CERTIFICATES["other.crt"];
-  const countAfter = (text: string): number | undefined => {
+  const countAfter = async (text: string): Promise<number | undefined> => {
     writeFileSync(files.caFile, text);
-    return followed.current().authorities?.length;
+    return (await followed.fresh()).authorities?.length;
   };
   for (const cut of ["--", "-----BEGIN CERTIFICATE-----\n", "-----BEGIN X-----\nAAAA\n-----EN"])
-    assert.equal(countAfter(two + cut), 1);
-  assert.equal(countAfter(`${two}---\nServer certificate\n---\n`), 2);
+    assert.equal(await countAfter(two + cut), 1);
+  assert.equal(await countAfter(`${two}---\nServer certificate\n---\n`), 2);
 });
 
 test("files can be judged without a connection", () => {

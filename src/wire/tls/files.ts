@@ -1,6 +1,6 @@
 /** Reads the files of TLS, and reads them again after each change. */
-import { readFileSync } from "node:fs";
 import { systemErrorText } from "../../common/base/index.ts";
+import { type ReadFile, readFileNow } from "../../common/files/index.ts";
 import type { Lines } from "../sockets/index.ts";
 import {
   chainProblem,
@@ -17,7 +17,7 @@ import {
   revokedSerials,
   usableAuthorities,
 } from "../x509/index.ts";
-import { Reloaded } from "./reloaded.ts";
+import { type Occasion, Reloaded } from "./reloaded.ts";
 import { systemAuthorities } from "./system-authorities.ts";
 import { newContext } from "./context.ts";
 
@@ -39,12 +39,7 @@ export interface TlsTexts {
   readonly authorities?: string | readonly string[] | undefined;
 }
 
-/** A reload also refuses files that look half written, since it has older contents to keep. */
-interface Occasion {
-  readonly isReload: boolean;
-}
-
-const FIRST: Occasion = { isReload: false };
+const FIRST: Occasion = { read: readFileNow, isReload: false };
 
 /** Reads the files of a client that is not a member. Throws with etcd's texts if one is invalid. */
 export function readTlsFiles(files: TlsFiles, occasion = FIRST): TlsTexts {
@@ -76,8 +71,8 @@ export function followTlsFiles<T extends object>(
 }
 
 /** The certificates in a file that may hold other blocks, too. Throws if it cannot be read. */
-export function readUsableAuthorities(file: string): string[] {
-  return usableAuthorities(readText(file)).map(({ der }) => pemText(der));
+export function readUsableAuthorities(file: string, read: ReadFile = readFileNow): string[] {
+  return usableAuthorities(decodePem(read(file))).map(({ der }) => pemText(der));
 }
 
 /**
@@ -103,7 +98,7 @@ export function keyPairIn(
   lines: Lines | undefined,
 ): Reloaded<KeyPair> | undefined {
   if (pair.certFile + pair.keyFile === "") return undefined;
-  const files = [pair.certFile, pair.keyFile];
+  const files = [pair.certFile, pair.keyFile].filter(Boolean);
   return new Reloaded({ files, lines, load: (occasion) => readKeyPair(pair, occasion) });
 }
 
@@ -123,16 +118,17 @@ export function revocationsIn(
   lines: Lines | undefined,
 ): Reloaded<Set<string>> | undefined {
   if (file === "") return undefined;
-  return new Reloaded({ files: [file], lines, load: () => revokedSerials(readFile(file)) });
+  return new Reloaded({ files: [file], lines, load: ({ read }) => revokedSerials(read(file)) });
 }
 
-function readKeyPair({ certFile, keyFile }: PairFiles, { isReload }: Occasion): KeyPair {
+/** A reload also refuses files that look half written, since it has older contents to keep. */
+function readKeyPair({ certFile, keyFile }: PairFiles, { read, isReload }: Occasion): KeyPair {
   if (certFile === "" || keyFile === "") {
     throw new Error(
       `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`,
     );
   }
-  const [cert, key] = [readText(certFile), readText(keyFile)];
+  const [cert, key] = [decodePem(read(certFile)), decodePem(read(keyFile))];
   const pair = parseKeyPair({ cert, key });
   if (isReload) {
     checkComplete(cert);
@@ -146,24 +142,13 @@ function checkWithOpenSsl(pair: KeyPair): void {
   newContext({ side: "client", pair });
 }
 
-function readAuthorities(file: string, { isReload }: Occasion): Pool {
-  const pem = readText(file);
+function readAuthorities(file: string, { read, isReload }: Occasion): Pool {
+  const pem = decodePem(read(file));
   if (isReload) checkComplete(pem);
   return parseAuthorities(pem);
 }
 
-const readText = (file: string): string => decodePem(readFile(file));
-
 /** Reads a PEM file, however an editor has saved it. Throws the system's error with the path. */
-export function readPem(file: string): Buffer {
-  return Buffer.from(readText(file));
-}
-
-/** Reads a file. Throws the system's error with the path. */
-export function readFile(file: string): Buffer {
-  try {
-    return readFileSync(file);
-  } catch (error) {
-    throw Object.assign(error as Error, { path: file });
-  }
+export function readPem(file: string, read: ReadFile = readFileNow): Buffer {
+  return Buffer.from(decodePem(read(file)));
 }

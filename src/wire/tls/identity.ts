@@ -48,7 +48,7 @@ export interface TlsSettings {
 
 /**
  * What a member shows and whom it trusts, as a server and as a client. The files are checked for
- * changes at each handshake. Open connections are not affected by a change.
+ * changes before each handshake. Open connections are not affected by a change.
  */
 export class TlsIdentity {
   readonly settings: TlsSettings;
@@ -56,6 +56,7 @@ export class TlsIdentity {
   readonly #shown: Context;
   readonly #authorities: Reloaded<Pool> | undefined;
   readonly #revoked: Reloaded<Set<string>> | undefined;
+  readonly #followed: readonly (Reloaded<object> | undefined)[];
 
   /** Reads no file yet. `lines` hears of files that have changed. */
   constructor(settings: TlsSettings, lines?: Lines) {
@@ -69,6 +70,12 @@ export class TlsIdentity {
     this.#shown = new Context({ side: "client", settings, pair: shown, authorities, revoked });
     this.#authorities = authorities;
     this.#revoked = revoked;
+    this.#followed = [...new Set([authorities, served, shown, revoked])];
+  }
+
+  /** Takes up changes of the files. Waits for at most 1 s, and never rejects. */
+  async refresh(): Promise<void> {
+    await Promise.all(this.#followed.map(async (files) => files?.refresh()));
   }
 
   /** Whether each client must send a certificate. */
@@ -137,8 +144,9 @@ export class TlsIdentity {
     };
   }
 
-  /** This side of a connection to a server. Throws if `check` would. */
-  client(): ClientSide {
+  /** This side of a connection to a server, after a `refresh`. Rejects if `check` would throw. */
+  async client(): Promise<ClientSide> {
+    await this.refresh();
     const secureContext = this.#shown.current();
     if (this.settings.trustsAnybody) return { secureContext, trust: "anybody" };
     return {

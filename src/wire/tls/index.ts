@@ -4,7 +4,6 @@
  */
 export {
   followTlsFiles,
-  readFile,
   readPem,
   readTlsFiles,
   readUsableAuthorities,

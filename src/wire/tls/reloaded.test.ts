@@ -1,64 +1,81 @@
 import assert from "node:assert/strict";
-import { readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { promises, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { syncBuiltinESMExports } from "node:module";
 import { join } from "node:path";
 import { test } from "node:test";
 import { freshDir } from "../../../test/lib/processes.ts";
+import { until } from "../../../test/lib/until.ts";
+import { fillPool, makePipe } from "../../common/files/testkit.ts";
 import { Reloaded } from "./index.ts";
-import type { ReloadedOptions } from "./reloaded.ts";
+import type { Occasion } from "./reloaded.ts";
 
 /** A JSON file that holds `[1]`, its value, and the levels of the lines in the log. */
-function watched(more: Partial<ReloadedOptions<object>> = {}) {
+function watched() {
   const file = join(freshDir(), "value");
   writeFileSync(file, "[1]");
   const levels: string[] = [];
   const lines = { info: () => levels.push("info"), warn: () => levels.push("warn") };
-  const load = (): object => JSON.parse(readFileSync(file, "utf8"));
-  return { file, levels, value: new Reloaded({ files: [file], load, lines, ...more }) };
+  const load = ({ read }: Occasion): object => JSON.parse(`${read(file)}`);
+  return { file, levels, value: new Reloaded({ files: [file], load, lines }) };
 }
 
-test("the value is made once, and again when its file has changed", () => {
+test("the value is made once, and again when its file has changed", async () => {
   const { file, levels, value } = watched();
-  assert.equal(value.current(), value.current());
+  assert.equal(value.current(), await value.fresh());
   writeFileSync(file, "[22]");
-  assert.deepEqual([value.current(), levels], [[22], ["info"]]);
+  assert.deepEqual([await value.fresh(), levels], [[22], ["info"]]);
 });
 
-test("a wrong or missing file leaves the old value in force, with one warning each", () => {
+test("a wrong or missing file leaves the old value in force, with one warning each", async () => {
   const { file, levels, value } = watched();
   value.current();
   writeFileSync(file, "[2");
-  assert.deepEqual([value.current(), value.current()], [[1], [1]]);
+  assert.deepEqual([await value.fresh(), await value.fresh()], [[1], [1]]);
   rmSync(file);
-  assert.deepEqual([value.current(), value.current()], [[1], [1]]);
+  assert.deepEqual([await value.fresh(), await value.fresh()], [[1], [1]]);
   writeFileSync(`${file}.new`, "[3]");
   symlinkSync(`${file}.new`, file);
-  assert.deepEqual([value.current(), levels], [[3], ["warn", "warn", "info"]]);
+  assert.deepEqual([await value.fresh(), levels], [[3], ["warn", "warn", "info"]]);
 });
 
-test("each use throws until there has been a good value", () => {
+test("each use throws until there has been a good value", async () => {
   const { file, value } = watched();
   writeFileSync(file, "[");
   assert.throws(() => value.current());
-  assert.throws(() => value.current());
+  await assert.rejects(value.fresh());
   writeFileSync(file, "[2]");
-  assert.deepEqual(value.current(), [2]);
+  assert.deepEqual(await value.fresh(), [2]);
 });
 
-test("a change that met an error of the system is taken up at the next use", () => {
-  let loads = 0;
-  const load = (): object => {
-    if (++loads !== 2) return [loads];
-    throw Object.assign(new Error("too many open files"), { code: "EMFILE", syscall: "open" });
-  };
-  const { file, value } = watched({ load });
-  value.current();
-  writeFileSync(file, "changed");
-  assert.deepEqual([value.current(), value.current(), value.current()], [[1], [3], [3]]);
-});
-
-test("the files are not checked again within checkEveryMs", () => {
-  const { file, value } = watched({ checkEveryMs: Number.POSITIVE_INFINITY });
+test("a change that met an error of the system is taken up at the next use", async (t) => {
+  const { file, value } = watched();
   value.current();
   writeFileSync(file, "[22]");
-  assert.deepEqual(value.current(), [1]);
+  const tooMany = Object.assign(new Error("too many"), { code: "EMFILE", syscall: "open" });
+  t.mock.method(promises, "readFile", () => Promise.reject(tooMany), { times: 1 });
+  syncBuiltinESMExports();
+  assert.deepEqual(await value.fresh(), [1]);
+  syncBuiltinESMExports();
+  assert.deepEqual(await value.fresh(), [22]);
+});
+
+test("a file that hangs holds one thread, and its old value stays until it answers", async () => {
+  const { file, levels, value } = watched();
+  value.current();
+  rmSync(file);
+  makePipe(file);
+  for (let i = 0; i < 10; i++) assert.deepEqual(await value.fresh(), [1]);
+  assert.deepEqual(levels, ["warn"]);
+  // This needs a thread, too.
+  await promises.writeFile(file, "[22]");
+  writeFileSync(`${file}.new`, "[22]");
+  renameSync(`${file}.new`, file);
+  await until(() => `${value.current()}` === "22");
+});
+
+test("the value stays while another disk holds all threads of the pool", async () => {
+  const { value } = watched();
+  value.current();
+  await using _ = fillPool();
+  assert.deepEqual(await value.fresh(), [1]);
 });

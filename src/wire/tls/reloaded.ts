@@ -1,70 +1,76 @@
-import { statSync } from "node:fs";
 import { systemErrorText } from "../../common/base/index.ts";
+import { FollowedFiles, type ReadFile } from "../../common/files/index.ts";
 import type { Lines } from "../sockets/index.ts";
+
+/** How a value gets at its files. */
+export interface Occasion {
+  /** Reads any of the files that are followed. */
+  readonly read: ReadFile;
+  /** False until there has been a good value. */
+  readonly isReload: boolean;
+}
 
 export interface ReloadedOptions<T> {
   readonly files: readonly string[];
-  /** Reads the files, and throws if they are invalid. `isReload` is false for the first value. */
-  readonly load: (occasion: { readonly isReload: boolean }) => T;
-  /** Gets one line for each change of the files. */
+  /** Makes the value, and throws if the files are invalid. */
+  readonly load: (occasion: Occasion) => T;
+  /** Gets one line for each change of the files, and one when they hang. */
   readonly lines?: Pick<Lines, "info" | "warn"> | undefined;
-  /** Shortest time between two checks of the files. Without it each use costs a `stat` a file. */
-  readonly checkEveryMs?: number;
 }
 
+const STAY = "their previous contents stay in force";
+
 /**
- * A value that is read from files, and read again at its first use after a file has changed. While
- * the files are missing, half written or wrong, the last good value stays in force.
+ * A value that is read from files, and read again after a file has changed. While the files are
+ * missing, half written, wrong or on a disk that hangs, the last good value stays in force.
  */
 export class Reloaded<T extends object> {
   readonly #options: ReloadedOptions<T>;
-  #value: T | undefined;
-  /** The state of the files at the last attempt to load them. */
-  #stamp = "";
-  /** The last attempt ended with an error of the system, such as EMFILE, which may pass. */
-  #mustRetry = false;
-  #nextCheckMs = 0;
+  readonly #files: FollowedFiles;
+  /** The error counts only as long as there has been no good value. */
+  #state: { readonly value: T } | { readonly error: unknown } | undefined;
 
   constructor(options: ReloadedOptions<T>) {
+    const { files, lines } = options;
     this.#options = options;
+    this.#files = new FollowedFiles(files, {
+      read: (read, occasion) => this.#load(read, occasion),
+      late: () => lines?.warn(`files cannot be read in time; ${STAY}`, { files }),
+    });
   }
 
-  /** The newest good value. Throws the error of `load` as long as there has been no good value. */
+  /**
+   * The newest good value, without a look at the files. Throws the error of `load` if there is
+   * none. The first call reads on the event loop, so it belongs to the start of a program.
+   */
   current(): T {
-    const { files, load, checkEveryMs = 0 } = this.#options;
-    const nowMs = performance.now();
-    if (this.#value !== undefined && nowMs < this.#nextCheckMs) return this.#value;
-    this.#nextCheckMs = nowMs + checkEveryMs;
-    // The stamp is taken before the files are read, so that the next check sees a write in between.
-    const stamp = files.map(stampOf).join();
-    const hasChanged = stamp !== this.#stamp;
-    this.#stamp = stamp;
-    if (this.#value === undefined) this.#value = load({ isReload: false });
-    else if (hasChanged || this.#mustRetry) this.#reload({ hasChanged });
-    return this.#value;
+    if (this.#state === undefined) this.#files.readFirst();
+    const state = this.#state!;
+    if ("error" in state) throw state.error;
+    return state.value;
   }
 
-  #reload({ hasChanged }: { readonly hasChanged: boolean }): void {
+  /** Takes up changes of the files. Waits for at most 1 s, and never rejects. */
+  refresh(): Promise<void> {
+    return this.#files.refresh();
+  }
+
+  /** `refresh`, then `current`. */
+  async fresh(): Promise<T> {
+    await this.refresh();
+    return this.current();
+  }
+
+  #load(read: ReadFile, { hasChanged }: { readonly hasChanged: boolean }): void {
     const { files, load, lines } = this.#options;
+    const isReload = this.#state !== undefined && "value" in this.#state;
     try {
-      this.#value = load({ isReload: true });
-      this.#mustRetry = false;
-      lines?.info("reloaded changed files", { files });
+      this.#state = { value: load({ read, isReload }) };
+      if (isReload) lines?.info("reloaded changed files", { files });
     } catch (error) {
-      this.#mustRetry = (error as NodeJS.ErrnoException).syscall !== undefined;
-      if (!hasChanged) return;
       const fields = { files, error: systemErrorText(error as Error) };
-      lines?.warn("failed to reload changed files; their previous contents stay in force", fields);
+      if (!isReload) this.#state = { error };
+      else if (hasChanged) lines?.warn(`failed to reload changed files; ${STAY}`, fields);
     }
-  }
-}
-
-/** A text that changes with the file. Links are followed: Kubernetes renews secrets by a link. */
-function stampOf(file: string): string {
-  try {
-    const { ctimeMs, size, ino } = statSync(file);
-    return `${ctimeMs} ${size} ${ino}`;
-  } catch {
-    return "unreadable";
   }
 }

@@ -16,6 +16,8 @@ export interface ServerHandshakeOptions {
   readonly line: HandshakeLine;
   /** Limit for the client's first byte, and again for the handshake. Time in line is not counted. */
   readonly timeoutMs: number;
+  /** Looks for changed files, before the handshake joins the line. Must end, and never reject. */
+  readonly refresh: () => Promise<void>;
   /** Called when the handshake begins, so that it uses the newest files. */
   readonly socketOptions: () => TLSSocketOptions;
   /** The handshake is complete. The client's certificate may still be one that nobody trusts. */
@@ -97,7 +99,8 @@ export class ServerHandshake implements Handshake {
     if (this.#hello.length > HELLO_BYTES_MAX) return this.#fail("tls: oversized record received");
     if (!isFirst) return;
     this.#deadline?.stop();
-    this.#options.line.join(this);
+    const { refresh, line } = this.#options;
+    void refresh().then(() => this.#isOver || line.join(this));
   };
 
   readonly #onError = (error: NodeJS.ErrnoException): void => {

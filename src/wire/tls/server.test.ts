@@ -58,8 +58,8 @@ async function listen(more: Partial<TlsSettings> = {}, timeoutMs = 10_000) {
   const dial = (options: ConnectionOptions): TLSSocket =>
     connectTls({ ...place, ALPNProtocols: ["h2"], ...options }).on("error", () => {});
   const dialAs = (member: TlsIdentity): Promise<TLSSocket> =>
-    dialPlace(place, { timeoutMs }).then((raw) =>
-      handshake(raw, member.client(), { host: place.host, protocol: "h2", timeoutMs }),
+    dialPlace(place, { timeoutMs }).then(async (raw) =>
+      handshake(raw, await member.client(), { host: place.host, protocol: "h2", timeoutMs }),
     );
   return { place, identity, write, errors, dial, dialAs };
 }
@@ -120,6 +120,7 @@ test("one context serves all connections until certificate and key have both cha
   const { identity, write, errors, dialAs } = await listen();
   const { secureContext } = identity.server();
   write("cert", CERTIFICATES["other.crt"]);
+  await identity.refresh();
   assert.equal(identity.server().secureContext, secureContext);
   assert.deepEqual(errors, ["tls: private key does not match public key"]);
   write("key", CERTIFICATES["other.key"]);

@@ -93,6 +93,7 @@ export function tlsServer(options: TlsServerOptions): Secure {
     new ServerHandshake(raw, {
       line,
       timeoutMs,
+      refresh: () => identity.refresh(),
       socketOptions,
       onSecure: (socket, endWithAlert) => void onSecure(socket, endWithAlert),
       onFailed: (reason, socket) => refuse({ reason }, socket),

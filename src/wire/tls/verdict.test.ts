@@ -60,7 +60,7 @@ async function connects(
   const host = "127.0.0.1";
   await listener.listen({ kind: "tcp", secure: true, host, port: 0 });
   const side = isPeer
-    ? identity.client()
+    ? await identity.client()
     : clientSide({ certificate: client.cert, key: client.key, authorities });
   const raw = await dial({ host, port: listener.port }, LIMITS);
   await handshake(raw, side, { ...LIMITS, host, protocol: "h2" })

@@ -74,7 +74,7 @@ function httpProbe({ url, headers, tls }: TargetOf<"http">): Probe {
   };
   const ask = async (raw: Socket, signal: AbortSignal): Promise<IncomingMessage> => {
     const socket = side
-      ? await handshake(raw, side.current(), { ...NO_TIMEOUT, host, signal })
+      ? await handshake(raw, await side.fresh(), { ...NO_TIMEOUT, host, signal })
       : raw;
     const options = { ...request, signal, createConnection: () => socket };
     return new Promise((resolve, reject) => {
@@ -114,7 +114,7 @@ function grpcProbe({ place, service, tls }: TargetOf<"grpc">): Probe {
     const connection = await dialGrpc(joinHostPort(place.host, place.port), {
       ...NO_TIMEOUT,
       signal,
-      tls: followed?.current(),
+      tls: await followed?.fresh(),
       keepAliveMs: 0,
       keepAliveTimeoutMs: 0,
       sendBytesMax: GRPC_MESSAGE_BYTES_MAX,

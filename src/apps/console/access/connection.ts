@@ -1,3 +1,4 @@
+import type { Reloaded } from "../../../wire/tls/index.ts";
 import {
   AUTHENTICATE,
   Client,
@@ -25,7 +26,7 @@ export interface Connection {
   /** The operator's own user. A team's console has none. */
   readonly credentials?: Credentials;
   /** Asked for each new connection. */
-  readonly tls?: () => ClientTls | undefined;
+  readonly tls?: Reloaded<ClientTls> | undefined;
   readonly limits?: Partial<Omit<ClientOptions, "endpoints" | "dial" | "tls">>;
 }
 
@@ -55,7 +56,7 @@ function optionsOf({ endpoints, tls, limits }: Connection): ClientOptions {
     silenceMs: SILENCE_MS,
     ...limits,
     endpoints,
-    dial: (endpoint, options) => dial(endpoint, { ...options, tls: tls?.() }),
+    dial: async (endpoint, options) => dial(endpoint, { ...options, tls: await tls?.fresh() }),
   };
 }
 

@@ -17,7 +17,7 @@ export class Person {
 
   constructor(client: Client, name: string | undefined, connection: Connection) {
     this.client = client;
-    this.survey = new Survey(client, { patienceMs: PATIENCE_MS, tls: connection.tls?.() });
+    this.survey = new Survey(client, { patienceMs: PATIENCE_MS, tls: connection.tls?.current() });
     this.name = name;
     this.#connection = connection;
   }
@@ -27,7 +27,7 @@ export class Person {
    * console the caller first has to make a call that needs the role root.
    */
   get tls(): ClientTls | undefined {
-    return this.#connection.tls?.();
+    return this.#connection.tls?.current();
   }
 
   /** Ends the person's calls and streams. */

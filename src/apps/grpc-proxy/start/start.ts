@@ -123,8 +123,8 @@ function run(
   const stats = new Map(
     Array.from(PROXIED_METHODS.keys(), (path) => [path, new MethodStats(path, callType(path))]),
   );
-  const metricsOf = (endpoint: string): Promise<string> =>
-    fetchPage(endpoint, "/metrics", { tls: tls?.current(), timeoutMs: MEMBER_MS });
+  const metricsOf = async (endpoint: string): Promise<string> =>
+    fetchPage(endpoint, "/metrics", { tls: await tls?.fresh(), timeoutMs: MEMBER_MS });
   const sources = { proxy, client, stats, logger, metricsOf };
   const ports = new ProxyPorts(flags, { onCall: proxy.serve, stats, logger });
   const closing = new AbortController();
@@ -170,7 +170,7 @@ async function checkEndpoints(endpoints: readonly string[], own: HostPort): Prom
 function newClient(flags: ProxyFlags, { endpoints, tls, logger }: Members): Client {
   return new Client({
     endpoints,
-    dial: (endpoint, options) => dial(endpoint, { ...options, tls: tls?.current() }),
+    dial: async (endpoint, options) => dial(endpoint, { ...options, tls: await tls?.fresh() }),
     tls: undefined,
     timeoutMs: MEMBER_MS,
     silenceMs: MEMBER_MS,

@@ -1,7 +1,12 @@
 /** Checks the options `user`, `token` and `tls`, and asks their functions. */
 import { bytesToText } from "../../../common/base/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";
-import { clientSide, followTlsFiles, type TlsTexts } from "../../../wire/tls/index.ts";
+import {
+  clientSide,
+  followTlsFiles,
+  type Reloaded,
+  type TlsTexts,
+} from "../../../wire/tls/index.ts";
 import {
   type ClientTls,
   type Credentials,
@@ -50,9 +55,9 @@ export function tlsOf(
   limits: Limits,
 ): () => Promise<ClientTls | undefined> {
   if (typeof tls === "function")
-    return () => ask("tls", tls, (given) => followTls(given)(), limits);
-  const current = tls ? followTls(tls) : undefined;
-  return async () => current?.();
+    return () => ask("tls", tls, (given) => followTls(given).current(), limits);
+  const followed = tls ? followTls(tls) : undefined;
+  return async () => followed?.fresh();
 }
 
 async function ask<T, R>(
@@ -84,7 +89,7 @@ function checkToken(given: string): string {
   throw new TypeError("token must be one line of printable ASCII");
 }
 
-function followTls(options: TlsOptions): () => ClientTls {
+function followTls(options: TlsOptions): Reloaded<ClientTls> {
   checkNames(options, TLS_OPTIONS);
   const files = {
     caFile: pathOf(options, "ca"),
@@ -93,8 +98,7 @@ function followTls(options: TlsOptions): () => ClientTls {
   };
   const serverName = options.serverName ? text(options.serverName, "tls.serverName") : undefined;
   const inMemory = textsOf(options);
-  const followed = followTlsFiles(files, (texts) => ({ ...texts, ...inMemory, serverName }));
-  return () => followed.current();
+  return followTlsFiles(files, (texts) => ({ ...texts, ...inMemory, serverName }));
 }
 
 function pathOf(options: TlsOptions, part: "ca" | "cert" | "key"): string {

@@ -26,7 +26,7 @@ quordctl doctor --write-out=json`,
     if (args.length > 0) badArgs("doctor command takes no arguments");
     ctl.requireFormat("simple", "json");
     const client = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
-    const tls = (await ctl.connection()).tls();
+    const tls = (await ctl.connection()).tls?.current();
     const survey = new Survey(client, { patienceMs: ctl.flags["command-timeout"], tls });
     const examination = await examine(survey, { tls });
     const diagnosis = diagnose(examination);

@@ -53,7 +53,7 @@ quordctl top --count=2 --depth=3 --write-out=json`,
 async function openSurvey(ctl: Ctl, options: { wholeCluster: boolean }): Promise<Survey> {
   const client = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
   const patienceMs = ctl.given("command-timeout") ? ctl.flags["command-timeout"] : PATIENCE_MS;
-  const tls = (await ctl.connection()).tls();
+  const tls = (await ctl.connection()).tls?.current();
   const survey = new Survey(client, { ...options, patienceMs, tls });
   const misses = await survey.open();
   for (const { error } of misses) checkRights(error);

@@ -1,0 +1,35 @@
+import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
+import { after } from "../timers/index.ts";
+
+const READ_MS_MAX = 5000;
+
+/** Returns the contents of a file. Throws the system's error with the path. */
+export type ReadFile = (path: string) => Buffer;
+
+/** Reads on the event loop, which only a tool, or a program that does not serve yet, may do. */
+export const readFileNow: ReadFile = (path) => {
+  try {
+    return readFileSync(path);
+  } catch (error) {
+    throw Object.assign(error as Error, { path });
+  }
+};
+
+const reading = new Map<string, Promise<Buffer>>();
+
+/**
+ * Reads in the thread pool. Rejects with the system's error, or after 5 s with ETIMEDOUT. Callers
+ * share a read that is under way, so a file that hangs holds one thread however often it is tried.
+ */
+export function readFileInTime(path: string, timeoutMs: number = READ_MS_MAX): Promise<Buffer> {
+  const read = reading.get(path) ?? readFile(path).finally(() => reading.delete(path));
+  reading.set(path, read);
+  return new Promise((resolve, reject) => {
+    const late = Object.assign(new Error(`read ${path}: i/o timeout`), { code: "ETIMEDOUT" });
+    const timer = after(timeoutMs, () => reject(late));
+    read
+      .then(resolve, (error) => reject(Object.assign(error, { path })))
+      .finally(() => timer.stop());
+  });
+}
