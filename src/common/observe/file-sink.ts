@@ -1,4 +1,5 @@
-import { fstatSync, write, writeSync } from "node:fs";
+import { fstat, fstatSync, write, writeSync } from "node:fs";
+import { promisify } from "node:util";
 import { errnoText } from "../base/index.ts";
 import { timestamp } from "./log-line.ts";
 import type { Sink } from "./sinks.ts";
@@ -14,45 +15,61 @@ export interface Room {
 /** The file or files that a `FileSink` writes to. */
 export interface LogFile {
   readonly path: string;
-  /** The descriptor of the open file, if there is one. */
-  readonly fd: number | undefined;
-  /** Makes room for one line or more. Throws the system's error. */
-  makeRoom(lines: Buffer): Room;
+  /** The descriptor for the last lines of a process. Throws the system's error. */
+  lastFd(): number;
+  /** Makes room for one line or more, in the thread pool. Rejects with the system's error. */
+  makeRoom(lines: Buffer): Promise<Room>;
 }
 
 /** A file without rotation, open for appending. */
 export class PlainFile implements LogFile {
   readonly path: string;
-  readonly fd: number;
+  readonly #fd: number;
 
   constructor(path: string, fd: number) {
     this.path = path;
-    this.fd = fd;
+    this.#fd = fd;
   }
 
-  makeRoom(lines: Buffer): Room {
-    return { fd: this.fd, bytes: lines.length };
+  lastFd(): number {
+    return this.#fd;
+  }
+
+  async makeRoom(lines: Buffer): Promise<Room> {
+    return { fd: this.#fd, bytes: lines.length };
   }
 }
 
+export const statOpenFile = promisify(fstat);
+const writeToFile = promisify(write);
+
 /** How long the last lines of a process wait for a write that is still running. */
-const LAST_WAIT_MS = 100;
+const LAST_WAIT_MS = 1000;
+/** The last lines do not try a file on which a call has been under way for so long. */
+const HUNG_MS = 5000;
+
+/** What the thread pool is doing with some lines. */
+type Step =
+  | { readonly kind: "preparing"; readonly lines: Buffer }
+  | { readonly kind: "writing"; readonly fd: number; readonly sizeThen: number };
 
 const NEWLINE = 0x0a;
 
 /**
- * Writes the log to a file. The lines of one turn are written together by the thread pool, because
- * a disk may be slow. If the disk is full, lines are lost and the process continues: the spare sink
- * gets the reason. It also gets the last lines if the process ends meanwhile.
+ * Writes the log to a file. The lines of one turn are written together by the thread pool, one call
+ * at a time, because a disk may be slow or hang. If the disk is full, lines are lost and the
+ * process continues: the spare sink gets the reason. It also gets the last lines if the process
+ * ends while the disk is full or hangs.
  */
 export class FileSink implements Sink {
   onLost = (_lines: number): void => {};
   readonly #file: LogFile;
   readonly #openSpare: (() => Sink) | undefined;
   readonly #waiting = new Waiting();
-  #state: "idle" | "soon" | "writing" = "idle";
-  /** The size of the file after the write that is running. */
-  #sizeThen = 0;
+  #isBusy = false;
+  #step: Step | undefined;
+  /** When the lines of `#step` were taken. */
+  #takenAt = 0;
   /**
    * How the file ends: after a whole line, after a part of the next line, or after a line whose
    * rest is lost.
@@ -69,18 +86,23 @@ export class FileSink implements Sink {
 
   write(line: string): void {
     this.#waiting.add(line);
-    if (this.#state !== "idle") return;
-    this.#state = "soon";
-    setImmediate(() => this.#next());
+    if (this.#isBusy) return;
+    this.#isBusy = true;
+    setImmediate(() => void this.#writeAll());
   }
 
   flush(): void {
-    if (this.#state === "writing") waitForSize(this.#file.fd!, this.#sizeThen);
+    const isHung = this.#isHung();
+    if (this.#step?.kind === "preparing") {
+      this.#waiting.putBack(this.#step.lines);
+      this.#step = undefined;
+    }
     while (!this.#waiting.isEmpty) {
       const lines = this.#take();
       let written = 0;
       try {
-        const fd = this.#file.fd ?? this.#file.makeRoom(lines).fd;
+        if (isHung) throw new Error("i/o timeout");
+        const fd = this.#file.lastFd();
         while (written < lines.length) written += writeSync(fd, lines, written);
       } catch (error) {
         const rest = lines.subarray(written);
@@ -91,39 +113,44 @@ export class FileSink implements Sink {
     this.#spare?.flush();
   }
 
+  /** Waits for a write that is running. */
+  #isHung(): boolean {
+    const step = this.#step;
+    if (step === undefined) return false;
+    if (performance.now() - this.#takenAt > HUNG_MS) return true;
+    return step.kind === "writing" && !waitForSize(step.fd, step.sizeThen);
+  }
+
   #take(): Buffer {
     const lines = this.#waiting.take();
     return this.#end === "torn" ? Buffer.concat([Buffer.of(NEWLINE), lines]) : lines;
   }
 
-  #next(): void {
-    this.#state = "idle";
-    while (!this.#waiting.isEmpty) {
-      if (this.#begin(this.#take())) return;
-    }
+  async #writeAll(): Promise<void> {
+    while (!this.#waiting.isEmpty) await this.#writeSome();
+    this.#isBusy = false;
     // Lines that could not be written are reported when writing works again.
     const lost = this.#refused === undefined ? this.#waiting.takeLost() : 0;
     if (lost > 0) this.onLost(lost);
   }
 
-  /** Begins a write. Returns whether it has begun. */
-  #begin(lines: Buffer): boolean {
+  async #writeSome(): Promise<void> {
+    let lines = this.#take();
+    this.#step = { kind: "preparing", lines };
+    this.#takenAt = performance.now();
     try {
-      const { fd, bytes } = this.#file.makeRoom(lines);
+      const { fd, bytes } = await this.#file.makeRoom(lines);
+      const stats = await statOpenFile(fd);
+      // `flush` has written these lines meanwhile.
+      if (this.#step === undefined) return;
       if (bytes < lines.length) this.#waiting.putBack(lines.subarray(bytes));
-      this.#sizeThen = fstatSync(fd).size + bytes;
-      const chunk = lines.subarray(0, bytes);
-      write(fd, chunk, 0, bytes, null, (error, written) => {
-        if (error === null) this.#took(chunk, written);
-        else this.#refuse(error, chunk);
-        this.#next();
-      });
-      this.#state = "writing";
-      return true;
+      lines = lines.subarray(0, bytes);
+      this.#step = { kind: "writing", fd, sizeThen: stats.isFile() ? stats.size + bytes : 0 };
+      this.#took(lines, (await writeToFile(fd, lines)).bytesWritten);
     } catch (error) {
-      this.#refuse(error as Error, lines);
-      return false;
+      if (this.#step !== undefined) this.#refuse(error as Error, lines);
     }
+    this.#step = undefined;
   }
 
   /** A full disk takes a part of the lines. Only the next write returns the reason. */
@@ -151,11 +178,14 @@ export class FileSink implements Sink {
 }
 
 /**
- * Blocks until the file has the size. Without the event loop, the size is the only sign of the
- * thread pool's progress.
+ * Blocks until the file has the size, and returns whether it has. Without the event loop, the size
+ * is the only sign of the thread pool's progress.
  */
-function waitForSize(fd: number, size: number): void {
+function waitForSize(fd: number, size: number): boolean {
   const cell = new Int32Array(new SharedArrayBuffer(4));
-  for (let ms = 0; ms < LAST_WAIT_MS && fstatSync(fd).size < size; ms++)
+  for (let ms = 0; fstatSync(fd).size < size; ms++) {
+    if (ms === LAST_WAIT_MS) return false;
     Atomics.wait(cell, 0, 0, 1);
+  }
+  return true;
 }

@@ -148,12 +148,12 @@ class SmallDisk implements LogFile {
     this.room = room;
   }
 
-  get fd(): number {
+  lastFd(): number {
     return this.room > 0 ? this.#fd : this.#full;
   }
 
-  makeRoom(lines: Buffer) {
-    const { fd } = this;
+  async makeRoom(lines: Buffer) {
+    const fd = this.lastFd();
     const bytes = Math.min(lines.length, this.room || lines.length);
     this.room -= Math.min(bytes, this.room);
     return { fd, bytes };
@@ -226,7 +226,7 @@ test("what a slow reader missed is counted", async () => {
 /** Writes lines as a sink does, and ends when all is on disk. */
 async function writeAll(file: RotatingFile, lines: Buffer): Promise<void> {
   for (let rest = lines; rest.length > 0; ) {
-    const { fd, bytes } = file.makeRoom(rest);
+    const { fd, bytes } = await file.makeRoom(rest);
     writeSync(fd, rest, 0, bytes);
     rest = rest.subarray(bytes);
   }
@@ -300,4 +300,25 @@ test("rotation loses and reorders nothing", async () => {
     }),
     { numRuns: 20 },
   );
+});
+
+test("the last words go to standard error when a write of the log hangs", () => {
+  const code = `
+    import { openLogger } from ${JSON.stringify(join(import.meta.dirname, "index.ts"))};
+    const logger = openLogger({ level: "info", format: "json", outputs: ["${join(dir, "hung.log")}"] });
+    // No thread is left for the file, and the clock says that this has lasted.
+    (await import(${JSON.stringify(join(import.meta.dirname, "../files/testkit.ts"))})).fillPool();
+    logger.info("1");
+    await new Promise(setImmediate);
+    const later = performance.now() + 10_000;
+    performance.now = () => later;
+    logger.fatal("2");
+    logger.flush();
+    process.kill(process.pid, "SIGKILL");`;
+  const { stderr } = spawnSync(process.execPath, ["--input-type=module", "-e", code], {
+    env: { ...process.env, TMPDIR: dir },
+    timeout: 60_000,
+    killSignal: "SIGKILL",
+  });
+  assert.match(`${stderr}`, /hung\.log: i\/o timeout\n.*"msg":"1".*\n.*"msg":"2"/);
 });

@@ -5,7 +5,7 @@ import { parseProblem, quoteText, systemErrorText } from "../base/index.ts";
 import { type LogFormat, Logger, type LogLevel } from "./log.ts";
 import { type Rotation, RotatingFile } from "./rotation.ts";
 import { FileSink, PlainFile } from "./file-sink.ts";
-import { type Sink, standardSink } from "./sinks.ts";
+import { type Sink, standardSink, streamSink } from "./sinks.ts";
 
 export interface LogOptions {
   readonly level: LogLevel;
@@ -40,9 +40,11 @@ function openSink(path: string, rotation: Rotation | undefined): Sink {
     throw new Error(`open sink "${path}": no sink found for scheme "${scheme}"`);
   }
   const file = scheme === undefined ? path : fileURLToPath(path);
-  const target =
-    rotation === undefined ? new PlainFile(file, openFile(file)) : new RotatingFile(file, rotation);
-  return new FileSink(target, () => standardSink(2));
+  const openSpare = (): Sink => standardSink(2);
+  if (rotation !== undefined) return new FileSink(new RotatingFile(file, rotation), openSpare);
+  const fd = openFile(file);
+  // A path such as /dev/stderr may be a pipe, whose reader must not hold up the last lines.
+  return fstatSync(fd).isFIFO() ? streamSink(fd) : new FileSink(new PlainFile(file, fd), openSpare);
 }
 
 function openFile(path: string): number {

@@ -1,16 +1,10 @@
-import {
-  closeSync,
-  createReadStream,
-  createWriteStream,
-  fstatSync,
-  openSync,
-  renameSync,
-} from "node:fs";
-import { readdir, rm, stat } from "node:fs/promises";
+import { close, createReadStream, createWriteStream, open, openSync } from "node:fs";
+import { readdir, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { makeDirectories } from "../files/index.ts";
-import type { LogFile, Room } from "./file-sink.ts";
+import { promisify } from "node:util";
+import { makeDirectories, makeDirectoriesInPool } from "../files/index.ts";
+import { type LogFile, type Room, statOpenFile } from "./file-sink.ts";
 
 /** When a log file is full, and what happens to full files. The names are lumberjack's. */
 export interface Rotation {
@@ -38,6 +32,10 @@ const MEBIBYTE = 1024 * 1024;
 const MAXSIZE_DEFAULT = 100;
 const DAY_MS = 86_400_000;
 const PACKED = ".gz";
+const FIRST_MODE = 0o600;
+
+const openFile = promisify(open);
+const closeFile = promisify(close);
 
 /**
  * A log file that is renamed when it is full: `etcd.log` becomes
@@ -57,14 +55,16 @@ export class RotatingFile implements LogFile {
     this.#bytesMax = (rotation.maxsize || MAXSIZE_DEFAULT) * MEBIBYTE;
   }
 
-  get fd(): number | undefined {
-    return this.#fd;
+  lastFd(): number {
+    if (this.#fd !== undefined) return this.#fd;
+    makeDirectories(dirname(this.path));
+    return openSync(this.path, "a", FIRST_MODE);
   }
 
-  makeRoom(lines: Buffer): Room {
-    if (this.#fd === undefined) this.#openExisting();
+  async makeRoom(lines: Buffer): Promise<Room> {
+    if (this.#fd === undefined) await this.#open(FIRST_MODE);
     // A line that is longer than the limit gets a file of its own.
-    if (this.#bytes > 0 && this.#bytes + endOfLine(lines, 0) > this.#bytesMax) this.#rotate();
+    if (this.#bytes > 0 && this.#bytes + endOfLine(lines, 0) > this.#bytesMax) await this.#rotate();
     const bytes = this.#fitting(lines);
     this.#bytes += bytes;
     return { fd: this.#fd!, bytes };
@@ -72,7 +72,7 @@ export class RotatingFile implements LogFile {
 
   /** Closes the file. Resolves when full files are compressed and old ones removed. */
   async close(): Promise<void> {
-    this.#close();
+    await this.#close();
     await this.#tidying;
   }
 
@@ -87,27 +87,25 @@ export class RotatingFile implements LogFile {
     return end;
   }
 
-  #openExisting(): void {
-    makeDirectories(dirname(this.path));
-    this.#fd = openSync(this.path, "a", 0o600);
-    this.#bytes = fstatSync(this.#fd).size;
+  async #open(mode: number): Promise<void> {
+    await makeDirectoriesInPool(dirname(this.path));
+    this.#fd = await openFile(this.path, "a", mode);
+    this.#bytes = (await statOpenFile(this.#fd)).size;
     this.#tidySoon();
   }
 
-  /** Renames the file and opens a new one. This is rare and fast, so it is synchronous. */
-  #rotate(): void {
-    const mode = fstatSync(this.#fd!).mode & 0o777;
-    this.#close();
-    renameSync(this.path, this.#asideName(new Date()));
-    this.#fd = openSync(this.path, "a", mode);
-    this.#bytes = 0;
-    this.#tidySoon();
+  /** Renames the file and opens a new one. */
+  async #rotate(): Promise<void> {
+    const { mode } = await statOpenFile(this.#fd!);
+    await this.#close();
+    await rename(this.path, this.#asideName(new Date()));
+    await this.#open(mode & 0o777);
   }
 
-  #close(): void {
+  async #close(): Promise<void> {
     const fd = this.#fd;
     this.#fd = undefined;
-    if (fd !== undefined) closeSync(fd);
+    if (fd !== undefined) await closeFile(fd);
   }
 
   #asideName(now: Date): string {

@@ -66,8 +66,13 @@ const STREAM_NAMES = { 1: "/dev/stdout", 2: "/dev/stderr" };
 
 /** Standard output (1) or standard error (2). */
 export function standardSink(fd: 1 | 2): Sink {
+  if (fstatSync(fd).isFile()) return new FileSink(new PlainFile(STREAM_NAMES[fd], fd));
+  return streamSink(fd);
+}
+
+/** For a pipe, a socket or a terminal. */
+export function streamSink(fd: number): Sink {
   const stat = fstatSync(fd);
-  if (stat.isFile()) return new FileSink(new PlainFile(STREAM_NAMES[fd], fd));
   try {
     // Opening it again gives a descriptor with its own flags, so that other processes keep blocking
     // mode.
