@@ -50,15 +50,14 @@ export class Callers {
   }
 
   /**
-   * Grants two leases through each member. Callers renew one of them all the time. The other is
-   * renewed after each third of its time, as etcd's client does it.
+   * Grants two leases through each member. Both are renewed after each third of their time, as
+   * etcd's client does it, and the caller of renewals renews one of them all the time.
    */
   static async open(load: Load, seats: readonly Seat[], ttlSeconds: number): Promise<Callers> {
     const callers = new Callers(load, ttlSeconds);
     for (const seat of seats) {
       const leases = { busy: await callers.#grant(seat), held: await callers.#grant(seat) };
       callers.#leases.set(seat, leases);
-      callers.#loops.push(callers.#hold(seat, leases.held));
     }
     return callers;
   }
@@ -96,6 +95,7 @@ export class Callers {
       lease = (0x2000_0000 + count++).toString(16);
       return { kind: "grant", lease, ttlSeconds: this.#ttlSeconds };
     });
+    this.#loops.push(this.#hold(seat, lease));
     await this.#must(seat, () => ({ kind: "put", key: `l/${lease}`, value: `c${count++}`, lease }));
     return lease;
   }
