@@ -22,6 +22,7 @@ interface ConfigMap {
 
 /** One request of a writer. Times are values of `performance.now()`. */
 export interface Write {
+  readonly writer: string;
   readonly calledAt: number;
   readonly endedAt: number;
   /** What kube-apiserver answered, unless it acknowledged the write. */
@@ -101,17 +102,18 @@ export class Kubernetes {
   }
 
   async #keepWriting(writer: string): Promise<void> {
+    const write = this.#write.bind(this, writer);
     for (let i = 0; !this.#isStopped; i++) {
       const name = `${writer}-${i}`;
       const created = { metadata: { name }, data: { padding: "x".repeat(this.paddingBytes) } };
       try {
-        let object: ConfigMap | undefined = await this.#write("POST", "", created);
+        let object: ConfigMap | undefined = await write("POST", "", created);
         if (i % 3 === 1)
-          object = await this.#write("PUT", `/${name}`, {
+          object = await write("PUT", `/${name}`, {
             ...object,
             data: { ...created.data, name },
           });
-        if (i % 3 === 2) object = await this.#write("DELETE", `/${name}`).then(() => undefined);
+        if (i % 3 === 2) object = await write("DELETE", `/${name}`).then(() => undefined);
         this.#expected.set(name, object?.metadata.resourceVersion);
       } catch (error) {
         // After 404 or 409 the acknowledged creation is gone. After others the state is unknown.
@@ -120,7 +122,7 @@ export class Kubernetes {
     }
   }
 
-  async #write(method: string, path: string, body?: object): Promise<ConfigMap> {
+  async #write(writer: string, method: string, path: string, body?: object): Promise<ConfigMap> {
     await sleep(PAUSE_MS);
     const calledAt = performance.now();
     let failure: string | undefined;
@@ -130,7 +132,7 @@ export class Kubernetes {
       failure = (error as Error).message;
       throw error;
     } finally {
-      this.writes.push({ calledAt, endedAt: performance.now(), failure });
+      this.writes.push({ writer, calledAt, endedAt: performance.now(), failure });
     }
   }
 }

@@ -79,11 +79,14 @@ function startCluster({ dir }: Shell, ports: readonly number[]): Promise<Cluster
   });
 }
 
-/** The longest time between two moments in which no write was acknowledged. */
+/** The longest time between two moments in which one of the writers had no success. */
 function longestGapMs(writes: readonly Write[], from: number, until: number): number {
-  const acknowledged = writes.filter(({ failure }) => failure === undefined);
-  const moments = [from, ...acknowledged.map(({ endedAt }) => Math.min(endedAt, until)), until];
-  return Math.max(...moments.slice(1).map((at, i) => at - moments[i]!));
+  const gaps = [...Map.groupBy(writes, ({ writer }) => writer).values()].flatMap((own) => {
+    const acknowledged = own.filter(({ failure }) => failure === undefined);
+    const moments = [from, ...acknowledged.map(({ endedAt }) => Math.min(endedAt, until)), until];
+    return moments.slice(1).map((at, i) => at - moments[i]!);
+  });
+  return Math.max(...gaps);
 }
 
 function report(writes: readonly Write[], until: number): void {
@@ -129,9 +132,9 @@ async function main(): Promise<string[]> {
     await equalHashes(cluster);
     const writes = kubernetes.writes.filter(({ endedAt }) => endedAt > from);
     const gapMs = Math.round(longestGapMs(writes, from, until));
-    say(`${title}: nothing lost; the longest gap in the writes was ${gapMs} ms`);
+    say(`${title}: nothing lost; each writer went on within ${gapMs} ms`);
     report(writes, until);
-    if (gapMs > GAP_MS_MAX) problems.push(`${title}: no write for ${gapMs} ms`);
+    if (gapMs > GAP_MS_MAX) problems.push(`${title}: a writer had no success for ${gapMs} ms`);
   }
   await kubernetes.stop();
   await cluster.stop();
