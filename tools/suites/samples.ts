@@ -29,6 +29,7 @@ export const SAMPLES: readonly string[] = [
   "crash --rounds 12 --seed 1",
   "backup --quick --seed 1",
   "faults",
+  "failover --quick --only quord --faults disk --seed 1",
   "events --kills 2",
   "http --quick --seed 1",
   "floods --sample",

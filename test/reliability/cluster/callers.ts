@@ -11,7 +11,7 @@ import { eventually } from "../../lib/until.ts";
 export const CALL_KINDS = ["put", "large put", "read", "renewal", "time-to-live"] as const;
 export type CallKind = (typeof CALL_KINDS)[number];
 
-/** quord writes up to 8 KiB within the event loop, and more in a thread. */
+/** Above 8 KiB, the size up to which quord counts a write of its log as small. */
 const LARGE_BYTES = 10_000;
 const PAUSE_MS = 100;
 const RETRY_MS = 20;

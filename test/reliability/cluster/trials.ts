@@ -43,7 +43,7 @@ export interface Plan {
 export interface Outcome {
   /** `performance.now()` at the start of the fault. */
   readonly faultAt: number;
-  /** The calls through the healthy members, until after the return of the sick one. */
+  /** The calls through the healthy members, from the fault to the return of the sick one. */
   readonly calls: readonly Call[];
   /** Whether all callers were served again while the fault lasted. */
   readonly isServed: boolean;
@@ -85,7 +85,7 @@ export class Trials {
   async run(victim: Seat, plan: Plan): Promise<Outcome> {
     const healthy = this.cluster.seats.filter((seat) => seat !== victim);
     const callers = await Callers.open(this.load, healthy, plan.leaseTtlSeconds);
-    // The size of the first write that hangs decides whether quord's event loop hangs with it.
+    // A server may write small entries in another way than large ones, so each hangs first in turn.
     const later: CallKind[] = plan.number % 2 === 1 ? ["large put"] : [];
     callers.start(CALL_KINDS.filter((kind) => !later.includes(kind)));
     await sleep(CALM_MS);
@@ -105,7 +105,8 @@ export class Trials {
     await this.cluster.serving();
     await sleep(CALM_MS);
     const lostLeases = await callers.stop();
-    return { faultAt, calls: callers.calls, isServed, lostLeases };
+    const calls = callers.calls.filter(({ calledAt, tookMs }) => calledAt + tookMs > faultAt);
+    return { faultAt, calls, isServed, lostLeases };
   }
 
   async #begin(fault: Fault, victim: Seat): Promise<Heal> {

@@ -30,7 +30,7 @@ const HOSTS = ["m1.test", "m2.test", "m3.test"];
 
 interface Scene {
   readonly title: string;
-  /** quord writes up to 8 KiB within the event loop, and more in a thread. */
+  /** Of padding in each new object. */
   readonly objectBytes: number;
   begin(leader: Seat, dns: DnsServer): Promise<Heal>;
 }
