@@ -264,6 +264,15 @@ export function kindOf({ code, text }: Failure): string {
 }
 
 /** Refusals that promise that the request is not carried out, now or later. */
+const VOID_TEXTS = [
+  "too many requests",
+  "not supported for learner",
+  "lease not found",
+  "no leader",
+  "proposal dropped",
+  "disk is stalled",
+];
+
 function isVoid({ text }: Failure): boolean {
-  return /too many requests|for learner|lease not found|no leader|proposal dropped/.test(text);
+  return VOID_TEXTS.some((part) => text.includes(part));
 }
