@@ -70,10 +70,7 @@ export class Events implements LoopEvents, ApplierEvents {
   }
 
   diskRecovered(): void {
-    const { context, forwarded, loop } = this.#parts();
-    context.node.abstain(false);
-    forwarded.retry();
-    loop.wake();
+    this.#parts().context.node.abstain(false);
   }
 
   // ---- applied entries

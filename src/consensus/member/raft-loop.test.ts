@@ -616,3 +616,13 @@ test("a forwarded proposal carries the term in which it was proposed first", asy
   bench.receive(app({ term: 4 }), { ...first, to: 1n });
   assert.equal(proposals()[0]?.logTerm, 3);
 });
+
+test("a proposal that waited for a transfer of the lead is taken when the transfer fails", async () => {
+  const bench = new Bench();
+  await bench.lead();
+  bench.node.transferLeader(2n);
+  bench.receive(message({ type: MESSAGE_TYPE.prop, to: 1n, from: 3n, entries: [entry(2)] }));
+  assert.equal(bench.node.lastIndex, 1);
+  for (let tick = 0; tick < 10; tick++) bench.loop.tick();
+  assert.equal(bench.node.lastIndex, 2);
+});

@@ -337,6 +337,7 @@ export class RaftLoop {
   tick(): void {
     this.#node.tick();
     this.#options.elections.ticked();
+    this.#options.forwarded.retry();
     const now = this.#options.time.now();
     this.#proposals.expire(now);
     this.#changes.expire(now);

@@ -39,7 +39,7 @@ function newLeader() {
   const stepped: Message[] = [];
   const is = { now: 0, isBlocking: false };
   const node = {
-    status: () => ({ term: 5, softState: { role: "leader", lead: 1n } }),
+    status: () => ({ term: 5, softState: { role: "leader", lead: 1n }, leadTransferee: 0n }),
     step: (m: Message) => void stepped.push(m),
   } as unknown as RawNode;
   const forwarded = new ForwardedProposals({

@@ -62,7 +62,7 @@ export class ForwardedProposals {
   /** Gives a proposal to raft. Without a leader that can take it, the proposal waits. */
   propose(m: Message): void {
     if (this.#isOutdated(m)) return;
-    if (this.#diskMonitor.isBlocking && this.#leads) return this.#wait(m);
+    if (this.#isBlocked) return this.#wait(m);
     const before = this.#node.lastIndex;
     const refusal = this.#node.step(this.#stamped(m));
     if (refusal !== undefined) this.#wait(m);
@@ -74,6 +74,10 @@ export class ForwardedProposals {
 
   get #leads(): boolean {
     return this.#node.status().softState.role === "leader";
+  }
+
+  get #isBlocked(): boolean {
+    return this.#diskMonitor.isBlocking && this.#leads;
   }
 
   /** Proposals of etcd and of earlier versions have no term, and are never outdated. */
@@ -109,11 +113,16 @@ export class ForwardedProposals {
     this.#waitingBytes += bytes;
   }
 
-  /** There is a new leader, or the disk works again: gives raft the waiting proposals. */
+  /**
+   * Gives raft the waiting proposals, if it can take them. To be called when there is a new leader,
+   * and with each tick: a transfer of the lead may have failed, or the disk may have returned.
+   */
   retry(): void {
     const now = this.#time.now();
-    const { term, softState } = this.#node.status();
-    if (softState.lead !== NONE && term !== this.#led.term) this.#led = { term, since: now };
+    const { term, softState, leadTransferee } = this.#node.status();
+    if (softState.lead === NONE) return;
+    if (term !== this.#led.term) this.#led = { term, since: now };
+    if (leadTransferee !== NONE || this.#isBlocked) return;
     const waiting = this.#waiting;
     this.#waiting = [];
     this.#waitingBytes = 0;
