@@ -1,5 +1,5 @@
 /** Each of these bugs takes one of the client's defences out. The scenes must notice that. */
-import type { Plant } from "../../reliability/sim/planted/plants.ts";
+import type { Plant } from "../../reliability/sim/planted/plant.ts";
 import type { FaultName } from "./faults.ts";
 
 export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] = [

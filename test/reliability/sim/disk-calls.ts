@@ -9,8 +9,8 @@ export interface DiskTime {
   sleep(ms: number): Promise<void>;
   /** Lets time pass while the whole process waits. */
   pass(ms: number): void;
-  /** Duration of the next call. */
-  callMs(): number;
+  /** Duration of the call that has this line in the trace. */
+  callMs(line: string): number;
 }
 
 /**
@@ -263,7 +263,7 @@ export class DiskCalls implements FileIo {
   async #call<T>(...call: Call<T>): Promise<T> {
     const begun = this.#isOff ? undefined : this.#begin(...call);
     if (begun === undefined) return NEVER;
-    await this.#time.sleep(this.#time.callMs());
+    await this.#time.sleep(this.#time.callMs(`${begun.name} ${begun.what}`));
     return this.#isOff ? NEVER : this.#end(begun);
   }
 
@@ -271,7 +271,7 @@ export class DiskCalls implements FileIo {
   #callNow<T>(...call: Call<T>): T {
     const begun = this.#isOff ? undefined : this.#begin(...call);
     if (begun === undefined) throw new Error("the process is gone");
-    this.#time.pass(this.#time.callMs());
+    this.#time.pass(this.#time.callMs(`${begun.name} ${begun.what}`));
     return this.#end(begun);
   }
 

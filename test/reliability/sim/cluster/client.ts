@@ -1,8 +1,8 @@
 import { Prng } from "../../../../src/common/base/index.ts";
-import { api, decodeMessage, encodeMessage } from "../../../../src/wire/proto/index.ts";
+import { api, decodeMessage, encodeMessage, fail } from "../../../../src/wire/proto/index.ts";
 import type { Answer, Operation, Request, Write } from "../../../lib/history/index.ts";
 import { Dialer, type Reply, type World } from "./dialer.ts";
-import { encode, leaseOf, revisionOf } from "./encode.ts";
+import { encode, type Encoded, leaseOf, revisionOf } from "./encode.ts";
 
 const KEYS = 24;
 const LEASES_MAX = 4;
@@ -97,44 +97,15 @@ export class Client {
   }
 
   async #perform(request: Request): Promise<void> {
-    const { clock, say } = this.#dialer.world;
     const machine = this.#machine;
-    const operation: Operation = {
-      by: `${this.#dialer.name}@${machine}`,
-      calledAt: clock.now,
-      request,
-    };
-    this.#load.operations.push(operation);
-    say(this.#dialer.name, `asks ${machine}: ${JSON.stringify(request)}`);
-    const outcome = await this.#outcome(machine, request);
-    operation.endedAt = clock.now;
-    if ("code" in outcome) {
-      say(this.#dialer.name, `is refused ${request.kind}: ${outcome.code} ${outcome.message}`);
-      operation.isVoid = isVoid(outcome);
-      if (/lease not found/.test(outcome.message)) this.#forget(request);
-      else if (this.#machine === machine && outcome.code !== 3) this.#choose();
+    const { operation, refusal } = await perform(this.#load, this.#dialer, machine, request);
+    if (refusal !== undefined) {
+      if (/lease not found/.test(refusal.message)) this.#forget(request);
+      else if (this.#machine === machine && refusal.code !== 3) this.#choose();
       return;
     }
-    say(this.#dialer.name, `is answered ${request.kind}: ${JSON.stringify(outcome)}`);
-    operation.answer = this.#load.certain(outcome);
-    this.#load.learn(operation);
     if (request.kind === "grant") this.#leases.push(request.lease);
-    if (request.kind === "renew" && outcome.ttlSeconds! <= 0) this.#forget(request);
-  }
-
-  async #outcome(machine: string, request: Request): Promise<Answer | Reply> {
-    if (request.kind === "renew") {
-      // Answers in a wrong order, or with another lease's TTL, would say that this lease is gone.
-      const before = this.#random.oneIn(2) ? [] : NEVER_GRANTED;
-      const ids = [...before, leaseOf(request.lease)];
-      const reply = await this.#dialer.renew(machine, ids, TIMEOUT_MS);
-      if (reply.body === undefined) return reply;
-      const answer = decodeMessage(api.LeaseKeepAliveResponse, reply.body);
-      return { revision: revisionOf(answer), ttlSeconds: answer.TTL };
-    }
-    const { path, bytes, decode } = encode(request);
-    const reply = await this.#dialer.ask(machine, path, bytes, TIMEOUT_MS);
-    return reply.code === 0 && reply.body !== undefined ? decode(reply.body) : reply;
+    if (request.kind === "renew" && operation.answer!.ttlSeconds! <= 0) this.#forget(request);
   }
 
   #forget(request: Request): void {
@@ -251,8 +222,53 @@ export class Client {
   }
 }
 
+/** Sends a request to the member on a machine, and records it in the history. */
+export async function perform(
+  load: Load,
+  dialer: Dialer,
+  machine: string,
+  request: Request,
+  timeoutMs = TIMEOUT_MS,
+): Promise<{ readonly operation: Operation; readonly refusal?: Reply }> {
+  const { clock, say } = dialer.world;
+  const operation: Operation = { by: `${dialer.name}@${machine}`, calledAt: clock.now, request };
+  const count = load.operations.push(operation);
+  say(dialer.name, `asks ${machine}: ${JSON.stringify(request)}`);
+  // Answers in a wrong order, or with another lease's TTL, would say that this lease is gone.
+  const before = count % 2 === 0 ? [] : NEVER_GRANTED;
+  const outcome = await (request.kind === "renew"
+    ? dialer.renew(machine, [...before, leaseOf(request.lease)], timeoutMs).then(renewalOf)
+    : ask(dialer, machine, encode(request), timeoutMs));
+  operation.endedAt = clock.now;
+  if ("code" in outcome) {
+    say(dialer.name, `is refused ${request.kind}: ${outcome.code} ${outcome.message}`);
+    operation.isVoid = isVoid(outcome);
+    return { operation, refusal: outcome };
+  }
+  say(dialer.name, `is answered ${request.kind}: ${JSON.stringify(outcome)}`);
+  operation.answer = load.certain(outcome);
+  load.learn(operation);
+  return { operation };
+}
+
+async function ask(
+  dialer: Dialer,
+  machine: string,
+  { path, bytes, decode }: Encoded,
+  timeoutMs: number,
+): Promise<Answer | Reply> {
+  const reply = await dialer.ask(machine, path, bytes, timeoutMs);
+  return reply.code === 0 && reply.body !== undefined ? decode(reply.body) : reply;
+}
+
+function renewalOf(reply: Reply): Answer | Reply {
+  if (reply.body === undefined) return reply;
+  const answer = decodeMessage(api.LeaseKeepAliveResponse, reply.body);
+  return { revision: revisionOf(answer), ttlSeconds: answer.TTL };
+}
+
 /** Refusals after which the request was certainly not carried out. */
 function isVoid({ message }: Reply): boolean {
   const known = /too many requests|not supported for learner|lease not found|connection refused/;
-  return known.test(message);
+  return known.test(message) || message === fail("diskStalled").message;
 }

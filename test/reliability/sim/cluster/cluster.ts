@@ -2,6 +2,7 @@ import { Prng } from "../../../../src/common/base/index.ts";
 import { type Bootstrap, foundByConfig } from "../../../../src/server/bootstrap/bootstrap.ts";
 import { type Config, makeConfig } from "../../../../src/server/config/config.ts";
 import { parseFlags } from "../../../../src/server/config/flags.ts";
+import { Health } from "../progress/health.ts";
 import { Agreement } from "./agreement.ts";
 import { Clock } from "./clock.ts";
 import type { Life } from "./life.ts";
@@ -12,12 +13,13 @@ import type { Plan } from "./plan.ts";
 import { Trace } from "./trace.ts";
 
 const TICK_MS = 50;
-const ELECTION_MS = 500;
+export const ELECTION_MS = 500;
 
 /** All machines, the network between them, and the checks that compare their members. */
 export class Cluster {
   readonly clock = new Clock();
   readonly trace = new Trace(() => this.clock.now);
+  readonly health = new Health();
   readonly network: Network;
   readonly agreement: Agreement;
   readonly machines: Machine[] = [];

@@ -1,3 +1,4 @@
+import { endOf } from "../progress/plan.ts";
 import { FAIR } from "./network.ts";
 import type { Fault, Place, Plan, Who } from "./plan.ts";
 import type { Operator } from "./operator.ts";
@@ -11,13 +12,19 @@ const CALLS: Readonly<Record<Place, RegExp>> = {
   snap: /^(write|sync|rename|unlink|create) .*(\.snap|snap\/tmp)/,
 };
 
+const HUNG_CALLS = { ...CALLS, all: /^(write|sync|rename|truncate|unlink|create) /, reads: /^/ };
+
+/** What a slow link adds to each message. It is more than an election timeout. */
+const SLOW_LINK_MS = 800;
+
 /** Time between two changes of a flapping link. */
 const FLAP_MS = 150;
 /** Factor by which a slow disk is slower. */
 const SLOW = 40;
 
 /**
- * Causes the faults of a plan. `stop` repairs everything except pauses, which end by themselves.
+ * Causes the faults of a plan. `stop` repairs all but pauses and calls that hang, which end
+ * by themselves.
  */
 export class Faults {
   readonly #cluster: Cluster;
@@ -49,6 +56,8 @@ export class Faults {
   #begin(fault: Fault): void {
     const { at: _at, ms, kind, ...rest } = fault;
     this.#cluster.say("***", `${kind} ${JSON.stringify(rest)} for ${ms} ms`);
+    const machine = "who" in fault ? this.#find(fault.who).name : undefined;
+    this.#cluster.health.add({ fault, machine, from: fault.at, until: endOf(fault) });
     switch (fault.kind) {
       case "kill":
         return this.#find(fault.who).crash("killed", ms);
@@ -67,6 +76,16 @@ export class Faults {
         return this.#find(fault.who).stop(ms);
       case "pause":
         return this.#find(fault.who).clock.freeze(ms, fault.clock);
+      case "pauseOfAll":
+        for (const { clock } of this.#cluster.machines) clock.freeze(ms, "goes");
+        return;
+      case "hungDisk":
+      case "hungDisks":
+      case "slowDisks":
+        return this.#delayDisks(fault);
+      case "hungLinks":
+      case "slowLinks":
+        return this.#delayLinks(fault);
       case "wallJump":
         this.#find(fault.who).wallOffset += fault.by;
         return;
@@ -128,6 +147,28 @@ export class Faults {
         life.time.diskFactor = 1;
       });
     }
+  }
+
+  #delayDisks(fault: Fault & { kind: "hungDisk" | "hungDisks" | "slowDisks" }): void {
+    const isOfOne = fault.kind === "hungDisk";
+    for (const { life } of isOfOne ? [this.#find(fault.who)] : this.#cluster.machines) {
+      if (life === undefined) continue;
+      const { time } = life;
+      const of = HUNG_CALLS[isOfOne ? fault.of : "all"];
+      time.diskDelay =
+        fault.kind === "slowDisks"
+          ? { of, leastMs: fault.callMs, until: -Infinity }
+          : { of, leastMs: 0, until: time.now() + fault.ms };
+      this.#until(fault.ms, () => (time.diskDelay = undefined));
+    }
+  }
+
+  #delayLinks({ kind, who, at, ms }: Fault & { kind: "hungLinks" | "slowLinks" }): void {
+    const { lags } = this.#cluster.network;
+    const { name } = this.#find(who);
+    const isHung = kind === "hungLinks";
+    lags.set(name, isHung ? { leastMs: 0, until: at + ms } : { leastMs: SLOW_LINK_MS, until: 0 });
+    this.#until(ms, () => lags.delete(name));
   }
 
   #spoilNetwork(fault: Fault): void {

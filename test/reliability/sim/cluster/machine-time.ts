@@ -82,6 +82,8 @@ export class LifeTime implements TimePort, DiskTime {
   isOver = false;
   /** Factor by which file calls take longer than usual. */
   diskFactor = 1;
+  /** File calls that match take `leastMs` or more, and do not end before `until` by this clock. */
+  diskDelay: { readonly of: RegExp; readonly leastMs: number; readonly until: number } | undefined;
 
   constructor(machine: MachineClock, seed: number) {
     this.#machine = machine;
@@ -125,9 +127,12 @@ export class LifeTime implements TimePort, DiskTime {
   }
 
   /** Duration of a file call. Most are short; some are so long that much happens meanwhile. */
-  callMs(): number {
+  callMs(line: string): number {
     const ms = this.#random.below(1000) / 2000;
-    return (this.#random.oneIn(20) ? 40 * ms : ms) * this.diskFactor;
+    const usualMs = (this.#random.oneIn(20) ? 40 * ms : ms) * this.diskFactor;
+    const delay = this.diskDelay;
+    if (delay?.of.test(line) !== true) return usualMs;
+    return usualMs + Math.max(delay.leastMs, delay.until - this.now());
   }
 
   #live(work: () => void): void {

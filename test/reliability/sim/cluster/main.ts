@@ -5,12 +5,14 @@
  *   npm run suite -- sim --seeds 5000 --from 1    as many as you like
  *   npm run suite -- sim --seed 7                 one seed again; --trace FILE keeps all of it
  *   npm run suite -- sim --seed 7 --shrink        the least that still goes wrong, as a trace
+ *   npm run suite -- sim --progress               only seeds in which calls must finish in time
  *   npm run suite -- sim --planted [NAME ...]     finds each of the bugs in plants.ts
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { drawPlan, type Fault, type Plan } from "./plan.ts";
 import { findPlants } from "../planted/planted.ts";
+import { drawProgressPlan } from "../progress/plan.ts";
 import { spread } from "./processes.ts";
 import { run } from "./run.ts";
 import { readable, shrink } from "./shrink.ts";
@@ -31,13 +33,16 @@ const { values, positionals } = parseArgs({
     machines: { type: "string" },
     /** Causes only these faults, but often. */
     kinds: { type: "string" },
+    /** Checks progress with each seed. Without `--kinds`, each fifth seed does anyway. */
+    progress: { type: "boolean", default: false },
   },
   allowPositionals: true,
 });
 
 function planOf(seed: number): Plan {
   const kinds = values.kinds?.split(",") as Fault["kind"][] | undefined;
-  const plan = drawPlan(seed, undefined, kinds);
+  const checksProgress = values.progress || (kinds === undefined && seed % 5 === 0);
+  const plan = (checksProgress ? drawProgressPlan : drawPlan)(seed, undefined, kinds);
   return values.machines === undefined ? plan : { ...plan, machines: Number(values.machines) };
 }
 
@@ -90,7 +95,12 @@ async function main(): Promise<boolean> {
     return true;
   }
   const jobs = Number(values.jobs);
-  return jobs > 1 && !values.first ? spread({ from, count, jobs }) : runSeeds(from, count);
+  if (jobs === 1 || values.first) return runSeeds(from, count);
+  const shared = (["progress", "kinds", "machines"] as const).flatMap((name) => {
+    const value = values[name];
+    return value === true ? [`--${name}`] : value ? [`--${name}`, value] : [];
+  });
+  return spread({ from, count, jobs, shared });
 }
 
 process.exitCode = (await main()) ? 0 : 1;

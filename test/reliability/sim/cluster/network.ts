@@ -35,6 +35,8 @@ export class Network {
   readonly #cuts = new Map<string, number>();
   readonly #mendedAt = new Map<string, number>();
   readonly #lastArrival = new Map<string, number>();
+  /** Machines whose links to other members are slow, or hang until some time. */
+  readonly lags = new Map<string, { readonly leastMs: number; readonly until: number }>();
   /** Called when a direction is cut. */
   readonly #onCut: (from: string, to: string) => void;
 
@@ -83,7 +85,7 @@ export class Network {
    */
   arrivals(from: string, to: string, mayDouble: boolean): number[] {
     if (!this.isOpen(from, to) || this.#happens(this.weather.lostPerMille)) return [];
-    const first = this.#inOrder(from, to, this.delay());
+    const first = this.#inOrder(from, to, this.delayBetween(from, to));
     if (!mayDouble || !this.#happens(this.weather.doubledPerMille)) return [first];
     return [first, first + 5 * this.delay()];
   }
@@ -97,6 +99,13 @@ export class Network {
     const [least, most] = this.weather.delayMs;
     const ms = least + ((most - least) * this.#random.below(1000)) / 1000;
     return this.#random.oneIn(this.weather.lateOneIn) ? 10 * ms : ms;
+  }
+
+  /** The delay of a message or a call between two members. Nothing is lost on a link that hangs. */
+  delayBetween(from: string, to: string): number {
+    const lags = [from, to].flatMap((name) => this.lags.get(name) ?? []);
+    const lagsMs = lags.map(({ leastMs, until }) => Math.max(leastMs, until - this.#clock.now));
+    return this.delay() + Math.max(0, ...lagsMs);
   }
 
   #inOrder(from: string, to: string, delay: number): number {

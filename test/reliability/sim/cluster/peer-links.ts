@@ -207,12 +207,12 @@ export class PeerLinks implements NetworkPort {
         peer.arrive(() => {
           const back = (value: T) => {
             if (network.isOpen(host, name))
-              this.#around.after(network.delay(), () => resolve(value));
+              this.#around.after(network.delayBetween(host, name), () => resolve(value));
           };
           work().then(back, () => this.#around.after(network.delay(), fail));
         });
       };
-      this.#around.after(network.delay(), begin);
+      this.#around.after(network.delayBetween(name, host), begin);
     });
   }
 

@@ -10,7 +10,8 @@ export type Place = "wal" | "db" | "snap";
 /** A fault, its time and its duration. */
 export type Fault = { readonly at: number; readonly ms: number } & (
   | { readonly kind: "kill" | "power" | "stop"; readonly who: Who }
-  | { readonly kind: "powerOfAll" }
+  | { readonly kind: "powerOfAll" | "pauseOfAll" }
+  | { readonly kind: "hungDisks" }
   /** Ends the process or cuts the power at the next call to these files. */
   | { readonly kind: "crashAt"; readonly who: Who; readonly of: Place; readonly isKill: boolean }
   | { readonly kind: "pause"; readonly who: Who; readonly clock: "goes" | "stands" }
@@ -21,6 +22,12 @@ export type Fault = { readonly at: number; readonly ms: number } & (
   | { readonly kind: "storm"; readonly weather: Weather }
   | { readonly kind: "clientsCut"; readonly who: Who }
   | { readonly kind: "diskFull" | "slowDisk"; readonly who: Who }
+  /** Calls that change these files do not return. With "reads", no file call returns. */
+  | { readonly kind: "hungDisk"; readonly who: Who; readonly of: Place | "all" | "reads" }
+  /** On all machines, each call that changes a file takes this long. */
+  | { readonly kind: "slowDisks"; readonly callMs: number }
+  /** The links to the other members stay open, and deliver late or only after the fault. */
+  | { readonly kind: "hungLinks" | "slowLinks"; readonly who: Who }
   | { readonly kind: "diskError"; readonly who: Who; readonly of: "wal" | "db" }
   | { readonly kind: "wallJump"; readonly who: Who; readonly by: number }
   | { readonly kind: "drift"; readonly who: Who; readonly rate: number }
@@ -61,6 +68,8 @@ export interface Plan {
   /** Length of a slice of the store, in nanoseconds. */
   readonly sliceNanoseconds: number;
   readonly faults: readonly Fault[];
+  /** Whether calls must finish in time, see `drawProgressPlan`. */
+  readonly checksProgress?: boolean;
 }
 
 export const PLAN_MS = 40_000;
@@ -154,6 +163,7 @@ const KINDS_OF_ONE: readonly Fault["kind"][] = [
   "pause",
   "diskFull",
   "slowDisk",
+  "hungDisk",
   "diskError",
   "crashAt",
   "crashAt",
@@ -165,6 +175,11 @@ const KINDS_OF_ONE: readonly Fault["kind"][] = [
 const KINDS: readonly Fault["kind"][] = [
   ...KINDS_OF_ONE,
   "powerOfAll",
+  "hungDisk",
+  "hungDisks",
+  "slowDisks",
+  "hungLinks",
+  "slowLinks",
   "isolate",
   "isolate",
   "isolate",
@@ -189,8 +204,9 @@ const CHANGES: readonly Fault["kind"][] = [
 ];
 
 const PLACES: readonly Place[] = ["wal", "wal", "db", "snap"];
+const HUNG = ["all", "all", "reads", ...PLACES] as const;
 
-function drawFault(random: Prng, kind: Fault["kind"], machines: number, at: number): Fault {
+export function drawFault(random: Prng, kind: Fault["kind"], machines: number, at: number): Fault {
   const drawWho = (): Who => (random.oneIn(2) ? "leader" : random.below(machines));
   const who = drawWho();
   const shortOrLong = [300, 1500, 4000, 9000][random.below(4)]!;
@@ -198,6 +214,8 @@ function drawFault(random: Prng, kind: Fault["kind"], machines: number, at: numb
   const base = { at, ms };
   switch (kind) {
     case "powerOfAll":
+    case "pauseOfAll":
+    case "hungDisks":
     case "join":
     case "downgrade":
       return { ...base, kind };
@@ -207,6 +225,11 @@ function drawFault(random: Prng, kind: Fault["kind"], machines: number, at: numb
       const of = PLACES[random.below(PLACES.length)]!;
       return { ...base, kind, who, of, isKill: random.oneIn(4) };
     }
+    case "hungDisk":
+      return { ...base, kind, who, of: HUNG[random.below(HUNG.length)]! };
+    case "slowDisks":
+      // A third of an election timeout, or one and a half.
+      return { ...base, kind, callMs: random.oneIn(2) ? 150 : 750 };
     case "isolate":
       return { ...base, kind, who, ways: (["both", "in", "out"] as const)[random.below(3)]! };
     case "split":

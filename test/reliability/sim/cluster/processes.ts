@@ -54,8 +54,10 @@ export async function spread(options: {
   from: number;
   count: number;
   jobs: number;
+  /** Arguments for each process. */
+  shared: readonly string[];
 }): Promise<boolean> {
-  const { from, count, jobs } = options;
+  const { from, count, jobs, shared } = options;
   const begun = performance.now();
   const failed: string[] = [];
   let done = 0;
@@ -65,7 +67,7 @@ export async function spread(options: {
       const first = next;
       const seeds = Math.min(SEEDS_MAX, from + count - first);
       next += seeds;
-      const args = ["--jobs", "1", "--from", `${first}`, "--seeds", `${seeds}`];
+      const args = ["--jobs", "1", "--from", `${first}`, "--seeds", `${seeds}`, ...shared];
       let told = "";
       const code = await simulate(args, (line) => {
         const isSeed = line.startsWith("seed ");

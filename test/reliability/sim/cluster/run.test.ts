@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { drawProgressPlan } from "../progress/plan.ts";
 import { drawPlan } from "./plan.ts";
 import { type Outcome, run } from "./run.ts";
 
@@ -9,6 +10,7 @@ const MS = 8000;
 const outcomes: Outcome[] = [];
 for (let seed = 1; seed <= 6; seed++) outcomes.push(await run(drawPlan(seed, MS)));
 const again = await run(drawPlan(2, MS));
+const hung = await run(drawProgressPlan(1, 10_000, ["hungDisk"]));
 
 test("a cluster keeps its word while everything goes wrong", () => {
   assert.deepEqual(
@@ -16,6 +18,11 @@ test("a cluster keeps its word while everything goes wrong", () => {
     outcomes.map(() => []),
   );
   assert.ok(outcomes.every(({ answered }) => answered > 20));
+});
+
+test("a healthy majority serves in time while a disk hangs", () => {
+  assert.deepEqual(hung.violations, []);
+  assert.ok(hung.trace.some((line) => line.includes("error disk is stalled")));
 });
 
 test("the same seed gives the same trace, byte by byte, and another seed another", () => {

@@ -2,6 +2,7 @@ import { SLICE } from "../../../../src/common/base/slices.ts";
 import { Prng } from "../../../../src/common/base/index.ts";
 import { api, decodeMessage, encodeMessage } from "../../../../src/wire/proto/index.ts";
 import { checkHistory, type Operation } from "../../../lib/history/index.ts";
+import { Progress } from "../progress/progress.ts";
 import { Dialer } from "./dialer.ts";
 import { Client, Load } from "./client.ts";
 import { Cluster } from "./cluster.ts";
@@ -92,12 +93,14 @@ class Run {
     const changing = this.#plan.hasUsers ? users.run(() => load.isOver) : undefined;
     const rollbacks = new Rollbacks(cluster, load, this.#plan.seed ^ 0xbacc);
     if (this.#plan.hasRollbacks) this.#spawn(rollbacks.run());
+    const progress = this.#plan.checksProgress ? new Progress(cluster, load).run() : undefined;
     await clock.sleep(this.#plan.ms);
     load.isOver = true;
     faults.stop();
     cluster.say("***", "all is well");
     await operator.finish();
     await changing;
+    await progress;
     await this.#compare();
     for (const { name, host } of cluster.machines) {
       if (host?.member !== undefined) await cluster.agreement.stamps.compare(name, host.member);

@@ -1,4 +1,6 @@
-import { FOCUS, type Plant, PLANTS, TOLD_BY } from "./plants.ts";
+import type { Plant } from "./plant.ts";
+import { FOCUS, PLANTS, TOLD_BY } from "./plants.ts";
+import { PROGRESS_FOCUS } from "./progress-plants.ts";
 import { failingTest, simulate } from "../cluster/processes.ts";
 
 /** Seeds to try before a bug counts as not found. */
@@ -36,7 +38,9 @@ interface Told {
 async function bySimulation({ name }: Plant): Promise<Told> {
   let what = "";
   let seeds = 0;
-  const args = ["--first", "--seeds", `${SEEDS_MAX}`, "--kinds", FOCUS[name] ?? "kill"];
+  const kinds = PROGRESS_FOCUS.get(name) ?? FOCUS[name] ?? "kill";
+  const args = ["--first", "--seeds", `${SEEDS_MAX}`, "--kinds", kinds];
+  if (PROGRESS_FOCUS.has(name)) args.push("--progress");
   await simulate(
     args,
     (line) => {

@@ -3,23 +3,8 @@
  * of them; `npm run suite -- sim --planted` shows that it does.
  */
 
-export interface Plant {
-  readonly name: string;
-  /** What goes wrong, and where that was seen: an issue of etcd, or a rule of raft. */
-  readonly what: string;
-  readonly edits: readonly {
-    /** Below src/. */
-    readonly file: string;
-    /** Text that is there exactly once. */
-    readonly find: string;
-    readonly replace: string;
-  }[];
-}
-
-/** A bug that takes one edit. */
-function plant(name: string, what: string, file: string, find: string, replace: string): Plant {
-  return { name, what, edits: [{ file, find, replace }] };
-}
+import { type Plant, plant } from "./plant.ts";
+import { PROGRESS_PLANTS } from "./progress-plants.ts";
 
 const RAFT_PLANTS: readonly Plant[] = [
   plant(
@@ -468,6 +453,7 @@ export const PLANTS: readonly Plant[] = [
   ...AUTH_PLANTS,
   ...TIME_PLANTS,
   ...ROLLBACK_PLANTS,
+  ...PROGRESS_PLANTS,
 ];
 
 /** Faults that bring out a bug that the simulation looks for; without, kills. */

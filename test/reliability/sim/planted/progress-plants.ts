@@ -1,0 +1,145 @@
+/** Each of these takes out one of the ways in which a member survives what hangs. */
+import { type Plant, plant } from "./plant.ts";
+
+const MEMBER = "consensus/member";
+
+/** A bug, and the faults under which the invariant of progress finds it. */
+const FOUND_UNDER: readonly (readonly [Plant, kinds: string])[] = [
+  [
+    plant(
+      "stalled-leader-stays",
+      "a leader whose disk hangs keeps the lead (etcd #15247)",
+      `${MEMBER}/schedule.ts`,
+      "if (leadership.isOwn && isUnfit())",
+      "if (false)",
+    ),
+    "hungDisk",
+  ],
+  [
+    plant(
+      "stalled-member-campaigns",
+      "a member whose disk hangs takes the lead",
+      `${MEMBER}/events.ts`,
+      "context.node.abstain(true);",
+      "",
+    ),
+    "hungDisk,move",
+  ],
+  [
+    plant(
+      "stalled-calls-wait",
+      "writes that wait at a member when its disk stalls wait for their timeout",
+      `${MEMBER}/events.ts`,
+      "proposals.abandon(refusal);",
+      "",
+    ),
+    "hungDisk",
+  ],
+  [
+    plant(
+      "stalled-member-takes-calls",
+      "a member whose disk hangs takes further writes",
+      `${MEMBER}/raft-loop.ts`,
+      "if (diskMonitor.refusal !== undefined) return diskMonitor.refusal;",
+      "",
+    ),
+    "hungDisk",
+  ],
+  [
+    plant(
+      "stalled-log-grows",
+      "a member whose disk hangs gathers entries in memory",
+      `${MEMBER}/raft-loop.ts`,
+      "diskMonitor.isBlocking && ANSWERED",
+      "false && ANSWERED",
+    ),
+    "hungDisk",
+  ],
+  [
+    plant(
+      "write-blocks-the-loop",
+      "a small write that hangs stops the whole member",
+      "server/data-dir/boot.ts",
+      "state.members.count === 1",
+      "true",
+    ),
+    "hungDisk",
+  ],
+  [
+    plant(
+      "lead-goes-round",
+      "the lead is handed over although all disks are slow",
+      `${MEMBER}/storage/disk-monitor.ts`,
+      " + 2 * this.#commits.ticks",
+      "",
+    ),
+    "slowDisks",
+  ],
+  [
+    plant(
+      "lease-time-runs-on",
+      "time in which the leader takes no renewals counts against leases",
+      "state/lease/lease-clock.ts",
+      "return Math.min(now, this.#runsUntil) - this.#stoodMs;",
+      "return now;",
+    ),
+    "pauseOfAll,hungDisks",
+  ],
+  [
+    plant(
+      "lost-write-waits",
+      "a write that was forwarded to a lost leader waits for its timeout",
+      `${MEMBER}/writes/lost-proposals.ts`,
+      "proposals.failBefore(this.#term, failure);",
+      "",
+    ),
+    "pause",
+  ],
+  [
+    plant(
+      "lost-write-returns",
+      "a write that was given up overwrites a later one",
+      `${MEMBER}/writes/forwarded-proposals.ts`,
+      "if (this.#isOutdated(m)) return;",
+      "",
+    ),
+    "hungLinks,pause",
+  ],
+  [
+    plant(
+      "lost-renewal-waits",
+      "a renewal that was forwarded to a lost leader waits for its timeout",
+      `${MEMBER}/leader/leadership.ts`,
+      "Promise.race([attempt, promise])",
+      "attempt",
+    ),
+    "pause",
+  ],
+  [
+    plant(
+      "lost-read-fails",
+      "a read that waits for a lost leader fails, and does not go to the new one",
+      `${MEMBER}/events.ts`,
+      "reads.askAgain();",
+      'reads.failAll(fail("leaderChanged"));',
+    ),
+    "pause",
+  ],
+  [
+    plant(
+      "held-write-waits",
+      "a write that waited for a transfer of the lead is forgotten when the transfer fails",
+      `${MEMBER}/raft-loop.ts`,
+      "this.#options.forwarded.retry();",
+      "",
+    ),
+    "pause,move",
+  ],
+];
+
+export const PROGRESS_PLANTS: readonly Plant[] = FOUND_UNDER.map(([bug]) => bug);
+
+/** The faults for each of these bugs, by its name. */
+export const PROGRESS_FOCUS: ReadonlyMap<string, string> = new Map(
+  FOUND_UNDER.map(([{ name }, kinds]) => [name, kinds]),
+);

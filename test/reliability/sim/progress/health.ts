@@ -1,0 +1,33 @@
+import type { Fault } from "../cluster/plan.ts";
+
+/** After a fault, its machine has this time to start and to catch up. */
+export const RECOVERY_MS = 4000;
+
+/** A fault as it happened. */
+export interface Incident {
+  readonly fault: Fault;
+  /** The machine that it hit; undefined if it hit all. */
+  readonly machine: string | undefined;
+  readonly from: number;
+  readonly until: number;
+}
+
+/** Which machines were healthy at which times, by the faults that the simulation has caused. */
+export class Health {
+  readonly #incidents: Incident[] = [];
+
+  add(incident: Incident): void {
+    this.#incidents.push(incident);
+  }
+
+  /** The incidents that lasted into this span of time, with the recovery from them. */
+  during(from: number, to: number): Incident[] {
+    return this.#incidents.filter((each) => each.from <= to && each.until + RECOVERY_MS >= from);
+  }
+
+  isHealthy(name: string, from: number, to: number): boolean {
+    const harms = ({ fault, machine = name }: Incident): boolean =>
+      fault.kind !== "move" && machine === name;
+    return !this.during(from, to).some(harms);
+  }
+}

@@ -1,0 +1,76 @@
+import { Prng } from "../../../../src/common/base/index.ts";
+import { FAIR } from "../cluster/network.ts";
+import { drawFault, drawPlan, type Fault, PLAN_MS, type Plan } from "../cluster/plan.ts";
+import { RECOVERY_MS } from "./health.ts";
+
+/** Faults of one machine, which leave the others healthy. */
+const OF_ONE: readonly Fault["kind"][] = [
+  "hungDisk",
+  "hungDisk",
+  "hungDisk",
+  "hungLinks",
+  "slowLinks",
+  "kill",
+  "power",
+  "stop",
+  "pause",
+  "isolate",
+];
+
+/** Faults of all machines at once. The lead and the leases must outlast them. */
+const OF_ALL: readonly Fault["kind"][] = ["slowDisks", "hungDisks", "pauseOfAll"];
+
+/** Most faults outlast the timeout of a request, so that no timeout hides a call that hangs. */
+const FAULT_MS = { least: 4000, most: 10_000 };
+/** A stopped process gets this time to end before the duration of its fault begins. */
+const STOP_MS = 3000;
+
+/**
+ * A plan in which the progress of the cluster is checked, see `Progress`. The network is fair, and
+ * the cluster recovers from each fault before the next. A fault of one machine may be joined by a
+ * move of the lead, or among five machines by a fault of another.
+ */
+export function drawProgressPlan(
+  seed: number,
+  ms = PLAN_MS,
+  kinds: readonly Fault["kind"][] = [...OF_ONE, ...OF_ALL, "move"],
+): Plan {
+  const random = new Prng(seed ^ 0x9209);
+  const machines = random.oneIn(3) ? 5 : 3;
+  const draw = (among: readonly Fault["kind"][], at: number): Fault => {
+    const fault = drawFault(random, among[random.below(among.length)]!, machines, at);
+    return whole({ ...fault, ms: FAULT_MS.least + random.below(FAULT_MS.most - FAULT_MS.least) });
+  };
+  const firsts = kinds.filter((kind) => kind !== "move");
+  const seconds = kinds.filter(
+    (kind) => kind === "move" || (machines > 3 && OF_ONE.includes(kind)),
+  );
+  const faults: Fault[] = [];
+  for (let at = 3000 + random.below(1000); at + FAULT_MS.least < ms; ) {
+    const first = draw(firsts, at);
+    const isJoined = OF_ONE.includes(first.kind) && seconds.length > 0 && random.oneIn(2);
+    const second = isJoined ? draw(seconds, at + random.below(first.ms)) : undefined;
+    const round = second === undefined ? [first] : [first, aimed(second, first)];
+    faults.push(...round);
+    at = Math.max(...round.map(endOf)) + RECOVERY_MS + random.below(1000);
+  }
+  const quiet = { spares: 0, clients: 2, watchers: 2, hasUsers: false, hasRollbacks: false };
+  return { ...drawPlan(seed, ms), ...quiet, machines, weather: FAIR, faults, checksProgress: true };
+}
+
+/** The simulated time at which a fault is over. */
+export function endOf({ kind, at, ms }: Fault): number {
+  if (kind === "move") return at;
+  return at + ms + (kind === "stop" ? STOP_MS : 0);
+}
+
+/** The worst move of the lead is to the sick machine, late enough for it to know that it is sick. */
+function aimed(second: Fault, first: Fault): Fault {
+  if (second.kind !== "move" || !("who" in first) || first.who === "leader") return second;
+  return { ...second, who: first.who, at: endOf(first) - 1000 };
+}
+
+/** A machine that is cut off in one direction only is half a member, for which no time is promised. */
+function whole(fault: Fault): Fault {
+  return fault.kind === "isolate" ? { ...fault, ways: "both" } : fault;
+}

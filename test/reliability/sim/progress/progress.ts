@@ -1,0 +1,193 @@
+import type { Operation, Request } from "../../../lib/history/index.ts";
+import { type Load, perform } from "../cluster/client.ts";
+import { type Cluster, ELECTION_MS } from "../cluster/cluster.ts";
+import { Dialer } from "../cluster/dialer.ts";
+import { leaseOf } from "../cluster/encode.ts";
+import type { Machine } from "../cluster/machine.ts";
+import type { Incident } from "./health.ts";
+
+/** What one fault may cost a call. With the default timing that is three seconds. */
+const FAULT_COSTS_MS = 3 * ELECTION_MS;
+/** The founders have elected their first leader by then. */
+const BEGIN_MS = 2000;
+const PAUSE_MS = 150;
+/** Longer than the member's own timeout, so that the member ends each call. */
+const TIMEOUT_MS = 12_000;
+
+/** The lease that is renewed through all members, all the time. */
+const KEPT = "f0000";
+const KEPT_SECONDS = 3;
+/** A lease that nobody renews lasts a second, and the leader looks for it twice a second. */
+const DROPPED_MS = 1000 + 500;
+
+/**
+ * The invariant of progress: while a majority is healthy, the writes, reads, renewals and expiries
+ * of its members finish within a bounded time. The bound is three election timeouts for each fault.
+ * Beside it stands what a stalled disk must and must not cause.
+ */
+export class Progress {
+  readonly #cluster: Cluster;
+  readonly #load: Load;
+
+  constructor(cluster: Cluster, load: Load) {
+    this.#cluster = cluster;
+    this.#load = load;
+  }
+
+  /** Calls through every member until the load is over. */
+  async run(): Promise<void> {
+    const { clock, machines } = this.#cluster;
+    await clock.sleep(BEGIN_MS);
+    await this.#call(machines[0]!, { kind: "grant", lease: KEPT, ttlSeconds: KEPT_SECONDS });
+    const callers = machines.flatMap((machine) => [
+      this.#repeat(this.#writer(machine)),
+      this.#repeat(() => this.#call(machine, { kind: "range", key: keyOf(machine) })),
+      this.#repeat(() => this.#renew(machine)),
+      this.#repeat(this.#stallWatcher(machine)),
+    ]);
+    await Promise.all([...callers, this.#dropLeases(), this.#watchTerm()]);
+    this.#checkOrder();
+  }
+
+  async #repeat(work: () => unknown): Promise<void> {
+    while (!this.#load.isOver) {
+      await work();
+      await this.#cluster.clock.sleep(PAUSE_MS);
+    }
+  }
+
+  /** A write may fail when its leader is lost. Then the bound holds for the writes that follow. */
+  #writer(machine: Machine): () => Promise<void> {
+    let count = 0;
+    let since: number | undefined;
+    return async () => {
+      const value = `${machine.name}-${++count}`;
+      const { calledAt, answer } = await this.#call(machine, {
+        kind: "put",
+        key: keyOf(machine),
+        value,
+      });
+      since ??= calledAt;
+      const { health, clock } = this.#cluster;
+      if (health.isHealthy(machine.name, since, clock.now)) {
+        this.#checkTime(machine, "a write and its repetitions", since);
+      }
+      if (answer !== undefined) since = undefined;
+    };
+  }
+
+  async #renew(machine: Machine): Promise<void> {
+    const { answer } = await this.#call(machine, { kind: "renew", lease: KEPT });
+    if (answer?.ttlSeconds === 0) this.#cluster.violate("a lease that was renewed all along ended");
+  }
+
+  async #call(machine: Machine, request: Request): Promise<Operation> {
+    const { name } = machine;
+    const { health, clock } = this.#cluster;
+    const dialer = new Dialer(`p-${name}`, this.#cluster);
+    const { operation, refusal } = await perform(this.#load, dialer, name, request, TIMEOUT_MS);
+    const { calledAt } = operation;
+    const isHealthy = health.isHealthy(name, calledAt, clock.now);
+    // A member whose disk hangs must end its calls within the bound, too: with a refusal.
+    if (isHealthy || health.during(calledAt, clock.now).every(hangsInThreads)) {
+      this.#checkTime(machine, `a ${request.kind}`, calledAt);
+    }
+    const mayFail = request.kind === "put" || request.kind === "grant";
+    if (refusal !== undefined && !mayFail && isHealthy) {
+      this.#cluster.violate(`a ${request.kind} through ${name} failed: ${refusal.message}`);
+    }
+    return operation;
+  }
+
+  #checkTime({ name }: Machine, what: string, since: number): void {
+    const { health, clock } = this.#cluster;
+    const boundMs = Math.max(1, health.during(since, clock.now).length) * FAULT_COSTS_MS;
+    const ms = Math.round(clock.now - since);
+    if (ms > boundMs) this.#cluster.violate(`${what} through ${name} took ${ms} ms`);
+  }
+
+  /** A stalled member does not become the leader, and takes no entries that it cannot apply. */
+  #stallWatcher(machine: Machine): () => void {
+    let before: { leads: boolean; lastIndex: number; isBlocking: boolean } | undefined;
+    return () => {
+      const member = machine.life?.member;
+      const was = before;
+      before = undefined;
+      if (member?.disk.isOverdue !== true) return;
+      const { softState, lastIndex } = member.raftStatus();
+      const now = {
+        leads: softState.role === "leader",
+        lastIndex,
+        isBlocking: member.disk.isBlocking,
+      };
+      before = now;
+      if (was === undefined) return;
+      if (now.leads && !was.leads) this.#cluster.violate(`${machine.name} took the lead, stalled`);
+      if (was.isBlocking && now.isBlocking && now.lastIndex > was.lastIndex) {
+        this.#cluster.violate(`the log of ${machine.name} grows while its disk hangs`);
+      }
+    };
+  }
+
+  /** Grants leases that nobody renews, one after the other, and waits for the end of each. */
+  #dropLeases(): Promise<void> {
+    const { machines, health, clock } = this.#cluster;
+    let count = 0;
+    return this.#repeat(async () => {
+      const machine = machines.find(({ name }) => health.isHealthy(name, clock.now, clock.now));
+      if (machine === undefined) return;
+      const lease = (0xe0000 + ++count).toString(16);
+      const { answer } = await this.#call(machine, { kind: "grant", lease, ttlSeconds: 1 });
+      if (answer !== undefined) await this.#awaitExpiry(machine, lease);
+    });
+  }
+
+  /** Each fault may bring a new leader, which gives the lease its whole time again. */
+  async #awaitExpiry(machine: Machine, lease: string): Promise<void> {
+    const { health, clock } = this.#cluster;
+    const since = clock.now;
+    while (machine.host?.member?.state.lessor.get(leaseOf(lease)) !== undefined) {
+      if (!health.isHealthy(machine.name, since, clock.now)) return;
+      const faults = health.during(since, clock.now).length;
+      const boundMs = DROPPED_MS + ELECTION_MS + faults * (FAULT_COSTS_MS + DROPPED_MS);
+      if (clock.now - since > boundMs) {
+        return this.#cluster.violate(`a lease of 1 s is still there after ${boundMs} ms`);
+      }
+      await clock.sleep(PAUSE_MS);
+    }
+  }
+
+  /** Without a fault, and while all disks are equally slow, there is no election. */
+  #watchTerm(): Promise<void> {
+    const { health, clock } = this.#cluster;
+    let term: number | undefined;
+    return this.#repeat(() => {
+      const before = term;
+      term = this.#cluster.leader?.life?.member?.raftStatus().term;
+      const incidents = health.during(clock.now - PAUSE_MS, clock.now);
+      if (before === undefined || term === before) return;
+      if (incidents.some(({ fault }) => fault.kind !== "slowDisks")) return;
+      this.#cluster.violate(`the leader of term ${before} lost its lead without need`);
+    });
+  }
+
+  /** A write that a member has given up must not overwrite what its client wrote afterwards. */
+  #checkOrder(): void {
+    const latest = new Map<string, number>();
+    const changes = this.#cluster.agreement.watched.messages.flatMap((told) => told.changes);
+    for (const { key, pair } of changes) {
+      if (!key.startsWith(PREFIX) || pair === undefined) continue;
+      const count = Number(pair.value.split("-")[1]);
+      const later = latest.get(key) ?? 0;
+      if (count < later) this.#cluster.violate(`write ${count} of ${key} overwrote write ${later}`);
+      latest.set(key, count);
+    }
+  }
+}
+
+const PREFIX = "p/";
+const keyOf = ({ name }: Machine): string => PREFIX + name;
+
+/** A read of the page file that hangs stops the whole process, as a pause does. */
+const hangsInThreads = ({ fault }: Incident): boolean =>
+  fault.kind === "hungDisk" && fault.of !== "reads";
