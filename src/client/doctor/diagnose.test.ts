@@ -9,6 +9,7 @@ import type { Silence } from "./survey.ts";
 const DAY = 86_400_000;
 const NOW = Date.UTC(2030, 0, 1);
 const QUOTA = 1e9;
+const STALLED = "etcdserver: disk is stalled";
 
 interface Changes {
   readonly status?: Init<api.StatusResponse>;
@@ -80,6 +81,10 @@ const CASES: readonly (readonly [story: string, members: Patient[], findings: st
   ["no majority", [lost(1), silent(2, "down"), silent(3, "down")],
     "critical leader, critical member, critical member"],
   ["a sign-in without a leader", [silent(1, "leaderless")], "critical leader"],
+  ["a stalled disk", [m1, m2, member(3, { status: { errors: [`${STALLED}: write /wal`] } })],
+    "critical disk"],
+  ["a stalled disk refuses the sign-in",
+    [m1, m2, { ...target(3), error: { kind: "refused", reason: STALLED } }], "critical disk"],
   ["one is cut off", [m1, m2, lost(3)], "warning leader"],
   ["one refuses TLS", [m1, m2, silent(3, "tls")], "warning endpoint"],
   ["a lag of 5,000, and of 4,999", [ahead, at(2, 10), at(3, 11)], "warning lag"],
