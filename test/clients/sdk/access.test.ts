@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import dns from "node:dns";
 import { once } from "node:events";
 import { copyFileSync } from "node:fs";
 import { test } from "node:test";
@@ -9,7 +10,7 @@ import { Pki } from "../../lib/pki.ts";
 import { freePort } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
-import { answerNames, clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
+import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
 
 const pki = new Pki();
 pki.issue("server", { hosts: "DNS:localhost,DNS:store.test,IP:127.0.0.1" });
@@ -48,7 +49,7 @@ const inMemory = () => ({
 });
 
 test("a certificate is checked against the name, and not against its address", async (t) => {
-  answerNames(t, async () => [{ address: "127.0.0.1", family: 4 }]);
+  t.mock.method(dns.promises, "lookup", async () => [{ address: "127.0.0.1", family: 4 }]);
   const named = (name: string) =>
     clientOf(t, { endpoint: `${name}:${tlsPort}` }, { tls: inMemory(), log: () => {} });
   assert.equal(await named("store.test").get("k"), undefined);

@@ -7,7 +7,7 @@ import { Cluster } from "../../lib/cluster/cluster.ts";
 import { freePort } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
-import { answerNames, clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
+import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
 
 const member = await oneMember(["--max-concurrent-streams=2"]);
 const PATIENT = { timeoutMs: 60_000 };
@@ -21,7 +21,7 @@ async function oneName(
   const port = await freePort();
   const hosts = ["127.0.0.1", "127.0.0.2"];
   const lines = await Promise.all(hosts.map((host) => Line.to(t, member, { host, port })));
-  answerNames(t, async () => {
+  t.mock.method(dns.promises, "lookup", async () => {
     if (ips.length === 0) throw new Error("the name server is down");
     return ips.map((address) => ({ address, family: 4 }));
   });

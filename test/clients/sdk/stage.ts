@@ -1,5 +1,4 @@
 /** Real members for the tests of the client. `npm run suite -- client` sets the program. */
-import dns, { type LookupAddress } from "node:dns";
 import { connect as dial, createServer, type Socket } from "node:net";
 import { after, type TestContext } from "node:test";
 import { type Client, type ClientOptions, connect } from "../../../src/client/sdk/index.ts";
@@ -90,12 +89,4 @@ export async function take<T>(items: AsyncIterable<T>, count: number): Promise<T
   const taken: T[] = [];
   for await (const item of items) if (taken.push(item) === count) break;
   return taken;
-}
-
-/** Has `lookUp` answer for all names until the test ends. */
-export function answerNames(t: TestContext, lookUp: () => Promise<LookupAddress[]>): void {
-  t.mock.method(dns.promises, "lookup", lookUp);
-  // With this variable every name goes to the C library, whose place the mock has taken.
-  process.env["HOSTALIASES"] = "/dev/null";
-  t.after(() => delete process.env["HOSTALIASES"]);
 }

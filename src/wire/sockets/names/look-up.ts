@@ -89,7 +89,16 @@ async function addressesOf(host: string): Promise<readonly LookupAddress[]> {
 function isOrdinary(host: string): boolean {
   const isNumber = /(^|\.)(\d+|0x[\da-f]+)$/i.test(host);
   const hasAliases = process.env["HOSTALIASES"] !== undefined;
-  return process.platform === "linux" && isName(host) && !isNumber && !hasAliases;
+  return process.platform === "linux" && isName(host) && !isNumber && !hasAliases && !isReplaced();
+}
+
+/**
+ * Whether the program has put its own function in the place of Node's, as caches and tests do. It
+ * may have done so before this module was loaded, so only the function's text tells.
+ */
+function isReplaced(): boolean {
+  const { lookup } = process.getBuiltinModule("node:dns").promises;
+  return !String(lookup).includes("createLookupPromise");
 }
 
 async function fromSources(host: string, machine: Machine): Promise<readonly LookupAddress[]> {
