@@ -79,7 +79,7 @@ export const SUITES: Groups = {
     ["fuzz", "fuzz/main.ts", 2, "", "parsers, with inputs at their limits"],
     ["stalls", "floods/stalls.ts", 2, "", "what one costly request costs others"],
     ["floods", "floods/main.ts", 10, "etcd", "what a flood costs another client"],
-    ["storms", "storms/main.ts", 2, "etcd", "1,000 handshakes or log-ins at once"],
+    ["storms", "storms/main.ts", 5, "etcd", "1,000 handshakes or log-ins at once"],
   ]),
   "Do clients and proxies keep their promises?": table("test/clients", [
     ["client", "sdk/main.ts", 30, "etcd", "quord/client with failing clusters"],

@@ -1,9 +1,8 @@
 /** The storms of `npm run suite -- storms`. */
-import { once } from "node:events";
 import { connect as connectHttp2 } from "node:http2";
 import { connect } from "node:net";
 import { Duplex } from "node:stream";
-import { setTimeout as sleep } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, createSecureContext, type TLSSocket } from "node:tls";
 import { create, toBinary } from "@bufbuild/protobuf";
 import { AuthenticateRequestSchema } from "../../lib/api.ts";
@@ -13,13 +12,20 @@ import { call } from "../../compatibility/tls/probes.ts";
 export interface Storm {
   readonly name: string;
   readonly needsUsers?: boolean;
-  /** The share of their rate that the writers must keep. */
-  readonly rateKeptMin: number;
-  /** How long the storm may last, on a slow machine with two cores for everything. */
-  readonly secondsMax?: number;
-  /** Hits a local port, and tells how its clients fared. Rejects if an honest client is refused. */
-  blow(port: number, windowEnd: Promise<unknown>): Promise<string>;
+  /** Hits a local port. */
+  blow(port: number, windowEnd: Promise<unknown>): Promise<Outcome>;
 }
+
+export interface Outcome {
+  /** How the storm's clients fared. */
+  readonly text: string;
+  /** Honest clients without an answer, and stalled connections that the server has left open. */
+  readonly failed: number;
+}
+
+/** Only ends a run that hangs. */
+const PATIENCE_MS = 300_000;
+const DIALS_PER_TURN = 50;
 
 const host = "127.0.0.1";
 const secureContext = createSecureContext({
@@ -39,18 +45,33 @@ function dial(port: number, protocol: string): TLSSocket {
   });
 }
 
-/** Connects clients all at once, and tells when each has had an answer. */
-async function handshakes(port: number, count: number): Promise<string> {
-  const startedAt = performance.now();
-  const sockets = Array.from({ length: count }, () => dial(port, "http/1.1"));
-  const answers = sockets.map((socket) => {
-    socket.write("GET /version HTTP/1.1\r\nHost: a\r\n\r\n");
-    return once(socket, "data", { signal: AbortSignal.timeout(60_000) });
+/** Resolves with whether the client has had an answer. */
+function askVersion(socket: TLSSocket): Promise<boolean> {
+  socket.write("GET /version HTTP/1.1\r\nHost: a\r\n\r\n");
+  socket.on("error", () => {}).setTimeout(PATIENCE_MS, () => socket.destroy());
+  return new Promise((resolve) => {
+    socket.once("data", () => resolve(true)).once("close", () => resolve(false));
   });
-  await Promise.all(answers);
-  for (const socket of sockets) socket.destroy();
-  return `${count} served in ${(performance.now() - startedAt).toFixed(0)} ms`;
 }
+
+/** Connects clients as fast as this process can, and tells when each has had an answer. */
+async function handshakes(port: number, count: number): Promise<Outcome> {
+  const startedAt = performance.now();
+  const sockets: TLSSocket[] = [];
+  const answers: Promise<boolean>[] = [];
+  while (sockets.length < count) {
+    sockets.push(dial(port, "http/1.1"));
+    answers.push(askVersion(sockets.at(-1)!));
+    // A hello leaves in a later turn. On a busy machine one turn for all dials would keep the first
+    // clients silent for longer than the 10 s that a server waits.
+    if (sockets.length % DIALS_PER_TURN === 0) await nextTurn();
+  }
+  const failed = (await Promise.all(answers)).filter((isServed) => !isServed).length;
+  for (const socket of sockets) socket.destroy();
+  return { text: `${count - failed} served in ${since(startedAt)}`, failed };
+}
+
+const since = (ms: number): string => `${((performance.now() - ms) / 1000).toFixed(1)} s`;
 
 /** The first message of a real client. */
 function clientHello(): Promise<Buffer> {
@@ -60,22 +81,24 @@ function clientHello(): Promise<Buffer> {
 }
 
 /** A third of the connections send nothing, a third half a hello, and a third a whole one. */
-async function stalls(port: number): Promise<string> {
+async function stalls(port: number): Promise<Outcome> {
   const hello = await clientHello();
   const startedAt = performance.now();
-  const closings = Array.from({ length: 500 }, (_, i) => {
+  let open = 500;
+  const closings = Array.from({ length: open }, (_, i) => {
     const socket = connect({ host, port }).on("error", () => {});
     socket.resume().write(hello.subarray(0, (hello.length * (i % 3)) / 2));
-    return new Promise((resolve) => socket.on("close", resolve));
+    return new Promise((resolve) => socket.on("close", () => resolve(open--)));
   });
   await sleep(5_000);
   const honest = await handshakes(port, 1);
-  await Promise.race([Promise.all(closings), sleep(30_000)]);
-  return `meanwhile ${honest}; over after ${(performance.now() - startedAt).toFixed(0)} ms`;
+  await Promise.race([Promise.all(closings), sleep(60_000)]);
+  const text = `meanwhile ${honest.text}; ${open} open after ${since(startedAt)}`;
+  return { text, failed: honest.failed + open };
 }
 
 /** Each password is wrong in its own way, so that the member has to hash each one. */
-async function logIns(port: number, windowEnd: Promise<unknown>): Promise<string> {
+async function logIns(port: number, windowEnd: Promise<unknown>): Promise<Outcome> {
   const createConnection = (): TLSSocket => dial(port, "h2");
   const sessions = Array.from({ length: 10 }, () =>
     connectHttp2("https://localhost", { createConnection }),
@@ -92,14 +115,14 @@ async function logIns(port: number, windowEnd: Promise<unknown>): Promise<string
   }
   await windowEnd;
   for (const session of sessions) session.destroy();
-  return `answers so far: ${JSON.stringify(counts)}`;
+  return { text: `answers so far: ${JSON.stringify(counts)}`, failed: 0 };
 }
 
 const handshakesOf = (count: number) => (port: number) => handshakes(port, count);
 
 export const STORMS: readonly Storm[] = [
-  { name: "1,000 handshakes", rateKeptMin: 1 / 3, secondsMax: 15, blow: handshakesOf(1000) },
-  { name: "1,900 handshakes", rateKeptMin: 1 / 3, secondsMax: 28, blow: handshakesOf(1900) },
-  { name: "500 stalled connections", rateKeptMin: 0.8, blow: stalls },
-  { name: "1,000 log-ins", rateKeptMin: 0.8, needsUsers: true, blow: logIns },
+  { name: "1,000 handshakes", blow: handshakesOf(1000) },
+  { name: "1,900 handshakes", blow: handshakesOf(1900) },
+  { name: "500 stalled connections", blow: stalls },
+  { name: "1,000 log-ins", needsUsers: true, blow: logIns },
 ];

@@ -1,13 +1,15 @@
 /**
  * What storms of handshakes and log-ins cost a cluster. Three members run with kubeadm's flags and
  * RSA-2048, and 100 clients put as fast as they can. Each storm hits the leader of a new cluster.
- * The time that it lasts, at most its first 10 s, is compared with the 10 s before.
+ * The time that it lasts, at most its first 10 s, is compared with the 10 s before. Then etcd gets
+ * the same storm. The limits are counts and CPU time, which other work on the machine hardly
+ * changes; seconds, rates and late heartbeats are only shown.
  *
- *   npm run suite -- storms [--only REGEXP] [--server etcd]
+ *   npm run suite -- storms [--only REGEXP]
  */
 import { spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { blame, readArguments, runCommand, say } from "../../lib/cluster/command.ts";
+import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { metric, metrics } from "../../lib/cluster/metrics.ts";
 import { type Kind, needPeer } from "../../lib/binaries.ts";
 import { memoryMib, resetPeak } from "../../lib/memory.ts";
@@ -19,7 +21,12 @@ import { type Storm, STORMS } from "./list.ts";
 
 const WARM_UP_MS = 8_000;
 const WINDOW_MS = 10_000;
-const GROWTH_MIB_MAX = 150;
+/** The load makes a leader grow, too, and the more the longer a storm lasts. */
+const GROWTH_OVER_ETCD_MIB_MAX = 100;
+/** Half the interval of heartbeats. */
+const TURN_MS_MAX = 50;
+/** quord's `keptByCpu` must be at least this share of etcd's. */
+const SHARE_OF_ETCD_MIN = 1 / 2;
 const TURNS = "quord_loop_turn_cpu_seconds";
 
 interface Leader {
@@ -45,14 +52,27 @@ async function countersOf({ metricsEndpoint }: Leader) {
   return {
     turnsAbove,
     seconds: performance.now() / 1000,
+    cpuSeconds: all.get("process_cpu_seconds_total")!,
     puts: all.get("etcd_mvcc_put_total")!,
     leaders: all.get("etcd_server_leader_changes_seen_total")!,
     lateHeartbeats: all.get("etcd_server_heartbeat_send_failures_total")!,
   };
 }
 
-/** Prints the figures of a storm, and returns the limits that were broken. */
-async function weather(storm: Storm, leader: Leader): Promise<string[]> {
+interface Figures {
+  readonly failed: number;
+  readonly elections: number;
+  /** Puts for each second of the leader's CPU time, as a share of those before the storm. */
+  readonly keptByCpu: number;
+  readonly growthMib: number;
+  /** Turns of the event loop above `TURN_MS_MAX` of CPU time. NaN for etcd. */
+  readonly longTurns: number;
+}
+
+const percent = (share: number): string => `${(share * 100).toFixed(0)} %`;
+
+/** Lets a storm hit the leader, and prints what it cost. */
+async function weather(storm: Storm, leader: Leader, kind: Kind): Promise<Figures> {
   const first = await countersOf(leader);
   await sleep(WINDOW_MS);
   const calm = await countersOf(leader);
@@ -61,36 +81,51 @@ async function weather(storm: Storm, leader: Leader): Promise<string[]> {
   const windowEnd = sleep(WINDOW_MS);
   const blowing = storm.blow(leader.port, windowEnd);
   const counting = Promise.race([windowEnd, blowing]).then(() => countersOf(leader));
-  const outcome = await blowing;
-  const seconds = performance.now() / 1000 - calm.seconds;
+  const { text, failed } = await blowing;
   // The leader still has to close the storm's connections.
   await sleep(500);
   const [stormy, last] = [await counting, await countersOf(leader)];
-  const rate = (calm.puts - first.puts) / (calm.seconds - first.seconds);
-  const kept = (stormy.puts - calm.puts) / (stormy.seconds - calm.seconds) / rate;
+  const kept = (by: "seconds" | "cpuSeconds"): number =>
+    (stormy.puts - calm.puts) / (stormy[by] - calm[by]) / rateBefore(by);
+  const rateBefore = (by: "seconds" | "cpuSeconds"): number =>
+    (calm.puts - first.puts) / (calm[by] - first[by]);
   const elections = last.leaders - calm.leaders;
-  const late = last.lateHeartbeats - calm.lateHeartbeats;
-  const growth = memoryMib(leader.pid).peak - rss;
-  const figures = [
-    [`${elections} elections`, elections === 0],
-    [`${late} late heartbeats`, late === 0],
-    [`${(kept * 100).toFixed(0)} % of ${rate.toFixed(0)} puts/s`, kept >= storm.rateKeptMin],
-    [`${seconds.toFixed(1)} s`, seconds <= (storm.secondsMax ?? Infinity)],
-    [`growth ${growth.toFixed(0)} MiB`, growth <= GROWTH_MIB_MAX],
-  ] as const;
-  say(`${storm.name}: ${figures.map(([text]) => text).join(", ")}; ${outcome}`);
-  for (const ms of [5, 20, 50]) {
-    const before = calm.turnsAbove(ms) - first.turnsAbove(ms);
-    const during = stormy.turnsAbove(ms) - calm.turnsAbove(ms);
-    const later = last.turnsAbove(ms) - stormy.turnsAbove(ms);
-    // etcd has no such metric.
-    if (Number.isNaN(during)) break;
-    say(`  turns above ${ms} ms: ${before} before, ${during} during, ${later} later`);
-  }
-  return figures.filter(([, holds]) => !holds).map(([text]) => `${storm.name}: ${text}`);
+  const growthMib = memoryMib(leader.pid).peak - rss;
+  const turnsAbove = (ms: number): number => last.turnsAbove(ms) - calm.turnsAbove(ms);
+  const shown = [
+    `${elections} elections`,
+    `${last.lateHeartbeats - calm.lateHeartbeats} late heartbeats`,
+    `${percent(kept("seconds"))} of ${rateBefore("seconds").toFixed(0)} puts/s`,
+    `${percent(kept("cpuSeconds"))} by CPU time`,
+    `growth ${growthMib.toFixed(0)} MiB`,
+    ...(kind === "quord" ? [5, 20, TURN_MS_MAX] : []).map(
+      (ms) => `${turnsAbove(ms)} turns above ${ms} ms`,
+    ),
+  ];
+  say(`${storm.name}, ${kind}: ${shown.join(", ")}; ${text}`);
+  const longTurns = turnsAbove(TURN_MS_MAX);
+  return { failed, elections, keptByCpu: kept("cpuSeconds"), growthMib, longTurns };
 }
 
-async function onNewCluster(storm: Storm, kind: Kind): Promise<string[]> {
+/** The limits that quord has broken. */
+function problemsOf(own: Figures, etcd: Figures): string[] {
+  const limits = [
+    [own.failed === 0, `${own.failed} connections were refused or left open`],
+    [own.elections === 0, `${own.elections} elections`],
+    [own.longTurns === 0, `${own.longTurns} turns above ${TURN_MS_MAX} ms`],
+    [
+      own.growthMib <= etcd.growthMib + GROWTH_OVER_ETCD_MIB_MAX,
+      `growth of ${own.growthMib.toFixed(0)} MiB, and of ${etcd.growthMib.toFixed(0)} MiB with etcd`,
+    ],
+    [
+      own.keptByCpu >= SHARE_OF_ETCD_MIN * etcd.keptByCpu,
+      `the writers keep ${percent(own.keptByCpu)}, and ${percent(etcd.keptByCpu)} with etcd`,
+    ],
+  ] as const;
+  return limits.filter(([holds]) => !holds).map(([, text]) => text);
+}
+
+async function onNewCluster(storm: Storm, kind: Kind): Promise<Figures> {
   const stage = new Stage(kind);
   await stage.start(KUBEADM);
   if (storm.needsUsers) await stage.enableAuth();
@@ -104,19 +139,19 @@ async function onNewCluster(storm: Storm, kind: Kind): Promise<string[]> {
   const generator = spawn(needPeer("benchmark"), args, { stdio: "ignore" });
   endWithUs(generator);
   await sleep(WARM_UP_MS);
-  const problems = await weather(storm, leader);
+  const figures = await weather(storm, leader, kind);
   generator.kill("SIGKILL");
   await stage.stop();
-  return problems;
+  return figures;
 }
 
-const given = readArguments(["only", "server"]);
+const given = readArguments(["only"]);
 await runCommand("storms", async () => {
-  const kind = given.text("server") === "etcd" ? "etcd" : "quord";
   const only = new RegExp(given.text("only") ?? "");
   const problems: string[] = [];
   for (const storm of STORMS.filter(({ name }) => only.test(name))) {
-    problems.push(...(await onNewCluster(storm, kind)));
+    const found = problemsOf(await onNewCluster(storm, "quord"), await onNewCluster(storm, "etcd"));
+    problems.push(...found.map((text) => `${storm.name}: ${text}`));
   }
-  return blame([kind], problems);
+  return problems;
 });
