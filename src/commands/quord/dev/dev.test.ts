@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -102,4 +102,12 @@ test("a signal during the check of the ports starts no member", async () => {
   const child = spawn(process.execPath, ["--input-type=module", "-e", script], { stdio: "ignore" });
   assert.deepEqual(await once(child, "exit"), [0, null]);
   assert.ok(!readdirSync(dir).includes("m1.log"));
+});
+
+test("a damaged file of the cluster's shape is named, with the way out", async () => {
+  const dir = freshDir();
+  writeFileSync(join(dir, "dev.json"), '{"mem');
+  const dev = startDev(`--data-dir=${dir}`);
+  assert.equal(await dev.exited, 1);
+  assert.match(dev.text(), /dev.json is damaged: delete it/);
 });
