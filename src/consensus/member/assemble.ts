@@ -13,6 +13,7 @@ import { Elections } from "./leader/elections.ts";
 import { LeaderTransfer } from "./leader/leader-transfer.ts";
 import { Leadership } from "./leader/leadership.ts";
 import { LeaseExpiry } from "./leases/lease-expiry.ts";
+import { LeaseTime } from "./leases/lease-time.ts";
 import { LogSnapshotter } from "./storage/log-snapshotter.ts";
 import { LogSize } from "./storage/log-size.ts";
 import { LogWriter } from "./writes/log-writer.ts";
@@ -105,6 +106,7 @@ interface ClusterParts {
 
 interface LeaseParts {
   readonly leaseExpiry: LeaseExpiry;
+  readonly leaseTime: LeaseTime;
   readonly renewals: LeaseRenewals;
 }
 
@@ -139,8 +141,11 @@ export function assemble(options: MemberOptions): Parts {
   const network = context.connect(new Inbox(options.ids, later));
   const leadership = new Leadership({ ...context, network });
   const elections = new Elections({ ...context, network, leadership });
-  const oldestWrite = (): number | undefined => later().logWriter.oldestWrite;
-  const diskMonitor = new DiskMonitor({ ...context, oldestWrite });
+  const diskMonitor = new DiskMonitor({
+    ...context,
+    oldestWrite: () => later().logWriter.oldestWrite,
+    pageCommitMs: () => later().pages.latestWriteMs,
+  });
   const base = { ...context, network, leadership, elections, diskMonitor };
   const writes = newWriteParts(base);
   const storage = newStorageParts(base, writes);
@@ -295,7 +300,8 @@ function newLeaseParts(base: Base, { loop }: WriteParts): LeaseParts {
     // The lease may have been renewed at another leader, which therefore must not propose this.
     propose: (field, request, waiter) => loop.proposeAsLeader(field, request, waiter),
   });
-  return { leaseExpiry, renewals: new LeaseRenewals({ ...base, leaseExpiry }) };
+  const renewals = new LeaseRenewals({ ...base, leaseExpiry });
+  return { leaseExpiry, leaseTime: new LeaseTime(base), renewals };
 }
 
 function newCheckParts(base: Base): CheckParts {

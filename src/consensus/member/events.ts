@@ -1,4 +1,10 @@
-import { fail, type HardState, type Message, type Snapshot } from "../../wire/proto/index.ts";
+import {
+  type Failure,
+  fail,
+  type HardState,
+  type Message,
+  type Snapshot,
+} from "../../wire/proto/index.ts";
 import type { MemberChange } from "../../state/apply/index.ts";
 import type { ReadState, SoftState } from "../raft/index.ts";
 import type { ApplierEvents } from "./writes/applier.ts";
@@ -47,6 +53,10 @@ export class Events implements LoopEvents, ApplierEvents {
     return this.#parts().reads.answer(message);
   }
 
+  heartbeatAnswered(by: bigint): void {
+    this.#parts().leaseTime.heartbeatAnswered(by);
+  }
+
   sendSnapshot(message: Message): void {
     this.#parts().sentSnapshots.send(message);
   }
@@ -57,20 +67,15 @@ export class Events implements LoopEvents, ApplierEvents {
 
   // ---- the disk
 
-  /** This member cannot apply entries now, so its clients are better off at another one. */
-  diskStalled(): void {
-    const { context, diskMonitor, proposals, changes, reads } = this.#parts();
-    const { refusal } = diskMonitor;
+  /** While this member cannot apply entries, its clients and the lead belong at another one. */
+  refusalChanged(refusal: Failure | undefined): void {
+    const { context, proposals, changes, reads } = this.#parts();
+    context.node.abstain(refusal !== undefined);
     if (refusal === undefined) return;
-    context.node.abstain(true);
     proposals.abandon(refusal);
     changes.abandon(refusal);
     reads.failAll(refusal);
     context.flush();
-  }
-
-  diskRecovered(): void {
-    this.#parts().context.node.abstain(false);
   }
 
   // ---- applied entries

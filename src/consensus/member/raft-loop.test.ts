@@ -129,6 +129,7 @@ class Bench {
     return {
       leaderChanged: () => {},
       readsConfirmed: () => {},
+      heartbeatAnswered: () => {},
       readIndexAsked: () => false,
       messageDropped: (m: Message) => this.dropped.push(m),
       installSnapshot: async (snapshot: Snapshot) => {

@@ -42,6 +42,8 @@ export interface LoopEvents {
   readsConfirmed(states: readonly ReadState[]): void;
   /** Another member asks for a read index. False: raft must answer. */
   readIndexAsked(message: Message): boolean;
+  /** Another member has answered a heartbeat. */
+  heartbeatAnswered(by: bigint): void;
   /** Sends a `snap` message and the page file that belongs to it. */
   sendSnapshot(message: Message): void;
   /** A message of another member was dropped. */
@@ -220,6 +222,7 @@ export class RaftLoop {
   #step(): void {
     if (this.#received.isEmpty) return;
     for (const m of this.#received.take()) {
+      if (m.type === MESSAGE_TYPE.heartbeatResp) this.#events.heartbeatAnswered(m.from);
       if (m.type === MESSAGE_TYPE.prop) this.#options.forwarded.propose(m);
       else if (m.type !== MESSAGE_TYPE.readIndex || !this.#events.readIndexAsked(m)) {
         this.#node.step(m);

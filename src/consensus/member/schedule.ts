@@ -6,9 +6,6 @@ import { AutoCompactor } from "./storage/auto-compactor.ts";
 /** How often expired leases are revoked (etcd: `lessor.runLoop`). */
 const LEASE_CHECK_MS = 500;
 
-/** After each tick at which the leader can take renewals, the clock of leases runs so long. */
-const leaseClockRunMs = (tickMs: number): number => Math.max(300, 3 * tickMs);
-
 /** How often the NOSPACE alarm is checked, if it is cleared automatically. */
 const QUOTA_CHECK_MS = 1000;
 
@@ -21,7 +18,7 @@ export function startSchedule(parts: Parts): void {
   every(tickMs, () => {
     loop.tick();
     watchDisk(parts);
-    runLeaseClock(parts);
+    parts.leaseTime.ticked();
     parts.lost.check();
     leaseExpiry.settle();
     reads.tick();
@@ -37,15 +34,8 @@ export function startSchedule(parts: Parts): void {
 
 function watchDisk({ context, diskMonitor, leadership, leaderTransfer }: Parts): void {
   diskMonitor.ticked();
-  const isUnfit = (): boolean => diskMonitor.isOverdue;
+  const isUnfit = (): boolean => diskMonitor.isBlocking;
   if (leadership.isOwn && isUnfit()) context.spawn(leaderTransfer.resign(isUnfit));
-}
-
-/** A renewal through another member needs a quorum, and waits for all committed entries. */
-function runLeaseClock({ context, diskMonitor, leadership }: Parts): void {
-  const { refusal, isApplyingStuck } = diskMonitor;
-  if (refusal !== undefined || isApplyingStuck || !leadership.isBacked) return;
-  context.state.lessor.clock.allow(context.time.now(), leaseClockRunMs(context.tickMs));
 }
 
 function startAutoCompactor({ context, leadership }: Parts): void {

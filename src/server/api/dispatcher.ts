@@ -53,7 +53,7 @@ export class Dispatcher {
     this.requests.count(method.kind === "stream" ? "stream" : "unary", call.metadata);
     const needsLeader = call.metadata.get("hasleader") === "true";
     if (needsLeader && !member.hasLeader) return call.end(fail("noLeader"));
-    if (method.needsDisk && !this.diskDependent.admit(call)) return;
+    if (method.waitsFor !== undefined && !this.diskDependent.admit(call, method)) return;
     if (needsLeader && method.kind === "stream") this.#needLeader.add(call);
     const prepared = authorizer.prepare(call, method.needs);
     const served = isLearner && method.kind === "unary" ? forLearners(method) : method;

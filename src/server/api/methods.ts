@@ -31,8 +31,8 @@ interface Row<Kind, Handler> {
   /** What the caller needs while authentication is on. */
   readonly needs: Need;
   readonly handler: Handler;
-  /** The call may wait for the disk outside of a proposal or a read, see `DiskDependentCalls`. */
-  readonly needsDisk?: true;
+  /** What the call waits for beyond one proposal or read, see `DiskDependentCalls`. */
+  readonly waitsFor?: "entries" | "page file";
 }
 
 export interface UnaryMethod extends Row<"unary", UnaryHandler> {
@@ -69,9 +69,8 @@ function stream(needs: Need, handler: StreamHandler): StreamMethod {
   return { kind: "stream", needs, handler };
 }
 
-function onDisk<M extends Method>(method: M): M {
-  return { ...method, needsDisk: true };
-}
+const onEntries = <M extends Method>(method: M): M => ({ ...method, waitsFor: "entries" });
+const onPageFile = <M extends Method>(method: M): M => ({ ...method, waitsFor: "page file" });
 
 /** A stream of answers to one request. The texts are those of grpc-go's `stream.go`. */
 function serverStream(needs: Need, handler: WaitingHandler): StreamMethod {
@@ -101,11 +100,11 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/etcdserverpb.KV/Txn": measured("keys", txn),
     "/etcdserverpb.KV/Compact": unary("root", kv.compact),
 
-    "/etcdserverpb.Watch/Watch": onDisk(stream("keys", watch)),
+    "/etcdserverpb.Watch/Watch": onEntries(stream("keys", watch)),
 
     "/etcdserverpb.Lease/LeaseGrant": unary("user", lease.grant),
     "/etcdserverpb.Lease/LeaseRevoke": unary("user", lease.revoke),
-    "/etcdserverpb.Lease/LeaseKeepAlive": onDisk(stream("keys", lease.keepAlive)),
+    "/etcdserverpb.Lease/LeaseKeepAlive": onEntries(stream("keys", lease.keepAlive)),
     "/etcdserverpb.Lease/LeaseTimeToLive": unary("user", lease.timeToLive),
     "/etcdserverpb.Lease/LeaseLeases": unary("user", lease.leases),
 
@@ -120,13 +119,13 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
       learner: () => true,
     },
     "/etcdserverpb.Maintenance/Alarm": unary("user", maintenance.alarm),
-    "/etcdserverpb.Maintenance/Hash": onDisk(unary("root", maintenance.hash)),
+    "/etcdserverpb.Maintenance/Hash": onPageFile(unary("root", maintenance.hash)),
     "/etcdserverpb.Maintenance/HashKV": unary("root", maintenance.hashKv),
     "/etcdserverpb.Maintenance/Snapshot": {
-      ...onDisk(serverStream("root", maintenance.snapshot)),
+      ...onPageFile(serverStream("root", maintenance.snapshot)),
       learner: true,
     },
-    "/etcdserverpb.Maintenance/Defragment": onDisk(unary("root", maintenance.defragment)),
+    "/etcdserverpb.Maintenance/Defragment": onPageFile(unary("root", maintenance.defragment)),
     "/etcdserverpb.Maintenance/MoveLeader": unary("root", maintenance.moveLeader),
     "/etcdserverpb.Maintenance/Downgrade": unary("root", maintenance.downgrade),
 
@@ -148,15 +147,15 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/etcdserverpb.Auth/RoleGrantPermission": unary("root", auth.grantPermission),
     "/etcdserverpb.Auth/RoleRevokePermission": unary("root", auth.revokePermission),
 
-    "/v3lockpb.Lock/Lock": onDisk(waiting("keys", lock.lock)),
-    "/v3lockpb.Lock/Unlock": waiting("keys", lock.unlock),
-    "/v3electionpb.Election/Campaign": onDisk(waiting("keys", election.campaign)),
-    "/v3electionpb.Election/Proclaim": waiting("keys", election.proclaim),
-    "/v3electionpb.Election/Leader": waiting("keys", election.leader),
-    "/v3electionpb.Election/Observe": onDisk(serverStream("keys", election.observe)),
-    "/v3electionpb.Election/Resign": waiting("keys", election.resign),
+    "/v3lockpb.Lock/Lock": onEntries(waiting("keys", lock.lock)),
+    "/v3lockpb.Lock/Unlock": onEntries(waiting("keys", lock.unlock)),
+    "/v3electionpb.Election/Campaign": onEntries(waiting("keys", election.campaign)),
+    "/v3electionpb.Election/Proclaim": onEntries(waiting("keys", election.proclaim)),
+    "/v3electionpb.Election/Leader": onEntries(waiting("keys", election.leader)),
+    "/v3electionpb.Election/Observe": onEntries(serverStream("keys", election.observe)),
+    "/v3electionpb.Election/Resign": onEntries(waiting("keys", election.resign)),
 
-    "/quordpb.Backup/Entries": onDisk(serverStream("root", backup.entries)),
+    "/quordpb.Backup/Entries": onEntries(serverStream("root", backup.entries)),
     "/quordpb.History/Changes": unary("keys", history.changes),
     "/quordpb.History/RevisionAt": unary("user", history.revisionAt),
     "/quordpb.History/Times": unary("user", history.times),

@@ -27,7 +27,14 @@ import {
 import { type Bootstrap, foundByConfig, writeFounders } from "../bootstrap/index.ts";
 import type { Config } from "../config/index.ts";
 import { type Host, NO_NETWORK } from "../process/index.ts";
-import { logQuota, logRequestLimit, logStart, logStore, logSync } from "./log-lines.ts";
+import {
+  logHangsDuring,
+  logQuota,
+  logRequestLimit,
+  logStart,
+  logStore,
+  logSync,
+} from "./log-lines.ts";
 import { type Examined, type ExamineOptions, examine } from "./examine.ts";
 import { newNode, restoreLog } from "./raft-node.ts";
 import { LeaderSnapshots } from "./leader-snapshots.ts";
@@ -69,9 +76,18 @@ const SNAPSHOT_CATCH_UP_BYTES = 16 * 1024 * 1024;
 const TRIM_MS = 30_000;
 
 /** Opens or creates the data directory, and makes the member from it. */
-export async function bootIn(dir: DataDir, options: BootOptions, machine: Host): Promise<Booted> {
-  const io = new WatchedIo(machine.io);
-  const host = { ...machine, io };
+export function bootIn(dir: DataDir, options: BootOptions, machine: Host): Promise<Booted> {
+  const host = { ...machine, io: new WatchedIo(machine.io) };
+  const booting = boot(dir, options, host);
+  void logHangsDuring(booting, host.io, host.time, options.logger);
+  return booting;
+}
+
+async function boot(
+  dir: DataDir,
+  options: BootOptions,
+  host: Host & { readonly io: WatchedIo },
+): Promise<Booted> {
   const { config, logger, onRevision } = options;
   logRequestLimit(logger, config.requestBytesMax);
   const snapshots = snapshotFiles(dir.snap, options, host);
@@ -89,7 +105,7 @@ export async function bootIn(dir: DataDir, options: BootOptions, machine: Host):
   await removeUnfinished(dir, host.io);
   const metrics = new MemberMetrics();
   // A member that has others must stay awake when its disk hangs, to send its clients to them.
-  const mayBlock = (): boolean => state.members.count === 1;
+  const mayBlock = (): boolean => !state.members.hasVoterBesides(ids.memberId);
   const walOptions = { ...walOptionsFor(dir, options, host, metrics), mayBlock };
   const { wal, opened } = await openLog(found, walOptions);
   await settlePageFile(found, snapshots);
@@ -103,7 +119,7 @@ export async function bootIn(dir: DataDir, options: BootOptions, machine: Host):
   if (bootstrap?.isFounder && storage.lastIndex === 0) writeFounders(node, bootstrap);
   const files = new PageFiles(pageFile, (text) => logger.warn(text));
   const ports = portsOf(options, host, {
-    disk: io,
+    disk: host.io,
     log: new DurableLog(wal, snapshots),
     pageFile: files,
     received: new LeaderSnapshots({ parts, host, snapshots, files, onFatal: options.onFatal }),

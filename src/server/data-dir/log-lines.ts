@@ -4,6 +4,8 @@ import type { Db } from "../../storage/bolt/index.ts";
 import type { Store } from "../../storage/mvcc/index.ts";
 import { type Quota, QUOTA_BYTES_ADVISED_MAX } from "../../state/apply/index.ts";
 import { idToHex } from "../../state/cluster/index.ts";
+import type { WatchedIo } from "../../storage/disk/index.ts";
+import type { TimePort } from "../../consensus/member/index.ts";
 
 /** Log lines about a member's start and its disk, with etcd's texts. */
 
@@ -76,4 +78,25 @@ export function logSync(logger: Logger, seconds: number): void {
     took: formatDuration(seconds * 1000),
     "expected-duration": formatDuration(SYNC_MS_EXPECTED),
   });
+}
+
+/** Time between two looks at the file calls of a start. */
+const START_LOOK_MS = 5000;
+
+/** Names each file call that holds up the start. Afterwards the member watches its own disk. */
+export async function logHangsDuring(
+  start: Promise<unknown>,
+  io: Pick<WatchedIo, "oldestCall">,
+  time: Pick<TimePort, "sleep">,
+  logger: Pick<Logger, "error">,
+): Promise<void> {
+  let isOver = false;
+  const end = (): void => void (isOver = true);
+  start.then(end, end);
+  for (let before = io.oldestCall; ; before = io.oldestCall) {
+    await time.sleep(START_LOOK_MS);
+    if (isOver) return;
+    if (before === undefined || before !== io.oldestCall) continue;
+    logger.error("disk is stalled; the start waits", { call: before.doing, path: before.path });
+  }
 }

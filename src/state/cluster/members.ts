@@ -97,9 +97,11 @@ export class Members {
     return ascending([...this.#members.values(), ...this.#expected.values()]);
   }
 
-  /** The length of `list`. */
-  get count(): number {
-    return this.#members.size + this.#expected.size;
+  /** Whether `list` has a voter with another id. */
+  hasVoterBesides(id: bigint): boolean {
+    const isOther = (member: ClusterMember): boolean => member.id !== id && !member.isLearner;
+    for (const member of this.#members.values()) if (isOther(member)) return true;
+    return this.#expected.size > 0 && [...this.#expected.values()].some(isOther);
   }
 
   /** From the replicated member list only. */

@@ -12,6 +12,8 @@ import { until } from "../../lib/until.ts";
 
 const canHang = findProgram("strace") !== undefined && process.getuid?.() === 0;
 const PUT = { key: "aw==", value: "dg==" };
+const LOCK = { name: btoa("l") };
+const LOCKS = { key: btoa("l/"), range_end: btoa("l0"), count_only: true };
 const STALLED = /disk is stalled: write \S+\/member\/wal\/\S+ has not returned/;
 
 const post = (seat: Seat, path: string, body: object): Promise<Response> =>
@@ -35,6 +37,7 @@ describe("the leader's disk hangs under a small write", {
   let sick: Seat;
   let heal: Heal;
   let watch: Response;
+  let waitingLock: Promise<Response>;
   let flags: string[];
 
   test.before(async () => {
@@ -44,6 +47,9 @@ describe("the leader's disk hangs under a small write", {
     const endpoints = [sick, ...others].map(({ endpoint }) => endpoint);
     flags = ["--endpoints", endpoints.join(), "--dial-timeout=60s", "--command-timeout=60s"];
     watch = await post(sick, "watch", { create_request: { key: PUT.key } });
+    await post(sick, "lock/lock", LOCK);
+    waitingLock = post(sick, "lock/lock", LOCK);
+    await until(async () => /"count":"2"/.test(await (await post(sick, "kv/range", LOCKS)).text()));
     heal = await hangDisk(sick.pid);
     await post(others[0]!, "kv/put", PUT);
     await until(async () => (await metric(sick.endpoint, "quord_disk_stalled")) === 1);
@@ -65,6 +71,12 @@ describe("the leader's disk hangs under a small write", {
       assert.match(await answer.text(), /etcdserver: disk is stalled/);
     }
     assert.match(await watch.text(), /etcdserver: disk is stalled/);
+  });
+
+  test("a lock that waited has left its key, so it ends with an open result", async () => {
+    const answer = await waitingLock;
+    assert.equal(answer.status, 503);
+    assert.match(await answer.text(), /etcdserver: request timed out/);
   });
 
   test("the member is alive and not ready, and its pages and its log name the file", async () => {

@@ -43,3 +43,10 @@ test("a leader stops resigning when another leads, or when it is fit again", asy
   await transfer.resign(() => asked.length === 0);
   assert.deepEqual(asked, [3n]);
 });
+
+test("the leader of two voters does not resign, because the other needs its vote", async () => {
+  const { transfer, members, asked } = newWorld({ 2: 9, 4: 9 });
+  members.splice(2, 1);
+  await transfer.resign(() => true);
+  assert.deepEqual(asked, []);
+});

@@ -93,12 +93,12 @@ export class LeaderTransfer {
 
   /**
    * Offers the lead to one voter after the other, for as long as `isUnfit` holds. To be called
-   * again while it does. The leader does not just step down: if nobody can take over, it still
-   * confirms the reads of the others, and the cluster needs no election when its disk returns.
+   * again while it does. The leader of two voters stays: the other cannot be elected without its
+   * vote, and it still confirms that member's reads.
    */
   async resign(isUnfit: () => boolean): Promise<void> {
     const { leadership, time, electionMs } = this.#options;
-    if (this.#isResigning) return;
+    if (this.#isResigning || otherVoters(this.#options).length < 2) return;
     this.#isResigning = true;
     for (const successor of this.#successors()) {
       if (leadership.isOwn && isUnfit()) await this.moveTo(successor, electionMs);

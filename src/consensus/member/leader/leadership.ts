@@ -146,14 +146,15 @@ export class Leadership {
       if (isStopped()) return fail("stopped");
       if (leader === NONE) return fail("noLeader");
       if (leader !== this.leader) continue;
-      const answer = await this.#whileLeaderStays(attempt(leader, until - time.now()));
+      const answer = await this.whileLeaderStays(attempt(leader, until - time.now()));
       if (answer !== undefined) return answer;
       await time.sleep(RETRY_MS);
     }
     return fail("timeout");
   }
 
-  async #whileLeaderStays<T>(attempt: Promise<T>): Promise<T | undefined> {
+  /** Resolves like the attempt, or to undefined as soon as the leader changes or is lost. */
+  async whileLeaderStays<T>(attempt: Promise<T>): Promise<T | undefined> {
     const { promise, resolve } = deferred<undefined>();
     this.#attempts.add(resolve);
     try {

@@ -71,6 +71,7 @@ export function newWorld(
     leadership,
     elections,
     transfer,
+    members,
     lines,
     asked,
     now: () => now,

@@ -95,6 +95,7 @@ function leader() {
     leadership: {
       isOwn: true,
       confirmed: () => {},
+      whileLeaderStays: (attempt: Promise<unknown>) => attempt,
       reach: (attempt: (leader: bigint, ms: number) => Promise<unknown>) => attempt(1n, 1000),
     },
     time: { now: () => 0, soon: setImmediate, sleep: () => new Promise(() => {}) },

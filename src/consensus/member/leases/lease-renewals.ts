@@ -7,11 +7,6 @@ import type { Leadership } from "../leader/leadership.ts";
 import type { NetworkPort, PeerLease, PeerReply, PeerTtls, TimePort } from "../ports.ts";
 import { RenewalBatches } from "./renewal-batches.ts";
 
-/**
- * How long another member that asks waits for the applied index of this one (etcd: `applyTimeout`).
- */
-const APPLY_MS_MAX = 1000;
-
 export interface LeaseRenewalsOptions {
   readonly state: State;
   readonly leaseExpiry: LeaseExpiry;
@@ -120,10 +115,10 @@ export class LeaseRenewals {
     here: () => Promise<T | Failure>,
     isGone?: (value: T) => boolean,
   ): Promise<PeerReply<T>> {
-    const { leadership, time } = this.#options;
-    if (!leadership.isOwn) return { kind: "refused", failure: fail("notPrimaryLessor") };
-    const late = time.sleep(APPLY_MS_MAX).then(() => fail("timeout"));
-    const value = await Promise.race([here(), late]);
+    const { leadership } = this.#options;
+    // etcd gives up after a second. A leader that applies later than that would then never answer.
+    const value = leadership.isOwn ? await leadership.whileLeaderStays(here()) : undefined;
+    if (value === undefined) return { kind: "refused", failure: fail("notPrimaryLessor") };
     if (isFailure(value)) {
       if (value === fail("timeout")) return { kind: "unreached", reason: value.message };
       return { kind: "refused", failure: value };

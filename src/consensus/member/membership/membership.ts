@@ -134,13 +134,17 @@ export class Membership {
       return reply.kind === "refused" && FINAL.has(reply.failure) ? reply.failure : undefined;
     };
     let isAsking = false;
+    let attempts = 0;
     return leadership.reach(async (leader) => {
       // The former leader has not answered, and may have proposed the promotion.
       if (isAsking) return fail("timeoutDueToLeaderFail");
       isAsking = true;
+      attempts++;
       const outcome = await promoteAt(leader);
       isAsking = false;
-      return outcome;
+      // An earlier attempt may have promoted the learner, and lost its answer.
+      const isDoubtful = attempts > 1 && outcome === fail("memberNotLearner");
+      return isDoubtful ? fail("timeoutDueToLeaderFail") : outcome;
     });
   }
 

@@ -7,22 +7,23 @@ import { DiskMonitor, type DiskMonitorOptions } from "./disk-monitor.ts";
 const WAL = "/data/member/wal/0.wal";
 
 /** A member with 10 ticks to an election timeout, and 70 to the timeout of a request. */
-function newMember({ members = 3 } = {}) {
+function newMember({ isAlone = false, pageCommitMs = 0 } = {}) {
   const told: string[] = [];
   const raft = { lastIndex: 0, commit: 0 };
-  const state = { appliedIndex: 0, members: { count: members } };
+  const state = { appliedIndex: 0, members: { hasVoterBesides: () => !isAlone } };
   const disk: { oldestCall?: DiskCall | undefined; write?: number | undefined } = {};
   const monitor = new DiskMonitor({
     disk,
     state,
     node: { status: () => raft },
     oldestWrite: () => disk.write,
+    pageCommitMs: () => pageCommitMs,
     lines: { info: () => {}, error: () => {} },
     text: { duration: (ms: number) => `${ms}ms` },
     tickMs: 100,
     electionMs: 1000,
     requestTimeoutMs: 7000,
-    events: { diskStalled: () => told.push("stalled"), diskRecovered: () => told.push("works") },
+    events: { refusalChanged: (refusal?: object) => told.push(refusal ? "stalled" : "works") },
   } as unknown as DiskMonitorOptions);
   const ticks = (count: number): void => {
     for (let tick = 0; tick < count; tick++) monitor.ticked();
@@ -80,17 +81,34 @@ test("a long series of short calls, as for a new segment, is no stall", () => {
   assert.deepEqual(told, []);
 });
 
-test("a call for which nothing waits may take as long as a request", () => {
+test("a call for which nothing waits is reported after the time of a request, and stops nobody", () => {
   const { monitor, told, disk, ticks } = newMember();
   disk.oldestCall = { doing: "sync", path: "/data/member/snap/db" };
   ticks(70);
-  assert.deepEqual(told, []);
+  assert.equal(monitor.problem, undefined);
   ticks(1);
-  assert.deepEqual([told, monitor.isBlocking], [["stalled"], false]);
+  assert.match(monitor.problem!, /sync \/data\/member\/snap\/db has not returned for 7000ms/);
+  assert.deepEqual([told, monitor.isBlocking], [[], false]);
+});
+
+test("entries may wait for the page file for two election timeouts, and longer if it is slow", () => {
+  for (const [pageCommitMs, allowedTicks] of [
+    [0, 20],
+    [1500, 50],
+    [60_000, 70],
+  ] as const) {
+    const { told, raft, disk, ticks } = newMember({ pageCommitMs });
+    disk.oldestCall = { doing: "sync", path: "/data/member/snap/db" };
+    raft.lastIndex = raft.commit = 1;
+    ticks(allowedTicks);
+    assert.deepEqual(told, []);
+    ticks(1);
+    assert.deepEqual(told, ["stalled"]);
+  }
 });
 
 test("a member alone reports its disk, and refuses nothing", () => {
-  const { monitor, ticks, beginWrite } = newMember({ members: 1 });
+  const { monitor, ticks, beginWrite } = newMember({ isAlone: true });
   beginWrite();
   ticks(71);
   assert.deepEqual([monitor.isStalled, monitor.refusal], [true, undefined]);

@@ -8,6 +8,7 @@ import { CommitLatency } from "./commit-latency.ts";
 const RECOVERY_TIMEOUTS = 2;
 
 export interface DiskMonitorOptions {
+  readonly memberId: bigint;
   readonly disk: DiskPort;
   readonly node: Pick<RawNode, "status">;
   readonly state: Pick<State, "appliedIndex" | "members">;
@@ -18,13 +19,17 @@ export interface DiskMonitorOptions {
   readonly requestTimeoutMs: number;
   /** A number for the oldest write of the log that is not durable; undefined without one. */
   readonly oldestWrite: () => number | undefined;
-  readonly events: { diskStalled(): void; diskRecovered(): void };
+  /** How long the latest commit of the page file took to write. */
+  readonly pageCommitMs: () => number;
+  readonly events: { refusalChanged(refusal: Failure | undefined): void };
 }
 
 type Condition =
   | { readonly kind: "working" }
-  /** The call has taken too long, and is still under way. */
-  | { readonly kind: "overdue"; readonly call: DiskCall }
+  /** The call has taken as long as a request may, but no entry waits for it. */
+  | { readonly kind: "hanging"; readonly call: DiskCall }
+  /** The call has held up entries for too long, and is still under way. */
+  | { readonly kind: "blocking"; readonly call: DiskCall }
   /** The call has ended. A disk that is slow for each call must not count as working in between. */
   | { readonly kind: "recovering"; readonly call: DiskCall; readonly ticksLeft: number };
 
@@ -41,23 +46,23 @@ class Streak {
 }
 
 /**
- * Decides whether the disk of this member is stalled. That is so when one file call is overdue:
- *
- * - It has held up the log or the applying of entries for an election timeout, plus twice the time
- *   in which the cluster commits. So where all disks are slow, none is stalled, and the lead stays.
- * - Or it has taken as long as a request may take, whatever waits for it.
+ * Decides whether the disk of this member is stalled, and whether the member refuses calls for that
+ * reason. It refuses them when a single file call has held up entries for too long. How long that
+ * is grows with the time that the cluster needs to commit, so that a cluster in which all disks are
+ * slow keeps its leader and its clients. A call that hangs while nothing waits is only reported.
  *
  * Time is counted in ticks, so a pause of the whole process does not count against the disk.
  */
 export class DiskMonitor {
   readonly #options: DiskMonitorOptions;
   readonly #electionTicks: number;
+  readonly #requestTicks: number;
   readonly #commits = new CommitLatency();
   readonly #call = new Streak();
   readonly #write = new Streak();
   readonly #applying = new Streak();
   #condition: Condition = { kind: "working" };
-  /** The error for calls of clients while the disk is stalled. A member alone refuses none. */
+  /** The error for calls of clients. There is none if no other voter could take them. */
   refusal: Failure | undefined;
   /** How often the disk has stalled since the start. */
   stalls = 0;
@@ -65,20 +70,16 @@ export class DiskMonitor {
   constructor(options: DiskMonitorOptions) {
     this.#options = options;
     this.#electionTicks = Math.floor(options.electionMs / options.tickMs);
+    this.#requestTicks = Math.floor(options.requestTimeoutMs / options.tickMs);
   }
 
   get isStalled(): boolean {
     return this.#condition.kind !== "working";
   }
 
-  /** Whether a file call is overdue at this moment. */
-  get isOverdue(): boolean {
-    return this.#condition.kind === "overdue";
-  }
-
-  /** Whether a file call is overdue, and entries wait for it. More of them would only pile up. */
+  /** Whether entries wait for an overdue call at this moment. More of them would only pile up. */
   get isBlocking(): boolean {
-    return this.isOverdue && this.#waitingTicks > 1;
+    return this.#condition.kind === "blocking";
   }
 
   /** Whether committed entries have waited to be applied since the tick before. */
@@ -86,22 +87,20 @@ export class DiskMonitor {
     return this.#applying.ticks > 1;
   }
 
-  /** For how long the oldest file call has been under way, to within a tick. */
+  /** For how long the same file call has been the oldest under way, to within a tick. */
   get oldestCallMs(): number {
     return Math.max(0, this.#call.ticks - 1) * this.#options.tickMs;
   }
 
   /** A sentence for operators that names the file, while the disk is stalled. */
   get problem(): string | undefined {
-    if (this.#condition.kind === "working") return undefined;
-    const { doing, path } = this.#condition.call;
-    const took = this.#options.text.duration(this.oldestCallMs);
-    const how = this.isOverdue ? `has not returned for ${took}` : "has returned only a moment ago";
-    return `${fail("diskStalled").message}: ${doing} ${path} ${how}`;
-  }
-
-  get #waitingTicks(): number {
-    return Math.max(this.#write.ticks, this.#applying.ticks);
+    const condition = this.#condition;
+    if (condition.kind === "working") return undefined;
+    const how =
+      condition.kind === "recovering"
+        ? "has returned only a moment ago"
+        : `has not returned for ${this.#options.text.duration(this.oldestCallMs)}`;
+    return `${fail("diskStalled").message}: ${condition.call.doing} ${condition.call.path} ${how}`;
   }
 
   /** To be called with each tick of raft's clock. */
@@ -113,41 +112,53 @@ export class DiskMonitor {
     this.#call.ticked(call);
     this.#write.ticked(oldestWrite());
     this.#applying.ticked(status.commit > state.appliedIndex ? state.appliedIndex : undefined);
-    const before = this.#condition;
-    const after = this.#next(before, call);
-    this.#condition = after;
-    const isRefusing = after.kind !== "working" && state.members.count > 1;
-    this.refusal = isRefusing ? fail("diskStalled") : undefined;
-    if (before.kind === "working" && after.kind !== "working") this.#stalled(after.call);
-    if (before.kind !== "working" && after.kind === "working") this.#recovered(before.call);
+    this.#enter(this.#next(this.#condition, call));
   }
 
   #next(before: Condition, call: DiskCall | undefined): Condition {
-    if (before.kind === "overdue" && before.call === call) return before;
-    if (call !== undefined && this.#hasTakenTooLong()) return { kind: "overdue", call };
-    if (before.kind === "working") return before;
-    const ticksLeft =
-      before.kind === "overdue" ? RECOVERY_TIMEOUTS * this.#electionTicks : before.ticksLeft - 1;
-    if (ticksLeft === 0) return { kind: "working" };
-    return { kind: "recovering", call: before.call, ticksLeft };
+    if (before.kind === "blocking") {
+      if (before.call === call) return before;
+      const ticksLeft = RECOVERY_TIMEOUTS * this.#electionTicks;
+      return { kind: "recovering", call: before.call, ticksLeft };
+    }
+    if (call !== undefined && this.#holdsUpEntries()) return { kind: "blocking", call };
+    if (before.kind === "recovering" && before.ticksLeft > 1) {
+      return { ...before, ticksLeft: before.ticksLeft - 1 };
+    }
+    const isHanging = call !== undefined && this.#call.ticks > this.#requestTicks;
+    return isHanging ? { kind: "hanging", call } : { kind: "working" };
   }
 
-  #hasTakenTooLong(): boolean {
-    if (this.oldestCallMs >= this.#options.requestTimeoutMs) return true;
-    const allowedTicks = this.#electionTicks + 2 * this.#commits.ticks;
-    return Math.min(this.#call.ticks, this.#waitingTicks) > allowedTicks;
+  /**
+   * The commits of the cluster tell how fast the logs of the others are. Nothing tells that of
+   * their page files, so a wait for the page file may last longer, by how slow it has been itself.
+   */
+  #holdsUpEntries(): boolean {
+    const { pageCommitMs, tickMs } = this.#options;
+    const forLog = this.#electionTicks + 2 * this.#commits.ticks;
+    const forPages = forLog + this.#electionTicks + (2 * pageCommitMs()) / tickMs;
+    const exceeds = (waiting: Streak, allowedTicks: number): boolean =>
+      Math.min(this.#call.ticks, waiting.ticks) > Math.min(allowedTicks, this.#requestTicks);
+    return exceeds(this.#write, forLog) || exceeds(this.#applying, forPages);
   }
 
-  #stalled({ doing, path }: DiskCall): void {
-    const { lines, text, events } = this.#options;
-    this.stalls++;
-    const waited = text.duration(this.oldestCallMs);
-    lines.error("disk is stalled; a file call has not returned", { call: doing, path, waited });
-    events.diskStalled();
-  }
-
-  #recovered({ path }: DiskCall): void {
-    this.#options.lines.info("disk works again", { path });
-    this.#options.events.diskRecovered();
+  #enter(after: Condition): void {
+    const { state, memberId, lines, text, events } = this.#options;
+    const before = this.#condition;
+    this.#condition = after;
+    if (before.kind === "working" && after.kind !== "working") {
+      this.stalls++;
+      const { doing: call, path } = after.call;
+      const waited = text.duration(this.oldestCallMs);
+      lines.error("disk is stalled; a file call has not returned", { call, path, waited });
+    } else if (before.kind !== "working" && after.kind === "working") {
+      lines.info("disk works again", { path: before.call.path });
+    }
+    const isUnfit = after.kind === "blocking" || after.kind === "recovering";
+    const refuses = isUnfit && state.members.hasVoterBesides(memberId);
+    const refusal = refuses ? fail("diskStalled") : undefined;
+    if (refusal === this.refusal) return;
+    this.refusal = refusal;
+    events.refusalChanged(refusal);
   }
 }

@@ -53,6 +53,8 @@ export class PageCommitter {
   #due = false;
   /** Whether the file is still much longer than the database. Each commit cuts a part off. */
   isCutDue = false;
+  /** How long the latest commit took to write. */
+  latestWriteMs = 0;
   /** What the page file on the disk contains. */
   #durable: Position;
 
@@ -172,7 +174,8 @@ export class PageCommitter {
     const { pageFile, time } = this.#options;
     const begun = time.now();
     await pageFile.write(commit);
-    this.#measure(made, time.now() - begun);
+    this.latestWriteMs = time.now() - begun;
+    this.#measure(made, this.latestWriteMs);
     this.#db.committed(commit.txid);
     this.#durable = position;
     await this.#cut();

@@ -42,7 +42,7 @@ export interface ReceivedSnapshotsOptions {
   readonly pages: Pick<PageCommitter, "flush" | "restart">;
   readonly compactor: Pick<Compactor, "restart">;
   readonly logSnapshotter: Pick<LogSnapshotter, "restart" | "settled" | "snapshotIndex">;
-  readonly diskMonitor: Pick<DiskMonitor, "refusal">;
+  readonly diskMonitor: Pick<DiskMonitor, "isStalled">;
   readonly applier: Pick<Applier, "alone">;
   readonly isStopped: () => boolean;
   readonly node: Pick<RawNode, "restoringIndex" | "step">;
@@ -82,7 +82,7 @@ export class ReceivedSnapshots {
   receive(message: Message): SnapshotSink | Failure {
     const { isStopped, received, time, diskMonitor } = this.#options;
     if (isStopped()) return fail("stopped");
-    if (diskMonitor.refusal !== undefined) return diskMonitor.refusal;
+    if (diskMonitor.isStalled) return fail("diskStalled");
     if (this.#isSettling || this.#accepted !== undefined) return fail("tooManyRequests");
     const begun = time.now();
     const arrival: Arrival = new Arrival(received.create(), {

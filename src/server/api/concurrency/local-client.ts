@@ -37,7 +37,6 @@ export class Refused extends Error {
 const KEPT: ReadonlySet<Failure> = new Set([
   fail("contextDeadlineExceeded"),
   fail("contextCanceled"),
-  fail("diskStalled"),
 ]);
 
 /**
@@ -45,6 +44,12 @@ const KEPT: ReadonlySet<Failure> = new Set([
  */
 export function refused(message: string): Refused {
   return new Refused({ code: CODE.unknown, message });
+}
+
+function refusalFor(failure: Failure): Refused {
+  // An earlier request of the same call may have stored a key, so the result of the call is open.
+  if (failure === fail("diskStalled")) return new Refused(fail("timeout"));
+  return KEPT.has(failure) ? new Refused(failure) : refused(failure.message);
 }
 
 /**
@@ -176,8 +181,7 @@ export class LocalClient {
       isOpen: true,
       whenRoom: (work) => work(),
       reply: (reply) => resolve(copyBytes(whole(reply))),
-      fail: (failure) =>
-        reject(KEPT.has(failure) ? new Refused(failure) : refused(failure.message)),
+      fail: (failure) => reject(refusalFor(failure)),
       settle: (applied) => settle(call, applied),
     };
     handler(this.#context, encodeMessage(request, message), call);

@@ -2,8 +2,9 @@ import type { Slices } from "../../../common/base/index.ts";
 import type { ServerCall } from "../../../wire/grpc/index.ts";
 import { CODE, type Failure, fail } from "../../../wire/proto/index.ts";
 import type { Member } from "../../../consensus/member/index.ts";
+import type { Method } from "../methods.ts";
 
-/** Calls that are ended in one slice. */
+/** Calls that are looked at in one slice. */
 const CALLS_PER_SLICE = 100;
 
 /**
@@ -14,38 +15,48 @@ const CALLS_PER_SLICE = 100;
 export class DiskDependentCalls {
   readonly #member: Member;
   /** Calls that have ended stay until `prune`. */
-  readonly #calls = new Set<ServerCall>();
+  readonly #calls = new Map<ServerCall, Method>();
+  #isEnding = false;
 
   constructor(member: Member) {
     this.#member = member;
   }
 
   /** Returns false if the call was refused. */
-  admit(call: ServerCall): boolean {
-    const { refusal } = this.#member.disk;
-    if (refusal === undefined) this.#calls.add(call);
-    else call.end(refusal);
-    return refusal === undefined;
+  admit(call: ServerCall, method: Method): boolean {
+    const isStuck = this.#isStuck(method);
+    if (isStuck) call.end(fail("diskStalled"));
+    else this.#calls.set(call, method);
+    return !isStuck;
   }
 
   /** To be called several times in an election timeout. */
   endIfStalled(): void {
-    const { refusal } = this.#member.disk;
-    if (refusal === undefined || this.#calls.size === 0) return;
-    const calls = [...this.#calls];
-    this.#calls.clear();
-    this.#member.runSoon(() => endAll(calls, refusal));
+    if (!this.#member.disk.isStalled || this.#isEnding) return;
+    this.#isEnding = true;
+    this.#member.runSoon(() => this.#endStuck());
   }
 
   prune(): void {
-    for (const call of this.#calls) if (!call.isOpen) this.#calls.delete(call);
+    for (const call of this.#calls.keys()) if (!call.isOpen) this.#calls.delete(call);
   }
-}
 
-function* endAll(calls: readonly ServerCall[], failure: Failure): Slices<void> {
-  for (const [i, call] of calls.entries()) {
-    call.end(failure);
-    if (i % CALLS_PER_SLICE === 0) yield;
+  #isStuck({ waitsFor }: Method): boolean {
+    const { isStalled, refusal } = this.#member.disk;
+    return waitsFor === "page file" ? isStalled : refusal !== undefined;
+  }
+
+  *#endStuck(): Slices<void> {
+    let count = 0;
+    for (const [call, method] of this.#calls) {
+      if (this.#isStuck(method)) {
+        this.#calls.delete(call);
+        // A lock or a campaign has stored a key that this member cannot delete now.
+        call.end(fail(method.kind === "waiting" ? "timeout" : "diskStalled"));
+      }
+      if (++count % CALLS_PER_SLICE === 0) yield;
+    }
+    this.#isEnding = false;
   }
 }
 

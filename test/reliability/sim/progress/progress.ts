@@ -113,7 +113,7 @@ export class Progress {
       const member = machine.life?.member;
       const was = before;
       before = undefined;
-      if (member?.disk.isOverdue !== true) return;
+      if (member?.disk.refusal === undefined) return;
       const { softState, lastIndex } = member.raftStatus();
       const now = {
         leads: softState.role === "leader",
