@@ -100,7 +100,8 @@ export class Trials {
     const lastsMs = () => performance.now() - faultAt;
     while (!callers.areServedSince(inForceAt) && lastsMs() < plan.faultMsMax) await sleep(20);
     const isServed = callers.areServedSince(inForceAt);
-    if (victim.isRunning) await sleep(Math.max(0, plan.faultMsMin - lastsMs()));
+    const isEnded = plan.fault === "kill" || plan.fault === "stop";
+    if (!isEnded) await sleep(Math.max(0, plan.faultMsMin - lastsMs()));
     await heal();
     await this.cluster.serving();
     await sleep(CALM_MS);
@@ -112,9 +113,11 @@ export class Trials {
   async #begin(fault: Fault, victim: Seat): Promise<Heal> {
     switch (fault) {
       case "kill":
-      case "stop":
-        await victim[fault]();
-        return async () => victim.start(victim.program);
+      case "stop": {
+        // A member with open watches takes seconds to end, and callers must not rush for so long.
+        const ended = victim[fault]();
+        return () => ended.then(() => victim.start(victim.program));
+      }
       case "pause":
         victim.pause();
         return async () => victim.resume();
