@@ -191,9 +191,12 @@ async function main(): Promise<string[]> {
   say(`seed ${seed}`);
   const problems: string[] = [];
   for (const name of names) {
+    const told = problems.length;
     const [strain, fault] = [STRAINS[name], name as Fault];
     if (strain !== undefined) problems.push(...(await endure(strain, only ?? "quord")));
     else if (trialsOf(fault) > 0) problems.push(...(await series(fault, programs)));
+    // A run that is cut short has still told what it found.
+    for (const problem of problems.slice(told)) say(`    problem: ${problem.slice(0, 300)}`);
   }
   return problems;
 }
