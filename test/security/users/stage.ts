@@ -18,8 +18,9 @@ export function pathOf(method: string): string {
   return [...METHODS.keys()].find((path) => new RegExp(`[./]${method}$`).test(path))!;
 }
 
-/** Methods without a route of the gateway take a range, or are sent an empty message. */
+/** Other methods without a route of the gateway take a range, or are sent an empty message. */
 function encode(path: string, request: object): Uint8Array {
+  if (path.includes("ServerReflection")) return encodeMessage(api.ServerReflectionRequest, request);
   const route = [...ROUTES.values()].find(({ method }) => method === path);
   return encodeMessage((route?.request ?? api.RangeRequest) as Schema<object>, request);
 }
