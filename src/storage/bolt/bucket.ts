@@ -33,7 +33,10 @@ export class Bucket {
 
   constructor(pager: Pager, name: Uint8Array, value: Uint8Array) {
     this.name = name;
-    this.tree = new Tree(pager, bucketRoot(name, copyBytes(value)));
+    const root = bucketRoot(name, copyBytes(value));
+    // An inline page has the number 0. A change would free the page that a damaged number names.
+    if (typeof root !== "number") root.fill(0, 0, 8);
+    this.tree = new Tree(pager, root);
     this.#sequence = copyBytes(value.subarray(SEQUENCE_AT, BUCKET_HEADER_BYTES));
   }
 

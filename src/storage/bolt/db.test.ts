@@ -374,6 +374,30 @@ test("a bucket is stored inline up to a quarter of a page", () => {
   }
 });
 
+test("a damaged number in the page of an inline bucket frees no page", () => {
+  const file = new MemoryFile(PAGE_BYTES);
+  const first = file.open();
+  first.bucket("key").put(keyOf(1), valueOf(1, 500));
+  first.bucket("meta").put(keyOf(1), keyOf(1));
+  const commit = finish(file, first.commit())!;
+  const pageWith = (text: string | Uint8Array) =>
+    commit.pages.find(({ bytes }) => Buffer.from(bytes).includes(text as string))!;
+  const { bytes: buckets } = pageWith("meta");
+  // The inline page follows the name and the header of its bucket, and begins with its number.
+  buckets[Buffer.from(buckets).indexOf("meta") + 4 + 16] = pageWith(valueOf(1, 500)).page;
+  file.write(commit);
+  const db = file.open();
+  finish(file, db.recoverFreePages());
+  for (let i = 0; i < 4; i++) {
+    db.bucket("meta").put(keyOf(1), keyOf(i));
+    db.bucket("lease").put(keyOf(i), valueOf(i, 600));
+    const next = finish(file, db.commit())!;
+    file.write(next);
+    db.committed(next.txid);
+  }
+  assert.deepEqual(Buffer.from(file.open().bucket("key").get(keyOf(1))!), valueOf(1, 500));
+});
+
 test("a leaf that is cut in its middle takes later keys at its end", () => {
   const db = new MemoryFile().open();
   const bucket = db.bucket("key");
