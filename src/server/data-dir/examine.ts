@@ -23,7 +23,14 @@ import type { Host } from "../process/index.ts";
 import { readingPages } from "./damage.ts";
 import { auditDirectory, correctMembers } from "./older-release.ts";
 import { openPageFile } from "./page-file.ts";
-import { BootError, missingData, refuseGap, refuseMember, refuseVersions } from "./refusals.ts";
+import {
+  BootError,
+  missingData,
+  refuseGap,
+  refuseLostMember,
+  refuseMember,
+  refuseVersions,
+} from "./refusals.ts";
 import { openState, type StateParts } from "./state.ts";
 
 type Ids = Bootstrap["ids"];
@@ -116,7 +123,9 @@ async function readState(
   const files = log && { io: host.io, walDir: dir.wal, log, snapshots };
   const audit = files && (await auditDirectory(state, files, config));
   if (audit !== undefined) await correctMembers(audit, { state, pageFile, logger });
-  refuseMember(ids.memberId, state.members.roster(), config);
+  const roster = state.members.roster();
+  refuseMember(ids.memberId, roster, config);
+  if (log !== undefined) refuseLostMember(roster, log, pageFile.path, config);
   if (audit !== undefined && isBelow(state.members.version, MIN_PEER_VERSION)) {
     const others = audit.latest.members.filter(({ id }) => id !== ids.memberId);
     if (!config.forceNewCluster) await checkPeers?.(others);

@@ -19,7 +19,13 @@ import type { Config } from "../config/index.ts";
 import { machine } from "../process/index.ts";
 import { namingDamage, readingPages } from "./damage.ts";
 import { auditDirectory } from "./older-release.ts";
-import { BootError, refuseGap, refuseMember, refuseVersions } from "./refusals.ts";
+import {
+  BootError,
+  refuseGap,
+  refuseLostMember,
+  refuseMember,
+  refuseVersions,
+} from "./refusals.ts";
 import { newState } from "./state.ts";
 
 /** The findings about a data directory. Fields that could not be read are 0 or empty. */
@@ -90,7 +96,9 @@ async function inspect(
     refuseVersions(state, config);
     if (!isGrowing) refuseGap(state, log, path);
     const audit = await auditDirectory(state, { io, walDir: dir.wal, log, snapshots }, config);
-    refuseMember(memberId, audit?.correction.roster ?? stored, config);
+    const roster = audit?.correction.roster ?? stored;
+    refuseMember(memberId, roster, config);
+    if (!isGrowing) refuseLostMember(roster, log, path, config);
     return audit ? { ...found, members: audit.latest.members, corrections: audit.faults } : found;
   } catch (error) {
     return { ...found, refusals: [systemErrorText(namingDamage(error, dir) as Error)] };

@@ -163,6 +163,16 @@ const REFUSALS: readonly Refusal[] = [
     says: /^a learner cannot become the only member/,
   },
   {
+    what: "a member under a damaged id",
+    prepare: inPages(put("members", "6183134728c20dcc", `{"id":${BigInt(`0x${MEMBER}`)}}`)),
+    says: /snap\/db is damaged: member 6183134728c20dcd is stored under the id 6183134728c20dcc/,
+  },
+  {
+    what: "a page file that has lost its own member",
+    prepare: inPages((db) => db.bucket("members").delete(Buffer.from(MEMBER))),
+    says: /snap\/db is damaged: it lacks member 6183134728c20dcd.*member replace/,
+  },
+  {
     what: "a page file ahead of the log",
     prepare: inPages(holdUpTo(161)),
     says: /is ahead of the log: it holds entry 161, the log ends at 160/,

@@ -1,6 +1,7 @@
 import type { WalContent } from "../../storage/disk/index.ts";
 import type { State } from "../../state/apply/index.ts";
 import {
+  idToHex,
   refusalOfClusterVersion,
   refusalOfHold,
   type Roster,
@@ -43,6 +44,22 @@ export function refuseMember(id: bigint, { members, removedIds }: Roster, config
   if (config.forceNewCluster && members.some((member) => member.id === id && member.isLearner)) {
     throw new BootError("a learner cannot become the only member of its cluster: it has no vote");
   }
+}
+
+/**
+ * Refuses a page file that has lost its own member, which could then never lead. The log shows the
+ * loss, because it has checksums. `--force-new-cluster` adds the member again. Throws BootError.
+ */
+export function refuseLostMember(
+  { members, removedIds }: Roster,
+  { metadata: { nodeId }, snapshot: { confState } }: WalContent,
+  path: string,
+  { forceNewCluster }: Config,
+): void {
+  if (forceNewCluster || !confState.voters.includes(nodeId)) return;
+  if (members.some(({ id }) => id === nodeId) || removedIds.includes(nodeId)) return;
+  const lack = `it lacks member ${idToHex(nodeId)}, which the log names as a voter`;
+  throw new BootError(`${path} is damaged: ${lack}. ${WAY_OUT}`);
 }
 
 /** The log continues a snapshot, and the page file ends before that. */

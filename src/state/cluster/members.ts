@@ -56,7 +56,12 @@ export class Members {
     for (let found = members.first(); found; found = members.next()) {
       // Releases before 3.7 store the id only in the key.
       const id = idFromHex(bytesToText(members.key));
-      this.#members.set(id, { ...memberFromJson(bytesToText(members.value)), id });
+      const member = memberFromJson(bytesToText(members.value));
+      // With a damaged id, raft would wait for a voter that does not exist.
+      if (member.id !== 0n && member.id !== id) {
+        throw new SyntaxError(`member ${idToHex(member.id)} is stored under the id ${idToHex(id)}`);
+      }
+      this.#members.set(id, { ...member, id });
     }
     const removed = buckets.removed.cursor();
     for (let found = removed.first(); found; found = removed.next()) {
