@@ -140,12 +140,6 @@ export class Peer {
     this.#probers[0]?.announce();
   }
 
-  /** Ends the open streams in both directions. New ones have to be admitted again. */
-  disconnect(): void {
-    for (const kind of KINDS) this.#drop(kind, "reset");
-    for (const reader of this.#readers) reader.disconnect();
-  }
-
   stop(): void {
     const id = { "remote-peer-id": hex(this.#remote.id) };
     this.#local.lines.info("stopping remote peer", id);
@@ -205,8 +199,17 @@ export class Peer {
     }
   }
 
+  /**
+   * The peer has refused a probe, so its open streams end in both directions. A request that this
+   * member refuses ends none: it may come from another process with the peer's id.
+   */
+  #disconnect(): void {
+    for (const kind of KINDS) this.#drop(kind, "reset");
+    for (const reader of this.#readers) reader.disconnect();
+  }
+
   #probe(): void {
-    const peer = { id: this.#remote.id, urls: this.urls };
+    const peer = { id: this.#remote.id, urls: this.urls, onRefusal: () => this.#disconnect() };
     this.#probers = [
       new Prober(
         this.#local,

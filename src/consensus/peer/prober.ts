@@ -17,6 +17,13 @@ const PROBE_BYTES_MAX = 4096;
 /** The two kinds of connection to a peer, as etcd's log names them. */
 export type RoundTripper = "ROUND_TRIPPER_RAFT_MESSAGE" | "ROUND_TRIPPER_SNAPSHOT";
 
+interface Probed {
+  readonly id: bigint;
+  readonly urls: readonly string[];
+  /** Called when the peer's guard has refused a probe. */
+  readonly onRefusal?: () => void;
+}
+
 /**
  * Asks a peer for its time at intervals, to measure the round trip and the difference of the
  * clocks.
@@ -25,6 +32,7 @@ export class Prober {
   readonly #local: Local;
   readonly #id: bigint;
   readonly #urls: readonly string[];
+  readonly #onRefusal: Probed["onRefusal"];
   readonly #name: RoundTripper;
   readonly #agent: (() => Agent) | undefined;
   readonly #stop = new AbortController();
@@ -37,15 +45,11 @@ export class Prober {
   #isHealthy = false;
   #error: string | undefined;
 
-  constructor(
-    local: Local,
-    peer: { readonly id: bigint; readonly urls: readonly string[] },
-    name: RoundTripper,
-    agent?: () => Agent,
-  ) {
+  constructor(local: Local, peer: Probed, name: RoundTripper, agent?: () => Agent) {
     this.#local = local;
     this.#id = peer.id;
     this.#urls = peer.urls;
+    this.#onRefusal = peer.onRefusal;
     this.#name = name;
     this.#agent = agent;
     this.#timer = every(INTERVAL_MS, () => void this.#probe()).unref();
@@ -92,6 +96,10 @@ export class Prober {
       bytesMax: PROBE_BYTES_MAX,
       signal: this.#stop.signal,
     });
+    if (status === 412) {
+      this.#onRefusal?.();
+      throw new Error(bytesToText(body).trim());
+    }
     if (status !== 200) {
       throw new Error(`got unexpected HTTP status code ${status} ${statusText} from ${url}`);
     }

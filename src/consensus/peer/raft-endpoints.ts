@@ -51,7 +51,7 @@ function refusalOfSender(transport: Transport, request: IncomingMessage): string
   const directories = field("x-quord-directories");
   const isOurs = field("x-etcd-cluster-id") === hex(transport.local.clusterId);
   if (!isOurs || from === undefined || directories === undefined) return undefined;
-  return transport.judge(from, directories);
+  return transport.local.guard?.refusalOf(from, directories, { isPeer: transport.isPeer(from) });
 }
 
 /**

@@ -72,7 +72,7 @@ export class StreamReader {
 
   /** Ends the stream if it is open. The reader then asks for a new one. */
   disconnect(): void {
-    this.#stream?.endIfOpen("the peer was refused");
+    this.#stream?.endIfOpen("the peer has refused this member");
   }
 
   async #run(): Promise<void> {

@@ -7,7 +7,7 @@ import { until } from "../../../test/lib/until.ts";
 import { type Failure, fail, MESSAGE_TYPE, type Message } from "../../wire/proto/index.ts";
 import type { SnapshotSink } from "../member/index.ts";
 import { BATCH_BYTES_MAX, BATCH_PATH } from "./lease-batch.ts";
-import type { TransportOptions } from "./local.ts";
+import type { Guard, TransportOptions } from "./local.ts";
 import { createPeerServer } from "./server.ts";
 import { STREAM_BYTES_MAX } from "./stream-writer.ts";
 import { FakeInbox, KeptLines, messageOf, transportOptions } from "./testkit.ts";
@@ -220,25 +220,40 @@ test("members of another cluster hear nothing of each other", async () => {
   assert.equal(a.transport.activeSince(b.id), undefined);
 });
 
-test("a peer that the guard refuses loses its open streams, and gets no message through", async () => {
-  const guardOf = () => ({
-    text: "good",
-    refusalOf(_id: bigint, text: string): string | undefined {
-      return text === this.text ? undefined : "no";
-    },
-  });
-  const guard = guardOf();
-  const [a, b] = [
-    await start(0xan, CLUSTER, { guard }),
-    await start(0xbn, CLUSTER, { guard: guardOf() }),
-  ];
+/** Admits those that send its own text. */
+const guardOf = (own = "good") => ({
+  text: own,
+  refusalOf(_id: bigint, text: string): string | undefined {
+    return text === this.text ? undefined : "no";
+  },
+});
+
+async function guardedPair(guard: Guard): Promise<[Node, Node]> {
+  const a = await start(0xan, CLUSTER, { guard });
+  const b = await start(0xbn, CLUSTER, { guard: guardOf() });
   a.transport.setPeer(b.id, [b.url]);
   b.transport.setPeer(a.id, [a.url]);
   await linked(a, b);
+  return [a, b];
+}
+
+test("a refused process with the id of a peer leaves the streams of that peer open", async () => {
+  const [a, b] = await guardedPair(guardOf());
+  const since = a.transport.activeSince(b.id);
+  const stray = await start(b.id, CLUSTER, { guard: guardOf("bad") });
+  stray.transport.setPeer(a.id, [a.url]);
+  stray.transport.send([app(stray, a, 1)]);
+  await stray.inbox.until(() => stray.inbox.unreachable.length > 0);
+  assert.deepEqual([a.transport.activeSince(b.id), a.inbox.unreachable], [since, []]);
+});
+
+test("a peer that the guard refuses loses its open streams, and gets no message through", async () => {
+  const guard = guardOf();
+  const [a, b] = await guardedPair(guard);
   guard.text = "bad";
   a.transport.announce();
   await until(() => (a.transport.activeSince(b.id) ?? b.transport.activeSince(a.id)) === undefined);
-  await until(() => a.lines.kept.filter((line) => /^lost TCP.*-writer-/.test(line)).length === 2);
+  await until(() => a.lines.kept.filter((line) => /^closed TCP.*-writer-/.test(line)).length === 2);
   const before = a.inbox.unreachable.length;
   a.transport.send([app(a, b, 1)]);
   await a.inbox.until(() => a.inbox.unreachable.length > before);

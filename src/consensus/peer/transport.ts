@@ -123,14 +123,6 @@ export class Transport implements NetworkPort {
     return this.#peers.has(id);
   }
 
-  /** Returns why the guard refuses a member that has sent this text, and ends its streams then. */
-  judge(id: bigint, directories: string): string | undefined {
-    const peer = this.#peers.get(id);
-    const refusal = this.local.guard?.refusalOf(id, directories, { isPeer: peer !== undefined });
-    if (refusal !== undefined) peer?.disconnect();
-    return refusal;
-  }
-
   /** Sends the guard's text to all peers now. Those that miss it get it with the next probe. */
   announce(): void {
     for (const peer of this.#peers.values()) peer.announce();
