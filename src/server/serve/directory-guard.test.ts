@@ -32,6 +32,15 @@ test("a directory keeps its id from its first start on, and a new log gets a new
   assert.notEqual((await start(dir, 1)).text, text);
 });
 
+test("a new log does not inherit the id of a deleted one, even if its first start crashes", async () => {
+  const dir = freshDir();
+  const { text } = await start(dir, 1);
+  rmSync(join(dir, SEGMENT));
+  await new DirectoryGuard(new KeptLines()).read(dir);
+  writeFileSync(join(dir, SEGMENT), "");
+  assert.notEqual((await start(dir, 1)).text, text);
+});
+
 test("only a listed member that has served is remembered", async () => {
   const dir = freshDir();
   const guard = await start(dir, 2);

@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { readFile } from "node:fs/promises";
+import { readFile, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { systemErrorText, textToBytes } from "../../common/base/index.ts";
 import { nodeFileIo, renameFile, walExists, writeNewFile } from "../../storage/disk/index.ts";
@@ -47,11 +47,11 @@ export class DirectoryGuard implements Guard {
     this.#refusal.promise.catch(() => {});
   }
 
-  /** Reads the file. Call this before the log is created: a file without a log is left over. */
+  /** Reads the file. Call this before the log is created: a file without a log is deleted. */
   async read(walDir: string): Promise<void> {
     this.#walDir = walDir;
     try {
-      if (!(await walExists(nodeFileIo, walDir))) return;
+      if (!(await walExists(nodeFileIo, walDir))) return await unlink(join(walDir, FILE));
       this.#stored = directoriesFromText(await readFile(join(walDir, FILE), "utf8"));
       if (this.#stored === undefined) throw new Error("it is damaged, or of a later version");
     } catch (error) {
