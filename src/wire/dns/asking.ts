@@ -30,6 +30,9 @@ export interface Answer {
  */
 export type Reply = readonly Answer[] | "truncated" | "failed";
 
+/** The answers for a name that does not exist, and so has no records of another type either. */
+export const NO_SUCH_NAME: readonly Answer[] = [];
+
 /** Whether DNS can be asked for a name. */
 export function isName(text: string): boolean {
   const name = text.replace(/\.$/, "");
@@ -67,7 +70,7 @@ export function decodeReply(message: Uint8Array, query: Uint8Array): Reply | und
   if (repeated?.type !== asked.type || `${repeated.labels}` !== `${asked.labels}`) return undefined;
   if (hasFailed) return "failed";
   if ((flags & FLAG.truncated) !== 0) return "truncated";
-  if (code === CODE.NXDOMAIN) return [];
+  if (code === CODE.NXDOMAIN) return NO_SUCH_NAME;
   // This server neither knows the zone nor asks others, so its empty response means nothing.
   const isLame = (flags & (FLAG.authoritative | FLAG.recursionAvailable)) === 0;
   if (isLame && u16At(message, 6) === 0) return "failed";

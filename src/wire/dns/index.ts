@@ -4,7 +4,14 @@
  * them as fit into an answer. `asking.ts` is the side of a client. The room uses no sockets, and
  * knows no zone.
  */
-export { type Answer, decodeReply, encodeQuery, isName, type Reply } from "./asking.ts";
+export {
+  type Answer,
+  decodeReply,
+  encodeQuery,
+  isName,
+  NO_SUCH_NAME,
+  type Reply,
+} from "./asking.ts";
 export { CLASS, CODE, type CodeName, type Octets, TYPE, UDP_BYTES_MAX } from "./message.ts";
 export { decodeQuery, type Query, type Question } from "./query.ts";
 export {

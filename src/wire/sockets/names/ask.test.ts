@@ -8,16 +8,17 @@ import { freePort } from "../../../../test/lib/processes.ts";
 import { askDns } from "./ask.ts";
 import { readResolvConf } from "./resolv-conf.ts";
 
-const [ANSWER, TRUNCATED, SERVFAIL] = [0x0080, 0x0200, 2];
+const [ANSWER, TRUNCATED, SERVFAIL, NXDOMAIN] = [0x0080, 0x0200, 2, 3];
 
 /** The changes that make a query its response; undefined for silence. */
-type Respond = (type: string, transport: "udp" | "tcp") => Packet | undefined;
+type Respond = (type: string, transport: "udp" | "tcp", name: string) => Packet | undefined;
 
 async function serve(t: TestContext, respond: Respond): Promise<{ host: string; port: number }> {
   // `freePort` holds this port for UDP on 127.0.0.1.
   const place = { host: "127.0.0.53", port: await freePort() };
   const to = (query: Packet, transport: "udp" | "tcp"): Packet | undefined => {
-    const changes = respond(query.questions![0]!.type, transport);
+    const { type, name } = query.questions![0]!;
+    const changes = respond(type, transport, name);
     return changes && { ...query, type: "response", flags: ANSWER, ...changes };
   };
   const udp = createSocket("udp4").on("message", (query, { port, address }) => {
@@ -69,4 +70,37 @@ test("a server that never answers for IPv6 is not waited for", async (t) => {
   });
   assert.equal(await countFrom([server], 7000), 1);
   assert.deepEqual(types.toSorted(), ["A", "AAAA"], "the question was not repeated first");
+});
+
+/** Looks up "a" as a pod does. Returns the questions that got no response. */
+async function unansweredOf(t: TestContext, ...responds: Respond[]): Promise<string[]> {
+  const unanswered: string[] = [];
+  const noting =
+    (respond: Respond): Respond =>
+    (type, transport, name) =>
+      respond(type, transport, name) ?? void unanswered.push(`${type} ${name}`);
+  const servers = await Promise.all(responds.map((respond) => serve(t, noting(respond))));
+  const conf = readResolvConf("search x y z\noptions ndots:5 timeout:1", "");
+  assert.equal((await askDns("a", "host", { ...conf, servers })).length, 1);
+  return unanswered.toSorted();
+}
+
+const onlyA: Respond = (_type, _transport, name) =>
+  name === "a" ? { answers: records(1) } : { flags: ANSWER | NXDOMAIN };
+
+test("a silent server is not waited for again with each search domain", async (t) => {
+  assert.deepEqual(await unansweredOf(t, () => undefined, onlyA), ["A a.x", "AAAA a.x"]);
+});
+
+test("after a silent search domain the name itself has its turn, as in glibc", async (t) => {
+  const respond: Respond = (type, transport, name) =>
+    name === "a" ? onlyA(type, transport, name) : undefined;
+  const names = (await unansweredOf(t, respond)).map((question) => question.split(" ")[1]);
+  assert.deepEqual([...new Set(names)], ["a.x"]);
+});
+
+test("nobody waits for the IPv6 addresses of a name that does not exist", async (t) => {
+  const server = await serve(t, (type) => (type === "A" ? { flags: NXDOMAIN } : undefined));
+  const stillAsking = countFrom([await serve(t, () => undefined)], 2000);
+  assert.equal(await Promise.race([countFrom([server], 7000), stillAsking]), 0);
 });

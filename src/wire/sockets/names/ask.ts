@@ -10,6 +10,7 @@ import {
   decodeReply,
   encodeQuery,
   isName,
+  NO_SUCH_NAME,
   type Reply,
   TYPE,
 } from "../../dns/index.ts";
@@ -19,7 +20,7 @@ import { fullNames, type ResolvConf } from "./resolv-conf.ts";
 /** The limit of a look-up, with all its search domains, servers and attempts. */
 export const LOOK_UP_MS_MAX = 15_000;
 
-/** Some servers never answer for IPv6. Addresses of IPv4 wait this long for the others. */
+/** Some servers never answer for IPv6. It has this long after IPv4 has told enough. */
 const IPV6_MS_MAX = 500;
 
 /** No answers mean that the name has none. Otherwise the servers have failed, or were silent. */
@@ -32,8 +33,13 @@ type Kind = "host" | "SRV" | "PTR";
 export async function askDns(name: string, kind: Kind, conf: ResolvConf): Promise<Outcome> {
   const until = performance.now() + LOOK_UP_MS_MAX;
   let worst: Outcome = [];
-  for (const full of fullNames(name, conf).filter(isName)) {
-    const ask = (type: number): Promise<Outcome> => askServers(full, type, conf, until);
+  const silent = new Set<HostPort>();
+  const left = fullNames(name, conf).filter(isName);
+  while (left.length > 0) {
+    // Silent search domains could use up the time. After one the name itself is next, as in glibc.
+    const at = worst === "silent" ? Math.max(0, left.indexOf(`${name}.`)) : 0;
+    const full = left.splice(at, 1)[0]!;
+    const ask = (type: number): Promise<Outcome> => askServers(full, type, conf, { until, silent });
     const outcome = await (kind === "host" ? bothFamilies(ask, conf) : ask(TYPE[kind]));
     if (typeof outcome === "string") worst = outcome;
     else if (outcome.length > 0) return outcome;
@@ -50,7 +56,8 @@ async function bothFamilies(
   const answersOf = (outcome: Outcome) => (typeof outcome === "string" ? [] : outcome);
   const v4 = await asked4;
   const late = Promise.withResolvers<Outcome>();
-  const timer = after(answersOf(v4).length > 0 ? IPV6_MS_MAX : Infinity, () => late.resolve([]));
+  const isEnough = v4 === NO_SUCH_NAME || answersOf(v4).length > 0;
+  const timer = after(isEnough ? IPV6_MS_MAX : Infinity, () => late.resolve([]));
   timer.unref();
   const v6 = await Promise.race([asked6, late.promise]);
   timer.stop();
@@ -58,24 +65,34 @@ async function bothFamilies(
   return found.length > 0 ? found : v4;
 }
 
+/** What the queries of one look-up share. */
+interface Search {
+  readonly until: number;
+  /** The servers that have not answered a query. Further queries go to them last. */
+  readonly silent: Set<HostPort>;
+}
+
 async function askServers(
   name: string,
   type: number,
   { servers, attempts, timeoutMs, options }: ResolvConf,
-  until: number,
+  { until, silent }: Search,
 ): Promise<Outcome> {
+  const inTurn = servers.toSorted((a, b) => Number(silent.has(a)) - Number(silent.has(b)));
   const hasEdns = type === TYPE.SRV || options.includes("edns0");
   let outcome: Outcome = "silent";
   for (let i = 0; i < attempts * servers.length && performance.now() < until; i++) {
     const id = process.getBuiltinModule("node:crypto").randomInt(0x10000);
     const query = encodeQuery({ id, name, type, hasEdns });
+    const server = inTurn[i % servers.length]!;
     const over = (send: Send): Promise<Reply | "silent"> =>
-      exchange(send, servers[i % servers.length]!, query, {
+      exchange(send, server, query, {
         timeoutMs: Math.min(timeoutMs, until - performance.now()),
       });
     let reply = options.includes("use-vc") ? "truncated" : await over(udp);
     if (reply === "truncated") reply = await over(tcp);
     if (typeof reply !== "string") return reply;
+    if (reply === "silent") silent.add(server);
     outcome = reply === "silent" ? "silent" : "failed";
   }
   return outcome;
