@@ -31,3 +31,15 @@ test("the C library gets only the names that another source than files and DNS m
   ] as const)
     assert.equal(sourcesFor(name, nsswitch, "Own").join(" "), sources, `${nsswitch}: ${name}`);
 });
+
+test("a long hosts file is searched, and not taken apart", (t) => {
+  const hosts = `${"0.0.0.0 ads.example.com\n".repeat(10_000)}10.0.0.1 a\nfd00:0::1 com`;
+  const split = t.mock.method(String.prototype, "split");
+  const found = [
+    ...["a", "com", "example.com"].map((name) => addressesInHosts(hosts, name)),
+    ...["10.0.0.1", "fd00::1"].map((address) => namesInHosts(hosts, address)),
+  ];
+  split.mock.restore();
+  assert.deepEqual(found, [["10.0.0.1"], ["fd00::1"], [], ["a"], ["com"]]);
+  assert.ok(split.mock.callCount() < 100);
+});

@@ -32,24 +32,44 @@ export function sourcesFor(name: string, nsswitch: string, hostName: string): So
 /** All addresses that the text of a hosts file has for a name. Both are in lower case. */
 export function addressesInHosts(hosts: string, name: string): string[] {
   const bare = name.replace(/\.$/, "");
-  const found = new Set<string>();
-  // A file that blocks advertisements has 100,000 lines, which take too long to split.
-  for (let at = hosts.indexOf(bare); at >= 0; ) {
-    const end = hosts.indexOf("\n", at) + 1 || hosts.length;
-    const [address = "", ...names] = wordsOf(hosts.slice(hosts.lastIndexOf("\n", at) + 1, end));
-    const isNamed = names.includes(bare) || names.includes(`${bare}.`);
-    if (isNamed && isIP(address) !== 0) found.add(shortAddress(plainAddress(address)));
-    at = hosts.indexOf(bare, end);
-  }
-  return [...found];
+  const isWord = (at: number): boolean =>
+    hosts.charAt(at - 1) <= " " && !/[\w-]/.test(hosts.charAt(at + bare.length));
+  const found = entriesWith(hosts, bare, isWord)
+    .filter(({ names }) => names.includes(bare) || names.includes(`${bare}.`))
+    .map(({ address }) => address);
+  return [...new Set(found)].filter((address) => isIP(address) !== 0);
 }
 
 /** All names that the text of a hosts file has for an address. */
 export function namesInHosts(hosts: string, address: string): string[] {
-  return hosts.split("\n").flatMap((line) => {
-    const [first = "", ...names] = wordsOf(line);
-    return shortAddress(plainAddress(first)) === address ? names : [];
-  });
+  // An IPv6 address can be written in many ways.
+  return entriesWith(hosts, isIP(address) === 6 ? ":" : address, () => true)
+    .filter((entry) => entry.address === address)
+    .flatMap(({ names }) => names);
 }
 
-const wordsOf = (line: string): string[] => line.split("#", 1)[0]!.trim().split(/\s+/);
+interface Entry {
+  readonly address: string;
+  readonly names: readonly string[];
+}
+
+/**
+ * The lines that have a text at a place that counts. A file that blocks advertisements has 100,000
+ * lines, which take too long to split.
+ */
+function entriesWith(hosts: string, text: string, counts: (at: number) => boolean): Entry[] {
+  const entries: Entry[] = [];
+  for (
+    let at = hosts.indexOf(text);
+    at >= 0 && at < hosts.length;
+    at = hosts.indexOf(text, at + 1)
+  ) {
+    if (!counts(at)) continue;
+    const start = hosts.lastIndexOf("\n", at) + 1;
+    at = (hosts.indexOf("\n", at) + 1 || hosts.length) - 1;
+    const line = hosts.slice(start, at + 1);
+    const [first = "", ...names] = line.split("#", 1)[0]!.trim().split(/\s+/);
+    entries.push({ address: shortAddress(plainAddress(first)), names });
+  }
+  return entries;
+}
