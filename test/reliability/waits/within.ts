@@ -80,6 +80,16 @@ test("a name whose address changes is followed, in DNS and in the hosts file", a
   }
 });
 
+test("a program that may not read the files in /etc still finds names", async () => {
+  zone["A allowed.test"] = ["127.0.2.1"];
+  const program = `
+    import { systemLookUp } from "${join(ROOT, "src/wire/sockets/index.ts")}";
+    console.log((await systemLookUp("allowed.test"))[0].address);`;
+  const flags = ["--permission", `--allow-fs-read=${ROOT}`, "--input-type=module"];
+  const { stdout, stderr } = await run(process.execPath, [...flags, "-e", program]);
+  assert.equal(stdout, "127.0.2.1\n", stderr);
+});
+
 test("a dead name is asked for once, and delays no living one, even with a full pool", async () => {
   zone["A living.test"] = ["127.0.2.1"];
   await systemLookUp("living.test");

@@ -19,13 +19,15 @@ let machine: Machine | undefined;
 const files = new FollowedFiles(PATHS, {
   read(contents) {
     const [hosts, nsswitch, resolvConf] = PATHS.map((path) => textOf(path, contents));
+    const areRead = ![hosts, nsswitch, resolvConf].includes(undefined);
     // An error that may pass, such as EMFILE, does not take the known contents away.
-    if (machine !== undefined && [hosts, nsswitch, resolvConf].includes(undefined)) return;
+    if (machine !== undefined && !areRead) return;
     const name = hostname();
     machine = {
       name,
       hosts: hosts?.toLowerCase() ?? "",
-      nsswitch: nsswitch ?? "",
+      // The C library may read what this process cannot, as under Node's `--permission`.
+      nsswitch: areRead ? nsswitch! : "hosts: system",
       resolvConf: readResolvConf(resolvConf ?? "", name, process.env),
     };
     first.resolve();
