@@ -110,6 +110,13 @@ test("a process exits although a thread of V8 waits for a collection (nodejs/nod
   }
 });
 
+test("a process whose working directory is gone exits without a word", () => {
+  program(`require("fs").rmdirSync(process.cwd()); process.exit(7);`);
+  const cwd = mkdtempSync(join(root, "gone-"));
+  const { status, stderr } = spawnSync(launcher, { cwd, env, encoding: "utf8" });
+  assert.deepEqual([status, stderr], [7, ""]);
+});
+
 test("run learns of all descriptors that Node would close", () => {
   program("process.stdout.write(launched.inheritanceOf(process.env).descriptors.join());");
   const passed = Array.from({ length: 20 }, (_, i) => i + 3);

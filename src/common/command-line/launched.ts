@@ -80,6 +80,8 @@ function exitWithoutThreads({ isTool }: { readonly isTool: boolean }): void {
     if ((!isShortRun || isPoolBusy()) && canRun(SHELL)) {
       if (process.stdin.isRaw) process.stdin.setRawMode(false);
       for (const stream of [process.stdin, process.stdout, process.stderr]) keepBlocking(stream);
+      // A shell complains of a working directory that is gone.
+      process.chdir("/");
       process.execve?.(SHELL, [SHELL, "-c", `exit ${status & 0xff}`], {});
     }
     return reallyExit(status);
