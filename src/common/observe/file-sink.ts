@@ -118,7 +118,9 @@ export class FileSink implements Sink {
     const step = this.#step;
     if (step === undefined) return false;
     if (performance.now() - this.#takenAt > HUNG_MS) return true;
-    return step.kind === "writing" && !waitForSize(step.fd, step.sizeThen);
+    if (step.kind !== "writing" || waitForSize(step.fd, step.sizeThen)) return false;
+    // A standard stream has no spare, and does not grow if it overwrites an earlier run's lines.
+    return this.#openSpare !== undefined;
   }
 
   #take(): Buffer {

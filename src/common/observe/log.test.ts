@@ -322,3 +322,22 @@ test("the last words go to standard error when a write of the log hangs", () => 
   });
   assert.match(`${stderr}`, /hung\.log: i\/o timeout\n.*"msg":"1".*\n.*"msg":"2"/);
 });
+
+test("the last words reach a standard error that overwrites a file, as systemd's file: does", () => {
+  const path = join(dir, "overwritten.log");
+  const fd = openSync(path, "w");
+  writeSync(fd, "\n".repeat(500), 0);
+  const code = `
+    import { createHook } from "node:async_hooks";
+    import { openLogger } from ${JSON.stringify(join(import.meta.dirname, "index.ts"))};
+    const logger = openLogger({ level: "info", format: "json", outputs: ["stderr"] });
+    logger.info("1");
+    // The sink looks at the file, and its second call writes.
+    let calls = 0;
+    const end = () => [logger.fatal("2"), logger.flush(), process.kill(process.pid, "SIGKILL")];
+    const init = (_, type) => type === "FSREQCALLBACK" && ++calls === 2 && queueMicrotask(end);
+    createHook({ init }).enable();`;
+  spawnSync(process.execPath, ["--input-type=module", "-e", code], { stdio: [0, 1, fd] });
+  closeSync(fd);
+  assert.match(readFileSync(path, "utf8"), /"msg":"1".*\n.*"msg":"2"/);
+});
