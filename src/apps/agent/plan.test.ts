@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
-import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { closeSync, openSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { ROOT } from "../../../test/lib/binaries.ts";
 import { Pki } from "../../../test/lib/pki.ts";
 import { freshDir } from "../../../test/lib/processes.ts";
+import { makePipe } from "../../common/files/testkit.ts";
 import { passwordOf } from "./cluster-settings.ts";
-import { type Plan, readPlan } from "./plan.ts";
+import { type Plan, readPlan, readPlanAgain } from "./plan.ts";
 
 const dir = freshDir();
 const file = join(dir, "agent.yaml");
@@ -192,4 +193,11 @@ test("no error quotes a password", async () => {
     assert.match(error, /^agent\.yaml:[46]: /);
     assert.doesNotMatch(error, /s3cret/);
   }
+});
+
+test("a reload opens no file that the metadata of an instance names", async (t) => {
+  const pipe = makePipe();
+  t.after(() => closeSync(openSync(pipe, "r+")));
+  writeFileSync(file, `${API}    metadata: {log-file: ${pipe}}\n`);
+  assert.equal((await readPlanAgain(file)).parts.length, 1);
 });

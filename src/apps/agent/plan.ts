@@ -32,6 +32,8 @@ export async function readPlan(file: string): Promise<Plan> {
 
 /** The keys that name a file which is read. */
 const FILE_KEY = /^(source|cacert|cert|key)$|-file$/;
+/** The keys of maps in which the user chooses the names. */
+const FREE_MAP_KEY = /^(metadata|headers)$/;
 
 /**
  * The same for an agent that serves. The sections read their files on the event loop, so each is
@@ -39,7 +41,7 @@ const FILE_KEY = /^(source|cacert|cert|key)$|-file$/;
  */
 export async function readPlanAgain(file: string): Promise<Plan> {
   const root = Setting.parse(file, await readFileInTime(file));
-  for (const path of root.pathsUnder(FILE_KEY)) {
+  for (const path of root.pathsUnder(FILE_KEY, { except: FREE_MAP_KEY })) {
     await readFileInTime(path).catch((error: NodeJS.ErrnoException) => {
       // Its section reports any other error, with the line.
       if (error.code === "ETIMEDOUT") throw error;

@@ -218,13 +218,14 @@ export class Setting {
     return resolve(this.folder, text);
   }
 
-  /** The values of all keys in the file that match, as absolute paths. */
-  pathsUnder(keys: RegExp): string[] {
+  /** The values of all keys that match, as absolute paths. Maps under `except` are left out. */
+  pathsUnder(keys: RegExp, { except }: { readonly except: RegExp }): string[] {
     const paths: string[] = [];
     visit(this.#source.document, {
       Pair: (_, { key, value }) => {
-        if (isScalar(key) && isScalar(value) && keys.test(`${key.value}`))
-          paths.push(resolve(this.folder, `${value.value}`));
+        const name = isScalar(key) ? `${key.value}` : "";
+        if (isScalar(value) && keys.test(name)) paths.push(resolve(this.folder, `${value.value}`));
+        return except.test(name) ? visit.SKIP : undefined;
       },
     });
     return paths;
