@@ -26,8 +26,8 @@ export class Person {
    * For a page of a member, such as `/metrics`. A member asks for no user there, so in a team's
    * console the caller first has to make a call that needs the role root.
    */
-  get tls(): ClientTls | undefined {
-    return this.#connection.tls?.current();
+  async tls(): Promise<ClientTls | undefined> {
+    return this.#connection.tls?.fresh();
   }
 
   /** Ends the person's calls and streams. */

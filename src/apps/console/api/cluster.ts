@@ -30,7 +30,7 @@ export async function getCluster(request: ApiRequest): Promise<ClusterInfo> {
   // Members give their metrics to any certificate, and a team's console does not lend its own.
   const options =
     !isTeam || (await isRoot(request))
-      ? { tls: person.tls }
+      ? { tls: await person.tls() }
       : { tls: undefined, metricsRefusal: "a team's console shows metrics only to the role root" };
   const examination = await examine(person.survey, options);
   const { nowMs, members } = examination;

@@ -1,0 +1,18 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Pki } from "../../../../test/lib/pki.ts";
+import { followTlsFiles } from "../../../wire/tls/index.ts";
+import { operatorClient } from "./connection.ts";
+import { Person } from "./person.ts";
+
+test("the pages of members are fetched with a renewed certificate, without a new dial", async () => {
+  const pki = new Pki();
+  pki.issue("own");
+  const files = { caFile: "", certFile: pki.path("own.crt"), keyFile: pki.path("own.key") };
+  const connection = { endpoints: ["unix://none"], tls: followTlsFiles(files, (texts) => texts) };
+  const person = new Person(operatorClient(connection), undefined, connection);
+  person.close();
+  const before = await person.tls();
+  pki.issue("own");
+  assert.notEqual((await person.tls())!.certificate, before!.certificate);
+});
