@@ -47,6 +47,7 @@ export class Instance {
   keepAlivesOpened = 0;
   readonly #options: InstanceOptions;
   readonly #memory = new MemoryGauge({ limitBytes: Number.POSITIVE_INFINITY });
+  readonly #killed = new AbortController();
   #keepAlives: ServerCall[] = [];
   #links: MemoryLinks | undefined;
   #front: Front | undefined;
@@ -96,6 +97,7 @@ export class Instance {
   }
 
   kill(): void {
+    this.#killed.abort();
     this.clock.stop();
     void this.#links?.stop();
     this.#front?.ports.close();
@@ -118,7 +120,7 @@ export class Instance {
       segmentBytes: SEGMENT_BYTES,
       pageGrowthBytes: PAGE_GROWTH_BYTES,
     };
-    const { tokens } = openCredentials(config, logger);
+    const { tokens } = openCredentials(config, logger, this.#killed.signal);
     return KvServer.open(
       DIR,
       {

@@ -22,10 +22,17 @@ const JWT_OPTIONS = new Set(["sign-method", "pub-key", "priv-key", "ttl"]);
 const KEYS_CHECK_MS = 1000;
 const INVALID = fail("invalidAuthOptions").message;
 
-/** Makes passwords and tokens as `--bcrypt-cost` and `--auth-token` ask. Throws FlagError. */
-export function openCredentials({ auth }: Config, logger: Logger): CredentialsPort {
+/**
+ * Makes passwords and tokens as `--bcrypt-cost` and `--auth-token` ask. Throws FlagError. The files
+ * of keys are followed until `ended`, or else as long as the process runs.
+ */
+export function openCredentials(
+  { auth }: Config,
+  logger: Logger,
+  ended?: AbortSignal,
+): CredentialsPort {
   try {
-    const tokens = tokensFor(auth.token, logger);
+    const tokens = tokensFor(auth.token, logger, ended);
     return { tokens, passwords: new Passwords(validCost(auth.bcryptCost, logger)) };
   } catch (error) {
     const { message } = error as Error;
@@ -46,7 +53,7 @@ function validCost(cost: number, logger: Logger): number {
 }
 
 /** `flag` is a type, then options: `jwt,sign-method=RS256,priv-key=jwt.pem`. */
-function tokensFor(flag: string, logger: Logger): CredentialsPort["tokens"] {
+function tokensFor(flag: string, logger: Logger, ended?: AbortSignal): CredentialsPort["tokens"] {
   const [type, ...pairs] = flag.split(",");
   const options = new Map<string, string>();
   for (const pair of pairs) {
@@ -59,13 +66,17 @@ function tokensFor(flag: string, logger: Logger): CredentialsPort["tokens"] {
     options.set(name, value);
   }
   if (type === "simple") return SIMPLE_TOKENS;
-  if (type === "jwt") return jwtTokens(options, logger);
+  if (type === "jwt") return jwtTokens(options, logger, ended);
   if (type === "") return NO_TOKENS;
   logger.warn("unknown token type", { type, error: INVALID });
   throw new Error(INVALID);
 }
 
-function jwtTokens(options: ReadonlyMap<string, string>, logger: Logger): JwtTokens {
+function jwtTokens(
+  options: ReadonlyMap<string, string>,
+  logger: Logger,
+  ended?: AbortSignal,
+): JwtTokens {
   const method = options.get("sign-method") ?? "";
   const publicKeyFile = options.get("pub-key") ?? "";
   const privateKeyFile = options.get("priv-key") ?? "";
@@ -89,7 +100,8 @@ function jwtTokens(options: ReadonlyMap<string, string>, logger: Logger): JwtTok
   });
   // Wrong keys must end the start, not the first log-in.
   keys.current();
-  every(KEYS_CHECK_MS, () => void keys.refresh()).unref();
+  const timer = every(KEYS_CHECK_MS, () => (ended?.aborted ? timer.stop() : void keys.refresh()));
+  timer.unref();
   return new JwtTokens({
     method,
     keys: () => keys.current(),
