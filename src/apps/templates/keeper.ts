@@ -1,5 +1,5 @@
 import type { Logger } from "../../common/observe/index.ts";
-import { after, type Timer } from "../../common/timers/index.ts";
+import { after, sleep, type Timer } from "../../common/timers/index.ts";
 import { Inputs, type Sources } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
 import { causeOf, Target } from "./target.ts";
@@ -10,6 +10,8 @@ const RELOAD_PAUSE_MS = 1_000;
 /** The pause after a failure doubles between these two. */
 const RETRY_MS_MIN = 1_000;
 const RETRY_MS_MAX = 30_000;
+/** How often `close` looks whether the work that it waits for hangs. */
+const CLOSING_MS = 100;
 
 /** A template that keeps its file up to date. */
 export interface RunningTemplate {
@@ -18,7 +20,10 @@ export interface RunningTemplate {
   readonly reloads: number;
   /** Why the file, or the program that reads it, is behind. Undefined if nothing has failed. */
   readonly problem: string | undefined;
-  /** Kills a command that runs. The next start makes up for a reload that is owed. */
+  /**
+   * Kills a command that runs, and does not wait for a disk that hangs. The next start makes up for
+   * a reload that is owed.
+   */
   close(): Promise<void>;
 }
 
@@ -90,13 +95,15 @@ class Keeper implements RunningTemplate {
   }
 
   get problem(): string | undefined {
+    if (this.#target.isHung) return "i/o timeout";
     return this.#writing.problem ?? this.#reloading.problem;
   }
 
   async close(): Promise<void> {
     this.#closing.abort();
     this.#timer?.stop();
-    await this.#work;
+    while (this.#work !== undefined && !this.#target.isHung)
+      await Promise.race([this.#work, sleep(CLOSING_MS)]);
   }
 
   #writeSoon(): void {

@@ -17,6 +17,8 @@ import { FILE_MARK, type LoadedTemplate, type TemplateOptions } from "./options.
 import type { Owner } from "./owner.ts";
 
 const TIMEOUT_MS = 30_000;
+/** The disk hangs if the calls on files between two commands take longer. */
+const HUNG_MS = 5000;
 const NEW_FILE_MODE = 0o644;
 const NEW_FOLDER_MODE = 0o755;
 
@@ -33,6 +35,12 @@ export interface Change {
   readonly after: FileState;
 }
 
+/**
+ * The work that is under way on each target. A reload of the agent leaves behind work that hangs,
+ * whose rename must not come after that of its successor.
+ */
+const underWay = new Map<string, Promise<unknown>>();
+
 /** Methods reject with an error for the user. One call runs at a time. */
 export class Target {
   readonly #options: TemplateOptions;
@@ -40,6 +48,8 @@ export class Target {
   readonly #signal: AbortSignal | undefined;
   /** Two processes must not share a new file. One name for all attempts keeps errors equal. */
   readonly #id = randomBytes(6).toString("hex");
+  /** Since when this waits for the disk, by `performance.now()`; Infinity while it does not. */
+  #waitingSince = Infinity;
 
   /** The signal kills a command that runs. */
   constructor({ options, owner }: LoadedTemplate, signal?: AbortSignal) {
@@ -48,8 +58,40 @@ export class Target {
     this.#signal = signal;
   }
 
+  get isHung(): boolean {
+    return performance.now() - this.#waitingSince > HUNG_MS;
+  }
+
   /** Compares with the file on the disk. Undefined if it has these bytes, its mode and its owner. */
-  async changeTo(bytes: Uint8Array): Promise<Change | undefined> {
+  changeTo(bytes: Uint8Array): Promise<Change | undefined> {
+    return this.#inTurn(() => this.#changeTo(bytes));
+  }
+
+  /** Readers see the old file or the new one, also after a crash of the machine. */
+  replace(change: Change): Promise<void> {
+    return this.#inTurn(() => this.#replace(change));
+  }
+
+  /** Runs `reload` if this process or an earlier one owes it. Resolves with whether it ran. */
+  reload(): Promise<boolean> {
+    return this.#inTurn(() => this.#reload());
+  }
+
+  async #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const { target } = this.#options;
+    this.#waitingSince = performance.now();
+    while (underWay.has(target)) await underWay.get(target)!.catch(() => {});
+    try {
+      this.#signal?.throwIfAborted();
+      const done = work().finally(() => underWay.delete(target));
+      underWay.set(target, done);
+      return await done;
+    } finally {
+      this.#waitingSince = Infinity;
+    }
+  }
+
+  async #changeTo(bytes: Uint8Array): Promise<Change | undefined> {
     const path = await followLinks(this.#options.target);
     const before = await stateOf(path);
     const mode = this.#options.mode ?? before?.mode ?? NEW_FILE_MODE;
@@ -58,8 +100,7 @@ export class Target {
     return before !== undefined && isSame(before, after) ? undefined : { path, before, after };
   }
 
-  /** Readers see the old file or the new one, also after a crash of the machine. */
-  async replace({ path, after }: Change): Promise<void> {
+  async #replace({ path, after }: Change): Promise<void> {
     const { check, reload } = this.#options;
     await makeDirectoriesInPool(dirname(path), NEW_FOLDER_MODE);
     await removeLeftovers(path);
@@ -79,8 +120,7 @@ export class Target {
     await syncFolderOf(path);
   }
 
-  /** Runs `reload` if this process or an earlier one owes it. Resolves with whether it ran. */
-  async reload(): Promise<boolean> {
+  async #reload(): Promise<boolean> {
     const { target, reload } = this.#options;
     if (reload === undefined) return false;
     const mark = beside(await followLinks(target), "reload");
@@ -92,7 +132,9 @@ export class Target {
 
   async #run(name: string, command: readonly string[]): Promise<void> {
     const { timeoutMs = TIMEOUT_MS, cwd } = this.#options;
+    this.#waitingSince = Infinity;
     const { failure, output } = await runCommand(command, { timeoutMs, cwd, signal: this.#signal });
+    this.#waitingSince = performance.now();
     if (failure !== undefined) throw new Error(`${name}: ${failure}${output && `: ${output}`}`);
   }
 }

@@ -5,9 +5,8 @@
  *   {"version":1,"revision":812,"savedAt":1700000000000,"instances":1}
  *   services/api/10.0.0.7:80 {"Op":0,"Addr":"10.0.0.7:80","Metadata":null,"Version":1}
  */
-import { readFile } from "node:fs/promises";
 import { bytesToText } from "../../common/base/index.ts";
-import { replacePrivateFile } from "../../common/files/index.ts";
+import { readFileInTime, replacePrivateFile } from "../../common/files/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import type { Instance } from "./instance.ts";
 import { encodeRecord, isPassing, keyOf } from "./layout.ts";
@@ -53,7 +52,7 @@ export class CatalogFile {
   /** Undefined if the file is missing or unusable. */
   async load(): Promise<Saved | undefined> {
     try {
-      const [head, ...lines] = linesOf(await readFile(this.#path));
+      const [head, ...lines] = linesOf(await readFileInTime(this.#path));
       const { version, revision, savedAt, instances } = headerOf(head);
       if (typeof version !== "number") throw new Error("it is not a cache of services");
       if (version !== VERSION) throw new Error(`it has the version ${version}, not ${VERSION}`);

@@ -9,7 +9,14 @@ import { AgentProcess } from "../../lib/agent.ts";
 import { ctlProgram } from "../../lib/binaries.ts";
 import { type Heal, inject } from "../../lib/cluster/disk-faults.ts";
 import { Pki } from "../../lib/pki.ts";
-import { freePort, freshDir, type Member, run, spawnMember } from "../../lib/processes.ts";
+import {
+  freePort,
+  freshDir,
+  type Member,
+  run,
+  spawnMember,
+  startMember,
+} from "../../lib/processes.ts";
 import { eventually, until } from "../../lib/until.ts";
 
 function hang(path: string): void {
@@ -89,4 +96,46 @@ test("an agent whose template hangs refuses the reload, and goes on", async () =
   hang(source);
   assert.match(await agent.reload(), /failed to reload.*source: i\/o timeout/);
   assert.ok((await fetch(`http://${listen}/metrics`)).ok);
+});
+
+test("an agent whose stored copy hangs at the start follows the cluster", async (t) => {
+  const member = await startMember("quord");
+  t.after(member.kill);
+  const stateDir = freshDir();
+  makePipe(join(stateDir, "services"));
+  const listen = `127.0.0.1:${await freePort()}`;
+  const cluster = { endpoints: [member.endpoint] };
+  await using agent = new AgentProcess({ cluster, "state-dir": stateDir, http: { listen } });
+  await agent.start();
+  await until(async () => (await fetch(`http://${listen}/health`)).ok);
+  await agent.logs(/cannot read the cache of services.*i\/o timeout/);
+});
+
+test("an agent whose template's target hangs says so, reloads, and catches up", async (t) => {
+  const member = await startMember("quord");
+  t.after(member.kill);
+  const [source, target] = [join(freshDir(), "source"), join(freshDir(), "target")];
+  writeFileSync(source, "{{ keys.k }}");
+  const set = (value: string) =>
+    run(ctlProgram("quord"), [`--endpoints=${member.endpoint}`, "put", "a/k", value]);
+  await set("first");
+  const listen = `127.0.0.1:${await freePort()}`;
+  const templates = [{ source, target, prefix: "a/" }];
+  const plan = { cluster: { endpoints: [member.endpoint] }, http: { listen }, templates };
+  await using agent = await new AgentProcess(plan).start();
+  await agent.logs(/wrote a file/);
+  const record = join(freshDir(), "calls");
+  const fault = { calls: "/^rename", effect: "delay_enter=3600s", record };
+  const heal = await inject(agent.pid, fault).catch(() => undefined);
+  if (heal === undefined) return t.skip("needs strace");
+  try {
+    await set("second");
+    const health = async (): Promise<string> => (await fetch(`http://${listen}/health`)).text();
+    await until(async () => (await health()).includes(`${target} is failing`));
+    writeFileSync(source, "new");
+    assert.match(await agent.reload(), /reloaded the file/);
+  } finally {
+    await heal();
+  }
+  await until(() => readFileSync(target, "utf8") === "new");
 });

@@ -1,5 +1,4 @@
-import { readFile } from "node:fs/promises";
-import { replacePrivateFile } from "../../../common/files/index.ts";
+import { readFileInTime, replacePrivateFile } from "../../../common/files/index.ts";
 import { parseJson, utf8Of } from "../json.ts";
 import type { Leaves } from "./tree.ts";
 
@@ -37,7 +36,7 @@ export class CacheFile {
   /** Undefined if the file is missing or unusable. */
   async load(): Promise<Snapshot | undefined> {
     try {
-      const file = parseJson(utf8Of("it", await readFile(this.#path))) ?? {};
+      const file = parseJson(utf8Of("it", await readFileInTime(this.#path))) ?? {};
       const { version, namespace, prefix, revision, texts } = file as Record<string, unknown>;
       if (version !== 1 && version !== VERSION)
         throw new Error(`it has the version ${JSON.stringify(version)}, not 1 or ${VERSION}`);
