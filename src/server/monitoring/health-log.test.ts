@@ -17,6 +17,7 @@ function world() {
   const is = {
     hasLeader: true,
     isStopped: false,
+    disk: { isStalled: false },
     failure: undefined as Failure | undefined,
     caughtUp: async () => is.failure,
     ids: { memberId: 1n },
