@@ -164,9 +164,11 @@ class Run {
 
   #isEven(): boolean {
     const { machines, agreement } = this.cluster;
-    return machines.every(
-      ({ isSpare, host }) => isSpare || host?.member?.state.appliedIndex === agreement.lastIndex,
-    );
+    return machines.every(({ isSpare, host }) => {
+      const member = host?.member;
+      if (isSpare || member === undefined) return isSpare;
+      return !member.disk.isStalled && member.state.appliedIndex === agreement.lastIndex;
+    });
   }
 
   #where(): string {

@@ -64,10 +64,17 @@ export function endOf({ kind, at, ms }: Fault): number {
   return at + ms + (kind === "stop" ? STOP_MS : 0);
 }
 
-/** The worst move of the lead is to the sick machine, late enough for it to know that it is sick. */
+/**
+ * The worst moves of the lead are to the sick machine: while it cannot answer, and just afterwards,
+ * when it has caught up but cannot be trusted yet.
+ */
 function aimed(second: Fault, first: Fault): Fault {
   if (second.kind !== "move" || !("who" in first) || first.who === "leader") return second;
-  return { ...second, who: first.who, at: endOf(first) - 1000 };
+  return {
+    ...second,
+    who: first.who,
+    at: endOf(first) + (first.kind === "hungDisk" ? 400 : -1000),
+  };
 }
 
 /** A machine that is cut off in one direction only is half a member, for which no time is promised. */
