@@ -20,7 +20,8 @@ export function namingDamage(error: unknown, dir: Pick<DataDir, "snap" | "wal">)
 
 /**
  * Runs work that does nothing but read a page file. Its pages have no checksums, so damage shows as
- * any error of any decoder. Throws BootError for those, and DiskError and Unsupported as they are.
+ * any error of any decoder. Throws BootError for those. Errors of the disk, and Unsupported, stay
+ * as they are.
  */
 export async function readingPages<T>(
   path: string,
@@ -31,7 +32,8 @@ export async function readingPages<T>(
     return await work();
   } catch (error) {
     const isExplained = [BootError, DiskError, Unsupported].some((kind) => error instanceof kind);
-    throw isExplained ? error : damaged(path, error as Error, wayOut);
+    const isOfSystem = (error as NodeJS.ErrnoException).syscall !== undefined;
+    throw isExplained || isOfSystem ? error : damaged(path, error as Error, wayOut);
   }
 }
 

@@ -104,7 +104,7 @@ test("a page file that is ahead of the log is refused, for good", async () => {
         assert.ok(error instanceof BootError, error.message);
         assert.match(
           error.message,
-          /^the page file \(member\/snap\/db\) is ahead of the log: it h/,
+          /^the page file \(\/data\/member\/snap\/db\) is ahead of the log: it h/,
         );
         return true;
       });
