@@ -627,3 +627,14 @@ test("a proposal that waited for a transfer of the lead is taken when the transf
   for (let tick = 0; tick < 10; tick++) bench.loop.tick();
   assert.equal(bench.node.lastIndex, 2);
 });
+
+test("gathered requests wait for one write, also if further writes follow without a gap", async () => {
+  const bench = new Bench();
+  const forwarded = () => bench.takeSent().filter(({ type }) => type === MESSAGE_TYPE.prop).length;
+  bench.receive(app({ entries: [entry(1)] }));
+  bench.propose("a");
+  bench.receive(app({ index: 1, entries: [entry(2)] }));
+  assert.equal(forwarded(), 0);
+  await bench.sync();
+  assert.deepEqual([forwarded(), bench.writes.length], [1, 1]);
+});

@@ -105,6 +105,10 @@ export class RaftLoop {
   /** A turn is scheduled. */
   #isScheduled = false;
   #isTurning = false;
+  /** How often gathered requests were proposed. */
+  #offers = 0;
+  /** This turn follows the end of a write that began after the last of these times. */
+  #hasWritten = false;
 
   constructor(options: RaftLoopOptions) {
     this.#options = options;
@@ -215,7 +219,7 @@ export class RaftLoop {
     } catch (error) {
       this.#options.stopProcess(error);
     } finally {
-      this.#isTurning = false;
+      this.#isTurning = this.#hasWritten = false;
     }
   }
 
@@ -237,7 +241,10 @@ export class RaftLoop {
     if (!this.#canPropose()) return;
     const position = this.#position();
     this.#changes.offer(position.term, (change) => this.#node.proposeConfChange(change));
-    if (!this.#proposals.hasGathered || this.#log.isWriting) return;
+    // Under load the log may never be idle, so requests wait for one further write at most.
+    if (!this.#proposals.hasGathered || (this.#log.isWriting && !this.#hasWritten)) return;
+    this.#offers++;
+    this.#hasWritten = false;
     this.#proposals.offer(position, (datas) => this.#node.propose(datas));
   }
 
@@ -284,12 +291,14 @@ export class RaftLoop {
 
   /** `responses` acknowledge the written entries, so they must wait until the write is durable. */
   #write({ responses }: Message, ready: Ready): void {
+    const offers = this.#offers;
     this.#log.write(ready, () => {
       if (this.#options.isStopped()) return;
       for (const m of responses) {
         if (m.to === this.#options.memberId) this.#node.step(m);
         else this.#outbox.add(m);
       }
+      this.#hasWritten = offers === this.#offers;
       this.turn();
     });
   }
