@@ -131,8 +131,9 @@ export class Events implements LoopEvents, ApplierEvents {
 
   /** A snapshot of the leader has replaced the state. */
   snapshotInstalled(): void {
-    const { context, clusterLines, peers } = this.#parts();
+    const { context, clusterLines, peers, lost } = this.#parts();
     clusterLines.recovered();
+    lost.snapshotInstalled();
     peers.follow();
     context.onRestored?.();
     this.applied();

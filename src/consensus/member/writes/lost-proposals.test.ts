@@ -33,7 +33,7 @@ function newFollower() {
   };
   next({});
   next({ now: 1000 });
-  return { put, next, changes };
+  return { put, next, changes, lost };
 }
 
 test("a new term ends the requests of earlier terms, and no others", () => {
@@ -57,4 +57,15 @@ test("a request is not given up while the new leader may still take it, or has i
   assert.deepEqual(told, []);
   next({ appliedIndex: 15, lastIndex: 20 });
   assert.deepEqual(told, UNKNOWN);
+});
+
+test("a request whose entry may have come within a snapshot ends, and later ones do not", () => {
+  const { put, next, lost } = newFollower();
+  const before = put(1);
+  lost.snapshotInstalled();
+  const after = put(1);
+  next({ appliedIndex: 90, lastIndex: 90 });
+  assert.deepEqual(before, []);
+  next({ now: 1300 });
+  assert.deepEqual([before, after], [[fail("timeout").message], []]);
 });

@@ -14,8 +14,8 @@ export interface LostProposalsOptions {
   readonly node: Pick<RawNode, "lastIndex">;
   readonly time: Pick<TimePort, "now">;
   readonly electionMs: number;
-  readonly proposals: Pick<Proposals, "failBefore">;
-  readonly changes: Pick<MemberChanges, "failBefore">;
+  readonly proposals: Pick<Proposals, "failBefore" | "forgetTerms">;
+  readonly changes: Pick<MemberChanges, "failBefore" | "forgetTerms">;
 }
 
 type Phase =
@@ -41,21 +41,32 @@ export class LostProposals {
     this.#options = options;
   }
 
+  /** The entries of requests may have been in the snapshot. Then no result will come for them. */
+  snapshotInstalled(): void {
+    this.#options.proposals.forgetTerms();
+    this.#options.changes.forgetTerms();
+    this.#beginWaiting();
+  }
+
   /** To be called after entries were applied, and with each tick. */
   check(): void {
-    const { state, node, time, electionMs, proposals, changes } = this.#options;
-    if (state.appliedTerm > this.#term) {
-      this.#term = state.appliedTerm;
-      const until = time.now() + CLOCK_MARGIN * lateProposalMs(electionMs);
-      this.#phase = { kind: "arriving", until };
-    }
+    const { state, node, time, proposals, changes } = this.#options;
+    if (state.appliedTerm > this.#term) this.#beginWaiting();
     if (this.#phase.kind === "arriving" && time.now() >= this.#phase.until) {
       this.#phase = { kind: "applying", index: node.lastIndex };
     }
     if (this.#phase.kind !== "applying" || state.appliedIndex < this.#phase.index) return;
     this.#phase = { kind: "settled" };
-    const failure = fail("timeoutDueToLeaderFail");
-    proposals.failBefore(this.#term, failure);
-    changes.failBefore(this.#term, failure);
+    for (const requests of [proposals, changes]) {
+      requests.failBefore(1, fail("timeout"));
+      requests.failBefore(this.#term, fail("timeoutDueToLeaderFail"));
+    }
+  }
+
+  #beginWaiting(): void {
+    const { state, time, electionMs } = this.#options;
+    this.#term = state.appliedTerm;
+    const until = time.now() + CLOCK_MARGIN * lateProposalMs(electionMs);
+    this.#phase = { kind: "arriving", until };
   }
 }

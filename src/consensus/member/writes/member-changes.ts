@@ -66,6 +66,11 @@ export class MemberChanges {
     }
   }
 
+  /** See `Proposals.forgetTerms`. */
+  forgetTerms(): void {
+    for (const pending of this.#pending.values()) pending.term &&= 0;
+  }
+
   /** See `Proposals.failBefore`. */
   failBefore(term: number, failure: Failure): void {
     for (const pending of this.#pending.values()) {

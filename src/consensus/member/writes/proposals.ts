@@ -217,6 +217,11 @@ export class Proposals {
     if (withdrawn > 0) this.#gathered.splice(0, withdrawn);
   }
 
+  /** From now on, all requests that were proposed count as proposed in term 0. */
+  forgetTerms(): void {
+    for (const pending of this.#pending.values()) if (pending.data === undefined) pending.term = 0;
+  }
+
   /** Fails the requests that were proposed in terms before this one. */
   failBefore(term: number, failure: Failure): void {
     const lost = [...this.#pending.values()].filter((pending) => pending.term < term);

@@ -90,7 +90,7 @@ const FOUND_UNDER: readonly (readonly [Plant, kinds: string])[] = [
       "lost-write-waits",
       "a write that was forwarded to a lost leader waits for its timeout",
       `${MEMBER}/writes/lost-proposals.ts`,
-      "proposals.failBefore(this.#term, failure);",
+      'requests.failBefore(this.#term, fail("timeoutDueToLeaderFail"));',
       "",
     ),
     "pause",
