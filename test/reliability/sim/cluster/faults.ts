@@ -158,7 +158,7 @@ export class Faults {
       time.diskDelay =
         fault.kind === "slowDisks"
           ? { of, leastMs: fault.callMs, until: -Infinity }
-          : { of, leastMs: 0, until: time.now() + fault.ms };
+          : { of, leastMs: 0, until: fault.at + fault.ms };
       this.#until(fault.ms, () => (time.diskDelay = undefined));
     }
   }

@@ -82,7 +82,7 @@ export class LifeTime implements TimePort, DiskTime {
   isOver = false;
   /** Factor by which file calls take longer than usual. */
   diskFactor = 1;
-  /** File calls that match take `leastMs` or more, and do not end before `until` by this clock. */
+  /** File calls that match take `leastMs` or more, and do not end before the simulated time `until`. */
   diskDelay: { readonly of: RegExp; readonly leastMs: number; readonly until: number } | undefined;
 
   constructor(machine: MachineClock, seed: number) {
@@ -132,7 +132,7 @@ export class LifeTime implements TimePort, DiskTime {
     const usualMs = (this.#random.oneIn(20) ? 40 * ms : ms) * this.diskFactor;
     const delay = this.diskDelay;
     if (delay?.of.test(line) !== true) return usualMs;
-    return usualMs + Math.max(delay.leastMs, delay.until - this.now());
+    return usualMs + Math.max(delay.leastMs, delay.until - this.#machine.clock.now);
   }
 
   #live(work: () => void): void {

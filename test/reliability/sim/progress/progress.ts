@@ -78,7 +78,9 @@ export class Progress {
 
   async #renew(machine: Machine): Promise<void> {
     const { answer } = await this.#call(machine, { kind: "renew", lease: KEPT });
-    if (answer?.ttlSeconds === 0) this.#cluster.violate("a lease that was renewed all along ended");
+    // After the end of the load nobody renews the lease.
+    if (answer?.ttlSeconds !== 0 || this.#load.isOver) return;
+    this.#cluster.violate("a lease that was renewed all along ended");
   }
 
   async #call(machine: Machine, request: Request): Promise<Operation> {
@@ -166,7 +168,9 @@ export class Progress {
       term = this.#cluster.leader?.life?.member?.raftStatus().term;
       const incidents = health.during(clock.now - PAUSE_MS, clock.now);
       if (before === undefined || term === before) return;
-      if (incidents.some(({ fault }) => fault.kind !== "slowDisks")) return;
+      // When the disks become fast again, the leader's may be the last that is slow.
+      if (incidents.some(({ fault, until }) => fault.kind !== "slowDisks" || until < clock.now))
+        return;
       this.#cluster.violate(`the leader of term ${before} lost its lead without need`);
     });
   }
