@@ -21,16 +21,17 @@ export class MachineClock {
 
   /** Milliseconds on this machine. Includes the time that the current turn has taken so far. */
   now(): number {
-    return this.#shown + (this.#present - this.#shownAt) * this.#rate;
+    return this.#shown + (this.present - this.#shownAt) * this.#rate;
   }
 
-  get #present(): number {
+  /** The simulated time at which work on this machine happens next: now, or after its pause. */
+  get present(): number {
     return Math.max(this.clock.now, this.#frozenUntil);
   }
 
   setRate(rate: number): void {
     this.#shown = this.now();
-    this.#shownAt = this.#present;
+    this.#shownAt = this.present;
     this.#rate = rate;
   }
 
@@ -47,12 +48,12 @@ export class MachineClock {
 
   /** Lets time pass in which nothing else happens on this machine. */
   pass(ms: number): void {
-    this.#frozenUntil = this.#present + ms;
+    this.#frozenUntil = this.present + ms;
   }
 
   /** Calls `work` after some milliseconds of this machine, or at the end of a pause. */
   after(ms: number, work: () => void): void {
-    this.clock.at(this.#present + Math.max(0, ms) / this.#rate, () => this.run(work));
+    this.clock.at(this.present + Math.max(0, ms) / this.#rate, () => this.run(work));
   }
 
   /** Calls `work` now, or at the end of a pause. */
@@ -132,7 +133,7 @@ export class LifeTime implements TimePort, DiskTime {
     const usualMs = (this.#random.oneIn(20) ? 40 * ms : ms) * this.diskFactor;
     const delay = this.diskDelay;
     if (delay?.of.test(line) !== true) return usualMs;
-    return usualMs + Math.max(delay.leastMs, delay.until - this.#machine.clock.now);
+    return usualMs + Math.max(delay.leastMs, delay.until - this.#machine.present);
   }
 
   #live(work: () => void): void {
