@@ -14,7 +14,9 @@ const canHang = findProgram("strace") !== undefined && process.getuid?.() === 0;
 const PUT = { key: "aw==", value: "dg==" };
 const LOCK = { name: btoa("l") };
 const LOCKS = { key: btoa("l/"), range_end: btoa("l0"), count_only: true };
-const STALLED = /disk is stalled: write \S+\/member\/wal\/\S+ has not returned/;
+/** A commit of the page file may begin to hang before the write of the log does. */
+const FILE = /\/member\/(wal\/\S|snap\/db)/;
+const STALLED = /disk is stalled: \w+ \S+ has not returned/;
 
 const post = (seat: Seat, path: string, body: object): Promise<Response> =>
   fetch(`http://${seat.endpoint}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
@@ -84,17 +86,20 @@ describe("the leader's disk hangs under a small write", {
     for (const path of ["/readyz", "/health"]) {
       const answer = await page(sick, path);
       assert.equal(answer.status, 503);
-      assert.match(await answer.text(), STALLED);
+      const text = await answer.text();
+      for (const part of [STALLED, FILE]) assert.match(text, part);
     }
     assert.ok((await metric(sick.endpoint, "quord_disk_oldest_call_seconds")) >= 1);
-    await until(() => /"disk is stalled[^\n]*\/member\/wal\//.test(sick.log));
+    const isReport = (line: string): boolean =>
+      line.includes('"disk is stalled;') && FILE.test(line);
+    await until(() => sick.log.split("\n").some(isReport));
   });
 
   test("doctor names the member and the file", async () => {
     const { code, said } = await run(ctlProgram("quord"), [...flags, "doctor"]);
     assert.notEqual(code, 0);
     assert.match(said, new RegExp(`The disk of ${sick.name} is stalled`));
-    assert.match(said, /\/member\/wal\//);
+    assert.match(said, FILE);
   });
 
   for (const [name, program] of [
