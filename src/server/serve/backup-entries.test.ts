@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { setTimeout as sleep } from "node:timers/promises";
+import { until } from "../../../test/lib/until.ts";
 import { api, CODE, decodeMessage, unpackEntries } from "../../wire/proto/index.ts";
 import { HOST, TestServer } from "./testkit.ts";
 
@@ -25,23 +25,34 @@ function follow(server: TestServer, fromIndex: number) {
   const call = server.begin("/quordpb.Backup/Entries", [api.EntriesRequest, { fromIndex }]);
   const responses = () => call.sent.map((bytes) => decodeMessage(api.EntriesResponse, bytes));
   const entries = () => responses().flatMap((response) => unpackEntries(response.entries));
-  const until = async (holds: (response: api.EntriesResponse) => boolean): Promise<void> => {
-    while (!responses().some(holds)) await sleep(10);
-  };
-  return { call, responses, entries, until };
+  const untilSent = (holds: (response: api.EntriesResponse) => boolean): Promise<void> =>
+    until(() => responses().some(holds));
+  return { call, responses, entries, until: untilSent };
 }
 
 const putMany = (server: TestServer, count: number): Promise<unknown> =>
   Promise.all(Array.from({ length: count }, (_, at) => server.put(`key${at}`, 1000)));
 
+const SHORT_MEMORY = ["--snapshot-count=50", "--snapshot-catchup-entries=10"];
+
+/**
+ * Puts until the first entries are only in the files, and returns the revision. A second snapshot
+ * record is begun only after the first has dropped entries from memory.
+ */
+async function outgrowMemory(server: TestServer): Promise<number> {
+  const { metrics, state } = server.member;
+  const saved = (): number => metrics.storage.snapshotSave.counts.reduce((sum, n) => sum + n);
+  while (state.store.currentRevision < 600 || saved() < 2) await putMany(server, 100);
+  return state.store.currentRevision;
+}
+
 test("entries come in order from the files, from memory, and as they are applied", async (t) => {
-  const server = await start(t, ["--snapshot-count=50", "--snapshot-catchup-entries=10"]);
-  for (let round = 0; round < 6; round++) await putMany(server, 100);
-  await server.member.committed();
+  const server = await start(t, SHORT_MEMORY);
+  const last = await outgrowMemory(server);
   const stream = follow(server, 1);
-  await stream.until(({ revision }) => revision === 601);
+  await stream.until(({ revision }) => revision === last);
   await server.put("late");
-  await stream.until(({ revision }) => revision === 602);
+  await stream.until(({ revision }) => revision === last + 1);
   const length = server.member.state.appliedIndex;
   const indices = stream.entries().map(({ index }) => index);
   assert.deepEqual(
@@ -67,7 +78,7 @@ test("a stream without entries tells the settings once, and how far the log goes
 });
 
 test("a client that does not read gets one response, and writes go on", async (t) => {
-  const server = await start(t, ["--snapshot-count=50", "--snapshot-catchup-entries=10"]);
+  const server = await start(t, SHORT_MEMORY);
   const stream = follow(server, 1);
   stream.call.bytesMax = 1;
   for (let round = 0; round < 3; round++) await putMany(server, 100);
@@ -84,14 +95,12 @@ test("a file that cannot be read now does not count as a log that is gone", asyn
     isFailing && path.endsWith(".wal")
       ? Promise.reject(new Error("too many open files"))
       : HOST.io.open(path, ...rest);
-  const flags = ["--snapshot-count=50", "--snapshot-catchup-entries=10"];
-  const server = await start(t, flags, { ...HOST, io: { ...HOST.io, open } });
-  for (let round = 0; round < 6; round++) await putMany(server, 100);
-  await server.member.committed();
+  const server = await start(t, SHORT_MEMORY, { ...HOST, io: { ...HOST.io, open } });
+  const last = await outgrowMemory(server);
   isFailing = true;
   const { code, message } = await follow(server, 1).call.over;
   assert.equal(code, CODE.unavailable);
   assert.match(message, /cannot read entry 1 .*too many open files/);
   isFailing = false;
-  await follow(server, 1).until(({ revision }) => revision === 601);
+  await follow(server, 1).until(({ revision }) => revision === last);
 });
