@@ -44,7 +44,8 @@ function writer(
 }
 
 async function checkStorage(kind: Kind, t: TestContext): Promise<void> {
-  const member = await startMember(kind, { flags: ["--quota-backend-bytes=8000000"] });
+  // The size counts committed pages only. At the warning, 80 %, a put of 1.5 MB must no longer fit.
+  const member = await startMember(kind, { flags: ["--quota-backend-bytes=7400000"] });
   t.after(() => member.kill());
   const { endpoint } = member;
   const fresh = await ctl(endpoint, "doctor");
@@ -59,7 +60,7 @@ async function checkStorage(kind: Kind, t: TestContext): Promise<void> {
   await ctl(endpoint, "compaction", "1101");
   assert.equal((await doctor(endpoint)).brief, "");
 
-  await inWaves(66, 6, (i) => put(`large/${i}`, 100_000));
+  await inWaves(60, 6, (i) => put(`large/${i}`, 100_000));
   await until(async () => (await doctor(endpoint)).brief.endsWith("quota"));
   await assert.rejects(put("too much", 1_500_000), /database space exceeded/);
   const full = await ctl(endpoint, "doctor");
