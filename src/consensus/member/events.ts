@@ -31,14 +31,12 @@ export class Events implements LoopEvents, ApplierEvents {
     const { context, leadership, elections, heartbeats, reads, forwarded, loop } = this.#parts();
     const { node, state, metrics } = context;
     node.logLeader(leadership.leader);
-    const { isNew } = leadership.change(soft);
+    const isNew = leadership.change(soft);
     if (soft.role !== "leader" && state.lessor.isPrimary) state.lessor.demote();
-    if (isNew) {
-      elections.cancel();
-      metrics.leaderChanges++;
-      heartbeats.restart();
-    }
     if (!isNew) return;
+    elections.cancel();
+    metrics.leaderChanges++;
+    heartbeats.restart();
     this.#parts().peerCheck.leaderFound();
     forwarded.retry();
     reads.askAgain();

@@ -83,15 +83,15 @@ export class Leadership {
     this.isBacked = hasQuorum(this.#options);
   }
 
-  /** Takes over what raft says. `isNew`: there is a leader now that was not known before. */
-  change({ lead, role }: SoftState): { readonly isNew: boolean } {
+  /** Takes over what raft says. Returns whether there is a leader that was not known before. */
+  change({ lead, role }: SoftState): boolean {
     const isNew = lead !== NONE && lead !== this.leader;
     if (isNew) this.#ledSince = this.#options.time.now();
     if (lead !== this.leader) for (const end of this.#attempts) end(undefined);
     this.leader = lead;
     this.role = role;
     if (role !== "leader") this.isEstablished = false;
-    return { isNew };
+    return isNew;
   }
 
   /**

@@ -16,8 +16,13 @@ export function connected(ids: readonly bigint[], { network }: VoterOptions): bi
   return ids.filter((id) => network.activeSince(id) !== undefined);
 }
 
+/** Whether this member and the other voters that pass a test are a quorum. */
+export function hasQuorumOf(passes: (id: bigint) => boolean, options: VoterOptions): boolean {
+  const others = otherVoters(options);
+  return others.filter(passes).length >= others.length / 2;
+}
+
 /** Whether this member and the voters that it is connected to are a quorum. */
 export function hasQuorum(options: VoterOptions): boolean {
-  const others = otherVoters(options);
-  return connected(others, options).length >= Math.ceil(others.length / 2);
+  return hasQuorumOf((id) => options.network.activeSince(id) !== undefined, options);
 }

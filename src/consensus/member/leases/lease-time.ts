@@ -1,5 +1,5 @@
 import type { DiskMonitor } from "../storage/disk-monitor.ts";
-import { otherVoters, type VoterOptions } from "../leader/voters.ts";
+import { hasQuorumOf, type VoterOptions } from "../leader/voters.ts";
 import type { TimePort } from "../ports.ts";
 
 /** Each allowance lets the clock run for so many ticks, and at least so many milliseconds. */
@@ -32,8 +32,7 @@ export class LeaseTime {
   ticked(): void {
     const { diskMonitor, state, time, tickMs } = this.#options;
     if (diskMonitor.refusal !== undefined || diskMonitor.isApplyingStuck) return;
-    const others = otherVoters(this.#options);
-    if (others.filter((id) => this.#answered.has(id)).length < others.length / 2) return;
+    if (!hasQuorumOf((id) => this.#answered.has(id), this.#options)) return;
     this.#answered.clear();
     state.lessor.clock.allow(time.now(), Math.max(ALLOWANCE.leastMs, ALLOWANCE.ticks * tickMs));
   }

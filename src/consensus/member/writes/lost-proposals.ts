@@ -58,6 +58,7 @@ export class LostProposals {
     if (this.#phase.kind !== "applying" || state.appliedIndex < this.#phase.index) return;
     this.#phase = { kind: "settled" };
     for (const requests of [proposals, changes]) {
+      // A request whose term was forgotten has term 0, and its leader may never have failed.
       requests.failBefore(1, fail("timeout"));
       requests.failBefore(this.#term, fail("timeoutDueToLeaderFail"));
     }
