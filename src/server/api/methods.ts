@@ -98,7 +98,7 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
     "/etcdserverpb.KV/Put": measured("keys", kv.put),
     "/etcdserverpb.KV/DeleteRange": measured("keys", kv.deleteRange),
     "/etcdserverpb.KV/Txn": measured("keys", txn),
-    "/etcdserverpb.KV/Compact": unary("root", kv.compact),
+    "/etcdserverpb.KV/Compact": onPageFile(unary("root", kv.compact)),
 
     "/etcdserverpb.Watch/Watch": onEntries(stream("keys", watch)),
 

@@ -9,8 +9,8 @@ const CALLS_PER_SLICE = 100;
 
 /**
  * Calls that would wait in silence while the disk is stalled, such as watches and locks. They are
- * refused or ended then, so that their clients go on at another member. Writes and linearizable
- * reads are not kept here: the member itself refuses them.
+ * refused or ended then, so that their clients go on at another member. Calls that wait only for a
+ * proposal or a linearizable read are not kept here: the member itself refuses them.
  */
 export class DiskDependentCalls {
   readonly #member: Member;
@@ -25,7 +25,7 @@ export class DiskDependentCalls {
   /** Returns false if the call was refused. */
   admit(call: ServerCall, method: Method): boolean {
     const isStuck = this.#isStuck(method);
-    if (isStuck) call.end(fail("diskStalled"));
+    if (isStuck) call.end(failureFor(call, fail("diskStalled")));
     else this.#calls.set(call, method);
     return !isStuck;
   }
@@ -51,8 +51,9 @@ export class DiskDependentCalls {
     for (const [call, method] of this.#calls) {
       if (this.#isStuck(method)) {
         this.#calls.delete(call);
-        // A lock or a campaign has stored a key that this member cannot delete now.
-        call.end(fail(method.kind === "waiting" ? "timeout" : "diskStalled"));
+        // A lock or a campaign has stored its key, and a compaction may have been applied.
+        const mayHaveHappened = method.kind === "waiting" || WRITES.has(call.path);
+        call.end(fail(mayHaveHappened ? "timeout" : "diskStalled"));
       }
       if (++count % CALLS_PER_SLICE === 0) yield;
     }
