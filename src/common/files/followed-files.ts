@@ -4,7 +4,7 @@ import { after } from "../timers/index.ts";
 import { type ReadFile, readFileNow } from "./read-file.ts";
 
 /** How long callers wait for one check. After that they go on with the contents that they have. */
-const CHECK_MS_MAX = 500;
+export const CHECK_MS_MAX = 500;
 
 type Found = Buffer | NodeJS.ErrnoException;
 

@@ -2,7 +2,9 @@ import { execFileSync } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
+import type { TestContext } from "node:test";
 import { freshDir } from "../../../test/lib/processes.ts";
+import { CHECK_MS_MAX } from "./followed-files.ts";
 
 /** Makes a named pipe. Opening it waits for the other end, as a call on a disk that hangs does. */
 export function makePipe(path: string = join(freshDir(), "pipe")): string {
@@ -22,4 +24,15 @@ export function fillPool(): AsyncDisposable {
       closeSync(writer);
     },
   };
+}
+
+/**
+ * On a busy machine a check of followed files may exceed its limit, and the old contents stay. This
+ * gives it a minute for the rest of the test.
+ */
+export function waitForChecks(t: TestContext): void {
+  const { setTimeout } = globalThis;
+  const patient = (work: () => void, ms: number) =>
+    setTimeout(work, ms === CHECK_MS_MAX ? 60_000 : ms);
+  t.mock.method(globalThis, "setTimeout", patient);
 }

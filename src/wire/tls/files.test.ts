@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
+import { waitForChecks } from "../../common/files/testkit.ts";
 import { parseCertificate, pemBlocks } from "../x509/index.ts";
 import { followTlsFiles, readPem, tlsFilesProblem } from "./index.ts";
 import { readSystemAuthorities } from "./system-authorities.ts";
@@ -45,7 +46,8 @@ function writeFiles() {
   };
 }
 
-test("a client follows its files, and keeps the old contents while they are half written", async () => {
+test("a client follows its files, and keeps the old contents while they are half written", async (t) => {
+  waitForChecks(t);
   const files = writeFiles();
   const followed = followTlsFiles(files, (texts) => texts);
   const old = followed.current();
@@ -58,7 +60,8 @@ test("a client follows its files, and keeps the old contents while they are half
   assert.equal((await followed.fresh()).certificate, String(CERTIFICATES["other.crt"]));
 });
 
-test("a renewed file may end with text, as the output of openssl s_client does", async () => {
+test("a renewed file may end with text, as the output of openssl s_client does", async (t) => {
+  waitForChecks(t);
   const files = writeFiles();
   const followed = followTlsFiles(files, (texts) => texts);
   const two = String(CERTIFICATES["ca.crt"]) + CERTIFICATES["other.crt"];

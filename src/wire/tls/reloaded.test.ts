@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { freshDir } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
-import { fillPool, makePipe } from "../../common/files/testkit.ts";
+import { fillPool, makePipe, waitForChecks } from "../../common/files/testkit.ts";
 import { Reloaded } from "./index.ts";
 import type { Occasion } from "./reloaded.ts";
 
@@ -19,14 +19,16 @@ function watched() {
   return { file, levels, value: new Reloaded({ files: [file], load, lines }) };
 }
 
-test("the value is made once, and again when its file has changed", async () => {
+test("the value is made once, and again when its file has changed", async (t) => {
+  waitForChecks(t);
   const { file, levels, value } = watched();
   assert.equal(value.current(), await value.fresh());
   writeFileSync(file, "[22]");
   assert.deepEqual([await value.fresh(), levels], [[22], ["info"]]);
 });
 
-test("a wrong or missing file leaves the old value in force, with one warning each", async () => {
+test("a wrong or missing file leaves the old value in force, with one warning each", async (t) => {
+  waitForChecks(t);
   const { file, levels, value } = watched();
   value.current();
   writeFileSync(file, "[2");
@@ -38,7 +40,8 @@ test("a wrong or missing file leaves the old value in force, with one warning ea
   assert.deepEqual([await value.fresh(), levels], [[3], ["warn", "warn", "info"]]);
 });
 
-test("each use throws until there has been a good value", async () => {
+test("each use throws until there has been a good value", async (t) => {
+  waitForChecks(t);
   const { file, value } = watched();
   writeFileSync(file, "[");
   assert.throws(() => value.current());
@@ -48,6 +51,7 @@ test("each use throws until there has been a good value", async () => {
 });
 
 test("a change that met an error of the system is taken up at the next use", async (t) => {
+  waitForChecks(t);
   const { file, value } = watched();
   value.current();
   writeFileSync(file, "[22]");

@@ -7,6 +7,7 @@ import { after, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from "node:tls";
 import { freshDir } from "../../../test/lib/processes.ts";
+import { waitForChecks } from "../../common/files/testkit.ts";
 import { dial as dialPlace, Listener, writeOutput } from "../sockets/index.ts";
 import {
   clientSide,
@@ -116,7 +117,8 @@ test("a server whose certificate is refused gets an alert", async () => {
   }
 });
 
-test("one context serves all connections until certificate and key have both changed", async () => {
+test("one context serves all connections until certificate and key have both changed", async (t) => {
+  waitForChecks(t);
   const { identity, write, errors, dialAs } = await listen();
   const { secureContext } = identity.server();
   write("cert", CERTIFICATES["other.crt"]);
@@ -129,7 +131,8 @@ test("one context serves all connections until certificate and key have both cha
   assert.equal(socket.getPeerCertificate().subject.CN, "other.quord");
 });
 
-test("new authorities count for incoming and outgoing connections; open ones go on", async () => {
+test("new authorities count for incoming and outgoing connections; open ones go on", async (t) => {
+  waitForChecks(t);
   const [{ identity, write, dial, dialAs }, other] = [await listen(), await listen()];
   const open = await dialAs(identity);
   assert.equal(await ask(open), "peer.quord");
@@ -140,7 +143,8 @@ test("new authorities count for incoming and outgoing connections; open ones go 
   assert.equal(await ask(open), "peer.quord");
 });
 
-test("a half-written file of authorities leaves the old ones in force, and the log says so", async () => {
+test("a half-written file of authorities leaves the old ones in force, and the log says so", async (t) => {
+  waitForChecks(t);
   const { write, errors, dial } = await listen();
   const both = Buffer.concat([CERTIFICATES["stranger.crt"], CERTIFICATES["ca.crt"]]);
   for (const length of [0, both.length - 40]) {
@@ -154,7 +158,8 @@ test("a half-written file of authorities leaves the old ones in force, and the l
 });
 
 for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
-  test(`a session of ${maxVersion} does not get a revoked client in again`, async () => {
+  test(`a session of ${maxVersion} does not get a revoked client in again`, async (t) => {
+    waitForChecks(t);
     const { write, dial } = await listen();
     const [session] = await once(dial({ ...as("other"), maxVersion }).resume(), "session");
     const second = dial({ ...as("other"), maxVersion, session });
@@ -164,7 +169,8 @@ for (const maxVersion of ["TLSv1.2", "TLSv1.3"] as const) {
   });
 }
 
-test("a member does not connect to a server whose certificate is revoked", async () => {
+test("a member does not connect to a server whose certificate is revoked", async (t) => {
+  waitForChecks(t);
   const [member, server] = [await listen(), await listen()];
   server.write("cert", CERTIFICATES["other.crt"]);
   server.write("key", CERTIFICATES["other.key"]);

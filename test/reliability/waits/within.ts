@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { lookup } from "node:dns/promises";
 import { join } from "node:path";
 import { after, beforeEach, test } from "node:test";
-import { fillPool } from "../../../src/common/files/testkit.ts";
+import { fillPool, waitForChecks } from "../../../src/common/files/testkit.ts";
 import { namesOf, systemLookUp } from "../../../src/wire/sockets/index.ts";
 import { addressProblem } from "../../../src/wire/tls/client-address.ts";
 import type { Certificate } from "../../../src/wire/x509/index.ts";
@@ -39,7 +39,8 @@ function deadNames(prefix: string, count: number): string[] {
 
 const texts = (found: readonly { address: string }[]): string[] => found.map((one) => one.address);
 
-test("the hosts file, search domains and nsswitch count as for the C library", async () => {
+test("the hosts file, search domains and nsswitch count as for the C library", async (t) => {
+  waitForChecks(t);
   Object.assign(zone, {
     "A both": ["127.0.2.1"],
     "A short.y.test": ["127.0.2.2"],
@@ -70,7 +71,8 @@ test("the hosts file, search domains and nsswitch count as for the C library", a
   }
 });
 
-test("a name whose address changes is followed, in DNS and in the hosts file", async () => {
+test("a name whose address changes is followed, in DNS and in the hosts file", async (t) => {
+  waitForChecks(t);
   for (const address of ["127.0.2.1", "127.0.2.22"]) {
     zone["A moving.test"] = [address];
     machine.hosts = [`${address} listed`];

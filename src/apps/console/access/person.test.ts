@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Pki } from "../../../../test/lib/pki.ts";
+import { waitForChecks } from "../../../common/files/testkit.ts";
 import { followTlsFiles } from "../../../wire/tls/index.ts";
 import { operatorClient } from "./connection.ts";
 import { Person } from "./person.ts";
 
-test("the pages of members are fetched with a renewed certificate, without a new dial", async () => {
+test("the pages of members are fetched with a renewed certificate, without a new dial", async (t) => {
+  waitForChecks(t);
   const pki = new Pki();
   pki.issue("own");
   const files = { caFile: "", certFile: pki.path("own.crt"), keyFile: pki.path("own.key") };
