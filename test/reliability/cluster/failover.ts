@@ -18,7 +18,7 @@ import { median, quantile } from "../../lib/figures.ts";
 import { CALL_KINDS, type Call, Callers } from "./callers.ts";
 import { FAULTS, type Fault, needFaults, type Outcome, Trials } from "./trials.ts";
 
-/** No call may wait longer, in nine of ten trials. */
+/** No caller may go without success for longer, in nine of ten trials. */
 const GOAL_MS: Readonly<Record<Fault, number>> = {
   kill: 1_000,
   stop: 1_000,
@@ -132,15 +132,19 @@ function missedGoals(fault: Fault, outcomes: readonly Outcome[]): string[] {
   for (const [number, { calls, faultAt, isServed, lostLeases }] of outcomes.entries()) {
     if (lostLeases > 0) problems.push(`trial ${number}: ${lostLeases} renewed leases were lost`);
     if (!isServed) problems.push(`trial ${number}: callers were not served while the fault lasted`);
-    const { kind, through, calledAt, tookMs, failure = "success" } = slowestOf(calls);
-    if (tookMs <= GOAL_MS[fault] || args.isQuick) continue;
+    // A member that refuses every call at once has no slow call, so failed calls add up.
+    const ms = longestUnserved(calls);
+    if (ms <= GOAL_MS[fault] || args.isQuick) continue;
+    const { kind, through, calledAt, failure } = calls.find((call) => call.unservedMs === ms)!;
     const what = `${kind} through ${through.name}, ${(calledAt - faultAt).toFixed(0)} ms into the fault`;
-    late.push(`trial ${number}: ${what}, took ${tookMs.toFixed(0)} ms: ${failure}`);
+    late.push(
+      `trial ${number}: ${what}, ended a wait of ${ms.toFixed(0)} ms: ${failure ?? "success"}`,
+    );
   }
   for (const text of late) say(`    late: ${text}`);
   if (late.length > outcomes.length / 10)
     problems.push(
-      `calls above ${GOAL_MS[fault]} ms in ${late.length} of ${outcomes.length} trials`,
+      `waits above ${GOAL_MS[fault]} ms in ${late.length} of ${outcomes.length} trials`,
     );
   return problems;
 }
