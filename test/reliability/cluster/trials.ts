@@ -103,7 +103,8 @@ export class Trials {
     const isEnded = plan.fault === "kill" || plan.fault === "stop";
     if (!isEnded) await sleep(Math.max(0, plan.faultMsMin - lastsMs()));
     await heal();
-    await this.cluster.serving();
+    // The cluster's own waits and checks leave out a member that has crashed.
+    await Promise.all(this.cluster.seats.map((seat) => seat.serving()));
     await sleep(CALM_MS);
     const lostLeases = await callers.stop();
     const calls = callers.calls.filter(({ calledAt, tookMs }) => calledAt + tookMs > faultAt);
