@@ -79,10 +79,15 @@ function startCluster({ dir }: Shell, ports: readonly number[]): Promise<Cluster
   });
 }
 
-/** The longest time between two moments in which one of the writers had no success. */
+/**
+ * The longest time between two moments in which one of the writers had no success. `writes` include
+ * earlier ones, because a writer whose call still hangs has no others.
+ */
 function longestGapMs(writes: readonly Write[], from: number, until: number): number {
   const gaps = [...Map.groupBy(writes, ({ writer }) => writer).values()].flatMap((own) => {
-    const acknowledged = own.filter(({ failure }) => failure === undefined);
+    const acknowledged = own.filter(
+      ({ failure, endedAt }) => failure === undefined && endedAt > from,
+    );
     const moments = [from, ...acknowledged.map(({ endedAt }) => Math.min(endedAt, until)), until];
     return moments.slice(1).map((at, i) => at - moments[i]!);
   });
@@ -131,7 +136,7 @@ async function main(): Promise<string[]> {
     await kubernetes.assertNothingLost(members);
     await equalHashes(cluster);
     const writes = kubernetes.writes.filter(({ endedAt }) => endedAt > from);
-    const gapMs = Math.round(longestGapMs(writes, from, until));
+    const gapMs = Math.round(longestGapMs(kubernetes.writes, from, until));
     say(`${title}: nothing lost; each writer went on within ${gapMs} ms`);
     report(writes, until);
     if (gapMs > GAP_MS_MAX) problems.push(`${title}: a writer had no success for ${gapMs} ms`);
