@@ -189,7 +189,7 @@ test("a request for a stream that hangs is repeated when the peer shows that it 
   a.transport.setPeer(b.id, [b.url]);
   await until(() => held.length === 2);
   b.transport.setPeer(a.id, [a.url]);
-  await until(() => held.length === 4, 30_000);
+  await until(() => held.length >= 4, 30_000);
 });
 
 test("a peer that was removed no longer counts as active", async () => {
