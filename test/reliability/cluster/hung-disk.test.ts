@@ -37,7 +37,7 @@ describe("the leader's disk hangs under a small write", {
 }, () => {
   let cluster: Cluster;
   let sick: Seat;
-  let heal: Heal;
+  let heal: Heal = async () => {};
   let watch: Response;
   let waitingLock: Promise<Response>;
   let flags: string[];
