@@ -1,6 +1,6 @@
 /**
- * The CPU time of a put on three members, beside the release 41e0e260. Both clusters run at once and
- * get the same puts in short turns, so what else the machine does meets both alike.
+ * The CPU time of a put on three members, beside the release 41e0e260. Both clusters run at once
+ * and get the same puts in short turns, so what else the machine does meets both alike.
  *
  *   npm run bench -- put-cpu [--pairs 6]
  */
