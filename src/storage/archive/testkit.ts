@@ -41,6 +41,10 @@ export class MemoryStore implements ObjectStore {
     yield* chunksOf(bytes, this.chunkBytes);
   }
 
+  async sizeOf(name: string): Promise<number | undefined> {
+    return this.objects.get(name)?.length;
+  }
+
   async *list(prefix: string) {
     for (const [name, { length }] of this.objects) {
       if (name.startsWith(prefix)) yield { name, bytes: length };

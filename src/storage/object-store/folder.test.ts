@@ -24,6 +24,7 @@ test("objects are private, listed by prefix, and deleted below folders (k3s#1029
   assert.deepEqual(await namesIn(store, "a/"), ["a/b/one 7", "a/two 5"]);
   assert.deepEqual(await namesIn(store, "a/b/o"), ["a/b/one 7"]);
   assert.equal(await text(store.get("a/b/one")), "a/b/one");
+  assert.deepEqual([await store.sizeOf("a/two"), await store.sizeOf("a/t")], [5, undefined]);
   assert.equal(statSync(join(dir, "ab")).mode & 0o077, 0);
   await store.delete(["a/b/one", "a/two", "never"]);
   assert.deepEqual(readdirSync(dir), ["ab"]);

@@ -62,6 +62,15 @@ export class FolderStore implements ObjectStore {
     }
   }
 
+  async sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined> {
+    const path = join(this.url, name);
+    signal?.throwIfAborted();
+    const stats = await stat(path).catch((error: unknown) => {
+      if (!isAbsent(error)) throw explained(error, `cannot read ${path}`);
+    });
+    return stats?.isFile() ? stats.size : undefined;
+  }
+
   async *list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject> {
     for await (const { name, bytes } of this.#files("", prefix, signal)) {
       if (!name.endsWith(UNFINISHED)) yield { name, bytes };

@@ -91,6 +91,12 @@ export class S3Store implements ObjectStore {
     }
   }
 
+  /** The answer to HEAD would not tell S3 from a proxy's page, nor a lost object from a lost bucket. */
+  async sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined> {
+    for await (const one of this.list(name, signal)) if (one.name === name) return one.bytes;
+    return undefined;
+  }
+
   async *list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject> {
     const bucket = { what: `cannot list ${this.url}`, signal };
     const query = { "list-type": "2", prefix: this.#prefix + prefix };

@@ -19,6 +19,8 @@ export interface ObjectStore {
    */
   put(name: string, body: Chunks, signal?: AbortSignal): Promise<void>;
   get(name: string, signal?: AbortSignal): Chunks;
+  /** In bytes, as `list` would show it; undefined if there is no such object. One request. */
+  sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined>;
   /** The objects whose names begin with `prefix`, at any depth, in no certain order. */
   list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject>;
   /** A name that does not exist is no error. */
