@@ -34,7 +34,8 @@ export { ipv4First, type LookUp, lookUpAt, namesOf, systemLookUp } from "./names
 export { type ClientRecord, lookUpClientRecords, lookUpSrv, type SrvRecord } from "./names/srv.ts";
 export { toNodeServer } from "./node-server.ts";
 export { type Acceptor, Port } from "./port.ts";
-export { type Proxy, proxyFor } from "./proxy.ts";
+export { type Proxy, proxyFor, proxyHeaders } from "./proxy.ts";
 export { carriedBy, resetConnection } from "./reset.ts";
 export { pairUrls, whyUrlsDiffer } from "./same-urls.ts";
+export { dialThrough } from "./tunnel.ts";
 export { writeOutput } from "./write-output.ts";

@@ -36,6 +36,12 @@ export function proxyFor(target: ProxiedTarget, env: Environment): Proxy | undef
   return isDirect ? undefined : proxy;
 }
 
+/** The header that signs in at a proxy; none if the proxy has no user. */
+export function proxyHeaders({ user }: Proxy): Record<string, string> {
+  if (user === "") return {};
+  return { "Proxy-Authorization": `Basic ${Buffer.from(user).toString("base64")}` };
+}
+
 const PROXY =
   /^(?:([a-z][a-z\d+.-]*:)\/\/)?(?:([^/@]*)@)?(?:\[([^\]]+)\]|([^:/]+))(?::(\d+))?\/?$/i;
 

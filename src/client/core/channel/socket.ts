@@ -4,6 +4,7 @@ import { errnoWord, networkErrorText } from "../../../common/base/index.ts";
 import {
   dial,
   dialInProcess,
+  dialThrough,
   endText,
   type HostPort,
   type Proxy,
@@ -12,7 +13,6 @@ import {
 import { clientSide, type ClientSide, handshake, tlsText } from "../../../wire/tls/index.ts";
 import type { Address } from "./endpoint.ts";
 import { type ClientTls, type ConnectionInfo, USER_AGENT } from "../calls/connection.ts";
-import { dialThrough } from "./tunnel.ts";
 
 /** Wider than `splitHostPort`: an endpoint may have an IPv6 address without brackets. */
 const HOST_AND_PORT = /^\[?([^\]]*?)\]?:(\d+)$/;

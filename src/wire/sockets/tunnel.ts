@@ -1,7 +1,8 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
-import { after } from "../../../common/timers/index.ts";
-import { dial, type Proxy } from "../../../wire/sockets/index.ts";
+import { after } from "../../common/timers/index.ts";
+import { dial } from "./dial.ts";
+import { type Proxy, proxyHeaders } from "./proxy.ts";
 
 /** The port of a proxy whose URL has none, as in grpc-go. */
 const PORT_DEFAULT = 443;
@@ -12,6 +13,8 @@ export interface TunnelOptions {
   readonly userAgent: string;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
+  /** Wraps the connection to a proxy that speaks TLS itself. */
+  readonly secure?: ((socket: Socket) => Socket) | undefined;
 }
 
 /**
@@ -19,21 +22,18 @@ export interface TunnelOptions {
  * the proxy cannot be reached, and with grpc-go's text if the proxy refuses.
  */
 export async function dialThrough(
-  { host, port = PORT_DEFAULT, user }: Proxy,
-  { target, userAgent, timeoutMs, signal }: TunnelOptions,
+  proxy: Proxy,
+  { target, userAgent, timeoutMs, signal, secure }: TunnelOptions,
 ): Promise<Socket> {
   const until = performance.now() + timeoutMs;
-  const socket = await dial({ host, port }, { timeoutMs, signal });
+  const { host, port = PORT_DEFAULT } = proxy;
+  const raw = await dial({ host, port }, { timeoutMs, signal });
+  const socket = secure?.(raw) ?? raw;
   const { request: begin } = process.getBuiltinModule("node:http");
-  const credentials = `Basic ${Buffer.from(user).toString("base64")}`;
   const request = begin({
     method: "CONNECT",
     path: target,
-    headers: {
-      Host: target,
-      "User-Agent": userAgent,
-      ...(user !== "" && { "Proxy-Authorization": credentials }),
-    },
+    headers: { Host: target, "User-Agent": userAgent, ...proxyHeaders(proxy) },
     createConnection: () => socket,
     ...(signal && { signal }),
   });
