@@ -45,9 +45,9 @@ export class MemoryStore implements ObjectStore {
     return this.objects.get(name)?.length;
   }
 
-  async *list(prefix: string) {
+  async *list(prefix: string, _signal?: AbortSignal, after = "") {
     for (const [name, { length }] of this.objects) {
-      if (name.startsWith(prefix)) yield { name, bytes: length };
+      if (name.startsWith(prefix) && name > after) yield { name, bytes: length };
     }
   }
 

@@ -1,10 +1,12 @@
 import { randomUUID } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { open, readdir, rename, rmdir, stat, unlink, writeFile } from "node:fs/promises";
+import { mkdir, open, readdir, rename, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { type SystemError, systemErrorText } from "../../common/base/index.ts";
 import { makeDirectoriesInPool } from "../../common/files/index.ts";
 import type { Chunks } from "./byte-stream.ts";
+import { FileCalls } from "./file-calls.ts";
+import { lookAt, type Place, unlessAbsent } from "./mount.ts";
 import { type ObjectStore, type StoredObject, StoreError, type StoreProblem } from "./store.ts";
 
 /** The end of the name of a file that is still being written. */
@@ -12,6 +14,8 @@ const UNFINISHED = ".unfinished";
 const CHUNK_BYTES = 256 * 1024;
 /** A share that hangs holds so many threads of the pool. */
 const STATS_AT_ONCE = 8;
+/** A file is synced in steps of this size, so that a slow share is not taken for a silent one. */
+const SYNC_BYTES = 8 * 1024 * 1024;
 
 const PROBLEMS: Readonly<Record<string, StoreProblem>> = {
   ENOSPC: "full",
@@ -23,126 +27,230 @@ const PROBLEMS: Readonly<Record<string, StoreProblem>> = {
   ENOTDIR: "refused",
 };
 
+/** How SMB, FUSE and others say that they cannot sync a directory. EIO is a real failure. */
+const CANNOT_SYNC = /^E(INVAL|NOTSUP|NOSYS|NOTTY|BADF|ISDIR|ACCES|PERM|NOENT)$/;
+
 /** Objects as files that only their owner may read. The first `put` makes the folder. */
 export class FolderStore implements ObjectStore {
   readonly url: string;
+  readonly #calls: FileCalls;
+  #seen: Place | undefined;
 
   constructor(path: string) {
     this.url = resolve(path);
+    this.#calls = new FileCalls(this.url);
   }
 
   async put(name: string, body: Chunks, signal?: AbortSignal): Promise<void> {
     const path = join(this.url, name);
-    const part = `${path}.${randomUUID()}${UNFINISHED}`;
     try {
-      const topmost = (await makeDirectoriesInPool(dirname(path), 0o700)) ?? path;
-      // A new directory survives a power cut only if its parent is synced.
-      for (let made = dirname(path); made.length >= topmost.length; made = dirname(made)) {
-        await syncDirectory(dirname(made));
+      if (!(await this.#isThere(signal))) {
+        await this.#calls.wait(makeRoot(this.url), signal);
+        await this.#isThere(signal);
       }
-      await writeFile(part, body, { mode: 0o600, flag: "wx", flush: true, signal });
-      await rename(part, path);
-      await syncDirectory(dirname(path));
+      await this.#calls.wait(makeBelow(this.url, dirname(name)), signal);
+      const bytes = await this.#write(path, body, signal);
+      await this.#calls.wait(syncDirectory(dirname(path)), signal);
+      if ((await this.sizeOf(name, signal)) !== bytes) {
+        throw new StoreError("unavailable", `cannot write ${path}: the file system has lost bytes`);
+      }
     } catch (error) {
-      await unlink(part).catch(() => {});
-      signal?.throwIfAborted();
       throw explained(error, `cannot write ${path}`);
+    }
+  }
+
+  /** Resolves with the size of the file, which gets its name when all of it is synced. */
+  async #write(path: string, body: Chunks, signal?: AbortSignal): Promise<number> {
+    const part = `${path}.${randomUUID()}${UNFINISHED}`;
+    const opening = open(part, "wx", 0o600);
+    try {
+      const file = await this.#calls.wait(opening, signal);
+      let [bytes, synced] = [0, 0];
+      for await (const chunk of body) {
+        await this.#calls.wait(file.writeFile(chunk), signal);
+        bytes += chunk.length;
+        if (bytes - synced < SYNC_BYTES) continue;
+        await this.#calls.wait(file.datasync(), signal);
+        synced = bytes;
+      }
+      await this.#calls.wait(file.sync(), signal);
+      await this.#calls.wait(file.close(), signal);
+      await this.#calls.wait(rename(part, path), signal);
+      return bytes;
+    } catch (error) {
+      const removal = opening.then((file) => file.close().finally(() => unlink(part)));
+      await this.#calls.waitBriefly(removal);
+      throw error;
     }
   }
 
   async *get(name: string, signal?: AbortSignal): Chunks {
     const path = join(this.url, name);
     try {
-      signal?.throwIfAborted();
-      yield* createReadStream(path, { highWaterMark: CHUNK_BYTES, signal });
+      this.#calls.admit();
+      yield* this.#read(path, signal);
     } catch (error) {
-      signal?.throwIfAborted();
-      if (isAbsent(error)) throw new StoreError("missing", `${path} is missing`);
+      const isMissing = (error as SystemError).code === "ENOENT";
+      if (isMissing && (await this.sizeOf(name, signal)) === undefined) {
+        throw new StoreError("missing", `${path} is missing`);
+      }
       throw explained(error, `cannot read ${path}`);
+    }
+  }
+
+  async *#read(path: string, signal?: AbortSignal): Chunks {
+    const stream = createReadStream(path, { highWaterMark: CHUNK_BYTES });
+    const chunks = stream[Symbol.asyncIterator]();
+    try {
+      for (;;) {
+        const next = await this.#calls.wait(chunks.next(), signal);
+        if (next.done === true) return;
+        yield next.value;
+      }
+    } finally {
+      stream.destroy();
     }
   }
 
   async sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined> {
     const path = join(this.url, name);
-    signal?.throwIfAborted();
-    const stats = await stat(path).catch((error: unknown) => {
-      if (!isAbsent(error)) throw explained(error, `cannot read ${path}`);
-    });
-    return stats?.isFile() ? stats.size : undefined;
+    try {
+      this.#calls.admit();
+      const stats = await this.#calls.wait(stat(path).catch(unlessAbsent), signal);
+      return (await this.#isThere(signal)) && stats?.isFile() ? stats.size : undefined;
+    } catch (error) {
+      throw explained(error, `cannot read ${path}`);
+    }
   }
 
-  async *list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject> {
-    for await (const { name, bytes } of this.#files("", prefix, signal)) {
+  async *list(prefix: string, signal?: AbortSignal, after = ""): AsyncIterable<StoredObject> {
+    for await (const { name, bytes } of this.#files({ prefix, after, signal })) {
       if (!name.endsWith(UNFINISHED)) yield { name, bytes };
     }
   }
 
   async delete(names: readonly string[], signal?: AbortSignal): Promise<void> {
+    await this.#isThere(signal).catch((error: unknown) => {
+      throw explained(error, `cannot delete in ${this.url}`);
+    });
+    let refusal: StoreError | undefined;
     for (const name of names) {
       signal?.throwIfAborted();
       const path = join(this.url, name);
-      await unlink(path).catch((error: unknown) => {
-        if (!isAbsent(error)) throw explained(error, `cannot delete ${path}`);
+      await this.#calls.wait(unlink(path).catch(unlessAbsent), signal).catch((error: unknown) => {
+        const failure = explained(error, `cannot delete ${path}`);
+        if (!(failure instanceof StoreError && failure.problem === "refused")) throw failure;
+        refusal ??= failure;
       });
     }
     for (const folder of new Set(names.map((name) => dirname(name)))) {
-      await this.#removeIfEmpty(folder);
+      await this.#calls.wait(removeIfEmpty(this.url, folder), signal);
     }
+    if (refusal !== undefined) throw refusal;
   }
 
   async sweep(prefix: string, beforeMs: number, signal?: AbortSignal): Promise<void> {
     const stale: string[] = [];
-    for await (const { name, changedMs } of this.#files("", prefix, signal)) {
+    for await (const { name, changedMs } of this.#files({ prefix, after: "", signal })) {
       if (name.endsWith(UNFINISHED) && changedMs < beforeMs) stale.push(name);
     }
     await this.delete(stale, signal);
   }
 
+  async *#files(search: Search): AsyncIterable<ListedFile> {
+    try {
+      if (await this.#isThere(search.signal)) yield* this.#filesIn("", search);
+      // A share that has gone meanwhile has cut the list short.
+      await this.#isThere(search.signal);
+    } catch (error) {
+      throw explained(error, `cannot list ${this.url}`);
+    }
+  }
+
   /** `folder` is empty or ends with a slash. What another process deletes meanwhile is left out. */
-  async *#files(folder: string, prefix: string, signal?: AbortSignal): AsyncIterable<ListedFile> {
-    const failed = (error: unknown): undefined => {
-      if (!isAbsent(error)) throw explained(error, `cannot list ${this.url}`);
-    };
-    const names = ((await readdir(join(this.url, folder)).catch(failed)) ?? [])
+  async *#filesIn(folder: string, search: Search): AsyncIterable<ListedFile> {
+    const { prefix, after, signal } = search;
+    const isWanted = (name: string): boolean => name.startsWith(prefix) && name > after;
+    const mayHold = (path: string): boolean =>
+      (path.startsWith(prefix) || prefix.startsWith(path)) &&
+      (path > after || after.startsWith(path));
+    const reading = readdir(join(this.url, folder)).catch(unlessAbsent);
+    const names = ((await this.#calls.wait(reading, signal)) ?? [])
       .map((name) => folder + name)
-      .filter((name) => name.startsWith(prefix) || prefix.startsWith(`${name}/`));
+      .filter((name) => isWanted(name) || mayHold(`${name}/`));
     for (let at = 0; at < names.length; at += STATS_AT_ONCE) {
-      signal?.throwIfAborted();
       const some = names.slice(at, at + STATS_AT_ONCE);
-      const all = await Promise.all(some.map((name) => stat(join(this.url, name)).catch(failed)));
-      for (const [i, stats] of all.entries()) {
+      const stating = some.map((name) => stat(join(this.url, name)).catch(unlessAbsent));
+      for (const [i, stats] of (await this.#calls.wait(Promise.all(stating), signal)).entries()) {
         const name = some[i]!;
-        if (stats?.isDirectory()) yield* this.#files(`${name}/`, prefix, signal);
-        else if (stats?.isFile() && name.startsWith(prefix)) {
+        if (stats?.isDirectory()) yield* this.#filesIn(`${name}/`, search);
+        else if (stats?.isFile() && isWanted(name)) {
           yield { name, bytes: stats.size, changedMs: stats.mtimeMs };
         }
       }
     }
   }
 
-  async #removeIfEmpty(folder: string): Promise<void> {
-    try {
-      for (let left = folder; left !== "."; left = dirname(left)) await rmdir(join(this.url, left));
-    } catch {
-      // The folder has other files, or is gone already.
-    }
+  /** False if the folder may be made. Throws a `StoreError` while its share is away. */
+  async #isThere(signal?: AbortSignal): Promise<boolean> {
+    this.#calls.admit();
+    const sighting = await this.#calls.wait(lookAt(this.url, this.#seen), signal);
+    if (sighting.kind === "there") this.#seen = sighting.place;
+    if (sighting.kind !== "unmounted") return sighting.kind === "there";
+    const advice = "mount its share again, or restart to begin a new backup there";
+    throw new StoreError("unavailable", `the folder ${this.url} has vanished: ${advice}`);
   }
+}
+
+interface Search {
+  readonly prefix: string;
+  readonly after: string;
+  readonly signal: AbortSignal | undefined;
 }
 
 interface ListedFile extends StoredObject {
   readonly changedMs: number;
 }
 
-async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, "r");
-  await directory.sync().finally(() => directory.close());
+async function makeRoot(root: string): Promise<void> {
+  const topmost = (await makeDirectoriesInPool(root, 0o700)) ?? root;
+  // A new directory survives a power cut only if its parent is synced.
+  for (let made = root; made.length >= topmost.length; made = dirname(made)) {
+    await syncDirectory(dirname(made));
+  }
 }
 
-const isAbsent = (error: unknown): boolean => (error as SystemError).code === "ENOENT";
+/** Never makes `root` itself, whose share may have gone since it was looked at. */
+async function makeBelow(root: string, folder: string): Promise<void> {
+  const path = join(root, folder);
+  if (folder === "." || (await stat(path).catch(unlessAbsent)) !== undefined) return;
+  await makeBelow(root, dirname(folder));
+  await mkdir(path, { mode: 0o700 }).catch((error: SystemError) => {
+    if (error.code !== "EEXIST") throw error;
+  });
+  await syncDirectory(dirname(path));
+}
+
+async function removeIfEmpty(root: string, folder: string): Promise<void> {
+  try {
+    for (let left = folder; left !== "."; left = dirname(left)) await rmdir(join(root, left));
+  } catch {
+    // The folder has other files, or is gone already.
+  }
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  try {
+    const directory = await open(path, "r");
+    await directory.sync().finally(() => directory.close());
+  } catch (error) {
+    if (!CANNOT_SYNC.test((error as SystemError).code ?? "")) throw error;
+  }
+}
 
 /** Turns an error of the system into a `StoreError`, and leaves others as they are. */
 function explained(error: unknown, what: string): unknown {
-  const { code = "", syscall } = error as SystemError;
+  const { code = "", syscall } = (error ?? {}) as SystemError;
   if (syscall === undefined) return error;
   const problem = PROBLEMS[code] ?? "unavailable";
   const hint = problem === "full" ? "the destination is full: " : "";

@@ -8,22 +8,27 @@ export interface StoredObject {
 
 /**
  * Named bytes. A name is a relative path with `/` between its parts. All calls fail with a
- * `StoreError`, with the error of `body`, or with the reason of their signal.
+ * `StoreError`, with the error of `body`, or with the reason of their signal. What a proxy or the
+ * empty mount point of a share says in the store's place is a failure, never an answer.
  */
 export interface ObjectStore {
   /** The destination, for messages. It holds no secret. */
   readonly url: string;
   /**
-   * Resolves when the object is durable. Nobody ever sees a part of it, but after a failure it may
-   * exist whole. The chunks of `body` must not change afterwards.
+   * Resolves when the store has proved that it has these bytes. Nobody ever sees a part of the
+   * object, but after a failure it may exist. The chunks of `body` must not change afterwards, and
+   * must not begin as a web page does.
    */
   put(name: string, body: Chunks, signal?: AbortSignal): Promise<void>;
   get(name: string, signal?: AbortSignal): Chunks;
   /** In bytes, as `list` would show it; undefined if there is no such object. One request. */
   sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined>;
-  /** The objects whose names begin with `prefix`, at any depth, in no certain order. */
-  list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject>;
-  /** A name that does not exist is no error. */
+  /**
+   * The objects whose names begin with `prefix`, at any depth, in no certain order. With `after`,
+   * only names that sort behind it; the others cost nothing.
+   */
+  list(prefix: string, signal?: AbortSignal, after?: string): AsyncIterable<StoredObject>;
+  /** A name that does not exist is no error. One that is refused fails the call after the others. */
   delete(names: readonly string[], signal?: AbortSignal): Promise<void>;
   /** Removes what killed processes left of uploads below `prefix` that began before `beforeMs`. */
   sweep(prefix: string, beforeMs: number, signal?: AbortSignal): Promise<void>;

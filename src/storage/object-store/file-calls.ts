@@ -1,0 +1,54 @@
+import { after } from "../../common/timers/index.ts";
+import { StoreError } from "./store.ts";
+
+/** A call that takes longer counts as a failure. */
+const SILENCE_MS = 60_000;
+/** Whoever has failed waits only so long for the call that cleans up. */
+const CLEAN_UP_MS = 3000;
+/** Nothing can end a call that hangs, and each holds a thread of the process's pool. */
+const LATE_CALLS_MAX = 4;
+
+/** Calls on a file system that may hang, as a share does whose server is away. */
+export class FileCalls {
+  readonly #folder: string;
+  /** The calls that have been under way for more than `SILENCE_MS`. */
+  #late = 0;
+
+  constructor(folder: string) {
+    this.#folder = folder;
+  }
+
+  /** Throws a `StoreError` while so many calls hang that no more work may begin. */
+  admit(): void {
+    if (this.#late >= LATE_CALLS_MAX) throw this.#silent();
+  }
+
+  /** Leaves the call behind when the signal is aborted, or with a `StoreError` when it is late. */
+  wait<T>(call: Promise<T>, signal?: AbortSignal): Promise<T> {
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    let isLate = false;
+    const timer = after(SILENCE_MS, () => {
+      isLate = true;
+      this.#late++;
+      reject(this.#silent());
+    });
+    void call.then(resolve, reject).then(() => (isLate ? this.#late-- : timer.stop()));
+    const abort = (): void => reject(signal?.reason);
+    signal?.addEventListener("abort", abort);
+    if (signal?.aborted === true) abort();
+    return promise.finally(() => signal?.removeEventListener("abort", abort));
+  }
+
+  /** Never rejects. The call goes on unobserved if it takes long. */
+  async waitBriefly(call: Promise<unknown>): Promise<void> {
+    const patience = new AbortController();
+    const timer = after(CLEAN_UP_MS, () => patience.abort());
+    await this.wait(call, patience.signal).catch(() => {});
+    timer.stop();
+  }
+
+  #silent(): StoreError {
+    const cause = `has not answered for ${SILENCE_MS} ms`;
+    return new StoreError("unavailable", `the file system of ${this.#folder} ${cause}`);
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * Tells a folder that was removed from one whose share was unmounted. Nothing may be written in the
+ * second case: it would land below the mount point, and be hidden when the share returns.
+ */
+import { realpath, stat } from "node:fs/promises";
+import { dirname } from "node:path";
+
+/** Where a folder was when it was last seen. */
+export interface Place {
+  readonly folder: Identity;
+  readonly parentPath: string;
+  /** The directories that contain the folder, from its parent up. */
+  readonly above: readonly Identity[];
+}
+
+interface Identity {
+  readonly dev: bigint;
+  readonly ino: bigint;
+}
+
+export type Sighting =
+  | { readonly kind: "there"; readonly place: Place }
+  /** The folder has never been seen, or it alone was removed. It may be made. */
+  | { readonly kind: "absent" }
+  | { readonly kind: "unmounted" };
+
+/** Costs one call while the folder stays where it was. Rejects with the system's error. */
+export async function lookAt(path: string, seen: Place | undefined): Promise<Sighting> {
+  const folder = await identityOf(path);
+  if (folder === undefined) {
+    return { kind: seen === undefined || (await isRemovedAlone(seen)) ? "absent" : "unmounted" };
+  }
+  if (seen !== undefined && isSame(folder, seen.folder)) return { kind: "there", place: seen };
+  // A share that is mounted again may get a new device, but never that of a directory above it.
+  const isUncovered =
+    folder.dev !== seen?.folder.dev && seen?.above.some(({ dev }) => dev === folder.dev) === true;
+  return isUncovered
+    ? { kind: "unmounted" }
+    : { kind: "there", place: await placeOf(path, folder) };
+}
+
+async function isRemovedAlone({ folder, parentPath, above: [parent] }: Place): Promise<boolean> {
+  return parent?.dev === folder.dev && isSame(parent, await identityOf(parentPath));
+}
+
+async function placeOf(path: string, folder: Identity): Promise<Place> {
+  const real = await realpath(path);
+  const above: Identity[] = [];
+  for (let inner = real; inner !== dirname(inner); inner = dirname(inner)) {
+    above.push(await stat(dirname(inner), { bigint: true }));
+  }
+  return { folder, parentPath: dirname(real), above };
+}
+
+const identityOf = (path: string): Promise<Identity | undefined> =>
+  stat(path, { bigint: true }).catch(unlessAbsent);
+
+const isSame = (a: Identity, b: Identity | undefined): boolean =>
+  a.dev === b?.dev && a.ino === b.ino;
+
+/** Throws the error, unless it says that there is no such file. */
+export function unlessAbsent(error: unknown): undefined {
+  if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+}
