@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { quoteText } from "../../common/base/index.ts";
 import { boolFlag, type FlagValues, stringFlag } from "../../common/command-line/index.ts";
@@ -18,7 +19,11 @@ export const STORE_FLAGS = {
   ),
   "s3-cacert": stringFlag("verify the S3 server with this CA bundle (or AWS_CA_BUNDLE)"),
   "s3-virtual-host": boolFlag("put the bucket before the endpoint's host, not into the path"),
+  "s3-sse": stringFlag("ask S3 for server-side encryption: AES256, aws:kms or aws:kms:dsse"),
+  "s3-sse-kms-key-id": stringFlag("id or ARN of the key for --s3-sse aws:kms"),
 };
+
+const S3_FLAGS = Object.keys(STORE_FLAGS) as (keyof typeof STORE_FLAGS)[];
 
 export interface StoreOptions {
   readonly flags: Partial<FlagValues<typeof STORE_FLAGS>>;
@@ -30,10 +35,36 @@ export interface StoreOptions {
  * for settings that cannot work.
  */
 export function openStore(url: string, options: StoreOptions): ObjectStore {
-  const scheme = /^([a-z][a-z\d+]*):\//i.exec(url)?.[1]?.toLowerCase();
-  if (scheme === undefined && url !== "") return new FolderStore(url);
-  if (scheme === "s3") return new S3Store(s3Settings(url, options));
-  if (scheme === "file" && URL.parse(url)?.host === "") return new FolderStore(fileURLToPath(url));
-  const forms = "a path, file:///path or s3://bucket/prefix";
-  throw new StoreError("refused", `the destination ${quoteText(url)} is not ${forms}`);
+  if (/^s3:\/\//i.test(url)) return new S3Store(s3Settings(url, options));
+  if (/^file:\//i.test(url) && URL.parse(url)?.host === "") {
+    return new FolderStore(fileURLToPath(url));
+  }
+  const problem = whyNoPath(url, options);
+  if (problem === undefined) return new FolderStore(url);
+  // What stands before an @ may be a password.
+  const shown = quoteText(url.replace(/\/\/[^/]*@/, "//...@"));
+  throw new StoreError("refused", `the destination ${shown} ${problem}`);
+}
+
+/** A backup that was meant for another machine must not end up on this one, and look well. */
+function whyNoPath(text: string, { flags }: StoreOptions): string | undefined {
+  const bucket =
+    "write s3://bucket/prefix, with --s3-endpoint URL for a server other than Amazon's";
+  const local = "for a local folder of this name, put ./ before it";
+  if (text === "" || /^file:/i.test(text))
+    return "is not a path, file:///path or s3://bucket/prefix";
+  if (/^(s3[an]?(:|\/\/)|arn:|gs:|https?:)/i.test(text)) {
+    return `looks like a bucket: ${bucket}; ${local}`;
+  }
+  // As for scp, a colon before the first slash ends the name of a machine.
+  const server = /^\/\/[^/]+/.exec(text)?.[0];
+  if (/^([^/]*:|\\\\)/.test(text) || (server !== undefined && !existsSync(server))) {
+    const share = "mount its folder and name the mount point";
+    return `looks like another machine: ${share}, or ${bucket}; ${local}`;
+  }
+  // A script may pass its region and keys to all its commands, but then names a folder clearly.
+  const names = /^[./]/.test(text) ? ["s3-endpoint" as const] : S3_FLAGS;
+  const flag = names.find((name) => flags[name]);
+  if (flag === undefined) return undefined;
+  return `is a local folder, but --${flag} is for S3: write s3://bucket/prefix, or drop the flag`;
 }

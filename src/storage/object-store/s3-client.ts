@@ -2,20 +2,20 @@
  * Requests to S3: signed by aws4fetch, sent by Node's client, and repeated. Node's `fetch` would
  * take no CA bundle. Redirections are not followed, so requests go only to the endpoint.
  */
-import { createHash } from "node:crypto";
-import type { Agent, IncomingMessage } from "node:http";
-import type { LookupFunction } from "node:net";
+import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { AwsV4Signer } from "aws4fetch";
 import {
   bytesToText,
   EMPTY_BYTES,
   networkErrorText,
+  quoteText,
   readableText,
 } from "../../common/base/index.ts";
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
-import { systemLookUp } from "../../wire/sockets/index.ts";
 import { ByteStream, type Chunks } from "./byte-stream.ts";
+import { type Body, bodyOf, piecesOf } from "./s3-body.ts";
+import { type Route, routeTo } from "./s3-route.ts";
 import type { S3Settings } from "./s3-settings.ts";
 import { StoreError, type StoreProblem } from "./store.ts";
 import { textOf } from "./xml.ts";
@@ -38,10 +38,19 @@ export interface S3Request {
   readonly key?: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: Uint8Array;
+  readonly body?: Body;
+  /** The element that the answer must have. Without it, the answer may be empty. */
+  readonly root?: string;
   readonly signal: AbortSignal | undefined;
   /** The request is not repeated. */
   readonly isOnce?: true;
+}
+
+export type Subject = Omit<S3Request, "method">;
+
+export interface S3Answer {
+  readonly xml: string;
+  readonly headers: IncomingMessage["headers"];
 }
 
 export interface S3Response {
@@ -82,29 +91,21 @@ function problemOf(status: number, code: string, message: string): StoreProblem 
 /** A list of 1,000 objects with the longest names has 1.5 MB. */
 const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
 
-/** A body leaves in pieces, so that a slow line is not taken for a silent one. */
-const WRITE_BYTES = 128 * 1024;
-
 export class S3Client {
   readonly #settings: S3Settings;
   readonly #patience: Patience;
-  readonly #http;
-  readonly #agent: Agent;
+  readonly #route: Route;
   /** aws4fetch keeps a signing key for each day and secret here. */
   readonly #signingKeys = new Map<string, ArrayBuffer>();
 
   constructor(settings: S3Settings, patience: Patience) {
     this.#settings = settings;
     this.#patience = patience;
-    // Node cannot put these modules into the start-up snapshot of the tools.
-    this.#http = settings.bucketUrl.startsWith("https:")
-      ? process.getBuiltinModule("node:https")
-      : process.getBuiltinModule("node:http");
-    this.#agent = new this.#http.Agent({ keepAlive: true, ca: settings.authorities, lookup });
+    this.#route = routeTo(settings, patience.silenceMs);
   }
 
   /** A request with a short answer, repeated while it fails for a cause that may pass. */
-  async call(request: S3Request): Promise<{ xml: string; etag: string }> {
+  async call(request: S3Request): Promise<S3Answer> {
     for (let tries = 1; ; tries++) {
       try {
         const response = await this.send(request);
@@ -113,7 +114,8 @@ export class S3Client {
         if (xml.includes("<Error>") && !xml.includes("<DeleteResult")) {
           throw new S3Error(request.what, response, xml);
         }
-        return { xml, etag: response.headers.etag ?? "" };
+        if (!isFromS3(xml, request.root)) throw notFromS3(request.what, xml);
+        return { xml, headers: response.headers };
       } catch (error) {
         if (request.isOnce) throw error;
         await this.pauseOrThrow(error, tries, request.signal);
@@ -137,47 +139,54 @@ export class S3Client {
     throw new S3Error(request.what, response, await readText(response).catch(() => ""));
   }
 
-  async #sign({ method, key, query = {}, headers, body = EMPTY_BYTES }: S3Request) {
+  async #sign({ method, key, query = {}, headers, body }: S3Request) {
     const { bucketUrl, region, credentials } = this.#settings;
     const path = key === undefined ? "" : `/${key.split("/").map(escape).join("/")}`;
     const pairs = Object.entries(query).map(([name, value]) => `${name}=${escape(value)}`);
     const url = `${bucketUrl}${path}${pairs.length > 0 ? "?" : ""}${pairs.join("&")}`;
     // With the hash in the signature, the server refuses a body that was damaged on its way.
-    const hash = createHash("sha256").update(body);
+    const { bytes, sha256 } = body ?? (await bodyOf(EMPTY_BYTES));
     if (this.#signingKeys.size > 8) this.#signingKeys.clear();
     const signed = await new AwsV4Signer({
       ...(await credentials()),
       method,
       url,
-      headers: { ...headers, "x-amz-content-sha256": hash.digest("hex") },
+      headers: { ...headers, "x-amz-content-sha256": sha256.toString("hex") },
       service: "s3",
       region,
       cache: this.#signingKeys,
     }).sign();
     if (method === "PUT" || method === "POST")
-      signed.headers.set("content-length", `${body.length}`);
+      signed.headers.set("content-length", `${bytes.length}`);
     return { url: signed.url, headers: Object.fromEntries(signed.headers) };
   }
 
   #exchange(url: URL, headers: Record<string, string>, request: S3Request): Promise<S3Response> {
-    const { what, method, body = EMPTY_BYTES, signal } = request;
+    const { what, method, body, signal } = request;
+    const { proxy } = this.#settings;
     const { silenceMs } = this.#patience;
     signal?.throwIfAborted();
-    const outgoing = this.#http.request(url, { method, headers, agent: this.#agent, signal });
+    const outgoing = this.#route(url, { method, headers, signal });
+    // A request that waits for a proxy's tunnel reports nothing when it is destroyed or aborted.
+    const head = Promise.withResolvers<S3Response>();
     let timer: Timer | undefined;
     let isAnswered = false;
     const watch = (stream: { destroy(error: Error): unknown }): void => {
       timer?.stop();
-      timer = after(silenceMs, () => stream.destroy(new Error(`no answer for ${silenceMs} ms`)));
+      timer = after(silenceMs, () => {
+        const error = new Error(`no answer for ${silenceMs} ms`);
+        stream.destroy(error);
+        fail(error);
+      });
     };
     const failure = (error: unknown): StoreError => {
-      const isUntrusted = /CERT|SIGNATURE|^EPROTO$/.test((error as { code?: string }).code ?? "");
-      const cause = `${url.origin}: ${readableText(networkErrorText(error as Error).trim())}`;
-      return new StoreError(isUntrusted ? "refused" : "unavailable", `${what}: ${cause}`);
+      const way =
+        proxy === undefined ? url.origin : `${url.origin} through the proxy ${proxy.host}`;
+      return connectionError(`${what}: ${way}`, error as Error);
     };
     function* sent(): Iterable<Uint8Array> {
-      for (let at = 0; at < body.length; at += WRITE_BYTES) {
-        yield body.subarray(at, at + WRITE_BYTES);
+      for (const piece of piecesOf(body?.bytes ?? EMPTY_BYTES)) {
+        yield piece;
         if (!isAnswered && !outgoing.destroyed) watch(outgoing);
       }
     }
@@ -198,30 +207,41 @@ export class S3Client {
         if (!outgoing.writableFinished) outgoing.destroy();
       }
     }
-    return new Promise((resolve, reject) => {
-      outgoing.on("error", (error) => {
-        if (!isAnswered) timer?.stop();
-        reject(failure(error));
-      });
-      outgoing.on("response", (incoming) => {
-        isAnswered = true;
-        timer?.stop();
-        const status = incoming.statusCode ?? 0;
-        resolve({ status, headers: incoming.headers, body: received(incoming) });
-      });
-      watch(outgoing);
-      Readable.from(sent(), { highWaterMark: 1 }).pipe(outgoing);
+    const fail = (error: Error): void => {
+      if (!isAnswered) timer?.stop();
+      head.reject(failure(error));
+    };
+    const abort = (): void => fail(new Error("aborted"));
+    outgoing.on("error", fail);
+    outgoing.on("response", (incoming) => {
+      isAnswered = true;
+      timer?.stop();
+      const status = incoming.statusCode ?? 0;
+      head.resolve({ status, headers: incoming.headers, body: received(incoming) });
     });
+    signal?.addEventListener("abort", abort);
+    watch(outgoing);
+    Readable.from(sent(), { highWaterMark: 1 }).pipe(outgoing);
+    return head.promise.finally(() => signal?.removeEventListener("abort", abort));
   }
 }
 
-/** `systemLookUp` in the form that Node's sockets call. */
-const lookup: LookupFunction = (host, { all }, done) => {
-  systemLookUp(host).then(
-    (found) => (all ? done(null, [...found]) : done(null, found[0]!.address, found[0]!.family)),
-    (error: Error) => done(error, []),
-  );
-};
+function connectionError(what: string, error: Error & { code?: string }): StoreError {
+  const isUntrusted = /CERT|SIGNATURE|^EPROTO$/.test(error.code ?? "");
+  const message = `${what}: ${readableText(networkErrorText(error).trim())}`;
+  return new StoreError(isUntrusted ? "refused" : "unavailable", message);
+}
+
+/** The page of a proxy must not pass for a stored object, nor half a list for all of it. */
+function isFromS3(xml: string, root: string | undefined): boolean {
+  if (root !== undefined) return xml.includes(`</${root}>`);
+  return /<\w+(Result|Response)[\s/>]|^(<\?xml[^>]*>)?\s*$/.test(xml);
+}
+
+export function notFromS3(what: string, text: string): StoreError {
+  const beginning = quoteText(text.trim().slice(0, 100));
+  return new StoreError("unavailable", `${what}: the answer is not S3's: it begins ${beginning}`);
+}
 
 async function readText({ body }: S3Response): Promise<string> {
   const stream = new ByteStream(body);

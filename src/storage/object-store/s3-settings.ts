@@ -1,6 +1,7 @@
 /** Where a bucket is and who asks. Only flags and variables say so: nothing is searched for. */
 import { quoteText, systemErrorText } from "../../common/base/index.ts";
 import { readFileInTime, readFileNow } from "../../common/files/index.ts";
+import { type Proxy, proxyFor } from "../../wire/sockets/index.ts";
 import { readUsableAuthorities } from "../../wire/tls/index.ts";
 import type { StoreOptions } from "./open.ts";
 import { StoreError } from "./store.ts";
@@ -19,8 +20,11 @@ export interface S3Settings {
   /** Empty, or with a slash at its end, so that `prod` never touches `prod-eu`. */
   readonly prefix: string;
   readonly region: string;
-  /** PEM certificates; undefined for Node's. */
+  /** PEM certificates; undefined for those of the system and of Node. */
   readonly authorities: string[] | undefined;
+  readonly proxy: Proxy | undefined;
+  /** The headers that ask the server to encrypt a new object. */
+  readonly encryption: Readonly<Record<string, string>>;
   /** Called for each request, since keys of a session expire. */
   credentials(): Promise<Credentials>;
 }
@@ -34,7 +38,7 @@ function refuse(message: string): never {
 export function s3Settings(url: string, { flags, env }: StoreOptions): S3Settings {
   const [bucket = "", ...rest] = url.slice("s3://".length).split("/");
   // The URL is not shown, since it may hold keys.
-  if (url.slice(2, 5) !== "://" || !/^[\w.-]+$/.test(bucket) || /[?#]/.test(url)) {
+  if (!/^[\w.-]+$/.test(bucket) || /[?#]/.test(url)) {
     refuse("an S3 destination is s3://bucket/prefix, without keys, host or parameters");
   }
   const folders = rest.filter((part) => part !== "");
@@ -49,16 +53,48 @@ export function s3Settings(url: string, { flags, env }: StoreOptions): S3Setting
     ? followCredentials(file, env.AWS_PROFILE || "default")
     : fixedCredentials(env);
   const caFile = flags["s3-cacert"] || env.AWS_CA_BUNDLE;
+  const bucketUrl = endpoint
+    ? bucketAt(endpoint, bucket, flags["s3-virtual-host"] === true)
+    : // Amazon's certificate does not cover a name with further dots.
+      bucketAt(amazon(region), bucket, /^[a-z\d-]+$/.test(bucket));
   return {
     url: ["s3:/", bucket, ...folders].join("/"),
-    bucketUrl: endpoint
-      ? bucketAt(endpoint, bucket, flags["s3-virtual-host"] === true)
-      : // Amazon's certificate does not cover a name with further dots.
-        bucketAt(amazon(region), bucket, /^[a-z\d-]+$/.test(bucket)),
+    bucketUrl,
     prefix: folders.map((folder) => `${folder}/`).join(""),
     region,
     authorities: caFile ? readAuthorities(caFile) : undefined,
+    proxy: proxyOf(new URL(bucketUrl), env),
+    encryption: encryptionOf(flags),
     credentials,
+  };
+}
+
+function proxyOf({ protocol, hostname, port }: URL, env: Variables): Proxy | undefined {
+  const [scheme, usual] =
+    protocol === "https:" ? (["https", 443] as const) : (["http", 80] as const);
+  const target = { scheme, host: hostname.replace(/^\[|\]$/g, ""), port: Number(port) || usual };
+  try {
+    const proxy = proxyFor(target, env);
+    // quord does not speak SOCKS.
+    return proxy && /^https?:/i.test(proxy.url) ? proxy : undefined;
+  } catch {
+    // The value is not shown, since it may hold a password.
+    return refuse(`${scheme.toUpperCase()}_PROXY is not a URL; write % in a password as %25`);
+  }
+}
+
+function encryptionOf(flags: StoreOptions["flags"]): Record<string, string> {
+  const keyId = flags["s3-sse-kms-key-id"];
+  const kind = flags["s3-sse"] || (keyId ? "aws:kms" : "");
+  if (kind === "") return {};
+  if (!/^(AES256|aws:kms|aws:kms:dsse)$/.test(kind)) {
+    refuse(`--s3-sse must be AES256, aws:kms or aws:kms:dsse, not ${quoteText(kind)}`);
+  }
+  if (keyId && kind === "AES256") refuse("--s3-sse-kms-key-id needs --s3-sse aws:kms");
+  if (/[^!-~]/.test(keyId ?? "")) refuse("--s3-sse-kms-key-id has a character that no id has");
+  return {
+    "x-amz-server-side-encryption": kind,
+    ...(keyId && { "x-amz-server-side-encryption-aws-kms-key-id": keyId }),
   };
 }
 

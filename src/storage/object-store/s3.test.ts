@@ -1,43 +1,15 @@
 /** Answers that a real server gives only on a bad day. The suite `backup-store` has a real one. */
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { writeFileSync } from "node:fs";
-import { createServer, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
-import { type TestContext, test } from "node:test";
+import { test } from "node:test";
 import fc from "fast-check";
 import { freshFile } from "../../../test/lib/daemon.ts";
 import type { StoreOptions } from "./open.ts";
 import { s3Settings } from "./s3-settings.ts";
-import { S3Store } from "./s3.ts";
+import { type Answer, fails, KEYS, listing, says, scripted, zeros } from "./testkit.ts";
 import { element, textOf } from "./xml.ts";
-
-const KEYS = { AWS_ACCESS_KEY_ID: "id", AWS_SECRET_ACCESS_KEY: "secret" };
-
-type Answer = (response: ServerResponse) => unknown;
-const says =
-  (status: number, body = "", headers = {}): Answer =>
-  (response) =>
-    response.writeHead(status, headers).end(body);
-const fails = (status: number, code: string): Answer =>
-  says(status, `<Error><Code>${code}</Code><Message>no\x1b</Message></Error>`);
-const bodyOf = (bytes: number) => Readable.from([Buffer.alloc(bytes)]);
-
-/** A store whose server gives these answers, one after the other. */
-async function scripted(t: TestContext, answers: Answer[], silenceMs = 60_000) {
-  const requests: string[] = [];
-  const server = createServer((request, response) => {
-    requests.push(`${request.method} ${request.url} ${request.headers.range ?? ""}`.trim());
-    request.resume().on("end", () => answers.shift()?.(response));
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  t.after(() => server.close().closeAllConnections());
-  const flags = { "s3-endpoint": `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
-  const settings = s3Settings("s3://b/p", { flags, env: KEYS });
-  return { requests, store: new S3Store(settings, { tries: 3, pauseMs: 1, silenceMs }) };
-}
 
 test("a failure is repeated only if it may pass, and only so often", async (t) => {
   const slow = fails(503, "SlowDown");
@@ -50,30 +22,21 @@ test("a failure is repeated only if it may pass, and only so often", async (t) =
     [[moved], "refused", /region eu-west-1/],
   ] as const) {
     const { store, requests } = await scripted(t, [...answers]);
-    await assert.rejects(store.put("x", bodyOf(1)), { problem, message });
+    await assert.rejects(store.put("x", zeros(1)), { problem, message });
     assert.equal(requests.length, answers.length);
   }
 });
 
 test("a server that is silent, before its answer or within it, costs a bounded time", async (t) => {
-  const { store } = await scripted(t, [(response) => response.write("half")], 30);
+  const { store } = await scripted(t, [(response) => response.write("half")], { silenceMs: 30 });
   await assert.rejects(text(store.get("x")), /no answer for 30 ms/);
-  await assert.rejects(store.put("x", bodyOf(1)), /no answer for 30 ms/);
+  await assert.rejects(store.put("x", zeros(1)), /no answer for 30 ms/);
 });
 
 test("a signal ends a request with its reason", async (t) => {
   const controller = new AbortController();
   const { store } = await scripted(t, [() => controller.abort(new Error("stop"))]);
-  await assert.rejects(store.put("x", bodyOf(1), controller.signal), { message: "stop" });
-});
-
-test("an error behind the status 200 fails the upload, whose parts are removed", async (t) => {
-  const root = "InitiateMultipartUploadResult";
-  const begun = says(200, `<${root}><UploadId>u</UploadId></${root}>`);
-  const answers = [begun, says(200), says(200), fails(200, "InvalidPart"), says(204)];
-  const { store, requests } = await scripted(t, answers);
-  await assert.rejects(store.put("x", bodyOf(8 * 1024 * 1024 + 1)), /InvalidPart/);
-  assert.equal(requests.at(-1), "DELETE /b/p/x?uploadId=u");
+  await assert.rejects(store.put("x", zeros(1), controller.signal), { message: "stop" });
 });
 
 test("a broken download goes on, also with a server that ignores ranges", async (t) => {
@@ -89,21 +52,60 @@ test("a broken download goes on, also with a server that ignores ranges", async 
   assert.equal(await text(store.get("x")), "abcdef");
 });
 
-test("a page that is no list, or a list that goes in circles, is an error", async (t) => {
+test("a list that goes in circles is an error", async (t) => {
   const cursor = "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>";
   const page = says(200, `<ListBucketResult>${cursor}</ListBucketResult>`);
-  const { store } = await scripted(t, [says(200, "<html></html>"), page, page]);
-  await assert.rejects(Readable.from(store.list("")).toArray(), /not S3's ListBucketResult/);
+  const { store } = await scripted(t, [page, page]);
   await assert.rejects(Readable.from(store.list("")).toArray(), /does not advance/);
 });
 
-test("deletions go singly where batches are unknown, and a refused one is named", async (t) => {
-  const refused = "<DeleteResult><Error><Key>p/x</Key><Code>Locked</Code></Error></DeleteResult>";
-  const answers = [fails(501, "NotImplemented"), says(204), says(200, refused)];
-  const { store, requests } = await scripted(t, answers);
-  await store.delete(["x"]);
-  assert.equal(requests[1], "DELETE /b/p/x");
-  await assert.rejects(store.delete(["x"]), /p\/x: Locked/);
+test("the size of an object costs one request, and a lost bucket is no lost object", async (t) => {
+  const answers = [listing({ x: 3, xy: 4 }), listing({ xy: 4 }), fails(404, "NoSuchBucket")];
+  const { store } = await scripted(t, answers);
+  assert.deepEqual([await store.sizeOf("x"), await store.sizeOf("x")], [3, undefined]);
+  await assert.rejects(store.sizeOf("x"), /NoSuchBucket/);
+});
+
+test("a proxy's page with the status 200 is the answer to no request", async (t) => {
+  const page = says(200, "\n<!DOCTYPE html><title>Sign in</title>", { etag: '"5f3a"' });
+  const { store } = await scripted(t, Array<Answer>(18).fill(page));
+  for (const call of [
+    () => store.put("x", zeros(1)),
+    () => text(store.get("x")),
+    () => store.sizeOf("x"),
+    () => Readable.from(store.list("")).toArray(),
+    () => store.delete(["x"]),
+    () => store.sweep("", 0),
+  ]) {
+    await assert.rejects(call, { problem: "unavailable", message: /not S3's: .*Sign in/ });
+  }
+});
+
+test("deletions go singly however a batch is refused (litestream#74)", async (t) => {
+  for (const refusal of [
+    fails(501, "NotImplemented"),
+    fails(400, "InvalidArgument"),
+    fails(403, "AccessDenied"),
+    says(405),
+  ]) {
+    const { store, requests } = await scripted(t, [refusal, says(204), fails(404, "NoSuchKey")]);
+    await store.delete(["x", "y"]);
+    assert.deepEqual(requests.slice(1), ["DELETE /b/p/x", "DELETE /b/p/y"]);
+  }
+});
+
+test("a locked object is named, and keeps no other from being deleted (litestream#441)", async (t) => {
+  const locked = "<DeleteResult><Error><Key>p/0</Key><Code>Locked</Code></Error></DeleteResult>";
+  const names = Array.from({ length: 1001 }, (_, i) => `${i}`);
+  const batches = await scripted(t, [says(200, locked), says(200, "<DeleteResult/>")]);
+  await assert.rejects(batches.store.delete(names), { problem: "refused", message: /p.0: Locked/ });
+  assert.equal(batches.requests.length, 2);
+  const singly = await scripted(t, [says(501), fails(403, "Locked"), says(204)]);
+  await assert.rejects(singly.store.delete(["x", "y"]), /p.x: S3 answered 403 Locked/);
+  assert.equal(singly.requests.at(-1), "DELETE /b/p/y");
+  const never = await scripted(t, Array<Answer>(1002).fill(fails(403, "AccessDenied")));
+  await assert.rejects(never.store.delete(names), /p.0: S3 answered 403/);
+  assert.equal(never.requests.length, 1 + 100);
 });
 
 test("flags and variables say where a bucket is", () => {

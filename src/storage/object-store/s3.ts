@@ -1,68 +1,38 @@
-import { createHash } from "node:crypto";
-import { allocBytes, readableText, textToBytes } from "../../common/base/index.ts";
-import { ByteStream, type Chunks } from "./byte-stream.ts";
-import { PATIENCE, S3Client, S3Error, type S3Request } from "./s3-client.ts";
+import { bytesToText, readableText, textToBytes } from "../../common/base/index.ts";
+import type { Chunks } from "./byte-stream.ts";
+import { bodyOf } from "./s3-body.ts";
+import { notFromS3, PATIENCE, S3Client, S3Error, type Subject } from "./s3-client.ts";
 import type { S3Settings } from "./s3-settings.ts";
+import { S3Uploader } from "./s3-upload.ts";
 import { type ObjectStore, type StoredObject, StoreError } from "./store.ts";
 import { element, elementsOf, textOf } from "./xml.ts";
 
-/** One part is in memory at a time. All have one size, which Cloudflare's R2 demands. */
-const PART_BYTES = 8 * 1024 * 1024;
-/** S3's limits. */
-const PARTS_MAX = 10_000;
+/** S3's limit. */
 const DELETES_MAX = 1000;
+/** After so many refusals of single deletions, the rest is not tried: each costs a request. */
+const REFUSALS_MAX = 100;
+
+/** The first bytes of a web page. Its content type says nothing: Swift gives that to all answers. */
+const WEB_PAGE = /^\s*<(!doctype html|!--|html|head|body|meta|title|script|h1)/i;
 
 /** Objects in a bucket. Uses no conditional write and no newer checksum: many servers lack them. */
 export class S3Store implements ObjectStore {
   readonly url: string;
   readonly #prefix: string;
   readonly #client: S3Client;
+  readonly #uploader: S3Uploader;
 
   constructor(settings: S3Settings, patience = PATIENCE) {
     this.url = settings.url;
     this.#prefix = settings.prefix;
     this.#client = new S3Client(settings, patience);
+    this.#uploader = new S3Uploader(this.#client, settings.encryption);
   }
 
-  async put(name: string, body: Chunks, signal?: AbortSignal): Promise<void> {
+  put(name: string, body: Chunks, signal?: AbortSignal): Promise<void> {
     const object = { what: `cannot write ${this.url}/${name}`, key: this.#prefix + name, signal };
-    const stream = new ByteStream(body);
-    try {
-      const first = await stream.take(PART_BYTES);
-      if (await stream.isOver()) await this.#client.call({ ...object, method: "PUT", body: first });
-      else await this.#putInParts(object, first, stream);
-    } finally {
-      await stream.close();
-    }
-  }
-
-  async #putInParts(object: Subject, first: Uint8Array, rest: ByteStream): Promise<void> {
-    const begun = await this.#client.call({ ...object, method: "POST", query: { uploads: "" } });
-    const uploadId = textOf(expect(begun.xml, "InitiateMultipartUploadResult", object), "UploadId");
-    try {
-      const parts: string[] = [];
-      // Chunks that waited for their request would grow old, and be collected only much later.
-      const buffer = allocBytes(PART_BYTES);
-      for (let body = first; body.length > 0; body = await rest.fill(buffer)) {
-        if (parts.length === PARTS_MAX) {
-          throw new StoreError("refused", `${object.what}: it has more than ${PARTS_MAX} parts`);
-        }
-        const query = { partNumber: String(parts.length + 1), uploadId };
-        const { etag } = await this.#client.call({ ...object, method: "PUT", query, body });
-        parts.push(
-          `<Part>${element("PartNumber", query.partNumber)}${element("ETag", etag)}</Part>`,
-        );
-      }
-      const list = `<CompleteMultipartUpload>${parts.join("")}</CompleteMultipartUpload>`;
-      const end = { ...object, query: { uploadId }, body: textToBytes(list) };
-      const { xml } = await this.#client.call({ ...end, method: "POST" });
-      expect(xml, "CompleteMultipartUploadResult", object);
-    } catch (error) {
-      // The parts cost money until they are removed. If this one try fails, `sweep` finds them.
-      const abort = { ...object, query: { uploadId }, signal: undefined };
-      await this.#client.call({ ...abort, method: "DELETE", isOnce: true }).catch(() => {});
-      throw error;
-    }
+    const [read, size] = [() => this.get(name, signal), () => this.sizeOf(name, signal)];
+    return this.#uploader.put({ object, read, size }, body);
   }
 
   /** Goes on where a broken answer ended. */
@@ -76,6 +46,8 @@ export class S3Store implements ObjectStore {
         // A server that ignores the range begins at the first byte again.
         let at = status === 206 ? offset : 0;
         for await (const chunk of body) {
+          const head = at === 0 ? bytesToText(chunk.subarray(0, 256)) : "";
+          if (WEB_PAGE.test(head)) throw notFromS3(object.what, head);
           at += chunk.length;
           if (at <= offset) continue;
           yield chunk.subarray(offset - at);
@@ -97,42 +69,57 @@ export class S3Store implements ObjectStore {
     return undefined;
   }
 
-  async *list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject> {
+  async *list(prefix: string, signal?: AbortSignal, after = ""): AsyncIterable<StoredObject> {
     const bucket = { what: `cannot list ${this.url}`, signal };
-    const query = { "list-type": "2", prefix: this.#prefix + prefix };
+    const start = after === "" ? {} : { "start-after": this.#prefix + after };
+    const query = { "list-type": "2", prefix: this.#prefix + prefix, ...start };
     const cursors = { "continuation-token": "NextContinuationToken" };
     for await (const page of this.#pages({ ...bucket, query }, "ListBucketResult", cursors)) {
       for (const entry of elementsOf(page, "Contents")) {
         const name = textOf(entry, "Key").slice(this.#prefix.length);
-        yield { name, bytes: Number(textOf(entry, "Size")) };
+        if (name > after) yield { name, bytes: Number(textOf(entry, "Size")) };
       }
     }
   }
 
   async delete(names: readonly string[], signal?: AbortSignal): Promise<void> {
     const bucket = { what: `cannot delete in ${this.url}`, signal };
+    let refusal: StoreError | undefined;
     for (let at = 0; at < names.length; at += DELETES_MAX) {
       const keys = names.slice(at, at + DELETES_MAX).map((name) => this.#prefix + name);
-      try {
-        await this.#deleteAtOnce(bucket, keys);
-      } catch (error) {
-        // Not every server deletes in batches.
-        if (!(error instanceof S3Error && /^(NotImplemented|501)$/.test(error.code))) throw error;
-        for (const key of keys) await this.#remove({ ...bucket, key });
-      }
+      const refused = await this.#deleteAtOnce(bucket, keys).catch((error: unknown) => {
+        // Servers without batches refuse them in many ways: 400 at Google, 403 at NetApp, 405, 501.
+        if (!(error instanceof S3Error)) throw error;
+        return this.#deleteSingly(bucket, keys);
+      });
+      refusal ??= refused;
     }
+    if (refusal !== undefined) throw refusal;
   }
 
-  async #deleteAtOnce(bucket: Subject, keys: readonly string[]): Promise<void> {
+  /** Resolves with the first refusal of a key. */
+  async #deleteAtOnce(bucket: Subject, keys: readonly string[]): Promise<StoreError | undefined> {
     const objects = keys.map((key) => `<Object>${element("Key", key)}</Object>`).join("");
-    const list = textToBytes(`<Delete><Quiet>true</Quiet>${objects}</Delete>`);
-    const headers = { "content-md5": createHash("md5").update(list).digest("base64") };
-    const request = { ...bucket, query: { delete: "" }, headers, body: list };
+    const body = await bodyOf(textToBytes(`<Delete><Quiet>true</Quiet>${objects}</Delete>`));
+    const headers = { "content-md5": body.md5.toString("base64") };
+    const request = { ...bucket, query: { delete: "" }, headers, body };
     const { xml } = await this.#client.call({ ...request, method: "POST" });
     const failed = elementsOf(xml, "Error").find((one) => textOf(one, "Code") !== "NoSuchKey");
-    if (failed === undefined) return;
+    if (failed === undefined) return undefined;
     const cause = ["Key", "Code", "Message"].map((name) => textOf(failed, name)).join(": ");
-    throw new StoreError("refused", `${bucket.what}: ${readableText(cause)}`);
+    return new StoreError("refused", `${bucket.what}: ${readableText(cause)}`);
+  }
+
+  async #deleteSingly(bucket: Subject, keys: readonly string[]): Promise<StoreError | undefined> {
+    const refusals: StoreError[] = [];
+    for (const key of keys) {
+      const what = `${bucket.what}: ${key}`;
+      await this.#remove({ ...bucket, what, key }).catch((error: unknown) => {
+        if (!(error instanceof S3Error && error.problem === "refused")) throw error;
+        if (refusals.push(error) === REFUSALS_MAX) throw refusals[0];
+      });
+    }
+    return refusals[0];
   }
 
   async sweep(prefix: string, beforeMs: number, signal?: AbortSignal): Promise<void> {
@@ -168,9 +155,9 @@ export class S3Store implements ObjectStore {
     cursors: Readonly<Record<string, string>>,
   ): AsyncIterable<string> {
     const seen = new Set([""]);
-    for (let query = subject.query; ; ) {
-      const { xml } = await this.#client.call({ ...subject, method: "GET", query: query ?? {} });
-      yield expect(xml, root, subject);
+    for (let query = subject.query ?? {}; ; ) {
+      const { xml } = await this.#client.call({ ...subject, method: "GET", query, root });
+      yield xml;
       if (textOf(xml, "IsTruncated") !== "true") return;
       const next = Object.entries(cursors).map(([name, from]) => [name, textOf(xml, from)]);
       const position = next.map(([, value]) => value).join("");
@@ -183,15 +170,7 @@ export class S3Store implements ObjectStore {
   }
 }
 
-type Subject = Omit<S3Request, "method">;
-
 /** Throws the error, unless another process was faster with the removal. */
 function unlessGone(error: unknown): undefined {
   if (!(error instanceof S3Error && /^NoSuch(Key|Upload)$/.test(error.code))) throw error;
-}
-
-/** The page of a proxy, or half a list, must not pass for an empty bucket. */
-function expect(xml: string, root: string, { what }: Subject): string {
-  if (xml.includes(`</${root}>`)) return xml;
-  throw new StoreError("unavailable", `${what}: the answer is not S3's ${root}`);
 }

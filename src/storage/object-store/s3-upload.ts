@@ -1,0 +1,159 @@
+/**
+ * Uploads to S3, and the proof that the server has them. The ETag is that proof where it is the MD5
+ * of what was sent. Any other answer costs a download of the object, unless the server is known to
+ * have other ETags: then it is trusted to have checked the `Content-MD5` of the request.
+ */
+import { createHash } from "node:crypto";
+import { allocBytes, textToBytes } from "../../common/base/index.ts";
+import { ByteStream, type Chunks } from "./byte-stream.ts";
+import { type Body, bodyOf } from "./s3-body.ts";
+import { type S3Answer, type S3Client, S3Error, type Subject } from "./s3-client.ts";
+import { StoreError } from "./store.ts";
+import { element, textOf } from "./xml.ts";
+
+/** One part is in memory at a time. All have one size, which Cloudflare's R2 demands. */
+const PART_BYTES = 8 * 1024 * 1024;
+/** S3's limit. */
+const PARTS_MAX = 10_000;
+
+/** An object to write, and the ways to look at it afterwards. */
+export interface Upload {
+  readonly object: Subject;
+  read(): Chunks;
+  size(): Promise<number | undefined>;
+}
+
+interface Part {
+  readonly bytes: number;
+  readonly md5: Buffer;
+  readonly etag: string;
+  readonly isProved: boolean;
+}
+
+export class S3Uploader {
+  readonly #client: S3Client;
+  /** The request that begins an object carries these headers. S3 refuses them on a part. */
+  readonly #encryption: Readonly<Record<string, string>>;
+  /** An object was read back whole although its ETag was no MD5, and no ETag has been one since. */
+  #hasOtherEtags = false;
+
+  constructor(client: S3Client, encryption: Readonly<Record<string, string>>) {
+    this.#client = client;
+    this.#encryption = encryption;
+  }
+
+  async put(upload: Upload, chunks: Chunks): Promise<void> {
+    const stream = new ByteStream(chunks);
+    try {
+      const first = await stream.take(PART_BYTES);
+      if (await stream.isOver()) await this.#putWhole(upload, first);
+      else await this.#putInParts(upload, first, stream);
+    } finally {
+      await stream.close();
+    }
+  }
+
+  async #putWhole(upload: Upload, bytes: Uint8Array): Promise<void> {
+    const part = await this.#send({ ...upload.object, headers: this.#encryption }, bytes);
+    if (!part.isProved) await this.#readBack(upload, [part]);
+  }
+
+  async #putInParts(upload: Upload, first: Uint8Array, rest: ByteStream): Promise<void> {
+    const { object } = upload;
+    const begin = { ...object, query: { uploads: "" }, headers: this.#encryption };
+    const root = "InitiateMultipartUploadResult";
+    const { xml } = await this.#client.call({ ...begin, method: "POST", root });
+    const query = { uploadId: textOf(xml, "UploadId") };
+    try {
+      const parts = await this.#sendParts({ ...object, query }, first, rest);
+      await this.#complete(upload, query, parts);
+    } catch (error) {
+      // The parts cost money until they are removed. If this one try fails, `sweep` finds them.
+      const abort = { ...object, query, signal: undefined };
+      await this.#client.call({ ...abort, method: "DELETE", isOnce: true }).catch(() => {});
+      // Somebody has aborted this upload, which says nothing against the next one.
+      const isGone = error instanceof S3Error && error.code === "NoSuchUpload";
+      throw isGone ? new StoreError("unavailable", error.message) : error;
+    }
+  }
+
+  async #sendParts(subject: Subject, first: Uint8Array, rest: ByteStream): Promise<Part[]> {
+    const parts: Part[] = [];
+    // Chunks that waited for their request would grow old, and be collected only much later.
+    const buffer = allocBytes(PART_BYTES);
+    for (let bytes = first; bytes.length > 0; bytes = await rest.fill(buffer)) {
+      if (parts.length === PARTS_MAX) {
+        throw new StoreError("refused", `${subject.what}: it has more than ${PARTS_MAX} parts`);
+      }
+      const query = { partNumber: String(parts.length + 1), ...subject.query };
+      parts.push(await this.#send({ ...subject, query }, bytes));
+    }
+    return parts;
+  }
+
+  async #send(subject: Subject, bytes: Uint8Array): Promise<Part> {
+    const body = await bodyOf(bytes);
+    // A bucket with Object Lock takes no upload without this header.
+    const headers = { ...subject.headers, "content-md5": body.md5.toString("base64") };
+    const answer = await this.#client.call({ ...subject, method: "PUT", headers, body });
+    const etag = answer.headers.etag ?? "";
+    const isMd5 = etag.toLowerCase().includes(body.md5.toString("hex"));
+    if (isMd5) this.#hasOtherEtags = false;
+    const isProved = isMd5 || (etag !== "" && (this.#hasOtherEtags || isUnderKms(answer)));
+    return { bytes: bytes.length, md5: body.md5, etag, isProved };
+  }
+
+  async #complete(upload: Upload, query: { uploadId: string }, parts: Part[]): Promise<void> {
+    const end = { ...upload.object, query, body: await listOf(parts) };
+    try {
+      await this.#client.call({ ...end, method: "POST", root: "CompleteMultipartUploadResult" });
+    } catch (error) {
+      if (!(error instanceof S3Error)) throw error;
+      // If the answer to an earlier try was lost, the object exists, and its upload no longer does.
+      return this.#readBack(upload, parts).catch(() => Promise.reject(error));
+    }
+    // Servers make the ETag of the whole in different ways, so its size has to do.
+    const bytes = parts.reduce((sum, part) => sum + part.bytes, 0);
+    const isProved = parts.every((part) => part.isProved) && (await upload.size()) === bytes;
+    if (!isProved) await this.#readBack(upload, parts);
+  }
+
+  async #readBack({ object, read }: Upload, parts: readonly Part[]): Promise<void> {
+    const unproved = (why: string): StoreError =>
+      new StoreError("unavailable", `${object.what}: the server confirmed the upload, but ${why}`);
+    const isSame = await consistsOf(read(), parts).catch((error: unknown) => {
+      const isMissing = error instanceof StoreError && error.problem === "missing";
+      throw isMissing ? unproved("does not have the object") : error;
+    });
+    if (!isSame) throw unproved("has other bytes");
+    if (parts.some(({ isProved }) => !isProved)) this.#hasOtherEtags = true;
+  }
+}
+
+/** Amazon documents that the ETag of such an object is no MD5. */
+const isUnderKms = ({ headers }: S3Answer): boolean =>
+  String(headers["x-amz-server-side-encryption"]).startsWith("aws:kms");
+
+function listOf(parts: readonly Part[]): Promise<Body> {
+  const rows = parts.map(
+    ({ etag }, i) => `<Part>${element("PartNumber", `${i + 1}`)}${element("ETag", etag)}</Part>`,
+  );
+  return bodyOf(textToBytes(`<CompleteMultipartUpload>${rows.join("")}</CompleteMultipartUpload>`));
+}
+
+async function consistsOf(chunks: Chunks, parts: readonly Part[]): Promise<boolean> {
+  const stream = new ByteStream(chunks);
+  const buffer = allocBytes(64 * 1024);
+  try {
+    for (const { bytes, md5 } of parts) {
+      const hash = createHash("md5");
+      for (let left = bytes; left > 0; left -= buffer.length) {
+        hash.update(await stream.fill(buffer.subarray(0, left)));
+      }
+      if (!hash.digest().equals(md5)) return false;
+    }
+    return await stream.isOver();
+  } finally {
+    await stream.close();
+  }
+}
