@@ -11,10 +11,10 @@ import { basename } from "node:path";
 // `settle` would load this module in every run.
 import "node:sea";
 import { startupSnapshot } from "node:v8";
+import { rawArgs } from "../../src/common/command-line/index.ts";
 import { processIo, runMain } from "../../src/common/command-line/io.ts";
 import { settle } from "../../src/common/command-line/launched.ts";
 import { main as ctl } from "../../src/commands/quordctl/main.ts";
-import { rawArgs } from "../../src/commands/quordctl/raw-args.ts";
 import { after } from "../../src/common/timers/index.ts";
 import { main as utl } from "../../src/commands/quordutl/main.ts";
 
@@ -51,8 +51,7 @@ function start(): void {
   settle(process.env, { isTool: true });
   // The launcher passes the command's name. An executable finds here the path it was called by.
   const [, command = "", ...argv] = process.argv;
-  if (basename(command).includes("utl")) void runMain(utl, argv);
-  else void runMain(ctl, rawArgs(argv));
+  void runMain(basename(command).includes("utl") ? utl : ctl, rawArgs(argv));
 }
 
 if (startupSnapshot.isBuildingSnapshot()) {

@@ -139,15 +139,17 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   },
   commands: {
     quord: { kind: "edge", imports: "*" },
+    keys: { kind: "edge", imports: "base command-line proto" },
+    changes: { kind: "edge", imports: "base command-line points proto history keys" },
     quordutl: {
       kind: "edge",
       imports:
-        "base timers files points command-line proto key-files wal bolt mvcc disk archive cluster member-ids restore replay",
+        "base timers files points command-line proto key-files wal bolt mvcc disk archive cluster member-ids restore replay keys changes",
     },
     quordctl: {
       kind: "edge",
       imports:
-        "base timers command-line points proto sockets tls key-files core recipes history transfer directory doctor console-loader quordutl",
+        "base timers command-line points proto sockets tls key-files core recipes history transfer directory doctor console-loader keys changes quordutl",
       folders: "printers top replace program commands",
     },
   },

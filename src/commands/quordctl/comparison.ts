@@ -1,8 +1,7 @@
 import { quoteText } from "../../common/base/index.ts";
-import { GoTextError, parseInt64 } from "../../common/command-line/index.ts";
+import { argBytes, GoTextError, parseInt64 } from "../../common/command-line/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
 import { readQuoted } from "./go-scan.ts";
-import { argBytes } from "./raw-args.ts";
 
 /** The error of a line in a transaction that cannot be read. The message is for the user. */
 export class TxnSyntaxError extends Error {}

@@ -1,4 +1,5 @@
 import {
+  badArgs,
   type Command,
   type CommandBody,
   type CommandSpec,
@@ -25,9 +26,7 @@ export function defineSub<F extends Flags = Record<never, never>>(
   return { ...command(spec), short: spec.short };
 }
 
-export function badArgs(message: string): never {
-  throw new Exit(EXIT.badArgs, message);
-}
+export { badArgs };
 
 /** Refuses flags that are given as empty texts, as an unset variable of the shell makes them. */
 export function refuseEmpty(ctl: Ctl, flags: Readonly<Record<string, string>>): void {

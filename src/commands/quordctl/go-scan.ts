@@ -1,4 +1,4 @@
-import { argBytes, bytesAsText } from "./raw-args.ts";
+import { argBytes, bytesAsText } from "../../common/command-line/index.ts";
 
 /** Reads Go's quoted strings, which users write in transactions and interactive commands. */
 

@@ -1,5 +1,4 @@
-import type { Io } from "../../common/command-line/index.ts";
-import { bytesAsText } from "./raw-args.ts";
+import { bytesAsText, type Io } from "../../common/command-line/index.ts";
 
 /** Standard input line by line, without the newlines. Lines hold any bytes, as in `rawArgs`. */
 export class LineReader {

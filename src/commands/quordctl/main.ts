@@ -4,13 +4,14 @@ import {
   type Io,
   nameOf,
   type Program,
+  rawArgs,
+  rawEnv,
   runIfMain,
   runProgram,
 } from "../../common/command-line/index.ts";
 import { commands, groups, OTHERS } from "./commands.ts";
 import type { Ctl } from "./ctl.ts";
 import { globalFlags } from "./global-flags.ts";
-import { rawArgs, rawEnv } from "./raw-args.ts";
 
 /**
  * `quordctl`: talks to a cluster the way etcdctl does, with its commands, flags, outputs and exit

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
 import { quoteBytes } from "../../common/base/index.ts";
+import { argBytes, bytesAsText } from "../../common/command-line/index.ts";
 import { parseComparison, TxnSyntaxError } from "./comparison.ts";
 import { readQuoted, splitArguments } from "./go-scan.ts";
-import { argBytes, bytesAsText } from "./raw-args.ts";
 import { splitWatchArgs, WatchArgsError } from "./watch-args.ts";
 
 const refusal = (line: string): string => {

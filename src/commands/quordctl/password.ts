@@ -1,6 +1,5 @@
-import type { Io } from "../../common/command-line/index.ts";
+import { argBytes, bytesAsText, type Io } from "../../common/command-line/index.ts";
 import type { Ctl } from "./ctl.ts";
-import { argBytes, bytesAsText } from "./raw-args.ts";
 
 /** Asks for a password, without showing it at a terminal. Blanks around it are dropped. */
 export async function askPassword(ctl: Ctl, prompt: string): Promise<string> {

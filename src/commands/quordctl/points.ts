@@ -4,8 +4,6 @@ import {
   describeTime,
   formatTime,
   type Point,
-  PointError,
-  parsePoint,
   shownZone,
 } from "../../common/points/index.ts";
 import { type Client, Deadline, describeError } from "../../client/core/index.ts";
@@ -17,16 +15,6 @@ import {
   TimesUnknown,
 } from "../../client/history/index.ts";
 import type { Ctl } from "./ctl.ts";
-import { badArgs } from "./define.ts";
-
-export function pointOf(text: string): Point {
-  try {
-    return parsePoint(text);
-  } catch (error) {
-    if (error instanceof PointError) badArgs(error.message);
-    throw error;
-  }
-}
 
 /** Each call has its own `--command-timeout`. */
 export function historyOf(ctl: Ctl, client: Client): Source {

@@ -5,6 +5,7 @@ import {
   type Io,
   lazy,
   type Program,
+  rawArgs,
   runIfMain,
   runProgram,
 } from "../../common/command-line/index.ts";
@@ -62,4 +63,4 @@ quordutl snapshot status backup.db`,
   return runProgram(program, argv);
 }
 
-void runIfMain(import.meta.filename, main, process.argv.slice(2));
+void runIfMain(import.meta.filename, main, rawArgs(process.argv.slice(2)));

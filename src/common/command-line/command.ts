@@ -84,6 +84,11 @@ export const EXIT = {
   badArgs: 128,
 } as const;
 
+/** Refuses the command line. */
+export function badArgs(message: string): never {
+  throw new Exit(EXIT.badArgs, message);
+}
+
 export interface Program<C> extends HelpStyle {
   readonly root: Command<C>;
   /** Repeats the reason behind the usage text, when a command line cannot be read. */

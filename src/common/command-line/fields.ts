@@ -27,3 +27,8 @@ export class FieldLines {
     this.#page.line();
   }
 }
+
+/** A lease id in hexadecimal, as all commands print and take it. */
+export function leaseHex(id: bigint): string {
+  return id < 0n ? `-${(-id).toString(16).padStart(15, "0")}` : id.toString(16).padStart(16, "0");
+}

@@ -5,6 +5,7 @@
  */
 export { calledName } from "./called-name.ts";
 export {
+  badArgs,
   type Command,
   type CommandBody,
   type CommandSpec,
@@ -23,7 +24,7 @@ export {
 } from "./command.ts";
 export { completionCommand } from "./completion.ts";
 export { connectionFlags, userOf, variableOf } from "./connection-flags.ts";
-export { FieldLines } from "./fields.ts";
+export { FieldLines, leaseHex } from "./fields.ts";
 export {
   boolFlag,
   durationFlag,
@@ -60,6 +61,7 @@ export {
 } from "./launched.ts";
 export { Page } from "./page.ts";
 export { Progress } from "./progress.ts";
+export { argBytes, bytesAsText, rawArgs, rawEnv } from "./raw-args.ts";
 export { shellWord } from "./shell-word.ts";
 export { columnsOf, type Table } from "./table.ts";
 export { usageText } from "./usage.ts";

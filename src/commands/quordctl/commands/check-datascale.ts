@@ -1,8 +1,7 @@
-import { EXIT, Exit, stringFlag } from "../../../common/command-line/index.ts";
+import { argBytes, EXIT, Exit, stringFlag } from "../../../common/command-line/index.ts";
 import type { Client } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { defineSub, orExit } from "../define.ts";
-import { argBytes } from "../raw-args.ts";
 import { type Afterwards, afterwards, loadFlag, type Size, sizeOf } from "./check-flags.ts";
 import type { LoadReport } from "./check-load.ts";
 import { residentBytes } from "./check-memory.ts";

@@ -1,9 +1,8 @@
-import { EXIT, Exit, stringFlag } from "../../../common/command-line/index.ts";
+import { argBytes, EXIT, Exit, stringFlag } from "../../../common/command-line/index.ts";
 import type { Client } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { defineSub } from "../define.ts";
 import { interrupts } from "../interrupts.ts";
-import { argBytes } from "../raw-args.ts";
 import type { LoadReport } from "./check-load.ts";
 import { type Afterwards, afterwards, loadFlag, type Size, sizeOf } from "./check-flags.ts";
 

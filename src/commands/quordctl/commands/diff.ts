@@ -3,10 +3,10 @@ import { boolFlag } from "../../../common/command-line/index.ts";
 import type { Point } from "../../../common/points/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import { changedKeys, changedPairs, kindOf } from "../../../client/history/index.ts";
+import { keyRange } from "../../keys/index.ts";
+import { changeView, pointOf } from "../../changes/index.ts";
 import { badArgs, define } from "../define.ts";
-import { keyRange } from "../key-range.ts";
-import { pointOf, revisionOf } from "../points.ts";
-import { changeView } from "../printers/key-change.ts";
+import { revisionOf } from "../points.ts";
 import { reader } from "./stored-keys.ts";
 
 export const diff = define({

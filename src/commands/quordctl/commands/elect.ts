@@ -1,11 +1,10 @@
-import { boolFlag, EXIT, Exit } from "../../../common/command-line/index.ts";
+import { argBytes, boolFlag, EXIT, Exit } from "../../../common/command-line/index.ts";
 import type { Client } from "../../../client/core/index.ts";
 import type { Mutex, Session } from "../../../client/recipes/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, define, orExit } from "../define.ts";
 import { aborted, interrupts } from "../interrupts.ts";
 import { showRange } from "../printers/range.ts";
-import { argBytes } from "../raw-args.ts";
 import { lockOrExit } from "./lock.ts";
 
 const TTL_SECONDS = 60;

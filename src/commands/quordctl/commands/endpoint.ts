@@ -1,9 +1,9 @@
 import { formatDuration, formatBytes } from "../../../common/base/index.ts";
 import { boolFlag, EXIT, Exit, intFlag, type Table } from "../../../common/command-line/index.ts";
 import { api, fail } from "../../../wire/proto/index.ts";
+import { messageJson } from "../../keys/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { commandDeadline, define, defineSub } from "../define.ts";
-import { messageJson } from "../printers/json.ts";
 import { targets } from "../targets.ts";
 
 const cluster = { cluster: boolFlag("ask all members, not only those in --endpoints") } as const;

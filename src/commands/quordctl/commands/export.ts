@@ -1,5 +1,12 @@
 import { equalBytes, quoteBytes } from "../../../common/base/index.ts";
-import { EXIT, Exit, offering, stringFlag, uintFlag } from "../../../common/command-line/index.ts";
+import {
+  argBytes,
+  EXIT,
+  Exit,
+  offering,
+  stringFlag,
+  uintFlag,
+} from "../../../common/command-line/index.ts";
 import { KEY_FILE_FORMATS, writeKeyFile } from "../../../wire/key-files/index.ts";
 import { fail } from "../../../wire/proto/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
@@ -7,7 +14,6 @@ import type { Read } from "../../../client/history/index.ts";
 import { entriesOf, list } from "../../../client/transfer/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
-import { argBytes } from "../raw-args.ts";
 import { allowFlag, below, folderOf, formatOf, orInvalid } from "./folders.ts";
 import { reader } from "./stored-keys.ts";
 

@@ -1,11 +1,10 @@
 /** How `export`, `import` and `run` map a prefix to the names in a file or an environment. */
 import { folderPrefix } from "../../../client/core/index.ts";
 import { quoteBytes } from "../../../common/base/index.ts";
-import { EXIT, Exit, stringsFlag } from "../../../common/command-line/index.ts";
+import { argBytes, EXIT, Exit, stringsFlag } from "../../../common/command-line/index.ts";
 import { KEY_FILE_FORMATS, KeyFileError } from "../../../wire/key-files/index.ts";
 import type { KeyFileFormat } from "../../../wire/key-files/index.ts";
 import { badArgs } from "../define.ts";
-import { argBytes } from "../raw-args.ts";
 
 export const allowFlag = stringsFlag(
   "variables to set, such as PORT,DB_*; PATH, LD_PRELOAD and the like count only in full",

@@ -1,11 +1,11 @@
 import { formatBytes, readableKey } from "../../../common/base/index.ts";
+import { leaseHex } from "../../../common/command-line/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
 import { type Client, insight, lease, pipelined, StatusError } from "../../../client/core/index.ts";
+import { valueLines } from "../../changes/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { commandDeadline } from "../define.ts";
-import { ageText } from "../printers/age.ts";
-import { leaseHex } from "../printers/fields.ts";
-import { readableTime, valueLines } from "../printers/readable.ts";
+import { ageText, readableTime } from "../printers/age.ts";
 import type { GetFlags } from "./get.ts";
 
 /** Prints the answer of `get --human`. An age or a lease that cannot be looked up is "unknown". */

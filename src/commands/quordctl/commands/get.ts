@@ -9,9 +9,9 @@ import {
 } from "../../../common/command-line/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
 import type { Client, Deadline } from "../../../client/core/index.ts";
+import { keyRange } from "../../keys/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, commandDeadline, define, refuseEmpty } from "../define.ts";
-import { keyRange } from "../key-range.ts";
 import { showRange } from "../printers/range.ts";
 
 export const consistencyFlag = offering(
@@ -85,7 +85,8 @@ quordctl get greeting --human`,
 /** Checks `--at` before the command connects. Only this flag loads the code for times. */
 async function revisionFinder({ at, rev }: { at: string; rev: number }) {
   if (rev !== 0) badArgs("`--at` and `--rev` cannot be set at the same time, choose one");
-  const { pointOf, revisionOf } = await import("../points.ts");
+  const { pointOf } = await import("../../changes/index.ts");
+  const { revisionOf } = await import("../points.ts");
   const point = pointOf(at);
   return (ctl: Ctl, client: Client) => revisionOf(ctl, client, point);
 }

@@ -1,7 +1,6 @@
-import { EMPTY_BYTES } from "../../../common/base/index.ts";
-import { boolFlag, EXIT, Exit, intFlag, stringFlag } from "../../../common/command-line/index.ts";
+import { EXIT, Exit } from "../../../common/command-line/index.ts";
 import { describeTime, type Point, shownZone } from "../../../common/points/index.ts";
-import { prefixRange, StatusError } from "../../../client/core/index.ts";
+import { StatusError } from "../../../client/core/index.ts";
 import {
   type ChangesPage,
   type ChangesQuery,
@@ -9,11 +8,10 @@ import {
   type Source,
   timeOf,
 } from "../../../client/history/index.ts";
+import { HISTORY_FLAGS, HistoryPrinter, historyWish } from "../../changes/index.ts";
 import type { Ctl } from "../ctl.ts";
-import { badArgs, define, refuseEmpty } from "../define.ts";
-import { keyRange } from "../key-range.ts";
-import { historyOf, pointOf, reasonOf, revisionOf } from "../points.ts";
-import { HistoryPrinter } from "../printers/history.ts";
+import { define } from "../define.ts";
+import { historyOf, reasonOf, revisionOf } from "../points.ts";
 
 const NO_TIMES = "Times and authors are unknown: the server is etcd, or an older quord.\n";
 
@@ -32,33 +30,16 @@ quordctl put app/color red
 quordctl put app/color blue
 quordctl history app/color
 quordctl history app/ --prefix --since '15m ago' --keys-only`,
-  flags: {
-    prefix: boolFlag("list the changes of all keys that begin with <key>"),
-    "from-key": boolFlag("list the changes of <key> and all keys behind it, in byte order"),
-    since: stringFlag("only changes after this revision, or from this time on"),
-    until: stringFlag("only changes up to this revision or time"),
-    by: stringFlag("only changes by this user"),
-    limit: intFlag("print at most this many changes; 0 prints all"),
-    "keys-only": boolFlag("leave the values out"),
-  },
+  flags: HISTORY_FLAGS,
   run: async ({ args, context: ctl }, flags) => {
-    if (args.length > 2) badArgs("history command takes a key and a range_end");
-    if (flags.limit < 0) badArgs("--limit must not be negative");
-    refuseEmpty(ctl, { since: flags.since, until: flags.until, by: flags.by });
-    const range = args.length === 0 ? prefixRange(EMPTY_BYTES) : keyRange(args, flags);
-    const [since, end] = [flags.since, flags.until].map((text) =>
-      text ? pointOf(text) : undefined,
-    );
+    const { since, until, ...asked } = historyWish(args, flags, (name) => ctl.given(name));
     ctl.requireFormat("simple", "json");
     const client = await ctl.connect(undefined, { isQuiet: true });
     if (since?.kind === "time") ctl.err(`Since ${describeTime(since.timeMs, since.zone)}\n`);
     const query: ChangesQuery = {
-      range,
+      ...asked,
       since,
-      until: end && (await revisionOf(ctl, client, end)),
-      author: flags.by,
-      limit: flags.limit || Infinity,
-      keysOnly: flags["keys-only"],
+      until: until && (await revisionOf(ctl, client, until)),
       prevKv: ctl.format === "json" || !flags["keys-only"],
     };
     try {

@@ -18,9 +18,9 @@ import {
   readKeyFile,
 } from "../../../wire/key-files/index.ts";
 import { countsOf, type Plan, pairsBelow, planImport } from "../../../client/transfer/index.ts";
+import { changeView } from "../../changes/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
-import { changeView } from "../printers/key-change.ts";
 import { folderOf, formatOf, orInvalid } from "./folders.ts";
 import { commit } from "./import-txn.ts";
 import { reader } from "./stored-keys.ts";

@@ -3,12 +3,12 @@ import {
   EXIT,
   Exit,
   GoTextError,
+  leaseHex,
   parseInt64,
 } from "../../../common/command-line/index.ts";
 import { api, fail } from "../../../wire/proto/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, commandDeadline, define, defineSub } from "../define.ts";
-import { leaseHex } from "../printers/fields.ts";
 import { headerBytes, headerMembers, messageView } from "../printers/view.ts";
 
 const grant = defineSub({

@@ -1,4 +1,11 @@
-import { EXIT, Exit, intFlag, userEnvironment } from "../../../common/command-line/index.ts";
+import {
+  argBytes,
+  bytesAsText,
+  EXIT,
+  Exit,
+  intFlag,
+  userEnvironment,
+} from "../../../common/command-line/index.ts";
 import type { Client } from "../../../client/core/index.ts";
 import type { Mutex, Session } from "../../../client/recipes/index.ts";
 import { runChild } from "../child.ts";
@@ -7,7 +14,6 @@ import { badArgs, callOrExit, define, orExit } from "../define.ts";
 import { aborted, interrupts } from "../interrupts.ts";
 import { logLine } from "../log-line.ts";
 import { showRange } from "../printers/range.ts";
-import { argBytes, bytesAsText } from "../raw-args.ts";
 
 /** The TTL of a session if the given one is not positive. */
 const TTL_SECONDS = 60;

@@ -1,5 +1,6 @@
 import { concatBytes } from "../../../common/base/index.ts";
 import {
+  argBytes,
   boolFlag,
   EXIT,
   Exit,
@@ -11,7 +12,6 @@ import {
 import { every } from "../../../common/timers/index.ts";
 import type { Access, Ctl } from "../ctl.ts";
 import { badArgs, define, orExit } from "../define.ts";
-import { argBytes } from "../raw-args.ts";
 import type { Mirror } from "./make-mirror-sync.ts";
 
 const TOTAL_EVERY_MS = 30_000;

@@ -1,4 +1,5 @@
 import {
+  argBytes,
   boolFlag,
   type FlagValues,
   GoTextError,
@@ -13,7 +14,6 @@ import { badArgs, callOrExit, commandDeadline, define } from "../define.ts";
 import type { AnswerLines } from "../printers/fields.ts";
 import { keyValueLines, type KeyValueStyle } from "../printers/simple.ts";
 import { messageView } from "../printers/view.ts";
-import { argBytes } from "../raw-args.ts";
 
 export const putFlags = {
   lease: stringFlag("delete the key when the lease with this ID ends", "0"),

@@ -1,11 +1,15 @@
 import { EMPTY_BYTES, endOfPrefix } from "../../../common/base/index.ts";
-import { boolFlag, type FlagValues, type Page } from "../../../common/command-line/index.ts";
+import {
+  argBytes,
+  boolFlag,
+  type FlagValues,
+  type Page,
+} from "../../../common/command-line/index.ts";
 import { api, type KeyRange } from "../../../wire/proto/index.ts";
 import { change } from "../change.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, define, defineSub } from "../define.ts";
 import { messageView } from "../printers/view.ts";
-import { argBytes } from "../raw-args.ts";
 
 const ROOT = "root";
 /** The lowest key. As the end of a range, it stands for "no end". */

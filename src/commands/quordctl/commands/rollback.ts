@@ -22,11 +22,11 @@ import {
   type Source,
 } from "../../../client/history/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";
+import { keyRange, type RangeFlags } from "../../keys/index.ts";
+import { changeView, pointOf } from "../../changes/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
-import { keyRange, type RangeFlags } from "../key-range.ts";
-import { historyOf, pointOf, revisionOf } from "../points.ts";
-import { changeView } from "../printers/key-change.ts";
+import { historyOf, revisionOf } from "../points.ts";
 
 /** Codes after which the rollback is certainly not made. A full database may have taken it. */
 const REFUSALS: ReadonlySet<number> = new Set([

@@ -15,13 +15,13 @@ import {
   usageText,
 } from "../../../common/command-line/index.ts";
 import { api, type Init } from "../../../wire/proto/index.ts";
+import { messageJson } from "../../keys/index.ts";
 import { parseComparison, TxnSyntaxError } from "../comparison.ts";
 import type { LineReader } from "../line-reader.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, define } from "../define.ts";
 import { splitArguments } from "../go-scan.ts";
 import type { AnswerLines } from "../printers/fields.ts";
-import { messageJson } from "../printers/json.ts";
 import { rangeFields } from "../printers/range.ts";
 import { keyValueLines } from "../printers/simple.ts";
 import { messageView } from "../printers/view.ts";

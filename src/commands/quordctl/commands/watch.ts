@@ -1,5 +1,6 @@
 import { quoteBytes, quoteText } from "../../../common/base/index.ts";
 import {
+  argBytes,
   boolFlag,
   EXIT,
   Exit,
@@ -12,13 +13,12 @@ import {
 import { api, encodeMessage, type Init } from "../../../wire/proto/index.ts";
 import type { WatchAnswer, WatchClient } from "../../../client/recipes/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
+import { messageJson } from "../../keys/index.ts";
 import { runChild } from "../child.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
 import { splitArguments } from "../go-scan.ts";
-import { messageJson } from "../printers/json.ts";
 import { keyValueLines } from "../printers/simple.ts";
-import { argBytes } from "../raw-args.ts";
 import { splitWatchArgs, WatchArgsError } from "../watch-args.ts";
 
 const watchFlags = {

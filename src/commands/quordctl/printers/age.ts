@@ -1,5 +1,4 @@
 import type { api } from "../../../wire/proto/index.ts";
-import { readableTime } from "./readable.ts";
 
 /** Bounds that differ by less than this share of the age are shown as one approximate age. */
 const CLOSE_SHARE = 0.1;
@@ -15,4 +14,13 @@ export function ageText(revision: number, spans: readonly api.RevisionSpan[]): s
   if (doubtMs < 1000 || least === most) return `${least} old`;
   if (doubtMs > minAgeMs * CLOSE_SHARE) return `${least} to ${most} old`;
   return `about ${readableTime(minAgeMs + doubtMs / 2)} old`;
+}
+
+/** A time in its two largest units, rounded down: `45s`, `3m20s`, `5h`, `2d7h`. */
+export function readableTime(ms: number): string {
+  const seconds = Math.floor(ms / 1000);
+  const counts = [seconds / 86_400, (seconds / 3600) % 24, (seconds / 60) % 60, seconds % 60];
+  const parts = counts.map((count, unit) => (count < 1 ? "" : Math.floor(count) + "dhms"[unit]!));
+  const first = parts.findIndex((part) => part !== "");
+  return first < 0 ? "0s" : parts.slice(first, first + 2).join("");
 }

@@ -1,4 +1,4 @@
-import { FieldLines, type Page } from "../../../common/command-line/index.ts";
+import { FieldLines, leaseHex, type Page } from "../../../common/command-line/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
 
 /** The `fields` format of answers. */
@@ -35,9 +35,4 @@ export class AnswerLines extends FieldLines {
     this.quoted(`${prefix}Value`, kv.value);
     this.lease(`${prefix}Lease`, kv.lease);
   }
-}
-
-/** A lease id in hexadecimal, as all commands print and take it. */
-export function leaseHex(id: bigint): string {
-  return id < 0n ? `-${(-id).toString(16).padStart(15, "0")}` : id.toString(16).padStart(16, "0");
 }

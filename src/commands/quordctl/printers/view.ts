@@ -1,7 +1,7 @@
 import type { View } from "../../../common/command-line/index.ts";
 import { api, encodeMessage, type Init, type Schema } from "../../../wire/proto/index.ts";
+import { messageJson } from "../../keys/index.ts";
 import type { AnswerLines } from "./fields.ts";
-import { messageJson } from "./json.ts";
 
 /** An answer in all formats. */
 export type AnswerView = View<AnswerLines>;

@@ -6,10 +6,10 @@ import {
   Exit,
   inheritanceOf,
   keepBlocking,
+  rawEnv,
   userEnvironment,
 } from "../../../common/command-line/index.ts";
 import type { Ctl } from "../ctl.ts";
-import { rawEnv } from "../raw-args.ts";
 
 const SHELL = "/bin/sh";
 /** As in shells. */

@@ -7,7 +7,7 @@ import type {
   SlowRow,
   WatcherRow,
 } from "../../../client/doctor/index.ts";
-import { readableTime } from "../printers/readable.ts";
+import { readableTime } from "../printers/age.ts";
 
 /** A line of the output. Terminals highlight headings. */
 export interface Line {

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readableKey } from "../../../common/base/index.ts";
+import { readableKey } from "../../common/base/index.ts";
 import fc from "fast-check";
-import { ageText } from "./age.ts";
-import { valueLines } from "./readable.ts";
+import { valueLines } from "./value-lines.ts";
 
 const shown = (value: string | Uint8Array): string =>
   valueLines(Buffer.from(value), { hex: false, whole: false }).join("\n");
@@ -34,14 +33,4 @@ test("no key and no value can steer the terminal", () => {
 test("a binary value is a dump, which says how much it leaves out", () => {
   assert.match(shown("k8s\0"), /^000000  6b 38 73 00 +k8s\.$/);
   assert.match(shown(new Uint8Array(300)), /\n0000f0 .*\n\(44 more bytes: see --hex\)$/);
-});
-
-test("an age is no more exact than its bounds", () => {
-  const age = (minAgeMs: number, maxAgeMs: number): string =>
-    ageText(5, [{ lastRevision: 5, minAgeMs, maxAgeMs }]);
-  assert.equal(age(200_000, 200_100), "3m20s old");
-  assert.equal(age(7_100_000, 7_300_000), "about 2h old");
-  assert.equal(age(5000, 60_000), "5s to 1m old");
-  assert.equal(age(90_061_000, 0), "older than 1d1h");
-  assert.equal(ageText(5, []), "age unknown");
 });

@@ -1,8 +1,6 @@
 import { EMPTY_BYTES } from "../../common/base/index.ts";
-import type { KeyRange } from "../../wire/proto/index.ts";
-import { FROM_KEY, prefixRange } from "../../client/core/index.ts";
-import { badArgs } from "./define.ts";
-import { argBytes } from "./raw-args.ts";
+import { argBytes, badArgs } from "../../common/command-line/index.ts";
+import { FROM_KEY, type KeyRange, prefixRange } from "../../wire/proto/index.ts";
 
 export interface RangeFlags {
   readonly prefix: boolean;

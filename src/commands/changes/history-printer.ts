@@ -1,10 +1,10 @@
-import { readableKey, textToBytes } from "../../../common/base/index.ts";
-import { formatTime, type Zone } from "../../../common/points/index.ts";
-import { api } from "../../../wire/proto/index.ts";
-import { causeOf, isDeletion } from "../../../client/history/index.ts";
-import { messageJson } from "./json.ts";
+import { readableKey, textToBytes } from "../../common/base/index.ts";
+import type { View } from "../../common/command-line/index.ts";
+import { formatTime, type Zone } from "../../common/points/index.ts";
+import { api } from "../../wire/proto/index.ts";
+import { causeOf, isDeletion } from "../../client/history/index.ts";
+import { messageJson } from "../keys/index.ts";
 import { type ChangeStyle, changeLines } from "./key-change.ts";
-import type { AnswerView } from "./view.ts";
 
 const CAUSE_WORDS = {
   request: "",
@@ -23,7 +23,7 @@ export class HistoryPrinter {
     this.#style = style;
   }
 
-  view(change: api.Change): AnswerView {
+  view(change: api.Change): View {
     const { key, modRevision } = change.kv!;
     return {
       simple: (page) => {

@@ -1,11 +1,10 @@
 import { structuredPatch } from "diff";
-import { equalBytes, readableKey } from "../../../common/base/index.ts";
-import { api } from "../../../wire/proto/index.ts";
-import { type KeyChange, kindOf } from "../../../client/history/index.ts";
-import { leaseHex } from "./fields.ts";
-import { messageJson } from "./json.ts";
-import { valueLines } from "./readable.ts";
-import type { AnswerView } from "./view.ts";
+import { equalBytes, readableKey } from "../../common/base/index.ts";
+import { leaseHex, type View } from "../../common/command-line/index.ts";
+import { api } from "../../wire/proto/index.ts";
+import { type KeyChange, kindOf } from "../../client/history/index.ts";
+import { messageJson } from "../keys/index.ts";
+import { valueLines } from "./value-lines.ts";
 
 /** Unchanged lines around each changed one. */
 const CONTEXT_LINES = 3;
@@ -18,7 +17,7 @@ export interface ChangeStyle {
 }
 
 /** A change as lines for people, or as one JSON object with pairs in the form of `get`. */
-export function changeView(change: KeyChange, { hex, keysOnly }: ChangeStyle): AnswerView {
+export function changeView(change: KeyChange, { hex, keysOnly }: ChangeStyle): View {
   const { before, after } = change;
   return {
     simple: (page) => {

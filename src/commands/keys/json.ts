@@ -1,5 +1,5 @@
-import { goJson, RawJson } from "../../../common/command-line/index.ts";
-import type { Schema } from "../../../wire/proto/index.ts";
+import { goJson, RawJson } from "../../common/command-line/index.ts";
+import type { Schema } from "../../wire/proto/index.ts";
 
 /**
  * A message in the JSON of etcd's client: fields have their proto names, zero values are left out,

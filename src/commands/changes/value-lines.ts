@@ -1,12 +1,6 @@
-/** Keys, values and times for people. No result contains a character that steers a terminal. */
+/** Values for people. No result contains a character that steers a terminal. */
 import { isUtf8 } from "node:buffer";
-import {
-  bytesToText,
-  hexDump,
-  indentJson,
-  isJson,
-  readableText,
-} from "../../../common/base/index.ts";
+import { bytesToText, hexDump, indentJson, isJson, readableText } from "../../common/base/index.ts";
 
 /** Binary values are cut here, unless the whole value is asked for. */
 const DUMP_BYTES_MAX = 256;
@@ -28,13 +22,4 @@ export function valueLines(value: Uint8Array, { hex, whole }: ValueStyle): strin
   }
   const text = bytesToText(value);
   return (isJson(text) ? indentJson(text) : text.replace(/\n$/, "")).split("\n").map(readableText);
-}
-
-/** A time in its two largest units, rounded down: `45s`, `3m20s`, `5h`, `2d7h`. */
-export function readableTime(ms: number): string {
-  const seconds = Math.floor(ms / 1000);
-  const counts = [seconds / 86_400, (seconds / 3600) % 24, (seconds / 60) % 60, seconds % 60];
-  const parts = counts.map((count, unit) => (count < 1 ? "" : Math.floor(count) + "dhms"[unit]!));
-  const first = parts.findIndex((part) => part !== "");
-  return first < 0 ? "0s" : parts.slice(first, first + 2).join("");
 }

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { anyTextToBytes, bytesToAnyText } from "../../common/base/index.ts";
+import { anyTextToBytes, bytesToAnyText } from "../base/index.ts";
 
 /**
  * Arguments that may hold any bytes, as keys do. Node decodes the command line as UTF-8 and loses
