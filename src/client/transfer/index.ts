@@ -3,6 +3,7 @@
  * `listing.ts` reads them at one revision; `import-plan.ts` finds what a file would change, and
  * makes those changes in one transaction. The room `key-files` has the formats.
  */
+export { ChangeFile } from "./change-file.ts";
 export {
   commitImport,
   countsOf,

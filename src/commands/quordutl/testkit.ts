@@ -1,4 +1,5 @@
 import { PassThrough, Readable } from "node:stream";
+import { text } from "node:stream/consumers";
 import { main } from "./main.ts";
 
 export interface Run {
@@ -9,8 +10,10 @@ export interface Run {
 
 /** Runs the program. */
 export async function runUtl(argv: readonly string[]): Promise<Run> {
-  const stdout = new PassThrough();
-  const stderr = new PassThrough();
+  const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+  const texts = Promise.all([text(stdout), text(stderr)]);
   const status = await main(argv, {}, { stdin: Readable.from([]), stdout, stderr });
-  return { status, out: String(stdout.read() ?? ""), err: String(stderr.read() ?? "") };
+  for (const stream of [stdout, stderr]) stream.end();
+  const [out, err] = await texts;
+  return { status, out, err };
 }

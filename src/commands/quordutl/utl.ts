@@ -49,6 +49,11 @@ export class Utl {
     this.#io.stderr.write(text);
   }
 
+  /** A long output waits for this, so that it does not fill memory. */
+  async flushed(): Promise<void> {
+    await this.#io.stdout.flushed?.();
+  }
+
   /** Refuses other formats before the work begins. Throws `Exit`. */
   requireFormat(...formats: readonly Format[]): void {
     if (formats.includes(this.#format)) return;

@@ -1,10 +1,31 @@
-import { assert, PageMiss, retry, type SliceResult, type Slices } from "../../common/base/index.ts";
-import { api, ENTRY_TYPE, type Entry, type KeyRange, ProtoError } from "../../wire/proto/index.ts";
+import {
+  assert,
+  EMPTY_BYTES,
+  PageMiss,
+  retry,
+  type SliceResult,
+  type Slices,
+} from "../../common/base/index.ts";
+import {
+  api,
+  ENTRY_TYPE,
+  type Entry,
+  type Init,
+  type KeyRange,
+  ProtoError,
+} from "../../wire/proto/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
 import { commitTo, type PageFile, runSlices } from "../../storage/disk/index.ts";
-import { decodeKeyValue, type KeyValue } from "../../storage/mvcc/index.ts";
+import {
+  decodeKeyValue,
+  type KeyValue,
+  type PastChange,
+  type Place,
+  type RangeQuery,
+} from "../../storage/mvcc/index.ts";
 import { assembleState, readState, type State, Unsupported } from "../../state/apply/index.ts";
 import { confStateOf } from "../../state/cluster/index.ts";
+import { changesWithin, described } from "./changes.ts";
 import { type Fingerprint, fingerprintOf } from "./fingerprint.ts";
 import { openWorkFile, ReplayError, type WorkFileOptions } from "./work-file.ts";
 
@@ -18,6 +39,15 @@ export interface ReplayOptions extends WorkFileOptions {
 /** Changes wait in memory until they take so much. */
 const PENDING_BYTES_MAX = 8 * 1024 * 1024;
 const PENDING_OPERATIONS_MAX = 20_000;
+
+/** Stored changes are read in pages, which end at one of these bounds. */
+const PAGE_BYTES_MAX = 4 * 1024 * 1024;
+const PAGE_CHANGES_MAX = 5000;
+
+interface Follower {
+  readonly range: KeyRange;
+  readonly take: (change: api.Change) => Promise<void>;
+}
 
 const NO_SETTINGS = {
   leaseTtlSecondsMin: 0,
@@ -43,6 +73,9 @@ export class Replay {
   readonly #signal: AbortSignal | undefined;
   /** Bytes of entries to apply before the records of compacted revisions are removed again. */
   #bytesToCompaction = 0;
+  #follower: Follower | undefined;
+  /** The changes for the follower that the last entry has made. */
+  #heard: PastChange[] = [];
 
   private constructor(file: PageFile, db: Db, { settings = NO_SETTINGS, signal }: ReplayOptions) {
     this.#file = file;
@@ -58,7 +91,9 @@ export class Replay {
       tokenTtlMs: 0,
       compactionBatch: 0,
       lines: { info: () => {} },
-      onRevision: () => {},
+      onRevision: (changes) => {
+        if (this.#follower) this.#heard = [...changesWithin(changes, this.#follower.range)];
+      },
     });
   }
 
@@ -87,6 +122,11 @@ export class Replay {
     return this.#state.store.currentRevision;
   }
 
+  /** Of the changes up to this revision, only the last ones are left; 0 if all are. */
+  get compactedRevision(): number {
+    return Math.max(0, this.#state.store.compactedRevision);
+  }
+
   get counts(): { readonly keys: number; readonly leases: number; readonly users: number } {
     const { store, lessor, auth } = this.#state;
     return { keys: store.keyCount, leases: lessor.size, users: auth.users.names().length };
@@ -106,17 +146,54 @@ export class Replay {
         throw new ReplayError(`entry ${entry.index} cannot be applied: ${error.message}`);
       }
       this.#noteStamp();
+      if (this.#heard.length > 0) await this.#tellFollower();
       this.#bytesToCompaction -= entry.data.length;
       if (this.#isCommitDue) await this.#commit();
       if (this.#bytesToCompaction < 0 && this.#isCompactionPending) await this.#compact();
     }
   }
 
+  /** From now on, `apply` gives each change of the range to `take`, and waits for it. */
+  follow(range: KeyRange, take: Follower["take"]): void {
+    this.#follower = { range, take };
+  }
+
   /** The pairs of a range, in the order of their keys. */
   async read(range: KeyRange): Promise<KeyValue[]> {
-    const found = await this.#run(this.#state.store.range(range));
-    assert(typeof found !== "string", "the current revision can be read");
-    return Array.from(found.kvs, decodeKeyValue);
+    return (await this.range(range)).kvs;
+  }
+
+  /** Answers as a member does, but without a header and a count. The revision must exist. */
+  async range(request: Init<api.RangeRequest>): Promise<api.RangeResponse> {
+    const query = { ...request, withoutCount: true } as RangeQuery;
+    const found = await this.#run(this.#state.store.range(query));
+    assert(typeof found !== "string", "the revision can be read");
+    const kvs = Array.from(found.kvs, decodeKeyValue);
+    return { header: undefined, kvs, more: found.more, count: 0 };
+  }
+
+  /** The changes of a range behind a revision, newest first, as far as compactions have left them. */
+  async *changesAfter(revision: number, range: KeyRange): AsyncGenerator<api.Change, void> {
+    const { store } = this.#state;
+    const query = { rangeEnd: EMPTY_BYTES, ...range, minRevision: revision + 1 };
+    for (let before: Place | undefined = { main: Infinity, sub: 0 }; before !== undefined; ) {
+      this.#signal?.throwIfAborted();
+      const page: api.Change[] = [];
+      let bytes = 0;
+      const take = (past: PastChange): boolean => {
+        if (bytes >= PAGE_BYTES_MAX || page.length >= PAGE_CHANGES_MAX) return false;
+        page.push(described(this.#state, past));
+        bytes += past.record.length + (page.at(-1)!.prevKv?.value.length ?? 0);
+        return true;
+      };
+      before = await this.#run<Place | undefined>(store.changes({ ...query, before }, take));
+      yield* page;
+    }
+  }
+
+  /** When a revision was written; 0 if that is unknown. */
+  timeOf(revision: number): Promise<number> {
+    return this.#run(retry(() => this.#state.times.of(revision)?.timeMs ?? 0));
   }
 
   async fingerprint(): Promise<Fingerprint> {
@@ -156,6 +233,13 @@ export class Replay {
     if (entry.type !== ENTRY_TYPE.normal) throw new Unsupported(`its type is ${entry.type}`);
     const applied = state.apply(entry, NO_CLIENTS);
     return "next" in applied ? applied : undefined;
+  }
+
+  /** The pairs before the changes must be read now, since the next entry may be a compaction. */
+  async #tellFollower(): Promise<void> {
+    for (const past of this.#heard.splice(0)) {
+      await this.#follower!.take(await this.#run(retry(() => described(this.#state, past))));
+    }
   }
 
   /** An entry without a request leaves the last request there, which changes nothing. */

@@ -1,5 +1,5 @@
 import { EXIT, Exit } from "../../../common/command-line/index.ts";
-import { describeTime, type Point, shownZone } from "../../../common/points/index.ts";
+import { describeTime, shownZone } from "../../../common/points/index.ts";
 import { StatusError } from "../../../client/core/index.ts";
 import {
   type ChangesPage,
@@ -8,7 +8,7 @@ import {
   type Source,
   timeOf,
 } from "../../../client/history/index.ts";
-import { HISTORY_FLAGS, HistoryPrinter, historyWish } from "../../changes/index.ts";
+import { compactionNote, HISTORY_FLAGS, HistoryPrinter, historyWish } from "../../changes/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { define } from "../define.ts";
 import { historyOf, reasonOf, revisionOf } from "../points.ts";
@@ -66,15 +66,8 @@ async function showHistory(ctl: Ctl, source: Source, query: ChangesQuery): Promi
   }
   const { cursor, compactRevision } = last!;
   if (count === 0 && ctl.format === "simple") ctl.err("No change was found.\n");
-  if (cursor === undefined && (await isCut(source, query.since, compactRevision))) {
-    ctl.err(`Up to revision ${compactRevision}, a compaction has left only the last values.\n`);
-  }
-}
-
-/** Whether a compaction may have removed changes that were asked for. */
-async function isCut(source: Source, since: Point | undefined, compacted: number) {
-  if (compacted <= 0 || since === undefined) return compacted > 0;
-  if (since.kind === "revision") return since.revision < compacted;
-  const timeMs = await timeOf(source, compacted);
-  return timeMs === 0 || timeMs >= since.timeMs;
+  if (cursor !== undefined) return;
+  const compactedMs = () => timeOf(source, compactRevision);
+  const note = await compactionNote(query.since, compactRevision, compactedMs);
+  if (note !== undefined) ctl.err(`${note}\n`);
 }

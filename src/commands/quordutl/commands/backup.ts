@@ -1,4 +1,5 @@
 import { get } from "../backup/get.ts";
+import { history } from "../backup/history.ts";
 import { list } from "../backup/list.ts";
 import { restore } from "../backup/restore.ts";
 import { verify } from "../backup/verify.ts";
@@ -8,5 +9,5 @@ export const backup = define({
   use: "backup <subcommand>",
   long: `
 A destination is a folder, or s3://bucket/prefix.`,
-  commands: [list, verify, restore, get],
+  commands: [list, verify, restore, get, history],
 });

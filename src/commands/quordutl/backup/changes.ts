@@ -1,0 +1,227 @@
+/**
+ * The changes of a range in a backup, newest first. From the newest snapshot to the oldest, the log
+ * behind each one is replayed, and its changes wait in a file, which is then read backwards. Where
+ * no log leads to a snapshot, that snapshot tells what compactions have left in it.
+ */
+import { EMPTY_BYTES, readableKey } from "../../../common/base/index.ts";
+import { formatTime, shownZone } from "../../../common/points/index.ts";
+import type { api, Entry, Init } from "../../../wire/proto/index.ts";
+import { changedKeys } from "../../../client/history/index.ts";
+import { ChangeFile } from "../../../client/transfer/index.ts";
+import {
+  advancing,
+  ArchiveError,
+  gapText,
+  type Segment,
+  type Snapshot,
+  type Timeline,
+} from "../../../storage/archive/index.ts";
+import { type Replay, ReplayError } from "../../../server/replay/index.ts";
+import { compactionNote, type HistoryWish } from "../../changes/index.ts";
+import { openSnapshot, replaySegments } from "./replaying.ts";
+import type { Source } from "./source.ts";
+
+export type Finding =
+  | { readonly kind: "change"; readonly change: api.Change }
+  /** A note says what the backup cannot know. A failure is an object that cannot be read. */
+  | { readonly kind: "note" | "failure"; readonly text: string };
+
+type Findings<T = void> = AsyncGenerator<Finding, T>;
+
+/** More keys that were deleted in one gap are only counted. */
+const NAMED_KEYS_MAX = 20;
+
+/** A snapshot, and what lies between it and the next one that has been listed. */
+interface Stretch {
+  readonly timeline: Timeline;
+  readonly snapshot: Snapshot;
+  /** They lead to `lastIndex`, and the last one may go beyond it. */
+  readonly segments: readonly Segment[];
+  readonly lastIndex: number;
+  readonly next: Snapshot | undefined;
+}
+
+/** How far the replay of a stretch has come. */
+interface Reached {
+  readonly revision: number;
+  /** Changes up to that revision but with a later time are of another history. */
+  readonly timeMs: number;
+  /** Undefined after a failure. */
+  readonly replay: Replay | undefined;
+}
+
+/** `timelines` are in the order of the catalog. The caller counts for the limit. */
+export async function* changesIn(
+  source: Source,
+  timelines: readonly Timeline[],
+  wish: HistoryWish,
+): Findings {
+  /** All changes behind this snapshot are listed. */
+  let next: Snapshot | undefined;
+  for (const timeline of timelines.toReversed()) {
+    // Revisions that two timelines have may be the same changes, or different ones.
+    if (next !== undefined && next.revision < timeline.lastRevision) {
+      yield* keptIn(source, next, wish);
+      next = undefined;
+    }
+    for (const snapshot of timeline.snapshots.toReversed()) {
+      const stretch = stretchOf(timeline, snapshot, next);
+      if (!isAskedFor(stretch, wish) || (yield* listStretch(source, stretch, wish))) {
+        next = snapshot;
+      }
+    }
+    if (timeline.snapshots.length === 0) {
+      const text = `the snapshot before ${timeline.segments[0]!.name} is missing`;
+      yield { kind: "failure", text };
+    }
+  }
+  if (next !== undefined) yield* keptIn(source, next, wish);
+}
+
+function stretchOf(timeline: Timeline, snapshot: Snapshot, next: Snapshot | undefined): Stretch {
+  const span = timeline.spans.findLast(({ first }) => first.index <= snapshot.index)!;
+  const lastIndex = Math.min(span.lastIndex, isLast({ timeline, next }) ? Infinity : next!.index);
+  const before = timeline.segments.filter(({ firstIndex }) => firstIndex <= lastIndex);
+  const log = lastIndex > snapshot.index ? advancing(before, snapshot.index) : [];
+  const end = log.findIndex((segment) => segment.lastIndex >= lastIndex);
+  return { timeline, snapshot, segments: end < 0 ? log : log.slice(0, end + 1), lastIndex, next };
+}
+
+/** Whether the stretch ends its timeline. */
+function isLast({ timeline, next }: Pick<Stretch, "timeline" | "next">): boolean {
+  return next === undefined || !timeline.snapshots.includes(next);
+}
+
+/** Goes by the names of the objects, so that the other stretches cost nothing. */
+function isAskedFor({ snapshot, segments, next }: Stretch, { since, until }: HistoryWish): boolean {
+  const isLateEnough =
+    since?.kind === "time"
+      ? segments.some(({ latestMs }) => latestMs >= since.timeMs) ||
+        (next?.timeMs ?? Infinity) >= since.timeMs
+      : (next?.revision ?? Infinity) > (since?.revision ?? 0);
+  const isEarlyEnough =
+    until?.kind === "time"
+      ? segments.some(({ earliestMs }) => earliestMs <= until.timeMs) ||
+        snapshot.timeMs <= until.timeMs
+      : snapshot.revision < (until?.revision ?? Infinity);
+  return isLateEnough && isEarlyEnough;
+}
+
+/** False if the snapshot cannot be read: the log from the one before it may lead over it. */
+async function* listStretch(
+  source: Source,
+  stretch: Stretch,
+  wish: HistoryWish,
+): Findings<boolean> {
+  const { timeline, snapshot, segments, lastIndex, next } = stretch;
+  const replay = yield* attempt(() => openSnapshot(source, snapshot));
+  if (replay === undefined) return false;
+  const file = new ChangeFile();
+  try {
+    replay.follow(wish.range, async (change) => {
+      if (isWanted(change, wish)) await file.add(shaped(change, wish));
+    });
+    const cut = (entries: readonly Entry[]) => entries.filter(({ index }) => index <= lastIndex);
+    const whole = yield* attempt(() =>
+      replaySegments(source, replay, segments, { cut }).then(() => replay),
+    );
+    const { revision } = replay;
+    const endsTimeline = isLast(stretch);
+    const timeMs = endsTimeline ? Math.max(timeline.lastMs, replay.highestMs) : Infinity;
+    const reached = { revision, timeMs, replay: whole };
+    const fallsShort = next !== undefined && (endsTimeline || revision < next.revision);
+    const hasHole = fallsShort && (yield* keptIn(source, next, wish, reached));
+    if (endsTimeline || hasHole) {
+      const what = endsTimeline ? `Timeline ${timeline.id} ends with` : "No log follows";
+      const known = formatTime(replay.lastMs || snapshot.timeMs, shownZone());
+      yield note(`${what} revision ${revision}, as of ${known}.`);
+    }
+    const gap = timeline.gaps.find(({ after }) => after.lastIndex === lastIndex);
+    if (gap !== undefined && (gap.missingBefore || !gap.until)) {
+      yield { kind: "failure", text: gapText(gap) };
+    }
+    for await (const change of file.backwards()) yield { kind: "change", change };
+    return true;
+  } finally {
+    await Promise.all([replay.close(), file.close()]);
+  }
+}
+
+/**
+ * The changes that a snapshot has in itself, down to those that the stretch before it has. True if
+ * a compaction has removed some in between.
+ */
+async function* keptIn(
+  source: Source,
+  snapshot: Snapshot,
+  wish: HistoryWish,
+  reached?: Reached,
+): Findings<boolean> {
+  const { range, since } = wish;
+  const afterRevision = since?.kind === "revision" ? since.revision : 0;
+  if (snapshot.revision <= Math.max(1, afterRevision)) return false;
+  if (since?.kind === "time" && snapshot.timeMs < since.timeMs) return false;
+  const replay = yield* attempt(() => openSnapshot(source, snapshot));
+  if (replay === undefined) return false;
+  try {
+    const { revision = 0, timeMs = Infinity } = reached ?? {};
+    const floor = Math.max(afterRevision, timeMs === Infinity ? revision : 0);
+    for await (const change of replay.changesAfter(floor, range)) {
+      const isNew = change.kv!.modRevision > revision || change.timeMs > timeMs;
+      if (isNew && isWanted(change, wish)) yield { kind: "change", change: shaped(change, wish) };
+    }
+    const compacted = replay.compactedRevision;
+    if (compacted <= revision) return false;
+    const text = await compactionNote(since, compacted, () => replay.timeOf(compacted));
+    if (text === undefined) return false;
+    yield note(text);
+    if (reached?.replay !== undefined) yield* deletedBetween(reached.replay, replay, wish);
+    return true;
+  } finally {
+    await replay.close();
+  }
+}
+
+/** Keys that the one state has, and that were gone when the other was compacted. */
+async function* deletedBetween(earlier: Replay, later: Replay, { range }: HistoryWish): Findings {
+  const [from, to] = [earlier.revision, later.compactedRevision];
+  const read = (request: Init<api.RangeRequest>) =>
+    (request.revision === from ? earlier : later).range(request);
+  const when = `between revisions ${from} and ${to}; the backup cannot know when, or by whom`;
+  let count = 0;
+  for await (const { before, after } of changedKeys({ read, range, from, to })) {
+    if (after !== undefined) continue;
+    if (++count === 1) yield note(`These keys were deleted ${when}:`);
+    if (count <= NAMED_KEYS_MAX) yield note(`  ${readableKey(before!.key)}`);
+  }
+  if (count > NAMED_KEYS_MAX) yield note(`  and ${count - NAMED_KEYS_MAX} more`);
+}
+
+/** A change without a time may be from any time, and by anybody. */
+function isWanted(change: api.Change, { since, until, author }: HistoryWish): boolean {
+  const [revision, timeMs] = [change.kv!.modRevision, change.timeMs];
+  if (author && timeMs > 0 && change.author !== author) return false;
+  if (since?.kind === "revision" && revision <= since.revision) return false;
+  if (until?.kind === "revision" && revision > until.revision) return false;
+  if (since?.kind === "time" && timeMs > 0 && timeMs < since.timeMs) return false;
+  return until?.kind !== "time" || timeMs <= until.timeMs;
+}
+
+function shaped(change: api.Change, { keysOnly }: HistoryWish): api.Change {
+  if (!keysOnly) return change;
+  const bare = (pair: api.KeyValue | undefined) => pair && { ...pair, value: EMPTY_BYTES };
+  return { ...change, kv: bare(change.kv), prevKv: bare(change.prevKv) };
+}
+
+/** Results in undefined if an object is at fault. The failure of a store or a disk ends the list. */
+async function* attempt<T>(work: () => Promise<T>): Findings<T | undefined> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof ArchiveError || error instanceof ReplayError)) throw error;
+    yield { kind: "failure", text: error.message };
+    return undefined;
+  }
+}
+
+const note = (text: string): Finding => ({ kind: "note", text });

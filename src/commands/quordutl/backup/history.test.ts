@@ -1,0 +1,153 @@
+import assert from "node:assert/strict";
+import { mkdtempSync, rmSync, truncateSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test, type TestContext } from "node:test";
+import { api, REQUEST } from "../../../wire/proto/index.ts";
+import type { Piece } from "../../../storage/archive/index.ts";
+import { START_MS } from "../../../server/replay/testkit.ts";
+import { runUtl } from "../testkit.ts";
+import { Recorder, type RecorderOptions } from "./testkit.ts";
+
+const at = (revision: number) => new Date(START_MS + 1000 * revision).toISOString();
+const downFrom = (high: number, low: number) =>
+  Array.from({ length: high - low + 1 }, (_, i) => high - i);
+
+async function stage(t: TestContext, options: RecorderOptions = {}, shared?: string) {
+  const dir = shared ?? mkdtempSync(join(tmpdir(), "history-"));
+  const recorder = await Recorder.open(dir, options);
+  const { original, folder } = recorder;
+  t.after(() => original.close());
+  if (shared === undefined) t.after(() => rmSync(dir, { recursive: true }));
+  /** Revision n is from second n. */
+  const tick = () => (original.nowMs = START_MS + 1000 * (original.revision + 1));
+  const puts = (count: number, key = "k", value = "v") => {
+    for (let i = 0; i < count; i++) original.put(key, `${value}${tick()}`);
+  };
+  const remove = (key: string) => {
+    tick();
+    original.request(REQUEST.deleteRange, api.DeleteRangeRequest, { key: Buffer.from(key) });
+  };
+  const compact = (revision = original.revision) =>
+    original.request(REQUEST.compaction, api.CompactionRequest, { revision });
+  const history = async (...args: string[]) => {
+    const { status, out, err } = await runUtl(["backup", "history", folder, "-wjson", ...args]);
+    const changes = out.match(/.+/g)?.map((line) => JSON.parse(line)) ?? [];
+    return { status, err, changes, revisions: changes.map(({ revision }) => revision) };
+  };
+  const pathOf = ({ name }: Piece) => join(folder, name);
+  return { dir, recorder, original, puts, remove, compact, history, pathOf };
+}
+
+/** Snapshots at the revisions 1, 5 and 9, of which each was compacted; the log ends with 13. */
+async function threeStretches(t: TestContext) {
+  const staged = await stage(t);
+  const { recorder, puts, compact } = staged;
+  const snapshots: Piece[] = [];
+  const segments: Piece[] = [];
+  for (let stretch = 0; stretch < 3; stretch++) {
+    snapshots.push(await recorder.snapshot());
+    for (let half = 0; half < 2; half++) {
+      puts(2);
+      compact();
+      segments.push(await recorder.segment());
+    }
+  }
+  return { ...staged, snapshots, segments };
+}
+
+test("each change is listed once with the value before, across snapshots and compactions", async (t) => {
+  const { history } = await threeStretches(t);
+  const { changes, revisions, err, status } = await history("k");
+  assert.deepEqual([status, revisions], [0, downFrom(13, 2)]);
+  for (const [i, change] of changes.entries())
+    assert.deepEqual(change.before, changes[i + 1]?.after);
+  assert.match(err, /^Timeline \w+ ends with revision 13, as of [^\n]*\n$/);
+});
+
+test("a search reads only the objects that its bounds and its limit need", async (t) => {
+  const { history, snapshots, pathOf } = await threeStretches(t);
+  const listed = async (...args: string[]) => {
+    const { status, revisions } = await history(...args);
+    return status === 0 && revisions;
+  };
+  assert.deepEqual(await listed("--since=3", "--until=10"), downFrom(10, 4));
+  assert.deepEqual(await listed(`--since=${at(3)}`, `--until=${at(10)}`), downFrom(10, 3));
+  truncateSync(pathOf(snapshots[0]!), 100);
+  assert.deepEqual(await listed("--limit=6"), downFrom(13, 8));
+  assert.deepEqual(await listed("--since=5"), downFrom(13, 6));
+  assert.deepEqual(await listed(`--since=${at(7)}`), downFrom(13, 7));
+  truncateSync(pathOf(snapshots[2]!), 100);
+  assert.deepEqual(await listed("--since=5", "--until=8"), downFrom(8, 6));
+});
+
+test("the log leads over a damaged snapshot, and a lost segment is named", async (t) => {
+  const { history, snapshots, segments, pathOf } = await threeStretches(t);
+  truncateSync(pathOf(snapshots[1]!), 100);
+  const damaged = await history();
+  assert.deepEqual([damaged.status, damaged.revisions], [1, downFrom(13, 2)]);
+  assert.ok(damaged.err.includes(snapshots[1]!.name), damaged.err);
+  for (const lose of [(path: string) => truncateSync(path, 10), rmSync]) {
+    lose(pathOf(segments[3]!));
+    const { status, revisions, err } = await history();
+    assert.deepEqual([status, revisions], [1, [...downFrom(13, 9), ...downFrom(7, 2)]]);
+    assert.match(err, /Up to revision 9, a compaction .*\nNo log follows revision 7,/s);
+  }
+});
+
+test("without a log, snapshots tell what they have kept, and which keys have vanished", async (t) => {
+  const { recorder, puts, remove, compact, history } = await stage(t, { hasLog: false });
+  puts(2);
+  puts(1, "gone");
+  await recorder.snapshot();
+  puts(2);
+  await recorder.snapshot();
+  assert.doesNotMatch((await history()).err, /compaction|No log/, "nothing is unknown yet");
+  remove("gone");
+  puts(3);
+  compact(9);
+  await recorder.snapshot();
+  const { status, revisions, err } = await history();
+  assert.deepEqual([status, revisions], [0, [10, 9, ...downFrom(6, 2)]]);
+  assert.match(err, /deleted between revisions 6 and 9; .* by whom:\n {2}gone\nNo log follows/);
+  assert.doesNotMatch((await history("k")).err, /gone/);
+});
+
+test("all timelines are listed, and a cluster that began anew hides no change", async (t) => {
+  const { dir, recorder, puts, history } = await stage(t);
+  await recorder.snapshot();
+  puts(3, "old");
+  await recorder.segment();
+  const anew = await stage(t, {}, dir);
+  anew.original.nowMs = START_MS + 60_000;
+  for (let i = 0; i < 4; i++) anew.original.put("new", "v");
+  await anew.recorder.snapshot();
+  const { revisions, err } = await history();
+  assert.deepEqual(revisions, [...downFrom(5, 2), ...downFrom(4, 2)]);
+  const [, older] = err.matchAll(/Timeline (\w+) ends/g);
+  assert.deepEqual((await history(`--timeline=${older![1]}`)).revisions, downFrom(4, 2));
+  assert.match((await history("--timeline=abc")).err, /has no timeline abc/);
+});
+
+test("changes without a time are announced, and are by nobody", async (t) => {
+  const { recorder, original, history } = await stage(t);
+  await recorder.snapshot();
+  original.nowMs = 0;
+  original.put("k", "v");
+  original.nowMs = START_MS;
+  await recorder.segment();
+  assert.deepEqual((await history(`--since=${at(0)}`)).revisions, [2]);
+  const { revisions, err } = await history("--by=bob");
+  assert.deepEqual([revisions, /Some changes have no time and author/.test(err)], [[], true]);
+});
+
+test("changes that wait in a file keep their order and their values", async (t) => {
+  const { recorder, puts, history } = await stage(t);
+  await recorder.snapshot();
+  puts(30, "k", "x".repeat(20_000));
+  await recorder.segment();
+  const { changes, revisions } = await history();
+  assert.deepEqual(revisions, downFrom(31, 2));
+  for (const [i, change] of changes.entries())
+    assert.deepEqual(change.before, changes[i + 1]?.after);
+});
