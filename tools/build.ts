@@ -16,6 +16,7 @@ import { withMember } from "./snapshot/member.ts";
 const COMMANDS = {
   quord: "src/commands/quord/main.ts",
   quordctl: "src/commands/quordctl/main.ts",
+  "quordctl-backup": "src/commands/quordctl/main.ts",
   quordutl: "src/commands/quordutl/main.ts",
   "quordutl-backup": "src/commands/quordutl/main.ts",
 };
@@ -55,23 +56,26 @@ const asciiLiquid: Plugin = {
 };
 
 /**
- * The commands for backups are half of quordutl, and a run without the start-up snapshot loads its
- * whole bundle. So they are only in a second one, for command lines with a word that may name them:
- * any beginning of a command's name does.
+ * The code for backups is half of quordutl, and a run without the start-up snapshot loads its whole
+ * bundle. So each tool has that code only in a second one, for command lines with a word that may
+ * name the command that needs it: any beginning of a command's name does.
  */
-const TO_BACKUP = `
-if (process.argv.slice(2).some((word) => word !== "" && "backup".startsWith(word)))
-  return require("./quordutl-backup.cjs");`;
+const BACKUP_COMMANDS: Record<string, string> = { quordctl: "rollback", quordutl: "backup" };
+const toBackup = (tool: string): string => `
+if (process.argv.slice(2).some((word) => word && "${BACKUP_COMMANDS[tool]}".startsWith(word)))
+  return require("./${tool}-backup.cjs");`;
 const withoutBackup: Plugin = {
   name: "without-backup",
   setup({ onLoad }) {
-    const contents = 'export const backup = require("node:assert").fail("not in this bundle");';
-    onLoad({ filter: /\/quordutl\/commands\/backup\.ts$/ }, () => ({ contents }));
+    const filter = /\/quord(ctl|utl)\/(commands\/(backup|rollback)|backup\/past-state)\.ts$/;
+    const contents = 'require("node:assert").fail("not in this bundle");';
+    onLoad({ filter }, () => ({ contents }));
   },
 };
 
 const PLUGINS: Record<string, Plugin[]> = {
   quord: [callers, asciiLiquid],
+  quordctl: [withoutBackup],
   quordutl: [withoutBackup],
 };
 
@@ -100,7 +104,7 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
   const loader = `${root}dist/${name}.cjs`;
   const bundle = readFileSync(`${root}dist/${name}.main.cjs`);
   const digest = createHash("sha256").update(bundle).digest("hex").slice(0, 16);
-  const loaded = { name, start: name === "quordutl" ? `${TO_BACKUP}\n${start}` : start };
+  const loaded = { name, start: name in BACKUP_COMMANDS ? `${toBackup(name)}\n${start}` : start };
   const text = name === "quord" ? serverLoader(loaded) : toolLoader({ ...loaded, digest });
   writeFileSync(loader, text);
   // The first run fills the cache of compiled code: users may lack the right to write there.

@@ -135,7 +135,7 @@ async function checkLeases(): Promise<void> {
   await space.put("alive", "1");
   assert.match(
     await said(`rollback leased/ --prefix --to=${to} --dry-run --keys-only`),
-    /^0 changed leased\/alive\nskipped leased\/ended .*\nDry run: .* 1 changed, .* 1 skipped\n$/,
+    /^0 changed leased\/alive {2}\(with lease \w{16}\)\nskipped leased\/ended .*\nKeys with a lease: 1\. .*\nDry run: .* 1 changed, .* 1 skipped\n$/,
   );
   const { changed, skipped } = await space.rollback({ prefix: "" }, { to });
   assert.deepEqual([changed, skipped], [1, ["ended"]]);
@@ -168,7 +168,7 @@ async function checkRefusals(): Promise<void> {
   for (const line of ["get k --at=", "history --since=", "history --until=", "history --by="])
     assert.match(await said(line), /^128 Error: --\w+ is empty/, line);
   await client.compact(to + 1);
-  assert.match(await refusal(`--to=${to}`), /compacted; only a backup has that revision\n$/);
+  assert.match(await refusal(`--to=${to}`), /compacted; a backup may have it: see /);
   await assert.rejects(client.rollback("old/new", { to }), { name: "CompactedError" });
   await assert.rejects(
     client.rollback("old/new", { to: to + 2, seen: to + 1 }),

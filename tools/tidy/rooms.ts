@@ -149,8 +149,8 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     quordctl: {
       kind: "edge",
       imports:
-        "base timers command-line points proto sockets tls key-files core recipes history transfer directory doctor console-loader keys changes quordutl",
-      folders: "printers top replace program commands",
+        "base timers command-line points proto sockets tls key-files core recipes history transfer directory doctor archive console-loader keys changes quordutl",
+      folders: "printers top replace program rollback commands",
     },
   },
 };

@@ -29,6 +29,12 @@ export function kindOf({ before, after }: KeyChange): "added" | "changed" | "del
   return after === undefined ? "deleted" : "changed";
 }
 
+export const keyOf = ({ before, after }: KeyChange): Uint8Array => (after ?? before)!.key;
+
+/** The lease that the key gets, or else the one that it has; 0 without any. */
+export const leaseOf = ({ before, after }: KeyChange): bigint =>
+  after?.lease || (before?.lease ?? 0n);
+
 /** The keys that differ between two revisions, in key order and without values. */
 export async function* changedKeys(comparison: Comparison): AsyncGenerator<KeyChange, void> {
   for (let { range } = comparison; ; ) {

@@ -3,7 +3,7 @@
  * way to a cluster; `times.ts` turns times into revisions and back; `diff.ts` compares two
  * revisions; `changes.ts` lists changes, newest first. etcd and older quord know no times, and have
  * no call that lists changes: for them `replay.ts` finds the changes with watches. `rollback.ts`
- * brings an earlier state back.
+ * brings an earlier state back, by the rules of `rollback-writes.ts` where the client plans.
  */
 export {
   type ChangesQuery,
@@ -20,7 +20,9 @@ export {
   changedPairs,
   comparePage,
   type KeyChange,
+  keyOf,
   kindOf,
+  leaseOf,
   type Read,
   withValues,
 } from "./diff.ts";
@@ -36,10 +38,15 @@ export {
 } from "./times.ts";
 export {
   previewRollback,
-  type RollbackCounts,
   type RollbackPreview,
-  type RolledBack,
   rollBack,
   rollbackChanges,
   rollbackHasLease,
 } from "./rollback.ts";
+export {
+  commitWrites,
+  operationOf,
+  type RollbackCounts,
+  RollbackTally,
+  type RolledBack,
+} from "./rollback-writes.ts";

@@ -2,11 +2,19 @@
  * Gives a range the values that it had at a revision, in one new revision. quord plans that itself.
  * For etcd and older quord the plan is made here, and sent as one transaction within their limits.
  */
-import { bytesToKey, equalBytes } from "../../common/base/index.ts";
-import { api, type ErrorName, fail, type Init, type KeyRange } from "../../wire/proto/index.ts";
-import { history, kv, lease, pagesOf, StatusError } from "../core/index.ts";
-import { commitGuarded } from "../recipes/index.ts";
-import { changedPairs, type KeyChange, kindOf } from "./diff.ts";
+import { bytesToKey } from "../../common/base/index.ts";
+import { api, type Init, type KeyRange } from "../../wire/proto/index.ts";
+import { history, kv, pagesOf } from "../core/index.ts";
+import { changedPairs, type KeyChange, keyOf, leaseOf } from "./diff.ts";
+import {
+  commitWrites,
+  isSame,
+  planWrites,
+  type RollbackCounts,
+  RollbackTally,
+  type RolledBack,
+  refusal,
+} from "./rollback-writes.ts";
 import { ifImplemented, type Source } from "./source.ts";
 
 const LIMITS = api.ROLLBACK_LIMITS;
@@ -21,25 +29,12 @@ export interface RollbackQuery {
   readonly seen?: number | undefined;
 }
 
-export interface RollbackCounts {
-  readonly added: number;
-  readonly changed: number;
-  readonly deleted: number;
-  /** Keys that stay as they are, because the lease that they had is gone. */
-  readonly skipped: readonly Uint8Array[];
-}
-
 /**
  * What a rollback would do. As a query of `rollBack`, it does just that or is refused; but it also
  * skips the keys whose lease has ended since.
  */
 export interface RollbackPreview extends RollbackQuery, RollbackCounts {
   readonly seen: number;
-}
-
-export interface RolledBack extends RollbackCounts {
-  /** The new revision; undefined if no key differed. A rollback to the one before undoes it. */
-  readonly revision: number | undefined;
 }
 
 /** Needs only the right to read the range. Rejects with `StatusError`. */
@@ -51,8 +46,9 @@ export async function previewRollback(
   const answer = await ifImplemented(source.call(DRY_RUN, request));
   if (answer !== undefined)
     return { range, to, seen: answer.header!.revision, ...countsOf(answer) };
-  const plan = await planHere(source, { range, to });
-  return { range, to, seen: plan.seen, ...plan.counts };
+  const seen = await checkedRevision(source, { range, to });
+  const changes = rollbackChanges(source, { range, to, seen, skipped: [] });
+  return { range, to, seen, ...(await planWrites(source, changes)).counts };
 }
 
 /**
@@ -67,9 +63,9 @@ export async function rollbackHasLease(source: Source, query: RollbackQuery): Pr
   const answer = await ifImplemented(source.call(DRY_RUN, request));
   if (answer?.hasLease !== undefined) return answer.hasLease;
   const seen = await checkedRevision(source, query);
-  const isAlive = leaseLookup(source);
-  for await (const { before, after } of rollbackChanges(source, { range, to, seen, skipped: [] })) {
-    if ((before?.lease || after?.lease) && (await isAlive(after?.lease ?? 0n))) return true;
+  const tally = new RollbackTally(source);
+  for await (const change of rollbackChanges(source, { range, to, seen, skipped: [] })) {
+    if (leaseOf(change) !== 0n && (await tally.admits(change))) return true;
   }
   return false;
 }
@@ -98,35 +94,6 @@ export async function rollBack(source: Source, query: RollbackQuery): Promise<Ro
   return { revision: answer.revision || undefined, ...countsOf(answer) };
 }
 
-interface Plan {
-  readonly counts: RollbackCounts;
-  readonly seen: number;
-  readonly operations: readonly Init<api.RequestOp>[];
-}
-
-async function planHere(source: Source, query: RollbackQuery): Promise<Plan> {
-  const { range, to } = query;
-  const seen = await checkedRevision(source, query);
-  const isAlive = leaseLookup(source);
-  const counts = { added: 0, changed: 0, deleted: 0 };
-  const operations: Init<api.RequestOp>[] = [];
-  const skipped: Uint8Array[] = [];
-  let bytes = 0;
-  for await (const change of rollbackChanges(source, { range, to, seen, skipped: [] })) {
-    const { before, after } = change;
-    const key = keyOf(change);
-    if (after !== undefined && !(await isAlive(after.lease))) skipped.push(key);
-    else {
-      counts[kindOf(change)]++;
-      operations.push(after ? { requestPut: after } : { requestDeleteRange: { key } });
-      bytes += key.length + Math.max(before?.value.length ?? 0, after?.value.length ?? 0);
-    }
-    if (operations.length > LIMITS.writes) throw refusal("rollbackTooMany");
-    if (bytes > LIMITS.bytes) throw refusal("rollbackTooLarge");
-  }
-  return { seen, operations, counts: { ...counts, skipped } };
-}
-
 /** The revision that a plan leads from, once the query has passed the checks of a member. */
 async function checkedRevision(source: Source, query: RollbackQuery): Promise<number> {
   const count = async (revision: number | undefined): Promise<number> => {
@@ -143,47 +110,17 @@ async function checkedRevision(source: Source, query: RollbackQuery): Promise<nu
 }
 
 async function commitHere(source: Source, query: RollbackQuery): Promise<RolledBack> {
-  const { range } = query;
-  const plan = await planHere(source, query);
-  const { seen: revision, operations } = plan;
+  const { range, to } = query;
+  const seen = await checkedRevision(source, query);
   const present: Uint8Array[] = [];
   const pages = pagesOf(range, { pageSize: PAGE_KEYS }, (rest) =>
-    source.call(kv.range, { ...rest, revision, keysOnly: true }),
+    source.call(kv.range, { ...rest, revision: seen, keysOnly: true }),
   );
   for await (const pairs of pages) present.push(...pairs.map(({ key }) => key));
-  const send = (request: Init<api.TxnRequest>) => source.call(kv.txn, request);
-  const made = await commitGuarded(send, { range, revision, present, operations }).catch(
-    (error: unknown) => {
-      // A lease that has ended since the plan is a concurrent change, too.
-      if (error instanceof StatusError && error.is("leaseNotFound")) return undefined;
-      throw error;
-    },
-  );
-  if (made === undefined) throw refusal("rollbackConflict");
-  return { revision: operations.length > 0 ? made : undefined, ...plan.counts };
-}
-
-/** Whether a key can be put with this lease. Asks once for each lease. */
-function leaseLookup(source: Source): (id: bigint) => Promise<boolean> {
-  const known = new Map([[0n, true]]);
-  return async (ID) => {
-    if (!known.has(ID)) known.set(ID, (await source.call(lease.timeToLive, { ID })).TTL >= 0);
-    return known.get(ID)!;
-  };
-}
-
-const keyOf = ({ before, after }: KeyChange): Uint8Array => (after ?? before)!.key;
-
-function isSame({ before, after }: KeyChange): boolean {
-  if (before === undefined || after === undefined) return false;
-  return before.lease === after.lease && equalBytes(before.value, after.value);
+  const changes = rollbackChanges(source, { range, to, seen, skipped: [] });
+  return commitWrites(source, { range, revision: seen, present }, changes);
 }
 
 function countsOf({ created, updated, deleted, skipped }: api.RollbackResponse): RollbackCounts {
   return { added: created, changed: updated, deleted, skipped };
-}
-
-function refusal(name: ErrorName): StatusError {
-  const { code, message } = fail(name);
-  return new StatusError(code, message);
 }

@@ -59,10 +59,15 @@ export async function commitGuarded(
 const keyOf = (step: Step): Uint8Array =>
   step instanceof Uint8Array ? step : (step.requestPut ?? step.requestDeleteRange)!.key!;
 
-function overSize(error: StatusError, request: Init<api.TxnRequest>): TxnOverLimit | undefined {
+/** Whether the server, or this client, has refused a request for its size. */
+export function isTooLarge(error: StatusError): boolean {
   const isOverGrpc =
     error.code === CODE.resourceExhausted && / larger than max/.test(error.message);
-  if (!error.is("requestTooLarge") && !isOverGrpc) return undefined;
+  return isOverGrpc || error.is("requestTooLarge");
+}
+
+function overSize(error: StatusError, request: Init<api.TxnRequest>): TxnOverLimit | undefined {
+  if (!isTooLarge(error)) return undefined;
   const size = formatBytes(encodeMessage(api.TxnRequest, request).length);
   const isOwn = /trying to send/.test(error.message);
   const advice = `raise --max-request-bytes of ${isOwn ? "this command, and of " : ""}the servers`;

@@ -4,7 +4,7 @@
  * writes many keys at once, unless their range has changed.
  */
 export { observeLeader } from "./election.ts";
-export { commitGuarded, TxnOverLimit } from "./guarded-txn.ts";
+export { commitGuarded, type GuardedTxn, isTooLarge, TxnOverLimit } from "./guarded-txn.ts";
 export { keepAlive, keepAliveOnce } from "./keep-alive.ts";
 export { Mutex, SessionExpired } from "./mutex.ts";
 export { type Copy, RangeFollower } from "./range-follower.ts";

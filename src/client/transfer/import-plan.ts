@@ -9,7 +9,7 @@ import {
 import type { Entry } from "../../wire/key-files/index.ts";
 import type { api, Init, KeyRange } from "../../wire/proto/index.ts";
 import { prefixRange } from "../core/index.ts";
-import { type KeyChange, kindOf, type Read } from "../history/index.ts";
+import { type KeyChange, keyOf, kindOf, type Read } from "../history/index.ts";
 import { commitGuarded } from "../recipes/index.ts";
 import { list } from "./listing.ts";
 
@@ -110,8 +110,4 @@ function operationOf({ before, after }: KeyChange): Init<api.RequestOp> {
 
 function spanOf(pairs: readonly Pair[]): KeyRange | undefined {
   return pairs[0] && { key: pairs[0].key, rangeEnd: keyAfter(pairs.at(-1)!.key) };
-}
-
-function keyOf({ before, after }: KeyChange): Uint8Array {
-  return (after ?? before)!.key;
 }

@@ -2,6 +2,8 @@
  * Moves the keys of a prefix out of a cluster and into it, for quordctl and the console.
  * `listing.ts` reads them at one revision; `import-plan.ts` finds what a file would change, and
  * makes those changes in one transaction. The room `key-files` has the formats.
+ * `rollback-plan.ts` compares a range with a state from elsewhere, and keeps the differences in a
+ * `change-file.ts`; `rollback-parts.ts` writes more of them than one transaction takes.
  */
 export { ChangeFile } from "./change-file.ts";
 export {
@@ -13,3 +15,5 @@ export {
   planImport,
 } from "./import-plan.ts";
 export { entriesOf, list } from "./listing.ts";
+export { checkRights, commitInParts } from "./rollback-parts.ts";
+export { commitAtOnce, mayBeAtomic, planRollback, type RollbackPlan } from "./rollback-plan.ts";

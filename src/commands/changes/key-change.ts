@@ -2,7 +2,7 @@ import { structuredPatch } from "diff";
 import { equalBytes, readableKey } from "../../common/base/index.ts";
 import { leaseHex, type View } from "../../common/command-line/index.ts";
 import { api } from "../../wire/proto/index.ts";
-import { type KeyChange, kindOf } from "../../client/history/index.ts";
+import { type KeyChange, keyOf, kindOf, leaseOf } from "../../client/history/index.ts";
 import { messageJson } from "../keys/index.ts";
 import { valueLines } from "./value-lines.ts";
 
@@ -14,17 +14,21 @@ const EDITS_MAX = 1000;
 export interface ChangeStyle {
   readonly hex: boolean;
   readonly keysOnly: boolean;
+  /** Names the lease of a key beside it, also without values. */
+  readonly showsLease?: boolean;
 }
 
 /** A change as lines for people, or as one JSON object with pairs in the form of `get`. */
-export function changeView(change: KeyChange, { hex, keysOnly }: ChangeStyle): View {
+export function changeView(change: KeyChange, style: ChangeStyle): View {
   const { before, after } = change;
   return {
     simple: (page) => {
-      const title = `${kindOf(change).padEnd(7)} ${readableKey((after ?? before)!.key)}`;
-      if (keysOnly) return void page.line(title);
-      page.line(title, after?.modRevision ? `  (revision ${after.modRevision})` : "");
-      for (const line of changeLines(change, hex)) page.line(`  ${line}`);
+      const title = `${kindOf(change).padEnd(7)} ${readableKey(keyOf(change))}`;
+      const id = style.showsLease ? leaseOf(change) : 0n;
+      const lease = id === 0n ? "" : `  (with lease ${leaseHex(id)})`;
+      if (style.keysOnly) return void page.line(title, lease);
+      page.line(title, after?.modRevision ? `  (revision ${after.modRevision})` : "", lease);
+      for (const line of changeLines(change, style.hex)) page.line(`  ${line}`);
     },
     json: () => ({
       change: kindOf(change),

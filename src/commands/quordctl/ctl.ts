@@ -72,13 +72,13 @@ export interface Connection {
 /** The context of a command: flags, connections, and input and output. */
 export class Ctl {
   readonly io: Io;
+  readonly env: NodeJS.ProcessEnv;
   /** Set by a command whose output is a file, or another program's: no question may stand in it. */
   isOutputData = false;
   #lines: LineReader | undefined;
   /** Passwords that the user has typed, by their prompts. */
   readonly #asked = new Map<string, Promise<string>>();
   readonly #flagSet: FlagSet;
-  readonly #env: NodeJS.ProcessEnv;
   readonly #watch: boolean;
   readonly #clients: Client[] = [];
   #configured = false;
@@ -90,7 +90,7 @@ export class Ctl {
     options: { readonly watch: boolean },
   ) {
     this.#flagSet = flags;
-    this.#env = env;
+    this.env = env;
     this.#watch = options.watch;
     this.io = io;
   }
@@ -104,7 +104,7 @@ export class Ctl {
   }
 
   variable(name: string): string {
-    return this.#env[name] ?? "";
+    return this.env[name] ?? "";
   }
 
   out(text: string | Uint8Array): void {
@@ -154,7 +154,7 @@ export class Ctl {
     if (this.#configured) return;
     this.#configured = true;
     const log = (line: string) => this.err(line);
-    applyEnvironment(this.#flagSet, this.#env, { watch: this.#watch, log });
+    applyEnvironment(this.#flagSet, this.env, { watch: this.#watch, log });
     if (this.flags.debug) this.#listFlags();
     for (const flag of ["cert", "key", "cacert"] as const) {
       if (this.flags[flag] === "" && this.given(flag)) {

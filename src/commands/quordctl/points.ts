@@ -1,12 +1,7 @@
 /** Revisions and times in arguments. All functions throw `Exit`. */
 import { EXIT, Exit } from "../../common/command-line/index.ts";
-import {
-  describeTime,
-  formatTime,
-  type Point,
-  shownZone,
-} from "../../common/points/index.ts";
-import { type Client, Deadline, describeError } from "../../client/core/index.ts";
+import { describeTime, formatTime, type Point, shownZone } from "../../common/points/index.ts";
+import { type Client, Deadline, describeError, StatusError } from "../../client/core/index.ts";
 import {
   BeforeHistory,
   resolvePoint,
@@ -15,6 +10,11 @@ import {
   TimesUnknown,
 } from "../../client/history/index.ts";
 import type { Ctl } from "./ctl.ts";
+
+/** The end of an error that a compaction causes. */
+export const IN_A_BACKUP =
+  '; a backup may have it: see "quordutl backup history", "quordutl backup get" and ' +
+  '"quordctl rollback --from-backup"';
 
 /** Each call has its own `--command-timeout`. */
 export function historyOf(ctl: Ctl, client: Client): Source {
@@ -46,6 +46,8 @@ export async function revisionOf(
 
 /** The refusals of times are sentences for people, which need no gRPC code. */
 export function reasonOf(error: unknown): string {
-  const isRefusal = error instanceof TimesUnknown || error instanceof BeforeHistory;
-  return isRefusal ? error.message : describeError(error);
+  if (error instanceof BeforeHistory) return error.message + IN_A_BACKUP;
+  if (error instanceof TimesUnknown) return error.message;
+  const isCompacted = error instanceof StatusError && error.is("compacted");
+  return describeError(error) + (isCompacted ? IN_A_BACKUP : "");
 }

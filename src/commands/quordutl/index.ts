@@ -1,6 +1,9 @@
 /**
  * quordutl works on backups and on the files of a stopped member. It begins in `main.ts`; quordctl
- * borrows two of its commands.
+ * borrows two of its commands, and its way to read a backup.
  */
 export { restore, statusOf35 } from "./commands/snapshot.ts";
 export { globalFlags, Utl } from "./utl.ts";
+
+/** The code for backups is large, so it is loaded on use. */
+export const backupReader = () => import("./backup/past-state.ts");

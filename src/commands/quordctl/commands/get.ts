@@ -7,7 +7,7 @@ import {
   offering,
   stringFlag,
 } from "../../../common/command-line/index.ts";
-import { api, type Init } from "../../../wire/proto/index.ts";
+import { api, fail, type Init } from "../../../wire/proto/index.ts";
 import type { Client, Deadline } from "../../../client/core/index.ts";
 import { keyRange } from "../../keys/index.ts";
 import type { Ctl } from "../ctl.ts";
@@ -67,9 +67,8 @@ quordctl get greeting --human`,
     if (flags.human && ctl.format !== "simple") badArgs("--human is only for `--write-out=simple`");
     const client = await ctl.connect(undefined, { isQuiet: flags.human || flags.at !== "" });
     if (findRevision) request = { ...request, revision: await findRevision(ctl, client) };
-    const answer = flags.stream
-      ? await readStream(client, request, deadline)
-      : await range(client, request, deadline);
+    const reading = (flags.stream ? readStream : range)(client, request, deadline);
+    const answer = await (findRevision ? reading.catch(pointToBackups) : reading);
     if (flags["count-only"] && ctl.format !== "fields") {
       badArgs("--count-only is only for `--write-out=fields`");
     }
@@ -89,6 +88,13 @@ async function revisionFinder({ at, rev }: { at: string; rev: number }) {
   const { revisionOf } = await import("../points.ts");
   const point = pointOf(at);
   return (ctl: Ctl, client: Client) => revisionOf(ctl, client, point);
+}
+
+/** Only for `--at`: the errors of `--rev` are those of etcdctl. */
+async function pointToBackups(error: unknown): Promise<never> {
+  if (!(error instanceof Exit) || error.message !== fail("compacted").message) throw error;
+  const { IN_A_BACKUP } = await import("../points.ts");
+  throw new Exit(error.status, error.message + IN_A_BACKUP);
 }
 
 async function range(

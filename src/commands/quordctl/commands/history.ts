@@ -69,5 +69,6 @@ async function showHistory(ctl: Ctl, source: Source, query: ChangesQuery): Promi
   if (cursor !== undefined) return;
   const compactedMs = () => timeOf(source, compactRevision);
   const note = await compactionNote(query.since, compactRevision, compactedMs);
-  if (note !== undefined) ctl.err(`${note}\n`);
+  if (note !== undefined)
+    ctl.err(`${note}\nA backup may have the other changes: see "quordutl backup history".\n`);
 }

@@ -1,0 +1,107 @@
+/** The writes of a rollback that the client plans: which of them count, and their transaction. */
+import { copyBytes, equalBytes } from "../../common/base/index.ts";
+import { api, type ErrorName, fail, type Init } from "../../wire/proto/index.ts";
+import { kv, lease, StatusError } from "../core/index.ts";
+import { commitGuarded, type GuardedTxn } from "../recipes/index.ts";
+import { type KeyChange, keyOf, kindOf } from "./diff.ts";
+import type { Source } from "./source.ts";
+
+export interface RollbackCounts {
+  readonly added: number;
+  readonly changed: number;
+  readonly deleted: number;
+  /** Keys that stay as they are, because the lease that they had is gone. */
+  readonly skipped: readonly Uint8Array[];
+}
+
+export interface RolledBack extends RollbackCounts {
+  /** The new revision; undefined if no key differed. A rollback to the one before undoes it. */
+  readonly revision: number | undefined;
+}
+
+/** Decides which differences are written, and counts them. */
+export class RollbackTally {
+  readonly counts = { added: 0, changed: 0, deleted: 0, skipped: [] as Uint8Array[] };
+  #writes = 0;
+  #bytes = 0;
+  readonly #source: Source;
+  /** Whether a key can be put with a lease. The server is asked once for each. */
+  readonly #alive = new Map([[0n, true]]);
+
+  constructor(source: Source) {
+    this.#source = source;
+  }
+
+  /** Whether the change is a write. Rejects with `StatusError`. */
+  async admits(change: KeyChange): Promise<boolean> {
+    if (isSame(change)) return false;
+    const { before, after } = change;
+    if (after !== undefined && !(await this.#isAlive(after.lease))) {
+      this.counts.skipped.push(copyBytes(after.key));
+      return false;
+    }
+    this.counts[kindOf(change)]++;
+    this.#writes++;
+    const valueBytes = Math.max(before?.value.length ?? 0, after?.value.length ?? 0);
+    this.#bytes += keyOf(change).length + valueBytes;
+    return true;
+  }
+
+  /** The bound of one rollback that the writes so far exceed. */
+  get excess(): ErrorName | undefined {
+    if (this.#writes > api.ROLLBACK_LIMITS.writes) return "rollbackTooMany";
+    return this.#bytes > api.ROLLBACK_LIMITS.bytes ? "rollbackTooLarge" : undefined;
+  }
+
+  async #isAlive(ID: bigint): Promise<boolean> {
+    if (!this.#alive.has(ID)) {
+      this.#alive.set(ID, (await this.#source.call(lease.timeToLive, { ID })).TTL >= 0);
+    }
+    return this.#alive.get(ID)!;
+  }
+}
+
+/** Rejects with `StatusError`, also above the bounds of one rollback. */
+export async function planWrites(
+  source: Source,
+  changes: AsyncIterable<KeyChange>,
+): Promise<{ counts: RollbackCounts; operations: Init<api.RequestOp>[] }> {
+  const tally = new RollbackTally(source);
+  const operations: Init<api.RequestOp>[] = [];
+  for await (const change of changes) {
+    if (await tally.admits(change)) operations.push(operationOf(change));
+    if (tally.excess !== undefined) throw refusal(tally.excess);
+  }
+  return { counts: tally.counts, operations };
+}
+
+/** Makes the changes in one transaction, unless the range has changed. Rejects as `rollBack` does. */
+export async function commitWrites(
+  source: Source,
+  guard: Omit<GuardedTxn, "operations">,
+  changes: AsyncIterable<KeyChange>,
+): Promise<RolledBack> {
+  const { counts, operations } = await planWrites(source, changes);
+  const send = (request: Init<api.TxnRequest>) => source.call(kv.txn, request);
+  const made = await commitGuarded(send, { ...guard, operations }).catch((error: unknown) => {
+    // A lease that has ended since the plan is a concurrent change, too.
+    if (error instanceof StatusError && error.is("leaseNotFound")) return undefined;
+    throw error;
+  });
+  if (made === undefined) throw refusal("rollbackConflict");
+  return { revision: operations.length > 0 ? made : undefined, ...counts };
+}
+
+export function operationOf({ before, after }: KeyChange): Init<api.RequestOp> {
+  return after ? { requestPut: after } : { requestDeleteRange: { key: before!.key } };
+}
+
+export function isSame({ before, after }: KeyChange): boolean {
+  if (before === undefined || after === undefined) return false;
+  return before.lease === after.lease && equalBytes(before.value, after.value);
+}
+
+export function refusal(name: ErrorName): StatusError {
+  const { code, message } = fail(name);
+  return new StatusError(code, message);
+}

@@ -1,0 +1,101 @@
+/**
+ * Writes a rollback in many transactions. Each key has a guard of its own, so that a key that
+ * changes all the time cannot hold up the others. Nothing is remembered: a new plan lacks the
+ * writes that were made, so it goes on where a killed process has stopped.
+ */
+import { copyBytes } from "../../common/base/index.ts";
+import { api, type Init } from "../../wire/proto/index.ts";
+import { kv, StatusError } from "../core/index.ts";
+import { type KeyChange, keyOf, kindOf, operationOf, type Source } from "../history/index.ts";
+import { isTooLarge } from "../recipes/index.ts";
+import type { RollbackPlan } from "./rollback-plan.ts";
+
+/** A part ends at one of these bounds. The default limits of etcd are 128 operations and 1.5 MiB. */
+const PART_KEYS = 100;
+const PART_BYTES = 512 * 1024;
+
+/** What became of a write. */
+export interface Outcome {
+  /** `skipped`: its lease has ended since the plan. `kept`: somebody has changed the key since. */
+  readonly kind: ReturnType<typeof kindOf> | "skipped" | "kept";
+  readonly key: Uint8Array;
+  /** The revision after its part; 0 if it is skipped. */
+  readonly revision: number;
+}
+
+/**
+ * Rejects with `StatusError` unless the caller may make every write. A server checks the rights for
+ * both branches of a transaction, and without a comparison it never takes the second.
+ */
+export async function checkRights(source: Source, plan: RollbackPlan): Promise<void> {
+  const check = async (part: readonly KeyChange[]): Promise<void> => {
+    const failure = part.map(({ before, after }) =>
+      after
+        ? { requestPut: { key: after.key, lease: after.lease } }
+        : operationOf({ before, after }),
+    );
+    await source.call(kv.txn, { failure }).catch(async (error: unknown) => {
+      if (part.length === 1 || !isOverLimit(error)) throw error;
+      for (const half of halvesOf(part)) await check(half);
+    });
+  };
+  for await (const part of partsOf(plan)) await check(part);
+}
+
+/** The outcomes of all writes, in key order. Rejects with `StatusError`. */
+export async function* commitInParts(source: Source, plan: RollbackPlan): AsyncIterable<Outcome> {
+  for await (const part of partsOf(plan)) yield* commitPart(source, part);
+}
+
+/** A refused transaction has done nothing, so its halves are tried. */
+async function* commitPart(source: Source, part: readonly KeyChange[]): AsyncIterable<Outcome> {
+  const keys = part.map((change) => copyBytes(keyOf(change)));
+  try {
+    const { header, responses } = await source.call(kv.txn, { success: part.map(guarded) });
+    yield* part.map(
+      (change, at): Outcome => ({
+        kind: responses[at]!.responseTxn!.succeeded ? kindOf(change) : "kept",
+        key: keys[at]!,
+        revision: header!.revision,
+      }),
+    );
+  } catch (error) {
+    const lacksLease = error instanceof StatusError && error.is("leaseNotFound");
+    if (part.length > 1 && (lacksLease || isOverLimit(error))) {
+      for (const half of halvesOf(part)) yield* commitPart(source, half);
+    } else if (lacksLease) yield { kind: "skipped", key: keys[0]!, revision: 0 };
+    else throw error;
+  }
+}
+
+/** A key that does not exist compares as one with the revision 0. */
+function guarded(change: KeyChange): Init<api.RequestOp> {
+  const { MOD: target } = api.COMPARE_TARGET;
+  const { EQUAL: result } = api.COMPARE_RESULT;
+  const modRevision = change.before?.modRevision ?? 0;
+  const compare = [{ key: keyOf(change), target, result, modRevision }];
+  return { requestTxn: { compare, success: [operationOf(change)] } };
+}
+
+async function* partsOf(plan: RollbackPlan): AsyncIterable<KeyChange[]> {
+  let part: KeyChange[] = [];
+  let bytes = 0;
+  for await (const change of plan.writes()) {
+    bytes += keyOf(change).length + (change.before?.value.length ?? 0);
+    bytes += change.after?.value.length ?? 0;
+    if (part.push(change) < PART_KEYS && bytes < PART_BYTES) continue;
+    yield part;
+    [part, bytes] = [[], 0];
+  }
+  if (part.length > 0) yield part;
+}
+
+/** No call tells the limits of a server. */
+function isOverLimit(error: unknown): boolean {
+  return error instanceof StatusError && (error.is("tooManyOps") || isTooLarge(error));
+}
+
+function halvesOf<T>(items: readonly T[]): [T[], T[]] {
+  const middle = items.length >> 1;
+  return [items.slice(0, middle), items.slice(middle)];
+}

@@ -1,0 +1,103 @@
+/**
+ * Plans the rollback of a range to a state that the cluster no longer has, such as a backup's.
+ * Revisions say nothing there, since the cluster may be another one, so all values are compared.
+ */
+import { compareBytes, copyBytes, keyAfter } from "../../common/base/index.ts";
+import { api, type KeyRange } from "../../wire/proto/index.ts";
+import { kv, pagesOf, pipelined } from "../core/index.ts";
+import {
+  commitWrites,
+  type KeyChange,
+  type Read,
+  type RolledBack,
+  RollbackTally,
+  type Source,
+} from "../history/index.ts";
+import type { ChangeFile } from "./change-file.ts";
+
+const PAGE_KEYS = 5000;
+/** A read cannot be limited in bytes, and each value may have the size of a request. */
+const READ_KEYS = 16;
+const READS_MAX = 2;
+
+export interface RollbackPlan {
+  readonly range: KeyRange;
+  /** The header of the cluster's first answer. The plan has seen all changes up to its revision. */
+  readonly header: api.ResponseHeader;
+  readonly tally: RollbackTally;
+  /** The keys of the range in the cluster; undefined if no transaction can guard so many. */
+  readonly present: readonly Uint8Array[] | undefined;
+  /** The writes in key order, with values. */
+  readonly writes: () => AsyncGenerator<KeyChange, void>;
+}
+
+/**
+ * Compares the cluster with what `readWanted` answers, and keeps the differences in `file`. The
+ * cluster is read at no fixed revision, which a compaction could take away: the writes are guarded
+ * in any case. Rejects with `StatusError`, or as `readWanted` and `file` do.
+ */
+export async function planRollback(
+  source: Source,
+  query: { readonly range: KeyRange; readonly readWanted: Read; readonly file: ChangeFile },
+): Promise<RollbackPlan> {
+  const { range, readWanted, file } = query;
+  const read: Read = (request) => source.call(kv.range, request);
+  const { header } = await read({ ...range, countOnly: true });
+  const tally = new RollbackTally(source);
+  let present: Uint8Array[] | undefined = [];
+  for await (const change of merged(pairsOf(read, range), pairsOf(readWanted, range))) {
+    const { before, after } = change;
+    if (before && present?.push(copyBytes(before.key)) === api.ROLLBACK_LIMITS.keys + 1) {
+      present = undefined;
+    }
+    if (await tally.admits(change)) await file.add({ prevKv: before, kv: after });
+  }
+  async function* writes(): AsyncGenerator<KeyChange, void> {
+    for await (const page of file.pages()) {
+      yield* page.map((change) => ({ before: change.prevKv, after: change.kv }));
+    }
+  }
+  return { range, header: header!, tally, present, writes };
+}
+
+/** False if the plan is above the bounds of any rollback. A server's limits may be lower. */
+export function mayBeAtomic({ present, tally }: RollbackPlan): boolean {
+  return present !== undefined && tally.excess === undefined;
+}
+
+/** Writes a plan that `mayBeAtomic` in one transaction. Rejects as `rollBack` does. */
+export async function commitAtOnce(source: Source, plan: RollbackPlan): Promise<RolledBack> {
+  const { range, header, present, tally } = plan;
+  const guard = { range, revision: header.revision, present: present! };
+  const done = await commitWrites(source, guard, plan.writes());
+  return { ...done, skipped: [...tally.counts.skipped, ...done.skipped] };
+}
+
+/** etcd counts the rest of the range for each page, so the long pages have no values. */
+async function* pairsOf(read: Read, range: KeyRange): AsyncGenerator<api.KeyValue, void> {
+  const pages = pagesOf(range, { pageSize: PAGE_KEYS }, (rest) =>
+    read({ ...rest, keysOnly: true }),
+  );
+  for await (const page of pages) {
+    const parts = Array.from({ length: Math.ceil(page.length / READ_KEYS) }, (_, at) => ({
+      key: page[at * READ_KEYS]!.key,
+      rangeEnd: keyAfter((page[(at + 1) * READ_KEYS - 1] ?? page.at(-1)!).key),
+    }));
+    for await (const { kvs } of pipelined(parts, read, READS_MAX)) yield* kvs;
+  }
+}
+
+/** Each key of two lists in key order, with its pair in both. */
+async function* merged(
+  befores: AsyncIterator<api.KeyValue, void>,
+  afters: AsyncIterator<api.KeyValue, void>,
+): AsyncGenerator<KeyChange, void> {
+  const next = async (pairs: typeof befores) => (await pairs.next()).value ?? undefined;
+  let [before, after] = [await next(befores), await next(afters)];
+  while (before !== undefined || after !== undefined) {
+    const order = before && after ? compareBytes(before.key, after.key) : before ? -1 : 1;
+    yield { before: order <= 0 ? before : undefined, after: order >= 0 ? after : undefined };
+    if (order <= 0) before = await next(befores);
+    if (order >= 0) after = await next(afters);
+  }
+}

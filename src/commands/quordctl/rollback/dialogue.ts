@@ -1,0 +1,108 @@
+import { bytesToKey, readableKey } from "../../../common/base/index.ts";
+import { EXIT, Exit } from "../../../common/command-line/index.ts";
+import { type KeyChange, leaseOf, type RollbackCounts } from "../../../client/history/index.ts";
+import { changeView } from "../../changes/index.ts";
+import type { RangeFlags } from "../../keys/index.ts";
+import type { Ctl } from "../ctl.ts";
+import { undoLine } from "./undo-line.ts";
+
+export interface DialogueFlags extends RangeFlags {
+  readonly "keys-only": boolean;
+  readonly "dry-run": boolean;
+  readonly yes: boolean;
+}
+
+export interface Preview extends RollbackCounts {
+  readonly to: number;
+  readonly seen: number;
+}
+
+export interface Outcome extends RollbackCounts {
+  readonly revision?: number | undefined;
+  /** Only of a rollback in parts: the keys that somebody has changed since the preview. */
+  readonly kept?: readonly Uint8Array[];
+}
+
+/** What a rollback shows and asks, wherever its old values come from. */
+export class Dialogue {
+  readonly #ctl: Ctl;
+  readonly #keys: readonly string[];
+  readonly #flags: DialogueFlags;
+
+  constructor(ctl: Ctl, keys: readonly string[], flags: DialogueFlags) {
+    this.#ctl = ctl;
+    this.#keys = keys;
+    this.#flags = flags;
+  }
+
+  /** Shows the differences. False if that is all: nothing differs, or it is a dry run. */
+  async show(preview: Preview, changes: AsyncIterable<KeyChange>): Promise<boolean> {
+    const ctl = this.#ctl;
+    const style = { hex: ctl.flags.hex, keysOnly: this.#flags["keys-only"], showsLease: true };
+    let leased = 0;
+    for await (const change of changes) {
+      if (leaseOf(change) !== 0n) leased++;
+      ctl.show(changeView(change, style));
+      await ctl.io.stdout.flushed?.();
+    }
+    await this.#list("skipped", preview.skipped, ENDED);
+    if (leased > 0) this.tell(`Keys with a lease: ${leased}. They belong to running programs.`);
+    const isIdle = preview.added + preview.changed + preview.deleted === 0;
+    if (!isIdle && !this.#flags["dry-run"]) return true;
+    this.#report(isIdle ? "Nothing to do" : "Dry run", preview, preview);
+    return false;
+  }
+
+  /** Throws `Exit` unless the answer is yes. */
+  async confirm(preview: Preview, how = ""): Promise<void> {
+    if (this.#flags.yes) return;
+    this.#ctl.err(`Roll back to revision ${preview.to}${how} (${sums(preview)})? [y/N] `);
+    const answer = await this.#ctl.lines.lastOrNext();
+    if (!/^\s*y(es)?\s*$/i.test(answer)) throw new Exit(EXIT.error, "nothing was rolled back");
+  }
+
+  async finish(preview: Preview, done: Outcome): Promise<void> {
+    const { revision, kept } = done;
+    // A lease may have ended since the preview.
+    const shown = new Set(preview.skipped.map((key) => bytesToKey(key)));
+    const ended = done.skipped.filter((key) => !shown.has(bytesToKey(key)));
+    await this.#list("skipped", ended, ENDED);
+    await this.#list("kept", kept ?? [], "it was changed meanwhile");
+    if (revision === undefined) return this.#report("Nothing to do", preview, done);
+    this.#report(`${kept ? "Up to revision" : "Revision"} ${revision}`, preview, done);
+    if (kept) this.tell(`To undo it, roll back to revision ${preview.seen} of this cluster.`);
+    else this.tell(`To undo it: ${undoLine(this.#ctl, this.#keys, this.#flags, revision)}`);
+  }
+
+  /** A line for people. */
+  tell(line: string): void {
+    if (this.#ctl.format === "simple") this.#ctl.err(`${line}\n`);
+  }
+
+  async #list(what: string, keys: readonly Uint8Array[], why: string): Promise<void> {
+    if (this.#ctl.format !== "simple") return;
+    for (const key of keys) {
+      this.#ctl.out(`${what.padEnd(7)} ${readableKey(key)}  (${why})\n`);
+      await this.#ctl.io.stdout.flushed?.();
+    }
+  }
+
+  /** The last line: for people on standard error, or as JSON behind the changes. */
+  #report(title: string, { to, seen }: Preview, outcome: Outcome): void {
+    if (this.#ctl.format === "simple") return this.tell(`${title}: ${sums(outcome)}`);
+    const { revision, added, changed, deleted } = outcome;
+    const [skipped, kept] = [outcome.skipped, outcome.kept].map((keys) =>
+      keys?.map((key) => Buffer.from(key).toString("base64")),
+    );
+    const summary = { to, seen, revision, added, changed, deleted, skipped, kept };
+    this.#ctl.out(`${JSON.stringify(summary)}\n`);
+  }
+}
+
+const ENDED = "its lease has ended";
+
+function sums({ added, changed, deleted, skipped, kept = [] }: Outcome): string {
+  const left = Object.entries({ skipped, kept }).filter(([, keys]) => keys.length > 0);
+  const rest = left.map(([what, keys]) => `, ${keys.length} ${what}`).join("");
+  return `${added} added, ${changed} changed, ${deleted} deleted${rest}`;
+}

@@ -1,0 +1,41 @@
+/** What a rollback says when it fails. The functions throw `Exit`, or an error of another kind again. */
+import { EXIT, Exit } from "../../../common/command-line/index.ts";
+import { CODE } from "../../../wire/proto/index.ts";
+import { describeError, StatusError, wasRefused } from "../../../client/core/index.ts";
+import { IN_A_BACKUP } from "../points.ts";
+
+/** Codes after which the rollback is certainly not made. A full database may have taken it. */
+const REFUSALS: ReadonlySet<number> = new Set([
+  CODE.invalidArgument,
+  CODE.permissionDenied,
+  CODE.unauthenticated,
+  CODE.aborted,
+  CODE.outOfRange,
+]);
+
+export function refuse(error: unknown): never {
+  if (!(error instanceof StatusError)) throw error;
+  throw new Exit(EXIT.error, `nothing was rolled back: ${reasonOf(error)}`);
+}
+
+export function explain(error: unknown): never {
+  if (!(error instanceof StatusError) || REFUSALS.has(error.code) || wasRefused(error))
+    return refuse(error);
+  const doubt = "all or nothing was rolled back, and --dry-run with the same revision tells which";
+  throw new Exit(EXIT.error, `${doubt}: ${reasonOf(error)}`);
+}
+
+export function reasonOf(error: StatusError): string {
+  const reason = REFUSALS.has(error.code) ? error.message : describeError(error);
+  const advice = ADVICE.find(([pattern]) => pattern.test(reason))?.[1] ?? "";
+  return reason.replace(/^rollback: /, "") + advice;
+}
+
+const ADVICE: readonly (readonly [reason: RegExp, advice: string])[] = [
+  [/have changed meanwhile/, "; run the command again to see the new differences"],
+  [
+    /^rollback: .*more than/,
+    "; roll back parts of the range, or use --from-backup with --in-parts",
+  ],
+  [/has been compacted/, IN_A_BACKUP],
+];

@@ -1,0 +1,131 @@
+/** A rollback whose old values come from a backup. */
+import {
+  EXIT,
+  Exit,
+  type FlagValues,
+  type Invocation,
+} from "../../../common/command-line/index.ts";
+import type { KeyRange } from "../../../wire/proto/index.ts";
+import { StatusError } from "../../../client/core/index.ts";
+import { TxnOverLimit } from "../../../client/recipes/index.ts";
+import type { Source } from "../../../client/history/index.ts";
+import {
+  ChangeFile,
+  checkRights,
+  commitAtOnce,
+  commitInParts,
+  mayBeAtomic,
+  planRollback,
+  type RollbackPlan,
+} from "../../../client/transfer/index.ts";
+import { backupReader, globalFlags, Utl } from "../../quordutl/index.ts";
+import type { Ctl } from "../ctl.ts";
+import { historyOf } from "../points.ts";
+import type { BACKUP_FLAGS } from "./backup-flags.ts";
+import type { Dialogue, Outcome, Preview } from "./dialogue.ts";
+import { explain, reasonOf, refuse } from "./failures.ts";
+
+type Flags = FlagValues<typeof BACKUP_FLAGS> & { readonly to: string };
+
+interface Planned {
+  readonly plan: RollbackPlan;
+  readonly preview: Preview;
+  readonly timeline: string;
+}
+
+const TOO_LARGE = "the differences or the range are too large for one transaction";
+const IN_PARTS = "add --in-parts to write many, between which programs see old and new keys";
+
+/** Throws `Exit`. */
+export async function rollBackFromBackup(
+  invocation: Invocation<Ctl>,
+  { range, flags, dialogue }: { range: KeyRange; flags: Flags; dialogue: Dialogue },
+): Promise<void> {
+  const { context: ctl } = invocation;
+  const source = historyOf(ctl, await ctl.connect(undefined, { isQuiet: true }));
+  const file = new ChangeFile();
+  try {
+    const planned = await compare(invocation, source, { range, flags, file });
+    const { plan, preview } = planned;
+    const isAtomic = mayBeAtomic(plan);
+    const goesOn = await dialogue.show(preview, plan.writes());
+    const differs = preview.added + preview.changed + preview.deleted > 0;
+    if (differs && !isAtomic && !flags["in-parts"]) {
+      if (goesOn) throw new Exit(EXIT.error, `nothing was rolled back: ${TOO_LARGE}; ${IN_PARTS}`);
+      dialogue.tell(`Note: ${TOO_LARGE}; ${IN_PARTS}.`);
+    }
+    if (!goesOn) return;
+    await dialogue.confirm(preview, " of the backup");
+    const whole = isAtomic ? await writeAtOnce(source, plan, flags) : undefined;
+    const done: Outcome = whole ?? (await writeInParts(ctl, source, planned));
+    await dialogue.finish(preview, done);
+    if (done.kept?.length) {
+      const advice = "run the command again to see their differences";
+      throw new Exit(EXIT.error, `keys that were changed meanwhile are not rolled back; ${advice}`);
+    }
+  } finally {
+    await file.close();
+  }
+}
+
+/** The backup is closed again before the question, so that its replay does not wait for a person. */
+async function compare(
+  { argv, context: ctl }: Invocation<Ctl>,
+  source: Source,
+  { range, flags, file }: { range: KeyRange; flags: Flags; file: ChangeFile },
+): Promise<Planned> {
+  const { withPastState } = await backupReader();
+  const settings = { timeout: globalFlags.timeout.fallback, "write-out": ctl.format };
+  const context = new Utl(settings, ctl.io, ctl.env);
+  const invocation = { args: [flags["from-backup"]], argv, context };
+  return withPastState(invocation, { ...flags, at: flags.to }, async (past) => {
+    ctl.err(`The backup has ${past.text}\n`);
+    const plan = await planRollback(source, { range, readWanted: past.read, file }).catch(refuse);
+    const [theirs, ours] = [past.clusterId, plan.header.clusterId].map((id) => id.toString(16));
+    if (theirs !== ours) ctl.err(`Warning: it is of the cluster ${theirs}, and this is ${ours}.\n`);
+    const preview = { ...plan.tally.counts, to: past.revision, seen: plan.header.revision };
+    return { plan, preview, timeline: past.timeline };
+  });
+}
+
+/** Undefined if the server takes no transaction of that size, and parts are allowed. */
+function writeAtOnce(
+  source: Source,
+  plan: RollbackPlan,
+  flags: Flags,
+): Promise<Outcome | undefined> {
+  return commitAtOnce(source, plan).catch((error: unknown) => {
+    if (!(error instanceof TxnOverLimit)) return explain(error);
+    if (flags["in-parts"]) return undefined;
+    throw new Exit(EXIT.error, `nothing was rolled back: ${error.message}; or ${IN_PARTS}`);
+  });
+}
+
+async function writeInParts(ctl: Ctl, source: Source, planned: Planned): Promise<Outcome> {
+  const { plan, preview, timeline } = planned;
+  await checkRights(source, plan).catch(refuse);
+  // "15m ago" and "latest" would be another moment at the next run.
+  const again = `run the command again with --to ${preview.to} --timeline ${timeline}`;
+  ctl.err(`Writing in parts. To go on after an interruption, ${again}\n`);
+  const total = preview.added + preview.changed + preview.deleted;
+  const progress = ctl.progress("writing keys", total, String);
+  const counts = { added: 0, changed: 0, deleted: 0 };
+  const left = { skipped: [...preview.skipped], kept: [] as Uint8Array[] };
+  let revision = preview.seen;
+  let done = 0;
+  try {
+    for await (const { kind, key, revision: after } of commitInParts(source, plan)) {
+      if (kind === "skipped" || kind === "kept") left[kind].push(key);
+      else counts[kind]++;
+      revision = Math.max(revision, after);
+      progress.update(++done);
+    }
+    return { ...counts, ...left, revision };
+  } catch (error) {
+    if (!(error instanceof StatusError)) throw error;
+    const stopped = `the rollback has stopped after ${done} of ${total} keys`;
+    throw new Exit(EXIT.error, `${stopped}: ${reasonOf(error)}; to go on, ${again}`);
+  } finally {
+    progress.clear();
+  }
+}

@@ -1,0 +1,31 @@
+import type { FlagValues, Invocation } from "../../../common/command-line/index.ts";
+import type { Read } from "../../../client/history/index.ts";
+import type { Utl } from "../utl.ts";
+import { atMoment, type Moment, wishOf } from "./moment.ts";
+import { type SOURCE_FLAGS, withSource } from "./source.ts";
+
+export interface PastState extends Moment {
+  readonly clusterId: bigint;
+  /** Answers without a header and a count. */
+  readonly read: Read;
+}
+
+/** Loads a moment of the backup that the first argument names, for `use` alone. Throws `Exit`. */
+export async function withPastState<T>(
+  invocation: Invocation<Utl>,
+  flags: FlagValues<typeof SOURCE_FLAGS> & Parameters<typeof wishOf>[0],
+  use: (state: PastState) => Promise<T>,
+): Promise<T> {
+  const wish = wishOf(flags);
+  let result!: T;
+  await withSource(invocation, flags, (source) =>
+    atMoment(source, wish, async (replay, moment) => {
+      const read: Read = async (request) => {
+        source.archive.signal?.throwIfAborted();
+        return replay.range(request);
+      };
+      result = await use({ ...moment, clusterId: source.catalog.clusterId!, read });
+    }),
+  );
+  return result;
+}

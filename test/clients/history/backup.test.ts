@@ -1,0 +1,234 @@
+/** History and rollback from a backup, against real members. */
+import assert from "node:assert/strict";
+import { PassThrough } from "node:stream";
+import { after, before, describe, test } from "node:test";
+import { type Client, connect } from "../../../src/client/sdk/index.ts";
+import { main } from "../../../src/commands/quordctl/main.ts";
+import { runCtl } from "../../../src/commands/quordctl/testkit.ts";
+import { runUtl } from "../../../src/commands/quordutl/testkit.ts";
+import { type Kind, peer, serverProgram } from "../../lib/binaries.ts";
+import { freshDir, type Member, run, startMember } from "../../lib/processes.ts";
+import { until } from "../../lib/until.ts";
+
+let member: Member;
+let client: Client;
+let access: string[];
+let folder: string;
+
+async function start(kind: Kind): Promise<void> {
+  const flags = ["--bcrypt-cost=4", "--max-txn-ops=12", "--max-request-bytes=100000"];
+  member = await startMember(kind, { flags });
+  access = [`--endpoints=${member.endpoint}`, "--command-timeout=1m", "--dial-timeout=1m"];
+  client = connect({ endpoints: [member.endpoint], timeoutMs: 60_000 });
+  folder = freshDir();
+}
+
+async function stop(): Promise<void> {
+  await client.close();
+  await member.stop();
+}
+
+const ctl = (line: string) => runCtl([...access, ...line.split(" ")]);
+
+/** The status and both outputs. */
+async function said(line: string): Promise<string> {
+  const { status, out, err } = await ctl(line);
+  return `${status} ${out}${err}`;
+}
+
+/** Brings the backup up to date, and compacts the cluster. Resolves with the revision before. */
+async function backUp(...flags: string[]): Promise<number> {
+  const { revision } = await client.put("tick", "");
+  const words = ["backup", "--once", `--to=${folder}`, access[0]!, access[2]!, ...flags];
+  await run(serverProgram("quord"), [...words, "--snapshot-interval=1ms"]);
+  await client.compact((await client.put("tick", "")).revision);
+  return revision;
+}
+
+async function contents(prefix: string): Promise<string[]> {
+  const entries = await client.range({ prefix }).toArray();
+  return entries.map(({ key, text }) => `${key.slice(prefix.length)}=${text}`);
+}
+
+async function fill(prefix: string, count: number, value: string): Promise<void> {
+  const keys = Array.from({ length: count }, (_, i) => prefix + String(i).padStart(3, "0"));
+  await Promise.all(keys.map((key) => client.put(key, value)));
+}
+
+const back = (prefix: string, to: number) =>
+  `rollback ${prefix} --prefix --to=${to} --from-backup=${folder}`;
+
+/** Runs a line at a terminal, and answers its question with yes after `meanwhile`. */
+async function answered(line: string, meanwhile: () => Promise<unknown>): Promise<string> {
+  let shown = "";
+  const output = { write: (chunk: string | Uint8Array) => (shown += Buffer.from(chunk)) };
+  const stdin = Object.assign(new PassThrough(), { isTTY: true });
+  const ending = main(
+    [...access, ...line.split(" ")],
+    {},
+    { stdin, stdout: output, stderr: output },
+  );
+  await until(() => shown.includes("[y/N]"));
+  await meanwhile();
+  stdin.end("y\n");
+  return `${await ending} ${shown}`;
+}
+
+async function checkAtomic(): Promise<void> {
+  for (const key of ["changed", "gone", "same"]) await client.put(`shop/${key}`, "good");
+  const to = await backUp();
+  for (const key of ["shop/changed", "shop/new", "shop0"]) await client.put(key, "bad");
+  const { revision } = await client.delete("shop/gone");
+  for (const line of [`rollback shop/gone --to=${to} --yes`, `get k --at=${to}`]) {
+    assert.match(await said(line), /^1 .*compacted; a backup may have it: .*--from-backup"\n$/);
+  }
+  const diff =
+    `changed shop/changed  (revision ${to - 3})\n  - bad\n  + good\n` +
+    `added   shop/gone  (revision ${to - 2})\n  + good\ndeleted shop/new\n  - bad\n`;
+  assert.equal(String((await ctl(`${back("shop/", to)} --dry-run`)).out), diff);
+  const done = await said(`${back("shop/", to)} --yes --in-parts`);
+  assert.ok(done.includes(`\nRevision ${revision + 1}: 1 added, 1 changed, 1 deleted\n`), done);
+  assert.deepEqual(await contents("shop"), ["/changed=good", "/gone=good", "/same=good", "0=bad"]);
+  assert.match(await said(`${back("shop/", to)} --yes`), /Nothing to do/);
+
+  await client.put("shop/changed", "bad");
+  for (const change of [() => client.put("shop/new", ""), () => client.delete("shop/same")]) {
+    assert.match(await answered(back("shop/", to), change), /^1 .*changed meanwhile; run/s);
+    assert.equal((await client.get("shop/changed"))!.text, "bad");
+  }
+}
+
+async function checkParts(): Promise<void> {
+  await fill("many/", 250, "x".repeat(500));
+  const lease = await client.lease({ ttl: 600 });
+  await client.put("many/leased", "v", { lease });
+  const good = await contents("many/");
+  const to = await backUp();
+  await client.delete({ prefix: "many/" });
+  await fill("many/1", 3, "stray");
+  const line = `${back("many/", to)} --keys-only`;
+  assert.match(await said(`${line} --yes`), /^1 .*nothing was rolled back: .*add --in-parts/s);
+  assert.equal(await client.count({ prefix: "many/" }), 3);
+
+  const shown = await answered(`${line} --in-parts`, async () => {
+    for (const key of ["many/007", "many/1001"]) await client.put(key, "theirs");
+    await lease.revoke();
+  });
+  assert.match(shown, /^1 .*added {3}many\/leased {2}\(with lease \w{16}\)\nKeys with a lease: 1/s);
+  assert.match(shown, /skipped many\/leased .*\nkept {4}many\/007 .*\nkept {4}many\/1001 /);
+  assert.match(shown, /: 249 added, 0 changed, 2 deleted, 1 skipped, 2 kept\n/);
+  assert.equal((await client.get("many/007"))!.text, "theirs");
+  assert.match(
+    await said(`${line} --in-parts --yes`),
+    /^0 .*0 added, 1 changed, 1 deleted, 1 skip/s,
+  );
+  assert.deepEqual(await contents("many/"), good.slice(0, -1));
+}
+
+/** The server refuses the last value, so the first run ends as if it were killed there. */
+async function checkResumption(): Promise<void> {
+  await fill("wide/", 30, "x".repeat(5000));
+  await client.put("wide/last", "x".repeat(50_000));
+  const good = await contents("wide/");
+  const to = await backUp();
+  await client.delete({ prefix: "wide/" });
+  const line = `${back("wide/", to)} --keys-only --in-parts --yes`;
+  const stopped = await said(`${line} --max-request-bytes=40000`);
+  const [, again] = /^1 .*stopped after 30 of 31 keys.* again with (.*)\n$/s.exec(stopped)!;
+  const { revision } = await client.put("tick", "");
+  assert.match(await said(`${line} ${again}`), new RegExp(`evision ${revision + 1}: 1 added`));
+  assert.deepEqual(await contents("wide/"), good);
+}
+
+async function addUsers(): Promise<void> {
+  for (const name of ["root", "bob"]) {
+    for (const line of ["user add N:N", "role add N", "user grant-role N N"])
+      await ctl(line.replaceAll("N", name));
+  }
+  await ctl("role grant-permission bob read own/ --prefix");
+  await ctl("role grant-permission bob write own/ own/149");
+  await ctl("auth enable");
+}
+
+async function checkRights(): Promise<void> {
+  await fill("own/", 150, "x".repeat(1000));
+  const to = await backUp();
+  await client.delete({ prefix: "own/" });
+  await addUsers();
+  const line = `--user=bob:bob ${back("own/", to)} --keys-only --in-parts --yes`;
+  assert.match(await said(line), /^1 .*nothing was rolled back: .*permission denied\n$/s);
+  assert.equal(await said("--user=bob:bob get own/ --prefix"), "0 ");
+  await ctl("--user=root:root put own/149 " + "x".repeat(1000));
+  assert.match(await said(line), /^0 .*: 149 added/s);
+}
+
+for (const kind of ["quord", "etcd"] as const) {
+  const skip = kind === "etcd" && peer("etcd") === undefined;
+  describe(`a rollback from a backup of ${kind}`, { skip }, () => {
+    before(() => start(kind));
+    after(stop);
+    test("is one transaction if it fits, which any change of the range refuses", checkAtomic);
+    test("needs --in-parts above that, which spares keys that change meanwhile", checkParts);
+    test("goes on where it has stopped", checkResumption);
+    test("writes nothing unless the caller may write every key", checkRights);
+  });
+}
+
+test("flags of a backup are refused without one", async () => {
+  const refusal = async (flag: string) => (await runCtl(["rollback", "k", "--to=2", flag])).err;
+  assert.equal(await refusal("--in-parts"), "Error: --in-parts needs --from-backup\n");
+  assert.equal(await refusal("--from-backup="), "Error: --from-backup is empty\n");
+});
+
+test("after a compaction, a backup tells the history as the member did before", async (t) => {
+  await start("quord");
+  t.after(stop);
+  await client.put("own/before", "the first snapshot");
+  const root = "--user=root:root";
+  const store = () =>
+    run(serverProgram("quord"), [
+      "backup",
+      "--once",
+      `--to=${folder}`,
+      access[0]!,
+      access[2]!,
+      root,
+    ]);
+  await addUsers();
+  await store();
+  for (const [key, ttl] of [
+    ["own/0revoked", 600],
+    ["own/0expired", 2],
+  ] as const) {
+    const id = String((await ctl(`${root} lease grant ${ttl}`)).out).split(" ")[1];
+    await ctl(`${root} put ${key} v --lease=${id}`);
+    if (ttl === 600) await ctl(`--user=bob:bob lease revoke ${id}`);
+  }
+  for (const line of ["put own/0a 1", 'put own/0a {"a":2}', "put own/0b \0", "del own/0a own/0c"])
+    await ctl(`--user=bob:bob ${line}`);
+  await ctl(`${root} rollback own/0a --to=4 --yes`);
+  await until(async () => (await said(`${root} get own/0expired`)) === "0 ");
+  await ctl(`${root} put other v`);
+  const lines = [
+    "own/ --prefix",
+    "--keys-only",
+    "-wjson",
+    "-wjson --keys-only own/0a",
+    "own/0a own/0c --hex",
+    "own/0b --from-key --by=bob --limit=2",
+    "--since=3 --until=6",
+    `--until=${new Date().toJSON()}`,
+  ];
+  const told = await Promise.all(lines.map((line) => ctl(`${root} history ${line}`)));
+  assert.match(String(told[0]!.out), /lease revoked {2}by bob/);
+  await ctl(`${root} compaction ${JSON.parse(String(told[2]!.out).split("\n")[0]!).revision}`);
+  await store();
+  assert.match((await ctl(`${root} history own/0b`)).err, /see "quordutl backup history"/);
+  for (const line of ["history --until=4", "get k --at=2020-01-01"])
+    assert.match(await said(`${root} ${line}`), /^1 .*a backup may have it/);
+  for (const [at, line] of lines.entries()) {
+    const { out, status } = await runUtl(["backup", "history", folder, ...line.split(" ")]);
+    assert.deepEqual([status, out], [0, String(told[at]!.out)], line);
+    assert.notEqual(out, "", line);
+  }
+});
