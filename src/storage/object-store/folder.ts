@@ -124,8 +124,8 @@ export class FolderStore implements ObjectStore {
   }
 
   async *list(prefix: string, signal?: AbortSignal, after = ""): AsyncIterable<StoredObject> {
-    for await (const { name, bytes } of this.#files({ prefix, after, signal })) {
-      if (!name.endsWith(UNFINISHED)) yield { name, bytes };
+    for await (const file of this.#files({ prefix, after, signal })) {
+      if (!file.name.endsWith(UNFINISHED)) yield file;
     }
   }
 
@@ -151,8 +151,8 @@ export class FolderStore implements ObjectStore {
 
   async sweep(prefix: string, beforeMs: number, signal?: AbortSignal): Promise<void> {
     const stale: string[] = [];
-    for await (const { name, changedMs } of this.#files({ prefix, after: "", signal })) {
-      if (name.endsWith(UNFINISHED) && changedMs < beforeMs) stale.push(name);
+    for await (const { name, storedMs } of this.#files({ prefix, after: "", signal })) {
+      if (name.endsWith(UNFINISHED) && storedMs < beforeMs) stale.push(name);
     }
     await this.delete(stale, signal);
   }
@@ -185,7 +185,7 @@ export class FolderStore implements ObjectStore {
         const name = some[i]!;
         if (stats?.isDirectory()) yield* this.#filesIn(`${name}/`, search);
         else if (stats?.isFile() && isWanted(name)) {
-          yield { name, bytes: stats.size, changedMs: stats.mtimeMs };
+          yield { name, bytes: stats.size, storedMs: stats.mtimeMs };
         }
       }
     }
@@ -209,7 +209,7 @@ interface Search {
 }
 
 interface ListedFile extends StoredObject {
-  readonly changedMs: number;
+  readonly storedMs: number;
 }
 
 async function makeRoot(root: string): Promise<void> {

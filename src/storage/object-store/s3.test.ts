@@ -59,6 +59,15 @@ test("a list that goes in circles is an error", async (t) => {
   await assert.rejects(Readable.from(store.list("")).toArray(), /does not advance/);
 });
 
+test("a list begins behind a name, and has the server's dates", async (t) => {
+  const row = "<Key>p/y</Key><Size>1</Size><LastModified>1970-01-01T00:00:02.000Z</LastModified>";
+  const page = says(200, `<ListBucketResult><Contents>${row}</Contents></ListBucketResult>`);
+  const { store, requests } = await scripted(t, [page]);
+  const objects = await Readable.from(store.list("", undefined, "x")).toArray();
+  assert.deepEqual(objects, [{ name: "y", bytes: 1, storedMs: 2000 }]);
+  assert.match(requests[0]!, /start-after=p%2Fx/);
+});
+
 test("the size of an object costs one request, and a lost bucket is no lost object", async (t) => {
   const answers = [listing({ x: 3, xy: 4 }), listing({ xy: 4 }), fails(404, "NoSuchBucket")];
   const { store } = await scripted(t, answers);

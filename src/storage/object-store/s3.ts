@@ -77,7 +77,8 @@ export class S3Store implements ObjectStore {
     for await (const page of this.#pages({ ...bucket, query }, "ListBucketResult", cursors)) {
       for (const entry of elementsOf(page, "Contents")) {
         const name = textOf(entry, "Key").slice(this.#prefix.length);
-        if (name > after) yield { name, bytes: Number(textOf(entry, "Size")) };
+        const storedMs = Date.parse(textOf(entry, "LastModified")) || undefined;
+        if (name > after) yield { name, bytes: Number(textOf(entry, "Size")), storedMs };
       }
     }
   }

@@ -4,6 +4,8 @@ import type { Chunks } from "./byte-stream.ts";
 export interface StoredObject {
   readonly name: string;
   readonly bytes: number;
+  /** When it was written, in milliseconds since 1970 by the store's clock, if the store says so. */
+  readonly storedMs?: number | undefined;
 }
 
 /**
