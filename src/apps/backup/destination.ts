@@ -3,10 +3,11 @@ import { sleep } from "../../common/timers/index.ts";
 import {
   type Archive,
   ArchiveError,
+  checkKeys,
   type Piece,
-  prune,
   readCatalog,
   readTip,
+  Retention,
   type Snapshot,
   StoreError,
   type Tip,
@@ -35,10 +36,13 @@ export interface Inheritance {
 /** The archive for a process that outlives its outages. */
 export class Destination {
   readonly #options: DestinationOptions;
+  readonly #retention: Retention;
   #hasUploaded = false;
 
   constructor(options: DestinationOptions) {
     this.#options = options;
+    const { retentionMs, isOnce } = options;
+    this.#retention = new Retention({ keepMs: retentionMs || Infinity, mayShorten: false, isOnce });
   }
 
   get archive(): Archive {
@@ -49,7 +53,9 @@ export class Destination {
   read(writer?: bigint): Promise<Inheritance> {
     const { archive, status, logger } = this.#options;
     return this.#persist(async () => {
-      const { clusterId, timelines } = await readCatalog(archive, { writer });
+      const catalog = await readCatalog(archive, { writer });
+      checkKeys(archive, catalog);
+      const { clusterId, timelines } = catalog;
       const newest = timelines.at(-1);
       if (newest === undefined) return { clusterId, tip: undefined, snapshot: undefined };
       const snapshot = newest.snapshots.at(-1);
@@ -83,11 +89,13 @@ export class Destination {
 
   /** Deletes what has expired. A failure stops no backup, but fails `--once`. */
   async prune(): Promise<void> {
-    const { archive, retentionMs: keepMs, isOnce, status, logger } = this.#options;
-    if (keepMs === 0) return;
+    const { archive, isOnce, status, logger } = this.#options;
     try {
-      const policy = { keepMs, nowMs: Date.now() };
-      const { length: objects } = await prune(archive, await readCatalog(archive), policy);
+      const now = { wallMs: Date.now(), steadyMs: performance.now() };
+      const pruned = await this.#retention.prune(archive, await readCatalog(archive), now);
+      const objects = pruned.deleted.length;
+      if (pruned.warning !== undefined) logger.warn(pruned.warning);
+      if (pruned.refusal) logger.warn("cannot delete expired objects", { error: pruned.refusal });
       if (objects > 0) logger.info("deleted expired objects", { objects });
     } catch (error) {
       if (isOnce || archive.signal?.aborted) throw error;

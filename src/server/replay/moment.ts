@@ -1,12 +1,6 @@
 import { type Entry, entryTimeMs, isRequest } from "../../wire/proto/index.ts";
 import { ReplayError } from "./work-file.ts";
 
-/** The entries up to the last one that is not later than the time, also where a clock went back. */
-export function entriesUntil(entries: readonly Entry[], timeMs: number): readonly Entry[] {
-  const last = entries.findLastIndex((entry) => stampOf(entry) > 0 && stampOf(entry) <= timeMs);
-  return entries.slice(0, last + 1);
-}
-
 /**
  * Gets the entries behind those that were replayed for a time, and reads up to the first request.
  * Throws ReplayError if that has no stamp, since it may be earlier or later than the time.
@@ -15,12 +9,10 @@ export async function checkNextHasTime(batches: AsyncIterable<readonly Entry[]>)
   for await (const entries of batches) {
     const next = entries.find(isRequest);
     if (next === undefined) continue;
-    if (stampOf(next) > 0) return;
+    if (entryTimeMs(next.data) > 0) return;
     throw new ReplayError(
       `the time of entry ${next.index} is unknown, because its leader was etcd or an older ` +
         "quord; ask for a revision",
     );
   }
 }
-
-const stampOf = (entry: Entry): number => (isRequest(entry) ? entryTimeMs(entry.data) : 0);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { Prng, textToBytes } from "../../common/base/index.ts";
 import { api, ENTRY_TYPE, REQUEST } from "../../wire/proto/index.ts";
-import { differences, entriesUntil, Replay } from "./index.ts";
+import { differences, Replay } from "./index.ts";
 import { Original, SETTINGS, START_MS } from "./testkit.ts";
 
 /** An original, and a replay of its first snapshot. */
@@ -90,17 +90,6 @@ test("a replay stops right behind the entry that makes the revision", async (t) 
     parts.map((part) => part.split(":")[0]),
     ["revision", "HashKV", "leases"],
   );
-});
-
-test("a time is the last entry not later, also if a clock went back", async (t) => {
-  const { original } = await begin(t);
-  for (const seconds of [1, 9, 2, 9, undefined, 20]) {
-    original.nowMs = seconds === undefined ? 0 : START_MS + 1000 * seconds;
-    original.put("a", "v");
-  }
-  const log = original.takeLog();
-  const until = (seconds: number) => entriesUntil(log, START_MS + 1000 * seconds).length;
-  assert.deepEqual([0, 1, 2, 8, 10, 20].map(until), [0, 1, 3, 3, 4, 6]);
 });
 
 test("compactions keep the file small, and the end clears the alarms", async (t) => {

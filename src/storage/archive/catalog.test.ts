@@ -4,10 +4,9 @@ import type { Archive } from "./archive.ts";
 import { readCatalog } from "./catalog.ts";
 import { readTip } from "./entries.ts";
 import { segmentName } from "./names.ts";
-import type { Target } from "./restore-plan.ts";
-import { prune } from "./retention.ts";
+import type { Target } from "./plans/restore-plan.ts";
 import { RunWriter } from "./run-writer.ts";
-import { chunksOf, CLUSTER, entriesOf, inMemory, restored, ship, snap } from "./testkit.ts";
+import { chunksOf, CLUSTER, entriesOf, inMemory, prune, restored, ship, snap } from "./testkit.ts";
 
 const revision = (number: number): Target => ({ kind: "revision", revision: number });
 const second = (number: number): Target => ({ kind: "time", timeMs: number * 1000 });
@@ -64,16 +63,16 @@ test("a restored cluster has a timeline of its own, with lower numbers (litestre
   const { archive, writer } = await begun();
   await ship(writer, 4, 9);
   const again = new RunWriter(archive, CLUSTER);
-  await again.putSegment(entriesOf(2, 2, "b"), { revision: 2, earliestMs: 21e3, latestMs: 21e3 });
+  await again.putSegment(entriesOf(2, 2, "b"), { revision: 4, earliestMs: 21e3, latestMs: 21e3 });
   await assert.rejects(restored(archive), /the snapshot before .* is missing/);
   const file = (async function* () {
     yield Buffer.from("again");
   })();
-  await again.putSnapshot(file, { index: 1, revision: 1, timeMs: 20e3, settings: undefined });
+  await again.putSnapshot(file, { index: 1, revision: 3, timeMs: 20e3, settings: undefined });
   assert.equal(await restored(archive), "again b2");
   assert.match(await restored(archive, second(5)), /^state1 a2/);
   await assert.rejects(restored(archive, second(15)), { problem: "uncovered" });
-  await assert.rejects(restored(archive, revision(2)), { problem: "ambiguous" });
+  await assert.rejects(restored(archive, revision(4)), { problem: "ambiguous" });
 });
 
 test("a gap of the backup differs from an object that is gone (foundationdb#1740)", async () => {
@@ -152,8 +151,8 @@ test("other files are left alone, and a later version is refused", async () => {
   const { archive, snapshot } = await begun();
   const others = ["notes.txt", `${snapshot.name}.bak`, `eu/${snapshot.name}`];
   for (const name of others) archive.store.objects.set(name, Buffer.of(1));
-  await prune(archive, await readCatalog(archive), { keepMs: 0, nowMs: 1e12 });
-  assert.equal(archive.store.objects.size, 5);
+  await prune(archive, { keepMs: 0, nowMs: 1e12 });
+  assert.equal(archive.store.objects.size, 6, "with the record of the retention");
   archive.store.objects.set("quord-v2/anything", Buffer.of(1));
   await assert.rejects(readCatalog(archive), /format version 2/);
 });

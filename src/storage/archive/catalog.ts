@@ -1,9 +1,15 @@
 import type { Archive } from "./archive.ts";
-import { keyFor } from "./envelope.ts";
+import { hasKeyFor, keyFor } from "./envelope.ts";
 import { ArchiveError } from "./errors.ts";
 import { splitAtForks } from "./forks.ts";
 import { parseName, type Piece, PREFIX, type Run } from "./names.ts";
-import { type Timeline, timelineOf, writtenMsOf } from "./timeline.ts";
+import {
+  type ArchiveRecord,
+  parseRecord,
+  type RetentionRecord,
+  rulingRetention,
+} from "./records.ts";
+import { piecesOf, type Timeline, timelineOf, writtenMsOf } from "./timeline.ts";
 
 /** What an archive holds of one cluster. */
 export interface Catalog {
@@ -12,6 +18,9 @@ export interface Catalog {
   readonly clusterId: bigint | undefined;
   /** The one that was written last stands last. */
   readonly timelines: readonly Timeline[];
+  readonly records: readonly ArchiveRecord[];
+  /** The one of the records that counts. An earlier quord wrote none. */
+  readonly retention: RetentionRecord | undefined;
 }
 
 export interface CatalogOptions {
@@ -22,8 +31,8 @@ export interface CatalogOptions {
 }
 
 /**
- * Lists the archive once, and reads two segments for each two runs that overlap. Fails with a
- * `StoreError`, or with an `ArchiveError` for a second cluster, keys that do not fit, or a version.
+ * Lists the archive once, and reads two segments for each two runs that overlap, if it has their
+ * keys. Fails with a `StoreError`, or with an `ArchiveError` for a second cluster or a version.
  */
 export async function readCatalog(
   archive: Archive,
@@ -32,14 +41,16 @@ export async function readCatalog(
   const { store, signal } = archive;
   const runs = new Map<string, Run | undefined>();
   const pieces: Piece[] = [];
+  const records: ArchiveRecord[] = [];
   for await (const object of store.list(PREFIX, signal)) {
     const piece = parseName(object, runs);
+    const record = piece === undefined ? parseRecord(object.name) : undefined;
+    if (record !== undefined) records.push(record);
     if (piece !== undefined && (only ?? piece.run.clusterId) === piece.run.clusterId) {
       pieces.push(piece);
     }
   }
   const clusterId = onlyCluster(store.url, pieces, writer);
-  for (const piece of pieces) keyFor(archive, piece);
   const timelines: Timeline[] = [];
   for (const [id, own] of Map.groupBy(pieces, ({ run }) => run.timeline)) {
     timelines.push(...(await splitAtForks(archive, timelineOf(id, own))));
@@ -48,7 +59,25 @@ export async function readCatalog(
     url: store.url,
     clusterId,
     timelines: timelines.toSorted((a, b) => writtenMsOf(a) - writtenMsOf(b)),
+    records,
+    retention: rulingRetention(records),
   };
+}
+
+export function isListed({ timelines }: Catalog, piece: Piece): boolean {
+  return timelines.some((one) => piecesOf(one).some(({ name }) => name === piece.name));
+}
+
+/**
+ * For a writer. Throws an `ArchiveError` if it would mix plain and encrypted objects, or if it has
+ * none of the destination's keys: that is a wrong file more often than a new key.
+ */
+export function checkKeys(archive: Archive, { timelines }: Catalog): void {
+  const pieces = timelines.flatMap(piecesOf);
+  const isPlain = archive.keys.length === 0;
+  const otherKind = pieces.find(({ run }) => (run.keyId === undefined) !== isPlain);
+  const unknown = pieces.some((piece) => hasKeyFor(archive, piece)) ? undefined : pieces.at(-1);
+  for (const piece of [otherKind, unknown]) if (piece !== undefined) keyFor(archive, piece);
 }
 
 function onlyCluster(url: string, pieces: readonly Piece[], writer?: bigint): bigint | undefined {

@@ -10,7 +10,7 @@ import { concatBytes, EMPTY_BYTES, equalBytes } from "../../common/base/index.ts
 import { type Chunks, StoreError } from "../object-store/index.ts";
 import type { Archive } from "./archive.ts";
 import { decrypt, encrypt } from "./encryption.ts";
-import { ArchiveError, Damage } from "./errors.ts";
+import { ArchiveError, Damage, UnreadableError } from "./errors.ts";
 import type { Key } from "./keys.ts";
 import type { Piece } from "./names.ts";
 
@@ -51,27 +51,33 @@ export async function* readObject(archive: Archive, piece: Piece): Chunks {
     if (/^Z(STD)?_/.test(String((error as NodeJS.ErrnoException).code))) {
       throw damaged(archive, piece, `it cannot be decompressed (${(error as Error).message})`);
     }
-    const isMissing = error instanceof StoreError && error.problem === "missing";
-    throw isMissing ? new ArchiveError("missing", error.message) : error;
+    if (!(error instanceof StoreError)) throw error;
+    if (error.problem === "missing") throw new ArchiveError("missing", error.message, piece);
+    throw new UnreadableError(error, piece);
   }
 }
 
-export function damaged({ store }: Archive, { name }: Piece, why: string): ArchiveError {
-  return new ArchiveError("damaged", `${store.url}/${name} is damaged: ${why}`);
+export function damaged({ store }: Archive, piece: Piece, why: string): ArchiveError {
+  return new ArchiveError("damaged", `${store.url}/${piece.name} is damaged: ${why}`, piece);
+}
+
+/** With a key, plain objects are not read: whoever can write to the store could have made them. */
+export function hasKeyFor({ keys }: Archive, { run }: Piece): boolean {
+  return run.keyId === undefined ? keys.length === 0 : keys.some(({ id }) => id === run.keyId);
 }
 
 /** The key of an object; undefined for a plain one. Throws unless the archive's keys fit. */
-export function keyFor({ store, keys }: Archive, { name, run }: Piece): Key | undefined {
-  const key = keys.find(({ id }) => id === run.keyId);
-  if (key !== undefined || (run.keyId === undefined && keys.length === 0)) return key;
+export function keyFor(archive: Archive, piece: Piece): Key | undefined {
+  const [{ store, keys }, { name, run }] = [archive, piece];
+  if (hasKeyFor(archive, piece)) return keys.find(({ id }) => id === run.keyId);
   const ids = keys.map(({ id }) => id).join(", ");
   const why =
     run.keyId === undefined
       ? "is not encrypted, but a key was given; encrypted backups need a destination of their own"
       : keys.length === 0
-        ? "is encrypted: give its key with --encryption-key-file"
+        ? `is encrypted: give its key, with the id ${run.keyId}, with --encryption-key-file`
         : `needs the key with the id ${run.keyId}, but the key file has a wrong key (${ids})`;
-  throw new ArchiveError("key", `${store.url}/${name} ${why}`);
+  throw new ArchiveError("key", `${store.url}/${name} ${why}`, piece);
 }
 
 /** Ends only when the source has ended too, since the source's last step may be a check. */

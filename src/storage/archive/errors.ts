@@ -1,10 +1,13 @@
+import { StoreError } from "../object-store/index.ts";
+import type { Piece } from "./names.ts";
+
 /**
  * - `damaged`: an object is not as it was written
  * - `missing`: an object that a restore needs is not there
  * - `key`: no key, a wrong key, or a key for plain objects
  * - `version`: a later quord wrote the archive
  * - `clusters`: the destination has backups of another cluster
- * - `ambiguous`: several timelines cover the target
+ * - `ambiguous`: several timelines or moments fit the target
  * - `uncovered`: no timeline covers the target
  */
 export type ArchiveProblem =
@@ -19,10 +22,23 @@ export type ArchiveProblem =
 /** The message is for the user, and names the object and the cause. */
 export class ArchiveError extends Error {
   readonly problem: ArchiveProblem;
+  /** Set if the fault lies in this one object, so that others may serve in its place. */
+  readonly piece: Piece | undefined;
 
-  constructor(problem: ArchiveProblem, message: string) {
+  constructor(problem: ArchiveProblem, message: string, piece?: Piece) {
     super(message);
     this.problem = problem;
+    this.piece = piece;
+  }
+}
+
+/** The store has failed while it read this object. It may still give others. */
+export class UnreadableError extends StoreError {
+  readonly piece: Piece;
+
+  constructor({ problem, message }: StoreError, piece: Piece) {
+    super(problem, message);
+    this.piece = piece;
   }
 }
 

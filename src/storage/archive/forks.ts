@@ -10,40 +10,49 @@ import type { Piece, Run, Segment } from "./names.ts";
 import { readSegment } from "./segment.ts";
 import { type Timeline, timelineOf } from "./timeline.ts";
 
+/** Of two runs so many overlaps are tried, from the last one on, until one can be read. */
+const OVERLAPS_MAX = 3;
+
+type Overlap = readonly [Segment, Segment];
+
 /** The timeline itself; if its runs disagree, one timeline for each branch. */
 export async function splitAtForks(archive: Archive, timeline: Timeline): Promise<Timeline[]> {
-  for (const [a, b] of lastOverlaps(timeline.segments)) {
-    if (await disagree(archive, a, b)) return branchesOf(timeline);
+  for (const overlaps of lastOverlaps(timeline.segments)) {
+    if (await disagree(archive, overlaps)) return branchesOf(timeline);
   }
   return [timeline];
 }
 
 /** For each two runs the last segments that overlap. Logs that agree there agree before, too. */
-function lastOverlaps(segments: readonly Segment[]): Iterable<readonly [Segment, Segment]> {
-  const overlaps = new Map<string, readonly [Segment, Segment]>();
+function lastOverlaps(segments: readonly Segment[]): Iterable<readonly Overlap[]> {
+  const overlaps = new Map<string, Overlap[]>();
   let open: Segment[] = [];
   for (const segment of segments) {
     open = open.filter(({ lastIndex }) => lastIndex >= segment.firstIndex);
     for (const other of open.filter(({ run }) => run !== segment.run)) {
-      overlaps.set([other.run.id, segment.run.id].toSorted().join(), [other, segment]);
+      const runs = [other.run.id, segment.run.id].toSorted().join();
+      const earlier = overlaps.get(runs)?.slice(0, OVERLAPS_MAX - 1) ?? [];
+      overlaps.set(runs, [[other, segment], ...earlier]);
     }
     open.push(segment);
   }
   return overlaps.values();
 }
 
-async function disagree(archive: Archive, a: Segment, b: Segment): Promise<boolean> {
-  try {
-    const [ours, theirs] = [await readSegment(archive, a), await readSegment(archive, b)];
-    return ours.some((entry) => {
-      const other = theirs[entry.index - b.firstIndex];
-      return other !== undefined && !isSameEntry(entry, other);
-    });
-  } catch (error) {
-    // One bad object must not close the whole archive. A restore that needs it will name it.
-    if (error instanceof ArchiveError) return false;
-    throw error;
+async function disagree(archive: Archive, overlaps: readonly Overlap[]): Promise<boolean> {
+  for (const [a, b] of overlaps) {
+    try {
+      const [ours, theirs] = [await readSegment(archive, a), await readSegment(archive, b)];
+      return ours.some((entry) => {
+        const other = theirs[entry.index - b.firstIndex];
+        return other !== undefined && !isSameEntry(entry, other);
+      });
+    } catch (error) {
+      // One bad object must not close the whole archive. A restore that needs it will name it.
+      if (!(error instanceof ArchiveError)) throw error;
+    }
   }
+  return false;
 }
 
 function branchesOf({ snapshots, segments }: Timeline): Timeline[] {

@@ -8,7 +8,7 @@ import { bytesToHex } from "../../common/base/index.ts";
 import { openArchive } from "./archive.ts";
 import { readCatalog } from "./catalog.ts";
 import { readEntries } from "./entries.ts";
-import { planRestore } from "./restore-plan.ts";
+import { planRestore } from "./plans/restore-plan.ts";
 import { readSnapshot } from "./snapshot.ts";
 
 const DATA = join(import.meta.dirname, "../../../test/data/backup-v1");

@@ -3,17 +3,30 @@
  * writes a run of its own and overwrites nothing. Runs that continue each other form a timeline.
  * docs/reference/backup-format.md has the format.
  *
- * Read `names.ts` and `envelope.ts`, then `run-writer.ts`, `timeline.ts`, `restore-plan.ts` and
- * `retention.ts`. Calls fail with an `ArchiveError` or a `StoreError`, whose messages are for users.
+ * Read `names.ts` and `envelope.ts`, then `run-writer.ts`, `timeline.ts` and `records.ts`. What to
+ * read and what to delete is decided from names alone, in `plans/restore-plan.ts` and
+ * `plans/retention.ts`; `fallback.ts` and `pruning.ts` carry that out. Calls fail with an
+ * `ArchiveError` or a `StoreError`, whose messages are for users.
  */
 export { StoreError } from "../object-store/index.ts";
 export { type Archive, ARCHIVE_FLAGS, type ArchiveOptions, openArchive } from "./archive.ts";
-export { type Catalog, readCatalog } from "./catalog.ts";
+export { type Catalog, checkKeys, isListed, readCatalog } from "./catalog.ts";
 export { advancing, isSameEntry, readEntries, readTip, type Tip } from "./entries.ts";
 export { ArchiveError } from "./errors.ts";
+export { withFallback } from "./fallback.ts";
+export { type KeyNeed, keyNeedsOf } from "./plans/key-needs.ts";
+export { type Absence, absencesOf } from "./plans/losses.ts";
 export type { Piece, Segment, Snapshot } from "./names.ts";
-export { gapText, planRestore, type RestorePlan, type Target } from "./restore-plan.ts";
-export { prune, type RetentionPolicy } from "./retention.ts";
+export { cutsAt } from "./plans/places.ts";
+export { type Now, Retention } from "./pruning.ts";
+export { writeRecord } from "./records.ts";
+export {
+  AmbiguousTime,
+  gapText,
+  type RestorePlan,
+  type Target,
+} from "./plans/restore-plan.ts";
+export { retentionText } from "./plans/retention-record.ts";
 export { RunWriter, type SegmentFacts, type SnapshotFacts } from "./run-writer.ts";
-export { readSnapshot, type ReplaySettings } from "./snapshot.ts";
+export { hasLog, readSnapshot, type ReplaySettings } from "./snapshot.ts";
 export type { Gap, Span, Timeline } from "./timeline.ts";

@@ -86,9 +86,10 @@ const SEGMENT = /^(\d{16})-(\d{16})-(\d{1,16})-(\d{1,15})-(\d{1,15})-(start|next
  * one folder share the `Run` in `runs`.
  */
 export function parseName(
-  { name, bytes }: StoredObject,
+  object: StoredObject,
   runs = new Map<string, Run | undefined>(),
 ): Piece | undefined {
+  const { name, bytes, storedMs } = object;
   const slash = name.lastIndexOf("/");
   const [folder, file] = [name.slice(0, slash), name.slice(slash + 1)];
   if (!runs.has(folder)) runs.set(folder, parseFolder(folder));
@@ -99,12 +100,13 @@ export function parseName(
   if (!numbers.every(Number.isSafeInteger)) return undefined;
   if (file.endsWith(".snapshot")) {
     const [index = 0, revision = 0, timeMs = 0] = numbers;
-    return { kind: "snapshot", name, bytes, run, index, revision, timeMs };
+    return { kind: "snapshot", name, bytes, storedMs, run, index, revision, timeMs };
   }
   const [firstIndex = 0, lastIndex = 0, revision = 0, earliestMs = 0, latestMs = 0] = numbers;
   if (firstIndex > lastIndex) return undefined;
-  const position = { firstIndex, lastIndex, revision, earliestMs, latestMs };
-  return { kind: "segment", name, bytes, run, ...position, isStart: match[6] === "start" };
+  const isStart = match[6] === "start";
+  const position = { firstIndex, lastIndex, revision, earliestMs, latestMs, isStart };
+  return { kind: "segment", name, bytes, storedMs, run, ...position };
 }
 
 function parseFolder(folder: string): Run | undefined {

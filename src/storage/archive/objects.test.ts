@@ -4,8 +4,8 @@ import { buffer } from "node:stream/consumers";
 import { test } from "node:test";
 import fc from "fast-check";
 import { freshFile } from "../../../test/lib/daemon.ts";
-import { openArchive } from "./archive.ts";
-import { readCatalog } from "./catalog.ts";
+import { type Archive, openArchive } from "./archive.ts";
+import { checkKeys, readCatalog } from "./catalog.ts";
 import { decrypt, encrypt } from "./encryption.ts";
 import { writeObject } from "./envelope.ts";
 import { ArchiveError, Damage } from "./errors.ts";
@@ -94,10 +94,18 @@ test("a snapshot whose source fails leaves no object", async () => {
 test("no key, a wrong key, and a key for plain objects are named; old keys still read", async () => {
   const [sealed, plain] = [inMemory(KEY), inMemory()];
   for (const archive of [sealed, plain]) await snap(new RunWriter(archive, CLUSTER), 1);
-  await assert.rejects(readCatalog({ ...sealed, keys: [] }), /snapshot is encrypted: give its key/);
-  await assert.rejects(readCatalog({ ...sealed, keys: [OTHER_KEY] }), /has a wrong key/);
-  await assert.rejects(readCatalog({ ...plain, keys: [KEY] }), /snapshot is not encrypted/);
-  assert.equal(await restored({ ...sealed, keys: [OTHER_KEY, KEY] }), "state1");
+  const write = async (archive: Archive) => checkKeys(archive, await readCatalog(archive));
+  for (const use of [restored, write]) {
+    await assert.rejects(use({ ...sealed, keys: [] }), /snapshot is encrypted: give its key/);
+    await assert.rejects(use({ ...sealed, keys: [OTHER_KEY] }), /has a wrong key/);
+    await assert.rejects(use({ ...plain, keys: [KEY] }), /snapshot is not encrypted/);
+  }
+  await snap(new RunWriter({ ...sealed, keys: [OTHER_KEY] }, CLUSTER), 2);
+  await write({ ...sealed, keys: [OTHER_KEY] });
+  assert.equal(
+    await restored({ ...sealed, keys: [OTHER_KEY, KEY] }, { kind: "revision", revision: 1 }),
+    "state1",
+  );
 });
 
 test("a setting for encryption is never ignored (litestream.io#122)", () => {

@@ -38,11 +38,19 @@ export class RunWriter {
 
   /**
    * Begins a timeline, which needs a snapshot first. With `tip` it continues that timeline instead:
-   * the caller has seen that the member has the tip's entries (`isSameEntry`).
+   * the caller has seen that the member has the tip's entries (`isSameEntry`). `id` is 12
+   * hexadecimal digits that no other run has.
    */
-  constructor(archive: Archive, clusterId: bigint, tip?: Tip) {
-    const id = randomBytes(6).toString("hex");
-    const parent = tip && { id: tip.run.id, index: tip.entries.at(-1)!.index };
+  constructor(
+    archive: Archive,
+    clusterId: bigint,
+    tip?: Tip | { readonly run: Run; readonly index: number },
+    id = randomBytes(6).toString("hex"),
+  ) {
+    const parent = tip && {
+      id: tip.run.id,
+      index: "index" in tip ? tip.index : tip.entries.at(-1)!.index,
+    };
     const timeline = tip?.run.timeline ?? id;
     this.run = { clusterId, timeline, id, keyId: archive.keys[0]?.id, parent };
     this.#archive = archive;

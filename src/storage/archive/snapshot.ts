@@ -44,10 +44,27 @@ export interface OpenedSnapshot {
 /** This call and the stream fail with an `ArchiveError` or a `StoreError`. */
 export async function readSnapshot(archive: Archive, snapshot: Snapshot): Promise<OpenedSnapshot> {
   const stream = new ByteStream(readObject(archive, snapshot));
+  const { settings } = await takeDescription(archive, snapshot, stream);
+  return { settings, file: stream.rest() };
+}
+
+/** Whether the server sent its log, so that the entries behind the snapshot were to be stored. */
+export async function hasLog(archive: Archive, snapshot: Snapshot): Promise<boolean> {
+  const stream = new ByteStream(readObject(archive, snapshot));
+  const { settings } = await takeDescription(archive, snapshot, stream);
+  await stream.close();
+  return settings !== undefined;
+}
+
+async function takeDescription(
+  archive: Archive,
+  snapshot: Snapshot,
+  stream: ByteStream,
+): Promise<{ settings?: ReplaySettings }> {
   const head = Buffer.from(await stream.take(4));
   const length = head.length === 4 ? Math.min(head.readUInt32BE(), DESCRIPTION_BYTES_MAX) : 0;
   const description = parseDescription(await stream.take(length));
-  if (description !== undefined) return { settings: description.settings, file: stream.rest() };
+  if (description !== undefined) return description;
   await stream.close();
   throw damaged(archive, snapshot, "it does not begin with the description of a snapshot");
 }

@@ -6,9 +6,12 @@ import { type Chunks, type ObjectStore, StoreError } from "../object-store/index
 import type { Archive } from "./archive.ts";
 import { readCatalog } from "./catalog.ts";
 import { readEntries } from "./entries.ts";
+import { withFallback } from "./fallback.ts";
 import { keyOf } from "./keys.ts";
-import type { Segment, Snapshot } from "./names.ts";
-import { planRestore, type Target } from "./restore-plan.ts";
+import type { Piece, Segment, Snapshot } from "./names.ts";
+import { Retention } from "./pruning.ts";
+import type { Target } from "./plans/restore-plan.ts";
+import type { RetentionPolicy } from "./plans/retention.ts";
 import type { RunWriter } from "./run-writer.ts";
 import { readSnapshot, type ReplaySettings } from "./snapshot.ts";
 
@@ -77,16 +80,28 @@ export function snap(writer: RunWriter, index: number, file?: Chunks): Promise<S
   return writer.putSnapshot(file ?? chunksOf(textToBytes(`state${index}`)), facts);
 }
 
+/** One turn of retention, by a process that may shorten it. Returns what it has deleted. */
+export async function prune(
+  archive: Archive,
+  { keepMs, nowMs }: RetentionPolicy,
+): Promise<readonly Piece[]> {
+  const retention = new Retention({ keepMs, mayShorten: true, isOnce: true });
+  const now = { wallMs: nowMs, steadyMs: 0 };
+  return (await retention.prune(archive, await readCatalog(archive), now)).deleted;
+}
+
 /** What a restore reads: `state3 a4 a5`. */
 export async function restored(
   archive: Archive,
   target: Target = { kind: "latest" },
   timeline?: string,
 ): Promise<string> {
-  const { snapshot, segments } = planRestore(await readCatalog(archive), target, timeline);
-  const words = [String(await buffer((await readSnapshot(archive, snapshot)).file))];
-  for await (const batch of readEntries(archive, segments, snapshot.index)) {
-    words.push(...batch.map(({ data }) => Buffer.from(data).toString()));
-  }
-  return words.join(" ");
+  const catalog = await readCatalog(archive);
+  return withFallback(archive, catalog, { target, timeline }, async ({ snapshot, segments }) => {
+    const words = [String(await buffer((await readSnapshot(archive, snapshot)).file))];
+    for await (const batch of readEntries(archive, segments, snapshot.index)) {
+      words.push(...batch.map(({ data }) => Buffer.from(data).toString()));
+    }
+    return words.join(" ");
+  });
 }

@@ -36,6 +36,12 @@ export interface Gap {
   readonly missingBefore: Segment | undefined;
 }
 
+export const piecesOf = ({ snapshots, segments }: Timeline): Piece[] => [...snapshots, ...segments];
+
+/** Whether a restore gets to the last entry of the timeline. */
+export const isWhole = ({ spans, lastIndex }: Timeline): boolean =>
+  spans.at(-1)?.lastIndex === lastIndex;
+
 export const lastIndexOf = (piece: Piece): number =>
   piece.kind === "snapshot" ? piece.index : piece.lastIndex;
 

@@ -13,12 +13,18 @@ import {
   type Archive,
   type ArchiveOptions,
   openArchive,
-  prune,
   readCatalog,
   readTip,
   RunWriter,
 } from "../../../src/storage/archive/index.ts";
-import { chunksOf, CLUSTER, restored, ship, snap } from "../../../src/storage/archive/testkit.ts";
+import {
+  chunksOf,
+  CLUSTER,
+  prune,
+  restored,
+  ship,
+  snap,
+} from "../../../src/storage/archive/testkit.ts";
 import { EXIT_SKIPPED, needPeer } from "../../lib/binaries.ts";
 import { freshFile } from "../../lib/daemon.ts";
 import { isWithin, Machine, must, runWithin } from "../../lib/machine.ts";
@@ -104,7 +110,7 @@ const CHECKS: Record<string, () => Promise<void>> = {
     const next = new RunWriter(archive, CLUSTER, await readTip(archive, timelines[0]!));
     await snap(next, 1101);
     await ship(next, 1102, 1103);
-    await prune(archive, await readCatalog(archive), { keepMs: 1000, nowMs: Date.now() });
+    await prune(archive, { keepMs: 1000, nowMs: Date.now() });
     assert.equal(count(/^POST.*delete/), 3);
     assert.equal((await Readable.from(archive.store.list("")).toArray()).length, 3);
     assert.equal(await restored(archive), "state1101 a1102 a1103");

@@ -40,7 +40,7 @@ describe("a backup", { concurrency: true }, () => {
     const revision = await put("before");
     await stage.once();
     await stage.once();
-    assert.equal(stage.uploads, 2, "the second run had nothing to store");
+    assert.equal(stage.uploads, 3, "a record, a snapshot and a segment, all of the first run");
     await put("after");
     await stage.once();
     const [timeline, ...others] = await stage.timelines();

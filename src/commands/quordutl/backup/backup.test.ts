@@ -96,9 +96,9 @@ test("no time is guessed for entries without stamps, also if they begin a segmen
 
 test("the revision is above the highest known one, and compacted", async (t) => {
   const { restored, hashKv } = await stage(t);
-  assert.equal((await restored("--at=3")).newRevision, 2_000_000_000);
-  assert.match(await hashKv(), /, 2000000000, 2000000000$/);
   assert.equal((await restored("--at=3", "--bump-revision=1")).newRevision, 14);
+  assert.equal((await restored("--at=3", "--bump-revision=1000000000")).newRevision, 2_000_000_000);
+  assert.match(await hashKv(), /, 2000000000, 2000000000$/);
 });
 
 test("members that were restored to different entries get different cluster ids", async (t) => {
@@ -124,7 +124,7 @@ test("an empty directory is filled, what a killed restore left is removed, data 
 
 test("a flipped bit or a missing object is named, and leaves no directory", async (t) => {
   const { refused, run, paths } = await stage(t);
-  for (const path of paths.slice(3)) {
+  for (const path of paths.slice(4)) {
     const bytes = readFileSync(path);
     const middle = bytes.length >> 1;
     writeFileSync(path, bytes.with(middle, bytes[middle]! ^ 4));
@@ -183,6 +183,8 @@ test("entries that were never shipped are a gap, which is no damage", async (t) 
   original.takeLog();
   original.nowMs += 60_000;
   await recorder.snapshot();
+  original.put("a", "3");
+  await recorder.segment();
   const [{ restorable, gaps }] = JSON.parse((await run("list", "-w=json")).out).timelines;
   assert.deepEqual(restorable[0].to, { revision: 13, time: at(12) });
   assert.deepEqual([gaps.length, gaps[0].to], [1, { revision: 15, time: at(72) }]);

@@ -1,9 +1,15 @@
 import { formatBytes } from "../../../common/base/index.ts";
 import { EXIT, Exit, type View } from "../../../common/command-line/index.ts";
 import { formatTime, shownZone } from "../../../common/points/index.ts";
-import { type Catalog, gapText, type Timeline } from "../../../storage/archive/index.ts";
+import {
+  gapText,
+  type KeyNeed,
+  keyNeedsOf,
+  retentionText,
+  type Timeline,
+} from "../../../storage/archive/index.ts";
 import { defineSub } from "../define.ts";
-import { SOURCE_FLAGS, withSource } from "./source.ts";
+import { SOURCE_FLAGS, type Source, withSource } from "./source.ts";
 
 interface Edge {
   readonly revision: number;
@@ -23,8 +29,8 @@ export const list = defineSub({
   short: "Show which times and revisions can be restored",
   long: `
 Prints each timeline with the stretches that can be restored, and the gaps
-between them. This command reads the names of the objects; "backup verify"
-reads their content.`,
+between them, which keys they need, and the retention. This command reads the
+names of the objects, and needs no key; "backup verify" reads their content.`,
   example: `
 quordutl backup list backups`,
   flags: SOURCE_FLAGS,
@@ -32,7 +38,7 @@ quordutl backup list backups`,
     if (invocation.args.length !== 1)
       throw new Exit(EXIT.badArgs, "backup list needs one destination");
     invocation.context.requireFormat("simple", "json", "table");
-    await withSource(invocation, flags, ({ utl, catalog }) => utl.show(viewOf(catalog)));
+    await withSource(invocation, flags, (source) => source.utl.show(viewOf(source)));
   },
 });
 
@@ -51,7 +57,12 @@ function bytesOf({ snapshots, segments }: Timeline): number {
   return [...snapshots, ...segments].reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-function viewOf({ clusterId, timelines }: Catalog): View {
+/** None for a timeline that is not encrypted. */
+function keysOf(timeline: Timeline): KeyNeed[] {
+  return keyNeedsOf(timeline).filter(({ keyIds }) => keyIds.some((id) => id !== "plain"));
+}
+
+function viewOf({ archive, catalog: { clusterId, timelines, retention } }: Source): View {
   const zone = shownZone();
   const time = ({ timeMs }: Edge) => formatTime(timeMs, zone);
   const lineOf = ({ from, to, gap }: Stretch): string => {
@@ -65,19 +76,30 @@ function viewOf({ clusterId, timelines }: Catalog): View {
     }
     return `  revisions ${revisions}, ${times}`;
   };
+  const keyLineOf = ({ keyIds, from, to }: KeyNeed): string =>
+    `  ${keyIds.length > 1 ? "keys" : "key"} ${keyIds.join(" and ")} for${lineOf({ from, to }).slice(1)}`;
   const cluster = clusterId!.toString(16);
   return {
     simple: (page) => {
       page.line(`Cluster ${cluster}${zone.name === undefined ? "" : `; times in ${zone.name}`}`);
+      page.line(`Retention: ${retention ? retentionText(retention.keepMs) : "not recorded"}`);
+      const given = archive.keys.map(({ id }) => id);
+      if (given.length > 0) page.line(`Keys in the key file, in its order: ${given.join(", ")}`);
       for (const timeline of timelines) {
         const { id, snapshots, segments } = timeline;
         const objects = `snapshots: ${snapshots.length}, segments of the log: ${segments.length}`;
         page.line(`Timeline ${id} (${objects}, ${formatBytes(bytesOf(timeline))})`);
         for (const stretch of stretchesOf(timeline)) page.line(lineOf(stretch));
+        for (const need of keysOf(timeline)) page.line(keyLineOf(need));
         if (snapshots.length === 0) page.line("  nothing can be restored: its snapshot is missing");
       }
     },
-    json: () => ({ clusterId: cluster, timelines: timelines.map(jsonOf) }),
+    json: () => ({
+      clusterId: cluster,
+      // As `--retention` has it, 0 is for ever.
+      retentionSeconds: retention && (retention.keepMs === Infinity ? 0 : retention.keepMs / 1000),
+      timelines: timelines.map(jsonOf),
+    }),
     table: () => ({
       header: ["timeline", "from revision", "to revision", "from", "to", "restorable"],
       rows: timelines.flatMap((timeline) =>
@@ -102,6 +124,7 @@ function jsonOf(timeline: Timeline): object {
     restorable: stretches.filter(({ gap }) => !gap).map(range),
     gaps: stretches.filter(({ gap }) => gap).map(range),
     snapshots: timeline.snapshots.map(edge),
+    keys: keysOf(timeline).map((need) => ({ keyIds: need.keyIds, ...range(need) })),
     segments: timeline.segments.length,
     bytes: bytesOf(timeline),
   };

@@ -1,21 +1,25 @@
 /** The moment that `restore` and `get` go to. */
+import { rm } from "node:fs/promises";
+import { assert } from "../../../common/base/index.ts";
 import { EXIT, Exit, type FlagValues, stringFlag } from "../../../common/command-line/index.ts";
 import { describeTime, PointError, parsePoint, type Zone } from "../../../common/points/index.ts";
 import type { Entry } from "../../../wire/proto/index.ts";
 import {
-  planRestore,
+  AmbiguousTime,
+  ArchiveError,
+  cutsAt,
+  gapText,
+  hasLog,
   readEntries,
   type RestorePlan,
   type Target,
+  withFallback,
 } from "../../../storage/archive/index.ts";
-import {
-  checkNextHasTime,
-  entriesUntil,
-  type Replay,
-  ReplayError,
-} from "../../../server/replay/index.ts";
-import { openSnapshot, replaySegments, type Stop } from "./replaying.ts";
+import { checkNextHasTime, type Replay, ReplayError } from "../../../server/replay/index.ts";
+import { openSnapshot, replaySegments, replayToIndex } from "./replaying.ts";
 import type { Source } from "./source.ts";
+
+const REPLAYED_CANDIDATES_MAX = 4;
 
 export const MOMENT_FLAGS = {
   at: stringFlag("a revision, or a time such as 10:05, 15m ago or 2026-03-01 10:05", "latest"),
@@ -33,6 +37,8 @@ export interface Moment {
   readonly revision: number;
   /** Of the last stamped entry, or else of the snapshot. Undefined if the revision is newer. */
   readonly timeMs: number | undefined;
+  /** The last time that is known up to the moment. */
+  readonly knownMs: number;
   /** Revision, time and zone, for a sentence. */
   readonly text: string;
 }
@@ -49,52 +55,152 @@ export function wishOf({ at, timeline }: FlagValues<typeof MOMENT_FLAGS>): Wish 
 
 /**
  * Replays to the moment, in the file at `path` or in a temporary one, and closes it after `use`.
- * Warns where the moment is not quite the one that was asked for.
+ * Warns of objects that it has to do without, and where the backup ends before the moment.
  */
 export async function atMoment<T>(
   source: Source,
-  { target, timeline, path }: Wish & { readonly path?: string },
+  wish: Wish & { readonly path?: string },
   use: (replay: Replay, moment: Moment) => Promise<T>,
 ): Promise<T> {
-  const plan = planRestore(source.catalog, target, timeline);
-  const replay = await openSnapshot(source, plan.snapshot, path);
+  const { target } = wish;
+  const { plan, replay } = await reach(source, wish);
   try {
-    await replaySegments(source, replay, plan.segments, stopOf(target, plan));
     const { index, revision } = replay;
     if (target.kind === "revision" && revision !== target.revision) {
       throw new ReplayError(`the replay ends at revision ${revision}, not ${target.revision}`);
     }
-    if (target.kind === "time") {
-      // Names file an entry without a stamp under the time of its arrival, which may be much later.
-      const segments = plan.timeline.segments.filter((one) => one.lastIndex <= plan.span.lastIndex);
-      await checkNextHasTime(readEntries(source.archive, segments, index));
-    }
+    if (target.kind === "time") await checkWhatFollows(source, plan, index, target);
     const knownMs = replay.lastMs || plan.snapshot.timeMs;
     const timeMs = revision === replay.timedRevision ? knownMs : undefined;
     const known = describeTime(knownMs, target.zone);
-    const when = `${timeMs === undefined ? "from after" : "as of"} ${known}`;
-    const warning = warningOf(target, plan, replay);
-    if (warning !== undefined) source.utl.err(`Warning: ${warning}\n`);
-    const text = `revision ${revision}, ${when}`;
-    return await use(replay, { timeline: plan.timeline.id, index, revision, timeMs, text });
+    const text = `revision ${revision}, ${timeMs === undefined ? "from after" : "as of"} ${known}`;
+    const timeline = plan.timeline.id;
+    return await use(replay, { timeline, index, revision, timeMs, knownMs, text });
   } finally {
     await replay.close();
   }
 }
 
-function stopOf(target: Target, { segments }: RestorePlan): Stop {
-  if (target.kind === "revision") return { revision: target.revision };
-  if (target.kind === "latest" || (segments.at(-1)?.latestMs ?? 0) <= target.timeMs) return {};
-  return { cut: (entries: readonly Entry[]) => entriesUntil(entries, target.timeMs) };
+interface Reached {
+  readonly plan: RestorePlan;
+  readonly replay: Replay;
+  /** Each revision that the plan's entries have for the target. The replay is at the last one. */
+  readonly revisions: readonly number[];
 }
 
-function warningOf(target: Wish["target"], plan: RestorePlan, replay: Replay): string | undefined {
-  if (target.kind !== "time") return undefined;
-  const asked = describeTime(target.timeMs, target.zone);
-  if (replay.highestMs > target.timeMs) {
-    return `a clock went back over ${asked}: some of the changes before it carry a later time`;
+/** Throws if a time has several revisions. The caller closes the replay. */
+async function reach(source: Source, wish: Wish & { readonly path?: string }): Promise<Reached> {
+  const { archive, catalog, utl } = source;
+  const { target, path } = wish;
+  const skip = ({ message }: Error) => utl.err(`Warning: ${message}; trying other objects\n`);
+  const attempt = (plan: RestorePlan) => follow(source, plan, target, path);
+  try {
+    const reached = await withFallback(archive, catalog, wish, attempt, skip);
+    if (new Set(reached.revisions).size === 1) return reached;
+    await reached.replay.close();
+    throw ambiguity(target, reached.revisions);
+  } catch (error) {
+    if (!(error instanceof AmbiguousTime) || error.mayBeEarlier) throw error;
+    const revisions = await candidatesOf(source, error, target);
+    if (new Set(revisions).size > 1) throw ambiguity(target, revisions);
+    // Nothing was written while the clock was wrong.
+    return attempt(error.plans[0]!);
   }
-  if (!plan.isPastEnd) return undefined;
-  const known = describeTime(plan.span.lastMs, target.zone);
-  return `the backup knows no change between ${known} and ${asked}; if there was one, it is missing`;
+}
+
+/** Each takes a replay. If there are too many, or one fails, the names have to do for an answer. */
+async function candidatesOf(
+  source: Source,
+  doubt: AmbiguousTime,
+  target: Target,
+): Promise<number[]> {
+  if (doubt.plans.length > REPLAYED_CANDIDATES_MAX) throw doubt;
+  const candidates: number[] = [];
+  for (const plan of doubt.plans) {
+    const { replay, revisions } = await follow(source, plan, target).catch((error: unknown) => {
+      throw error instanceof ArchiveError ? doubt : error;
+    });
+    await replay.close();
+    candidates.push(...revisions);
+  }
+  return candidates;
+}
+
+function ambiguity(target: Wish["target"], revisions: readonly number[]): ArchiveError {
+  assert(target.kind === "time", "only a time has several revisions");
+  const what = `a clock went back over ${describeTime(target.timeMs, target.zone)}`;
+  const candidates = [...new Set(revisions)].map((revision) => `revision ${revision}`).join(" or ");
+  return new ArchiveError("ambiguous", `${what}: it may be ${candidates}, so name a revision`);
+}
+
+/** Carries out a plan. After a failure nothing is left at `path`. */
+async function follow(
+  source: Source,
+  plan: RestorePlan,
+  target: Target,
+  path?: string,
+): Promise<Reached> {
+  let replay: Replay | undefined;
+  try {
+    replay = await openSnapshot(source, plan.snapshot, path);
+    if (target.kind === "time") {
+      return { plan, replay, revisions: await replayToTime(source, replay, plan, target.timeMs) };
+    }
+    await replaySegments(source, replay, plan.segments, target.kind === "revision" ? target : {});
+    return { plan, replay, revisions: [replay.revision] };
+  } catch (error) {
+    await replay?.close();
+    if (path !== undefined) await rm(path, { force: true });
+    throw error;
+  }
+}
+
+/** Returns the revision at each place where the stamps pass the time. */
+async function replayToTime(
+  source: Source,
+  replay: Replay,
+  { segments, sureIndex, lastIndex }: RestorePlan,
+  timeMs: number,
+): Promise<number[]> {
+  await replayToIndex(source, replay, segments, sureIndex);
+  const entries: Entry[][] = [];
+  if (replay.index < lastIndex) {
+    for await (const batch of readEntries(source.archive, segments, replay.index)) {
+      entries.push(batch.filter(({ index }) => index <= lastIndex));
+    }
+  }
+  const [doubtful, revisions] = [entries.flat(), [] as number[]];
+  const first = replay.index;
+  for (const cut of cutsAt(doubtful, first, timeMs)) {
+    await replay.apply(doubtful.slice(replay.index - first, cut - first));
+    revisions.push(replay.revision);
+  }
+  return revisions;
+}
+
+/** Throws unless the backup shows that the change behind `index` is later than the time. */
+async function checkWhatFollows(
+  { archive, utl }: Source,
+  { timeline, span, snapshot, isPastEnd }: RestorePlan,
+  index: number,
+  { timeMs, zone }: { readonly timeMs: number; readonly zone?: Zone | undefined },
+): Promise<void> {
+  const gap = timeline.gaps.find(({ after }) => after === span);
+  if (isPastEnd && gap !== undefined && (await hasLog(archive, snapshot))) {
+    throw new ArchiveError(
+      "missing",
+      `cannot restore ${describeTime(timeMs, zone)}: ${gapText(gap)}`,
+    );
+  }
+  // Names file an entry without a stamp under the time of its arrival, which may be much later.
+  const segments = timeline.segments.filter(({ lastIndex }) => lastIndex <= span.lastIndex);
+  await checkNextHasTime(readEntries(archive, segments, index)).catch((error: unknown) => {
+    if (!(error instanceof ArchiveError)) throw error;
+    utl.err(`Warning: only a name tells that the next change is later, for ${error.message}\n`);
+  });
+  if (!isPastEnd) return;
+  const times = `${describeTime(span.lastMs, zone)} and ${describeTime(timeMs, zone)}`;
+  utl.err(
+    `Warning: the backup knows no change between ${times}; if there was one, it is missing\n`,
+  );
 }

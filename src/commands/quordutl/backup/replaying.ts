@@ -4,6 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Entry } from "../../../wire/proto/index.ts";
 import {
+  advancing,
+  ArchiveError,
   type Piece,
   readEntries,
   readSnapshot,
@@ -83,6 +85,21 @@ export async function replaySegments(
   }
 }
 
-function named(error: unknown, url: string, { name }: Piece): unknown {
-  return error instanceof ReplayError ? new ReplayError(`${url}/${name}: ${error.message}`) : error;
+/** Applies the entries up to `lastIndex`. `segments` may overlap, and go further. */
+export function replayToIndex(
+  source: Source,
+  replay: Replay,
+  segments: readonly Segment[],
+  lastIndex: number,
+): Promise<void> {
+  const needed = advancing(segments, replay.index);
+  const end = needed.findIndex((segment) => segment.lastIndex >= lastIndex);
+  const cut = (entries: readonly Entry[]) => entries.filter(({ index }) => index <= lastIndex);
+  const used = replay.index < lastIndex ? needed.slice(0, end + 1) : [];
+  return replaySegments(source, replay, used, { cut });
+}
+
+function named(error: unknown, url: string, piece: Piece): unknown {
+  if (!(error instanceof ReplayError)) return error;
+  return new ArchiveError("damaged", `${url}/${piece.name}: ${error.message}`, piece);
 }

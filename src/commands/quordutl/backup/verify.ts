@@ -1,19 +1,24 @@
 import { EXIT, Exit, stringFlag } from "../../../common/command-line/index.ts";
-import type { Entry } from "../../../wire/proto/index.ts";
 import {
-  advancing,
-  gapText,
-  type Segment,
+  ArchiveError,
+  absencesOf,
+  hasLog,
+  isListed,
+  readCatalog,
   type Snapshot,
   type Timeline,
 } from "../../../storage/archive/index.ts";
 import { differences, type Fingerprint } from "../../../server/replay/index.ts";
 import { defineSub } from "../define.ts";
-import { openSnapshot, replaySegments } from "./replaying.ts";
+import { openSnapshot, replayToIndex } from "./replaying.ts";
 import { reasonOf, SOURCE_FLAGS, type Source, withSource } from "./source.ts";
 
+/** If retention deletes the newest snapshot before it is read, all begins anew, so many times. */
+const PASSES_MAX = 5;
+
 interface Finding {
-  /** A gap is a stretch that was never stored: it is no damage. */
+  readonly timeline: string;
+  /** A gap is a stretch that was never stored, or that has expired: it is no damage. */
   readonly result: "ok" | "gap" | "failed";
   readonly text: string;
 }
@@ -34,19 +39,13 @@ quordutl backup verify backups`,
     if (args.length !== 1) throw new Exit(EXIT.badArgs, "backup verify needs one destination");
     utl.requireFormat("simple", "json");
     await withSource(invocation, flags, async (source) => {
-      const { timelines, url } = source.catalog;
-      const chosen = timelines.filter(({ id }) => id === (flags.timeline || id));
-      if (chosen.length === 0)
-        throw new Exit(EXIT.error, `${url} has no timeline ${flags.timeline}`);
       const failures: string[] = [];
-      for (const timeline of chosen) {
-        for await (const { result, text } of examine(source, timeline)) {
-          if (result === "failed") failures.push(text);
-          utl.show({
-            simple: (page) => page.line(`${result.padEnd(6)} timeline ${timeline.id}: ${text}`),
-            json: () => ({ timeline: timeline.id, result, text }),
-          });
-        }
+      for await (const { timeline, result, text } of examine(source, flags.timeline || undefined)) {
+        if (result === "failed") failures.push(text);
+        utl.show({
+          simple: (page) => page.line(`${result.padEnd(6)} timeline ${timeline}: ${text}`),
+          json: () => ({ timeline, result, text }),
+        });
       }
       if (failures.length === 0) return;
       const more = failures.length > 1 ? ` (and ${failures.length - 1} more)` : "";
@@ -55,45 +54,96 @@ quordutl backup verify backups`,
   },
 });
 
-/** Goes on after a failure, so that the user learns which snapshots are still good. */
-async function* examine(source: Source, timeline: Timeline): AsyncIterable<Finding> {
-  const { snapshots, segments, spans, gaps } = timeline;
-  if (snapshots.length === 0) {
-    yield { result: "failed", text: `the snapshot before ${segments[0]!.name} is missing` };
+/**
+ * Goes on after a failure, so that the user learns which snapshots are still good. An object that
+ * is deleted meanwhile is no failure in itself: a new list shows whether the backup still needs it.
+ */
+async function* examine(first: Source, only: string | undefined): AsyncIterable<Finding> {
+  let source = first;
+  for (let pass = 1; ; pass++) {
+    let [hasShrunk, isOvertaken] = [false, false];
+    for (const timeline of chosenOf(source, only)) {
+      const deleted = yield* examineContent(source, timeline);
+      hasShrunk ||= deleted.length > 0;
+      isOvertaken = deleted.includes(timeline.snapshots.at(-1)!);
+    }
+    if (hasShrunk) source = await listedAgain(source);
+    if (!isOvertaken) break;
+    if (pass === PASSES_MAX) {
+      throw new Exit(EXIT.error, "the objects of the backup are deleted before they can be read");
+    }
   }
+  const absences = await absencesIn(source, only);
+  // A list takes time, so what is stored or deleted meanwhile may look like a loss, but only once.
+  const isLost = ({ result }: Finding): boolean => result === "failed";
+  const again = absences.some(isLost) ? await absencesIn(await listedAgain(source), only) : [];
+  yield* absences.filter((one) => !isLost(one) || again.some(({ text }) => text === one.text));
+}
+
+async function listedAgain(source: Source): Promise<Source> {
+  const catalog = await readCatalog(source.archive, { only: source.catalog.clusterId });
+  return { ...source, catalog };
+}
+
+function chosenOf({ catalog: { timelines, url } }: Source, only: string | undefined): Timeline[] {
+  const chosen = timelines.filter(({ id }) => id === (only ?? id));
+  if (chosen.length > 0) return chosen;
+  throw new Exit(
+    EXIT.error,
+    `${url} has no ${only === undefined ? "backups" : `timeline ${only}`}`,
+  );
+}
+
+async function absencesIn(source: Source, only: string | undefined): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  // A snapshot that cannot be read has its own finding.
+  const promisesLog = (snapshot: Snapshot) =>
+    hasLog(source.archive, snapshot).catch((error: unknown) => {
+      if (!(error instanceof ArchiveError)) throw error;
+    });
+  for (const timeline of chosenOf(source, only)) {
+    for (const { text, isLoss, ifLogOf } of absencesOf(source.catalog, timeline, Date.now())) {
+      if (ifLogOf !== undefined && !(await promisesLog(ifLogOf))) continue;
+      findings.push({ timeline: timeline.id, result: isLoss ? "failed" : "gap", text });
+    }
+  }
+  return findings;
+}
+
+/** Returns the snapshots at or behind which an object was deleted since the list. */
+async function* examineContent(
+  source: Source,
+  timeline: Timeline,
+): AsyncGenerator<Finding, Snapshot[]> {
+  const { id, snapshots, spans } = timeline;
+  const deleted: Snapshot[] = [];
   let replayed: Fingerprint | undefined;
   for (const [at, snapshot] of snapshots.entries()) {
     const span = spans.findLast(({ first }) => first.index <= snapshot.index)!;
     const next = snapshots[at + 1];
     const isLast = next === undefined || next.index > span.lastIndex;
     const lastIndex = isLast ? span.lastIndex : next.index;
-    const expected = replayed;
+    const stretch = { timeline, snapshot, expected: replayed, lastIndex, isLast };
     replayed = undefined;
     try {
-      const end = yield* examineStretch(source, {
-        snapshot,
-        expected,
-        segments,
-        lastIndex,
-        isLast,
-      });
-      replayed = end;
+      replayed = yield* examineStretch(source, stretch);
     } catch (error) {
       source.archive.signal?.throwIfAborted();
-      yield { result: "failed", text: reasonOf(error) };
+      const piece = error instanceof ArchiveError && error.problem === "missing" && error.piece;
+      if (piece && !isListed((await listedAgain(source)).catalog, piece)) {
+        deleted.push(snapshot);
+        yield { timeline: id, result: "gap", text: `${piece.name} was deleted meanwhile` };
+      } else yield { timeline: id, result: "failed", text: reasonOf(error) };
     }
-    const gap = isLast && segments.length > 0 && gaps.find(({ after }) => after === span);
-    if (gap)
-      yield { result: gap.missingBefore || !gap.until ? "failed" : "gap", text: gapText(gap) };
   }
+  return deleted;
 }
 
 interface Stretch {
+  readonly timeline: Timeline;
   readonly snapshot: Snapshot;
   /** What the replay from the snapshot before has led to. */
   readonly expected: Fingerprint | undefined;
-  /** Those of the whole timeline. */
-  readonly segments: readonly Segment[];
   readonly lastIndex: number;
   /** Whether no snapshot follows with which the end could be compared. */
   readonly isLast: boolean;
@@ -101,19 +151,15 @@ interface Stretch {
 
 async function* examineStretch(
   source: Source,
-  { snapshot, expected, segments, lastIndex, isLast }: Stretch,
+  { timeline: { id: timeline, segments }, snapshot, expected, lastIndex, isLast }: Stretch,
 ): AsyncGenerator<Finding, Fingerprint | undefined> {
   const replay = await openSnapshot(source, snapshot);
   try {
-    yield compare(snapshot, expected, await replay.fingerprint());
+    yield { timeline, ...compare(snapshot, expected, await replay.fingerprint()) };
     if (lastIndex > snapshot.index) {
-      const before = segments.filter(({ firstIndex }) => firstIndex <= lastIndex);
-      const needed = advancing(before, snapshot.index);
-      const end = needed.findIndex((segment) => segment.lastIndex >= lastIndex);
-      const cut = (entries: readonly Entry[]) => entries.filter(({ index }) => index <= lastIndex);
-      await replaySegments(source, replay, end < 0 ? needed : needed.slice(0, end + 1), { cut });
+      await replayToIndex(source, replay, segments, lastIndex);
       const entries = `the entries ${snapshot.index + 1} to ${replay.index}`;
-      yield { result: "ok", text: `${entries} replay to revision ${replay.revision}` };
+      yield { timeline, result: "ok", text: `${entries} replay to revision ${replay.revision}` };
     }
     return isLast ? undefined : await replay.fingerprint();
   } finally {
@@ -125,7 +171,7 @@ function compare(
   snapshot: Snapshot,
   replayed: Fingerprint | undefined,
   stored: Fingerprint,
-): Finding {
+): Omit<Finding, "timeline"> {
   const what = `the snapshot of revision ${snapshot.revision}`;
   const hash = `HashKV ${stored["HashKV"]}`;
   if (replayed === undefined) return { result: "ok", text: `${what} loads (${hash})` };

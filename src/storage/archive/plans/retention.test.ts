@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type Catalog, readCatalog } from "./catalog.ts";
-import { ArchiveError } from "./errors.ts";
-import { parseName, type Piece, type Run, segmentName, snapshotName } from "./names.ts";
+import { type Catalog, readCatalog } from "../catalog.ts";
+import { ArchiveError } from "../errors.ts";
+import { parseName, type Piece, type Run, segmentName, snapshotName } from "../names.ts";
 import { planRestore } from "./restore-plan.ts";
-import { planRetention, prune } from "./retention.ts";
-import { RunWriter } from "./run-writer.ts";
-import { CLUSTER, entriesOf, inMemory, restored, ship, snap } from "./testkit.ts";
-import { timelineOf } from "./timeline.ts";
+import { planRetention } from "./retention.ts";
+import { RunWriter } from "../run-writer.ts";
+import { CLUSTER, entriesOf, inMemory, prune, restored, ship, snap } from "../testkit.ts";
+import { timelineOf } from "../timeline.ts";
 
 test("retention keeps the newest snapshot before the window, and all behind it", async () => {
   const archive = inMemory();
@@ -21,9 +21,9 @@ test("retention keeps the newest snapshot before the window, and all behind it",
   }
   // A year without backups makes nothing older.
   const policy = { keepMs: 13_000, nowMs: 365 * 86_400_000 };
-  assert.equal((await prune(archive, await readCatalog(archive), policy)).length, 3);
+  assert.equal((await prune(archive, policy)).length, 3);
   assert.match(await restored(archive, { kind: "time", timeMs: 27_000 }), /^state20 a21 .* a30$/);
-  assert.deepEqual(await prune(archive, await readCatalog(archive), policy), []);
+  assert.deepEqual(await prune(archive, policy), []);
 });
 
 test("one time from a clock that was years ahead does not stop retention", async () => {
@@ -35,7 +35,7 @@ test("one time from a clock that was years ahead does not stop retention", async
   await snap(writer, 10);
   await ship(writer, 11, 20);
   const policy = { keepMs: 5000, nowMs: 20_000 };
-  assert.equal((await prune(archive, await readCatalog(archive), policy)).length, 2);
+  assert.equal((await prune(archive, policy)).length, 2);
 });
 
 const STEP = fc.record({
@@ -94,6 +94,8 @@ function catalogOf(pieces: readonly Piece[]): Catalog {
   return {
     url: "",
     clusterId: CLUSTER,
+    records: [],
+    retention: undefined,
     timelines: timelines.toSorted((a, b) => a.lastMs - b.lastMs),
   };
 }

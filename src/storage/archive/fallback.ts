@@ -1,0 +1,80 @@
+/** A restore that meets a bad object looks for another way to the same moment. */
+import type { Archive } from "./archive.ts";
+import { type Catalog, isListed, readCatalog } from "./catalog.ts";
+import { hasKeyFor, keyFor } from "./envelope.ts";
+import { ArchiveError, UnreadableError } from "./errors.ts";
+import type { Piece } from "./names.ts";
+import { planRestore, type RestorePlan, type Target } from "./plans/restore-plan.ts";
+
+/** Each attempt begins anew with a snapshot. After so many, the last failure is the answer. */
+const ATTEMPTS_MAX = 32;
+const JUST_DELETED = "it was there when this command began, so retention may just have deleted it";
+
+export interface RestoreWish {
+  readonly target: Target;
+  readonly timeline: string | undefined;
+}
+
+/**
+ * Calls `attempt` with a plan. If that fails for one of its objects, `onSkip` gets the error, and
+ * `attempt` a plan without the object: an older snapshot, or a segment of another run. Fails as
+ * `planRestore` does, or with the error of an object around which there is no way.
+ */
+export async function withFallback<T>(
+  archive: Archive,
+  listed: Catalog,
+  { target, timeline }: RestoreWish,
+  attempt: (plan: RestorePlan) => Promise<T>,
+  onSkip: (error: Error) => void = () => {},
+): Promise<T> {
+  const failures = new Map<string, Error>();
+  const isUsable = (piece: Piece): boolean =>
+    hasKeyFor(archive, piece) && !failures.has(piece.name);
+  const listAgain = (): Promise<Catalog> => readCatalog(archive, { only: listed.clusterId });
+  let catalog = listed;
+  let plan: RestorePlan;
+  try {
+    plan = planRestore(catalog, target, timeline, isUsable);
+  } catch (error) {
+    // A list takes time, so it may lack an object that was stored just before one that it has.
+    if (!(error instanceof ArchiveError && error.problem === "missing")) throw error;
+    plan = planRestore((catalog = await listAgain()), target, timeline, isUsable);
+  }
+  for (const piece of [plan.snapshot, ...plan.segments]) keyFor(archive, piece);
+  for (;;) {
+    try {
+      return await attempt(plan);
+    } catch (error) {
+      if (!(error instanceof ArchiveError || error instanceof UnreadableError)) throw error;
+      if (error.piece === undefined || failures.size === ATTEMPTS_MAX) throw error;
+      failures.set(error.piece.name, error);
+      // Retention may have run meanwhile. The list also fails if the whole store is away.
+      if (error.problem !== "damaged") catalog = await listAgain();
+      const other = planAround(catalog, target, plan, isUsable);
+      if (other === undefined) {
+        const causes = [...failures.values()].map(({ message }) => message);
+        if (!isListed(catalog, error.piece)) causes.push(JUST_DELETED);
+        throw Object.assign(error, { message: causes.join("; ") });
+      }
+      plan = other;
+      onSkip(error);
+    }
+  }
+}
+
+/** Undefined unless usable objects lead at least as far as the former plan did. */
+function planAround(
+  catalog: Catalog,
+  target: Target,
+  former: RestorePlan,
+  isUsable: (piece: Piece) => boolean,
+): RestorePlan | undefined {
+  try {
+    const plan = planRestore(catalog, target, former.timeline.id, isUsable);
+    const isAsFar = target.kind === "revision" || plan.lastIndex >= former.lastIndex;
+    return isAsFar && [plan.snapshot, ...plan.segments].every(isUsable) ? plan : undefined;
+  } catch (error) {
+    if (error instanceof ArchiveError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,37 @@
+import type { Piece } from "../names.ts";
+import { routeTo } from "./route.ts";
+import { lastMsOf, type Timeline } from "../timeline.ts";
+
+interface Edge {
+  readonly revision: number;
+  readonly timeMs: number;
+}
+
+/** Moments of a timeline whose restore reads objects under the same keys. */
+export interface KeyNeed {
+  /** The ids of these keys, all of which are needed. `plain` stands for objects without one. */
+  readonly keyIds: readonly string[];
+  readonly from: Edge;
+  readonly to: Edge;
+}
+
+/** In order. Where two overlap, the keys of either will do. */
+export function keyNeedsOf({ snapshots, segments, spans }: Timeline): KeyNeed[] {
+  const needs: KeyNeed[] = [];
+  for (const [at, snapshot] of snapshots.entries()) {
+    const span = spans.findLast(({ first }) => first.index <= snapshot.index)!;
+    const lastIndex = Math.min(snapshots[at + 1]?.index ?? Infinity, span.lastIndex);
+    const log = routeTo(lastIndex, { snapshots: [snapshot], segments })!.segments;
+    const ids = new Set<string>();
+    let from = edgeOf(snapshot);
+    for (const piece of [snapshot, ...log]) {
+      const keyIds = [...ids.add(piece.run.keyId ?? "plain")];
+      if (needs.at(-1)?.keyIds.join() === keyIds.join()) from = needs.pop()!.from;
+      needs.push({ keyIds, from, to: edgeOf(piece) });
+      from = edgeOf(piece);
+    }
+  }
+  return needs;
+}
+
+const edgeOf = (piece: Piece): Edge => ({ revision: piece.revision, timeMs: lastMsOf(piece) });

@@ -1,0 +1,75 @@
+/** Where in a timeline a revision or a time lies, as far as the names of the objects tell. */
+import { type Entry, entryTimeMs, isRequest } from "../../../wire/proto/index.ts";
+import { advancing } from "../entries.ts";
+import type { Piece } from "../names.ts";
+import { lastIndexOf, lastMsOf, piecesOf, type Span, startOf, type Timeline } from "../timeline.ts";
+
+export interface Place {
+  readonly timeline: Timeline;
+  readonly span: Span;
+  /** For a time: the entries up to here are before it, and `cutsAt` decides about the others. */
+  readonly sureIndex: number;
+  /** No entry behind this one is needed. Invariant: sureIndex <= lastIndex. */
+  readonly lastIndex: number;
+}
+
+export function endOf(timeline: Timeline, span: Span): Place {
+  return { timeline, span, sureIndex: span.lastIndex, lastIndex: span.lastIndex };
+}
+
+/** None or one. */
+export function placesOfRevision(timeline: Timeline, revision: number): Place[] {
+  const span = timeline.spans.findLast(({ first }) => first.revision <= revision);
+  if (span === undefined || span.lastRevision < revision) return [];
+  const reached = piecesOf(timeline)
+    .filter((piece) => piece.revision >= revision)
+    .reduce((lowest, piece) => Math.min(lowest, lastIndexOf(piece)), span.lastIndex);
+  const lastIndex = Math.max(reached, span.first.index);
+  return [{ timeline, span, sureIndex: lastIndex, lastIndex }];
+}
+
+const firstMsOf = (piece: Piece): number =>
+  piece.kind === "snapshot" ? piece.timeMs : piece.earliestMs;
+
+/**
+ * Each place at which the times of the log pass `timeMs`, or at which a span ends before that.
+ * There are several if a clock went back. Snapshots within a span have no say: their times are from
+ * the writer's clock, and those of the entries from the leader's.
+ */
+export function placesOfTime(timeline: Timeline, timeMs: number): Place[] {
+  const places: Place[] = [];
+  for (const [at, span] of timeline.spans.entries()) {
+    if (span.first.timeMs > timeMs) continue;
+    const log = advancing(timeline.segments, span.first.index);
+    const steps = [span.first, ...log.filter(({ lastIndex }) => lastIndex <= span.lastIndex)];
+    for (const [i, step] of steps.entries()) {
+      const next = steps[i + 1] ?? timeline.spans[at + 1]?.first;
+      const isWithin = lastMsOf(step) > timeMs;
+      const isBeforeNext = next === undefined || firstMsOf(next) > timeMs;
+      if (firstMsOf(step) > timeMs || !(isWithin || isBeforeNext)) continue;
+      const lastIndex = lastIndexOf(step);
+      const ownIndex = isWithin ? Math.max(startOf(step), span.first.index) : lastIndex;
+      // Segments of two runs that overlap show one place twice.
+      const isSame = startOf(step) < (places.at(-1)?.lastIndex ?? 0);
+      const sureIndex = isSame ? places.pop()!.sureIndex : ownIndex;
+      places.push({ timeline, span, sureIndex, lastIndex });
+    }
+  }
+  return places;
+}
+
+/**
+ * The indexes behind which the stamps pass `timeMs`: one, unless a clock went back. `entries` are
+ * those from behind `afterIndex` up to a place's `lastIndex`.
+ */
+export function cutsAt(entries: readonly Entry[], afterIndex: number, timeMs: number): number[] {
+  const cuts = [afterIndex];
+  let isPast = false;
+  for (const entry of entries) {
+    const stampMs = isRequest(entry) ? entryTimeMs(entry.data) : 0;
+    if (stampMs === 0) continue;
+    if (stampMs <= timeMs) cuts[cuts.length - (isPast ? 0 : 1)] = entry.index;
+    isPast = stampMs > timeMs;
+  }
+  return cuts;
+}

@@ -1,0 +1,61 @@
+/** Which retention counts, when a process and its destination each have one. */
+import { formatDuration } from "../../../common/base/index.ts";
+import type { Catalog } from "../catalog.ts";
+import type { RetentionRecord } from "../records.ts";
+
+export const RETENTION_MS_DEFAULT = 72 * 3600 * 1000;
+
+/** What the command line of a process says. */
+export interface RetentionWish {
+  /** Undefined if it names no retention. Infinity: for ever. */
+  readonly keepMs: number | undefined;
+  readonly mayShorten: boolean;
+  readonly isOnce: boolean;
+}
+
+export interface Settled {
+  /** What the process deletes by. */
+  readonly keepMs: number;
+  /** What the destination must remember; undefined while its retention is unknown. */
+  readonly record: RetentionRecord | undefined;
+  /** For users: why the process does not delete as it was told. */
+  readonly warning: string | undefined;
+}
+
+export const retentionText = (keepMs: number): string =>
+  keepMs === Infinity ? "for ever" : `for ${formatDuration(keepMs)}`;
+
+/** Any process may lengthen the retention, but only one with `mayShorten` shortens it. */
+export function settleRetention(catalog: Catalog, wish: RetentionWish, nowMs: number): Settled {
+  const { retention: old } = catalog;
+  const keepMs = Math.ceil(wish.keepMs ?? old?.keepMs ?? RETENTION_MS_DEFAULT);
+  const anew = (serial: number): Settled => {
+    const record = { kind: "retention", serial, keepMs, sinceMs: nowMs } as const;
+    return { keepMs, record, warning: undefined };
+  };
+  if (old === undefined) {
+    const warning = wish.mayShorten ? undefined : doubtOf(catalog, wish, keepMs);
+    return warning === undefined ? anew(1) : { keepMs: Infinity, record: undefined, warning };
+  }
+  if (keepMs === old.keepMs) return { keepMs, record: old, warning: undefined };
+  if (keepMs > old.keepMs) return anew(old.serial);
+  if (wish.mayShorten && old.serial < Infinity) return anew(old.serial + 1);
+  const what = `the destination keeps its backups ${retentionText(old.keepMs)}`;
+  const how = `to keep them only ${retentionText(keepMs)}, add --shorten-retention once`;
+  return { keepMs: old.keepMs, record: old, warning: `${what}, and so does this process; ${how}` };
+}
+
+/** An earlier quord left no record, and its retention may have been longer than `keepMs`. */
+function doubtOf({ timelines }: Catalog, wish: RetentionWish, keepMs: number): string | undefined {
+  const times = timelines.flatMap(({ snapshots }) => snapshots.map(({ timeMs }) => timeMs));
+  const newestMs = times.reduce((most, timeMs) => Math.max(most, timeMs), 0);
+  const what = "nothing is deleted, because the destination has no record of its retention";
+  // Retention follows each snapshot, and leaves only one from before its window.
+  if (times.filter((timeMs) => timeMs < newestMs - 2 * keepMs).length > 1) {
+    const how = "name its retention with --retention, and add --shorten-retention once";
+    return `${what}, and has kept backups longer than ${formatDuration(keepMs)}; ${how}`;
+  }
+  // A service that names no retention has kept the default. A run by hand says nothing of that.
+  const isByHand = wish.isOnce && wish.keepMs === undefined && timelines.length > 0;
+  return isByHand ? `${what}; name it once with --retention` : undefined;
+}

@@ -1,0 +1,88 @@
+/**
+ * Retention names what to keep, and deletes the rest. Nothing that is kept needs anything of the
+ * rest, so the deletion may stop at any point, and two processes may do it at once.
+ *
+ * A snapshot replaces what is before it only if all clocks agree that it is old: the leader's and
+ * the writer's in the names, the caller's, and the store's own dates. Where these are all one
+ * clock, a jump looks like a pause between two objects, so the longest pause does not count.
+ */
+import type { Catalog } from "../catalog.ts";
+import type { Piece, Snapshot } from "../names.ts";
+import { beganEmpty, CLOCK_ERROR_MS_MAX } from "./succession.ts";
+import { isWhole, lastIndexOf, lastMsOf, piecesOf, startOf, type Timeline } from "../timeline.ts";
+
+export interface RetentionPolicy {
+  /** Every moment of this time before `nowMs` stays restorable. */
+  readonly keepMs: number;
+  readonly nowMs: number;
+  /** The id of the timeline that the caller writes. No other one replaces it, whatever its times. */
+  readonly timeline?: string | undefined;
+}
+
+/** A time further ahead is from a wrong clock. In the window, it would stop retention until then. */
+const AHEAD_MS_MAX = 24 * 3600 * 1000;
+
+/** Where the window begins, by the times in the names and by the dates of the store. */
+interface Cutoff {
+  readonly namedMs: number;
+  readonly storedMs: number;
+}
+
+/** The objects that no kept moment needs. */
+export function planRetention({ timelines }: Catalog, policy: RetentionPolicy): Piece[] {
+  const pieces = [...new Set(timelines.flatMap(piecesOf))];
+  // The window ends at the newest object, so backups of a dead cluster do not age away.
+  const endMs = Math.min(policy.nowMs, timelines.at(-1)?.lastMs ?? 0);
+  const storedEndMs = pieces.reduce((most, { storedMs = 0 }) => Math.max(most, storedMs), 0);
+  const cutoff = {
+    namedMs: windowStartMs(pieces, endMs, policy.keepMs),
+    storedMs: storedEndMs - policy.keepMs,
+  };
+  const alive = timelines.filter(
+    (one) => one.id === policy.timeline || !isReplaced(one, timelines, cutoff),
+  );
+  const kept = new Set(alive.flatMap((timeline) => keptOf(timeline, cutoff, policy.nowMs)));
+  return pieces.filter((piece) => !kept.has(piece));
+}
+
+/** `keepMs` before `endMs`, and earlier by the longest pause between the objects of that time. */
+function windowStartMs(pieces: readonly Piece[], endMs: number, keepMs: number): number {
+  const times = Float64Array.from(pieces, lastMsOf).toSorted();
+  let [laterMs, pauseMs] = [endMs, 0];
+  for (let at = times.length - 1; at >= 0 && laterMs > endMs - keepMs - pauseMs; at--) {
+    const stepMs = laterMs - times[at]!;
+    if (stepMs > CLOCK_ERROR_MS_MAX) pauseMs = Math.max(pauseMs, stepMs);
+    laterMs = Math.min(laterMs, times[at]!);
+  }
+  return endMs - keepMs - pauseMs;
+}
+
+function isOld(piece: Piece, cutoff: Cutoff): boolean {
+  return lastMsOf(piece) <= cutoff.namedMs && (piece.storedMs ?? -Infinity) <= cutoff.storedMs;
+}
+
+/** A timeline goes as a whole once a later one has had its data since before the window. */
+function isReplaced(timeline: Timeline, all: readonly Timeline[], cutoff: Cutoff): boolean {
+  const isLater = (one: Snapshot): boolean => one.timeMs > timeline.lastMs && isOld(one, cutoff);
+  return (
+    piecesOf(timeline).every((piece) => isOld(piece, cutoff)) &&
+    all.some((heir) => heir.snapshots.some(isLater) && isWhole(heir) && !beganEmpty(heir, timeline))
+  );
+}
+
+/** The newest snapshot before the window, and all behind it. */
+function keptOf(timeline: Timeline, cutoff: Cutoff, nowMs: number): Piece[] {
+  const pieces = piecesOf(timeline);
+  // Clocks jump and differ, so the window begins at the lowest index that has a time within it.
+  const windowStart = pieces
+    .filter((piece) => lastMsOf(piece) > cutoff.namedMs && lastMsOf(piece) < nowMs + AHEAD_MS_MAX)
+    .reduce((lowest, piece) => Math.min(lowest, startOf(piece)), Infinity);
+  const base = timeline.snapshots.findLast((one) => isOld(one, cutoff) && one.index <= windowStart);
+  if (base === undefined) return pieces;
+  // The segment that ends at the snapshot stays: the next run continues at its entry.
+  return pieces.filter((piece) =>
+    piece.kind === "snapshot" && piece.index === base.index
+      ? piece.timeMs >= base.timeMs
+      : lastIndexOf(piece) >= base.index,
+  );
+}

@@ -1,0 +1,67 @@
+/** Whether a timeline has taken over from another one, as after a gap or a restore. */
+import { isWhole, lastIndexOf, lastMsOf, piecesOf, type Timeline } from "../timeline.ts";
+
+/** Clocks that work differ by less. */
+export const CLOCK_ERROR_MS_MAX = 60_000;
+
+/**
+ * A new cluster adds its member, elects it, publishes its name and sets its version, all at
+ * revision 1. Each further revision takes an entry. A restored cluster needs none for its own.
+ */
+const FOUNDING_ENTRIES = 3;
+
+/** Whether `later` may be a cluster that has lost the data of `earlier`, and began with nothing. */
+export function beganEmpty(later: Timeline, earlier: Timeline): boolean {
+  const [first] = later.snapshots;
+  if (first === undefined || earlier.lastRevision <= 1) return false;
+  const isFromNothing = first.revision <= Math.max(1, first.index - FOUNDING_ENTRIES);
+  return isFromNothing && beginsBehind(later, earlier);
+}
+
+/** Whether `other` had got further than the first snapshot of `timeline` before that was taken. */
+function beginsBehind({ snapshots: [first] }: Timeline, other: Timeline): boolean {
+  if (first === undefined) return false;
+  if (other.lastRevision <= first.revision && other.lastIndex <= first.index) return false;
+  return piecesOf(other).some(
+    (piece) =>
+      lastMsOf(piece) < first.timeMs &&
+      (piece.revision > first.revision || lastIndexOf(piece) > first.index),
+  );
+}
+
+export interface Rival {
+  readonly timeline: Timeline;
+  /** Why it may have the latest state although it is not the newest, as a sentence for users. */
+  readonly why: string;
+}
+
+/** The timelines before the newest one that a user may mean by "latest". */
+export function rivalsOfNewest(timelines: readonly Timeline[], nowMs: number): Rival[] {
+  const newest = timelines.at(-1)!;
+  const { timeMs } = newest.snapshots.at(-1)!;
+  // A time in the future does not show that the other timelines are older.
+  const sinceMs = timeMs > nowMs + CLOCK_ERROR_MS_MAX ? 0 : timeMs;
+  const newestStoredMs = storedMsOf(newest);
+  return timelines.slice(0, -1).flatMap((timeline, at) => {
+    const { id, lastRevision } = timeline;
+    if (timeline.spans.length === 0) return [];
+    const isLost = (later: Timeline): boolean =>
+      later.snapshots.length === 0 || beganEmpty(later, timeline);
+    if (timelines.every((later, i) => i <= at || isLost(later))) {
+      const what = `the cluster began empty after the timeline ${id}`;
+      return [{ timeline, why: `${what}, which has data up to revision ${lastRevision}` }];
+    }
+    if (timeline.lastMs > sinceMs && isWhole(timeline)) {
+      return [{ timeline, why: `the timeline ${id} was written at the same time as the newest` }];
+    }
+    // The dates alone prove nothing, because a copy of the destination gets new ones.
+    if (storedMsOf(timeline) > newestStoredMs && beginsBehind(newest, timeline)) {
+      return [{ timeline, why: `the timeline ${id} was stored last, perhaps by a wrong clock` }];
+    }
+    return [];
+  });
+}
+
+function storedMsOf({ snapshots, segments }: Timeline): number {
+  return Math.max(snapshots.at(-1)?.storedMs ?? 0, segments.at(-1)?.storedMs ?? 0);
+}

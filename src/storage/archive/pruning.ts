@@ -1,0 +1,91 @@
+import { StoreError } from "../object-store/index.ts";
+import type { Archive } from "./archive.ts";
+import type { Catalog } from "./catalog.ts";
+import { type Piece, PREFIX } from "./names.ts";
+import { recordName, type RetentionRecord, rulingRetention, writeRecord } from "./records.ts";
+import { planRetention } from "./plans/retention.ts";
+import { type RetentionWish, type Settled, settleRetention } from "./plans/retention-record.ts";
+
+/** One instant on the machine's clock, and on one that does not jump (`performance.now()`). */
+export interface Now {
+  readonly wallMs: number;
+  readonly steadyMs: number;
+}
+
+export interface Pruned extends Settled {
+  /** With a refusal, some of them are still there. */
+  readonly deleted: readonly Piece[];
+  /** The first deletion that the store refused, as Object Lock does. The others were made. */
+  readonly refusal: StoreError | undefined;
+}
+
+/** No upload takes this long, so one that is older belongs to a process that was killed. */
+const UPLOAD_MS_MAX = 24 * 3600 * 1000;
+
+/** The retention of one process. Its calls fail with a `StoreError`, and may be repeated. */
+export class Retention {
+  #wish: RetentionWish;
+  /** The last record that counted. A destination that loses it gets it again. */
+  #record: RetentionRecord | undefined;
+  /** Two readings of the clocks. `older` is the first of all, or at least one retention old. */
+  #readings: { readonly older: Now; readonly newer: Now } | undefined;
+
+  constructor(wish: RetentionWish) {
+    this.#wish = wish;
+  }
+
+  /** Makes sure that the destination has the record. Call it before the first upload, too. */
+  async remember(archive: Archive, catalog: Catalog, now: Now): Promise<Settled> {
+    this.#readings ??= { older: now, newer: now };
+    const known = this.#record && [{ ...this.#record, sinceMs: now.wallMs }];
+    const retention = rulingRetention([...catalog.records, ...(known ?? [])]);
+    const settled = settleRetention({ ...catalog, retention }, this.#wish, now.wallMs);
+    const { record } = settled;
+    const isStored = record?.serial === catalog.retention?.serial;
+    if (record && !(isStored && record.keepMs === catalog.retention?.keepMs)) {
+      await writeRecord(archive, record);
+    }
+    this.#record = record;
+    // A flag that stays in a service's command line must not undo what others lengthen later.
+    this.#wish = { ...this.#wish, mayShorten: false };
+    return settled;
+  }
+
+  /** Deletes what has expired, and what killed uploads left. `timeline` is the caller's own. */
+  async prune(archive: Archive, catalog: Catalog, now: Now, timeline?: string): Promise<Pruned> {
+    const { store, signal } = archive;
+    const settled = await this.remember(archive, catalog, now);
+    const { keepMs } = settled;
+    if (keepMs === Infinity) return { ...settled, deleted: [], refusal: undefined };
+    const nowMs = this.#measuredMs(now, keepMs);
+    const deleted = planRetention(catalog, { keepMs, nowMs, timeline });
+    let refusal: StoreError | undefined;
+    const note = (error: unknown): void => {
+      if (!(error instanceof StoreError && error.problem === "refused")) throw error;
+      refusal ??= error;
+    };
+    // Snapshots go first. Without them the old segments are no span, so no gap opens among them.
+    for (const kind of ["snapshot", "segment"]) {
+      const names = deleted.filter((piece) => piece.kind === kind).map(({ name }) => name);
+      await store.delete(names, signal).catch(note);
+    }
+    await store.delete(outdatedRecords(catalog), signal).catch(note);
+    await store.sweep(PREFIX, nowMs - UPLOAD_MS_MAX, signal).catch(note);
+    return { ...settled, deleted, refusal };
+  }
+
+  /** The time, less what the clock has jumped ahead during the last `keepMs` or a little more. */
+  #measuredMs(now: Now, keepMs: number): number {
+    const { newer } = this.#readings!;
+    if (now.steadyMs - newer.steadyMs >= keepMs) this.#readings = { older: newer, newer: now };
+    const { older } = this.#readings!;
+    return Math.min(now.wallMs, older.wallMs + now.steadyMs - older.steadyMs);
+  }
+}
+
+/** Only the highest revision of a restore matters. Records of retention are few, and stay. */
+function outdatedRecords({ records }: Catalog): string[] {
+  const restores = records.filter((record) => record.kind === "restore");
+  const highest = restores.reduce((most, { revision }) => Math.max(most, revision), 0);
+  return restores.filter(({ revision }) => revision < highest).map(recordName);
+}

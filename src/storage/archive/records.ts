@@ -1,0 +1,77 @@
+/**
+ * What a destination remembers beside its backups. A record says all in its name, so nobody needs a
+ * key for it, and it is never overwritten, which a bucket with Object Lock would refuse.
+ *
+ *   quord-v1/retention-v1-SERIAL-{KEEP,forever}-SINCE
+ *   quord-v1/restore-v1-REVISION-FOUNDING-MEMBER
+ *
+ * Records have no folder of their own: one that root made would be closed to the backup's user.
+ */
+import { textToBytes } from "../../common/base/index.ts";
+import type { Archive } from "./archive.ts";
+
+export interface RetentionRecord {
+  readonly kind: "retention";
+  /** Rises when the retention is shortened. Of the highest serial, the longest record counts. */
+  readonly serial: number;
+  /** Infinity: for ever. */
+  readonly keepMs: number;
+  /** When the record was written, in milliseconds since 1970. */
+  readonly sinceMs: number;
+}
+
+/** A member was restored from this destination. */
+export interface RestoreRecord {
+  readonly kind: "restore";
+  /** The revision at which the member begins. */
+  readonly revision: number;
+  /** Equal for the members of one new cluster that got the same state. */
+  readonly founding: bigint;
+  readonly member: bigint;
+}
+
+export type ArchiveRecord = RetentionRecord | RestoreRecord;
+
+export function recordName(record: ArchiveRecord): string {
+  if (record.kind === "restore") {
+    const { revision, founding, member } = record;
+    return `quord-v1/restore-v1-${revision}-${founding.toString(16)}-${member.toString(16)}`;
+  }
+  const { serial, keepMs, sinceMs } = record;
+  return `quord-v1/retention-v1-${serial}-${keepMs === Infinity ? "forever" : keepMs}-${sinceMs}`;
+}
+
+const RETENTION = /^quord-v1\/retention-v1-(\d{1,15})-(\d{1,15}|forever)-(\d{1,15})$/;
+const LATER_RETENTION = /^quord-v1\/retention-v(?!1-)\d+-/;
+const RESTORE = /^quord-v1\/restore-v1-(\d{1,15})-([\da-f]{1,16})-([\da-f]{1,16})$/;
+
+/** Undefined for any other name. A retention of a later version is taken to keep everything. */
+export function parseRecord(name: string): ArchiveRecord | undefined {
+  if (LATER_RETENTION.test(name)) {
+    return { kind: "retention", serial: Infinity, keepMs: Infinity, sinceMs: 0 };
+  }
+  const [, serial, keep, since] = RETENTION.exec(name) ?? [];
+  if (serial !== undefined) {
+    const keepMs = keep === "forever" ? Infinity : Number(keep);
+    return { kind: "retention", serial: Number(serial), keepMs, sinceMs: Number(since) };
+  }
+  const [, revision, founding, member] = RESTORE.exec(name) ?? [];
+  if (revision === undefined) return undefined;
+  const ids = { founding: BigInt(`0x${founding}`), member: BigInt(`0x${member}`) };
+  return { kind: "restore", revision: Number(revision), ...ids };
+}
+
+/** The record that counts; of equal ones the oldest. */
+export function rulingRetention(records: readonly ArchiveRecord[]): RetentionRecord | undefined {
+  return records
+    .filter((record) => record.kind === "retention")
+    .toSorted((a, b) => b.serial - a.serial || b.keepMs - a.keepMs || a.sinceMs - b.sinceMs)[0];
+}
+
+/** Fails with a `StoreError`. */
+export function writeRecord({ store, signal }: Archive, record: ArchiveRecord): Promise<void> {
+  async function* content(): AsyncIterable<Uint8Array> {
+    yield textToBytes(`quord backup: a record of a ${record.kind}; its name is its content\n`);
+  }
+  return store.put(recordName(record), content(), signal);
+}
