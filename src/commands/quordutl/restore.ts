@@ -74,17 +74,24 @@ export interface RestoreOptions extends Targets {
   readonly revisionBump: number;
 }
 
-/** Throws `Exit` if the directories to make are there already, with other files than `ignored`. */
+/**
+ * Throws `Exit` if the directories to make are there already. As in etcdutl, only the data directory
+ * may be, if it is empty. With `ignored` both may be, if they have no other files than these.
+ */
 export async function checkTargets(
   { dataDir, walDir }: Targets,
-  { ignored }: { readonly ignored?: string } = {},
+  { ignored }: { readonly ignored?: readonly string[] } = {},
 ): Promise<void> {
-  if (await exists(dataDir)) {
-    const files = await readdir(dataDir).catch(() => undefined);
-    const isEmpty = files?.every((name) => name === ignored);
-    if (!isEmpty) refuse(`data-dir "${dataDir}" not empty or could not be read`);
+  const isEmpty = async (path: string): Promise<boolean> => {
+    const files = await readdir(path).catch(() => undefined);
+    return files?.every((name) => ignored?.includes(name)) ?? false;
+  };
+  if ((await exists(dataDir)) && !(await isEmpty(dataDir))) {
+    refuse(`data-dir "${dataDir}" not empty or could not be read`);
   }
-  if (await exists(walDir)) refuse(`wal-dir "${walDir}" exists`);
+  if ((await exists(walDir)) && !(ignored && (await isEmpty(walDir)))) {
+    refuse(`wal-dir "${walDir}" exists`);
+  }
 }
 
 /**

@@ -8,7 +8,7 @@ import {
   type Slices,
 } from "../../common/base/index.ts";
 import { Writer } from "../../wire/proto/index.ts";
-import type { Bucket } from "../../storage/bolt/index.ts";
+import type { Bucket, Db } from "../../storage/bolt/index.ts";
 import { OWN_BUCKET_PREFIX, type Store } from "../../storage/mvcc/index.ts";
 import {
   isTime,
@@ -33,6 +33,12 @@ export const SKIP_COST = 50;
 
 /** If compaction leaves so few revisions of a row, each gets a row of its own, which is smaller. */
 const SURVIVORS_MAX = 16;
+
+/** Gives an origin to a revision that a tool makes, above all others. Throws PageMiss. */
+export function storeOrigin(db: Db, revision: number, origin: Origin): void {
+  if (!isTime(origin.timeMs)) return;
+  db.bucket(TIMES_BUCKET).put(rowKey(revision), new RowWriter(revision, origin).value);
+}
 
 /** The origins of the store's revisions, in rows. Memory has only the bounds of each row. */
 export class Times {

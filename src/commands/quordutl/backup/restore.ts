@@ -2,8 +2,10 @@ import { dirname, join, relative } from "node:path";
 import { boolFlag, EXIT, Exit, uintFlag, type View } from "../../../common/command-line/index.ts";
 import { makeDirectories } from "../../../common/files/index.ts";
 import { api } from "../../../wire/proto/index.ts";
+import { StoreError, writeRecord } from "../../../storage/archive/index.ts";
 import { nodeFileIo, withPages } from "../../../storage/disk/index.ts";
 import { clusterId } from "../../../state/member-ids/index.ts";
+import { storeOrigin } from "../../../state/times/index.ts";
 import type { Replay } from "../../../server/replay/index.ts";
 import {
   type Founding,
@@ -15,8 +17,9 @@ import { changeDatabase, databasePath, syncPath } from "../database.ts";
 import { defineSub } from "../define.ts";
 import { checkTargets, foundingOf, MEMBER_FLAGS, type Targets, targetsOf } from "../restore.ts";
 import { atMoment, MOMENT_FLAGS, type Moment, type Wish, wishOf } from "./moment.ts";
+import { type NewRevision, newRevisionOf } from "./new-revision.ts";
 import { isGiven, SOURCE_FLAGS, type Source, withSource } from "./source.ts";
-import { Staging, UNFINISHED } from "./staging.ts";
+import { NO_CONTENT, Staging } from "./staging.ts";
 
 const BUMP_DEFAULT = 1_000_000_000;
 /** Revisions are exact numbers up to 2^53, and the new cluster needs some of them. */
@@ -27,12 +30,18 @@ const SILENT = { log: () => {}, warn: () => {} };
 interface Order extends Wish, Targets {
   readonly founding: Founding;
   readonly bump: number;
+  /** Whether the user has left the distance to the command. */
+  readonly isBumpFree: boolean;
+  /** From `--new-revision`; 0 without it. */
+  readonly fixedRevision: number;
 }
 
 interface Restored extends Moment {
   readonly counts: Replay["counts"];
   readonly alarms: readonly api.AlarmMember[];
   readonly newRevision: number;
+  /** An earlier restore has made this member, at a lower revision. */
+  readonly isAgain: boolean;
   readonly clusterId: bigint;
 }
 
@@ -46,7 +55,8 @@ knows, and all before it is compacted, so that clients notice the restore.
 
 For a cluster of several members, run the command for each of them, with the
 same --at and --initial-cluster. Members that got different states get different
-cluster ids, and refuse each other.`,
+cluster ids, and refuse each other. So do members with different revisions: who
+restores one member a second time must restore the others again, too.`,
   example: `
 quordutl backup restore backups --data-dir latest
 quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
@@ -58,6 +68,7 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
       "begin at least this far above the highest known revision; 0 keeps revision and history",
       BUMP_DEFAULT,
     ),
+    "new-revision": uintFlag("begin at exactly this revision, as the other members do", 0),
     "mark-compacted": boolFlag("let watches of older revisions end; a bump always does"),
   },
   run: async (invocation, flags) => {
@@ -65,15 +76,20 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
     if (args.length !== 1) badArgs("backup restore needs one destination");
     const bump = flags["bump-revision"];
     if (bump > BUMP_MAX) badArgs(`--bump-revision is at most ${BUMP_MAX}`);
+    const fixedRevision = flags["new-revision"];
+    if (fixedRevision > BUMP_MAX) badArgs(`--new-revision is at most ${BUMP_MAX}`);
+    if (fixedRevision > 0 && bump === 0) badArgs("--bump-revision=0 allows no --new-revision");
     if (isGiven(argv, "mark-compacted") && flags["mark-compacted"] !== bump > 0) {
       badArgs("the history is compacted by a bump, and only then; --bump-revision=0 keeps it");
     }
     utl.requireFormat("simple", "json");
-    const order = { ...wishOf(flags), ...targetsOf(flags), bump };
+    const isBumpFree = !isGiven(argv, "bump-revision");
+    const order = { ...wishOf(flags), ...targetsOf(flags), bump, isBumpFree, fixedRevision };
     const founding = await foundingOf(utl, flags);
-    await checkTargets(order, { ignored: UNFINISHED });
+    await checkTargets(order, { ignored: NO_CONTENT });
     await withSource(invocation, flags, async (source) => {
       const restored = await restoreWhole(source, { ...order, founding });
+      if (bump > 0) await record(source, restored, founding);
       for (const { memberID, alarm } of restored.alarms) {
         const name = alarm === api.ALARM_TYPE.CORRUPT ? "CORRUPT" : "NOSPACE";
         utl.err(`Warning: member ${memberID.toString(16)} had the alarm ${name}; it is cleared\n`);
@@ -85,6 +101,25 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
 
 function badArgs(message: string): never {
   throw new Exit(EXIT.badArgs, message);
+}
+
+/** Tells later restores of this one. A destination may well be read only. */
+async function record({ archive, utl }: Source, restored: Restored, own: Founding): Promise<void> {
+  const { newRevision: revision, isAgain } = restored;
+  const warn = (text: string): void => {
+    if (own.members.length > 1) utl.err(`Warning: ${text}\n`);
+  };
+  if (isAgain) {
+    const others = `restore the other members again, too, so that all begin at revision ${revision}`;
+    warn(`this member was restored before, at a lower revision; ${others}`);
+  }
+  const ids = { founding: foundingIdOf(own, restored), member: own.self.id };
+  await writeRecord(archive, { kind: "restore", revision, ...ids }).catch((error: unknown) => {
+    // The directory is complete, so a signal only ends the wait for the store.
+    if (!(error instanceof StoreError || archive.signal?.aborted)) throw error;
+    const next = `give a second restore of this cluster a --new-revision far above ${revision}`;
+    warn(`the destination has no record of this restore (${(error as Error).message}); ${next}`);
+  });
 }
 
 /** Makes the directories under other names, and renames them when they are complete. */
@@ -115,26 +150,37 @@ async function restoreInto(source: Source, order: Order): Promise<Restored> {
     counts: replay.counts,
     alarms: await replay.finish(),
   }));
-  const known = source.catalog.timelines.map(({ lastRevision }) => lastRevision);
-  const newRevision =
-    bumped(Math.max(replayed.revision, ...known), order.bump) ?? replayed.revision;
+  const { revision: newRevision, isAgain } = revisionOf(source, order, replayed);
   const founding = boundToState(order.founding, [replayed.index, replayed.revision, newRevision]);
   await changeDatabase(source.utl, path, async (opened) => {
     const latest = await withPages(opened.file, () => latestRevision(opened.db.bucket("key")));
-    await rewriteDatabase(SILENT, opened, founding, order.bump > 0 ? newRevision - latest : 0);
+    // The new revision has the state of the moment, and all members must give it the same time.
+    const origin = { timeMs: replayed.knownMs, author: "", cause: api.CAUSE.ROLLBACK };
+    const bump = order.bump > 0 ? newRevision - latest : 0;
+    if (bump > 0) await withPages(opened.file, () => storeOrigin(opened.db, newRevision, origin));
+    await rewriteDatabase(SILENT, opened, founding, bump);
   });
   makeDirectories(dirname(order.walDir), 0o700);
   await writeLog({ directory: order.walDir, io: nodeFileIo }, snapDir, founding);
   for (const made of [path, snapDir, dirname(snapDir)]) await syncPath(made);
-  return { ...replayed, newRevision, clusterId: founding.clusterId };
+  return { ...replayed, newRevision, isAgain, clusterId: founding.clusterId };
 }
 
-/**
- * A multiple of `bump`. The backup may still grow while the members are restored one after the
- * other, and rounding gives them the same revision all the same.
- */
-function bumped(highest: number, bump: number): number | undefined {
-  return bump === 0 ? undefined : (Math.ceil(highest / bump) + 1) * bump;
+function revisionOf({ catalog }: Source, order: Order, moment: Moment): NewRevision {
+  const { bump, fixedRevision, founding } = order;
+  const { revision } = moment;
+  if (fixedRevision > 0 && fixedRevision <= revision) {
+    badArgs(`--new-revision must be above the restored revision, ${revision}`);
+  }
+  if (bump === 0 || fixedRevision > 0)
+    return { revision: fixedRevision || revision, isAgain: false };
+  const nowMs = order.isBumpFree && founding.members.length === 1 ? Date.now() : undefined;
+  const ids = { founding: foundingIdOf(founding, moment), member: founding.self.id };
+  return newRevisionOf(catalog, { bump, revision, nowMs, ...ids });
+}
+
+function foundingIdOf(founding: Founding, { index, revision }: Moment): bigint {
+  return clusterId([founding.clusterId, BigInt(index), BigInt(revision)]);
 }
 
 /**

@@ -6,7 +6,9 @@ import { lockFile } from "../../../storage/disk/index.ts";
 import { syncPath } from "../database.ts";
 
 /** The name of the place of work inside a directory that exists, and its ending beside a new one. */
-export const UNFINISHED = ".restoring";
+const UNFINISHED = ".restoring";
+/** A directory with only these is empty. The root of a new ext4 volume has the second. */
+export const NO_CONTENT = [UNFINISHED, "lost+found"];
 
 /**
  * A directory that is filled under another name, so that no server finds half of it, not even after
@@ -44,15 +46,15 @@ export class Staging {
     }
   }
 
-  /** Gives the content, which must be synced, its name. A new target may be a part of it. */
+  /** Gives the content, which must be synced, its name. `part` is the folder that has it. */
   async publish(part = this.path): Promise<void> {
     await syncPath(part);
     if (!this.#isInside) await rename(part, this.#target);
     else {
       // A server takes `member` for the sign of a data directory, so that comes last.
-      const names = await readdir(this.path);
+      const names = await readdir(part);
       names.sort((a, b) => Number(a === "member") - Number(b === "member"));
-      for (const name of names) await rename(join(this.path, name), join(this.#target, name));
+      for (const name of names) await rename(join(part, name), join(this.#target, name));
     }
     await syncPath(dirname(this.path));
   }
