@@ -117,16 +117,54 @@ const CHECKS: Record<string, () => Promise<void>> = {
     assert.equal(await restored(neighbour), "state1");
   },
 
-  async "a snapshot in parts survives 503s, lost answers and broken downloads"() {
+  async "a snapshot in parts survives 503s, web pages, lost answers and broken downloads"() {
     const faults: Record<string, (Fault | undefined)[]> = {
-      POST: ["503", undefined, "503"],
-      PUT: ["503", "503", undefined, "lost", undefined, "503"],
-      GET: ["503", "cut", "cut", "lost", "cut"],
+      POST: ["503", undefined, "page", "lost"],
+      PUT: ["503", "page", undefined, "lost", undefined, "503"],
+      GET: ["page", undefined, "503", "page", "cut", "cut", "lost", "cut"],
     };
     relay.fault = (request) => faults[request.split(" ")[0]!]?.shift();
     await thereAndBack(open("parts", { "encryption-key-file": KEY_FILE }), 20);
     assert.deepEqual(Object.values(faults).flat(), []);
     assert.equal(count(/partNumber/), 3 + 4);
+  },
+
+  async "the server's ETags prove uploads at no further request, also with its encryption"() {
+    for (const kind of ["", "AES256"]) {
+      const archive = open(`proof${kind}`, { "s3-sse": kind });
+      const writer = new RunWriter(archive, CLUSTER);
+      relay.requests.length = 0;
+      const pieces = [await snap(writer, 1, noise(9)), await ship(writer, 2, 2)];
+      const methods = relay.requests.map((one) => one.split(" ")[0]);
+      assert.equal(methods.join(" "), "POST PUT PUT POST GET PUT");
+      for (const { name, bytes } of pieces) {
+        assert.equal(await archive.store.sizeOf(name), bytes);
+        const { headers } = await server.fetch(`backups/proof${kind}/${name}`, { method: "HEAD" });
+        assert.equal(headers.get("x-amz-server-side-encryption") ?? "", kind);
+      }
+      assert.equal(await archive.store.sizeOf(pieces[0]!.name.slice(0, -1)), undefined);
+      const behind = archive.store.list("", undefined, pieces[0]!.name);
+      assert.deepEqual(
+        await Readable.from(behind)
+          .map(({ name }) => name)
+          .toArray(),
+        [pieces[1]!.name],
+      );
+    }
+  },
+
+  async "a bucket with Object Lock takes uploads and deletions"() {
+    const rule = "<DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention>";
+    const lock = `<ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule>${rule}</Rule>`;
+    const body = `<ObjectLockConfiguration>${lock}</ObjectLockConfiguration>`;
+    const headers = { "x-amz-bucket-object-lock-enabled": "true" };
+    assert.ok((await server.fetch("locked", { method: "PUT", headers })).ok);
+    assert.ok((await server.fetch("locked?object-lock", { method: "PUT", body })).ok);
+    const archive = openArchive("s3://locked/prod", { flags: {}, env: server.env });
+    await thereAndBack(archive, 9);
+    const { name } = await snap(new RunWriter(archive, CLUSTER), 2);
+    await archive.store.delete([name]);
+    assert.equal(await archive.store.sizeOf(name), undefined);
   },
 
   async "a failed upload leaves no object and no parts, and a killed one is swept"() {
@@ -190,6 +228,27 @@ const CHECKS: Record<string, () => Promise<void>> = {
     backUpAndRestore("quord", BUCKET),
 
   "the commands take snapshots of etcd, and restore one": () => backUpAndRestore("etcd", BUCKET),
+
+  async "nothing is written below the mount point of a folder, until a share is there again"() {
+    for (const folder of ["", "/prod"]) {
+      const [share, copy] = [freshDir(), freshDir()];
+      must(`mount -t tmpfs tmpfs ${share}`);
+      const archive = openArchive(share + folder, { flags: {}, env: {} });
+      const writer = new RunWriter(archive, CLUSTER);
+      await snap(writer, 1);
+      must(`mount --bind ${share} ${copy}`);
+      must(`umount ${share}`);
+      await assert.rejects(ship(writer, 2, 2), /has vanished/);
+      await assert.rejects(readCatalog(archive), /has vanished/);
+      assert.deepEqual(readdirSync(share), []);
+      // A share that is mounted again may have another device.
+      must(`mount -t tmpfs tmpfs ${share}`);
+      must(`cp -a ${copy}/. ${share}`);
+      await ship(writer, 2, 2);
+      assert.equal(await restored(archive), "state1 a2");
+      must(`umount ${share} ${copy}`);
+    }
+  },
 
   async "a full folder says so, keeps nothing of the object, and takes the next one"() {
     const disk = smallDisk(1);

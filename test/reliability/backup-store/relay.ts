@@ -4,8 +4,11 @@ import { createServer, type IncomingMessage, request, type ServerResponse } from
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo } from "node:net";
 
-/** `lost`: the server does the work, but its answer is lost. `cut`: the answer breaks off. */
-export type Fault = "503" | "lost" | "cut";
+/**
+ * `page`: a proxy answers in the server's place. `lost`: the server does the work, but its answer
+ * is lost. `cut`: the answer breaks off.
+ */
+export type Fault = "503" | "page" | "lost" | "cut";
 
 export class Relay {
   /** The method and the path of each request. */
@@ -35,6 +38,7 @@ export class Relay {
       outgoing.writeHead(503).end(error);
       return;
     }
+    if (fault === "page") return void outgoing.end("<html><body>Please sign in</body></html>");
     const onward = request({ host: "127.0.0.1", port: this.#serverPort, method, path, headers });
     onward.on("error", () => outgoing.destroy());
     outgoing.on("close", () => outgoing.writableFinished || onward.destroy());

@@ -16,6 +16,8 @@ export interface S3Server {
   /** The endpoint, the region and the keys, as variables. */
   readonly env: Readonly<Record<string, string>>;
   readonly daemon: Daemon;
+  /** A signed request for `bucket/key?query`. */
+  fetch(path: string, init?: RequestInit): Promise<Response>;
 }
 
 /**
@@ -57,8 +59,9 @@ export async function startS3Server(volumes = freshDir(), flags: string[] = []):
   ]);
   const [endpoint, bucket, region] = [`http://127.0.0.1:${port}`, "backups", "us-east-1"];
   const client = new AwsClient({ ...KEYS, service: "s3", region, retries: 0 });
+  const fetch: S3Server["fetch"] = (path, init) => client.fetch(`${endpoint}/${path}`, init);
   const puts = (path: string, body: string): Promise<boolean> =>
-    client.fetch(`${endpoint}/${path}`, { method: "PUT", body }).then(
+    fetch(path, { method: "PUT", body }).then(
       ({ ok, status }) => ok || status === 409,
       () => false,
     );
@@ -71,5 +74,5 @@ export async function startS3Server(volumes = freshDir(), flags: string[] = []):
     AWS_ACCESS_KEY_ID: KEYS.accessKeyId,
     AWS_SECRET_ACCESS_KEY: KEYS.secretAccessKey,
   };
-  return { bucket, port, env, daemon };
+  return { bucket, port, env, daemon, fetch };
 }
