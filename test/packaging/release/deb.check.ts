@@ -1,54 +1,13 @@
 /** The Debian package, under a real systemd, on a throwaway copy of this machine's root. */
 import assert from "node:assert/strict";
-import { copyFileSync, existsSync, mkdtempSync, readFileSync } from "node:fs";
+import { copyFileSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { test, type TestContext } from "node:test";
+import { test } from "node:test";
 import { run, writeTree } from "../../../tools/release/system.ts";
 import { freshDir } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
-import { Box, RELEASE } from "./box.ts";
-
-/** systemd sees only these units: the machine's own would change the kernel's settings. */
-const UNITS = {
-  "units/sysinit.target": "[Unit]\n",
-  "units/default.target": "[Unit]\nWants=booted.service\n",
-  "units/booted.service": "[Service]\nExecStart=touch /mnt/booted\n",
-};
-
-/** A control group for systemd below this process's own, or undefined if none can be made. */
-function makeGroup(): string | undefined {
-  const mount = /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync("/proc/mounts", "utf8"))?.[1];
-  const own = /^0::(.*)/m.exec(readFileSync("/proc/self/cgroup", "utf8"))?.[1];
-  if (mount === undefined || own === undefined) return undefined;
-  return mkdtempSync(join(mount, own, "quord-test-"));
-}
-
-/** Boots a machine that has the folder `shared` at /mnt. */
-async function boot(t: TestContext, shared: string, group: string): Promise<Box> {
-  const init = "mount -t cgroup2 none /sys/fs/cgroup && container=test exec /lib/systemd/systemd";
-  const box = new Box(t, {
-    root: freshDir(),
-    before: `
-      echo 0 > ${group}/cgroup.procs
-      mount -t tmpfs none .; cd "$PWD"; mkdir upper work root
-      mount -t overlay -o lowerdir=/,upperdir=upper,workdir=work none root; cd root`,
-    after: `
-      mount -t sysfs -o ro none sys
-      mount --bind ${shared} mnt
-      for dir in run etc/systemd/system lib/systemd/system lib/systemd/system-generators; do
-        mount -t tmpfs -o mode=755 none $dir
-      done
-      cp mnt/units/* lib/systemd/system
-      echo 127.0.0.1 localhost > etc/hosts
-      rm -f usr/sbin/policy-rc.d etc/dpkg/dpkg.cfg.d/*
-      mkdir old; pivot_root . old; umount -l old`,
-    flags: ["--cgroup"],
-    command: ["sh", "-c", init],
-  });
-  t.after(() => run(["find", group, "-type", "d", "-delete"]));
-  await box.until(() => existsSync(join(shared, "booted")));
-  return box;
-}
+import { RELEASE } from "./box.ts";
+import { boot, makeGroup, shellOn, UNITS } from "./systemd.ts";
 
 /** Lowers the version in a package. */
 function backdate(deb: string): void {
@@ -65,8 +24,7 @@ test("the life of the package", async (t) => {
   copyFileSync(previous ?? `${RELEASE}.deb`, join(shared, "old.deb"));
   if (previous === undefined) backdate(join(shared, "old.deb"));
   const box = await boot(t, shared, group);
-  const sh = async (script: string): Promise<string> =>
-    (await box.exec("env", "-i", "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "sh", "-ec", script)).trim();
+  const sh = (script: string): Promise<string> => shellOn(box, script);
   const unit = (property: string, name = "quord"): Promise<string> =>
     sh(`systemctl show ${name} -P ${property}`);
 
@@ -117,6 +75,17 @@ test("the life of the package", async (t) => {
     assert.equal(await sh(`stat -c %U /proc/${await backup("MainPID")}`), "quord-backup");
     await until(async () => (await sh("find /var/lib/quord-backup -name '*.snapshot'")) !== "");
   });
+
+  await t.test(
+    "the one member is restored from that snapshot, without flags for a cluster",
+    async () => {
+      await sh(`systemctl stop quord quord-backup; rm -r /var/lib/quord/default
+      quordutl backup restore /var/lib/quord-backup/archive \\
+        --data-dir /var/lib/quord/default --name "$(hostname)"
+      chown -R quord:quord /var/lib/quord/default; systemctl start quord`);
+      assert.equal(await sh("quordctl get a"), "a\n1");
+    },
+  );
 
   await t.test("a purge stops the member, and keeps the data for the older package", async () => {
     assert.match(await sh("dpkg --purge quord"), /the data in \/var\/lib\/quord are kept/);
