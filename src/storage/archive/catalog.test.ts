@@ -1,12 +1,24 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { StoreError } from "../object-store/index.ts";
 import type { Archive } from "./archive.ts";
 import { readCatalog } from "./catalog.ts";
 import { readTip } from "./entries.ts";
+import { keyOf } from "./keys.ts";
 import { segmentName } from "./names.ts";
 import type { Target } from "./plans/restore-plan.ts";
 import { RunWriter } from "./run-writer.ts";
-import { chunksOf, CLUSTER, entriesOf, inMemory, prune, restored, ship, snap } from "./testkit.ts";
+import {
+  chunksOf,
+  CLUSTER,
+  entriesOf,
+  inMemory,
+  KEY,
+  prune,
+  restored,
+  ship,
+  snap,
+} from "./testkit.ts";
 
 const revision = (number: number): Target => ({ kind: "revision", revision: number });
 const second = (number: number): Target => ({ kind: "time", timeMs: number * 1000 });
@@ -166,4 +178,112 @@ test("the catalog of 10,000 objects reads none of them (litestream#234)", async 
   }
   const [timeline] = (await readCatalog(archive)).timelines;
   assert.deepEqual([timeline!.spans[0]!.lastIndex, archive.store.gets], [10_001, 0]);
+});
+
+test("a restore goes around a snapshot that is damaged, gone, unreadable or locked", async () => {
+  const archive = inMemory(KEY);
+  const writer = new RunWriter(archive, CLUSTER);
+  await snap(writer, 1);
+  await ship(writer, 2, 3);
+  const other = { ...archive, keys: [keyOf(new Uint8Array(32))] };
+  await snap(new RunWriter(other, CLUSTER, { run: writer.run, index: 3 }), 3);
+  await ship(writer, 4, 4);
+  const { name } = await snap(writer, 4);
+  assert.equal(await restored(archive), "state4");
+  archive.store.objects.set(name, Buffer.of(1));
+  assert.equal(await restored(archive), "state1 a2 a3 a4");
+  const get = archive.store.get.bind(archive.store);
+  for (const problem of ["missing", "refused", "unavailable"] as const) {
+    archive.store.get = async function* (asked) {
+      if (asked === name) throw new StoreError(problem, problem);
+      yield* get(asked);
+    };
+    assert.equal(await restored(archive), "state1 a2 a3 a4");
+  }
+});
+
+test("a segment of another run serves for a damaged one, but an earlier end never", async () => {
+  const { archive, writer } = await begun();
+  const other = await continued(archive);
+  const [lost, last] = [await ship(writer, 4, 6), await ship(writer, 7, 7)];
+  await ship(other, 4, 4);
+  await ship(other, 5, 6);
+  archive.store.objects.set(lost.name, Buffer.of(1));
+  assert.equal(await restored(archive), "state1 a2 a3 a4 a5 a6 a7");
+  archive.store.objects.set(last.name, Buffer.of(1));
+  await assert.rejects(restored(archive), { problem: "damaged" });
+  const get = archive.store.get.bind(archive.store);
+  archive.store.get = (name) => (
+    archive.store.objects.delete(name === last.name ? name : ""), get(name)
+  );
+  await assert.rejects(restored(archive), /is missing; it was there when this command began/);
+});
+
+test("a fork is found although the last segments that overlap are damaged", async () => {
+  const { archive, writer } = await begun();
+  const clone = await continued(archive);
+  for (const index of [4, 5]) await ship(clone, index, index, "b");
+  await ship(writer, 4, 4);
+  archive.store.objects.set((await ship(writer, 5, 5)).name, Buffer.of(1));
+  await assert.rejects(restored(archive), { problem: "ambiguous" });
+});
+
+const snapAt = (writer: RunWriter, [index, revision, seconds]: [number, number, number]) => {
+  const facts = { index, revision, timeMs: seconds * 1000, settings: undefined };
+  return writer.putSnapshot(chunksOf(Buffer.from(`state${index}`)), facts);
+};
+
+test("a snapshot from a clock that is behind does not pass for an earlier moment", async () => {
+  const { archive, writer } = await begun();
+  await ship(writer, 4, 6);
+  await snapAt(writer, [6, 6, 0]);
+  assert.equal(await restored(archive, second(2.5)), "state1 a2 a3");
+  assert.equal(await restored(archive, second(5.5)), "state1 a2 a3 a4 a5 a6");
+  await assert.rejects(restored(archive, second(0.5)), { problem: "uncovered" });
+});
+
+test("among snapshots alone, a time that a clock went back over is refused", async () => {
+  const archive = inMemory();
+  const writer = new RunWriter(archive, CLUSTER);
+  for (const index of [10, 20, 40]) await snap(writer, index);
+  await snapAt(writer, [30, 30, 5]);
+  await assert.rejects(restored(archive, second(15)), /it may be revision 10 or revision 30/);
+  await assert.rejects(restored(archive, second(7)), /from before the backup or revision 30/);
+  assert.equal(await restored(archive, second(25)), "state30");
+});
+
+test("the snapshots of etcd keep their times when a timeline with a log follows", async () => {
+  const archive = inMemory();
+  for (const index of [1, 5]) await snap(new RunWriter(archive, CLUSTER), index);
+  const writer = new RunWriter(archive, CLUSTER);
+  await snap(writer, 9);
+  await ship(writer, 10, 11);
+  assert.equal(await restored(archive, second(7)), "state5");
+});
+
+test("after a lost disk, the latest state is asked for until a restore has followed", async () => {
+  const { archive, writer } = await begun();
+  await ship(writer, 4, 50);
+  const { id } = writer.run;
+  // The second new cluster had taken writes before the backup saw it.
+  for (const at of [[4, 1, 60] as const, [30, 27, 70] as const]) {
+    await snapAt(new RunWriter(archive, CLUSTER), [...at]);
+    const both = new RegExp(`began empty after the timeline ${id}.*--timeline.*1 to 50`, "s");
+    await assert.rejects(restored(archive), both);
+    await assert.rejects(restored(archive, second(99)), both);
+  }
+  assert.match(await restored(archive, { kind: "latest" }, id), / a50$/);
+  await snapAt(new RunWriter(archive, CLUSTER), [3, 2e9, 80]);
+  assert.equal(await restored(archive), "state3");
+});
+
+test("the store's dates show a timeline whose clock was behind, and no copy (spilo#652)", async () => {
+  const archive = inMemory();
+  const before = await snapAt(new RunWriter(archive, CLUSTER), [9, 2e9, 50]);
+  const after = await snapAt(new RunWriter(archive, CLUSTER), [3, 4e9, 60]);
+  archive.store.dates.set(after.name, 100).set(before.name, 200);
+  assert.equal(await restored(archive), "state3");
+  const behind = await snapAt(new RunWriter(archive, CLUSTER), [4, 6e9, 10]);
+  archive.store.dates.set(behind.name, 300);
+  await assert.rejects(restored(archive), /was stored last, perhaps by a wrong clock/);
 });

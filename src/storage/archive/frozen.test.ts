@@ -9,6 +9,7 @@ import { openArchive } from "./archive.ts";
 import { readCatalog } from "./catalog.ts";
 import { readEntries } from "./entries.ts";
 import { planRestore } from "./plans/restore-plan.ts";
+import { parseRecord, rulingRetention } from "./records.ts";
 import { readSnapshot } from "./snapshot.ts";
 
 const DATA = join(import.meta.dirname, "../../../test/data/backup-v1");
@@ -45,3 +46,16 @@ for (const [kind, flags] of Object.entries(FLAGS)) {
     assert.deepEqual(entries, ENTRIES);
   });
 }
+
+test("the records of version 1 are read, and the retention of a later version keeps all", async () => {
+  const read = (kind: string) => readCatalog(openArchive(join(DATA, kind), { flags: {}, env: {} }));
+  const { retention, records } = await read("records");
+  const sinceMs = 1798253099000;
+  assert.deepEqual(retention, { kind: "retention", serial: 2, keepMs: 2_592_000_000, sinceMs });
+  const ids = { founding: 0x5f1c0d9a7be24410n, member: 0x8e9e05c52164694dn };
+  const restores = records.filter(({ kind }) => kind === "restore");
+  assert.deepEqual(restores, [{ kind: "restore", revision: 2_000_000_000, ...ids }]);
+  assert.equal(records.length, 4);
+  const later = parseRecord("quord-v1/retention-v2-anything")!;
+  assert.equal(rulingRetention([...records, later])!.keepMs, Infinity);
+});

@@ -32,6 +32,8 @@ export class MemoryStore implements ObjectStore {
   readonly objects = new Map<string, Uint8Array>();
   gets = 0;
   chunkBytes = 64 * 1024;
+  /** The store's own dates, for the objects that have one. */
+  readonly dates = new Map<string, number>();
 
   async put(name: string, body: Chunks): Promise<void> {
     this.objects.set(name, await buffer(body));
@@ -50,7 +52,8 @@ export class MemoryStore implements ObjectStore {
 
   async *list(prefix: string, _signal?: AbortSignal, after = "") {
     for (const [name, { length }] of this.objects) {
-      if (name.startsWith(prefix) && name > after) yield { name, bytes: length };
+      if (name.startsWith(prefix) && name > after)
+        yield { name, bytes: length, storedMs: this.dates.get(name) };
     }
   }
 

@@ -1,11 +1,20 @@
 import assert from "node:assert/strict";
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { readKeyFile } from "../../../wire/key-files/index.ts";
 import { api, REQUEST } from "../../../wire/proto/index.ts";
-import type { Piece } from "../../../storage/archive/index.ts";
+import { type Piece, StoreError } from "../../../storage/archive/index.ts";
 import { START_MS } from "../../../server/replay/testkit.ts";
 import { runUtl } from "../testkit.ts";
 import { Recorder, type RecorderOptions } from "./testkit.ts";
@@ -219,4 +228,176 @@ test("get prints keys below the last slash, in a file that holds any bytes", asy
   original.put("a\nb/x", "1");
   await recorder.segment();
   assert.match((await run("get", "a\nb/x")).err, / --prefix \$'a\\012b\/'\n/);
+});
+
+const flip = (path: string) => writeFileSync(path, readFileSync(path).with(50, 0).with(51, 255));
+
+test("a damaged snapshot is named, and the one before it serves (gardener#778)", async (t) => {
+  const { restored, refused, run, paths, hashes, hashKv, target } = await stage(t);
+  flip(paths[3]!);
+  const { revision, err } = await restored("--bump-revision=0");
+  assert.deepEqual([revision, await hashKv()], [13, `${hashes[13]}, 13, -1`]);
+  assert.ok(err.startsWith(`Warning: ${paths[3]} is damaged`), err);
+  const verified = await run("verify");
+  assert.deepEqual([verified.status, verified.err.includes(paths[3]!)], [1, true]);
+  flip(paths[1]!);
+  rmSync(join(target, ".."), { recursive: true });
+  await refused(/snapshot is damaged.*log is damaged/);
+});
+
+test("a time that a clock has shown twice is refused with its revisions", async (t) => {
+  const { run, original, recorder } = await stage(t);
+  const put = (...times: number[]) => {
+    for (const seconds of times) {
+      original.nowMs = START_MS + 1000 * seconds;
+      original.put("shop/k1", `at ${seconds}`);
+    }
+    return recorder.segment();
+  };
+  const get = async (seconds: number) => {
+    const { out, err } = await run("get", "shop/k1", "--at", at(seconds));
+    return out || err;
+  };
+  await put(20, 30, 21, 31);
+  assert.match(await get(25), /a clock went back over .*: it may be revision 14 or revision 16,/);
+  await put(2, 40);
+  await recorder.snapshot();
+  assert.match(await get(4), /it may be revision 5 or revision 18, so name a revision/);
+  assert.equal(await get(35), "k1: at 2\n");
+  // Where nothing was written between the two moments, they have one state.
+  for (const seconds of [50, 41, 60]) {
+    original.nowMs = START_MS + 1000 * seconds;
+    original.request(REQUEST.clusterVersionSet, api.ClusterVersionSetRequest, { ver: "3.7.0" });
+    await recorder.segment();
+  }
+  assert.equal(await get(45), "k1: at 40\n");
+});
+
+test("a second restore begins above the first, also from a copy without its record", async (t) => {
+  const { restored, recorder, dir, target } = await stage(t);
+  const copy = join(dir, "copy");
+  cpSync(recorder.folder, copy, { recursive: true });
+  t.mock.timers.enable({ apis: ["Date"], now: START_MS + 60_000 });
+  const [first, second] = [(await restored()).newRevision, (await restored()).newRevision];
+  assert.ok(first > 1e9 && second >= first + 1e9, `${first} ${second}`);
+  t.mock.timers.tick(10_000);
+  rmSync(target, { recursive: true });
+  const { out } = await runUtl(["backup", "restore", copy, "--data-dir", target, "-w=json"]);
+  assert.equal(JSON.parse(out).newRevision, first + 2_000_000, "200,000 writes a second");
+});
+
+test("members share a revision, and a higher one when they are restored again", async (t) => {
+  const { restored, recorder } = await stage(t);
+  const cluster = "--initial-cluster=m1=http://127.0.0.1:1,m2=http://127.0.0.1:2";
+  const member = (m: number, ...args: string[]) =>
+    restored(
+      cluster,
+      `--name=m${m}`,
+      `--initial-advertise-peer-urls=http://127.0.0.1:${m}`,
+      ...args,
+    );
+  const all = [await member(1), await member(2), await member(2), await member(1)];
+  assert.deepEqual(
+    all.map(({ newRevision, err }) => [newRevision / 1e9, /restored before/.test(err)]),
+    [2, 2, 3, 3].map((billions, i) => [billions, i === 2]),
+  );
+  assert.equal(all[2].clusterId, all[3].clusterId);
+  assert.equal((await member(1, "--new-revision=2000000000")).clusterId, all[0].clusterId);
+  t.mock.method(Object.getPrototypeOf(recorder.archive.store), "put", () =>
+    Promise.reject(new StoreError("refused", "read only")),
+  );
+  assert.match((await member(1)).err, /no record of this restore \(read only\).*--new-revision/);
+});
+
+test("lost+found is no content, neither of the data directory nor of that of the log", async (t) => {
+  const { restore, target, dir } = await stage(t);
+  const log = join(dir, "log");
+  for (const path of [target, log]) mkdirSync(join(path, "lost+found"), { recursive: true });
+  assert.equal((await restore("--wal-dir", log)).status, 0);
+  assert.deepEqual(readdirSync(target), ["lost+found", "member"]);
+  assert.deepEqual(readdirSync(log), ["0000000000000000-0000000000000000.wal", "lost+found"]);
+  rmSync(join(target, "member"), { recursive: true });
+  assert.match((await restore("--wal-dir", log)).err, /wal-dir .* exists/);
+});
+
+test("verify fails without the log, the oldest snapshot, or anything at all", async (t) => {
+  const { run, refused, paths, recorder } = await stage(t);
+  const oldest = readFileSync(paths[0]!);
+  rmSync(paths[0]!);
+  assert.match((await run("verify")).err, /the snapshot before .*start.log is missing/);
+  writeFileSync(paths[0]!, oldest);
+  for (const path of paths.filter((one) => one.endsWith(".log"))) rmSync(path);
+  assert.match((await run("verify")).err, /the objects with the entries 3 to 8 are missing/);
+  await refused(/the entries 3 to 8/, "--at", at(3));
+  for (const path of paths) rmSync(path, { force: true });
+  await recorder.retain(Infinity);
+  assert.match((await run("verify")).err, /has no backups/);
+});
+
+test("verify and get go on when retention deletes what they are about to read", async (t) => {
+  for (const [command, ...args] of [["verify"], ["get", "shop/k1"]] as const) {
+    const { run, recorder, original, paths } = await stage(t);
+    const stores = Object.getPrototypeOf(recorder.archive.store);
+    const get = t.mock.method(stores, "get", async function* (this: unknown, ...call: unknown[]) {
+      get.mock.restore();
+      for (const seconds of [20, 30]) {
+        original.nowMs = START_MS + 1000 * seconds;
+        original.put("shop/k1", "new");
+        await recorder.segment();
+        await recorder.snapshot();
+      }
+      await recorder.retain(5000);
+      yield* stores.get.apply(this, call);
+    });
+    const { status, out, err } = await run(command, ...args);
+    assert.deepEqual([status, existsSync(paths[3]!)], [0, false], err);
+    assert.match(out, /revision 15 equals the replay|^k1: new/);
+  }
+});
+
+test("list tells without any key which moments need which one, and the retention", async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), "keys-"));
+  t.after(() => rmSync(dir, { recursive: true }));
+  for (const digit of "ab") writeFileSync(join(dir, digit), digit.repeat(64));
+  const { run, original, recorder } = await stage(t, { keyFile: join(dir, "a") });
+  const a = recorder.writer.run.keyId;
+  recorder.changeKey(join(dir, "b"));
+  const b = recorder.writer.run.keyId;
+  for (const seconds of [13, 14]) {
+    original.nowMs = START_MS + 1000 * seconds;
+    original.put("shop/k1", "new");
+    await recorder.segment();
+    if (seconds === 13) await recorder.snapshot();
+  }
+  await recorder.retain(3_600_000);
+  const { retentionSeconds, timelines } = JSON.parse((await run("list", "-w=json")).out);
+  const edge = (revision: number) => ({ revision, time: at(revision - 1) });
+  const need = (keyIds: unknown[], from: number, to: number) => {
+    return { keyIds, from: edge(from), to: edge(to) };
+  };
+  assert.deepEqual(timelines[0].keys, [need([a], 1, 13), need([a, b], 13, 14), need([b], 14, 15)]);
+  assert.equal(retentionSeconds, 3600);
+  assert.match(
+    (await run("list")).out,
+    new RegExp(`for 1h0m0s.*key ${b} for revisions 14 to`, "s"),
+  );
+  const get = (key: string, wish: string) =>
+    run("get", "shop/k1", "--at", wish, "--encryption-key-file", join(dir, key));
+  assert.equal((await get("b", "latest")).out, "k1: new\n");
+  assert.equal((await get("a", at(12.5))).out, "k1: v9\n");
+  assert.match((await get("b", "13")).err, new RegExp(`needs the key with the id ${a}`));
+});
+
+test("the frozen archives of version 1 verify and restore", async (t) => {
+  const dir = mkdtempSync(join(tmpdir(), "frozen-"));
+  t.after(() => rmSync(dir, { recursive: true }));
+  cpSync(join(import.meta.dirname, "../../../../test/data/backup-v1"), dir, { recursive: true });
+  const keys = { plain: [], encrypted: ["--encryption-key-file", join(dir, "key.txt")] };
+  for (const [kind, key] of Object.entries(keys)) {
+    const run = (command: string, ...args: string[]) =>
+      runUtl(["backup", command, join(dir, kind), ...key, ...args]);
+    assert.equal((await run("verify")).status, 0);
+    const { out } = await run("restore", "--data-dir", join(dir, `${kind}.etcd`));
+    assert.match(out, /^Restored revision 5,.*keys: 1,/s);
+  }
 });

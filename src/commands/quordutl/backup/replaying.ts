@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Entry } from "../../../wire/proto/index.ts";
+import { BoltError } from "../../../storage/bolt/index.ts";
 import {
   advancing,
   ArchiveError,
@@ -42,7 +43,9 @@ export async function openSnapshot(
     await replay.close();
     throw new ReplayError(`it has entry ${replay.index} and revision ${replay.revision}`);
   } catch (error) {
-    throw named(error, archive.store.url, snapshot);
+    // The member's own file may have been damaged when the snapshot was taken.
+    const cause = error instanceof BoltError ? new ReplayError(error.message) : error;
+    throw named(cause, archive.store.url, snapshot);
   } finally {
     progress.clear();
   }

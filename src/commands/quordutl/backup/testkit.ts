@@ -1,12 +1,15 @@
 /** For tests and benches: writes the backup of an `Original` into a folder. */
+import { utimesSync } from "node:fs";
 import { join } from "node:path";
 import { entryTimeMs } from "../../../wire/proto/index.ts";
 import {
+  type Archive,
   openArchive,
   RunWriter,
   type Segment,
   type Snapshot,
 } from "../../../storage/archive/index.ts";
+import { prune } from "../../../storage/archive/testkit.ts";
 import { Original, SETTINGS } from "../../../server/replay/testkit.ts";
 
 export interface RecorderOptions {
@@ -22,15 +25,16 @@ let originals = 0;
 export class Recorder {
   readonly original: Original;
   readonly folder: string;
-  readonly writer: RunWriter;
+  archive: Archive;
+  writer: RunWriter;
   readonly #hasLog: boolean;
 
   private constructor(original: Original, folder: string, options: RecorderOptions) {
     const { clusterId = 0xc1n, keyFile, hasLog = true } = options;
-    const archive = openArchive(folder, { flags: {}, env: { QUORD_BACKUP_KEY_FILE: keyFile } });
+    this.archive = openArchive(folder, { flags: {}, env: { QUORD_BACKUP_KEY_FILE: keyFile } });
     this.original = original;
     this.folder = folder;
-    this.writer = new RunWriter(archive, clusterId);
+    this.writer = new RunWriter(this.archive, clusterId);
     this.#hasLog = hasLog;
   }
 
@@ -43,7 +47,22 @@ export class Recorder {
     const { state, revision, nowMs: timeMs } = this.original;
     const at = { index: state.appliedIndex, revision, timeMs };
     const facts = { ...at, settings: this.#hasLog ? SETTINGS : undefined };
-    return this.writer.putSnapshot(await this.original.snapshot(), facts);
+    const snapshot = await this.writer.putSnapshot(await this.original.snapshot(), facts);
+    // The store's clock is the original's, too.
+    utimesSync(join(this.folder, snapshot.name), timeMs / 1000, timeMs / 1000);
+    return snapshot;
+  }
+
+  /** Goes on in a new run. All entries must have been shipped. */
+  changeKey(keyFile: string): void {
+    const parent = { run: this.writer.run, index: this.original.state.appliedIndex };
+    this.archive = openArchive(this.folder, { flags: {}, env: { QUORD_BACKUP_KEY_FILE: keyFile } });
+    this.writer = new RunWriter(this.archive, parent.run.clusterId, parent);
+  }
+
+  /** Records this retention, and deletes by it. */
+  async retain(keepMs: number): Promise<void> {
+    await prune(this.archive, { keepMs, nowMs: this.original.nowMs });
   }
 
   /** Ships the entries since the last call. */

@@ -14,15 +14,10 @@ const FOUNDING_ENTRIES = 3;
 export function beganEmpty(later: Timeline, earlier: Timeline): boolean {
   const [first] = later.snapshots;
   if (first === undefined || earlier.lastRevision <= 1) return false;
-  const isFromNothing = first.revision <= Math.max(1, first.index - FOUNDING_ENTRIES);
-  return isFromNothing && beginsBehind(later, earlier);
-}
-
-/** Whether `other` had got further than the first snapshot of `timeline` before that was taken. */
-function beginsBehind({ snapshots: [first] }: Timeline, other: Timeline): boolean {
-  if (first === undefined) return false;
-  if (other.lastRevision <= first.revision && other.lastIndex <= first.index) return false;
-  return piecesOf(other).some(
+  if (first.revision > Math.max(1, first.index - FOUNDING_ENTRIES)) return false;
+  if (earlier.lastRevision <= first.revision && earlier.lastIndex <= first.index) return false;
+  // A timeline that was written at the same time has got further, too, but only later.
+  return piecesOf(earlier).some(
     (piece) =>
       lastMsOf(piece) < first.timeMs &&
       (piece.revision > first.revision || lastIndexOf(piece) > first.index),
@@ -55,7 +50,7 @@ export function rivalsOfNewest(timelines: readonly Timeline[], nowMs: number): R
       return [{ timeline, why: `the timeline ${id} was written at the same time as the newest` }];
     }
     // The dates alone prove nothing, because a copy of the destination gets new ones.
-    if (storedMsOf(timeline) > newestStoredMs && beginsBehind(newest, timeline)) {
+    if (storedMsOf(timeline) > newestStoredMs && lastRevision > newest.lastRevision) {
       return [{ timeline, why: `the timeline ${id} was stored last, perhaps by a wrong clock` }];
     }
     return [];
