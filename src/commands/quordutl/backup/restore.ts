@@ -30,8 +30,8 @@ const SILENT = { log: () => {}, warn: () => {} };
 interface Order extends Wish, Targets {
   readonly founding: Founding;
   readonly bump: number;
-  /** Whether the user has left the distance to the command. */
-  readonly isBumpFree: boolean;
+  /** Whether the clock may raise the revision: no other member needs it, and no flag sets it. */
+  readonly asksClock: boolean;
   /** From `--new-revision`; 0 without it. */
   readonly fixedRevision: number;
 }
@@ -83,13 +83,14 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
       badArgs("the history is compacted by a bump, and only then; --bump-revision=0 keeps it");
     }
     utl.requireFormat("simple", "json");
-    const isBumpFree = !isGiven(argv, "bump-revision");
-    const order = { ...wishOf(flags), ...targetsOf(flags), bump, isBumpFree, fixedRevision };
+    const wish = { ...wishOf(flags), ...targetsOf(flags), bump, fixedRevision };
     const founding = await foundingOf(utl, flags);
+    const asksClock = founding.members.length === 1 && !isGiven(argv, "bump-revision");
+    const order = { ...wish, founding, asksClock };
     await checkTargets(order, { ignored: NO_CONTENT });
     await withSource(invocation, flags, async (source) => {
-      const restored = await restoreWhole(source, { ...order, founding });
-      if (bump > 0) await record(source, restored, founding);
+      const restored = await restoreWhole(source, order);
+      if (bump > 0) await record(source, order, restored);
       for (const { memberID, alarm } of restored.alarms) {
         const name = alarm === api.ALARM_TYPE.CORRUPT ? "CORRUPT" : "NOSPACE";
         utl.err(`Warning: member ${memberID.toString(16)} had the alarm ${name}; it is cleared\n`);
@@ -104,21 +105,20 @@ function badArgs(message: string): never {
 }
 
 /** Tells later restores of this one. A destination may well be read only. */
-async function record({ archive, utl }: Source, restored: Restored, own: Founding): Promise<void> {
+async function record({ archive, utl }: Source, order: Order, restored: Restored): Promise<void> {
+  const { founding, asksClock } = order;
   const { newRevision: revision, isAgain } = restored;
-  const warn = (text: string): void => {
-    if (own.members.length > 1) utl.err(`Warning: ${text}\n`);
-  };
-  if (isAgain) {
-    const others = `restore the other members again, too, so that all begin at revision ${revision}`;
-    warn(`this member was restored before, at a lower revision; ${others}`);
+  if (isAgain && founding.members.length > 1) {
+    const others = `restore the others again, too, so that all begin at revision ${revision}`;
+    utl.err(`Warning: this member was restored before, at a lower revision; ${others}\n`);
   }
-  const ids = { founding: foundingIdOf(own, restored), member: own.self.id };
+  const ids = { founding: foundingIdOf(founding, restored), member: founding.self.id };
   await writeRecord(archive, { kind: "restore", revision, ...ids }).catch((error: unknown) => {
     // The directory is complete, so a signal only ends the wait for the store.
     if (!(error instanceof StoreError || archive.signal?.aborted)) throw error;
-    const next = `give a second restore of this cluster a --new-revision far above ${revision}`;
-    warn(`the destination has no record of this restore (${(error as Error).message}); ${next}`);
+    if (asksClock) return;
+    const what = `the destination has no record of this restore (${(error as Error).message})`;
+    utl.err(`Warning: ${what}; give a second one a --new-revision far above ${revision}\n`);
   });
 }
 
@@ -174,7 +174,7 @@ function revisionOf({ catalog }: Source, order: Order, moment: Moment): NewRevis
   }
   if (bump === 0 || fixedRevision > 0)
     return { revision: fixedRevision || revision, isAgain: false };
-  const nowMs = order.isBumpFree && founding.members.length === 1 ? Date.now() : undefined;
+  const nowMs = order.asksClock ? Date.now() : undefined;
   const ids = { founding: foundingIdOf(founding, moment), member: founding.self.id };
   return newRevisionOf(catalog, { bump, revision, nowMs, ...ids });
 }
