@@ -6,7 +6,7 @@ import { test, type TestContext } from "node:test";
 import { Prng, textToBytes } from "../../common/base/index.ts";
 import { api, ENTRY_TYPE, REQUEST } from "../../wire/proto/index.ts";
 import { differences, Replay } from "./index.ts";
-import { Original, SETTINGS, START_MS } from "./testkit.ts";
+import { Original, SETTINGS } from "./testkit.ts";
 
 /** An original, and a replay of its first snapshot. */
 async function begin(t: TestContext, { isTemporary = true } = {}) {

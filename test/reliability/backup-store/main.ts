@@ -110,9 +110,13 @@ const CHECKS: Record<string, () => Promise<void>> = {
     const next = new RunWriter(archive, CLUSTER, await readTip(archive, timelines[0]!));
     await snap(next, 1101);
     await ship(next, 1102, 1103);
-    await prune(archive, { keepMs: 1000, nowMs: Date.now() });
+    await prune(archive, { keepMs: 0, nowMs: Date.now() });
     assert.equal(count(/^POST.*delete/), 3);
-    assert.equal((await Readable.from(archive.store.list("")).toArray()).length, 3);
+    assert.equal(
+      (await Readable.from(archive.store.list("")).toArray()).length,
+      4,
+      "with a record",
+    );
     assert.equal(await restored(archive), "state1101 a1102 a1103");
     assert.equal(await restored(neighbour), "state1");
   },

@@ -124,7 +124,11 @@ function jsonOf(timeline: Timeline): object {
     restorable: stretches.filter(({ gap }) => !gap).map(range),
     gaps: stretches.filter(({ gap }) => gap).map(range),
     snapshots: timeline.snapshots.map(edge),
-    keys: keysOf(timeline).map((need) => ({ keyIds: need.keyIds, ...range(need) })),
+    keys: keysOf(timeline).map((need) => ({
+      keyIds: need.keyIds,
+      from: edge(need.from),
+      to: edge(need.to),
+    })),
     segments: timeline.segments.length,
     bytes: bytesOf(timeline),
   };

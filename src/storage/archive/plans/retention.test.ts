@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { type Catalog, readCatalog } from "../catalog.ts";
+import type { Catalog } from "../catalog.ts";
 import { ArchiveError } from "../errors.ts";
 import { parseName, type Piece, type Run, segmentName, snapshotName } from "../names.ts";
 import { planRestore } from "./restore-plan.ts";
