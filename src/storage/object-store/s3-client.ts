@@ -64,6 +64,8 @@ export interface S3Response {
 export class S3Error extends StoreError {
   /** S3's name of the error, or else the status. */
   readonly code: string;
+  /** An earlier try may have had the effect that this one was refused for. */
+  isAfterRetry = false;
 
   constructor(what: string, { status, headers }: S3Response, xml: string) {
     const code = textOf(xml, "Code") || String(status);
@@ -117,6 +119,7 @@ export class S3Client {
         if (!isFromS3(xml, request.root)) throw notFromS3(request.what, xml);
         return { xml, headers: response.headers };
       } catch (error) {
+        if (error instanceof S3Error) error.isAfterRetry = tries > 1;
         if (request.isOnce) throw error;
         await this.pauseOrThrow(error, tries, request.signal);
       }

@@ -14,6 +14,11 @@ pki.issue("issuing", { isAuthority: true });
 pki.issue("other", { isAuthority: true });
 pki.issue("s3", { by: "issuing", hosts: "DNS:s3.test,IP:127.0.0.1" });
 
+pki.issue("company", { isAuthority: true, by: "company" });
+pki.issue("inner", { by: "company" });
+// Node reads the system's authorities once, at their first use.
+process.env["SSL_CERT_FILE"] = pki.path("company.crt");
+
 const PAIR = { cert: `${pki.read("s3.crt")}${pki.read("issuing.crt")}`, key: pki.read("s3.key") };
 
 const trusting = (name: string) => ({ "s3-cacert": pki.path(`${name}.crt`) });
@@ -53,6 +58,14 @@ test("the root or the intermediate authority is trusted if it is named, and no o
   for (const flags of [trusting("other"), {}]) {
     await assert.rejects(read(endpoint, { flags }), { problem: "refused", message: /certificate/ });
   }
+});
+
+test("without a named authority, those of the system are trusted (rke#1316)", async (t) => {
+  const pair = { cert: pki.read("inner.crt"), key: pki.read("inner.key") };
+  const server = createTlsServer(pair, (_, response) => response.end("content"));
+  const endpoint = `https://127.0.0.1:${await listen(t, server)}`;
+  assert.equal(await read(endpoint, {}), "content");
+  await assert.rejects(read(endpoint, { flags: trusting("ca") }), { problem: "refused" });
 });
 
 test("HTTPS_PROXY gets a tunnel, in which the server's certificate is checked", async (t) => {

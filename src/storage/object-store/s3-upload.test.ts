@@ -54,6 +54,7 @@ test("an object in parts counts only if all of it is there", async (t) => {
     [[takes, otherEtag, completed, gives(LARGE, 1)], /has other bytes/],
     [[takes, page, page, page], /not S3's/],
     [[takes, takes, page, page, page], /not S3's/],
+    [[takes, takes, fails(404, "NoSuchUpload"), gives(LARGE, 1)], /NoSuchUpload/],
     [[takes, fails(404, "NoSuchUpload")], /NoSuchUpload/],
     [[takes, takes, fails(404, "NoSuchUpload"), fails(404, "NoSuchKey")], /NoSuchUpload/],
   ] as const) {
@@ -74,6 +75,13 @@ test("an upload counts although the answers to its last part and its end are los
   const { store } = await scripted(t, answers);
   await store.put("x", zeros(LARGE));
   assert.deepEqual(answers, []);
+});
+
+test("a lost answer does no harm where objects cannot be overwritten", async (t) => {
+  const locked = fails(403, "RetentionPolicyNotMet");
+  const { store } = await scripted(t, [lost, locked, gives(1), lost, locked, gives(1, 1)]);
+  await store.put("x", zeros(1));
+  await assert.rejects(store.put("x", zeros(1)), /403 RetentionPolicyNotMet/);
 });
 
 test("encryption at the server is asked for where an object begins, not in its parts", async (t) => {

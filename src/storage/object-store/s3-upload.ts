@@ -23,9 +23,12 @@ export interface Upload {
   size(): Promise<number | undefined>;
 }
 
-interface Part {
+interface Sent {
   readonly bytes: number;
   readonly md5: Buffer;
+}
+
+interface Part extends Sent {
   readonly etag: string;
   readonly isProved: boolean;
 }
@@ -54,8 +57,16 @@ export class S3Uploader {
   }
 
   async #putWhole(upload: Upload, bytes: Uint8Array): Promise<void> {
-    const part = await this.#send({ ...upload.object, headers: this.#encryption }, bytes);
-    if (!part.isProved) await this.#readBack(upload, [part]);
+    const body = await bodyOf(bytes);
+    const subject = { ...upload.object, headers: this.#encryption };
+    const part = await this.#send(subject, body).catch((error: unknown) => {
+      // A server that lets nobody overwrite an object refuses the try after a lost answer.
+      const mayExist =
+        error instanceof S3Error && error.isAfterRetry && error.problem === "refused";
+      if (!mayExist) throw error;
+      return despite(error, upload, [{ bytes: bytes.length, md5: body.md5 }]);
+    });
+    if (part !== undefined && !part.isProved) await this.#prove(upload, [part]);
   }
 
   async #putInParts(upload: Upload, first: Uint8Array, rest: ByteStream): Promise<void> {
@@ -86,13 +97,12 @@ export class S3Uploader {
         throw new StoreError("refused", `${subject.what}: it has more than ${PARTS_MAX} parts`);
       }
       const query = { partNumber: String(parts.length + 1), ...subject.query };
-      parts.push(await this.#send({ ...subject, query }, bytes));
+      parts.push(await this.#send({ ...subject, query }, await bodyOf(bytes)));
     }
     return parts;
   }
 
-  async #send(subject: Subject, bytes: Uint8Array): Promise<Part> {
-    const body = await bodyOf(bytes);
+  async #send(subject: Subject, body: Body): Promise<Part> {
     // A bucket with Object Lock takes no upload without this header.
     const headers = { ...subject.headers, "content-md5": body.md5.toString("base64") };
     const answer = await this.#client.call({ ...subject, method: "PUT", headers, body });
@@ -100,7 +110,7 @@ export class S3Uploader {
     const isMd5 = etag.toLowerCase().includes(body.md5.toString("hex"));
     if (isMd5) this.#hasOtherEtags = false;
     const isProved = isMd5 || (etag !== "" && (this.#hasOtherEtags || isUnderKms(answer)));
-    return { bytes: bytes.length, md5: body.md5, etag, isProved };
+    return { bytes: body.bytes.length, md5: body.md5, etag, isProved };
   }
 
   async #complete(upload: Upload, query: { uploadId: string }, parts: Part[]): Promise<void> {
@@ -110,15 +120,16 @@ export class S3Uploader {
     } catch (error) {
       if (!(error instanceof S3Error)) throw error;
       // If the answer to an earlier try was lost, the object exists, and its upload no longer does.
-      return this.#readBack(upload, parts).catch(() => Promise.reject(error));
+      return despite(error, upload, parts);
     }
     // Servers make the ETag of the whole in different ways, so its size has to do.
     const bytes = parts.reduce((sum, part) => sum + part.bytes, 0);
     const isProved = parts.every((part) => part.isProved) && (await upload.size()) === bytes;
-    if (!isProved) await this.#readBack(upload, parts);
+    if (!isProved) await this.#prove(upload, parts);
   }
 
-  async #readBack({ object, read }: Upload, parts: readonly Part[]): Promise<void> {
+  /** Reads the object back. */
+  async #prove({ object, read }: Upload, parts: readonly Part[]): Promise<void> {
     const unproved = (why: string): StoreError =>
       new StoreError("unavailable", `${object.what}: the server confirmed the upload, but ${why}`);
     const isSame = await consistsOf(read(), parts).catch((error: unknown) => {
@@ -128,6 +139,13 @@ export class S3Uploader {
     if (!isSame) throw unproved("has other bytes");
     if (parts.some(({ isProved }) => !isProved)) this.#hasOtherEtags = true;
   }
+}
+
+/** Throws the error, unless the object is there all the same. */
+async function despite(error: S3Error, upload: Upload, parts: readonly Sent[]): Promise<void> {
+  if (await consistsOf(upload.read(), parts).catch(() => false)) return;
+  upload.object.signal?.throwIfAborted();
+  throw error;
 }
 
 /** Amazon documents that the ETag of such an object is no MD5. */
@@ -141,7 +159,7 @@ function listOf(parts: readonly Part[]): Promise<Body> {
   return bodyOf(textToBytes(`<CompleteMultipartUpload>${rows.join("")}</CompleteMultipartUpload>`));
 }
 
-async function consistsOf(chunks: Chunks, parts: readonly Part[]): Promise<boolean> {
+async function consistsOf(chunks: Chunks, parts: readonly Sent[]): Promise<boolean> {
   const stream = new ByteStream(chunks);
   const buffer = allocBytes(64 * 1024);
   try {

@@ -16,7 +16,7 @@ test("a failure is repeated only if it may pass, and only so often", async (t) =
   const moved = says(301, "", { location: "/elsewhere", "x-amz-bucket-region": "eu-west-1" });
   for (const [answers, problem, message] of [
     [[slow, slow, slow], "unavailable", /cannot write s3:..b.p.x: .*503 SlowDown: no\\x1b/],
-    [[slow, fails(403, "AccessDenied")], "refused", /403 AccessDenied/],
+    [[slow, fails(403, "AccessDenied"), fails(404, "NoSuchKey")], "refused", /403 AccessDenied/],
     [[fails(507, "XMinioStorageFull")], "full", /destination is full/],
     [[fails(403, "QuotaExceeded")], "full", /destination is full/],
     [[moved], "refused", /region eu-west-1/],
