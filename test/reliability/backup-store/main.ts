@@ -192,6 +192,8 @@ const CHECKS: Record<string, () => Promise<void>> = {
     const writer = new RunWriter(archive, CLUSTER);
     await snap(writer, 1);
     const [segment, last] = [await ship(writer, 2, 3), await ship(writer, 4, 5)];
+    const wrong = { "encryption-key-file": freshFile("key", randomBytes(32).toString("base64")) };
+    await assert.rejects(restored(open("damage", wrong)), /wrong key/);
     const bytes = await buffer(archive.store.get(segment.name));
     bytes[50]! ^= 1;
     await archive.store.put(segment.name, chunksOf(bytes));
@@ -199,8 +201,6 @@ const CHECKS: Record<string, () => Promise<void>> = {
     await archive.store.delete([segment.name]);
     await assert.rejects(restored(archive), { message: new RegExp(`missing before ${last.name}`) });
     await assert.rejects(buffer(archive.store.get(segment.name)), { problem: "missing" });
-    const wrong = { "encryption-key-file": freshFile("key", randomBytes(32).toString("base64")) };
-    await assert.rejects(restored(open("damage", wrong)), /wrong key/);
     await snap(new RunWriter(archive, 0xeen), 1);
     await assert.rejects(restored(archive), /2 clusters \(c1, ee\)/);
   },
