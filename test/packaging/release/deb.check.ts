@@ -76,16 +76,13 @@ test("the life of the package", async (t) => {
     await until(async () => (await sh("find /var/lib/quord-backup -name '*.snapshot'")) !== "");
   });
 
-  await t.test(
-    "the one member is restored from that snapshot, without flags for a cluster",
-    async () => {
-      await sh(`systemctl stop quord quord-backup; rm -r /var/lib/quord/default
-      quordutl backup restore /var/lib/quord-backup/archive \\
-        --data-dir /var/lib/quord/default --name "$(hostname)"
+  await t.test("the one member is restored without flags for a cluster", async () => {
+    await sh(`systemctl stop quord quord-backup; rm -r /var/lib/quord/default
+      quordutl backup restore /var/lib/quord-backup/archive --data-dir /var/lib/quord/default
       chown -R quord:quord /var/lib/quord/default; systemctl start quord`);
-      assert.equal(await sh("quordctl get a"), "a\n1");
-    },
-  );
+    assert.equal(await sh("quordctl get a"), "a\n1");
+    assert.match(await sh("quordctl member list"), /started, edited,/);
+  });
 
   await t.test("a purge stops the member, and keeps the data for the older package", async () => {
     assert.match(await sh("dpkg --purge quord"), /the data in \/var\/lib\/quord are kept/);
