@@ -131,7 +131,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       imports: "base timers observe command-line sockets core process serve shared",
     },
     "grpc-proxy": { kind: "edge", imports: "*", folders: ". start" },
-    backup: { kind: "edge", imports: "*" },
+    backup: { kind: "edge", imports: "*", folders: "steps ." },
     agent: { kind: "edge", imports: "*" },
     console: { kind: "edge", imports: "*", folders: "access api ." },
     "console-loader": { kind: "edge", imports: "base", types: "console" },

@@ -13,8 +13,8 @@ import { sleep } from "../../common/timers/index.ts";
 import { splitHostPort } from "../../wire/sockets/index.ts";
 import { settleEngine } from "../../server/process/index.ts";
 import { openLog, runUntilSignal } from "../shared/index.ts";
-import { Backup } from "./backup.ts";
 import { FLAGS, type Flags, optionsOf, readFlags } from "./flags.ts";
+import { Runner } from "./runner.ts";
 
 /** After this time a stop leaves the entries in memory to the next run. */
 const STOP_MS_MAX = 5_000;
@@ -44,7 +44,7 @@ async function run(set: FlagSet, stdout: Output): Promise<void> {
   const logger = openLog(flags["log-level"] as LogLevel);
   const options = await optionsOf(set, { env: process.env, logger });
   const { url } = options.archive.store;
-  const backup = new Backup(options);
+  const backup = new Runner(options);
   settleEngine();
   logger.info("starting the backup", { to: url, encrypted: options.archive.keys.length > 0 });
   if (flags.once) {

@@ -1,129 +1,177 @@
+import { unreachable } from "../../common/base/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
-import { sleep } from "../../common/timers/index.ts";
 import {
   type Archive,
   ArchiveError,
+  type Catalog,
   checkKeys,
+  gapText,
+  neededForLatest,
   type Piece,
   readCatalog,
   readTip,
   Retention,
-  type Snapshot,
+  RunWriter,
   StoreError,
-  type Tip,
+  type Timeline,
 } from "../../storage/archive/index.ts";
-import type { Status } from "./status.ts";
-
-const PAUSE_MS_FIRST = 100;
-const PAUSE_MS_MAX = 2000;
+import type { Clocks, Parent } from "./steps/context.ts";
+import type { Event, Found, Listing, Newest, StoreEffect } from "./steps/events.ts";
 
 export interface DestinationOptions {
   readonly archive: Archive;
-  /** 0 keeps everything. */
-  readonly retentionMs: number;
+  /** Infinity keeps everything. Undefined takes what the destination remembers. */
+  readonly retentionMs: number | undefined;
+  /** Whether `retentionMs` may be shorter than what the destination remembers. */
+  readonly mayShorten: boolean;
   readonly isOnce: boolean;
-  readonly status: Status;
   readonly logger: Logger;
+  readonly clocks: () => Clocks;
 }
 
-/** What earlier runs have left. Tip and snapshot are those of the newest timeline. */
-export interface Inheritance {
-  readonly clusterId: bigint | undefined;
-  readonly tip: Tip | undefined;
-  readonly snapshot: Snapshot | undefined;
-}
-
-/** The archive for a process that outlives its outages. */
+/** Does the work of a backup in its archive, and tells what came of it. */
 export class Destination {
+  /** The keys of runs that begin from now on. */
+  keys: Archive["keys"];
   readonly #options: DestinationOptions;
   readonly #retention: Retention;
-  #hasUploaded = false;
+  /** What the destination had before the first upload, until its retention is settled. */
+  #found: Catalog | undefined;
 
   constructor(options: DestinationOptions) {
+    const { archive, retentionMs: keepMs, mayShorten, isOnce } = options;
     this.#options = options;
-    const { retentionMs, isOnce } = options;
-    this.#retention = new Retention({ keepMs: retentionMs || Infinity, mayShorten: false, isOnce });
+    this.keys = archive.keys;
+    this.#retention = new Retention({ keepMs, mayShorten, isOnce });
   }
 
-  get archive(): Archive {
-    return this.#options.archive;
+  newWriter(clusterId: bigint, parent?: Parent, id?: string): RunWriter {
+    return new RunWriter(this.#archive, clusterId, parent, id);
   }
 
-  /** Rejects if the archive has backups of a cluster other than `writer`, or needs another key. */
-  read(writer?: bigint): Promise<Inheritance> {
-    const { archive, status, logger } = this.#options;
-    return this.#persist(async () => {
-      const catalog = await readCatalog(archive, { writer });
-      checkKeys(archive, catalog);
-      const { clusterId, timelines } = catalog;
-      const newest = timelines.at(-1);
-      if (newest === undefined) return { clusterId, tip: undefined, snapshot: undefined };
-      const snapshot = newest.snapshots.at(-1);
-      // A time in the future would keep the alert silent.
-      status.completeMs = status.lastUploadMs = Math.min(newest.lastMs, Date.now());
-      status.lastSnapshotMs = snapshot?.timeMs;
-      status.revision = newest.lastRevision;
-      const tip = await readTip(archive, newest).catch((error: unknown) => {
-        if (!(error instanceof ArchiveError)) throw error;
-        logger.warn("cannot continue the newest timeline", { error });
-        return undefined;
-      });
-      return { clusterId, tip, snapshot };
+  /** Rejects with an `ArchiveError` for another cluster, a key that does not fit, or a version. */
+  perform(effect: StoreEffect): Promise<Event> {
+    return this.#answer(effect).catch((error: unknown) => {
+      if (error instanceof StoreError) return { kind: "store-failed", effect, error };
+      if (effect.kind === "prune") return { kind: "pruned", error: error as Error };
+      throw error;
     });
   }
 
-  /** Repeats `put` until the object is stored. */
-  async upload<P extends Piece>(put: () => Promise<P>): Promise<P> {
-    const { status, logger } = this.#options;
-    const piece = await this.#persist(put);
-    this.#hasUploaded = true;
-    status.lastUploadMs = Date.now();
-    status.uploadedBytes += piece.bytes;
-    const { name, bytes, revision } = piece;
-    if (piece.kind === "snapshot") {
-      status.lastSnapshotMs = piece.timeMs;
-      logger.info("stored a snapshot", { name, bytes, revision });
-    } else logger.debug("stored entries", { name, bytes, revision });
-    return piece;
-  }
-
-  /** Deletes what has expired. A failure stops no backup, but fails `--once`. */
-  async prune(): Promise<void> {
-    const { archive, isOnce, status, logger } = this.#options;
-    try {
-      const now = { wallMs: Date.now(), steadyMs: performance.now() };
-      const pruned = await this.#retention.prune(archive, await readCatalog(archive), now);
-      const objects = pruned.deleted.length;
-      if (pruned.warning !== undefined) logger.warn(pruned.warning);
-      if (pruned.refusal) logger.warn("cannot delete expired objects", { error: pruned.refusal });
-      if (objects > 0) logger.info("deleted expired objects", { objects });
-    } catch (error) {
-      if (isOnce || archive.signal?.aborted) throw error;
-      status.failures++;
-      logger.warn("cannot delete expired objects", { error });
-    }
-  }
-
-  /** A refusal before the first upload is a wrong setting. After it, somebody may mend the cause. */
-  async #persist<T>(work: () => Promise<T>): Promise<T> {
-    const { archive, isOnce, status, logger } = this.#options;
-    for (let pauseMs = PAUSE_MS_FIRST; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
-      try {
-        const result = await work();
-        if (status.problems.delete("destination")) logger.info("the destination works again");
-        return result;
-      } catch (error) {
-        if (!(error instanceof StoreError)) throw error;
-        const isNew = !status.problems.has("destination");
-        status.problems.set("destination", error.message);
-        status.failures++;
-        // Retention otherwise follows a snapshot, for which there is no room.
-        if (isNew && error.problem === "full") await this.prune();
-        if (isOnce || (error.problem === "refused" && !this.#hasUploaded)) throw error;
-        if (isNew) logger.warn("the destination fails", { error });
+  async #answer(effect: StoreEffect): Promise<Event> {
+    const { store, signal } = this.#archive;
+    switch (effect.kind) {
+      case "open":
+        return { kind: "opened", found: await this.#open(effect.clusterId) };
+      case "remember":
+        return this.#remember();
+      case "put-segment":
+        return {
+          kind: "stored",
+          piece: await effect.writer.putSegment(effect.entries, effect.facts),
+        };
+      case "put-snapshot": {
+        const { writer, file, facts } = effect;
+        return { kind: "stored", piece: await writer.putSnapshot(file.chunks(), facts) };
       }
-      await sleep(pauseMs, archive.signal);
-      archive.signal?.throwIfAborted();
+      case "probe": {
+        const { name, bytes } = effect.piece;
+        return { kind: "probed", isThere: ((await store.sizeOf(name, signal)) ?? 0) >= bytes };
+      }
+      case "list":
+        return { kind: "listed", listing: await this.#list(effect.pieces) };
+      case "prune":
+        return this.#prune(effect.timeline);
+      default:
+        return unreachable(effect);
     }
+  }
+
+  get #archive(): Archive {
+    return { ...this.#options.archive, keys: this.keys };
+  }
+
+  get #now(): { wallMs: number; steadyMs: number } {
+    const { wallMs, nowMs } = this.#options.clocks();
+    return { wallMs, steadyMs: nowMs };
+  }
+
+  async #open(writer: bigint | undefined): Promise<Found> {
+    const catalog = (this.#found = await readCatalog(this.#archive, { writer }));
+    checkKeys(this.#archive, catalog);
+    const { clusterId, timelines } = catalog;
+    const newest = timelines.at(-1);
+    if (newest === undefined) return { clusterId, newest };
+    const { lastMs, lastRevision } = newest;
+    const othersMs = timelines.slice(0, -1).map((other) => other.lastMs);
+    return {
+      clusterId,
+      newest: { lastMs, lastRevision, othersMs, ...(await this.#endOf(newest)) },
+    };
+  }
+
+  async #endOf(timeline: Timeline): Promise<Pick<Newest, "needed" | "loss" | "tip">> {
+    const lost = (loss: string) => ({ needed: [], loss, tip: undefined });
+    const needed = neededForLatest(timeline);
+    const gap = timeline.gaps.at(-1);
+    if (needed === undefined) {
+      return lost(gap ? gapText(gap) : `the timeline ${timeline.id} has no snapshot`);
+    }
+    const empty = needed.find(({ bytes }) => bytes === 0);
+    if (empty !== undefined) return lost(`${this.#pathOf(empty)} is empty`);
+    try {
+      return { needed, loss: undefined, tip: await readTip(this.#archive, timeline) };
+    } catch (error) {
+      if (!(error instanceof ArchiveError)) throw error;
+      const isNeeded = needed.some(({ name }) => name === error.piece?.name);
+      if (isNeeded && error.problem !== "key") return lost(error.message);
+      this.#options.logger.warn("cannot continue the newest timeline", { error });
+      return { needed, loss: undefined, tip: undefined };
+    }
+  }
+
+  async #remember(): Promise<Event> {
+    const { warning } = await this.#retention.remember(this.#archive, this.#found!, this.#now);
+    this.#found = undefined;
+    if (warning !== undefined) this.#options.logger.warn(warning);
+    return { kind: "remembered" };
+  }
+
+  /** Lists the folder of each run from its first object in `pieces` on, whatever lies before. */
+  async #list(pieces: readonly Piece[]): Promise<Listing> {
+    const { store, signal } = this.#archive;
+    const losses: string[] = [];
+    for (const own of Map.groupBy(pieces, ({ run }) => run.id).values()) {
+      const first = own.reduce((least, { name }) => (name < least ? name : least), own[0]!.name);
+      const folder = first.slice(0, first.lastIndexOf("/") + 1);
+      const sizes = new Map<string, number>();
+      for await (const { name, bytes } of store.list(folder, signal, first.slice(0, -1))) {
+        sizes.set(name, bytes);
+      }
+      for (const piece of own.filter(({ name, bytes }) => (sizes.get(name) ?? 0) < bytes)) {
+        const bytes = sizes.get(piece.name);
+        const what = bytes === undefined ? "is missing" : `has ${bytes} of ${piece.bytes} bytes`;
+        losses.push(`${this.#pathOf(piece)} ${what}`);
+      }
+    }
+    if (losses.length === 0) return { losses, snapshot: undefined };
+    // What has taken the place of the objects may belong to another cluster.
+    const { id, clusterId } = pieces.at(-1)!.run;
+    const { timelines } = await readCatalog(this.#archive, { writer: clusterId });
+    const timeline = timelines.find(({ segments }) => segments.some(({ run }) => run.id === id));
+    return { losses, snapshot: timeline?.snapshots.at(-1) };
+  }
+
+  async #prune(timeline: string | undefined): Promise<Event> {
+    const { logger } = this.#options;
+    const catalog = await readCatalog(this.#archive);
+    const pruned = await this.#retention.prune(this.#archive, catalog, this.#now, timeline);
+    const { deleted, refusal } = pruned;
+    if (deleted.length > 0) logger.info("deleted expired objects", { objects: deleted.length });
+    return { kind: "pruned", refusal };
+  }
+
+  #pathOf({ name }: Piece): string {
+    return `${this.#archive.store.url}/${name}`;
   }
 }

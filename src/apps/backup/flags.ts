@@ -19,7 +19,7 @@ import { followTlsFiles } from "../../wire/tls/index.ts";
 import { checkEndpoint, type Credentials, dial } from "../../client/core/index.ts";
 import { ARCHIVE_FLAGS, openArchive } from "../../storage/archive/index.ts";
 import { findEndpoints } from "../shared/index.ts";
-import type { BackupOptions } from "./backup.ts";
+import type { RunnerOptions } from "./runner.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -38,9 +38,10 @@ export const FLAGS = {
   "upload-interval": durationFlag("time between two uploads of new entries", 1_000),
   "snapshot-interval": durationFlag("time between two snapshots", 6 * HOUR_MS),
   retention: durationFlag(
-    "how far back every moment stays restorable; 0 is for ever",
+    "how far back every moment stays restorable, unless the destination keeps more; 0 is for ever",
     72 * HOUR_MS,
   ),
+  "shorten-retention": boolFlag("let --retention be shorter than the destination remembers"),
   "temp-dir": offering(
     "directories",
     stringFlag("directory with room for one snapshot (or TMPDIR; /tmp without both)"),
@@ -65,6 +66,9 @@ export function readFlags(argv: readonly string[], env: NodeJS.ProcessEnv): Flag
     }
   }
   check(set.values as Flags);
+  if ((set.values as Flags)["shorten-retention"] && !set.given.has("retention")) {
+    throw new UsageError("--shorten-retention needs --retention");
+  }
   return set;
 }
 
@@ -86,7 +90,7 @@ function check(flags: Flags): void {
 export async function optionsOf(
   { values, given }: FlagSet,
   { env, logger }: { readonly env: NodeJS.ProcessEnv; readonly logger: Logger },
-): Promise<BackupOptions> {
+): Promise<RunnerOptions> {
   const flags = values as Flags;
   const tls = tlsOf(flags, logger);
   const endpoints = (await findEndpoints(flags, logger)).map(({ url }) => url);
@@ -102,9 +106,11 @@ export async function optionsOf(
     isOnce: flags.once,
     uploadIntervalMs: flags["upload-interval"],
     snapshotIntervalMs: flags["snapshot-interval"],
-    retentionMs: flags.retention,
+    retentionMs: given.has("retention") ? flags.retention || Infinity : undefined,
+    mayShorten: flags["shorten-retention"],
     tempDir: flags["temp-dir"] || tmpdir(),
     logger,
+    clocks: () => ({ nowMs: performance.now(), wallMs: Date.now() }),
   };
 }
 

@@ -1,10 +1,12 @@
-import { type api, CODE, type Entry, unpackEntries } from "../../wire/proto/index.ts";
+import { systemErrorText } from "../../common/base/index.ts";
+import { type api, CODE, unpackEntries } from "../../wire/proto/index.ts";
 import {
   backup,
   Client,
   type ClientOptions,
   type Credentials,
   Deadline,
+  describeError,
   kv,
   LASTING_CLIENT,
   maintenance,
@@ -12,25 +14,14 @@ import {
   StatusError,
   within,
 } from "../../client/core/index.ts";
+import { fetchSnapshot } from "./snapshot-file.ts";
+import type { Batch, Failure, SnapshotFile } from "./steps/events.ts";
 
 /** How to reach any member. */
 export interface Access extends Credentials, Pick<ClientOptions, "dial"> {
   /** A member that does not sign in, or does not show that it is up to date, in this time is left. */
   readonly patienceMs: number;
 }
-
-/** One response of a member. `proto/quordpb/backup.proto` explains the fields. */
-export interface Batch extends Pick<api.EntriesResponse, "revision" | "confirmedIndex"> {
-  readonly clusterId: bigint;
-  readonly settings: api.ReplaySettings;
-  readonly entries: readonly Entry[];
-}
-
-/** The member is etcd, or a quord from before backups. */
-export class NoLog extends Error {}
-
-/** The log of the member does not go on from the last entry of the backup. */
-export class LogLost extends Error {}
 
 /** A member commits its page file before a snapshot, which may take long on a busy disk. */
 const SNAPSHOT_SILENCE_MS = 60_000;
@@ -40,7 +31,6 @@ const SNAPSHOT_SILENCE_MS = 60_000;
  * process, and therefore from one log. Calls fail with the reason why the connection has ended.
  */
 export class Link {
-  readonly endpoint: string;
   readonly #client: Client;
   readonly #patienceMs: number;
   readonly #ended = new AbortController();
@@ -48,7 +38,6 @@ export class Link {
   #holders = 1;
 
   constructor(endpoint: string, { patienceMs, dial, ...user }: Access, signal: AbortSignal) {
-    this.endpoint = endpoint;
     this.#patienceMs = patienceMs;
     this.#signal = AbortSignal.any([signal, this.#ended.signal]);
     let dials = 0;
@@ -65,7 +54,7 @@ export class Link {
     });
   }
 
-  /** The member's responses, for ever. Throws `NoLog`, or `LogLost` if the next entry is gone. */
+  /** The member's responses, for ever. */
   async *entries(fromIndex: number): AsyncGenerator<Batch, never> {
     const silent = (): Error => new Error("the member does not show that it is up to date");
     const stream = await this.#open(this.#client.stream(backup.entries), { fromIndex });
@@ -82,10 +71,6 @@ export class Link {
         const entries = unpackEntries(response.entries);
         yield { clusterId: header!.clusterId, settings, entries, revision, confirmedIndex };
       }
-    } catch (error) {
-      if (!(error instanceof StatusError)) throw error;
-      if (error.code === CODE.unimplemented) throw new NoLog(error.message);
-      throw error.code === CODE.outOfRange ? new LogLost(error.message) : error;
     } finally {
       stream.cancel();
     }
@@ -97,29 +82,30 @@ export class Link {
     return (await this.#wait(read, Deadline.in(this.#patienceMs))).header!.clusterId;
   }
 
-  /** The pieces of a snapshot; the last one is its SHA-256. `close` waits for their end. */
-  async *snapshot(): AsyncGenerator<Uint8Array, void> {
+  /** Fetches a snapshot into a file in `directory`. `close` waits for it. */
+  snapshot(directory: string): Promise<SnapshotFile> {
     this.#holders++;
-    try {
-      const stream = await this.#open(this.#client.stream(maintenance.snapshot), {});
-      try {
-        for (;;) {
-          const piece = await this.#wait(stream.next(), Deadline.in(SNAPSHOT_SILENCE_MS));
-          if (piece === undefined) return;
-          yield piece.blob;
-        }
-      } finally {
-        stream.cancel();
-      }
-    } finally {
-      this.close();
-    }
+    return fetchSnapshot(this.#snapshotPieces(), directory).finally(() => this.close());
   }
 
   close(): void {
     if (--this.#holders > 0) return;
     this.#ended.abort(new Error("the connection was closed"));
     this.#client.close();
+  }
+
+  /** The last piece is the SHA-256 of the others. */
+  async *#snapshotPieces(): AsyncGenerator<Uint8Array, void> {
+    const stream = await this.#open(this.#client.stream(maintenance.snapshot), {});
+    try {
+      for (;;) {
+        const piece = await this.#wait(stream.next(), Deadline.in(SNAPSHOT_SILENCE_MS));
+        if (piece === undefined) return;
+        yield piece.blob;
+      }
+    } finally {
+      stream.cancel();
+    }
   }
 
   async #open<S extends MessageStream<unknown, unknown>>(
@@ -143,3 +129,13 @@ export class Link {
 }
 
 const noAnswer = (): Error => new Error("the member does not answer in time");
+
+/** What the error of a call of `Link` means for the backup. */
+export function failureOf(error: Error): Failure {
+  if (!(error instanceof StatusError)) return { kind: "failed", text: systemErrorText(error) };
+  if (error.code === CODE.unimplemented) return { kind: "no-log", text: error.message };
+  if (error.code === CODE.outOfRange) return { kind: "log-lost", text: error.message };
+  const denials = ["authFailed", "permissionDenied", "userEmpty"] as const;
+  const kind = denials.some((name) => error.is(name)) ? "denied" : "failed";
+  return { kind, text: describeError(error) };
+}

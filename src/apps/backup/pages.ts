@@ -3,16 +3,20 @@ import { type HostPort, Listener } from "../../wire/sockets/index.ts";
 import { Http1Server, Intake, type PageMaker, Web } from "../../server/grpc-and-json/index.ts";
 import { healthPage, processFamilies, readProcess } from "../../server/monitoring/index.ts";
 import { clientTurns } from "../../server/serve/index.ts";
-import type { Status } from "./status.ts";
+import type { Status } from "./steps/status.ts";
 
 const CONNECTIONS_MAX = 256;
 
 /** Serves `/health` and `/metrics` until the process ends. Rejects if the address is taken. */
 export async function servePages(place: HostPort, status: Status, logger: Logger): Promise<void> {
-  const health: PageMaker["make"] = async () => healthPage(status.illness, logger);
+  const health: PageMaker["make"] = async () =>
+    healthPage(status.illnessAt(performance.now()), logger);
   const metrics: PageMaker["make"] = async () => {
     const used = await readProcess();
-    const body = metricsPage([...status.metrics(), ...processFamilies(() => used)]);
+    const body = metricsPage([
+      ...status.metricsAt(performance.now()),
+      ...processFamilies(() => used),
+    ]);
     return { status: 200, fields: { "Content-Type": "text/plain; version=0.0.4" }, body };
   };
   const makers = new Map([

@@ -5,29 +5,16 @@ import { allocBytes, EMPTY_BYTES, equalBytes, systemErrorText } from "../../comm
 import { nodeFileIo, PageFile, withPages } from "../../storage/disk/index.ts";
 import { storedRevisionOf } from "../../storage/mvcc/index.ts";
 import { storedIndexOf } from "../../state/apply/index.ts";
+import type { SnapshotFile } from "./steps/events.ts";
 
 const CHUNK_BYTES = 256 * 1024;
 const CACHE_BYTES = 1024 * 1024;
 
 /**
- * A snapshot in a temporary file. Its position can be read only from the whole, and a slow
- * destination must not keep the member from reusing pages. The file has no name, so a killed
- * process leaves no copy of the store behind.
+ * Stores the pieces of a snapshot in a temporary file, and checks them against the SHA-256 in the
+ * last one. Its position can be read only from the whole, and a slow destination must not keep the
+ * member from reusing pages. The file has no name, so a killed process leaves no copy behind.
  */
-export interface SnapshotFile {
-  readonly index: number;
-  readonly revision: number;
-  /** When its first bytes arrived. It has no later write. */
-  readonly timeMs: number;
-  /** Each call begins at the first byte. */
-  chunks(): AsyncIterable<Uint8Array>;
-  close(): Promise<void>;
-}
-
-/** The age of a snapshot. A time from a clock that was ahead must not put the next one off. */
-export const ageMsOf = (timeMs: number): number => Math.abs(Date.now() - timeMs);
-
-/** Stores the pieces of a snapshot, and checks them against the SHA-256 in the last one. */
 export async function fetchSnapshot(
   pieces: AsyncIterable<Uint8Array>,
   directory: string,

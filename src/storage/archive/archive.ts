@@ -12,6 +12,8 @@ export interface Archive {
   readonly store: ObjectStore;
   /** The first key encrypts, and all decrypt. With a key, plain objects are refused. */
   readonly keys: readonly Key[];
+  /** The file from which the keys were read. */
+  readonly keyFile?: string | undefined;
   /** Ends all work on the archive, which then fails with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -40,5 +42,6 @@ export function openArchive(url: string, options: ArchiveOptions): Archive {
   const flag = flags["encryption-key-file"];
   // An empty name is a shell's variable that was not set. It must not turn the encryption off.
   const file = flag || given?.has("encryption-key-file") ? flag : env.QUORD_BACKUP_KEY_FILE;
-  return { store: openStore(url, options), keys: file === undefined ? [] : readKeys(file), signal };
+  const store = openStore(url, options);
+  return { store, keys: file === undefined ? [] : readKeys(file), keyFile: file, signal };
 }

@@ -16,6 +16,7 @@ export { ArchiveError } from "./errors.ts";
 export { withFallback } from "./fallback.ts";
 export { type KeyNeed, keyNeedsOf } from "./plans/key-needs.ts";
 export { type Absence, absencesOf } from "./plans/losses.ts";
+export { readKeysAgain } from "./keys.ts";
 export type { Piece, Segment, Snapshot } from "./names.ts";
 export { cutsAt } from "./plans/places.ts";
 export { type Now, Retention } from "./pruning.ts";
@@ -26,6 +27,7 @@ export {
   type RestorePlan,
   type Target,
 } from "./plans/restore-plan.ts";
+export { neededForLatest } from "./plans/route.ts";
 export { retentionText } from "./plans/retention-record.ts";
 export { RunWriter, type SegmentFacts, type SnapshotFacts } from "./run-writer.ts";
 export { hasLog, readSnapshot, type ReplaySettings } from "./snapshot.ts";

@@ -1,5 +1,6 @@
 import { createHmac } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { readFile } from "node:fs/promises";
 import { base64ToBytes, hexToBytes, systemErrorText } from "../../common/base/index.ts";
 import { ArchiveError } from "./errors.ts";
 
@@ -21,23 +22,34 @@ export function keyOf(secret: Uint8Array): Key {
  * (`#`). Throws an `ArchiveError`, which never shows the content, unless there is a key.
  */
 export function readKeys(path: string): Key[] {
-  const refuse = (why: string): never => {
-    const hint = "make a key with `openssl rand -hex 32`";
-    throw new ArchiveError("key", `cannot use the key file "${path}": ${why}; ${hint}`);
-  };
   let text = "";
   try {
     text = readFileSync(path, "utf8");
   } catch (error) {
-    refuse(path === "" ? "its name is empty" : systemErrorText(error as Error));
+    refuse(path, path === "" ? "its name is empty" : systemErrorText(error as Error));
   }
-  if (text.includes("\0") || text.includes("\ufffd")) refuse("it is not text in UTF-8");
+  return keysIn(path, text);
+}
+
+/** As `readKeys`, for a process that must go on while the file's disk hangs. */
+export async function readKeysAgain(path: string): Promise<Key[]> {
+  const failed = (error: Error): never => refuse(path, systemErrorText(error));
+  return keysIn(path, await readFile(path, "utf8").catch(failed));
+}
+
+function refuse(path: string, why: string): never {
+  const hint = "make a key with `openssl rand -hex 32`";
+  throw new ArchiveError("key", `cannot use the key file "${path}": ${why}; ${hint}`);
+}
+
+function keysIn(path: string, text: string): Key[] {
+  if (text.includes("\0") || text.includes("\ufffd")) refuse(path, "it is not text in UTF-8");
   const keys = text.split(/\r\n?|\n/).flatMap((raw, at) => {
     const line = raw.trim();
     if (line === "" || line.startsWith("#")) return [];
     const secret = /^[\da-f]{64}$/i.test(line) ? hexToBytes(line) : base64ToBytes(line);
     if (secret?.length === KEY_BYTES) return [keyOf(secret)];
-    return refuse(`line ${at + 1} is not ${KEY_BYTES} bytes in hexadecimal or base64`);
+    return refuse(path, `line ${at + 1} is not ${KEY_BYTES} bytes in hexadecimal or base64`);
   });
-  return keys.length > 0 ? keys : refuse("it has no key");
+  return keys.length > 0 ? keys : refuse(path, "it has no key");
 }

@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
-import { describe, type TestContext, test } from "node:test";
-import { BUFFER_BYTES_MAX } from "../../../src/apps/backup/shipper.ts";
+import { describe, test } from "node:test";
+import { BUFFER_BYTES_MAX } from "../../../src/apps/backup/steps/shipper.ts";
 import { dial } from "../../../src/client/core/index.ts";
-import { cluster, type TestOptions } from "../../../src/server/embedded/index.ts";
 import {
   readEntries,
   readSnapshot,
@@ -12,27 +11,9 @@ import {
   type Timeline,
 } from "../../../src/storage/archive/index.ts";
 import { api, decodeMessage, isRequest } from "../../../src/wire/proto/index.ts";
-import { Auth, Cluster, KV } from "../../lib/api.ts";
-import { Client } from "../../lib/grpc.ts";
-import { eventually, until } from "../../lib/until.ts";
-import { complete, Stage } from "./stage.ts";
-
-async function setUp(t: TestContext, size = 1, options: TestOptions = {}) {
-  const servers = await cluster(size, options);
-  const clients = servers.endpoints.map((url) => new Client(new URL(url).host));
-  const stage = new Stage(t, servers.endpoints);
-  t.after(async () => {
-    for (const client of clients) client.close();
-    await servers.close();
-  });
-  /** Resolves to the revision. */
-  const put = async (key: string, { at = 0, bytes = 1 } = {}): Promise<number> => {
-    const request = { key: Buffer.from(key), value: new Uint8Array(bytes) };
-    const call = () => clients[at]!.call(KV.method.put, request, { deadline: Date.now() + 5000 });
-    return Number((await eventually(call)).header!.revision);
-  };
-  return { servers, clients, stage, put };
-}
+import { Auth, Cluster } from "../../lib/api.ts";
+import { until } from "../../lib/until.ts";
+import { setUp } from "./stage.ts";
 
 describe("a backup", { concurrency: true }, () => {
   test("begins with a snapshot, named by its content, and a later run goes on", async (t) => {
@@ -83,10 +64,8 @@ describe("a backup", { concurrency: true }, () => {
     const { clusterId } = timeline.snapshots[0]!.run;
     const { file, settings } = await readSnapshot(archive, timeline.snapshots[0]!);
     const facts = { ...timeline.snapshots[0]!, timeMs: 2 * Date.now(), settings };
-    await new RunWriter(archive, clusterId, await readTip(archive, timeline)).putSnapshot(
-      file,
-      facts,
-    );
+    const parent = await readTip(archive, timeline);
+    await new RunWriter(archive, clusterId, parent).putSnapshot(file, facts);
     const revision = await put("key");
     await stage.once();
     assert.equal((await stage.timelines())[0]!.snapshots.at(-1)!.revision, revision);
@@ -95,10 +74,10 @@ describe("a backup", { concurrency: true }, () => {
   test("of an idle cluster uploads nothing, not even snapshots, and stays young", async (t) => {
     const { stage } = await setUp(t);
     const backup = await stage.start({ snapshotIntervalMs: 1 });
-    await complete(backup);
+    await stage.complete(backup);
     const { uploads } = stage;
-    await complete(backup);
-    assert.deepEqual([stage.uploads, backup.status.illness], [uploads, undefined]);
+    await stage.complete(backup);
+    assert.deepEqual([stage.uploads, stage.illnessOf(backup)], [uploads, undefined]);
   });
 
   test("takes snapshots at the interval, and deletes what has expired", async (t) => {
@@ -134,7 +113,7 @@ describe("a backup", { concurrency: true }, () => {
     const { servers, stage, put } = await setUp(t);
     const snapshot = await servers.snapshot();
     const backup = await stage.start();
-    await complete(backup);
+    await stage.complete(backup);
     stage.outage = "unavailable";
     const revision = await put("last words");
     await until(() => backup.status.bufferedBytes > 0);
@@ -156,7 +135,7 @@ describe("a backup", { concurrency: true }, () => {
     test(`goes on in the same timeline when its member is ${fault}`, async (t) => {
       const { servers, stage, put } = await setUp(t, 3);
       const backup = await stage.start({ access: { dial, patienceMs: 2000 } });
-      await complete(backup);
+      await stage.complete(backup);
       const [member] = servers.members;
       if (fault === "cut off") await servers.partition([member!]);
       else await (fault === "paused" ? member!.pause() : member!.kill());
@@ -173,7 +152,7 @@ describe("a backup", { concurrency: true }, () => {
   test("keeps a bounded buffer while the destination is away, and loses nothing", async (t) => {
     const { stage, put } = await setUp(t);
     const backup = await stage.start();
-    await complete(backup);
+    await stage.complete(backup);
     stage.outage = "full";
     for (let i = 0; i < 40; i++) await put("big", { bytes: 1 << 20 });
     await until(
@@ -181,9 +160,9 @@ describe("a backup", { concurrency: true }, () => {
     );
     assert.ok(backup.status.bufferedBytes < BUFFER_BYTES_MAX + (2 << 20));
     backup.status.completeMs -= 3_600_000;
-    assert.match(backup.status.illness!, /^the backup is 1h.* old; the store is full$/);
+    assert.match(stage.illnessOf(backup)!, /^the backup is 1h.* old; the store is full$/);
     stage.outage = undefined;
-    await until(() => backup.status.revision === 41 && backup.status.illness === undefined);
+    await until(() => backup.status.revision === 41 && stage.illnessOf(backup) === undefined);
     const entries = await stage.entries((await stage.timelines())[0]!);
     assert.equal(entries.filter(({ data }) => data.length > 1 << 20).length, 40);
   });

@@ -1,8 +1,9 @@
 /** A backup in the process of a test, with a destination that can be taken away. */
 import type { TestContext } from "node:test";
-import { Backup, type BackupOptions } from "../../../src/apps/backup/backup.ts";
+import { Runner, type RunnerOptions } from "../../../src/apps/backup/runner.ts";
 import { dial } from "../../../src/client/core/index.ts";
 import { Logger } from "../../../src/common/observe/index.ts";
+import { cluster, type TestOptions } from "../../../src/server/embedded/index.ts";
 import {
   type Archive,
   openArchive,
@@ -12,15 +13,36 @@ import {
   type Timeline,
 } from "../../../src/storage/archive/index.ts";
 import type { Entry } from "../../../src/wire/proto/index.ts";
+import { KV } from "../../lib/api.ts";
+import { Client } from "../../lib/grpc.ts";
 import { freshDir } from "../../lib/processes.ts";
-import { until } from "../../lib/until.ts";
+import { eventually, until } from "../../lib/until.ts";
 
-export class Stage {
+export async function setUp(t: TestContext, size = 1, options: TestOptions = {}) {
+  const servers = await cluster(size, options);
+  const clients = servers.endpoints.map((url) => new Client(new URL(url).host));
+  const stage = new Stage(t, servers.endpoints);
+  t.after(async () => {
+    for (const client of clients) client.close();
+    await servers.close();
+  });
+  /** Resolves to the revision. */
+  const put = async (key: string, { at = 0, bytes = 1 } = {}): Promise<number> => {
+    const request = { key: Buffer.from(key), value: new Uint8Array(bytes) };
+    const call = () => clients[at]!.call(KV.method.put, request, { deadline: Date.now() + 5000 });
+    return Number((await eventually(call)).header!.revision);
+  };
+  return { servers, clients, stage, put };
+}
+
+class Stage {
   readonly folder = freshDir();
   readonly archive: Archive = openArchive(this.folder, { flags: {}, env: {} });
   /** While it is set, uploads fail in this way. */
   outage: StoreError["problem"] | undefined;
   uploads = 0;
+  /** What a test has added to the steady clock of its backups. */
+  skippedMs = 0;
   readonly #t: TestContext;
   readonly #endpoints: readonly string[];
 
@@ -36,27 +58,46 @@ export class Stage {
     };
   }
 
-  make(changes: Partial<BackupOptions> = {}): Backup {
-    return new Backup({
+  get nowMs(): number {
+    return performance.now() + this.skippedMs;
+  }
+
+  illnessOf({ status }: Runner): string | undefined {
+    return status.illnessAt(this.nowMs);
+  }
+
+  /** Waits until the backup has all writes from before this call. */
+  async complete({ status }: Runner): Promise<void> {
+    // The first confirmation may answer a question from before the call.
+    for (let confirmations = 0; confirmations < 2; confirmations++) {
+      const sinceMs = this.nowMs;
+      await until(() => status.completeMs > sinceMs);
+    }
+  }
+
+  make(changes: Partial<RunnerOptions> = {}): Runner {
+    return new Runner({
       endpoints: this.#endpoints,
       access: { dial, patienceMs: 30_000 },
       archive: this.archive,
       isOnce: false,
       uploadIntervalMs: 10,
       snapshotIntervalMs: 3_600_000,
-      retentionMs: 0,
+      retentionMs: Infinity,
+      mayShorten: false,
+      clocks: () => ({ nowMs: this.nowMs, wallMs: Date.now() }),
       tempDir: this.folder,
       logger: new Logger({ level: "fatal" }),
       ...changes,
     });
   }
 
-  once(changes: Partial<BackupOptions> = {}): Promise<void> {
+  once(changes: Partial<RunnerOptions> = {}): Promise<void> {
     return this.make({ ...changes, isOnce: true }).run();
   }
 
-  /** Resolves when the backup has its first snapshot. It is stopped with the test. */
-  async start(changes: Partial<BackupOptions> = {}): Promise<Backup> {
+  /** Resolves when the backup has seen a snapshot. It is stopped with the test. */
+  async start(changes: Partial<RunnerOptions> = {}): Promise<Runner> {
     const backup = this.make(changes);
     const running = backup.run();
     this.#t.after(() => {
@@ -64,7 +105,7 @@ export class Stage {
       backup.stop();
       return running;
     });
-    await Promise.race([running, until(() => backup.status.revision)]);
+    await Promise.race([running, until(() => backup.status.verdict.kind === "whole")]);
     return backup;
   }
 
@@ -79,14 +120,5 @@ export class Stage {
       entries.push(...some);
     }
     return entries;
-  }
-}
-
-/** Waits until the backup has all writes from before this call. */
-export async function complete({ status }: Backup): Promise<void> {
-  // The first confirmation may answer a question from before the call.
-  for (let confirmations = 0; confirmations < 2; confirmations++) {
-    const sinceMs = Date.now();
-    await until(() => status.completeMs > sinceMs);
   }
 }

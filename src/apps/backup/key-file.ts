@@ -1,0 +1,51 @@
+import { stat } from "node:fs/promises";
+import type { Logger } from "../../common/observe/index.ts";
+import { sleep } from "../../common/timers/index.ts";
+import { type Archive, readKeysAgain } from "../../storage/archive/index.ts";
+import type { Status } from "./steps/status.ts";
+
+const LOOK_MS = 1000;
+
+export interface KeyFileWatch {
+  readonly logger: Logger;
+  readonly status: Pick<Status, "failures">;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Calls `onChange` whenever the archive's key file has other keys, until the signal. A file that
+ * cannot be used changes nothing, but counts as a failure at each look: the next start would fail.
+ */
+export async function followKeyFile(
+  { keyFile, keys }: Pick<Archive, "keyFile" | "keys">,
+  { logger, status, signal }: KeyFileWatch,
+  onChange: (keys: Archive["keys"]) => void,
+): Promise<void> {
+  // A pipe, as from a shell's `<(...)`, can be read only once.
+  if (keyFile === undefined || (await stat(keyFile).catch(() => undefined))?.isFile() === false) {
+    return;
+  }
+  let ids = keys.map(({ id }) => id);
+  let problem: string | undefined;
+  for (await sleep(LOOK_MS, signal); !signal.aborted; await sleep(LOOK_MS, signal)) {
+    try {
+      const found = await readKeysAgain(keyFile);
+      if (problem !== undefined) logger.info("the key file can be used again");
+      problem = undefined;
+      const [before, now] = [ids, found.map(({ id }) => id)];
+      if (now.join() === before.join()) continue;
+      logger.info("the key file has changed", { encrypting: now[0], keys: now.join() });
+      if (!now.includes(before[0]!)) {
+        const what = "the key file has lost a key; the moments stored with it still need it";
+        logger.warn(what, { key: before[0] });
+      }
+      ids = now;
+      onChange(found);
+    } catch (error) {
+      const { message } = error as Error;
+      if (message !== problem) logger.warn("keeping the keys as they were", { error });
+      problem = message;
+      status.failures++;
+    }
+  }
+}

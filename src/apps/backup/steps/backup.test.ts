@@ -1,0 +1,113 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { HOUR, MINUTE, Scene, SECOND } from "./testkit.ts";
+
+test("the backup of etcd follows the log within 10 s after the move to quord", () => {
+  const scene = new Scene(["etcd", "etcd"]);
+  scene.pass(HOUR);
+  assert.deepEqual([scene.backup.status.mode, scene.snapshots.length], ["snapshots", 1]);
+  scene.members[1] = "quord";
+  scene.pass(10 * SECOND);
+  scene.write();
+  scene.pass(2 * SECOND);
+  const { mode, revision, gaps } = scene.backup.status;
+  assert.deepEqual([mode, revision, gaps], ["following", 2, 0]);
+});
+
+test("after the move back to etcd, a snapshot is taken at once, and then at the interval", () => {
+  const scene = new Scene(["quord"]);
+  scene.pass(MINUTE, { isBusy: true });
+  scene.members[0] = "etcd";
+  scene.write();
+  scene.pass(5 * SECOND);
+  assert.equal(scene.snapshots.at(-1)!.revision, scene.log.length);
+  scene.write();
+  scene.pass(6 * HOUR - MINUTE);
+  assert.deepEqual([scene.illness, scene.snapshots.length], [undefined, 2]);
+  scene.pass(MINUTE);
+  assert.equal(scene.snapshots.length, 3);
+});
+
+test("a short restart of the one quord in a mixed cluster costs no snapshot", () => {
+  const scene = new Scene(["etcd", "quord", "etcd"]);
+  scene.pass(MINUTE, { isBusy: true });
+  scene.members[1] = "down";
+  scene.pass(10 * SECOND);
+  scene.members[1] = "quord";
+  scene.pass(2 * SECOND, { isBusy: true });
+  assert.deepEqual([scene.backup.status.mode, scene.snapshots.length], ["following", 1]);
+});
+
+test("while that quord stays away, etcd gives a snapshot; then the old timeline is the newest", () => {
+  const scene = new Scene(["etcd", "quord", "etcd"]);
+  scene.pass(MINUTE, { isBusy: true });
+  scene.members[1] = "down";
+  scene.write();
+  scene.pass(2 * MINUTE);
+  assert.equal(scene.snapshots.at(-1)!.revision, scene.log.length);
+  assert.match(scene.illness!, /^the backup is 1m\d+s old; 1: down$/);
+  scene.members[1] = "quord";
+  scene.pass(12 * SECOND);
+  const timelines = scene.snapshots.map(({ run }) => run.timeline);
+  assert.deepEqual([timelines, scene.illness], [["run 1", "run 2", "run 1"], undefined]);
+});
+
+for (const member of ["quord", "etcd"] as const) {
+  test(`a new key gets one snapshot of an idle ${member}, with a later time`, () => {
+    const scene = new Scene([member]);
+    scene.pass(MINUTE);
+    scene.wallMs -= HOUR;
+    scene.changeKey("new");
+    scene.pass(HOUR);
+    const [first, second, ...more] = scene.snapshots.filter((one) => one.kind === "snapshot");
+    assert.deepEqual([second!.run.keyId, second!.timeMs > first!.timeMs, more], ["new", true, []]);
+  });
+}
+
+test("a new key waits for the segment under way, behind which its run begins", () => {
+  const scene = new Scene(["quord"]);
+  scene.pass(MINUTE);
+  scene.failing.add("put-segment");
+  scene.pass(3 * SECOND, { isBusy: true });
+  scene.changeKey("new");
+  scene.pass(10 * SECOND, { isBusy: true });
+  scene.failing.clear();
+  scene.pass(MINUTE, { isBusy: true });
+  const keyIds = [...scene.stored].map(({ run }) => run.keyId);
+  assert.deepEqual(keyIds, keyIds.toSorted().toReversed());
+  const timelines = new Set([...scene.stored].map(({ run }) => run.timeline));
+  assert.deepEqual([timelines.size, scene.snapshots.length], [1, 2]);
+});
+
+test("the age grows although the clock goes back", () => {
+  const scene = new Scene(["quord"]);
+  scene.pass(MINUTE);
+  scene.members[0] = "down";
+  scene.wallMs -= HOUR;
+  scene.pass(2 * MINUTE);
+  assert.match(scene.illness!, /^the backup is 2m0s old/);
+});
+
+test("a stop waits for the entries in memory", () => {
+  const scene = new Scene(["quord"]);
+  scene.pass(MINUTE);
+  scene.failing.add("put-segment");
+  scene.pass(3 * SECOND, { isBusy: true });
+  scene.step({ kind: "stop" });
+  assert.equal(scene.count("end"), 0);
+  scene.failing.clear();
+  scene.pass(2 * SECOND);
+  assert.deepEqual([scene.count("end"), scene.backup.status.revision], [1, scene.log.length]);
+});
+
+test("--once looks at what it has stored, applies the retention, and ends", () => {
+  const scene = new Scene(["quord"], { isOnce: true });
+  scene.pass(MINUTE);
+  assert.deepEqual(scene.asked.slice(-3), ["list", "prune", "end"]);
+});
+
+test("--once gives up after four rounds without a member", () => {
+  const scene = new Scene(["down", "down"], { isOnce: true });
+  scene.pass(MINUTE);
+  assert.deepEqual([scene.count("connect"), scene.count("end")], [8, 1]);
+});

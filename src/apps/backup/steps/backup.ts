@@ -1,0 +1,213 @@
+import { unreachable } from "../../../common/base/index.ts";
+import type { Piece, Snapshot, StoreError } from "../../../storage/archive/index.ts";
+import { Checker } from "./checker.ts";
+import { type Clocks, Context, type Settings, type Step } from "./context.ts";
+import type { Event, Found, Listing, StoreEffect } from "./events.ts";
+import { Retries } from "./retries.ts";
+import { Snapshotter } from "./snapshotter.ts";
+import { type Outcome, Source } from "./source.ts";
+import type { Status } from "./status.ts";
+
+type Phase =
+  /** The destination is read, perhaps for a cluster other than the one that it had. */
+  | { readonly kind: "opening"; readonly clusterId: bigint | undefined }
+  | { readonly kind: "running" }
+  /** `--once` looks whether all is there, unless it has failed, and then applies the retention. */
+  | { readonly kind: "finishing"; readonly error?: Error }
+  | { readonly kind: "ended" };
+
+/** Retention runs once at a time. */
+type Pruning = "idle" | "running" | "running-and-due";
+
+/**
+ * All decisions of a backup, as a state machine without I/O, clock or chance. Give `step` each
+ * event, and begin the effects that it returns. `events.ts` says which event answers which effect.
+ */
+export class Backup {
+  readonly status: Status;
+  readonly #context: Context;
+  readonly #snapshotter: Snapshotter;
+  readonly #checker: Checker;
+  readonly #source: Source;
+  readonly #retries: Retries;
+  #phase: Phase = { kind: "opening", clusterId: undefined };
+  #pruning: Pruning = "idle";
+  /** The newest snapshot at the start, or at the last retention. */
+  #prunedAt: Snapshot | undefined;
+
+  constructor(settings: Settings, clocks: Clocks) {
+    const context = (this.#context = new Context(settings, clocks));
+    this.status = context.status;
+    this.#checker = new Checker(context);
+    this.#snapshotter = new Snapshotter(context, this.#checker);
+    this.#source = new Source(context, this.#snapshotter);
+    this.#retries = new Retries(context);
+    context.emit({ kind: "open", clusterId: undefined });
+  }
+
+  step(event: Event, clocks: Clocks): Step {
+    this.#context.clocks = clocks;
+    if (this.#phase.kind !== "ended") this.#take(event);
+    if (this.#phase.kind === "running") this.#advance();
+    if (this.#phase.kind !== "ended") {
+      this.#checker.advance();
+      this.#retries.advance();
+    }
+    return this.#context.takeStep();
+  }
+
+  #take(event: Event): void {
+    switch (event.kind) {
+      case "tick":
+        return;
+      case "stop":
+        if (this.#phase.kind !== "running") return this.#end();
+        return this.#source.end({ kind: "stopped" });
+      case "key-changed":
+        this.#context.keyId = event.keyId;
+        return;
+      case "batch":
+        return this.#source.received(event.batch);
+      case "identified":
+        return this.#source.identified(event.clusterId);
+      case "left":
+        return this.#source.left(event.failure);
+      case "fetched":
+        return this.#source.fetched(event.file);
+      case "fetch-failed":
+        return this.#source.fetchFailed(event.failure);
+      case "opened":
+        return this.#opened(event.found);
+      case "remembered":
+        return this.#retries.succeeded({ isUpload: false });
+      case "stored":
+        return this.#stored(event.piece);
+      case "probed":
+        return this.#checker.probed(event);
+      case "listed":
+        return this.#listed(event.listing);
+      case "pruned":
+        return this.#pruned(event);
+      case "store-failed":
+        return this.#storeFailed(event.effect, event.error);
+      default:
+        return unreachable(event);
+    }
+  }
+
+  /** Begins all that is due. A part stands before those that wait for it. */
+  #advance(): void {
+    const { shipper, outcome } = this.#source;
+    const isEnding = outcome !== undefined;
+    this.#snapshotter.advance(shipper, { isEnding: isEnding || this.#source.isWithoutLog });
+    shipper?.advance({ isEnding });
+    if (!isEnding) {
+      this.#source.advance();
+      if (this.#source.outcome !== undefined) this.#advance();
+    } else if (this.#snapshotter.isIdle && shipper?.isEmpty !== false) this.#conclude(outcome);
+  }
+
+  /** All that was received is stored. */
+  #conclude(outcome: Outcome): void {
+    switch (outcome.kind) {
+      case "gap":
+        this.#source.beginTimeline();
+        return this.#source.advance();
+      case "other-cluster":
+        this.#phase = { kind: "opening", clusterId: outcome.clusterId };
+        return this.#context.emit({ kind: "open", clusterId: outcome.clusterId });
+      case "complete":
+        this.#phase = { kind: "finishing" };
+        return this.#checker.listNow();
+      case "stopped":
+        return this.#end();
+      case "failed":
+        return this.#end(outcome.error);
+      default:
+        return unreachable(outcome);
+    }
+  }
+
+  #opened({ clusterId, newest }: Found): void {
+    const { status, clocks } = this.#context;
+    const wanted = this.#phase.kind === "opening" ? this.#phase.clusterId : undefined;
+    this.#retries.succeeded({ isUpload: false });
+    this.#phase = { kind: "running" };
+    this.#source.open({ clusterId: wanted ?? clusterId, newest });
+    if (newest === undefined) return;
+    // A time in the future would keep the alert silent.
+    status.lastUploadMs = Math.min(newest.lastMs, clocks.wallMs);
+    status.completeMs = clocks.nowMs - (clocks.wallMs - status.lastUploadMs);
+    status.revision = newest.lastRevision;
+    this.#checker.inherit(newest);
+    this.#prunedAt = this.#checker.base;
+    if (this.#prunedAt !== undefined) this.#snapshotter.inherit(this.#prunedAt);
+  }
+
+  #stored(piece: Piece): void {
+    const { status, logger, clocks } = this.#context;
+    const { name, bytes, revision } = piece;
+    this.#retries.succeeded({ isUpload: true });
+    status.lastUploadMs = clocks.wallMs;
+    status.uploadedBytes += bytes;
+    if (piece.kind === "snapshot") {
+      logger.info("stored a snapshot", { name, bytes, revision });
+      this.#snapshotter.stored(piece, this.#source.shipper);
+    } else {
+      logger.debug("stored entries", { name, bytes, revision });
+      this.#source.shipper!.storedSegment(piece);
+    }
+    this.#checker.stored(piece);
+  }
+
+  #listed(listing: Listing): void {
+    const confirmed = this.#checker.listed(listing);
+    const { verdict } = this.status;
+    if (this.#phase.kind === "finishing") {
+      if (verdict.kind === "lost") this.#end(new Error(this.status.illnessAt(this.#context.nowMs)));
+      else if (confirmed !== undefined) this.#prune();
+    } else if (confirmed !== undefined) {
+      this.#snapshotter.confirmed();
+      // Old objects go only when the snapshot that replaces them has been seen.
+      if (confirmed !== this.#prunedAt) this.#prune();
+      this.#prunedAt = confirmed;
+    }
+  }
+
+  #prune(): void {
+    const timeline = this.#checker.base?.run.timeline;
+    if (this.#pruning === "idle") this.#context.emit({ kind: "prune", timeline });
+    this.#pruning = this.#pruning === "idle" ? "running" : "running-and-due";
+  }
+
+  /** An error stops no backup, but fails `--once`. A store may lock objects, so a refusal does not. */
+  #pruned({ error, refusal }: Omit<Extract<Event, { kind: "pruned" }>, "kind">): void {
+    const { status, logger } = this.#context;
+    if ((error ?? refusal) !== undefined) {
+      status.failures++;
+      logger.warn("cannot delete expired objects", { error: error ?? refusal });
+    }
+    if (this.#phase.kind === "finishing") return this.#end(this.#phase.error ?? error);
+    const isDue = this.#pruning === "running-and-due";
+    this.#pruning = "idle";
+    if (isDue) this.#prune();
+  }
+
+  #storeFailed(effect: StoreEffect, error: StoreError): void {
+    const { isOnce } = this.#context.settings;
+    if (effect.kind === "prune") return this.#pruned({ error });
+    if (effect.kind === "probe") return this.#checker.probed({ isThere: false });
+    if (effect.kind === "list") return isOnce ? this.#end(error) : this.#checker.listFailed(error);
+    // Retention otherwise follows a snapshot, for which there is no room.
+    const isNewlyFull = error.problem === "full" && !this.status.problems.has("destination");
+    if (isNewlyFull) this.#prune();
+    if (this.#retries.failed(effect, error) === "again") return;
+    if (isNewlyFull) this.#phase = { kind: "finishing", error };
+    else this.#end(error);
+  }
+
+  #end(error?: Error): void {
+    this.#phase = { kind: "ended" };
+    this.#context.emit({ kind: "end", error });
+  }
+}

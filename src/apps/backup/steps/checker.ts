@@ -1,0 +1,184 @@
+import { assert } from "../../../common/base/index.ts";
+import type { Piece, Segment, Snapshot } from "../../../storage/archive/index.ts";
+import type { Context } from "./context.ts";
+import type { Listing, Newest } from "./events.ts";
+
+/** A busy cluster makes 15 uploads in this time. */
+export const PROBE_MS = 15_000;
+/** A list of one request is due after `first`, and each further request adds `each`. */
+export const LIST_MS = { first: 30_000, each: 60_000, most: 45 * 60_000, afterFailure: 5_000 };
+/** S3 lists so many objects in one request. */
+const PAGE_OBJECTS = 1000;
+
+/** `last` is the last object that was stored before the question. */
+type Check =
+  | { readonly kind: "waiting"; readonly dueMs: number }
+  | { readonly kind: "asking"; readonly base: Snapshot; readonly last: Piece };
+
+/**
+ * Knows the objects that a restore of the latest state reads, and checks that they are there. A
+ * probe asks for one of them, and so notices a destination that was emptied or replaced. A list
+ * sees all of them, and alone decides that one is lost.
+ */
+export class Checker {
+  /** The newest snapshot. */
+  base: Snapshot | undefined;
+  readonly #context: Context;
+  /** The segments behind `base`. */
+  #segments: Segment[] = [];
+  /** The keys of both. */
+  #keyIds = new Set<string | undefined>();
+  /** A snapshot from which the latest state is not restored, or not without a question. */
+  #unfit: Snapshot | undefined;
+  /** The last object before a check that passed. A later one may have gone into a replacement. */
+  #witness: Piece | undefined;
+  /** What the start has seen. `--once` does not look for it again. */
+  #inherited = new WeakSet<Piece>();
+  #probe: Check = { kind: "waiting", dueMs: Infinity };
+  #list: Check = { kind: "waiting", dueMs: Infinity };
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Whether the backup needs a snapshot, even if nothing was written since the last one. */
+  get needsSnapshot(): boolean {
+    const { keyId } = this.#context;
+    return this.base === this.#unfit || this.#keyIds.size > 1 || !this.#keyIds.has(keyId);
+  }
+
+  /** The time of the last object, in milliseconds since 1970; 0 without one. */
+  get lastMs(): number {
+    return Math.max(this.base?.timeMs ?? 0, this.#segments.at(-1)?.latestMs ?? 0);
+  }
+
+  inherit({ needed, loss, othersMs }: Newest): void {
+    const [base] = needed;
+    if (base?.kind !== "snapshot") return this.#noteLoss(loss!);
+    this.#segments = needed.filter((piece) => piece.kind === "segment");
+    this.#inherited = new WeakSet(needed);
+    this.#rebase(base);
+    // A restore asks which timeline is meant, if another one was written after this snapshot.
+    const { wallMs } = this.#context.clocks;
+    if (othersMs.some((lastMs) => base.timeMs < lastMs && lastMs <= wallMs)) this.#unfit = base;
+    this.#noteWhole();
+    this.#listIn(this.#listMs);
+    this.#witness = needed.at(-1);
+  }
+
+  stored(piece: Piece): void {
+    if (piece.kind === "snapshot") {
+      this.#rebase(piece);
+      if (!this.#context.settings.isOnce) this.listNow();
+    } else if (
+      piece.run.timeline !== this.base?.run.timeline ||
+      piece.lastIndex > this.base.index
+    ) {
+      this.#segments.push(piece);
+      this.#keyIds.add(piece.run.keyId);
+    }
+  }
+
+  listNow(): void {
+    if (this.#list.kind === "waiting") this.#list = { kind: "waiting", dueMs: 0 };
+  }
+
+  advance(): void {
+    const [context, base] = [this.#context, this.base];
+    if (base === undefined) return;
+    const asking = { kind: "asking", base, last: this.#segments.at(-1) ?? base } as const;
+    if (this.#list.kind === "waiting" && context.hasReached(this.#list.dueMs)) {
+      const needed = [base, ...this.#segments];
+      const isNew = (piece: Piece): boolean => !this.#inherited.has(piece);
+      const pieces = context.settings.isOnce ? needed.filter(isNew) : needed;
+      context.emit({ kind: "list", pieces });
+      this.#list = asking;
+      if (this.#probe.kind === "waiting") this.#probeLater();
+    }
+    if (this.#probe.kind === "waiting" && context.hasReached(this.#probe.dueMs)) {
+      context.emit({ kind: "probe", piece: this.#witness ?? base });
+      this.#probe = asking;
+    }
+  }
+
+  probed({ isThere }: { readonly isThere: boolean }): void {
+    const { status, nowMs } = this.#context;
+    assert(this.#probe.kind === "asking", "only a probe that was asked for arrives");
+    if (isThere) this.#witness = this.#probe.last;
+    this.#probeLater();
+    if (status.verdict.kind !== "whole") return;
+    if (isThere) status.verdict = { ...status.verdict, probedMs: nowMs };
+    else this.listNow();
+  }
+
+  /** Returns the snapshot that the list has confirmed, with the segments behind it. */
+  listed({ losses, snapshot }: Listing): Snapshot | undefined {
+    assert(this.#list.kind === "asking", "only a list that was asked for arrives");
+    const { base, last } = this.#list;
+    // The retention of another process deletes what its own snapshot has replaced.
+    const isReplaced = snapshot !== undefined && snapshot.index > this.base!.index;
+    if (isReplaced && snapshot.run.timeline === this.base!.run.timeline) this.#rebase(snapshot);
+    this.#listIn(base === this.base ? this.#listMs : 0);
+    if (losses.length === 0) {
+      this.#witness = last;
+      this.#noteWhole();
+      return base;
+    }
+    if (base !== this.base) return undefined;
+    this.#unfit = base;
+    const more = losses.length > 1 ? `, and ${losses.length - 1} more objects are lost` : "";
+    this.#noteLoss(losses[0] + more);
+    return undefined;
+  }
+
+  listFailed(error: Error): void {
+    const { status, logger } = this.#context;
+    this.#listIn(LIST_MS.afterFailure);
+    status.failures++;
+    if (status.verdict.kind === "lost") return;
+    if (status.verdict.kind !== "unreadable") logger.warn("cannot check the backup", { error });
+    status.verdict = { kind: "unreadable", cause: error.message };
+  }
+
+  #rebase(base: Snapshot): void {
+    this.base = this.#witness = base;
+    this.#segments = this.#segments.filter(
+      (piece) => piece.run.timeline === base.run.timeline && piece.lastIndex > base.index,
+    );
+    this.#keyIds = new Set([base, ...this.#segments].map(({ run }) => run.keyId));
+  }
+
+  #noteWhole(): void {
+    const { status, logger, nowMs } = this.#context;
+    const wasBad = status.verdict.kind === "lost" || status.verdict.kind === "unreadable";
+    if (wasBad) logger.info("the latest state can be restored again");
+    status.verdict = { kind: "whole", probedMs: nowMs, listedMs: nowMs };
+    if (this.#probe.kind === "waiting") this.#probeLater();
+  }
+
+  #noteLoss(cause: string): void {
+    const { status, logger } = this.#context;
+    if (status.verdict.kind !== "lost") {
+      status.losses++;
+      logger.error("the latest state cannot be restored; a new snapshot will mend that", { cause });
+    }
+    status.verdict = { kind: "lost", cause };
+  }
+
+  /** Each run has a folder of its own, and so takes at least one request. */
+  get #listMs(): number {
+    const runs = new Set([this.base!, ...this.#segments].map(({ run }) => run.id)).size;
+    const requests = runs + Math.floor(this.#segments.length / PAGE_OBJECTS);
+    return Math.min(LIST_MS.first + (requests - 1) * LIST_MS.each, LIST_MS.most);
+  }
+
+  #listIn(ms: number): void {
+    const { settings, nowMs } = this.#context;
+    this.#list = { kind: "waiting", dueMs: settings.isOnce && ms > 0 ? Infinity : nowMs + ms };
+  }
+
+  #probeLater(): void {
+    const { settings, nowMs } = this.#context;
+    this.#probe = { kind: "waiting", dueMs: settings.isOnce ? Infinity : nowMs + PROBE_MS };
+  }
+}

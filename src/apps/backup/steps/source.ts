@@ -1,0 +1,249 @@
+import { assert, unreachable } from "../../../common/base/index.ts";
+import { isRequest } from "../../../wire/proto/index.ts";
+import type { Context } from "./context.ts";
+import type { Batch, Failure, Found, SnapshotFile } from "./events.ts";
+import { Follower } from "./follower.ts";
+import { type Move, Rounds } from "./rounds.ts";
+import { Shipper } from "./shipper.ts";
+import type { Snapshotter } from "./snapshotter.ts";
+
+/**
+ * A timeline takes so many entries from before its first snapshot along. One of them is nearly
+ * always a request, at which a later run can continue even if nothing was written in between.
+ */
+const EARLIER_ENTRIES = 16;
+
+/** Why the members are no longer read. It takes effect when all that was received is stored. */
+export type Outcome =
+  | { readonly kind: "gap" | "complete" | "stopped" }
+  | { readonly kind: "other-cluster"; readonly clusterId: bigint }
+  | { readonly kind: "failed"; readonly error: Error };
+
+type State =
+  | { readonly kind: "pausing"; readonly untilMs: number; readonly isForSnapshot: boolean }
+  /** A timeline must not begin in the past, so the member first shows that it is up to date. */
+  | { readonly kind: "confirming" }
+  /** The first snapshot of a timeline is arriving. */
+  | { readonly kind: "beginning" }
+  /** `firstIndex` is that of the first snapshot, if it came through this connection. */
+  | { readonly kind: "following"; readonly follower: Follower; readonly firstIndex?: number }
+  /** A member without a log shows that it is up to date, and then its snapshot arrives. */
+  | { readonly kind: "identifying" | "copying" }
+  | { readonly kind: "ended"; readonly outcome: Outcome };
+
+/** Gets entries and snapshots from the members, through one connection at a time. */
+export class Source {
+  /** The timeline that the members' log continues. */
+  shipper: Shipper | undefined;
+  readonly #context: Context;
+  readonly #snapshotter: Snapshotter;
+  readonly #rounds: Rounds;
+  #state: State = { kind: "pausing", untilMs: 0, isForSnapshot: false };
+  #endpoint = "";
+  #clusterId: bigint | undefined;
+  /** Whether a member has ever accepted the user. Until then a denial is a wrong setting. */
+  #hasAccess = false;
+  /** The last entry of the log at the time of the last snapshot without a log. */
+  #copiedIndex: number | undefined;
+
+  constructor(context: Context, snapshotter: Snapshotter) {
+    this.#context = context;
+    this.#snapshotter = snapshotter;
+    this.#rounds = new Rounds(context);
+  }
+
+  get outcome(): Outcome | undefined {
+    return this.#state.kind === "ended" ? this.#state.outcome : undefined;
+  }
+
+  /** No member sends its log now, and one that has none is waiting to give a snapshot. */
+  get isWithoutLog(): boolean {
+    return this.#state.kind === "pausing" && this.#state.isForSnapshot;
+  }
+
+  /** Goes on from what the destination has. */
+  open({ clusterId, newest }: Found): void {
+    this.#clusterId = clusterId;
+    this.beginTimeline();
+    if (newest?.tip === undefined) return;
+    const { tip, needed } = newest;
+    const [{ index }, { revision }] = [tip.entries.at(-1)!, needed[0]!];
+    this.shipper = new Shipper(this.#context, { clusterId: clusterId!, index, revision, tip });
+  }
+
+  beginTimeline(): void {
+    this.shipper = undefined;
+    this.#state = { kind: "pausing", untilMs: 0, isForSnapshot: false };
+  }
+
+  end(outcome: Outcome): void {
+    const { status } = this.#context;
+    if (status.mode === "following") status.mode = "searching";
+    this.#context.emit({ kind: "disconnect" });
+    this.#state = { kind: "ended", outcome };
+  }
+
+  advance(): void {
+    const state = this.#state;
+    if (state.kind === "following") return state.follower.advance();
+    if (state.kind !== "pausing") return;
+    // A snapshot without a log is stored first, since the next one may begin a timeline.
+    if (this.shipper === undefined && !this.#snapshotter.isIdle) return;
+    const isOver = this.#context.hasReached(state.untilMs);
+    if (isOver || (state.isForSnapshot && this.#isCopyDue())) this.#moveOn();
+  }
+
+  received(batch: Batch): void {
+    const state = this.#state;
+    if (state.kind === "ended" || !this.#isOwn(batch.clusterId)) return;
+    if (state.kind === "following") return this.#follow(state.follower, batch);
+    if (batch.confirmedIndex === 0) return this.#context.emit({ kind: "read" });
+    this.#snapshotter.fetch(batch.clusterId, batch.settings);
+    this.#state = { kind: "beginning" };
+  }
+
+  identified(clusterId: bigint): void {
+    if (this.#state.kind === "ended" || !this.#isOwn(clusterId)) return;
+    this.#snapshotter.fetch(clusterId, undefined);
+    this.#state = { kind: "copying" };
+  }
+
+  fetched(file: SnapshotFile): void {
+    const [context, { kind }] = [this.#context, this.#state];
+    if (kind === "ended" && this.shipper === undefined) return this.#snapshotter.drop(file);
+    this.#snapshotter.fetched(file);
+    if (kind === "beginning") {
+      const start = {
+        index: Math.max(0, file.index - EARLIER_ENTRIES - 1),
+        revision: file.revision,
+      };
+      this.shipper = new Shipper(context, { clusterId: this.#clusterId!, ...start });
+      const follower = new Follower(context, this.shipper, this.#endpoint);
+      this.#state = { kind: "following", follower, firstIndex: file.index };
+    } else if (kind === "copying") {
+      this.#copiedIndex = this.shipper?.receivedIndex;
+      if (context.settings.isOnce) this.end({ kind: "complete" });
+      else this.#move(this.#rounds.awaitSnapshot());
+    }
+  }
+
+  fetchFailed(failure: Failure): void {
+    const { status, logger, settings } = this.#context;
+    const { kind } = this.#state;
+    const isBesideLog = kind !== "beginning" && kind !== "copying";
+    this.#snapshotter.fetchFailed({ isBesideLog });
+    if (kind === "ended") return;
+    if (kind === "copying" || isBesideLog) status.failures++;
+    if (!isBesideLog) return this.left(failure);
+    if (settings.isOnce) return this.end({ kind: "failed", error: new Error(failure.text) });
+    logger.warn("cannot take a snapshot", { error: failure.text });
+  }
+
+  left(failure: Failure): void {
+    const [state, endpoint] = [this.#state, this.#endpoint];
+    if (state.kind === "ended") return;
+    if (failure.kind === "denied" && !this.#hasAccess) {
+      const advice = "a backup needs a user with the role root (--user)";
+      const error = new Error(`${endpoint}: ${failure.text}; ${advice}`);
+      return this.end({ kind: "failed", error });
+    }
+    // The member may itself have begun with a snapshot of its leader, and lack the earlier entries.
+    const firstIndex = state.kind === "following" ? state.firstIndex : undefined;
+    if (
+      failure.kind === "log-lost" &&
+      firstIndex !== undefined &&
+      this.shipper!.tail.length === 0
+    ) {
+      this.shipper!.skipTo(firstIndex);
+      const follower = new Follower(this.#context, this.shipper!, endpoint);
+      this.#state = { kind: "following", follower };
+      return;
+    }
+    this.#rounds.failed(endpoint, failure);
+    this.#moveOn();
+  }
+
+  #follow(follower: Follower, batch: Batch): void {
+    const progress = follower.receive(batch);
+    if (progress.kind === "log-lost") return this.left(progress);
+    if (progress.kind !== "none") this.#rounds.served();
+    if (progress.kind !== "complete") return;
+    if (this.#snapshotter.isDueBeside(this.shipper!)) {
+      this.#snapshotter.fetch(batch.clusterId, batch.settings);
+    }
+    // A snapshot that is under way needs the entries up to its own index.
+    if (this.#context.settings.isOnce && this.#snapshotter.isIdle) this.end({ kind: "complete" });
+  }
+
+  #moveOn(): void {
+    const hasLog = this.shipper !== undefined;
+    this.#move(this.#rounds.next({ hasLog, isSnapshotDue: () => this.#isCopyDue() }));
+  }
+
+  #move(move: Move): void {
+    const { status, logger } = this.#context;
+    switch (move.kind) {
+      case "follow":
+        return this.#askForLog(move.endpoint);
+      case "copy":
+        this.#connect(move.endpoint);
+        this.#state = { kind: "identifying" };
+        return this.#context.emit({ kind: "identify" });
+      case "pause":
+        this.#state = { ...move, kind: "pausing" };
+        return this.#context.emit({ kind: "disconnect" });
+      case "begin-timeline": {
+        status.gaps++;
+        const what =
+          "the log does not go on from the backup; a new timeline begins with a snapshot";
+        logger.warn(what, { reason: move.reason });
+        return this.end({ kind: "gap" });
+      }
+      case "give-up":
+        return this.end({ kind: "failed", error: move.error });
+      default:
+        return unreachable(move);
+    }
+  }
+
+  #askForLog(endpoint: string): void {
+    const [context, shipper] = [this.#context, this.shipper];
+    this.#connect(endpoint);
+    if (shipper === undefined) {
+      assert(this.#snapshotter.isIdle, "a timeline begins with its own snapshot");
+      this.#state = { kind: "confirming" };
+      return context.emit({ kind: "stream", fromIndex: 0 });
+    }
+    if (shipper.tail[0] !== undefined && isRequest(shipper.tail[0])) {
+      this.#state = { kind: "following", follower: new Follower(context, shipper, endpoint) };
+      return;
+    }
+    const text = "the backup has no entry by which to recognize the log";
+    this.#rounds.failed(endpoint, { kind: "log-lost", text });
+    this.#moveOn();
+  }
+
+  #connect(endpoint: string): void {
+    this.#endpoint = endpoint;
+    this.#context.emit({ kind: "connect", endpoint });
+  }
+
+  /** A snapshot without a log follows all entries that were received, and the first one at once. */
+  #isCopyDue(): boolean {
+    const { shipper } = this;
+    if (shipper?.isEmpty === false) return false;
+    const isLogBehind = shipper !== undefined && shipper.receivedIndex !== this.#copiedIndex;
+    return this.#snapshotter.isDueAlone({ isLogBehind });
+  }
+
+  #isOwn(clusterId: bigint): boolean {
+    if (clusterId !== (this.#clusterId ??= clusterId)) {
+      this.end({ kind: "other-cluster", clusterId });
+      return false;
+    }
+    // The retention that a process was given counts only in the destination of its own cluster.
+    if (!this.#hasAccess) this.#context.emit({ kind: "remember" });
+    this.#hasAccess = true;
+    return true;
+  }
+}

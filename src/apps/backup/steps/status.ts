@@ -1,0 +1,125 @@
+import { formatDuration } from "../../../common/base/index.ts";
+import type { Family } from "../../../common/observe/index.ts";
+import { counter, gauge } from "../../shared/index.ts";
+
+/** The age of a healthy backup, beyond the time between two uploads. */
+const GRACE_MS = { log: 60_000, snapshots: 30 * 60_000 };
+
+/** A check that has not passed for so long does not answer. */
+export const CHECKED_MS_MAX = { probe: 45_000, list: 60 * 60_000 };
+
+/** What the checks have shown of the objects that a restore of the latest state reads. */
+export type Verdict =
+  | { readonly kind: "none" }
+  | { readonly kind: "whole"; readonly probedMs: number; readonly listedMs: number }
+  | { readonly kind: "lost" | "unreadable"; readonly cause: string };
+
+export interface Intervals {
+  readonly uploadIntervalMs: number;
+  readonly snapshotIntervalMs: number;
+}
+
+/** How a backup is doing. The parts write here, and `/metrics` and `/health` read. */
+export class Status {
+  /** The destination has every write that was acknowledged before this `nowMs`. */
+  completeMs: number;
+  /** Both since 1970. */
+  lastUploadMs: number | undefined;
+  lastSnapshotMs: number | undefined;
+  revision: number | undefined;
+  /** With `snapshots`, the servers send no log. */
+  mode: "searching" | "following" | "snapshots" = "searching";
+  verdict: Verdict = { kind: "none" };
+  bufferedBytes = 0;
+  uploadedBytes = 0;
+  failures = 0;
+  gaps = 0;
+  losses = 0;
+  /** The last failure on each side, until that side works again. */
+  readonly problems = new Map<"cluster" | "destination", string>();
+  readonly #intervals: Intervals;
+
+  constructor(intervals: Intervals, nowMs: number) {
+    this.completeMs = nowMs;
+    this.#intervals = intervals;
+  }
+
+  get #ageMsMax(): number {
+    const { uploadIntervalMs, snapshotIntervalMs } = this.#intervals;
+    return this.mode === "snapshots"
+      ? snapshotIntervalMs + GRACE_MS.snapshots
+      : uploadIntervalMs + GRACE_MS.log;
+  }
+
+  /** Why the backup is not healthy; undefined if it is. */
+  illnessAt(nowMs: number): string | undefined {
+    const ageMs = nowMs - this.completeMs;
+    const age = ageMs > this.#ageMsMax ? `the backup is ${roughly(ageMs)} old` : undefined;
+    const causes = [this.#doubtAt(nowMs), age].filter((cause) => cause !== undefined);
+    return causes.length === 0 ? undefined : [...causes, ...this.problems.values()].join("; ");
+  }
+
+  /** Why the latest stored state is not known to be restorable. */
+  #doubtAt(nowMs: number): string | undefined {
+    const { verdict } = this;
+    if (verdict.kind === "none") return "nothing that can be restored has been seen yet";
+    if (verdict.kind === "lost") return `the latest state cannot be restored: ${verdict.cause}`;
+    if (verdict.kind !== "whole") return `the backup cannot be checked: ${verdict.cause}`;
+    const [probedMs, listedMs] = [nowMs - verdict.probedMs, nowMs - verdict.listedMs];
+    if (probedMs <= CHECKED_MS_MAX.probe && listedMs <= CHECKED_MS_MAX.list) return undefined;
+    const sinceMs = probedMs > CHECKED_MS_MAX.probe ? probedMs : listedMs;
+    return `the destination has not answered a check for ${roughly(sinceMs)}`;
+  }
+
+  metricsAt(nowMs: number): Family[] {
+    const seconds = (ms: number | undefined): number | undefined => ms && ms / 1000;
+    return [
+      gauge(
+        "quord_backup_age_seconds",
+        "Time since the destination was last known to have every write. Low for an idle cluster.",
+        seconds(nowMs - this.completeMs),
+      ),
+      gauge(
+        "quord_backup_age_limit_seconds",
+        "The age above which the backup is not healthy.",
+        seconds(this.#ageMsMax),
+      ),
+      gauge(
+        "quord_backup_last_upload_timestamp_seconds",
+        "When the last object was stored.",
+        seconds(this.lastUploadMs),
+      ),
+      gauge(
+        "quord_backup_last_snapshot_timestamp_seconds",
+        "When the newest stored snapshot was taken.",
+        seconds(this.lastSnapshotMs),
+      ),
+      gauge(
+        "quord_backup_restorable",
+        "Whether the checks find all objects that a restore of the latest state reads.",
+        this.#doubtAt(nowMs) === undefined,
+      ),
+      gauge("quord_backup_revision", "The newest stored revision.", this.revision),
+      gauge("quord_backup_following", "Whether a member sends its log.", this.mode === "following"),
+      gauge("quord_backup_buffered_bytes", "Memory of entries that wait.", this.bufferedBytes),
+      counter("quord_backup_uploaded_bytes_total", "Bytes of stored objects.", this.uploadedBytes),
+      counter(
+        "quord_backup_failures_total",
+        "Uploads, snapshots, checks, deletions and reads of the key file that failed.",
+        this.failures,
+      ),
+      counter(
+        "quord_backup_gaps_total",
+        "Times that the log did not go on from the backup, so that a timeline was begun.",
+        this.gaps,
+      ),
+      counter(
+        "quord_backup_losses_total",
+        "Times that the destination had lost an object that the latest state needs.",
+        this.losses,
+      ),
+    ];
+  }
+}
+
+const roughly = (ms: number): string => formatDuration(Math.round(ms / 1000) * 1000);

@@ -1,0 +1,166 @@
+/** A backup of a real member in a real folder, which loses objects or gets another key. */
+import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { cpSync, readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, test } from "node:test";
+import { LIST_MS, PROBE_MS } from "../../../src/apps/backup/steps/checker.ts";
+import {
+  type Archive,
+  neededForLatest,
+  openArchive,
+  readCatalog,
+} from "../../../src/storage/archive/index.ts";
+import { planRestore } from "../../../src/storage/archive/plans/restore-plan.ts";
+import { freshDir } from "../../lib/processes.ts";
+import { until } from "../../lib/until.ts";
+import { setUp } from "./stage.ts";
+
+const HOUR_MS = 3_600_000;
+
+/** What `--at latest` reads. Throws if that asks for a timeline. */
+async function latest(archive: Archive) {
+  const { snapshot, segments } = planRestore(await readCatalog(archive), { kind: "latest" });
+  const pieces = [snapshot, ...segments];
+  const keyIds = [...new Set(pieces.map(({ run }) => run.keyId))];
+  return { names: pieces.map(({ name }) => name), revision: pieces.at(-1)!.revision, keyIds };
+}
+
+/** Each gets the folder, the paths of a snapshot and two segments, and a copy from before those. */
+const LOSSES: Record<string, (folder: string, paths: string[], copy: string) => void> = {
+  "is emptied": (folder) => rmSync(join(folder, "quord-v1"), { recursive: true }),
+  "is replaced by an older copy": (folder, _, copy) => {
+    renameSync(join(folder, "quord-v1"), join(copy, "gone"));
+    renameSync(join(copy, "quord-v1"), join(folder, "quord-v1"));
+  },
+  "loses the snapshot": (_, [snapshot]) => rmSync(snapshot!),
+  "loses a segment in the middle": (_, paths) => rmSync(paths.at(-2)!),
+  "has half of the snapshot": (_, [snapshot]) => truncateSync(snapshot!, 100),
+};
+
+describe("a backup", { concurrency: true }, () => {
+  for (const [what, lose] of Object.entries(LOSSES)) {
+    test(`of an idle cluster is ill when its folder ${what}, and mends it`, async (t) => {
+      const { stage, put } = await setUp(t);
+      const backup = await stage.start();
+      await stage.complete(backup);
+      const copy = freshDir();
+      cpSync(stage.folder, copy, { recursive: true });
+      let revision = 0;
+      for (let segments = 0; segments < 2; segments++) {
+        revision = await put("key");
+        await until(() => backup.status.revision === revision);
+      }
+      const { names } = await latest(stage.archive);
+      stage.outage = "unavailable";
+      lose(
+        stage.folder,
+        names.map((name) => join(stage.folder, name)),
+        copy,
+      );
+      stage.skippedMs += LIST_MS.first;
+      await until(() => backup.status.losses === 1);
+      assert.match(
+        stage.illnessOf(backup)!,
+        /cannot be restored: .*quord-v1.* (is missing|has 100 of)/,
+      );
+      stage.outage = undefined;
+      await until(() => stage.illnessOf(backup) === undefined);
+      const mended = await latest(stage.archive);
+      assert.deepEqual([mended.revision, mended.names.length], [revision, 1]);
+      assert.ok(!names.includes(mended.names[0]!));
+    });
+  }
+
+  test("that starts on a destination with a hole says so, and mends it", async (t) => {
+    const { stage, put } = await setUp(t);
+    let revision = 0;
+    for (let runs = 0; runs < 3; runs++) {
+      revision = await put("key");
+      await stage.once();
+    }
+    rmSync(join(stage.folder, (await latest(stage.archive)).names.at(-2)!));
+    const backup = stage.make({ isOnce: true });
+    await backup.run();
+    assert.deepEqual([backup.status.losses, (await latest(stage.archive)).revision], [1, revision]);
+  });
+
+  test("with --once fails if its uploads are confirmed, but not there", async (t) => {
+    const { stage } = await setUp(t);
+    stage.archive.store.put = async (_, body) => void (await Array.fromAsync(body));
+    await assert.rejects(stage.once(), /cannot be restored: .*\.snapshot is missing/);
+  });
+
+  test("is ill while its checks hang, and can be stopped", async (t) => {
+    const { stage } = await setUp(t);
+    const backup = await stage.start();
+    await stage.complete(backup);
+    const { promise } = Promise.withResolvers<never>();
+    stage.archive.store.sizeOf = () => promise;
+    stage.archive.store.list = () => ({ [Symbol.asyncIterator]: () => ({ next: () => promise }) });
+    stage.skippedMs += 4 * PROBE_MS;
+    await stage.complete(backup);
+    assert.match(stage.illnessOf(backup)!, /has not answered a check/);
+  });
+
+  test("follows its key file, and keeps its keys while the file is broken", async (t) => {
+    const { stage, put } = await setUp(t);
+    const [file, old, next] = [join(freshDir(), "keys"), newKey(), newKey()];
+    const archive = withKeys(stage.folder, file, old);
+    const backup = await stage.start({ archive });
+    writeFileSync(file, "no key");
+    await until(() => backup.status.failures > 0);
+    const revision = await put("key");
+    await until(() => backup.status.revision === revision);
+    assert.deepEqual((await latest(archive)).keyIds, [archive.keys[0]!.id]);
+    const changed = withKeys(stage.folder, file, next + old);
+    await until(async () => (await latest(changed)).keyIds.join() === changed.keys[0]!.id);
+    const later = await put("key");
+    await until(() => backup.status.revision === later);
+    const [timeline, ...others] = await stage.timelines();
+    const keyIds = neededForLatest(timeline!)!.map(({ run }) => run.keyId);
+    assert.deepEqual(
+      [others, timeline!.gaps, [...new Set(keyIds)]],
+      [[], [], [changed.keys[0]!.id]],
+    );
+  });
+
+  test("that starts with a new first key stores a snapshot under it", async (t) => {
+    const { stage } = await setUp(t);
+    const [file, old] = [join(freshDir(), "keys"), newKey()];
+    await stage.once({ archive: withKeys(stage.folder, file, old) });
+    await assert.rejects(
+      stage.once({ archive: withKeys(stage.folder, file, newKey()) }),
+      /wrong key/,
+    );
+    const archive = withKeys(stage.folder, file, newKey() + old);
+    await stage.once({ archive });
+    assert.deepEqual((await latest(archive)).keyIds, [archive.keys[0]!.id]);
+  });
+
+  test("shortens the remembered retention only when it is told to", async (t) => {
+    const { stage } = await setUp(t);
+    const after = async (retentionMs: number | undefined, mayShorten = false) => {
+      await stage.once({ retentionMs, mayShorten });
+      return (await readCatalog(stage.archive)).retention!.keepMs / HOUR_MS;
+    };
+    const hours = [await after(720 * HOUR_MS), await after(undefined), await after(HOUR_MS)];
+    assert.deepEqual([...hours, await after(HOUR_MS, true)], [720, 720, 720, 1]);
+  });
+
+  test("writes nothing into the destination of another cluster", async (t) => {
+    const { servers, stage } = await setUp(t);
+    await stage.once({ retentionMs: HOUR_MS });
+    const before = readdirSync(stage.folder, { recursive: true });
+    await servers.restore(await servers.snapshot(), { newClusterId: true });
+    await assert.rejects(stage.once({ retentionMs: 1, mayShorten: true }), /of its own/);
+    assert.deepEqual(readdirSync(stage.folder, { recursive: true }), before);
+  });
+});
+
+const newKey = (): string => `${randomBytes(32).toString("hex")}\n`;
+
+function withKeys(folder: string, file: string, text: string): Archive {
+  writeFileSync(file, text);
+  return openArchive(folder, { flags: { "encryption-key-file": file }, env: {} });
+}
