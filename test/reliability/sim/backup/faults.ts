@@ -1,0 +1,120 @@
+import { createHash } from "node:crypto";
+import { keyOf } from "../../../../src/storage/archive/keys.ts";
+import type { Member } from "./cluster.ts";
+import type { Run } from "./run.ts";
+import type { Mood, Stored } from "./store.ts";
+import type { World } from "./world.ts";
+
+const MINUTE_MS = 60_000;
+
+export const numberedKey = (number: number) =>
+  keyOf(createHash("sha256").update(`${number}`).digest());
+
+/** Each ends by itself within two minutes, but for a clock that stays wrong. */
+export const FAULTS = {
+  lose: (run: Run) => harm(run, () => undefined),
+  cut: (run: Run) =>
+    harm(run, ({ bytes, ...rest }) => ({
+      ...rest,
+      bytes: bytes.subarray(0, run.world.random.oneIn(2) ? 0 : bytes.length >> 1),
+      harm: { kind: "cut", atMs: run.world.nowMs },
+    })),
+  rot({ store, world }: Run) {
+    const [name, stored] = [...store.objects].findLast(([n]) => n.endsWith(".snapshot")) ?? [];
+    if (name === undefined || stored!.harm !== undefined) return;
+    const bytes = stored!.bytes.map((byte, at) => (at === 50 ? ~byte : byte));
+    store.objects.set(name, { ...stored!, bytes, harm: { kind: "rot", atMs: world.nowMs } });
+  },
+  empty({ store, judge }: Run) {
+    store.objects.clear();
+    judge.harmed("all");
+  },
+  replace({ store, judge, world }: Run) {
+    const copyMs = world.nowMs - world.between(MINUTE_MS, 5 * MINUTE_MS);
+    for (const [name, { trueMs }] of store.objects) if (trueMs > copyMs) store.objects.delete(name);
+    judge.harmed("all");
+  },
+  away: (run: Run) => setMood(run, "away"),
+  full: (run: Run) => setMood(run, "full"),
+  hide: (run: Run) => setMood(run, "hiding"),
+  confirm: (run: Run) => setMood(run, "confirming"),
+  forget: (run: Run) => setMood(run, "forgetting"),
+  delay({ site, world }: Run) {
+    site.delayMs = world.between(1000, 10_000);
+    later(world, () => (site.delayMs = 50));
+  },
+  hang({ site, world }: Run) {
+    site.hangsUntilMs = world.nowMs + world.between(10_000, 2 * MINUTE_MS);
+  },
+  kill({ site, world }: Run) {
+    site.killOneIn = world.between(3, 30);
+    later(world, () => (site.killOneIn = 0));
+  },
+  stop: ({ service }: Run) => service.step({ kind: "stop" }),
+  "by-hand": (run: Run) => run.byHand(),
+  key({ site, judge, service, world }: Run) {
+    const keys = [numberedKey(site.archive.keys.length), ...site.archive.keys];
+    site.archive = { ...site.archive, keys };
+    judge.keyChangedMs = world.nowMs;
+    if (world.random.oneIn(3)) service.end("killed");
+    else service.changeKeys(keys);
+  },
+  member({ cluster, world }: Run) {
+    const member = world.pick(cluster.members)!;
+    restart(member, member.program);
+    member.isUp = false;
+    cluster.elect();
+    later(world, () => (member.isUp = true));
+  },
+  program({ cluster, world }: Run) {
+    const program = world.pick(["quord", "etcd"] as const)!;
+    for (const member of cluster.members) if (!world.random.oneIn(4)) restart(member, program);
+  },
+  gap({ cluster }: Run) {
+    for (let puts = 0; puts < 3; puts++) cluster.put();
+    for (const member of cluster.members) member.firstIndex = cluster.latest.index + 1;
+    cluster.put();
+  },
+  restore: ({ cluster }: Run) => cluster.begin("restore"),
+  "lost-disk"({ cluster, judge }: Run) {
+    cluster.begin("lost-disk");
+    judge.mayAsk = true;
+  },
+  /** The one clock of the run that is wrong. It may be that of a machine with leader and writer. */
+  clock({ world, judge, wrongClocks }: Run) {
+    const set = (ms: number): void => wrongClocks.forEach((clock) => (world.errorsMs[clock] = ms));
+    if (world.errorsMs[wrongClocks[0]!] !== 0) return;
+    judge.mayAsk = true;
+    set(world.pick([-60, -3, 3, 60, 600])! * MINUTE_MS);
+    if (world.random.oneIn(2)) later(world, () => set(0));
+  },
+} satisfies Record<string, (run: Run) => unknown>;
+
+export type Fault = keyof typeof FAULTS;
+
+function later(world: World, work: () => unknown): void {
+  world.after(world.between(5_000, 2 * MINUTE_MS), work);
+}
+
+function restart(member: Member, program: Member["program"]): void {
+  member.program = program;
+  member.starts++;
+}
+
+function setMood({ store, world }: Run, mood: Mood): void {
+  store.mood = mood;
+  later(world, () => (store.mood = "well"));
+}
+
+/** Mostly hits what the latest state needs. */
+function harm({ store, world, judge }: Run, change: (stored: Stored) => Stored | undefined): void {
+  const names = [...store.objects.keys()].filter((name) => /\.(log|snapshot)$/.test(name));
+  const newest = names.findLastIndex((name) => name.endsWith(".snapshot"));
+  const name = world.pick([names[newest], world.pick(names.slice(newest)), world.pick(names)]);
+  if (name === undefined) return;
+  world.note(`harm to ${name}`);
+  const changed = change(store.objects.get(name)!);
+  if (changed === undefined) store.objects.delete(name);
+  else store.objects.set(name, changed);
+  judge.harmed("some");
+}

@@ -1,0 +1,215 @@
+/**
+ * What a backup promises. Whenever health has been green for the length of one check, the latest
+ * state restores and is young, and every claimed moment restores to the right state. At any time,
+ * retention deletes no moment of its window.
+ */
+import { LIST_MS } from "../../../../src/apps/backup/steps/checker.ts";
+import type { Event } from "../../../../src/apps/backup/steps/events.ts";
+import {
+  ArchiveError,
+  type Catalog,
+  neededForLatest,
+  readCatalog,
+  type Span,
+  type Timeline,
+} from "../../../../src/storage/archive/index.ts";
+import type { Moment } from "./cluster.ts";
+import { type Process, type Site, UPLOAD_INTERVAL_MS } from "./process.ts";
+import type { Restorer } from "./restorer.ts";
+import { Violation } from "./world.ts";
+
+const MINUTE_MS = 60_000;
+/** A batch and a request are this long on their way. */
+const SLACK_MS = 5_000;
+const SAMPLES = 2;
+
+export class Judge {
+  /** Restores that were compared with the truth. */
+  restores = 0;
+  /** Whether a restore of the latest state may ask for the timeline. */
+  mayAsk = false;
+  keyChangedMs = 0;
+  readonly #site: Site;
+  readonly #restorer: Restorer;
+  /** The last harm to the store, and when the checks must have noticed all harm. */
+  #harmedMs = -Infinity;
+  #noticedMs = 0;
+  #askingSinceMs: number | undefined;
+  #greenSinceMs = Infinity;
+
+  constructor(site: Site, restorer: Restorer) {
+    this.#site = site;
+    this.#restorer = restorer;
+  }
+
+  /** An emptied destination is noticed within a minute, and one lost object by the next list. */
+  harmed(what: "all" | "some"): void {
+    const { nowMs } = this.#site.world;
+    const names = [...this.#restorer.store.objects.keys()];
+    const runs = new Set(names.map((name) => name.split("/")[3])).size;
+    const checkMs = what === "all" ? MINUTE_MS : MINUTE_MS + LIST_MS.each * (runs - 1);
+    this.#harmedMs = nowMs;
+    this.#noticedMs = Math.max(this.#noticedMs, nowMs + checkMs);
+  }
+
+  async look(service: Process): Promise<void> {
+    const { world } = this.#site;
+    const isGreen = service.isAlive && service.status.illnessAt(world.nowMs) === undefined;
+    this.#greenSinceMs = isGreen ? Math.min(this.#greenSinceMs, world.nowMs) : Infinity;
+    if (!isGreen) this.#askingSinceMs = undefined;
+    // A process looks at everything when it starts.
+    if (!isGreen || (world.nowMs < this.#noticedMs && service.beganMs <= this.#harmedMs)) return;
+    const catalog = await readCatalog(this.#restorer.archive);
+    await this.#checkLatest(catalog, service);
+    for (const timeline of catalog.timelines) {
+      const reachable = await this.#restorer.reachable(timeline);
+      for (let count = 0; count < SAMPLES && timeline.spans.length > 0; count++) {
+        const span = world.pick(timeline.spans)!;
+        await this.#checkRevision(catalog, timeline, span, reachable);
+        await this.#checkTime(catalog, timeline, span);
+      }
+    }
+  }
+
+  async watchPruning(prune: () => Promise<Event>): Promise<Event> {
+    const { world, retentionMs } = this.#site;
+    const before = await this.#allReachable();
+    const event = await prune();
+    const after = new Set(await this.#allReachable());
+    const lost = before.filter((moment) => !after.has(moment));
+    const recent = lost.find(({ trueMs }) => trueMs > world.nowMs - retentionMs + SLACK_MS);
+    // Retention cannot know that the snapshot on which it relies is damaged within.
+    const isMisled = [...this.#restorer.store.objects].some(
+      ([name, { harm }]) => harm !== undefined && name.endsWith(".snapshot"),
+    );
+    if (recent === undefined || isMisled) return event;
+    const age = `${(world.nowMs - recent.trueMs) / 1000} s`;
+    throw new Violation(`retention has deleted revision ${recent.revision}, which is ${age} old`);
+  }
+
+  async #allReachable(): Promise<Moment[]> {
+    const { timelines } = await readCatalog(this.#restorer.archive);
+    const all: Moment[] = [];
+    for (const timeline of timelines) all.push(...(await this.#restorer.reachable(timeline)));
+    return all;
+  }
+
+  async #checkLatest(catalog: Catalog, service: Process): Promise<void> {
+    const { world, cluster } = this.#site;
+    const own = catalog.timelines.find(({ id }) => id === service.timeline);
+    const timeline = own ?? catalog.timelines.at(-1);
+    let moment = await this.#attempt(() => this.#restorer.restore(catalog, { kind: "latest" }));
+    if (moment instanceof ArchiveError && moment.problem === "ambiguous") {
+      this.#askingSinceMs ??= world.nowMs;
+      if (!this.mayAsk && world.nowMs - this.#askingSinceMs > MINUTE_MS) throw refusal(moment);
+      const restore = () => this.#restorer.restore(catalog, { kind: "latest" }, timeline?.id);
+      moment = await this.#attempt(restore);
+    } else {
+      this.#askingSinceMs = undefined;
+      if (!(moment instanceof Error)) await this.#checkNotEmpty(moment!, catalog);
+    }
+    if (moment instanceof Error) {
+      if (timeline === undefined || !(await this.#isForVerify(timeline, service)))
+        throw refusal(moment);
+      return;
+    }
+    const dueMs = world.nowMs - this.#ageMsMax(service) - SLACK_MS;
+    const due = cluster.life.moments.findLast(({ trueMs }) => trueMs < dueMs);
+    if (due !== undefined && (moment!.life !== due.life || moment!.revision < due.revision)) {
+      const what = `the latest state has revision ${moment!.revision}, not ${due.revision}`;
+      throw new Violation(`health is green, but ${what}`);
+    }
+    if (world.nowMs - Math.max(this.keyChangedMs, this.#greenSinceMs) > 3 * MINUTE_MS) {
+      const keyId = this.#site.archive.keys[0]?.id;
+      const old = neededForLatest(timeline!)?.find(({ run }) => run.keyId !== keyId);
+      if (old !== undefined) throw new Violation(`the latest state needs the key of ${old.name}`);
+    }
+  }
+
+  #ageMsMax({ status }: Process): number {
+    const { snapshotIntervalMs } = this.#site;
+    return status.mode === "snapshots"
+      ? snapshotIntervalMs + 30 * MINUTE_MS
+      : UPLOAD_INTERVAL_MS + MINUTE_MS;
+  }
+
+  /** Damage within an object is left to `verify`, unless other objects lead around it. */
+  async #isForVerify(timeline: Timeline, { beganMs }: Process): Promise<boolean> {
+    const isUnseen = (neededForLatest(timeline) ?? []).some(({ name }) => {
+      const { harm } = this.#restorer.store.objects.get(name)!;
+      return harm !== undefined && (harm.kind === "rot" || harm.atMs <= beganMs + MINUTE_MS);
+    });
+    const reachable = [...(await this.#restorer.reachable(timeline))];
+    return isUnseen && !reachable.some(({ index }) => index === timeline.lastIndex);
+  }
+
+  /** A cluster that has lost its disk must not pass for the latest state without a question. */
+  async #checkNotEmpty({ life }: Moment, { timelines }: Catalog): Promise<void> {
+    const { lives } = this.#site.cluster;
+    if (life.origin !== "lost-disk" || timelines.length < 2) return;
+    const [before, newest] = timelines.slice(-2) as [Timeline, Timeline];
+    const [earlier] = await this.#restorer.reachable(before);
+    const isPredecessor = earlier?.life === lives[lives.indexOf(life) - 1];
+    if (!isPredecessor || before.lastRevision <= newest.snapshots[0]!.revision) return;
+    throw new Violation(`"latest" is a cluster that began empty, and no word of ${before.id}`);
+  }
+
+  async #checkRevision(
+    catalog: Catalog,
+    timeline: Timeline,
+    span: Span,
+    reachable: ReadonlySet<Moment>,
+  ): Promise<void> {
+    const revision = this.#site.world.between(span.first.revision, span.lastRevision);
+    const target = { kind: "revision", revision } as const;
+    const moment = await this.#attempt(() => this.#restorer.restore(catalog, target, timeline.id));
+    if (moment instanceof Error) {
+      const same = [...reachable].filter((one) => one.revision === revision);
+      const isHarmed = moment.problem === "damaged" && !same.some(({ stampMs }) => stampMs > 0);
+      if (!isHarmed) throw refusal(moment);
+    } else if (moment!.revision !== revision) {
+      throw new Violation(`a restore to revision ${revision} gives ${moment!.revision}`);
+    }
+  }
+
+  /** A time may be refused if a clock was wrong, but an answer must be the only right one. */
+  async #checkTime(catalog: Catalog, timeline: Timeline, span: Span): Promise<void> {
+    const { world } = this.#site;
+    const segment = world.pick(
+      timeline.segments.filter((one) => one.firstIndex > span.first.index),
+    );
+    const timeMs = (segment?.latestMs ?? 0) + world.between(-1000, 1000);
+    if (segment === undefined || segment.lastIndex >= span.lastIndex) return;
+    const target = { kind: "time", timeMs } as const;
+    const moment = await this.#attempt(() => this.#restorer.restore(catalog, target, timeline.id));
+    if (moment === undefined || moment instanceof Error) {
+      const isClaimed = span.first.timeMs <= timeMs && moment?.problem !== "damaged";
+      if (isClaimed && !this.mayAsk)
+        throw new Violation(`the time ${timeMs} is refused: ${moment}`);
+      return;
+    }
+    const stamped = moment.life.moments
+      .slice(span.first.index, span.lastIndex)
+      .filter(({ stampMs }) => stampMs > 0);
+    const other = stamped.find(
+      ({ stampMs, revision }, at) =>
+        stampMs <= timeMs &&
+        (stamped[at + 1]?.stampMs ?? 0) > timeMs &&
+        revision !== moment.revision,
+    );
+    if (other === undefined || span.first.timeMs > timeMs) return;
+    const what = `the time ${timeMs} gives revision ${moment.revision}`;
+    throw new Violation(`${what}, but the cluster had revision ${other.revision} then`);
+  }
+
+  async #attempt<T>(restore: () => Promise<T>): Promise<T | ArchiveError> {
+    this.restores++;
+    return restore().catch((error: unknown) => {
+      if (error instanceof ArchiveError) return error;
+      throw error;
+    });
+  }
+}
+
+const refusal = ({ message }: Error): Violation =>
+  new Violation(`health is green, but: ${message}`);
