@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test, type TestContext } from "node:test";
 import { Prng, textToBytes } from "../../common/base/index.ts";
 import { api, ENTRY_TYPE, REQUEST } from "../../wire/proto/index.ts";
+import { Db } from "../../storage/bolt/index.ts";
 import { differences, Replay } from "./index.ts";
 import { Original, SETTINGS } from "./testkit.ts";
 
@@ -117,4 +118,19 @@ test("a skipped entry, a malformed one and a changed snapshot are refused", asyn
   const options = { path: join(dir, "other"), isTemporary: true };
   await assert.rejects(Replay.open(changed(), options), /does not match the SHA-256/);
   assert.deepEqual(readdirSync(dir), ["original"], "temporary files have no name");
+});
+
+test("a compaction of large values keeps the bound on what waits in memory", async (t) => {
+  const { original, replay } = await begin(t);
+  const MIB = 1024 * 1024;
+  for (let puts = 0; puts < 32; puts++) original.put("k", Buffer.alloc(MIB));
+  original.request(REQUEST.compaction, api.CompactionRequest, { revision: original.revision });
+  const { commit } = Db.prototype;
+  let most = 0;
+  t.mock.method(Db.prototype, "commit", function (this: Db) {
+    most = Math.max(most, this.pendingBytes);
+    return commit.call(this);
+  });
+  await replay.apply(original.takeLog());
+  assert.ok(most > 0 && most < 16 * MIB, `${most} bytes`);
 });

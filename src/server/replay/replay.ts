@@ -276,7 +276,7 @@ export class Replay {
     for (let step = job.next(); step.done !== true; step = job.next()) {
       this.#signal?.throwIfAborted();
       if (step.value instanceof PageMiss) await this.#file.load(step.value.page);
-      else if (step.value === "batch" && this.#isCommitDue) await this.#commit();
+      else if (this.#isCommitDue) await this.#commit();
       else await new Promise(setImmediate);
     }
     await this.#commit();
