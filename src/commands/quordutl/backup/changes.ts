@@ -5,20 +5,19 @@
  */
 import { EMPTY_BYTES, readableKey } from "../../../common/base/index.ts";
 import { formatTime, shownZone } from "../../../common/points/index.ts";
-import type { api, Entry, Init } from "../../../wire/proto/index.ts";
+import type { api, Init } from "../../../wire/proto/index.ts";
 import { changedKeys } from "../../../client/history/index.ts";
 import { ChangeFile } from "../../../client/transfer/index.ts";
 import {
-  advancing,
   ArchiveError,
   gapText,
   type Segment,
   type Snapshot,
   type Timeline,
 } from "../../../storage/archive/index.ts";
-import { type Replay, ReplayError } from "../../../server/replay/index.ts";
+import type { Replay } from "../../../server/replay/index.ts";
 import { compactionNote, type HistoryWish } from "../../changes/index.ts";
-import { openSnapshot, replaySegments } from "./replaying.ts";
+import { openSnapshot, replayToIndex } from "./replaying.ts";
 import type { Source } from "./source.ts";
 
 export type Finding =
@@ -35,7 +34,7 @@ const NAMED_KEYS_MAX = 20;
 interface Stretch {
   readonly timeline: Timeline;
   readonly snapshot: Snapshot;
-  /** They lead to `lastIndex`, and the last one may go beyond it. */
+  /** They lead to `lastIndex`. They may overlap, and go beyond it. */
   readonly segments: readonly Segment[];
   readonly lastIndex: number;
   readonly next: Snapshot | undefined;
@@ -66,6 +65,8 @@ export async function* changesIn(
     }
     for (const snapshot of timeline.snapshots.toReversed()) {
       const stretch = stretchOf(timeline, snapshot, next);
+      // A second snapshot of one state has taken the place of the first, perhaps for a new key.
+      if (!isLast(stretch) && snapshot.index === next!.index) continue;
       if (!isAskedFor(stretch, wish) || (yield* listStretch(source, stretch, wish))) {
         next = snapshot;
       }
@@ -81,10 +82,10 @@ export async function* changesIn(
 function stretchOf(timeline: Timeline, snapshot: Snapshot, next: Snapshot | undefined): Stretch {
   const span = timeline.spans.findLast(({ first }) => first.index <= snapshot.index)!;
   const lastIndex = Math.min(span.lastIndex, isLast({ timeline, next }) ? Infinity : next!.index);
-  const before = timeline.segments.filter(({ firstIndex }) => firstIndex <= lastIndex);
-  const log = lastIndex > snapshot.index ? advancing(before, snapshot.index) : [];
-  const end = log.findIndex((segment) => segment.lastIndex >= lastIndex);
-  return { timeline, snapshot, segments: end < 0 ? log : log.slice(0, end + 1), lastIndex, next };
+  const segments = timeline.segments.filter(
+    (segment) => segment.lastIndex > snapshot.index && segment.firstIndex <= lastIndex,
+  );
+  return { timeline, snapshot, segments, lastIndex, next };
 }
 
 /** Whether the stretch ends its timeline. */
@@ -107,6 +108,11 @@ function isAskedFor({ snapshot, segments, next }: Stretch, { since, until }: His
   return isLateEnough && isEarlyEnough;
 }
 
+/** Whether the replay has passed the end of what is asked for. */
+function isBeyond({ revision, lastMs }: Replay, { until }: HistoryWish): boolean {
+  return until?.kind === "time" ? lastMs > until.timeMs : revision >= (until?.revision ?? Infinity);
+}
+
 /** False if the snapshot cannot be read: the log from the one before it may lead over it. */
 async function* listStretch(
   source: Source,
@@ -121,23 +127,23 @@ async function* listStretch(
     replay.follow(wish.range, async (change) => {
       if (isWanted(change, wish)) await file.add(shaped(change, wish));
     });
-    const cut = (entries: readonly Entry[]) => entries.filter(({ index }) => index <= lastIndex);
     const whole = yield* attempt(() =>
-      replaySegments(source, replay, segments, { cut }).then(() => replay),
+      replayToIndex(source, replay, segments, lastIndex).then(() => replay),
     );
     const { revision } = replay;
     const endsTimeline = isLast(stretch);
     const timeMs = endsTimeline ? Math.max(timeline.lastMs, replay.highestMs) : Infinity;
     const reached = { revision, timeMs, replay: whole };
-    const fallsShort = next !== undefined && (endsTimeline || revision < next.revision);
-    const hasHole = fallsShort && (yield* keptIn(source, next, wish, reached));
+    const fallsShort = endsTimeline || (revision < next!.revision && !isBeyond(replay, wish));
+    const hasHole =
+      fallsShort && next !== undefined && (yield* keptIn(source, next, wish, reached));
     if (endsTimeline || hasHole) {
       const what = endsTimeline ? `Timeline ${timeline.id} ends with` : "No log follows";
       const known = formatTime(replay.lastMs || snapshot.timeMs, shownZone());
       yield note(`${what} revision ${revision}, as of ${known}.`);
     }
     const gap = timeline.gaps.find(({ after }) => after.lastIndex === lastIndex);
-    if (gap !== undefined && (gap.missingBefore || !gap.until)) {
+    if (fallsShort && gap !== undefined && (gap.missingBefore || !gap.until)) {
       yield { kind: "failure", text: gapText(gap) };
     }
     for await (const change of file.backwards()) yield { kind: "change", change };
@@ -218,7 +224,7 @@ async function* attempt<T>(work: () => Promise<T>): Findings<T | undefined> {
   try {
     return await work();
   } catch (error) {
-    if (!(error instanceof ArchiveError || error instanceof ReplayError)) throw error;
+    if (!(error instanceof ArchiveError)) throw error;
     yield { kind: "failure", text: error.message };
     return undefined;
   }

@@ -92,6 +92,7 @@ test("the log leads over a damaged snapshot, and a lost segment is named", async
     const { status, revisions, err } = await history();
     assert.deepEqual([status, revisions], [1, [...downFrom(13, 9), ...downFrom(7, 2)]]);
     assert.match(err, /Up to revision 9, a compaction .*\nNo log follows revision 7,/s);
+    if (lose === rmSync) assert.equal((await history("--until=4")).status, 0);
   }
 });
 
@@ -111,6 +112,16 @@ test("without a log, snapshots tell what they have kept, and which keys have van
   assert.deepEqual([status, revisions], [0, [10, 9, ...downFrom(6, 2)]]);
   assert.match(err, /deleted between revisions 6 and 9; .* by whom:\n {2}gone\nNo log follows/);
   assert.doesNotMatch((await history("k")).err, /gone/);
+});
+
+test("a snapshot that a second one of the same state has replaced is not needed", async (t) => {
+  const { recorder, original, puts, history, pathOf } = await stage(t);
+  puts(2);
+  truncateSync(pathOf(await recorder.snapshot()), 100);
+  original.nowMs += 1000;
+  await recorder.snapshot();
+  const { status, revisions } = await history();
+  assert.deepEqual([status, revisions], [0, [3, 2]]);
 });
 
 test("all timelines are listed, and a cluster that began anew hides no change", async (t) => {
