@@ -37,5 +37,7 @@ const ADVICE: readonly (readonly [reason: RegExp, advice: string])[] = [
     /^rollback: .*more than/,
     "; roll back parts of the range, or use --from-backup with --in-parts",
   ],
+  [/trying to send message larger/, "; raise --max-request-bytes of this command"],
+  [/request is too large|received message larger/, "; raise --max-request-bytes of the servers"],
   [/has been compacted/, IN_A_BACKUP],
 ];
