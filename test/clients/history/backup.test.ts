@@ -134,7 +134,10 @@ async function checkResumption(): Promise<void> {
   await client.delete({ prefix: "wide/" });
   const line = `${back("wide/", to)} --keys-only --in-parts --yes`;
   const stopped = await said(`${line} --max-request-bytes=40000`);
-  const [, again] = /^1 .*stopped after 30 of 31 keys.* again with (.*)\n$/s.exec(stopped)!;
+  const [, again] =
+    /^1 .*stopped after 30 of 31 keys.*raise --max-request-bytes.* again with (.*)\n$/s.exec(
+      stopped,
+    )!;
   const { revision } = await client.put("tick", "");
   assert.match(await said(`${line} ${again}`), new RegExp(`evision ${revision + 1}: 1 added`));
   assert.deepEqual(await contents("wide/"), good);
@@ -196,14 +199,13 @@ test("after a compaction, a backup tells the history as the member did before", 
     ]);
   await addUsers();
   await store();
-  for (const [key, ttl] of [
-    ["own/0revoked", 600],
-    ["own/0expired", 2],
-  ] as const) {
+  const putLeased = async (key: string, ttl: number): Promise<string | undefined> => {
     const id = String((await ctl(`${root} lease grant ${ttl}`)).out).split(" ")[1];
-    await ctl(`${root} put ${key} v --lease=${id}`);
-    if (ttl === 600) await ctl(`--user=bob:bob lease revoke ${id}`);
-  }
+    return (await ctl(`${root} put ${key} v --lease=${id}`)).status === 0 ? id : undefined;
+  };
+  await ctl(`--user=bob:bob lease revoke ${await putLeased("own/0revoked", 600)}`);
+  // On a busy machine the lease may end before the put.
+  await until(() => putLeased("own/0expired", 2));
   for (const line of ["put own/0a 1", 'put own/0a {"a":2}', "put own/0b \0", "del own/0a own/0c"])
     await ctl(`--user=bob:bob ${line}`);
   await ctl(`${root} rollback own/0a --to=4 --yes`);
@@ -220,7 +222,7 @@ test("after a compaction, a backup tells the history as the member did before", 
     `--until=${new Date().toJSON()}`,
   ];
   const told = await Promise.all(lines.map((line) => ctl(`${root} history ${line}`)));
-  assert.match(String(told[0]!.out), /lease revoked {2}by bob/);
+  assert.match(String(told[0]!.out), /lease expired\n.*lease revoked {2}by bob/s);
   await ctl(`${root} compaction ${JSON.parse(String(told[2]!.out).split("\n")[0]!).revision}`);
   await store();
   assert.match((await ctl(`${root} history own/0b`)).err, /see "quordutl backup history"/);

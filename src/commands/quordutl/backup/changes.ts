@@ -27,7 +27,7 @@ export type Finding =
 
 type Findings<T = void> = AsyncGenerator<Finding, T>;
 
-/** More keys that were deleted in one gap are only counted. */
+/** More keys that have vanished in one gap are only counted. */
 const NAMED_KEYS_MAX = 20;
 
 /** A snapshot, and what lies between it and the next one that has been listed. */
@@ -197,7 +197,7 @@ async function* deletedBetween(earlier: Replay, later: Replay, { range }: Histor
   let count = 0;
   for await (const { before, after } of changedKeys({ read, range, from, to })) {
     if (after !== undefined) continue;
-    if (++count === 1) yield note(`These keys were deleted ${when}:`);
+    if (++count === 1) yield note(`These keys vanished ${when}:`);
     if (count <= NAMED_KEYS_MAX) yield note(`  ${readableKey(before!.key)}`);
   }
   if (count > NAMED_KEYS_MAX) yield note(`  and ${count - NAMED_KEYS_MAX} more`);

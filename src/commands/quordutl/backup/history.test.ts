@@ -110,7 +110,7 @@ test("without a log, snapshots tell what they have kept, and which keys have van
   await recorder.snapshot();
   const { status, revisions, err } = await history();
   assert.deepEqual([status, revisions], [0, [10, 9, ...downFrom(6, 2)]]);
-  assert.match(err, /deleted between revisions 6 and 9; .* by whom:\n {2}gone\nNo log follows/);
+  assert.match(err, /vanished between revisions 6 and 9; .* by whom:\n {2}gone\nNo log follows/);
   assert.doesNotMatch((await history("k")).err, /gone/);
 });
 
