@@ -66,8 +66,12 @@ async function opens(kind: Kind): Promise<void> {
   assert.match(await ctl(plain, "lease", "timetolive", "77", "--keys"), /TTL\(600s\).*\[leased\]/);
   assert.equal(await ctl(plain, "user", "list"), "ann\n");
   await plain.kill();
-  const bumped = await startRestored(kind, []);
-  assert.match(await ctl(bumped, "put", "a", "b", "-w=json"), /"revision":2000000001\b/);
+  const dir = join(freshDir(), "new");
+  const { newRevision } = JSON.parse(await succeeds(UTL, [...restoreTo(dir), "-w=json"]));
+  assert.ok(newRevision >= 2_000_000_000);
+  const bumped = await startMember(kind, { dir });
+  const { header } = JSON.parse(await ctl(bumped, "put", "a", "b", "-w=json"));
+  assert.equal(header.revision, newRevision + 1);
   await assert.rejects(ctl(bumped, "get", "leased", `--rev=${then.revision}`), /compacted/);
   await bumped.kill();
 }
