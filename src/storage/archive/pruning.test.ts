@@ -215,3 +215,16 @@ test("of the records of restores, those of the highest revision stay", async () 
     [1n, 2n],
   );
 });
+
+test("a full destination without a record gets it when there is room again", async () => {
+  const { archive, write, process, left, catalog } = stage();
+  await write(range(1, 6));
+  const { store } = archive;
+  const [put, objectsMax] = [store.put.bind(store), store.objects.size];
+  store.put = async (...args) => {
+    if (store.objects.size >= objectsMax) throw new StoreError("full", "full");
+    await put(...args);
+  };
+  await process(2).prune(6);
+  assert.deepEqual([left(), (await catalog()).retention?.keepMs], [range(3, 6), 2 * HOUR_MS]);
+});

@@ -36,10 +36,7 @@ export class Retention {
 
   /** Makes sure that the destination has the record. Call it before the first upload, too. */
   async remember(archive: Archive, catalog: Catalog, now: Now): Promise<Settled> {
-    this.#readings ??= { older: now, newer: now };
-    const known = this.#record && [{ ...this.#record, sinceMs: now.wallMs }];
-    const retention = rulingRetention([...catalog.records, ...(known ?? [])]);
-    const settled = settleRetention({ ...catalog, retention }, this.#wish, now.wallMs);
+    const settled = this.#settle(catalog, now);
     const { record } = settled;
     const isStored = record?.serial === catalog.retention?.serial;
     if (record && !(isStored && record.keepMs === catalog.retention?.keepMs)) {
@@ -54,7 +51,13 @@ export class Retention {
   /** Deletes what has expired, and what killed uploads left. `timeline` is the caller's own. */
   async prune(archive: Archive, catalog: Catalog, now: Now, timeline?: string): Promise<Pruned> {
     const { store, signal } = archive;
-    const settled = await this.remember(archive, catalog, now);
+    // On a full destination, only the deletions make room for the record.
+    let isFull = false;
+    const settled = await this.remember(archive, catalog, now).catch((error: unknown) => {
+      isFull = error instanceof StoreError && error.problem === "full";
+      if (!isFull) throw error;
+      return this.#settle(catalog, now);
+    });
     const { keepMs } = settled;
     if (keepMs === Infinity) return { ...settled, deleted: [], refusal: undefined };
     const nowMs = this.#measuredMs(now, keepMs);
@@ -71,7 +74,15 @@ export class Retention {
     }
     await store.delete(outdatedRecords(catalog), signal).catch(note);
     await store.sweep(PREFIX, nowMs - UPLOAD_MS_MAX, signal).catch(note);
+    if (isFull) await this.remember(archive, catalog, now);
     return { ...settled, deleted, refusal };
+  }
+
+  #settle(catalog: Catalog, now: Now): Settled {
+    this.#readings ??= { older: now, newer: now };
+    const known = this.#record && [{ ...this.#record, sinceMs: now.wallMs }];
+    const retention = rulingRetention([...catalog.records, ...(known ?? [])]);
+    return settleRetention({ ...catalog, retention }, this.#wish, now.wallMs);
   }
 
   /** The time, less what the clock has jumped ahead during the last `keepMs` or a little more. */
