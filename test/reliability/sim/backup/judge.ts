@@ -183,7 +183,8 @@ export class Judge {
     const target = { kind: "time", timeMs } as const;
     const moment = await this.#attempt(() => this.#restorer.restore(catalog, target, timeline.id));
     if (moment === undefined || moment instanceof Error) {
-      const isClaimed = span.first.timeMs <= timeMs && moment?.problem !== "damaged";
+      const isWithin = span.first.timeMs <= timeMs && timeMs <= span.lastMs;
+      const isClaimed = isWithin && moment?.problem !== "damaged";
       if (isClaimed && !this.mayAsk)
         throw new Violation(`the time ${timeMs} is refused: ${moment}`);
       return;
