@@ -154,6 +154,7 @@ async function addUsers(): Promise<void> {
 }
 
 async function checkRights(): Promise<void> {
+  await client.put("solo", "good");
   await fill("own/", 150, "x".repeat(1000));
   const to = await backUp();
   await client.delete({ prefix: "own/" });
@@ -163,6 +164,10 @@ async function checkRights(): Promise<void> {
   assert.equal(await said("--user=bob:bob get own/ --prefix"), "0 ");
   await ctl("--user=root:root put own/149 " + "x".repeat(1000));
   assert.match(await said(line), /^0 .*: 149 added/s);
+  for (const rest of ["role grant-permission bob readwrite solo", "put solo bad"])
+    await ctl(`--user=root:root ${rest}`);
+  const single = `--user=bob:bob rollback solo --to=${to} --from-backup=${folder} --yes`;
+  assert.match(await said(single), /^0 .*: 0 added, 1 changed/s);
 }
 
 for (const kind of ["quord", "etcd"] as const) {

@@ -25,6 +25,8 @@ export async function withPastState<T>(
         return replay.range(request);
       };
       result = await use({ ...moment, clusterId: source.catalog.clusterId!, read });
+      // The caller must not go on to write after a signal that came behind its last read.
+      source.archive.signal?.throwIfAborted();
     }),
   );
   return result;
