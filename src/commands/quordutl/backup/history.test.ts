@@ -137,6 +137,7 @@ test("all timelines are listed, and a cluster that began anew hides no change", 
   assert.deepEqual(revisions, [...downFrom(5, 2), ...downFrom(4, 2)]);
   const [, older] = err.matchAll(/Timeline (\w+) ends/g);
   assert.deepEqual((await history(`--timeline=${older![1]}`)).revisions, downFrom(4, 2));
+  assert.match((await history("")).err, /the key is empty/);
   assert.match((await history("--timeline=abc")).err, /has no timeline abc/);
 });
 

@@ -33,6 +33,7 @@ quordutl backup history backups shop/ --prefix --keys-only --limit 20`,
     const { args, argv, context: utl } = invocation;
     if (args.length === 0) badArgs("backup history needs a destination");
     const wish = historyWish(args.slice(1), flags, (name) => isGiven(argv, name));
+    if (wish.range.key.length === 0) badArgs("the key is empty");
     utl.requireFormat("simple", "json");
     await withSource(invocation, flags, async (source) => {
       const { timelines, url } = source.catalog;
