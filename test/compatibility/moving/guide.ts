@@ -1,5 +1,5 @@
 /** The commands of docs/guides/moving.md, as they are written there. */
-import { guideCommands } from "../../lib/guide.ts";
+import { guideCommands } from "../../lib/manual/commands.ts";
 
 const commands = guideCommands("docs/guides/moving.md");
 

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { run, writeTree } from "../../../tools/release/system.ts";
-import { guideCommands } from "../../lib/guide.ts";
+import { guideCommands } from "../../lib/manual/commands.ts";
 import { eventually } from "../../lib/until.ts";
 import { type Box, RELEASE } from "./box.ts";
 import { boot, makeGroup, shellOn, UNITS } from "./systemd.ts";
@@ -59,7 +59,9 @@ test("the guide to recovery", async (t) => {
     return { done };
   };
 
-  await onAll((n) => `dpkg -i /mnt/quord.deb; echo "${settingsOf(n)}" >> /etc/default/quord`);
+  // The triggers would index all manual pages of this machine.
+  await onAll(() => "dpkg --no-triggers -i /mnt/quord.deb");
+  await onAll((n) => `echo "${settingsOf(n)}" >> /etc/default/quord`);
   await onAll(() => "systemctl start quord");
   await on(
     1,

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { ROOT } from "./binaries.ts";
+import { ROOT } from "../binaries.ts";
 
 /** Gives the blocks of `sh` in a section names, in their order. Throws if their number differs. */
 export type Commands = <Name extends string>(
