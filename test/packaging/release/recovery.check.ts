@@ -59,8 +59,7 @@ test("the guide to recovery", async (t) => {
     return { done };
   };
 
-  // The triggers would index all manual pages of this machine.
-  await onAll(() => "dpkg --no-triggers -i /mnt/quord.deb");
+  await onAll(() => "dpkg -i /mnt/quord.deb");
   await onAll((n) => `echo "${settingsOf(n)}" >> /etc/default/quord`);
   await onAll(() => "systemctl start quord");
   await on(
