@@ -26,6 +26,10 @@ test("after the move back to etcd, a snapshot is taken at once, and then at the 
   assert.deepEqual([scene.illness, scene.snapshots.length], [undefined, 2]);
   scene.pass(MINUTE);
   assert.equal(scene.snapshots.length, 3);
+  scene.members[0] = "quord";
+  scene.pass(12 * SECOND);
+  const timelines = scene.snapshots.map(({ run }) => run.timeline);
+  assert.deepEqual(timelines, ["run 1", "run 2", "run 2", "run 3"], "run 1 may have expired");
 });
 
 test("a short restart of the one quord in a mixed cluster costs no snapshot", () => {
@@ -46,6 +50,7 @@ test("while that quord stays away, etcd gives a snapshot; then the old timeline 
   scene.pass(2 * MINUTE);
   assert.equal(scene.snapshots.at(-1)!.revision, scene.log.length);
   assert.match(scene.illness!, /^the backup is 1m\d+s old; 1: down$/);
+  assert.equal(scene.sparedTimeline, "run 1");
   scene.members[1] = "quord";
   scene.pass(12 * SECOND);
   const timelines = scene.snapshots.map(({ run }) => run.timeline);

@@ -175,7 +175,8 @@ export class Backup {
   }
 
   #prune(): void {
-    const timeline = this.#checker.base?.run.timeline;
+    // A timeline whose log may still go on must stay, also behind snapshots without a log.
+    const timeline = this.#source.shipper?.timeline ?? this.#checker.base?.run.timeline;
     if (this.#pruning === "idle") this.#context.emit({ kind: "prune", timeline });
     this.#pruning = this.#pruning === "idle" ? "running" : "running-and-due";
   }

@@ -121,6 +121,8 @@ export class Source {
       const follower = new Follower(context, this.shipper, this.#endpoint);
       this.#state = { kind: "following", follower, firstIndex: file.index };
     } else if (kind === "copying") {
+      // No member is left that could continue the log, so retention may take its timeline.
+      if (context.status.mode === "snapshots") this.shipper = undefined;
       this.#copiedIndex = this.shipper?.receivedIndex;
       if (context.settings.isOnce) this.end({ kind: "complete" });
       else this.#move(this.#rounds.awaitSnapshot());

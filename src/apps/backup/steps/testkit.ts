@@ -28,6 +28,8 @@ export class Scene {
   readonly hanging = new Set<Effect["kind"]>();
   readonly failing = new Set<Effect["kind"]>();
   readonly backup: Backup;
+  /** The timeline that the last retention had to keep. */
+  sparedTimeline: string | undefined;
   #keyId = "old";
   #member = 0;
   #nextIndex = 0;
@@ -140,6 +142,7 @@ export class Scene {
         return { kind: "listed", listing: { losses, snapshot: undefined } };
       }
       case "prune":
+        this.sparedTimeline = effect.timeline;
         return { kind: "pruned" };
     }
   }
