@@ -96,6 +96,9 @@ async function checkAtomic(): Promise<void> {
     assert.match(await answered(back("shop/", to), change), /^1 .*changed meanwhile; run/s);
     assert.equal((await client.get("shop/changed"))!.text, "bad");
   }
+  const busy = () => client.put("shop/new", "theirs");
+  assert.match(await answered(`${back("shop/", to)} --in-parts`, busy), /kept {4}shop\/new /);
+  assert.equal((await client.get("shop/changed"))!.text, "good");
 }
 
 async function checkParts(): Promise<void> {
@@ -175,7 +178,7 @@ for (const kind of ["quord", "etcd"] as const) {
   describe(`a rollback from a backup of ${kind}`, { skip }, () => {
     before(() => start(kind));
     after(stop);
-    test("is one transaction if it fits, which any change of the range refuses", checkAtomic);
+    test("is one transaction if it fits, which only --in-parts lets a change split", checkAtomic);
     test("needs --in-parts above that, which spares keys that change meanwhile", checkParts);
     test("goes on where it has stopped", checkResumption);
     test("writes nothing unless the caller may write every key", checkRights);

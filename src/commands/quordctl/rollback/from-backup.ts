@@ -88,15 +88,19 @@ async function compare(
   });
 }
 
-/** Undefined if the server takes no transaction of that size, and parts are allowed. */
+/**
+ * Undefined if parts are allowed, and one transaction is refused for its size or for a change in
+ * the range. Otherwise a busy key would refuse the last writes of an interrupted rollback for ever.
+ */
 function writeAtOnce(
   source: Source,
   plan: RollbackPlan,
   flags: Flags,
 ): Promise<Outcome | undefined> {
   return commitAtOnce(source, plan).catch((error: unknown) => {
+    const isConflict = error instanceof StatusError && error.is("rollbackConflict");
+    if (flags["in-parts"] && (isConflict || error instanceof TxnOverLimit)) return undefined;
     if (!(error instanceof TxnOverLimit)) return explain(error);
-    if (flags["in-parts"]) return undefined;
     throw new Exit(EXIT.error, `nothing was rolled back: ${error.message}; or ${IN_PARTS}`);
   });
 }
