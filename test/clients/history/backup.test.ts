@@ -165,6 +165,8 @@ async function checkRights(): Promise<void> {
   const line = `--user=bob:bob ${back("own/", to)} --keys-only --in-parts --yes`;
   assert.match(await said(line), /^1 .*nothing was rolled back: .*permission denied\n$/s);
   assert.equal(await said("--user=bob:bob get own/ --prefix"), "0 ");
+  const forbidden = `--user=bob:bob rollback tick --to=2 --from-backup=${folder}/unread --dry-run`;
+  assert.match(await said(forbidden), /^1 .*permission denied\n$/);
   await ctl("--user=root:root put own/149 " + "x".repeat(1000));
   assert.match(await said(line), /^0 .*: 149 added/s);
   for (const rest of ["role grant-permission bob readwrite solo", "put solo bad"])

@@ -6,7 +6,7 @@ import {
   type Invocation,
 } from "../../../common/command-line/index.ts";
 import type { KeyRange } from "../../../wire/proto/index.ts";
-import { StatusError } from "../../../client/core/index.ts";
+import { kv, StatusError } from "../../../client/core/index.ts";
 import { TxnOverLimit } from "../../../client/recipes/index.ts";
 import type { Source } from "../../../client/history/index.ts";
 import {
@@ -43,6 +43,8 @@ export async function rollBackFromBackup(
 ): Promise<void> {
   const { context: ctl } = invocation;
   const source = historyOf(ctl, await ctl.connect(undefined, { isQuiet: true }));
+  // A replay may take minutes, so a wrong endpoint, password or range is refused before it.
+  await source.call(kv.range, { ...range, countOnly: true }).catch(refuse);
   const file = new ChangeFile();
   try {
     const planned = await compare(invocation, source, { range, flags, file });
