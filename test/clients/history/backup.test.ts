@@ -134,9 +134,10 @@ async function checkResumption(): Promise<void> {
   await client.put("wide/last", "x".repeat(50_000));
   const good = await contents("wide/");
   const to = await backUp();
-  await client.delete({ prefix: "wide/" });
+  const deleted = await client.delete({ prefix: "wide/" });
   const line = `${back("wide/", to)} --keys-only --in-parts --yes`;
   const stopped = await said(`${line} --max-request-bytes=40000`);
+  assert.ok(stopped.includes(`Writing in parts after revision ${deleted.revision}.`), stopped);
   const [, again] =
     /^1 .*stopped after 30 of 31 keys.*raise --max-request-bytes.* again with (.*)\n$/s.exec(
       stopped,

@@ -70,7 +70,7 @@ export class Dialogue {
     await this.#list("kept", kept ?? [], "it was changed meanwhile");
     if (revision === undefined) return this.#report("Nothing to do", preview, done);
     this.#report(`${kept ? "Up to revision" : "Revision"} ${revision}`, preview, done);
-    if (kept) this.tell(`To undo it, roll back to revision ${preview.seen} of this cluster.`);
+    if (kept) this.tell(`To undo this run, roll back to revision ${preview.seen} of this cluster.`);
     else this.tell(`To undo it: ${undoLine(this.#ctl, this.#keys, this.#flags, revision)}`);
   }
 

@@ -112,7 +112,8 @@ async function writeInParts(ctl: Ctl, source: Source, planned: Planned): Promise
   await checkRights(source, plan).catch(refuse);
   // "15m ago" and "latest" would be another moment at the next run.
   const again = `run the command again with --to ${preview.to} --timeline ${timeline}`;
-  ctl.err(`Writing in parts. To go on after an interruption, ${again}\n`);
+  const start = `Writing in parts after revision ${preview.seen}`;
+  ctl.err(`${start}. To go on after an interruption, ${again}\n`);
   const total = preview.added + preview.changed + preview.deleted;
   const progress = ctl.progress("writing keys", total, String);
   const counts = { added: 0, changed: 0, deleted: 0 };
