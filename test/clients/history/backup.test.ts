@@ -217,7 +217,12 @@ test("after a compaction, a backup tells the history as the member did before", 
   await ctl(`--user=bob:bob lease revoke ${await putLeased("own/0revoked", 600)}`);
   // On a busy machine the lease may end before the put.
   await until(() => putLeased("own/0expired", 2));
-  for (const line of ["put own/0a 1", 'put own/0a {"a":2}', "put own/0b \0", "del own/0a own/0c"])
+  for (const line of [
+    "put own/0a 1",
+    'put own/0a {"a":2}',
+    "put own/0b \0",
+    "del own/0a own/0c --range",
+  ])
     await ctl(`--user=bob:bob ${line}`);
   await ctl(`${root} rollback own/0a --to=4 --yes`);
   await until(async () => (await said(`${root} get own/0expired`)) === "0 ");
