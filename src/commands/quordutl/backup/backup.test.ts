@@ -21,6 +21,13 @@ import { Recorder, type RecorderOptions } from "./testkit.ts";
 
 const at = (seconds: number) => new Date(START_MS + 1000 * seconds).toISOString();
 
+/** For the first or the second member of a cluster of two. */
+const memberFlags = (m: number) => [
+  "--initial-cluster=m1=http://127.0.0.1:1,m2=http://127.0.0.1:2",
+  `--name=m${m}`,
+  `--initial-advertise-peer-urls=http://127.0.0.1:${m}`,
+];
+
 /** Revision 1 + n is from second n. Snapshots are at revisions 1 and 7; a segment has three puts. */
 async function record(t: TestContext, dir: string, options: RecorderOptions = {}) {
   const recorder = await Recorder.open(dir, options);
@@ -112,11 +119,8 @@ test("the revision is above the highest known one, and compacted", async (t) => 
 
 test("members that were restored to different entries get different cluster ids", async (t) => {
   const { restored } = await stage(t);
-  const cluster = "--initial-cluster=m1=http://127.0.0.1:1,m2=http://127.0.0.1:2";
-  const idOf = async (m: number, wish: string) => {
-    const url = `--initial-advertise-peer-urls=http://127.0.0.1:${m}`;
-    return (await restored(cluster, `--name=m${m}`, url, `--at=${wish}`)).clusterId;
-  };
+  const idOf = async (m: number, wish: string) =>
+    (await restored(...memberFlags(m), `--at=${wish}`)).clusterId;
   assert.equal(await idOf(1, "13"), await idOf(2, "latest"));
   assert.notEqual(await idOf(1, "13"), await idOf(2, "12"));
 });
@@ -288,14 +292,7 @@ test("a second restore begins above the first, also from a copy without its reco
 
 test("members share a revision, and a higher one when they are restored again", async (t) => {
   const { restored, recorder } = await stage(t);
-  const cluster = "--initial-cluster=m1=http://127.0.0.1:1,m2=http://127.0.0.1:2";
-  const member = (m: number, ...args: string[]) =>
-    restored(
-      cluster,
-      `--name=m${m}`,
-      `--initial-advertise-peer-urls=http://127.0.0.1:${m}`,
-      ...args,
-    );
+  const member = (m: number, ...args: string[]) => restored(...memberFlags(m), ...args);
   const all = [await member(1), await member(2), await member(2), await member(1)];
   assert.deepEqual(
     all.map(({ newRevision, err }) => [newRevision / 1e9, /restored before/.test(err)]),
@@ -307,6 +304,18 @@ test("members share a revision, and a higher one when they are restored again", 
     Promise.reject(new StoreError("refused", "read only")),
   );
   assert.match((await member(1)).err, /no record of this restore \(read only\).*--new-revision/);
+});
+
+test("members share a revision although another restore came between them", async (t) => {
+  const { restored } = await stage(t);
+  const first = await restored(...memberFlags(1));
+  const slip = await restored(...memberFlags(2), "--at=12");
+  const second = await restored(...memberFlags(2));
+  assert.deepEqual([second.newRevision, second.clusterId], [first.newRevision, first.clusterId]);
+  assert.match(second.err, new RegExp(`another restore began at revision ${slip.newRevision};`));
+  const again = await restored(...memberFlags(1));
+  assert.ok(again.newRevision > slip.newRevision);
+  assert.match(again.err, /restored before/);
 });
 
 test("lost+found is no content, neither of the data directory nor of that of the log", async (t) => {

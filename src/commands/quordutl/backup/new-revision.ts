@@ -16,30 +16,39 @@ export interface RevisionWish {
   /** As in a `RestoreRecord`. */
   readonly founding: bigint;
   readonly member: bigint;
+  /** The new cluster has no other member. */
+  readonly isAlone: boolean;
   /** Undefined if no clock may decide, because other members would read it at other times. */
   readonly nowMs: number | undefined;
 }
 
 export interface NewRevision {
   readonly revision: number;
-  /** The last restore has made this very member, at a lower revision. */
-  readonly isAgain: boolean;
+  /** For users: why the members may differ, or why clients may have seen this revision. */
+  readonly warning?: string | undefined;
 }
 
 export function newRevisionOf({ timelines, records }: Catalog, wish: RevisionWish): NewRevision {
   const restores = records.filter((record) => record.kind === "restore");
   const recorded = Math.max(0, ...restores.map(({ revision }) => revision));
-  const last = restores.filter(
-    (one) => one.revision === recorded && one.founding === wish.founding,
-  );
-  const isAgain = last.some(({ member }) => member === wish.member);
-  if (last.length > 0 && !isAgain) return { revision: recorded, isAgain };
+  // A drill, or a member with a mistyped flag, may be restored between the members of a cluster.
+  const own = restores.filter(({ founding }) => founding === wish.founding);
+  const shared = Math.max(0, ...own.map(({ revision }) => revision));
+  const isAgain = own.some(({ revision, member }) => revision === shared && member === wish.member);
+  if (own.length > 0 && !isAgain) {
+    const what = `since the other members, another restore began at revision ${recorded}`;
+    const how = "if clients have used it, give all members a --new-revision far above that";
+    return { revision: shared, warning: shared < recorded ? `${what}; ${how}` : undefined };
+  }
   // The backup may still grow while the members are restored, and rounding hides that.
   const above = (revision: number): number => (Math.ceil(revision / wish.bump) + 1) * wish.bump;
   const known = Math.max(wish.revision, ...timelines.map(({ lastRevision }) => lastRevision));
   // Without a record, the time since the end of the backup bounds what an earlier restore has made.
   const byClock = above(known) + REVISIONS_PER_MS_MAX * ageMsOf(timelines, wish.nowMs);
-  return { revision: Math.max(byClock, above(recorded)), isAgain };
+  const revision = Math.max(byClock, above(recorded));
+  if (!isAgain || wish.isAlone) return { revision };
+  const others = `restore the others again, too, so that all begin at revision ${revision}`;
+  return { revision, warning: `this member was restored before, at a lower revision; ${others}` };
 }
 
 /** Of the newest snapshot that is not from the future. */

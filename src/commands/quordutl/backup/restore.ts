@@ -40,8 +40,7 @@ interface Restored extends Moment {
   readonly counts: Replay["counts"];
   readonly alarms: readonly api.AlarmMember[];
   readonly newRevision: number;
-  /** An earlier restore has made this member, at a lower revision. */
-  readonly isAgain: boolean;
+  readonly warning: NewRevision["warning"];
   readonly clusterId: bigint;
 }
 
@@ -90,6 +89,7 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
     await checkTargets(order, { ignored: NO_CONTENT });
     await withSource(invocation, flags, async (source) => {
       const restored = await restoreWhole(source, order);
+      if (restored.warning !== undefined) utl.err(`Warning: ${restored.warning}\n`);
       if (bump > 0) await record(source, order, restored);
       for (const { memberID, alarm } of restored.alarms) {
         const name = alarm === api.ALARM_TYPE.CORRUPT ? "CORRUPT" : "NOSPACE";
@@ -107,11 +107,7 @@ function badArgs(message: string): never {
 /** Tells later restores of this one. A destination may well be read only. */
 async function record({ archive, utl }: Source, order: Order, restored: Restored): Promise<void> {
   const { founding, asksClock } = order;
-  const { newRevision: revision, isAgain } = restored;
-  if (isAgain && founding.members.length > 1) {
-    const others = `restore the others again, too, so that all begin at revision ${revision}`;
-    utl.err(`Warning: this member was restored before, at a lower revision; ${others}\n`);
-  }
+  const { newRevision: revision } = restored;
   const ids = { founding: foundingIdOf(founding, restored), member: founding.self.id };
   await writeRecord(archive, { kind: "restore", revision, ...ids }).catch((error: unknown) => {
     // The directory is complete, so a signal only ends the wait for the store.
@@ -150,7 +146,7 @@ async function restoreInto(source: Source, order: Order): Promise<Restored> {
     counts: replay.counts,
     alarms: await replay.finish(),
   }));
-  const { revision: newRevision, isAgain } = revisionOf(source, order, replayed);
+  const { revision: newRevision, warning } = revisionOf(source, order, replayed);
   const founding = boundToState(order.founding, [replayed.index, replayed.revision, newRevision]);
   await changeDatabase(source.utl, path, async (opened) => {
     const latest = await withPages(opened.file, () => latestRevision(opened.db.bucket("key")));
@@ -163,7 +159,7 @@ async function restoreInto(source: Source, order: Order): Promise<Restored> {
   makeDirectories(dirname(order.walDir), 0o700);
   await writeLog({ directory: order.walDir, io: nodeFileIo }, snapDir, founding);
   for (const made of [path, snapDir, dirname(snapDir)]) await syncPath(made);
-  return { ...replayed, newRevision, isAgain, clusterId: founding.clusterId };
+  return { ...replayed, newRevision, warning, clusterId: founding.clusterId };
 }
 
 function revisionOf({ catalog }: Source, order: Order, moment: Moment): NewRevision {
@@ -172,11 +168,11 @@ function revisionOf({ catalog }: Source, order: Order, moment: Moment): NewRevis
   if (fixedRevision > 0 && fixedRevision <= revision) {
     badArgs(`--new-revision must be above the restored revision, ${revision}`);
   }
-  if (bump === 0 || fixedRevision > 0)
-    return { revision: fixedRevision || revision, isAgain: false };
+  if (bump === 0 || fixedRevision > 0) return { revision: fixedRevision || revision };
   const nowMs = order.asksClock ? Date.now() : undefined;
   const ids = { founding: foundingIdOf(founding, moment), member: founding.self.id };
-  return newRevisionOf(catalog, { bump, revision, nowMs, ...ids });
+  const isAlone = founding.members.length === 1;
+  return newRevisionOf(catalog, { bump, revision, nowMs, isAlone, ...ids });
 }
 
 function foundingIdOf(founding: Founding, { index, revision }: Moment): bigint {
