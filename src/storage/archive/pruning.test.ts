@@ -38,6 +38,9 @@ function stage() {
       ({ index, revision } = at);
       return (writer = new RunWriter(archive, CLUSTER)).run.id;
     },
+    continueRun(): void {
+      writer = new RunWriter(archive, CLUSTER, { run: writer.run, index });
+    },
     /** The hours of the snapshots that are left. */
     left: () => [...hourOf].filter(([name]) => archive.store.objects.has(name)).map(([, h]) => h),
     process(hours: number | undefined, wish: Partial<RetentionWish> = {}) {
@@ -104,6 +107,27 @@ test("without a record, a run by hand deletes nothing, nor does a much shorter r
   assert.deepEqual([left().length, (await catalog()).retention], [12, undefined]);
   await process(undefined, { isOnce: false }).prune(120);
   assert.deepEqual([left()[0], (await catalog()).retention!.keepMs], [30, 72 * HOUR_MS]);
+});
+
+test("runs from cron that have kept the default go on deleting, without a flag", async () => {
+  for (const daysBefore of [1, 5]) {
+    const { write, continueRun, process, left } = stage();
+    for (const day of range(1, 20)) {
+      const cron = process(undefined);
+      if (day > daysBefore) await cron.start(24 * day);
+      continueRun();
+      await write([24 * day]);
+      if (day > daysBefore) await cron.prune(24 * day);
+    }
+    assert.deepEqual(left(), range(24 * 16, 24 * 20, 24));
+  }
+});
+
+test("a run by hand does not take a young service for one that keeps the default", async () => {
+  const { write, process, catalog } = stage();
+  await write(range(24, 120, 24));
+  assert.match((await process(undefined).prune(120)).warning!, /no record/);
+  assert.equal((await catalog()).retention, undefined);
 });
 
 test("one jump of the only clock deletes nothing recent, and retention goes on after it", async () => {

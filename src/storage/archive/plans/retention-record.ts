@@ -47,15 +47,19 @@ export function settleRetention(catalog: Catalog, wish: RetentionWish, nowMs: nu
 
 /** An earlier quord left no record, and its retention may have been longer than `keepMs`. */
 function doubtOf({ timelines }: Catalog, wish: RetentionWish, keepMs: number): string | undefined {
-  const times = timelines.flatMap(({ snapshots }) => snapshots.map(({ timeMs }) => timeMs));
-  const newestMs = times.reduce((most, timeMs) => Math.max(most, timeMs), 0);
+  const snapshots = timelines.flatMap((timeline) => timeline.snapshots);
+  const newestMs = snapshots.reduce((most, { timeMs }) => Math.max(most, timeMs), 0);
+  const countBefore = (ms: number) => snapshots.filter((one) => one.timeMs < newestMs - ms).length;
   const what = "nothing is deleted, because the destination has no record of its retention";
   // Retention follows each snapshot, and leaves only one from before its window.
-  if (times.filter((timeMs) => timeMs < newestMs - 2 * keepMs).length > 1) {
+  if (countBefore(2 * keepMs) > 1) {
     const how = "name its retention with --retention, and add --shorten-retention once";
     return `${what}, and has kept backups longer than ${formatDuration(keepMs)}; ${how}`;
   }
   // A service that names no retention has kept the default. A run by hand says nothing of that.
-  const isByHand = wish.isOnce && wish.keepMs === undefined && timelines.length > 0;
-  return isByHand ? `${what}; name it once with --retention` : undefined;
+  if (!wish.isOnce || wish.keepMs !== undefined || timelines.length === 0) return undefined;
+  // Runs from cron store one snapshot each. If the default explains what they left, it is theirs.
+  const isFromCron = new Set(snapshots.map(({ run }) => run.id)).size === snapshots.length;
+  if (isFromCron && countBefore(keepMs) === 1) return undefined;
+  return `${what}; name it once with --retention`;
 }
