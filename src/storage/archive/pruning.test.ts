@@ -71,7 +71,11 @@ test("a destination remembers its retention, also for ever, until it is shortene
     const { write, process, left } = stage();
     await process(hours).start(0);
     await write(range(10, 200, 10));
-    assert.equal((await process(undefined).prune(200)).warning, undefined);
+    // A job that names no retention expects the default, and must learn that nothing ever goes.
+    const { warning } = await process(undefined).prune(200);
+    if (hours === Infinity) assert.match(warning!, /for ever.*--retention 0.*--shorten-retention/);
+    else assert.equal(warning, undefined);
+    assert.equal((await process(hours).prune(200)).warning, undefined);
     assert.match((await process(20).prune(200)).warning!, /keeps its .* --shorten-retention/);
     assert.equal(left().length, 20);
     await process(20, { mayShorten: true }).prune(200);

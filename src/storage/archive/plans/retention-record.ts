@@ -5,6 +5,10 @@ import type { RetentionRecord } from "../records.ts";
 
 export const RETENTION_MS_DEFAULT = 72 * 3600 * 1000;
 
+const KEPT_FOR_EVER =
+  "nothing is deleted, because the destination keeps its backups for ever; confirm that with " +
+  "--retention 0, or name another one, and add --shorten-retention once";
+
 /** What the command line of a process says. */
 export interface RetentionWish {
   /** Undefined if it names no retention. Infinity: for ever. */
@@ -37,7 +41,10 @@ export function settleRetention(catalog: Catalog, wish: RetentionWish, nowMs: nu
     const warning = wish.mayShorten ? undefined : doubtOf(catalog, wish, keepMs);
     return warning === undefined ? anew(1) : { keepMs: Infinity, record: undefined, warning };
   }
-  if (keepMs === old.keepMs) return { keepMs, record: old, warning: undefined };
+  if (keepMs === old.keepMs) {
+    const isUnasked = keepMs === Infinity && wish.keepMs === undefined;
+    return { keepMs, record: old, warning: isUnasked ? KEPT_FOR_EVER : undefined };
+  }
   if (keepMs > old.keepMs) return anew(old.serial);
   if (wish.mayShorten && old.serial < Infinity) return anew(old.serial + 1);
   const what = `the destination keeps its backups ${retentionText(old.keepMs)}`;
