@@ -12,6 +12,7 @@ const completed = result("CompleteMultipartUploadResult", "<ETag>1-2</ETag>");
 const gives = (bytes: number, fill = 0): Answer => says(200, Buffer.alloc(bytes, fill));
 const lost: Answer = (response) => response.destroy();
 const otherEtag = says(200, "", { etag: `"${"5f".repeat(16)}"` });
+const underKms = says(200, "", { etag: '"5f"', "x-amz-server-side-encryption": "aws:kms" });
 const methodsOf = (requests: string[]): string =>
   requests.map((one) => one.split(" ")[0]).join(" ");
 
@@ -29,6 +30,8 @@ test("each upload and part has Content-MD5, which a bucket with Object Lock dema
 test("a confirmation without the MD5 counts only if the object is there", async (t) => {
   for (const [answers, message] of [
     [[says(200), fails(404, "NoSuchKey")], /confirmed the upload, but does not have the object/],
+    [[underKms, fails(404, "NoSuchKey")], /does not have the object/],
+    [[underKms, gives(3, 1)], /has other bytes/],
     [[otherEtag, gives(2)], /has other bytes/],
     [[otherEtag, gives(4)], /has other bytes/],
     [[otherEtag, gives(3, 1)], /has other bytes/],
@@ -38,12 +41,25 @@ test("a confirmation without the MD5 counts only if the object is there", async 
   }
 });
 
-test("ETags that are no MD5 cost one download, and none with KMS (libcloud#1401)", async (t) => {
-  const kms = says(200, "", { etag: '"5f"', "x-amz-server-side-encryption": "aws:kms" });
-  const answers = [kms, otherEtag, gives(1), otherEtag, takes, otherEtag, gives(1)];
-  const { store, requests } = await scripted(t, [...answers, says(200), gives(1)]);
-  for (let i = 0; i < 6; i++) await store.put("x", zeros(1));
-  assert.equal(methodsOf(requests), "PUT PUT GET PUT PUT PUT GET PUT GET");
+test("a server whose answers have no MD5 costs one download (libcloud#1401)", async (t) => {
+  for (const answer of [otherEtag, underKms, says(200)]) {
+    const { store, requests } = await scripted(t, [answer, gives(1), answer, answer]);
+    for (let i = 0; i < 3; i++) await store.put("x", zeros(1));
+    assert.equal(methodsOf(requests), "PUT GET PUT PUT");
+  }
+});
+
+test("a server that changes its kind of answer has to prove the upload again", async (t) => {
+  const kinds = [otherEtag, says(200)];
+  for (const [before, between, after] of [
+    ...kinds.map((kind) => [kind, takes, kind]),
+    [otherEtag, otherEtag, says(200)],
+    [says(200), says(200), otherEtag],
+  ]) {
+    const { store } = await scripted(t, [before!, gives(1), between!, after!, gives(1, 1)]);
+    for (let i = 0; i < 2; i++) await store.put("x", zeros(1));
+    await assert.rejects(store.put("x", zeros(1)), /has other bytes/);
+  }
 });
 
 test("an object in parts counts only if all of it is there", async (t) => {

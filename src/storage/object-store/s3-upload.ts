@@ -1,13 +1,14 @@
 /**
  * Uploads to S3, and the proof that the server has them. The ETag is that proof where it is the MD5
- * of what was sent. Any other answer costs a download of the object, unless the server is known to
- * have other ETags: then it is trusted to have checked the `Content-MD5` of the request.
+ * of what was sent. Any other answer costs a download of the object. A server that has passed it is
+ * trusted to check the `Content-MD5` of each request, while its answers stay of that kind: a
+ * download for each upload would double the requests.
  */
 import { createHash } from "node:crypto";
 import { allocBytes, textToBytes } from "../../common/base/index.ts";
 import { ByteStream, type Chunks } from "./byte-stream.ts";
 import { type Body, bodyOf } from "./s3-body.ts";
-import { type S3Answer, type S3Client, S3Error, type Subject } from "./s3-client.ts";
+import { type S3Client, S3Error, type Subject } from "./s3-client.ts";
 import { StoreError } from "./store.ts";
 import { element, textOf } from "./xml.ts";
 
@@ -28,8 +29,12 @@ interface Sent {
   readonly md5: Buffer;
 }
 
+/** Amazon's ETags under KMS are of the kind `other`. */
+type EtagKind = "md5" | "other" | "none";
+
 interface Part extends Sent {
   readonly etag: string;
+  readonly kind: EtagKind;
   readonly isProved: boolean;
 }
 
@@ -37,8 +42,8 @@ export class S3Uploader {
   readonly #client: S3Client;
   /** The request that begins an object carries these headers. S3 refuses them on a part. */
   readonly #encryption: Readonly<Record<string, string>>;
-  /** An object was read back whole although its ETag was no MD5, and no ETag has been one since. */
-  #hasOtherEtags = false;
+  /** The kind of the last answer that an MD5 or a download has borne out. */
+  #trusted: EtagKind = "md5";
 
   constructor(client: S3Client, encryption: Readonly<Record<string, string>>) {
     this.#client = client;
@@ -108,9 +113,10 @@ export class S3Uploader {
     const answer = await this.#client.call({ ...subject, method: "PUT", headers, body });
     const etag = answer.headers.etag ?? "";
     const isMd5 = etag.toLowerCase().includes(body.md5.toString("hex"));
-    if (isMd5) this.#hasOtherEtags = false;
-    const isProved = isMd5 || (etag !== "" && (this.#hasOtherEtags || isUnderKms(answer)));
-    return { bytes: body.bytes.length, md5: body.md5, etag, isProved };
+    const kind = isMd5 ? "md5" : etag === "" ? "none" : "other";
+    if (isMd5) this.#trusted = kind;
+    const isProved = kind === this.#trusted;
+    return { bytes: body.bytes.length, md5: body.md5, etag, kind, isProved };
   }
 
   async #complete(upload: Upload, query: { uploadId: string }, parts: Part[]): Promise<void> {
@@ -137,7 +143,7 @@ export class S3Uploader {
       throw isMissing ? unproved("does not have the object") : error;
     });
     if (!isSame) throw unproved("has other bytes");
-    if (parts.some(({ isProved }) => !isProved)) this.#hasOtherEtags = true;
+    this.#trusted = parts.at(-1)!.kind;
   }
 }
 
@@ -147,10 +153,6 @@ async function despite(error: S3Error, upload: Upload, parts: readonly Sent[]): 
   upload.object.signal?.throwIfAborted();
   throw error;
 }
-
-/** Amazon documents that the ETag of such an object is no MD5. */
-const isUnderKms = ({ headers }: S3Answer): boolean =>
-  String(headers["x-amz-server-side-encryption"]).startsWith("aws:kms");
 
 function listOf(parts: readonly Part[]): Promise<Body> {
   const rows = parts.map(
