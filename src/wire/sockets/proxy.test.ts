@@ -22,6 +22,23 @@ test("the variable for the scheme names the proxy, in large letters first", () =
   assert.equal(proxyFor(plain, { ...env, REQUEST_METHOD: "GET" }), undefined);
 });
 
+test("the user ends at the last @, and a path does not count, as in Go", () => {
+  const read = (HTTPS_PROXY: string) => {
+    const { host, port, user } = secure("db.test", { HTTPS_PROXY })!;
+    return [user, host, port];
+  };
+  assert.deepEqual(read("http://me@corp:p@ss@a:3128"), ["me@corp:p@ss", "a", 3128]);
+  assert.deepEqual(read("http://a:3128/path"), ["", "a", 3128]);
+  assert.deepEqual(read("token@a"), ["token:", "a", undefined]);
+  // The slash in this password must not make a host and a port of what stands before it.
+  assert.equal(secure("db.test", { HTTPS_PROXY: "http://me:123/456@a" }), undefined);
+});
+
+test("a proxy that is not needed is not read", () => {
+  const env = { HTTPS_PROXY: "u:50%@a", NO_PROXY: "db.test" };
+  for (const host of ["127.0.0.1", "db.test"]) assert.equal(secure(host, env), undefined);
+});
+
 test("this machine is never reached by a proxy, nor what NO_PROXY names", () => {
   const cases: readonly (readonly [rules: string, direct: string, others: string])[] = [
     ["", "localhost 127.0.0.1 127.8.8.8 ::1 0:0::1", "db.test 10.0.0.1 0.0.0.0 fd00::1"],

@@ -29,11 +29,10 @@ export function proxyFor(target: ProxiedTarget, env: Environment): Proxy | undef
   const isSecure = target.scheme === "https";
   // In a CGI script, HTTP_PROXY is a field of the request, which any client can set.
   if (!isSecure && variable("REQUEST_METHOD") !== "") return undefined;
-  const proxy = readProxy(variable(isSecure ? "HTTPS_PROXY" : "HTTP_PROXY"));
-  if (proxy === undefined || isLoopback(target.host)) return undefined;
+  if (isLoopback(target.host)) return undefined;
   const rules = variable("NO_PROXY").split(",");
   const isDirect = rules.some((rule) => covers(rule.trim().toLowerCase(), target));
-  return isDirect ? undefined : proxy;
+  return isDirect ? undefined : readProxy(variable(isSecure ? "HTTPS_PROXY" : "HTTP_PROXY"));
 }
 
 /** The header that signs in at a proxy; none if the proxy has no user. */
@@ -43,9 +42,12 @@ export function proxyHeaders({ user }: Proxy): Record<string, string> {
 }
 
 const PROXY =
-  /^(?:([a-z][a-z\d+.-]*:)\/\/)?(?:([^/@]*)@)?(?:\[([^\]]+)\]|([^:/]+))(?::(\d+))?\/?$/i;
+  /^(?:([a-z][a-z\d+.-]*:)\/\/)?(?:([^/]*)@)?(?:\[([^\]@]+)\]|([^:/@]+))(?::(\d+))?(?:\/[^@]*)?$/i;
 
-/** Parses `http://user:password@host:port`. All parts but the host are optional. */
+/**
+ * Parses `http://user:password@host:port/path`. All parts but the host are optional. Nothing that
+ * stands before an @ becomes the host, which messages show.
+ */
 function readProxy(text: string): Proxy | undefined {
   const match = PROXY.exec(text);
   if (match === null) return undefined;
@@ -54,7 +56,7 @@ function readProxy(text: string): Proxy | undefined {
     url: scheme === undefined ? `http://${text}` : text,
     host: address ?? name!,
     port: port === undefined ? undefined : Number(port),
-    user: decodeURIComponent(user),
+    user: decodeURIComponent(user === "" || user.includes(":") ? user : `${user}:`),
   };
 }
 
