@@ -18,7 +18,21 @@ test("a destination that looks remote is refused, with the right spelling", () =
     assert.throws(() => urlOf(text), /looks like another machine: mount .* put \.\/ before it/);
   }
   for (const text of ["", "file://host/path"]) assert.throws(() => urlOf(text), /is not a path/);
-  assert.throws(() => urlOf("https://id:secret@s3.test/b"), /^(?!.*secret)/);
+});
+
+test("the refusal of a destination shows no password", () => {
+  for (const text of ["https://id:secret@h/b", "https://id:a/secret@h/b", "me:secret@h:/d"]) {
+    assert.throws(() => urlOf(text), /^(?!.*secret).*@h/);
+  }
+});
+
+test("a time in the name of a folder is not the end of a machine's name", () => {
+  for (const text of ["10:05", "prod-2026-03-01T10:05:00+01:00", "prod_9:05/a", "Mar 1 10:05:59"]) {
+    assert.equal(urlOf(text), resolve(text));
+  }
+  for (const text of ["nas01:22/d", "10.0.0.15:22/d", "s3-1:9000/b", "nas:10:05", "nas-10:/d"]) {
+    assert.throws(() => urlOf(text), /looks like another machine/);
+  }
 });
 
 test("a path with the flags of S3 is refused", () => {

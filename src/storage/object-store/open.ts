@@ -41,10 +41,13 @@ export function openStore(url: string, options: StoreOptions): ObjectStore {
   }
   const problem = whyNoPath(url, options);
   if (problem === undefined) return new FolderStore(url);
-  // What stands before an @ may be a password.
-  const shown = quoteText(url.replace(/\/\/[^/]*@/, "//...@"));
+  // What stands between a colon and an @ may be a password, and S3's keys have slashes.
+  const shown = quoteText(url.replace(/^([^:]*:\/{0,2}).*@/s, "$1...@"));
   throw new StoreError("refused", `the destination ${shown} ${problem}`);
 }
+
+/** `10:05` or `10:05:59`, unless the hour is the end of a name or an address, as in `nas01:22`. */
+const TIMES = /(?<=^|[ _+-]|\dT)[0-2]?\d(:[0-5]\d){1,2}(?!\d)/g;
 
 /** A backup that was meant for another machine must not end up on this one, and look well. */
 function whyNoPath(text: string, { flags }: StoreOptions): string | undefined {
@@ -58,7 +61,8 @@ function whyNoPath(text: string, { flags }: StoreOptions): string | undefined {
   }
   // As for scp, a colon before the first slash ends the name of a machine.
   const server = /^\/\/[^/]+/.exec(text)?.[0];
-  if (/^([^/]*:|\\\\)/.test(text) || (server !== undefined && !existsSync(server))) {
+  const hasMachine = /^([^/]*:|\\\\)/.test(text.replace(TIMES, ""));
+  if (hasMachine || (server !== undefined && !existsSync(server))) {
     const share = "mount its folder and name the mount point";
     return `looks like another machine: ${share}, or ${bucket}; ${local}`;
   }
