@@ -64,7 +64,7 @@ test("the guide to recovery", async (t) => {
   await onAll(() => "systemctl start quord");
   await on(
     1,
-    `chmod 755 /mnt; install -d -o quord-backup /mnt/backups
+    `chmod 755 /mnt; install -d -o quord-backup "$BACKUP"
     echo "DAEMON_ARGS=--to $BACKUP\nETCDCTL_ENDPOINTS=$ETCDCTL_ENDPOINTS" >> /etc/default/quord-backup
     systemctl start quord-backup
     quordctl put shop/a 1; quordctl put shop/b 2`,
@@ -111,7 +111,7 @@ test("the guide to recovery", async (t) => {
     await onAll(() => BACKUP.start);
     await allServe("1\n2\n3");
     await on(1, BACKUP.backUp);
-    await backupHas("shop/c", "-2");
+    await backupHas("shop/c", "/restored");
   });
 
   await t.test("a snapshot is restored", async () => {
