@@ -121,4 +121,5 @@ test("the proxy is chosen as in Go", () => {
   assert.equal(proxyOf("https://s3.test", { ...both, no_proxy: ".test:443" }), undefined);
   assert.equal(proxyOf("https://[::1]:9000", both), undefined);
   assert.throws(() => proxyOf("https://s3.test", { HTTPS_PROXY: "u:50%@a" }), /is not a URL/);
+  assert.throws(() => proxyOf("http://s3.test", { HTTP_PROXY: "a:65536" }), /has the port 65536/);
 });

@@ -73,14 +73,18 @@ function proxyOf({ protocol, hostname, port }: URL, env: Variables): Proxy | und
   const [scheme, usual] =
     protocol === "https:" ? (["https", 443] as const) : (["http", 80] as const);
   const target = { scheme, host: hostname.replace(/^\[|\]$/g, ""), port: Number(port) || usual };
+  const name = `${scheme.toUpperCase()}_PROXY`;
+  let proxy: Proxy | undefined;
   try {
-    const proxy = proxyFor(target, env);
-    // quord does not speak SOCKS.
-    return proxy && /^https?:/i.test(proxy.url) ? proxy : undefined;
+    proxy = proxyFor(target, env);
   } catch {
     // The value is not shown, since it may hold a password.
-    return refuse(`${scheme.toUpperCase()}_PROXY is not a URL; write % in a password as %25`);
+    refuse(`${name} is not a URL; write % in a password as %25`);
   }
+  // quord does not speak SOCKS.
+  if (proxy === undefined || !/^https?:/i.test(proxy.url)) return undefined;
+  if ((proxy.port ?? 0) > 65_535) refuse(`${name} has the port ${proxy.port}, which is too high`);
+  return proxy;
 }
 
 function encryptionOf(flags: StoreOptions["flags"]): Record<string, string> {
