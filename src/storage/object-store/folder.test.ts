@@ -18,6 +18,7 @@ import { type TestContext, test } from "node:test";
 import { freshDir } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
 import { makePipe } from "../../common/files/testkit.ts";
+import { lookAt } from "./mount.ts";
 import { openStore } from "./open.ts";
 import type { ObjectStore } from "./store.ts";
 
@@ -96,6 +97,14 @@ test("while a share is away, every call fails and nothing is made below its moun
   renameSync(away, share);
   await store.put("a/two", bodyOf("2"));
   assert.deepEqual(await namesIn(store), ["a/one 1", "a/two 1"]);
+});
+
+test("a mount point whose share has gone is not taken for the folder", async () => {
+  const dir = freshDir();
+  const sighting = await lookAt(dir, undefined);
+  assert.equal(sighting.kind, "there");
+  const folder = { dev: sighting.place.folder.dev + 1n, ino: 1n };
+  assert.deepEqual(await lookAt(dir, { ...sighting.place, folder }), { kind: "unmounted" });
 });
 
 test("a folder that alone was removed is empty, and is made anew", async () => {
