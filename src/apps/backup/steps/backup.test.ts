@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { Arena } from "../../../common/base/index.ts";
+import { api, encodeMessage, withStamp } from "../../../wire/proto/index.ts";
 import { HOUR, MINUTE, Scene, SECOND } from "./testkit.ts";
 
 test("the backup of etcd follows the log within 10 s after the move to quord", () => {
@@ -82,6 +84,20 @@ test("a new key waits for the segment under way, behind which its run begins", (
   assert.deepEqual(keyIds, keyIds.toSorted().toReversed());
   const timelines = new Set([...scene.stored].map(({ run }) => run.timeline));
   assert.deepEqual([timelines.size, scene.snapshots.length], [1, 2]);
+});
+
+test("a clock that was ahead for one earlier request does not date the snapshots", () => {
+  const scene = new Scene(["quord"]);
+  const request = encodeMessage(api.InternalRaftRequest, { put: { key: Uint8Array.of(1) } });
+  for (const aheadMs of [168 * HOUR, SECOND]) {
+    scene.write(withStamp(new Arena(), request, scene.wallMs + aheadMs));
+  }
+  scene.pass(SECOND);
+  scene.changeKey("new");
+  scene.pass(MINUTE);
+  const snapshots = scene.snapshots.filter((one) => one.kind === "snapshot");
+  const aheadMs = snapshots.map(({ timeMs }) => timeMs - scene.wallMs);
+  assert.deepEqual(aheadMs, [SECOND, 2 * SECOND]);
 });
 
 test("the age grows although the clock goes back", () => {

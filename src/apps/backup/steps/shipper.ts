@@ -52,7 +52,7 @@ export class Shipper {
   #state: State;
   #bytes = 0;
   #revision: number;
-  /** The highest time in the last segment. */
+  /** The stamp of the last request that was stored. */
   #shippedMs = 0;
   /** The run that stored the last object of the timeline. */
   #lastRun: Parent["run"] | undefined;
@@ -120,11 +120,16 @@ export class Shipper {
     else if (this.#state.kind !== "new") status.completeMs = nowMs;
   }
 
-  /** The highest known time of the entries up to an index, in milliseconds since 1970. */
+  /**
+   * The stamp of the last request up to an index, or of the last stored one; 0 if it has none. An
+   * earlier request may have a higher stamp, from a clock that has been set right since.
+   */
   timeUpTo(index: number): number {
-    return this.#parcels
-      .flatMap(({ entries }) => entries.filter((entry) => entry.index <= index && isRequest(entry)))
-      .reduce((most, { data }) => Math.max(most, entryTimeMs(data)), this.#shippedMs);
+    const isUpTo = (entry: Entry): boolean => entry.index <= index && isRequest(entry);
+    const parcel = this.#parcels
+      .filter(({ entries }) => entries[0]!.index <= index)
+      .findLast(({ entries }) => entries.some(isUpTo));
+    return parcel ? entryTimeMs(parcel.entries.findLast(isUpTo)!.data) : this.#shippedMs;
   }
 
   /** With `isEnding` no more entries will come, and the rest is uploaded without pauses. */
@@ -143,15 +148,16 @@ export class Shipper {
     this.#state = { kind: "uploading", count, beganMs: context.nowMs };
   }
 
-  storedSegment({ run, lastIndex, latestMs, revision }: Segment): void {
+  storedSegment({ run, lastIndex, revision }: Segment): void {
     const { status, settings } = this.#context;
     assert(this.#state.kind === "uploading", "only a segment under way is stored");
+    this.#shippedMs = this.timeUpTo(lastIndex);
     for (const { bytes, completeMs } of this.#parcels.splice(0, this.#state.count)) {
       status.bufferedBytes = this.#bytes -= bytes;
       status.completeMs = completeMs ?? status.completeMs;
     }
     status.revision = revision;
-    [this.#lastRun, this.shippedIndex, this.#shippedMs] = [run, lastIndex, latestMs];
+    [this.#lastRun, this.shippedIndex] = [run, lastIndex];
     this.#state = { kind: "waiting", dueMs: this.#state.beganMs + settings.uploadIntervalMs };
   }
 

@@ -63,9 +63,8 @@ export class Scene {
     return this.asked.filter((kind) => kinds.includes(kind)).length;
   }
 
-  write(): void {
-    const index = this.log.length + 1;
-    this.log.push({ index, term: 2, type: 0, data: textToBytes(`entry ${index}`) });
+  write(data = textToBytes(`entry ${this.log.length + 1}`)): void {
+    this.log.push({ index: this.log.length + 1, term: 2, type: 0, data });
   }
 
   changeKey(keyId: string): void {
