@@ -100,6 +100,18 @@ test("a clock that was ahead for one earlier request does not date the snapshots
   assert.deepEqual(aheadMs, [SECOND, 2 * SECOND]);
 });
 
+test("health says why the snapshot fails that would mend a loss", () => {
+  const scene = new Scene(["quord"]);
+  scene.pass(MINUTE);
+  scene.failing.add("fetch");
+  scene.stored.clear();
+  scene.pass(MINUTE);
+  assert.match(scene.illness!, /cannot be restored: .*; cannot take a snapshot: no room$/);
+  scene.failing.clear();
+  scene.pass(MINUTE);
+  assert.deepEqual([scene.illness, scene.backup.status.problems.size], [undefined, 0]);
+});
+
 test("the age grows although the clock goes back", () => {
   const scene = new Scene(["quord"]);
   scene.pass(MINUTE);

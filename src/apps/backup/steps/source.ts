@@ -112,6 +112,7 @@ export class Source {
     const [context, { kind }] = [this.#context, this.#state];
     if (kind === "ended" && this.shipper === undefined) return this.#snapshotter.drop(file);
     this.#snapshotter.fetched(file);
+    context.status.problems.delete("snapshot");
     if (kind === "beginning") {
       const start = {
         index: Math.max(0, file.index - EARLIER_ENTRIES - 1),
@@ -138,6 +139,7 @@ export class Source {
     if (kind === "copying" || isBesideLog) status.failures++;
     if (!isBesideLog) return this.left(failure);
     if (settings.isOnce) return this.end({ kind: "failed", error: new Error(failure.text) });
+    status.problems.set("snapshot", `cannot take a snapshot: ${failure.text}`);
     logger.warn("cannot take a snapshot", { error: failure.text });
   }
 

@@ -35,8 +35,8 @@ export class Status {
   failures = 0;
   gaps = 0;
   losses = 0;
-  /** The last failure on each side, until that side works again. */
-  readonly problems = new Map<"cluster" | "destination", string>();
+  /** The last failure of each part, until that part works again. */
+  readonly problems = new Map<"cluster" | "snapshot" | "destination", string>();
   readonly #intervals: Intervals;
 
   constructor(intervals: Intervals, nowMs: number) {

@@ -102,6 +102,8 @@ export class Scene {
     this.asked.push(...Array<Effect["kind"]>(requests).fill(effect.kind));
     if (this.hanging.has(effect.kind)) return;
     if (this.failing.has(effect.kind)) {
+      const failure = { kind: "failed", text: "no room" } as const;
+      if (effect.kind === "fetch") return { kind: "fetch-failed", failure };
       const error = new StoreError("unavailable", "the store is away");
       return { kind: "store-failed", effect, error } as Event;
     }
