@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Arena } from "../../../common/base/index.ts";
 import { api, encodeMessage, withStamp } from "../../../wire/proto/index.ts";
+import { StoreError } from "../../../storage/archive/index.ts";
+import type { StoreEffect } from "./events.ts";
 import { HOUR, MINUTE, Scene, SECOND } from "./testkit.ts";
 
 test("the backup of etcd follows the log within 10 s after the move to quord", () => {
@@ -137,6 +139,19 @@ test("--once looks at what it has stored, applies the retention, and ends", () =
   const scene = new Scene(["quord"], { isOnce: true });
   scene.pass(MINUTE);
   assert.deepEqual(scene.asked.slice(-3), ["list", "prune", "end"]);
+});
+
+test("--once lets the retention make room, although a second upload fails meanwhile", () => {
+  const scene = new Scene(["quord"], { isOnce: true });
+  scene.hanging.add("remember").add("put-snapshot").add("prune");
+  scene.pass(SECOND);
+  const error = new StoreError("full", "the store is full");
+  for (const kind of ["remember", "put-snapshot"]) {
+    scene.step({ kind: "store-failed", effect: { kind } as StoreEffect, error });
+  }
+  assert.deepEqual([scene.count("prune"), scene.count("end")], [1, 0]);
+  scene.step({ kind: "pruned" });
+  assert.equal(scene.count("end"), 1);
 });
 
 test("--once gives up after four rounds without a member", () => {

@@ -203,7 +203,8 @@ export class Backup {
     const isNewlyFull = error.problem === "full" && !this.status.problems.has("destination");
     if (isNewlyFull) this.#prune();
     if (this.#retries.failed(effect, error) === "again") return;
-    if (isNewlyFull) this.#phase = { kind: "finishing", error };
+    // A second failure must not end the retention that the first one has begun.
+    if (isOnce && this.#pruning !== "idle") this.#phase = { kind: "finishing", error };
     else this.#end(error);
   }
 
