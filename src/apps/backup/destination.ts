@@ -37,6 +37,8 @@ export class Destination {
   readonly #retention: Retention;
   /** What the destination had before the first upload, until its retention is settled. */
   #found: Catalog | undefined;
+  /** The last warning about the retention, which the log has already. */
+  #warning: string | undefined;
 
   constructor(options: DestinationOptions) {
     const { archive, retentionMs: keepMs, mayShorten, isOnce } = options;
@@ -133,8 +135,13 @@ export class Destination {
   async #remember(): Promise<Event> {
     const { warning } = await this.#retention.remember(this.#archive, this.#found!, this.#now);
     this.#found = undefined;
-    if (warning !== undefined) this.#options.logger.warn(warning);
+    this.#warn(warning);
     return { kind: "remembered" };
+  }
+
+  #warn(warning: string | undefined): void {
+    if (warning !== undefined && warning !== this.#warning) this.#options.logger.warn(warning);
+    this.#warning = warning;
   }
 
   /** Lists the folder of each run from its first object in `pieces` on, whatever lies before. */
@@ -166,7 +173,8 @@ export class Destination {
     const { logger } = this.#options;
     const catalog = await readCatalog(this.#archive);
     const pruned = await this.#retention.prune(this.#archive, catalog, this.#now, timeline);
-    const { deleted, refusal } = pruned;
+    const { deleted, refusal, warning } = pruned;
+    this.#warn(warning);
     if (deleted.length > 0) logger.info("deleted expired objects", { objects: deleted.length });
     return { kind: "pruned", refusal };
   }

@@ -5,6 +5,7 @@ import { cpSync, readdirSync, renameSync, rmSync, truncateSync, writeFileSync } 
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { LIST_MS, PROBE_MS } from "../../../src/apps/backup/steps/checker.ts";
+import { Logger } from "../../../src/common/observe/index.ts";
 import {
   type Archive,
   neededForLatest,
@@ -146,6 +147,20 @@ describe("a backup", { concurrency: true }, () => {
     };
     const hours = [await after(720 * HOUR_MS), await after(undefined), await after(HOUR_MS)];
     assert.deepEqual([...hours, await after(HOUR_MS, true)], [720, 720, 720, 1]);
+  });
+
+  test("warns when somebody has lengthened its retention", async (t) => {
+    const { stage, put } = await setUp(t);
+    const lines: string[] = [];
+    const write = (line: string): void => void lines.push(line);
+    const sinks = [{ write, flush: () => {}, onLost: () => {} }];
+    const logger = new Logger({ level: "warn", sinks });
+    await stage.start({ retentionMs: HOUR_MS, snapshotIntervalMs: 1, logger });
+    await stage.once({ retentionMs: Infinity });
+    await until(async () => {
+      await put("key");
+      return lines.some((line) => line.includes("keeps its backups for ever"));
+    });
   });
 
   test("writes nothing into the destination of another cluster", async (t) => {
