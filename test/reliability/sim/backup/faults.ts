@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { keyOf } from "../../../../src/storage/archive/keys.ts";
 import type { Member } from "./cluster.ts";
+import { DELAY_MS_MAX } from "./process.ts";
 import type { Run } from "./run.ts";
 import type { Mood, Stored } from "./store.ts";
 import type { World } from "./world.ts";
@@ -40,7 +41,7 @@ export const FAULTS = {
   confirm: (run: Run) => setMood(run, "confirming"),
   forget: (run: Run) => setMood(run, "forgetting"),
   delay({ site, world }: Run) {
-    site.delayMs = world.between(1000, 10_000);
+    site.delayMs = world.between(1000, DELAY_MS_MAX);
     later(world, () => (site.delayMs = 50));
   },
   hang({ site, world }: Run) {

@@ -57,8 +57,7 @@ export class Judge {
     const isGreen = service.isAlive && service.status.illnessAt(world.nowMs) === undefined;
     this.#greenSinceMs = isGreen ? Math.min(this.#greenSinceMs, world.nowMs) : Infinity;
     if (!isGreen) this.#askingSinceMs = undefined;
-    // A process looks at everything when it starts.
-    if (!isGreen || (world.nowMs < this.#noticedMs && service.beganMs <= this.#harmedMs)) return;
+    if (!isGreen || (world.nowMs < this.#noticedMs && service.lookedMs <= this.#harmedMs)) return;
     const catalog = await readCatalog(this.#restorer.archive);
     await this.#checkLatest(catalog, service);
     for (const timeline of catalog.timelines) {

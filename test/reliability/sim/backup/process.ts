@@ -16,6 +16,7 @@ import type { Cluster, Member } from "./cluster.ts";
 import type { World } from "./world.ts";
 
 export const UPLOAD_INTERVAL_MS = 2000;
+export const DELAY_MS_MAX = 10_000;
 const BATCH = { ms: 1000, entries: 20 };
 const SETTINGS = {
   leaseTtlSecondsMin: 2,
@@ -54,6 +55,8 @@ export class Process {
   isAlive = true;
   /** The timeline of its last upload. */
   timeline: string | undefined;
+  /** It has looked for harm from before this time: at its start, or in a list that found none. */
+  lookedMs: number;
   readonly #site: Site;
   readonly #options: ProcessOptions;
   readonly #backup: Backup;
@@ -64,6 +67,7 @@ export class Process {
   constructor(site: Site, options: ProcessOptions) {
     const { world, archive, snapshotIntervalMs } = site;
     [this.#site, this.#options, this.beganMs] = [site, options, world.nowMs];
+    this.lookedMs = world.nowMs;
     const log = (message: string, fields?: object): void =>
       world.note(`${options.name}: ${message} ${Object.values(fields ?? {}).join(", ")}`);
     const logger = { debug: () => {}, info: log, warn: log, error: log } as unknown as Logger;
@@ -198,11 +202,16 @@ export class Process {
     const site = this.#site;
     const { world } = site;
     const perform = (): Promise<Event> => this.#destination.perform(effect);
+    const askedMs = world.nowMs;
     const waitMs = Math.max(0, site.hangsUntilMs - world.nowMs) + world.between(1, site.delayMs);
     world.after(waitMs, async () => {
       if (!this.isAlive && (!effect.kind.startsWith("put-") || world.random.oneIn(2))) return;
       const event = await (effect.kind === "prune" ? site.watchPruning(perform) : perform());
       if (event.kind === "stored") this.timeline = event.piece.run.timeline;
+      // An upload that was falsely confirmed may still be unknown to a list that begins soon after.
+      if (event.kind === "listed" && event.listing.losses.length === 0) {
+        this.lookedMs = Math.max(this.beganMs, askedMs - DELAY_MS_MAX);
+      }
       this.#answer(world.between(1, site.delayMs), () => event);
     });
   }
