@@ -28,6 +28,7 @@ export {
   type Target,
 } from "./plans/restore-plan.ts";
 export { neededForLatest } from "./plans/route.ts";
+export { CLOCK_ERROR_MS_MAX } from "./plans/succession.ts";
 export { retentionText } from "./plans/retention-record.ts";
 export { RunWriter, type SegmentFacts, type SnapshotFacts } from "./run-writer.ts";
 export { hasLog, readSnapshot, type ReplaySettings } from "./snapshot.ts";

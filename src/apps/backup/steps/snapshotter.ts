@@ -1,5 +1,10 @@
 import { assert } from "../../../common/base/index.ts";
-import type { ReplaySettings, RunWriter, Snapshot } from "../../../storage/archive/index.ts";
+import {
+  CLOCK_ERROR_MS_MAX,
+  type ReplaySettings,
+  type RunWriter,
+  type Snapshot,
+} from "../../../storage/archive/index.ts";
 import type { Checker } from "./checker.ts";
 import type { Context } from "./context.ts";
 import type { SnapshotFile } from "./events.ts";
@@ -9,8 +14,6 @@ import type { Shipper } from "./shipper.ts";
 const AGAIN_MS = 60_000;
 /** A snapshot costs the member much, so the pause grows while snapshots do not mend the backup. */
 const MEND_MS = { first: 5_000, most: 15 * 60_000 };
-/** Clocks that work differ by less. */
-const CLOCK_ERROR_MS_MAX = 60_000;
 
 /** `settings` is undefined for a member that sends no log. */
 interface Order {
