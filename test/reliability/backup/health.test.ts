@@ -99,9 +99,12 @@ describe("a backup", { concurrency: true }, () => {
     const { promise } = Promise.withResolvers<never>();
     stage.archive.store.sizeOf = () => promise;
     stage.archive.store.list = () => ({ [Symbol.asyncIterator]: () => ({ next: () => promise }) });
-    stage.skippedMs += 4 * PROBE_MS;
-    await stage.complete(backup);
-    assert.match(stage.illnessOf(backup)!, /has not answered a check/);
+    // A check that began earlier may still pass, and then the time begins anew.
+    await until(async () => {
+      stage.skippedMs += 4 * PROBE_MS;
+      await stage.complete(backup);
+      return stage.illnessOf(backup)?.includes("has not answered a check");
+    });
   });
 
   test("follows its key file, and keeps its keys while the file is broken", async (t) => {
