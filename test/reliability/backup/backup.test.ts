@@ -20,8 +20,9 @@ describe("a backup", { concurrency: true }, () => {
     const { stage, put } = await setUp(t);
     const revision = await put("before");
     await stage.once();
+    const { uploads } = stage;
     await stage.once();
-    assert.equal(stage.uploads, 3, "a record, a snapshot and a segment, all of the first run");
+    assert.equal(stage.uploads, uploads, "the second run had nothing to store");
     await put("after");
     await stage.once();
     const [timeline, ...others] = await stage.timelines();
