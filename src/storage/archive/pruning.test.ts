@@ -231,16 +231,16 @@ test("no step of retention looks like a loss, but a snapshot that a bucket's rul
   assert.match((await losses(8)).join(), /the snapshot before .* is missing/);
 });
 
-test("of the records of restores, those of the highest revision stay", async () => {
+test("of the records of restores, the hundred with the highest revisions stay", async () => {
   const { archive, process, catalog } = stage();
-  for (const [member, revision] of [2e9, 3e9, 3e9].entries()) {
-    await writeRecord(archive, { kind: "restore", revision, founding: 1n, member: BigInt(member) });
+  for (const revision of range(1, 102)) {
+    await writeRecord(archive, { kind: "restore", revision, founding: 1n, member: 1n });
   }
   await process(2).prune(1);
   const restores = (await catalog()).records.filter((record) => record.kind === "restore");
   assert.deepEqual(
-    restores.map(({ member }) => member),
-    [1n, 2n],
+    restores.map(({ revision }) => revision).toSorted((a, b) => a - b),
+    range(3, 102),
   );
 });
 

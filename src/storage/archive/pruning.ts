@@ -22,6 +22,9 @@ export interface Pruned extends Settled {
 /** No upload takes this long, so one that is older belongs to a process that was killed. */
 const UPLOAD_MS_MAX = 24 * 3600 * 1000;
 
+/** A cluster whose members are still being restored needs its records, also after a later drill. */
+const RESTORE_RECORDS_MAX = 100;
+
 /** The retention of one process. Its calls fail with a `StoreError`, and may be repeated. */
 export class Retention {
   #wish: RetentionWish;
@@ -94,9 +97,9 @@ export class Retention {
   }
 }
 
-/** Only the highest revision of a restore matters. Records of retention are few, and stay. */
+/** Records of retention are few, and stay. */
 function outdatedRecords({ records }: Catalog): string[] {
   const restores = records.filter((record) => record.kind === "restore");
-  const highest = restores.reduce((most, { revision }) => Math.max(most, revision), 0);
-  return restores.filter(({ revision }) => revision < highest).map(recordName);
+  const highestFirst = restores.toSorted((a, b) => b.revision - a.revision);
+  return highestFirst.slice(RESTORE_RECORDS_MAX).map(recordName);
 }
