@@ -26,13 +26,15 @@ export const FAULTS = {
     const bytes = stored!.bytes.map((byte, at) => (at === 50 ? ~byte : byte));
     store.objects.set(name, { ...stored!, bytes, harm: { kind: "rot", atMs: world.nowMs } });
   },
-  empty({ store, judge }: Run) {
+  empty({ store, judge, drills }: Run) {
     store.objects.clear();
+    drills.forget();
     judge.harmed("all");
   },
-  replace({ store, judge, world }: Run) {
+  replace({ store, judge, drills, world }: Run) {
     const copyMs = world.nowMs - world.between(MINUTE_MS, 5 * MINUTE_MS);
     for (const [name, { trueMs }] of store.objects) if (trueMs > copyMs) store.objects.delete(name);
+    drills.forget();
     judge.harmed("all");
   },
   away: (run: Run) => setMood(run, "away"),
@@ -77,6 +79,7 @@ export const FAULTS = {
     cluster.put();
   },
   restore: ({ cluster }: Run) => cluster.begin("restore"),
+  drill: ({ drills }: Run) => drills.begin(),
   "lost-disk"({ cluster, judge }: Run) {
     cluster.begin("lost-disk");
     judge.mayAsk = true;
@@ -85,7 +88,7 @@ export const FAULTS = {
   clock({ world, judge, wrongClocks }: Run) {
     const set = (ms: number): void => wrongClocks.forEach((clock) => (world.errorsMs[clock] = ms));
     if (world.errorsMs[wrongClocks[0]!] !== 0) return;
-    judge.mayAsk = true;
+    judge.mayAsk = judge.wasClockWrong = true;
     set(world.pick([-60, -3, 3, 60, 600])! * MINUTE_MS);
     if (world.random.oneIn(2)) later(world, () => set(0));
   },

@@ -1,7 +1,7 @@
 /**
  * What a backup promises. Whenever health has been green for the length of one check, the latest
  * state restores and is young, and every claimed moment restores to the right state. At any time,
- * retention deletes no moment of its window.
+ * retention deletes no moment of its window, and leaves no more than it needs for that.
  */
 import { LIST_MS } from "../../../../src/apps/backup/steps/checker.ts";
 import type { Event } from "../../../../src/apps/backup/steps/events.ts";
@@ -13,9 +13,11 @@ import {
   type Span,
   type Timeline,
 } from "../../../../src/storage/archive/index.ts";
+import { lastMsOf, piecesOf } from "../../../../src/storage/archive/timeline.ts";
 import type { Moment } from "./cluster.ts";
 import { type Process, type Site, UPLOAD_INTERVAL_MS } from "./process.ts";
 import type { Restorer } from "./restorer.ts";
+import { Verifier } from "./verifier.ts";
 import { Violation } from "./world.ts";
 
 const MINUTE_MS = 60_000;
@@ -28,9 +30,11 @@ export class Judge {
   restores = 0;
   /** Whether a restore of the latest state may ask for the timeline. */
   mayAsk = false;
+  wasClockWrong = false;
   keyChangedMs = 0;
   readonly #site: Site;
   readonly #restorer: Restorer;
+  readonly #verifier: Verifier;
   /** The last harm to the store, and when the checks must have noticed all harm. */
   #harmedMs = -Infinity;
   #noticedMs = 0;
@@ -40,6 +44,7 @@ export class Judge {
   constructor(site: Site, restorer: Restorer) {
     this.#site = site;
     this.#restorer = restorer;
+    this.#verifier = new Verifier(site, restorer);
   }
 
   /** An emptied destination is noticed within a minute, and one lost object by the next list. */
@@ -60,6 +65,7 @@ export class Judge {
     if (!isGreen || (world.nowMs < this.#noticedMs && service.lookedMs <= this.#harmedMs)) return;
     const catalog = await readCatalog(this.#restorer.archive);
     await this.#checkLatest(catalog, service);
+    await this.#verify(catalog);
     for (const timeline of catalog.timelines) {
       const reachable = await this.#restorer.reachable(timeline);
       for (let count = 0; count < SAMPLES && timeline.spans.length > 0; count++) {
@@ -72,9 +78,14 @@ export class Judge {
 
   async watchPruning(prune: () => Promise<Event>): Promise<Event> {
     const { world, retentionMs } = this.#site;
-    const before = await this.#allReachable();
+    const listed = await readCatalog(this.#restorer.archive);
+    const before = await this.#allReachable(listed);
     const event = await prune();
-    const after = new Set(await this.#allReachable());
+    const left = await readCatalog(this.#restorer.archive);
+    const after = new Set(await this.#allReachable(left));
+    await this.#verify(left);
+    const isDone = event.kind === "pruned" && event.error === undefined;
+    if (isDone && listed.retention !== undefined) this.#checkExpired(left);
     const lost = before.filter((moment) => !after.has(moment));
     const recent = lost.find(({ trueMs }) => trueMs > world.nowMs - retentionMs + SLACK_MS);
     // Retention cannot know that the snapshot on which it relies is damaged within.
@@ -86,8 +97,27 @@ export class Judge {
     throw new Violation(`retention has deleted revision ${recent.revision}, which is ${age} old`);
   }
 
-  async #allReachable(): Promise<Moment[]> {
-    const { timelines } = await readCatalog(this.#restorer.archive);
+  #verify(catalog: Catalog): Promise<void> {
+    const { wasClockWrong } = this;
+    return this.#verifier.check(catalog, { isHarmed: this.#harmedMs > -Infinity, wasClockWrong });
+  }
+
+  /** One snapshot before the window is enough. The longest pause lengthens the window. */
+  #checkExpired({ timelines }: Catalog): void {
+    if (this.wasClockWrong) return;
+    const times = timelines
+      .flatMap(piecesOf)
+      .map(lastMsOf)
+      .toSorted((a, b) => a - b);
+    const pauseMs = Math.max(0, ...times.slice(1).map((ms, at) => ms - times[at]!));
+    const startMs = times.at(-1)! - this.#site.retentionMs - pauseMs - MINUTE_MS;
+    for (const { snapshots } of timelines) {
+      const [oldest, next] = snapshots.filter(({ storedMs }) => storedMs! < startMs);
+      if (next !== undefined) throw new Violation(`retention has left ${oldest!.name}`);
+    }
+  }
+
+  async #allReachable({ timelines }: Catalog): Promise<Moment[]> {
     const all: Moment[] = [];
     for (const timeline of timelines) all.push(...(await this.#restorer.reachable(timeline)));
     return all;

@@ -7,13 +7,15 @@
  *   npm run suite -- sim-backup --planted [NAME ...]      finds each of the bugs in plants.ts
  */
 import { parseArgs } from "node:util";
-import { runScript } from "../cluster/processes.ts";
+import { failingTest, runScript } from "../cluster/processes.ts";
 import { type Fault, FAULTS } from "./faults.ts";
 import { BACKUP_PLANTS } from "./plants.ts";
 import { simulate } from "./run.ts";
 
 /** Seeds to try before a bug counts as not found. */
 const PLANTED_SEEDS_MAX = 100;
+
+const ROOT = new URL("../../../..", import.meta.url).pathname;
 
 const { values, positionals } = parseArgs({
   options: {
@@ -51,16 +53,27 @@ async function findPlants(): Promise<boolean> {
   const named = BACKUP_PLANTS.filter(({ name }) => positionals.includes(name));
   const plants = named.length > 0 ? named : BACKUP_PLANTS;
   let found = 0;
-  for (const { name, what, faults } of plants) {
-    const args = ["--first", `--seeds=${PLANTED_SEEDS_MAX}`, `--faults=${faults}`];
-    const lines: string[] = [];
-    await runScript([import.meta.filename, ...args], (line) => lines.push(line), name);
-    const violation = lines.find((line) => line.startsWith("VIOLATION"));
-    if (violation !== undefined) found++;
-    console.log(`${name}: ${what}\n    ${violation?.slice(0, 200) ?? `NOT FOUND: ${lines}`}`);
+  for (const { name, what, foundBy } of plants) {
+    const sign = await (typeof foundBy === "string"
+      ? byTest(name, foundBy)
+      : bySeeds(name, foundBy));
+    if (sign !== undefined) found++;
+    console.log(`${name}: ${what}\n    ${sign?.slice(0, 200) ?? "NOT FOUND"}`);
   }
   console.log(`planted: ${found} of ${plants.length} found`);
   return found === plants.length;
+}
+
+async function bySeeds(plant: string, faults: readonly Fault[]): Promise<string | undefined> {
+  const args = ["--first", `--seeds=${PLANTED_SEEDS_MAX}`, `--faults=${faults}`];
+  const lines: string[] = [];
+  await runScript([import.meta.filename, ...args], (line) => lines.push(line), plant);
+  return lines.find((line) => line.startsWith("VIOLATION"));
+}
+
+async function byTest(plant: string, file: string): Promise<string | undefined> {
+  const failed = await failingTest(`${ROOT}${file}`, plant, () => {});
+  return failed === "" ? undefined : `${file}: ${failed}`;
 }
 
 process.exitCode = (await (values.planted ? findPlants() : runSeeds())) ? 0 : 1;

@@ -3,15 +3,17 @@ import { type Plant, plant } from "../planted/plant.ts";
 import type { Fault } from "./faults.ts";
 
 export interface BackupPlant extends Plant {
-  /** The faults that bring it out. */
-  readonly faults: readonly Fault[];
+  /** The faults that bring it out, or the test file that finds what the simulation leaves out. */
+  readonly foundBy: readonly Fault[] | string;
 }
 
 const STEPS = "apps/backup/steps";
 const PLANS = "storage/archive/plans";
+const STORES = "storage/object-store";
+const COMMANDS = "commands/quordutl/backup";
 
-const under = (faults: readonly Fault[], ...plants: Plant[]): BackupPlant[] =>
-  plants.map(({ name, what, edits }) => ({ name, what, edits, faults }));
+const under = (foundBy: BackupPlant["foundBy"], ...plants: Plant[]): BackupPlant[] =>
+  plants.map(({ name, what, edits }) => ({ name, what, edits, foundBy }));
 
 export const BACKUP_PLANTS: readonly BackupPlant[] = [
   ...under(
@@ -163,6 +165,158 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
       `${PLANS}/succession.ts`,
       "if (first === undefined || earlier.lastRevision <= 1) return false;",
       "return false;",
+    ),
+  ),
+  ...under(
+    ["lose"],
+    plant(
+      "backup-loss-is-a-gap",
+      "`verify` takes a lost segment for entries that were never shipped",
+      `${PLANS}/losses.ts`,
+      "return { text, isLoss: isKept };",
+      "return { text, isLoss: false };",
+    ),
+  ),
+  ...under(
+    ["forget"],
+    plant(
+      "backup-expired-is-a-loss",
+      "`verify` takes what an interrupted retention has left for a loss",
+      `${PLANS}/losses.ts`,
+      "orphans.some(isPromised) ||",
+      "true ||",
+    ),
+  ),
+  ...under(
+    ["drill"],
+    plant(
+      "backup-restore-repeats-revisions",
+      "a second restore ignores the record of the first",
+      `${COMMANDS}/new-revision.ts`,
+      "Math.max(byClock, above(recorded))",
+      "byClock",
+    ),
+    plant(
+      "backup-members-disagree",
+      "each member of a restored cluster begins above the one before",
+      `${COMMANDS}/new-revision.ts`,
+      "if (own.length > 0 && !isAgain)",
+      "if (false)",
+    ),
+    plant(
+      "backup-restore-again-unnoticed",
+      "members that are restored again get their old revision",
+      `${COMMANDS}/new-revision.ts`,
+      "own.length > 0 && !isAgain",
+      "own.length > 0",
+    ),
+    plant(
+      "backup-restore-record-expires",
+      "retention deletes the record of the last restore",
+      "storage/archive/pruning.ts",
+      "slice(RESTORE_RECORDS_MAX)",
+      "slice(0)",
+    ),
+  ),
+  ...under(
+    ["kill"],
+    plant(
+      "backup-nothing-expires",
+      "retention deletes nothing",
+      `${PLANS}/retention.ts`,
+      "if (base === undefined) return pieces;",
+      "return pieces;",
+    ),
+  ),
+  ...under(
+    `src/${STORES}/s3-upload.test.ts`,
+    plant(
+      "backup-upload-believed",
+      "an upload to S3 counts without a proof",
+      `${STORES}/s3-upload.ts`,
+      "part !== undefined && !part.isProved",
+      "false",
+    ),
+  ),
+  ...under(
+    `src/${STORES}/s3.test.ts`,
+    plant(
+      "backup-page-is-an-answer",
+      "a proxy's page passes for an answer of S3",
+      `${STORES}/s3-client.ts`,
+      "root: string | undefined): boolean {",
+      "root: string | undefined): boolean { return true;",
+    ),
+  ),
+  ...under(
+    `src/${STORES}/folder.test.ts`,
+    plant(
+      "backup-file-believed",
+      "a file counts although the file system has cut it",
+      `${STORES}/folder.ts`,
+      "(await this.sizeOf(name, signal)) !== bytes",
+      "false",
+    ),
+    plant(
+      "backup-mount-made-anew",
+      "a folder whose share has vanished is made anew",
+      `${STORES}/mount.ts`,
+      "seen === undefined || (await isRemovedAlone(seen))",
+      "true",
+    ),
+  ),
+  ...under(
+    "src/storage/archive/pruning.test.ts",
+    plant(
+      "backup-retention-not-recorded",
+      "the destination gets no record of its retention",
+      "storage/archive/pruning.ts",
+      "await writeRecord(archive, record);",
+      "",
+    ),
+  ),
+  ...under(
+    "src/storage/archive/catalog.test.ts",
+    plant(
+      "backup-needs-every-key",
+      "a restore needs the keys of objects that it does not read",
+      "storage/archive/fallback.ts",
+      "of [plan.snapshot, ...plan.segments]) keyFor",
+      "of plan.timeline.snapshots) keyFor",
+    ),
+  ),
+  ...under(
+    `src/${COMMANDS}/backup.test.ts`,
+    plant(
+      "backup-verify-trips-on-retention",
+      "`verify` fails for an object that retention deletes meanwhile",
+      `${COMMANDS}/verify.ts`,
+      "if (piece && !isListed(",
+      "if (false && !isListed(",
+    ),
+    plant(
+      "backup-copy-repeats-revisions",
+      "a second restore from a copy without the record repeats revisions",
+      `${COMMANDS}/new-revision.ts`,
+      "REVISIONS_PER_MS_MAX = 200",
+      "REVISIONS_PER_MS_MAX = 0",
+    ),
+    plant(
+      "backup-lost-found-is-content",
+      "`lost+found` keeps a restore out of a new volume",
+      `${COMMANDS}/staging.ts`,
+      '[UNFINISHED, "lost+found"]',
+      "[UNFINISHED]",
+    ),
+  ),
+  ...under(
+    "test/reliability/restore/times.test.ts",
+    plant(
+      "backup-restored-without-time",
+      "a restored cluster knows no time before its first write",
+      `${COMMANDS}/restore.ts`,
+      "if (bump > 0) await withPages(",
+      "if (false) await withPages(",
     ),
   ),
 ];

@@ -9,7 +9,7 @@ const SAMPLE: readonly (readonly Fault[])[] = [
   ["lose", "cut", "confirm", "kill"],
   ["empty", "replace", "hide", "key"],
   ["delay", "hang", "forget", "away", "full", "stop"],
-  ["clock", "by-hand", "rot"],
+  ["clock", "by-hand", "rot", "drill"],
   ["member", "program", "gap", "restore", "lost-disk"],
 ];
 
@@ -26,11 +26,14 @@ test("a seed gives the same run again", async () => {
   assert.deepEqual(await simulate(7, faults), await simulate(7, faults));
 });
 
-test("the manual lists each planted bug", () => {
+test("the manual lists each planted bug, and the test that finds it", () => {
   const path = new URL("../../../../docs/internals/backup-simulation.md", import.meta.url);
   const rows = readFileSync(path, "utf8").match(/^\| `.*$/gm);
   assert.deepEqual(
     rows,
-    BACKUP_PLANTS.map(({ name, what }) => `| \`${name}\` | ${what} |`),
+    BACKUP_PLANTS.map(
+      ({ name, what, foundBy }) =>
+        `| \`${name}\` | ${what} |${typeof foundBy === "string" ? ` ${foundBy} |` : ""}`,
+    ),
   );
 });

@@ -1,4 +1,5 @@
 import { Cluster } from "./cluster.ts";
+import { Drills } from "./drills.ts";
 import { type Fault, FAULTS, numberedKey } from "./faults.ts";
 import { Judge } from "./judge.ts";
 import { Process, type Site } from "./process.ts";
@@ -36,6 +37,7 @@ export class Run {
   readonly store: Store;
   readonly site: Site;
   readonly judge: Judge;
+  readonly drills: Drills;
   readonly faults: readonly Fault[];
   readonly wrongClocks: (typeof CLOCKS)[number];
   service: Process;
@@ -58,7 +60,9 @@ export class Run {
       killOneIn: 0,
       watchPruning: (prune) => this.judge.watchPruning(prune),
     };
-    this.judge = new Judge(this.site, new Restorer(this.site, this.store));
+    const restorer = new Restorer(this.site, this.store);
+    this.judge = new Judge(this.site, restorer);
+    this.drills = new Drills(this.site, restorer);
     this.store.onFalseConfirmation = () => this.judge.harmed("some");
     this.service = this.#start();
   }

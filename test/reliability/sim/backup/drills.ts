@@ -1,0 +1,81 @@
+/**
+ * Restores into new clusters, one member after the other, while the backup and its retention go on.
+ * The members of one must agree on their revision, and begin above all that came before.
+ */
+import { newRevisionOf } from "../../../../src/commands/quordutl/backup/new-revision.ts";
+import { readCatalog, writeRecord } from "../../../../src/storage/archive/index.ts";
+import type { Site } from "./process.ts";
+import type { Restorer } from "./restorer.ts";
+import { Violation } from "./world.ts";
+
+/** A restored cluster is taken to make fewer revisions than this. */
+const BUMP = 1000;
+
+interface Drill {
+  readonly founding: bigint;
+  readonly members: number;
+  /** The restored revision. */
+  readonly revision: number;
+}
+
+export class Drills {
+  readonly #site: Site;
+  readonly #restorer: Restorer;
+  readonly #past: Drill[] = [];
+  /** Where the last restore began, as far as the destination can know. */
+  #highest = 0;
+  /** Unset between two drills. `revision` is that of the members so far. */
+  #running: { revision?: number } | undefined;
+
+  constructor(site: Site, restorer: Restorer) {
+    this.#site = site;
+    this.#restorer = restorer;
+  }
+
+  /** Half of them repeat an earlier one, with the same state and the same members. */
+  begin(): void {
+    const { world, cluster } = this.#site;
+    if (this.#running !== undefined) return;
+    const drill = (world.random.oneIn(2) ? world.pick(this.#past) : undefined) ?? {
+      founding: BigInt(world.nowMs),
+      members: world.pick([1, 3])!,
+      revision: world.pick(cluster.life.moments)!.revision,
+    };
+    this.#past.push(drill);
+    const running = (this.#running = {});
+    const restoreFrom = (member: number): void =>
+      world.after(world.between(1, 30_000), async () => {
+        if (this.#running !== running) return;
+        await this.#restore(drill, BigInt(member));
+        if (member < drill.members) restoreFrom(member + 1);
+        else this.#running = undefined;
+      });
+    restoreFrom(1);
+  }
+
+  /** Nothing is promised about restores whose records the destination has lost. */
+  forget(): void {
+    [this.#running, this.#highest, this.#past.length] = [undefined, 0, 0];
+  }
+
+  async #restore({ founding, members, revision: restored }: Drill, member: bigint): Promise<void> {
+    const [{ world }, { archive }] = [this.#site, this.#restorer];
+    const catalog = await readCatalog(archive);
+    const isAlone = members === 1;
+    const nowMs = isAlone && world.random.oneIn(2) ? world.clock("writer") : undefined;
+    const wish = { bump: BUMP, revision: restored, founding, member, isAlone, nowMs };
+    const { revision } = newRevisionOf(catalog, wish);
+    await writeRecord(archive, { kind: "restore", revision, founding, member });
+    const what = `member ${member} of a restore begins at revision ${revision}`;
+    world.note(what);
+    const others = this.#running!.revision;
+    if (others !== undefined) {
+      if (others !== revision) throw new Violation(`${what}, but the others at ${others}`);
+      return;
+    }
+    const seen = Math.max(this.#highest, restored, ...catalog.timelines.map((t) => t.lastRevision));
+    if (revision < seen + BUMP)
+      throw new Violation(`${what}, but a cluster has gone on from ${seen}`);
+    this.#running!.revision = this.#highest = revision;
+  }
+}
