@@ -28,7 +28,7 @@ function startBackup({ endpoint }: Member): Promise<Daemon> {
   const key = freshFile("key", randomBytes(32).toString("hex"));
   const flags = [`--to=${freshDir()}`, `--endpoints=${endpoint}`, `--encryption-key-file=${key}`];
   const backup = new Daemon(serverProgram("quord"), ["backup", "--dial-timeout=1m", ...flags]);
-  return backup.until(() => backup.log.includes("stored a snapshot"));
+  return backup.until(() => backup.log.includes("stored a snapshot"), 10 * 60_000);
 }
 
 /** Returns by which part the backup raises the CPU time of its member. */

@@ -27,10 +27,10 @@ export class Daemon {
   }
 
   /** Waits until a condition holds. Rejects with the log if the program ends before. */
-  async until(holds: () => unknown): Promise<this> {
+  async until(holds: () => unknown, timeoutMs?: number): Promise<this> {
     const hasEnded = () => (this.#child.exitCode ?? this.#child.signalCode) !== null;
     let isTrue: unknown;
-    await until(async () => hasEnded() || (isTrue = await holds())).catch(() => {});
+    await until(async () => hasEnded() || (isTrue = await holds()), timeoutMs).catch(() => {});
     if (!isTrue) throw new Error(`${this.#child.spawnfile}: never true: ${holds}\n${this.log}`);
     return this;
   }
