@@ -26,6 +26,18 @@ test("retention keeps the newest snapshot before the window, and all behind it",
   assert.deepEqual(await prune(archive, policy), []);
 });
 
+test("a snapshot without bytes does not replace the one before it", async () => {
+  const archive = inMemory();
+  const writer = new RunWriter(archive, CLUSTER);
+  for (const index of [10, 20, 30]) {
+    await snap(writer, index);
+    await ship(writer, index + 1, index + 10);
+  }
+  const { objects } = archive.store;
+  objects.set([...objects.keys()].filter((name) => name.endsWith(".snapshot"))[1]!, Buffer.of());
+  assert.deepEqual(await prune(archive, { keepMs: 13_000, nowMs: 40_000 }), []);
+});
+
 test("one time from a clock that was years ahead does not stop retention", async () => {
   const archive = inMemory();
   const writer = new RunWriter(archive, CLUSTER);

@@ -61,9 +61,15 @@ function isOld(piece: Piece, cutoff: Cutoff): boolean {
   return lastMsOf(piece) <= cutoff.namedMs && (piece.storedMs ?? -Infinity) <= cutoff.storedMs;
 }
 
+/** Whether a snapshot may take the place of all before it. A list shows no other damage. */
+function mayReplace(snapshot: Snapshot, cutoff: Cutoff): boolean {
+  return snapshot.bytes > 0 && isOld(snapshot, cutoff);
+}
+
 /** A timeline goes as a whole once a later one has had its data since before the window. */
 function isReplaced(timeline: Timeline, all: readonly Timeline[], cutoff: Cutoff): boolean {
-  const isLater = (one: Snapshot): boolean => one.timeMs > timeline.lastMs && isOld(one, cutoff);
+  const isLater = (one: Snapshot): boolean =>
+    one.timeMs > timeline.lastMs && mayReplace(one, cutoff);
   return (
     piecesOf(timeline).every((piece) => isOld(piece, cutoff)) &&
     all.some((heir) => heir.snapshots.some(isLater) && isWhole(heir) && !beganEmpty(heir, timeline))
@@ -77,7 +83,9 @@ function keptOf(timeline: Timeline, cutoff: Cutoff, nowMs: number): Piece[] {
   const windowStart = pieces
     .filter((piece) => lastMsOf(piece) > cutoff.namedMs && lastMsOf(piece) < nowMs + AHEAD_MS_MAX)
     .reduce((lowest, piece) => Math.min(lowest, startOf(piece)), Infinity);
-  const base = timeline.snapshots.findLast((one) => isOld(one, cutoff) && one.index <= windowStart);
+  const base = timeline.snapshots.findLast(
+    (one) => mayReplace(one, cutoff) && one.index <= windowStart,
+  );
   if (base === undefined) return pieces;
   // The segment that ends at the snapshot stays: the next run continues at its entry.
   return pieces.filter((piece) =>
