@@ -138,7 +138,7 @@ async function* listStretch(
     const hasHole =
       fallsShort && next !== undefined && (yield* keptIn(source, next, wish, reached));
     if (endsTimeline || hasHole) {
-      const what = endsTimeline ? `Timeline ${timeline.id} ends with` : "No log follows";
+      const what = endsTimeline && whole ? `Timeline ${timeline.id} ends with` : "No log follows";
       const known = formatTime(replay.lastMs || snapshot.timeMs, shownZone());
       yield note(`${what} revision ${revision}, as of ${known}.`);
     }

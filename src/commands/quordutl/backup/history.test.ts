@@ -96,6 +96,15 @@ test("the log leads over a damaged snapshot, and a lost segment is named", async
   }
 });
 
+test("a damaged last segment is not called the end of its timeline", async (t) => {
+  const { history, segments, pathOf } = await threeStretches(t);
+  truncateSync(pathOf(segments.at(-1)!), 10);
+  const { status, err } = await history();
+  assert.equal(status, 1);
+  assert.match(err, /No log follows revision/);
+  assert.doesNotMatch(err, /ends with/);
+});
+
 test("without a log, snapshots tell what they have kept, and which keys have vanished", async (t) => {
   const { recorder, puts, remove, compact, history } = await stage(t, { hasLog: false });
   puts(2);
