@@ -3,7 +3,7 @@
  * changes all the time cannot hold up the others. Nothing is remembered: a new plan lacks the
  * writes that were made, so it goes on where a killed process has stopped.
  */
-import { copyBytes } from "../../common/base/index.ts";
+import { copyBytes, quoteBytes } from "../../common/base/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
 import { kv, StatusError } from "../core/index.ts";
 import { type KeyChange, keyOf, kindOf, operationOf, type Source } from "../history/index.ts";
@@ -64,8 +64,12 @@ async function* commitPart(source: Source, part: readonly KeyChange[]): AsyncIte
     if (part.length > 1 && (lacksLease || isOverLimit(error))) {
       for (const half of halvesOf(part)) yield* commitPart(source, half);
     } else if (lacksLease) yield { kind: "skipped", key: keys[0]!, revision: 0 };
-    else throw error;
+    else throw isOverLimit(error) ? aboutKey(keys[0]!, error) : error;
   }
+}
+
+function aboutKey(key: Uint8Array, { code, message }: StatusError): StatusError {
+  return new StatusError(code, `${quoteBytes(key)}: ${message}`);
 }
 
 /** A key that does not exist compares as one with the revision 0. */
@@ -91,7 +95,7 @@ async function* partsOf(plan: RollbackPlan): AsyncIterable<KeyChange[]> {
 }
 
 /** No call tells the limits of a server. */
-function isOverLimit(error: unknown): boolean {
+function isOverLimit(error: unknown): error is StatusError {
   return error instanceof StatusError && (error.is("tooManyOps") || isTooLarge(error));
 }
 

@@ -139,7 +139,7 @@ async function checkResumption(): Promise<void> {
   const stopped = await said(`${line} --max-request-bytes=40000`);
   assert.ok(stopped.includes(`Writing in parts after revision ${deleted.revision}.`), stopped);
   const [, again] =
-    /^1 .*stopped after 30 of 31 keys.*raise --max-request-bytes.* again with (.*)\n$/s.exec(
+    /^1 .*after 30 of 31 keys.*"wide\/last".*raise --max-request-bytes.* again with (.*)\n$/s.exec(
       stopped,
     )!;
   const { revision } = await client.put("tick", "");
