@@ -124,7 +124,8 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
     },
     templates: {
       kind: "edge",
-      imports: "base timers files observe proto core recipes directory shared",
+      imports:
+        "base timers files observe command-line proto key-files core recipes directory shared",
     },
     "tcp-gateway": {
       kind: "edge",

@@ -10,12 +10,13 @@ import {
   stringFlag,
   UsageError,
 } from "../../common/command-line/index.ts";
+import type { Logger } from "../../common/observe/index.ts";
 import { after } from "../../common/timers/index.ts";
 import { notifySystemd, settleEngine } from "../../server/process/index.ts";
 import { openLog, stopAtSignal } from "../shared/index.ts";
 import { Agent } from "./agent.ts";
 import type { OnceOptions } from "./part.ts";
-import { readPlan, readPlanAgain } from "./plan.ts";
+import { type Plan, readPlan, readPlanAgain } from "./plan.ts";
 
 /** `quord agent`. Its context is the standard output. */
 export const agentCommand: CommandBody<Output> = command({
@@ -52,7 +53,10 @@ SIGHUP makes the agent read the file again. docs/reference/agent.md has all keys
   run: async ({ args, context: stdout }, flags) => {
     if (args.length > 0) throw new UsageError("the agent takes no arguments, only flags");
     const { config: file, "dry-run": isDryRun } = flags;
-    if (flags.check) await readPlan(file).then(() => stdout.write(`${file} is valid\n`));
+    if (flags.check)
+      await readPlan(file)
+        .then(warned)
+        .then(() => stdout.write(`${file} is valid\n`));
     else if (flags.once || isDryRun)
       await runOnce(file, { isDryRun, timeoutMs: flags.timeout, stdout });
     else await serve(file);
@@ -63,10 +67,13 @@ async function serve(file: string): Promise<void> {
   const started = Promise.withResolvers<Agent>();
   // Without a listener from the beginning, an early SIGHUP would end the process.
   process.on("SIGHUP", () =>
-    started.promise.then((agent) => agent.reload(() => readPlanAgain(file))),
+    started.promise.then((agent) =>
+      agent.reload(() => readPlanAgain(file).then((it) => warned(it, logger))),
+    ),
   );
   const plan = await readPlan(file);
   const logger = openLog(plan.logLevel);
+  warned(plan, logger);
   // Only the proxy carries traffic that needs all speed. The start reads the stored copy, and what
   // V8 takes for that under its usual settings it does not give back.
   settleEngine({ isLean: plan.parts.every(({ name }) => name !== "proxy") });
@@ -83,7 +90,7 @@ async function serve(file: string): Promise<void> {
 
 /** A template that fails does not keep the others from being rendered. */
 async function runOnce(file: string, options: Omit<OnceOptions, "signal">): Promise<void> {
-  const plan = await readPlan(file);
+  const plan = warned(await readPlan(file));
   const parts = plan.parts.filter(({ once }) => once !== undefined);
   if (parts.length === 0) throw new Exit(EXIT.error, `${file} has no templates`);
   // A running agent may own the state, and a stored copy could be old.
@@ -98,4 +105,10 @@ async function runOnce(file: string, options: Omit<OnceOptions, "signal">): Prom
   }
   await agent.close();
   if (failures.length > 0) throw new Exit(EXIT.error, failures.join("\n"));
+}
+
+/** Logs the warnings of a plan, and returns the plan. */
+function warned(plan: Plan, logger: Logger = openLog("warn")): Plan {
+  for (const warning of plan.parts.flatMap(({ warnings = [] }) => warnings)) logger.warn(warning);
+  return plan;
 }

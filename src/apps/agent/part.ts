@@ -16,6 +16,8 @@ export interface Part {
   readonly name: string;
   /** Plain data with all that the part depends on. While these stay equal, it runs on. */
   readonly settings: unknown;
+  /** Probable mistakes in the part's files, which do not keep it from running. */
+  readonly warnings?: readonly string[];
   /** Must not wait for the cluster. If it rejects, it leaves nothing open. */
   start(surroundings: Surroundings): Running | Promise<Running>;
   /** Does the part's work for `--once` and `--dry-run`. Rejects with the cause of a failure. */

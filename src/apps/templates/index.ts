@@ -3,8 +3,8 @@
  * atomically, and followed by a reload. Whatever fails, the old file stays.
  *
  * Read `options.ts` first, then `keeper.ts`, which follows `inputs.ts`, renders `template.ts` and
- * replaces `target.ts`. `language.ts` and `renderer.ts` set up Liquid; `quoting.ts` and
- * `places/check.ts` keep values from becoming code, and `kept.ts` follows them through variables.
+ * replaces `target.ts`. `language.ts` sets up Liquid. `renderer.ts` writes a value only if it is a
+ * plain word, a result of a filter of `quoting.ts`, or the template's own text (`trust.ts`).
  */
 export type { Sources } from "./inputs.ts";
 export { type RunningTemplate, startTemplate } from "./keeper.ts";

@@ -1,8 +1,9 @@
 /**
- * How a value gets into a file. Each function returns text that the file's reader takes for one
- * value and nothing else, or throws. Errors name a character, never the value: it may be a secret.
+ * How a value gets into a file. Each function is pure: it returns one complete literal of its
+ * format, or throws. Errors name a character, never the value, which may be a secret.
  */
 import { quoteForShell, quoteText } from "../../common/base/index.ts";
+import { quoteForDotenv } from "../../wire/key-files/index.ts";
 
 /** What the shell, nginx, YAML and a string in quotes all take as a part of one word. */
 const NOT_PLAIN = /[^\p{L}\p{M}\p{N}_.,:/@%+=-]/u;
@@ -11,14 +12,12 @@ const IPV6_ADDRESS = /^\[[\da-f:.]+\](?::\d+)?$/i;
 /** RFC 8259, §6. */
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
-/**
- * YAML forbids the last of these, or takes them for line ends. The others could end a page's
- * script, a comment or single quotes, or begin a command of a shell.
- */
-const ESCAPED_IN_JSON = /(?<=\*)\/|[<'$`\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
-
-/** Text of which JSON escapes nothing, as most values are. */
-const SAME_IN_JSON = /^[ !#%&()+-;=-[\]-_a-~]*$/;
+/** In a page's script, these would end the element or hide its end. */
+const ESCAPED_IN_JSON = /<(?=\/|!--)/g;
+/** YAML forbids these characters, or takes them for line ends. */
+const ESCAPED_IN_YAML = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
+/** With these escaped, Latin-1 and UTF-8 give the same text, and `strip` cuts no escape in two. */
+const CODED_IN_PROPERTIES = /[^ -~]| $/g;
 
 /** These could also give an attribute a value, or end a string in a page's script. */
 const ESCAPED_IN_HTML = /[&<>"'=`$()\\\r\n]/g;
@@ -26,15 +25,12 @@ const ENTITIES: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", 
 
 /** nginx has no escape for `$`. It does read `\n`, which would begin a new header. */
 const NOT_IN_NGINX = /[$\p{Cc}]/u;
+const NOT_IN_LINE = /(?!\t)[\p{Cc}\u2028\u2029]/u;
 
 /** The filters that put their own quotes around a value. */
-const QUOTING_FILTERS = { json, yaml: json, shell, nginx };
-/** After any other filter, a value must be `plain`. */
-export const WRITING_FILTERS = { ...QUOTING_FILTERS, escape, raw };
-
-export function isQuoting(filter = ""): boolean {
-  return Object.hasOwn(QUOTING_FILTERS, filter);
-}
+export const QUOTING_FILTERS = { json, yaml, shell, nginx, env, dotenv: env };
+/** The filters whose result is written as it is. */
+export const WRITING_FILTERS = { ...QUOTING_FILTERS, properties, line, escape, number, raw };
 
 /** Text, a number or a boolean as it is. */
 export function raw(value: unknown): string {
@@ -48,13 +44,13 @@ export function isPlain(text: string): boolean {
   return !NOT_PLAIN.test(text) || IPV6_ADDRESS.test(text);
 }
 
-/** A value without a quoting filter: as it is, if it is plain. */
+/** A value without a filter: as it is, if it is plain. */
 export function plain(value: unknown): string {
   const text = raw(value);
   if (isPlain(text)) return text;
   throw new Error(
-    `the value contains ${named(NOT_PLAIN.exec(text)![0])}: ` +
-      "quote it with json, yaml, shell or nginx, or trust it with raw",
+    `the value contains ${named(NOT_PLAIN.exec(text)![0])}: quote it with json, yaml, shell, ` +
+      "nginx, env or properties, write it as it is with line, or trust it with raw",
   );
 }
 
@@ -65,16 +61,18 @@ export function number(value: unknown): string {
   return text;
 }
 
-/** JSON that is also YAML 1.1 and 1.2. Stored text is always a string. */
+/** JSON. Stored text is always a string. */
 export function json(value: unknown, indent?: number): string {
   checkPresent(value);
-  if (typeof value === "string" && SAME_IN_JSON.test(value)) return `"${value}"`;
   // A replacer would double the time for one text.
   const isText = typeof value === "string" && value.isWellFormed();
-  return (isText ? JSON.stringify(value) : JSON.stringify(value, checkUnicode, indent)).replace(
-    ESCAPED_IN_JSON,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+  const text = isText ? JSON.stringify(value) : JSON.stringify(value, checkMember, indent);
+  return text.replace(ESCAPED_IN_JSON, coded);
+}
+
+/** JSON that is also YAML 1.1 and 1.2. */
+export function yaml(value: unknown, indent?: number): string {
+  return json(value, indent).replace(ESCAPED_IN_YAML, coded);
 }
 
 /** One word of a POSIX shell; for a list, one word for each item. */
@@ -87,24 +85,55 @@ export function shell(value: unknown): string {
 
 /** One argument of a directive of nginx, without variables. */
 export function nginx(value: unknown): string {
-  const text = raw(value);
-  const found = NOT_IN_NGINX.exec(text)?.[0];
-  if (found === undefined) return `"${text.replace(/["\\]/g, "\\$&")}"`;
-  throw new Error(`the value contains ${named(found)}, which no quotes make safe in nginx`);
+  const text = without(NOT_IN_NGINX, raw(value), "which no quotes make safe in nginx");
+  return `"${text.replace(/["\\]/g, "\\$&")}"`;
+}
+
+/** The value of a variable in a `.env` file, for Node.js, the package dotenv and a shell alike. */
+export function env(value: unknown): string {
+  return quoteForDotenv(unicode(raw(value)), (what) => {
+    throw new Error(`the value has ${what}, which the readers of .env files do not read alike`);
+  });
+}
+
+/** A name or a value for `java.util.Properties.load`. */
+export function properties(value: unknown): string {
+  const parts = unicode(raw(value)).replace(/[\\=:#!]| (?!$)/g, "\\$&");
+  return parts.replace(CODED_IN_PROPERTIES, coded);
+}
+
+/** The text as it is, if it stays in its line. */
+export function line(value: unknown): string {
+  return without(NOT_IN_LINE, raw(value), "which one line cannot hold: quote it, or use raw");
 }
 
 /** Text of a page, or the value of an attribute in quotes. */
-function escape(value: unknown): string {
+export function escape(value: unknown): string {
   return raw(value).replace(ESCAPED_IN_HTML, (it) => ENTITIES[it] ?? `&#${it.charCodeAt(0)};`);
+}
+
+function without(characters: RegExp, text: string, why: string): string {
+  const found = characters.exec(text)?.[0];
+  if (found === undefined) return text;
+  throw new Error(`the value contains ${named(found)}, ${why}`);
 }
 
 function checkPresent(value: unknown): void {
   if (value === undefined || value === null) throw new Error("the value is missing");
 }
 
-function checkUnicode(name: string, value: unknown): unknown {
-  if (name.isWellFormed() && (typeof value !== "string" || value.isWellFormed())) return value;
-  throw new Error("the value is not UTF-8, so JSON and YAML cannot hold it");
+function checkMember(name: string, value: unknown): unknown {
+  unicode(name);
+  return typeof value === "string" ? unicode(value) : value;
+}
+
+function unicode(text: string): string {
+  if (text.isWellFormed()) return text;
+  throw new Error("the value is not UTF-8, so this format cannot hold it");
+}
+
+function coded(character: string): string {
+  return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
 function named(character: string): string {

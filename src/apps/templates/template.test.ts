@@ -80,6 +80,16 @@ test("a value that is more than a word needs a filter, on every way into the fil
     "{% liquid\n echo keys.x %}",
     "{% capture y %}{{ keys.x }}{% endcapture %}",
     "{{ keys.x | shell | slice: 1, 2 }}",
+    `{{ keys.x | shell | strip: "'" }}`,
+    `{{ keys.x | shell | replace: "'", "" }}`,
+    '{{ "a" | append: keys.x }}',
+    '{{ keys.x | default: "1; include /etc/passwd" }}',
+    '{{ keys.x | split: " " | join: " " }}',
+    '{{ keys.x | base64_encode | append: "" | base64_decode }}',
+    '{% assign y = "a b" %}{% assign y = keys.x %}{{ y }}',
+    '{% assign y = "a b" %}{% for y in keys.x %}{% assign y = "c d" %}{{ y }}{% endfor %}',
+    '{% assign y = keys.x %}{% assign no = "" | split: "," %}{% for y in no %}{% else %}{{ y }}{% endfor %}',
+    '{% assign y = "a" | group_by_exp: "i", "keys.x" %}{{ y[0].name }}',
   ]) {
     await assert.rejects(render(source, values), /: the value contains ";": quote it/, source);
   }
@@ -88,6 +98,42 @@ test("a value that is more than a word needs a filter, on every way into the fil
     await render('<a title="{{ keys.x | escape }}">', { x: '"<' }),
     '<a title="&#34;&lt;">',
   );
+});
+
+test("the template's own text is trusted, also around words and quoted values", async () => {
+  for (const [source, file] of [
+    ['{{ "a; b" }} {{ "a b" | upcase }} {{ keys.none | default: "*" }}', "a; b A B *"],
+    ['{{ keys.w | split: "," | join: ", " }} {{ keys.w | replace: ",", " " }}', "a, b a b"],
+    [
+      '{{ keys.w | prepend: "/?q=" | append: keys.w }} {{ keys.x | shell | append: ";" }}',
+      "/?q=a,ba,b 'a b';",
+    ],
+    [
+      '{% assign all = "/a/*,/b/*" | split: "," %}{% for p in all %}{{ p }} {% endfor %}{{ all[0] }}',
+      "/a/* /b/* /a/*",
+    ],
+    ["{% capture c %} X={{ keys.x | json }}; {% endcapture %}{{ c | strip }}", 'X="a b";'],
+    ['{% assign q = keys.x | shell %}{{ q }} {{ "echo " | append: q }}', "'a b' echo 'a b'"],
+  ] as const) {
+    assert.equal(await render(source, { w: "a,b", x: "a b" }), file);
+  }
+});
+
+test("a load warns of filters that the template's own text shows to be misplaced", () => {
+  const warningsOf = (source: string): string =>
+    new Template("t", Buffer.from(source), { prefix: "p/" }).warnings.join();
+  for (const [source, warning] of [
+    ['\na "b {{ keys.x | nginx }}"', /^t:2:6: nginx writes its own quotes/],
+    ["echo '{% echo keys.x | shell %}'", /shell writes its own quotes/],
+    ["a # {{ keys.x | shell }}", /in a comment/],
+    ["#!/bin/sh\necho {{ keys.x | json }}", /json does not quote for a shell/],
+    ["#!/usr/bin/env bash\necho {{ keys.x | line }}", /line does not quote for a shell/],
+    ["export A={{ keys.x | json }}", /use env/],
+    [`it's "a" {{ keys.x | shell }} "{{ keys.x }}" '{{ keys.x | json | raw }}'`, /^$/],
+    ["#!/usr/bin/env node\nrun({{ keys.x | json }}) # {{ keys.x | json }}", /^$/],
+  ] as const) {
+    assert.match(warningsOf(source), warning, source);
+  }
 });
 
 test("Liquid's tags write what they write in Liquid's own loop over the parts", async () => {
@@ -119,8 +165,7 @@ test("errors name the file, the line and the column", async () => {
 });
 
 test("names that cannot exist are found without a cluster", () => {
-  const parse = (source: string): Template =>
-    new Template("t", Buffer.from(source), { target: "file" });
+  const parse = (source: string): Template => new Template("t", Buffer.from(source), {});
   assert.throws(() => parse("{{ key.x | default: 1 }}"), /t:1:4: undefined variable: key; /);
   assert.throws(() => parse("\n{% if keys.x %}{% endif %}"), /t:2:7: a template without a prefix/);
   assert.throws(() => parse("{{ services.db | size }}"), /t:1:4: db is not among the services/);
@@ -174,7 +219,7 @@ test("a rendering ends at its limit of time, with its place", async () => {
     "{% for i in (1..3000) %}{% for j in (1..3000) %}{% endfor %}{% endfor %}",
   );
   const context = new Context({}, liquid.options, {}, { liquid });
-  const work = renderParts(loops, context, new Output({ hereWords: new Set(), target: "" }));
+  const work = renderParts(loops, context, new Output());
   await assert.rejects(runInSlices(work, 3), /the rendering takes more than 3ms, line:1/);
 });
 

@@ -1,30 +1,27 @@
 /** The text of a template: how it is read and checked, and how it becomes the bytes of a file. */
 import { Context, LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
-import { Kept } from "./kept.ts";
 import { liquid } from "./language.ts";
 import { type Given, type Mistake, mistakesOf } from "./mistakes.ts";
 import { Output } from "./output.ts";
-import type { Origin } from "./places/check.ts";
-import { hereWordsIn } from "./places/here-documents.ts";
-import { withWords } from "./places/words.ts";
 import { renderParts } from "./renderer.ts";
 import { runInSlices } from "./slices.ts";
 import { type Snapshot, variablesOf } from "./variables.ts";
+import { warningsOf } from "./warnings.ts";
 
 /** A parsed template. All its errors begin with `FILE:LINE:COLUMN: `. */
 export class Template {
   /** The decoded file. */
   readonly text: string;
+  /** What is probably a mistake, but does not keep the template from being used. */
+  readonly warnings: readonly string[];
   readonly #file: string;
   readonly #parts: Part[];
-  readonly #origin: Origin;
 
   /** Takes UTF-8, or UTF-16 with a byte order mark. All line ends become LF. */
-  constructor(file: string, bytes: Uint8Array, given: Given & { readonly target: string }) {
+  constructor(file: string, bytes: Uint8Array, given: Given) {
     this.#file = file;
     this.text = decode(file, bytes);
-    this.#origin = { hereWords: hereWordsIn(this.text), target: given.target };
     try {
       this.#parts = liquid.parse(this.text);
     } catch (error) {
@@ -32,20 +29,17 @@ export class Template {
     }
     const [mistake] = mistakesOf(this.text, this.#parts, given);
     if (mistake !== undefined) throw errorOf(file, mistake);
+    this.warnings = Array.from(warningsOf(this.text), (it) => errorOf(file, it).message);
   }
 
-  /** Rejects on a missing key, on a value that its place cannot hold, and at the limits. */
+  /** Rejects on a missing key, on a value that its filter cannot hold, and at the limits. */
   async render(snapshot: Snapshot): Promise<Uint8Array> {
     const variables = await runInSlices(variablesOf(snapshot));
     const context = new Context(variables, liquid.options, {}, { liquid });
-    if (this.text.includes("raw")) Kept.startIn(context);
-    const output = new Output(this.#origin);
+    const output = new Output();
     try {
       await runInSlices(renderParts(this.#parts, context, output));
-      const text = await runInSlices(output.checked());
-      return anyTextToBytes(
-        await runInSlices(withWords(text, output.values(), this.#origin.target)),
-      );
+      return anyTextToBytes(output.buffer);
     } catch (error) {
       throw this.#placed(error);
     }

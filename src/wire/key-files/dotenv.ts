@@ -96,10 +96,17 @@ export function writeDotenv(variables: readonly Variable[]): string[] {
   });
 }
 
-/** Uses no escapes: readers differ in them, and one that misses a quote takes text for names. */
 function quotedValue({ value, entry }: Variable): string {
-  const refuse = (what: string): never =>
-    refuseKey(entry, `has a value with ${what}, which sh and dotenv do not read alike`);
+  return quoteForDotenv(value, (what) =>
+    refuseKey(entry, `has a value with ${what}, which sh and dotenv do not read alike`),
+  );
+}
+
+/**
+ * What follows `NAME=`. It has no escapes: readers differ in them, and one that misses a quote takes
+ * text for names. `refuse` gets a description of what the value must not have.
+ */
+export function quoteForDotenv(value: string, refuse: (what: string) => never): string {
   if (/(?![\t\n])[\p{Cc}\p{Zl}\p{Zp}]/u.test(value)) refuse("a control character, such as CR");
   if (value.endsWith("\\")) refuse("a backslash at its end");
   if (/^[\w@%+:,./-]*$/.test(value)) return value;

@@ -7,6 +7,7 @@
  * `write-tree.ts` goes the other way. `variables.ts` makes keys an environment, which `dotenv.ts`
  * writes. `pasted-space.ts` finds no-break spaces, also for the agent's file.
  */
+export { quoteForDotenv } from "./dotenv.ts";
 export { type Entry, KeyFileError } from "./entry.ts";
 export {
   formatOfName,

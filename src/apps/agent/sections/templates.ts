@@ -20,6 +20,7 @@ function readTemplate(setting: Setting): Part {
   return {
     name: `the template for ${options.target}`,
     settings: { options, text: loaded.template.text },
+    warnings: loaded.template.warnings,
     start: ({ cluster, logger }) => asRunning(startTemplate(loaded, cluster, logger), options),
     once: async ({ cluster }, once) => {
       const { diff } = await renderOnce(loaded, cluster, once);

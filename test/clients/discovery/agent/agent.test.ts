@@ -174,6 +174,16 @@ test("--dry-run shows a template's change, --once makes it, and SIGHUP reads it 
   await until(() => readFileSync(target, "utf8") === "8 workers");
 });
 
+test("--check and --once warn of a misplaced filter, and go on", async () => {
+  const agent = new AgentProcess({ cluster, templates: [{ source: "in", target: "out" }] });
+  writeFileSync(join(agent.dir, "in"), "#!/bin/sh\necho {{ 1 | json }}");
+  for (const flag of ["--check", "--once"]) {
+    const { code, stderr } = await agent.run(flag);
+    assert.equal(code, 0);
+    assert.match(stderr, /in:2:6: json does not quote for a shell/);
+  }
+});
+
 test("a signal to --once ends its check, and leaves no new file", async () => {
   const check = ["sh", "-c", "kill $PPID; exec sleep 20", "{file}"];
   const agent = new AgentProcess({ cluster, templates: [{ source: "in", target: "out", check }] });

@@ -1,20 +1,16 @@
 /**
  * `npm run suite -- templates [--quick]`: runs examples/nginx as its README says, with real nginx,
  * on quord and on etcd, and fills the disk before its last step. Also runs the guide to
- * configuration, and has nginx read back quoted values. Without `--quick` the example's server
- * dies, too, and the tests of this folder run against etcd.
+ * configuration, and has real readers read back quoted values. Without `--quick` the example's
+ * server dies, too, and the tests of this folder run against etcd.
  */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
 import { cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { nginx as quoteForNginx } from "../../../../src/apps/templates/quoting.ts";
-import { TRICKY_TEXTS } from "../../../../src/apps/templates/testkit.ts";
 import { type Kind, peer, ROOT } from "../../../lib/binaries.ts";
 import { runCommand, say, skip } from "../../../lib/cluster/command.ts";
-import { endWithUs, freePort, freshDir, run } from "../../../lib/processes.ts";
+import { freshDir, run } from "../../../lib/processes.ts";
 import { needProgram } from "../../../lib/system-programs.ts";
-import { eventually } from "../../../lib/until.ts";
 import {
   type Block,
   blocksOf,
@@ -22,6 +18,7 @@ import {
   quoted,
   runBlocks,
 } from "../../../packaging/package/readme.ts";
+import { checkReaders } from "./readers.ts";
 
 const NGINX = needProgram("nginx");
 const ETCD = peer("etcd");
@@ -52,7 +49,7 @@ const FULL_DISK: readonly Block[] = [
 
 await runCommand("templates", async () => {
   const kinds: Kind[] = ETCD === undefined ? ["quord"] : ["quord", "etcd"];
-  await Promise.all([...kinds.map(runExample), runGuide(), checkQuoting()]);
+  await Promise.all([...kinds.map(runExample), runGuide(), checkReaders()]);
   if (ETCD === undefined) say("skipped on etcd: run `npm run interop`");
   else if (!isQuick) await runTestsOnEtcd();
   return [];
@@ -87,26 +84,6 @@ function programsOf(kind: Kind): Block {
     add("quord", `[ "$1" = agent ] && ${agent}\nexec ${quoted(ETCD!)}`);
   }
   return sh(`PATH=${quoted(`${folder}:${ROOT}/bin`)}:$PATH`);
-}
-
-async function checkQuoting(): Promise<void> {
-  const texts = TRICKY_TEXTS.filter((text) => !/[$\p{Cc}]/u.test(text));
-  const [folder, port] = [freshDir(), await freePort()];
-  const locations = texts.map(
-    (text, i) => `location = /${i} { return 200 ${quoteForNginx(text)}; }`,
-  );
-  const temps = "client_body proxy fastcgi scgi uwsgi".replace(/\w+/g, "$&_temp_path temp;");
-  writeFileSync(
-    join(folder, "conf"),
-    `daemon off; master_process off; pid pid; error_log stderr; events {}
-    http { access_log off; ${temps} server { listen 127.0.0.1:${port}; ${locations.join("\n")} } }`,
-  );
-  endWithUs(spawn(NGINX, ["-p", folder, "-e", "stderr", "-c", "conf"], { stdio: "inherit" }));
-  for (const [i, text] of texts.entries()) {
-    const answer = await eventually(() => fetch(`http://127.0.0.1:${port}/${i}`));
-    assert.equal(Buffer.from(await answer.arrayBuffer()).toString(), text);
-  }
-  say(`nginx reads back ${texts.length} quoted values`);
 }
 
 async function runTestsOnEtcd(): Promise<void> {

@@ -1,0 +1,79 @@
+/** Which results of expressions may be written although they are more than a plain word. */
+import { type Context, evalToken, type Token, toValue, TypeGuards, type Value } from "liquidjs";
+import { isPlain, WRITING_FILTERS } from "./quoting.ts";
+import { isWork } from "./slices.ts";
+
+/**
+ * - `literal`: made of the template's own text alone.
+ * - `checked`: made of such text, of plain words, and of the results of writing filters.
+ * - `none`: anything else, which must be a plain word to be written.
+ */
+export type Trust = "literal" | "checked" | "none";
+
+export interface Result {
+  readonly value: unknown;
+  readonly trust: Trust;
+}
+
+/** These filters put texts together, and leave the quoted values in them whole. */
+const JOINING = /^(?:append|prepend|default|join)$/;
+
+/** The trust in each variable of one rendering. A loop's variable hides an assigned one. */
+export class Trusts {
+  readonly assigned = new Map<string, Trust>();
+  readonly loops: { readonly name: string; readonly trust: Trust }[] = [];
+
+  static of(context: Context): Trusts {
+    return context.getRegister("trusts") ?? context.setRegister("trusts", new Trusts());
+  }
+
+  /** The trust in a literal, in a variable, or in a part of one. */
+  in(token: Token | undefined): Trust {
+    if (token === undefined || "content" in token) return "literal";
+    if (!TypeGuards.isPropertyAccessToken(token) || token.variable !== undefined) return "none";
+    const name = (token.props[0] as { content?: unknown }).content as string;
+    const trust = this.loops.findLast((it) => it.name === name)?.trust ?? this.assigned.get(name);
+    return trust === "literal" || (trust === "checked" && token.props.length === 1)
+      ? trust
+      : "none";
+  }
+}
+
+/** Evaluates an expression with its filters. Only `default` may ask for a missing value. */
+export function* evaluate(
+  { initial, filters }: Pick<Value, "initial" | "filters">,
+  context: Context,
+): Generator<unknown, Result, unknown> {
+  const trusts = Trusts.of(context);
+  let value: unknown = initial.evaluate(context, filters[0]?.name === "default");
+  if (isWork(value)) value = yield value;
+  let trust = trusts.in(initial.postfix[0]);
+  for (const filter of filters) {
+    const [input, { name }] = [value, filter];
+    value = filter.render(input, context);
+    if (isWork(value)) value = yield value;
+    const tokens = filter.args.map((each) => (Array.isArray(each) ? each[1] : each));
+    // The expression of a filter such as `group_by_exp` can read keys.
+    const isLiteral = trust === "literal" && !name.endsWith("_exp");
+    if (isLiteral && tokens.every((token) => trusts.in(token) === "literal")) continue;
+    if (Object.hasOwn(WRITING_FILTERS, name)) {
+      trust = "checked";
+      continue;
+    }
+    const isJoining = JOINING.test(name) || (/^[lr]?strip$/.test(name) && tokens.length === 0);
+    let isChecked: boolean =
+      (isJoining && trust !== "none") || ((isJoining || name === "replace") && isWords(input));
+    for (const token of tokens) {
+      isChecked &&= trusts.in(token) !== "none" || isWords(yield evalToken(token, context));
+    }
+    trust = isChecked ? "checked" : "none";
+  }
+  return { value, trust };
+}
+
+/** Whether a value has no text but plain words. */
+function isWords(drop: unknown): boolean {
+  const value: unknown = toValue(drop);
+  if (Array.isArray(value)) return value.every(isWords);
+  return typeof value === "string" ? isPlain(value) : typeof value !== "object" || value === null;
+}
