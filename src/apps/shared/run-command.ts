@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
+import type { Socket } from "node:net";
 import { resolve as resolvePath } from "node:path";
 import {
   ByteCollector,
@@ -51,7 +52,8 @@ export interface CommandResult {
 
 /**
  * Runs a program with its arguments: without a shell, without input, in a process group of its own.
- * Never rejects. Programs that the command leaves in the background live on, but lose its outputs.
+ * Never rejects. Programs that the command leaves in the background live on, also after the end of
+ * this process, and their output is dropped.
  * A command that cannot be killed fails all the same, and does not run again before it has ended.
  */
 export async function runCommand(
@@ -142,7 +144,23 @@ function collectOutput(child: ChildProcess): () => Promise<string> {
   child.once("close", () => closed.abort());
   return async () => {
     await sleep(OUTPUT_AFTER_EXIT_MS, closed.signal);
-    for (const stream of streams) stream?.destroy();
+    for (const stream of streams) if (stream?.readable) discardRest(stream as Socket);
     return bytesToText(output.take()).trim();
   };
+}
+
+/**
+ * A program in the background would die of SIGPIPE if its output lost its reader. `cat` reads until
+ * that program ends, and outlives this process. Without `cat`, this process reads while it lives.
+ */
+function discardRest(stream: Socket): void {
+  const readHere = (): void => void stream.removeAllListeners("data").unref().resume();
+  try {
+    spawn("cat", { stdio: [stream, "ignore", "ignore"], cwd: "/", detached: true })
+      .once("spawn", () => stream.destroy())
+      .once("error", readHere)
+      .unref();
+  } catch {
+    readHere();
+  }
 }
