@@ -110,7 +110,10 @@ export class Agent implements Surroundings {
     for (const part of parts) {
       const present = this.#running.get(part.name)?.part;
       if (present !== undefined && isDeepStrictEqual(present.settings, part.settings)) continue;
-      await this.#stop(part.name);
+      for (const [name, { part: other }] of this.#running) {
+        const sharesFile = other.files?.some((file) => part.files?.includes(file));
+        if (name === part.name || sharesFile) await this.#stop(name);
+      }
       try {
         this.#running.set(part.name, { part, running: await part.start(this) });
       } catch (cause) {

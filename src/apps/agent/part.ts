@@ -10,10 +10,12 @@ import type { Setting } from "./setting.ts";
  */
 export type Section = (setting: Setting, cluster: ClusterSettings) => Part[] | Promise<Part[]>;
 
-/** What a reload starts, stops or leaves alone as a whole: a server, a template, an instance. */
+/** What a reload starts, stops or leaves alone as a whole: a server, an instance, a group of files. */
 export interface Part {
   /** Unique in a file. A reload replaces a part by the new one of the same name. */
   readonly name: string;
+  /** The files that the part writes. A part of another name that writes one of them stops first. */
+  readonly files?: readonly string[];
   /** Plain data with all that the part depends on. While these stay equal, it runs on. */
   readonly settings: unknown;
   /** Probable mistakes in the part's files, which do not keep it from running. */

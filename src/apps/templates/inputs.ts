@@ -18,6 +18,16 @@ export type Reading =
   /** The keys cannot be read, or there are fewer keys or instances than the template asks for. */
   | { readonly kind: "lacking"; readonly cause: string };
 
+/** The inputs of the templates of a group. */
+export function inputsOf(
+  all: readonly TemplateOptions[],
+  from: Sources,
+  signal: AbortSignal,
+  onChange: () => void,
+): Inputs[] {
+  return all.map((options) => new Inputs(options, from, signal, onChange));
+}
+
 /** The keys and the services of one template, and the rule for when they may become a file. */
 export class Inputs {
   readonly #options: TemplateOptions;

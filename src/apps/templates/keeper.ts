@@ -1,8 +1,8 @@
 import type { Logger } from "../../common/observe/index.ts";
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
-import { Inputs, type Sources } from "./inputs.ts";
+import { Group, TargetError } from "./group.ts";
+import { type Inputs, inputsOf, type Sources } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
-import { causeOf, Target } from "./target.ts";
 
 const DELAY_MS = 50;
 /** The pause after a reload. nginx, for one, starts a new set of workers with each. */
@@ -27,13 +27,28 @@ export interface RunningTemplate {
   close(): Promise<void>;
 }
 
-/** Returns at once, also while the cluster is away. Failures are logged and tried again. */
-export function startTemplate(
-  loaded: LoadedTemplate,
+/**
+ * Keeps the files of a group, which share their reload, their problem and their `close`. Returns at
+ * once, also while the cluster is away. Failures are logged and tried again.
+ */
+export function startTemplates(
+  members: readonly LoadedTemplate[],
   from: Sources,
   logger: Logger,
-): RunningTemplate {
-  return new Keeper(loaded, from, logger);
+): RunningTemplate[] {
+  const keeper = new Keeper(members, from, logger);
+  return members.map((loaded) => ({
+    get writes() {
+      return keeper.writes.get(loaded) ?? 0;
+    },
+    get reloads() {
+      return keeper.reloads;
+    },
+    get problem() {
+      return keeper.problem;
+    },
+    close: () => keeper.close(),
+  }));
 }
 
 /** One of the two jobs of a keeper: to write, or to reload. */
@@ -69,15 +84,15 @@ class Job {
   }
 }
 
-/** Runs one job at a time, so the file does not change while a command reads it. */
-class Keeper implements RunningTemplate {
-  writes = 0;
+/** Runs one job at a time, so no file changes while a command reads it. */
+class Keeper {
+  readonly writes = new Map<LoadedTemplate, number>();
   reloads = 0;
-  readonly #loaded: LoadedTemplate;
+  readonly #members: readonly LoadedTemplate[];
   readonly #logger: Logger;
   readonly #closing = new AbortController();
-  readonly #inputs: Inputs;
-  readonly #target: Target;
+  readonly #inputs: readonly Inputs[];
+  readonly #group: Group;
   readonly #writing = new Job();
   /** Due at the start, too: an earlier process may have left a reload undone. */
   readonly #reloading = new Job();
@@ -85,29 +100,31 @@ class Keeper implements RunningTemplate {
   #timer: Timer | undefined;
   #work: Promise<void> | undefined;
 
-  constructor(loaded: LoadedTemplate, from: Sources, logger: Logger) {
+  constructor(members: readonly LoadedTemplate[], from: Sources, logger: Logger) {
     const { signal } = this.#closing;
-    this.#loaded = loaded;
+    this.#members = members;
     this.#logger = logger;
-    this.#target = new Target(loaded, signal);
-    this.#inputs = new Inputs(loaded.options, from, signal, () => this.#writeSoon());
+    this.#group = new Group(members, signal);
+    const all = members.map(({ options }) => options);
+    this.#inputs = inputsOf(all, from, signal, () => this.#writeSoon());
     this.#plan();
   }
 
   get problem(): string | undefined {
-    if (this.#target.isHung) return "i/o timeout";
+    if (this.#group.isHung) return "i/o timeout";
     return this.#writing.problem ?? this.#reloading.problem;
   }
 
   async close(): Promise<void> {
     this.#closing.abort();
     this.#timer?.stop();
-    while (this.#work !== undefined && !this.#target.isHung)
+    while (this.#work !== undefined && !this.#group.isHung)
       await Promise.race([this.#work, sleep(CLOSING_MS)]);
   }
 
   #writeSoon(): void {
-    this.#writing.dueBy(performance.now() + (this.#loaded.options.delayMs ?? DELAY_MS));
+    const delayMs = Math.max(...this.#members.map(({ options }) => options.delayMs ?? DELAY_MS));
+    this.#writing.dueBy(performance.now() + delayMs);
     this.#plan();
   }
 
@@ -133,24 +150,26 @@ class Keeper implements RunningTemplate {
     try {
       await work();
     } catch (error) {
-      if (this.#closing.signal.aborted || !job.failed(causeOf(error))) return;
-      this.#logger.warn(warning, { target: this.#loaded.options.target, error: job.problem });
+      const { message, target } = error as TargetError;
+      if (this.#closing.signal.aborted || !job.failed(message)) return;
+      this.#logger.warn(warning, { target, error: message });
     }
   }
 
   async #write(): Promise<void> {
-    const reading = this.#inputs.read();
-    if (reading.kind === "waiting") return;
-    if (reading.kind === "lacking") throw new Error(reading.cause);
-    const bytes = await this.#loaded.template.render(reading.snapshot);
-    const change = await this.#target.changeTo(bytes);
-    if (change !== undefined) {
-      // `replace` may also fail after its rename. The mark on the disk decides about the reload.
-      await this.#target.replace(change).finally(() => this.#reloadSoon());
-      this.writes++;
-      this.#logger.info("wrote a file", { target: this.#loaded.options.target });
-    } else if (this.#writing.problem !== undefined) {
-      this.#logger.info("the file is up to date", { target: this.#loaded.options.target });
+    await this.#group.recover();
+    const readings = this.#inputs.map((inputs) => inputs.read());
+    for (const [i, reading] of readings.entries()) {
+      if (reading.kind === "lacking") throw new TargetError(this.#members[i]!, reading.cause);
+    }
+    if (readings.some(({ kind }) => kind === "waiting")) return;
+    const changes = await this.#group.changesFor(readings);
+    // `replace` may also fail after its renames. The marks on the disk decide about the reload.
+    if (changes.length > 0) await this.#group.replace(changes).finally(() => this.#reloadSoon());
+    else if (this.#writing.problem !== undefined) this.#tell("the file is up to date");
+    for (const { loaded } of changes) {
+      this.writes.set(loaded, (this.writes.get(loaded) ?? 0) + 1);
+      this.#logger.info("wrote a file", { target: loaded.options.target });
     }
     this.#writing.succeeded();
   }
@@ -162,13 +181,17 @@ class Keeper implements RunningTemplate {
   async #reload(): Promise<void> {
     let hasRun = true;
     try {
-      hasRun = await this.#target.reload();
+      hasRun = await this.#group.reload();
     } finally {
       if (hasRun) this.#reloadedAt = performance.now();
     }
     this.#reloading.succeeded();
     if (!hasRun) return;
     this.reloads++;
-    this.#logger.info("reloaded", { target: this.#loaded.options.target });
+    this.#tell("reloaded");
+  }
+
+  #tell(news: string): void {
+    for (const { options } of this.#members) this.#logger.info(news, { target: options.target });
   }
 }

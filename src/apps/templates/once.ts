@@ -2,10 +2,10 @@
 import { createTwoFilesPatch, FILE_HEADERS_ONLY } from "diff";
 import { bytesToText, formatDuration, readableText } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
-import { Inputs, type Sources } from "./inputs.ts";
+import { Group, TargetError } from "./group.ts";
+import { type Inputs, inputsOf, type Reading, type Sources } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
-import { causeOf, type Change, Target } from "./target.ts";
-import type { Snapshot } from "./variables.ts";
+import type { Change } from "./target.ts";
 
 const POLL_MS = 10;
 /** The search for the changed lines takes quadratic time. */
@@ -21,46 +21,57 @@ export interface OnceOptions {
 }
 
 export interface Rendered {
-  /** Whether the file was replaced; in a dry run, whether it would be. */
+  /** Whether a file was replaced; in a dry run, whether it would be. */
   readonly isChanged: boolean;
   /** In a dry run, the change as a unified diff that is safe for a terminal. Otherwise "". */
   readonly diff: string;
 }
 
 /**
- * Brings the file up to date, and runs a reload that is owed. Rejects at the first failure, with an
- * error that names the target and is safe for a terminal.
+ * Brings the files of a group up to date, and runs a reload that is owed. Rejects at the first
+ * failure, with an error that names the target and is safe for a terminal.
  */
 export async function renderOnce(
-  loaded: LoadedTemplate,
+  members: readonly LoadedTemplate[],
   from: Sources,
   options: OnceOptions,
 ): Promise<Rendered> {
   const { isDryRun, signal } = options;
   const reading = new AbortController();
-  const inputs = new Inputs(loaded.options, from, reading.signal, () => {});
-  const target = new Target(loaded, signal);
+  const all = members.map((loaded) => loaded.options);
+  const inputs = inputsOf(all, from, reading.signal, () => {});
+  const group = new Group(members, signal);
   try {
-    const snapshot = await snapshotOf(inputs, options).finally(() => reading.abort());
-    const change = await target.changeTo(await loaded.template.render(snapshot));
-    const isChanged = change !== undefined;
-    if (isDryRun) return { isChanged, diff: isChanged ? readableLines(diffOf(change)) : "" };
-    if (isChanged) await target.replace(change);
-    await target.reload();
+    if (!isDryRun) await group.recover();
+    const readings = await whenReady(members, inputs, options);
+    reading.abort();
+    const changes = await group.changesFor(readings);
+    const isChanged = changes.length > 0;
+    if (isDryRun) return { isChanged, diff: readableLines(changes.map(diffOf).join("")) };
+    if (isChanged) await group.replace(changes);
+    await group.reload();
     return { isChanged, diff: "" };
   } catch (error) {
-    throw new Error(readableLines(`${loaded.options.target}: ${causeOf(error)}`), { cause: error });
+    reading.abort();
+    const { target, message } = error as TargetError;
+    throw new Error(readableLines(`${target}: ${message}`), { cause: error });
   }
 }
 
-async function snapshotOf(inputs: Inputs, { timeoutMs, signal }: OnceOptions): Promise<Snapshot> {
+async function whenReady(
+  members: readonly LoadedTemplate[],
+  inputs: readonly Inputs[],
+  { timeoutMs, signal }: OnceOptions,
+): Promise<Reading[]> {
   for (const end = performance.now() + timeoutMs; ; await sleep(POLL_MS)) {
-    if (signal?.aborted) throw new Error("canceled");
-    const reading = inputs.read();
-    if (reading.kind === "ready") return reading.snapshot;
+    if (signal?.aborted) throw new TargetError(members[0]!, "canceled");
+    const readings = inputs.map((one) => one.read());
+    const late = readings.findIndex(({ kind }) => kind !== "ready");
+    if (late < 0) return readings;
     if (performance.now() < end) continue;
+    const reading = readings[late]!;
     const cause = reading.kind === "lacking" ? reading.cause : "no answer from the cluster";
-    throw new Error(`gave up after ${formatDuration(timeoutMs)}: ${cause}`);
+    throw new TargetError(members[late]!, `gave up after ${formatDuration(timeoutMs)}: ${cause}`);
   }
 }
 

@@ -1,147 +1,111 @@
 /**
- * The file that a template writes, and its two commands. Beside the file NAME there may be:
+ * The calls on the file that a template writes. Beside the file NAME there may be:
  *
  *   .NAME.quord-new-RANDOM   the next file, while it is written and checked
  *   .NAME.quord-reload       empty; it exists from before a rename until `reload` has succeeded
+ *   .NAME.quord-old          the old file, while several files are renamed
+ *   .NAME.quord-none         empty; it stands for an old file that did not exist
+ *   .NAME.quord-undo         empty; while any file of a group has it, the old files are valid
  *
- * Neither name matches `*.conf` or the like, so a program that reads the folder skips them.
+ * No such name matches `*.conf` or the like in a shell or in glob(3), which skip a leading dot.
  */
-import { randomBytes } from "node:crypto";
 import type { Stats } from "node:fs";
-import { open, readdir, readFile, readlink, realpath, rename, rm, stat } from "node:fs/promises";
+import * as fs from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
-import { equalBytes, systemErrorText } from "../../common/base/index.ts";
+import { equalBytes } from "../../common/base/index.ts";
 import { makeDirectoriesInPool } from "../../common/files/index.ts";
-import { runCommand } from "../shared/index.ts";
-import { FILE_MARK, type LoadedTemplate, type TemplateOptions } from "./options.ts";
+import type { LoadedTemplate } from "./options.ts";
 import type { Owner } from "./owner.ts";
 
-const TIMEOUT_MS = 30_000;
-/** The disk hangs if the calls on files between two commands take longer. */
-const HUNG_MS = 5000;
 const NEW_FILE_MODE = 0o644;
 const NEW_FOLDER_MODE = 0o755;
+
+export type Mark = "reload" | "undo" | "none";
 
 export interface FileState extends Owner {
   readonly bytes: Uint8Array;
   readonly mode: number;
 }
 
-export interface Change {
+export interface Located {
+  readonly loaded: LoadedTemplate;
   /** The file itself, not a link to it. */
   readonly path: string;
+}
+
+export interface Change extends Located {
   /** Undefined if there is no file yet. */
   readonly before: FileState | undefined;
   readonly after: FileState;
 }
 
-/**
- * The work that is under way on each target. A reload of the agent leaves behind work that hangs,
- * whose rename must not come after that of its successor.
- */
-const underWay = new Map<string, Promise<unknown>>();
-
-/** Methods reject with an error for the user. One call runs at a time. */
-export class Target {
-  readonly #options: TemplateOptions;
-  readonly #owner: Owner;
-  readonly #signal: AbortSignal | undefined;
-  /** Two processes must not share a new file. One name for all attempts keeps errors equal. */
-  readonly #id = randomBytes(6).toString("hex");
-  /** Since when this waits for the disk, by `performance.now()`; Infinity while it does not. */
-  #waitingSince = Infinity;
-
-  /** The signal kills a command that runs. */
-  constructor({ options, owner }: LoadedTemplate, signal?: AbortSignal) {
-    this.#options = options;
-    this.#owner = owner;
-    this.#signal = signal;
-  }
-
-  get isHung(): boolean {
-    return performance.now() - this.#waitingSince > HUNG_MS;
-  }
-
-  /** Compares with the file on the disk. Undefined if it has these bytes, its mode and its owner. */
-  changeTo(bytes: Uint8Array): Promise<Change | undefined> {
-    return this.#inTurn(() => this.#changeTo(bytes));
-  }
-
-  /** Readers see the old file or the new one, also after a crash of the machine. */
-  replace(change: Change): Promise<void> {
-    return this.#inTurn(() => this.#replace(change));
-  }
-
-  /** Runs `reload` if this process or an earlier one owes it. Resolves with whether it ran. */
-  reload(): Promise<boolean> {
-    return this.#inTurn(() => this.#reload());
-  }
-
-  async #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const { target } = this.#options;
-    this.#waitingSince = performance.now();
-    while (underWay.has(target)) await underWay.get(target)!.catch(() => {});
-    try {
-      this.#signal?.throwIfAborted();
-      const done = work().finally(() => underWay.delete(target));
-      underWay.set(target, done);
-      return await done;
-    } finally {
-      this.#waitingSince = Infinity;
-    }
-  }
-
-  async #changeTo(bytes: Uint8Array): Promise<Change | undefined> {
-    const path = await followLinks(this.#options.target);
-    const before = await stateOf(path);
-    const mode = this.#options.mode ?? before?.mode ?? NEW_FILE_MODE;
-    const { uid = before?.uid, gid = before?.gid } = this.#owner;
-    const after = { bytes, mode, uid, gid };
-    return before !== undefined && isSame(before, after) ? undefined : { path, before, after };
-  }
-
-  async #replace({ path, after }: Change): Promise<void> {
-    const { check, reload } = this.#options;
-    await makeDirectoriesInPool(dirname(path), NEW_FOLDER_MODE);
-    await removeLeftovers(path);
-    const next = beside(path, `new-${this.#id}`);
-    try {
-      await create(next, after);
-      if (check !== undefined) {
-        const command = check.map((argument) => argument.replaceAll(FILE_MARK, () => next));
-        await this.#run("check", command);
-      }
-      if (reload !== undefined) await markForReload(path);
-      await rename(next, path);
-    } catch (error) {
-      await rm(next, { force: true });
-      throw error;
-    }
-    await syncFolderOf(path);
-  }
-
-  async #reload(): Promise<boolean> {
-    const { target, reload } = this.#options;
-    if (reload === undefined) return false;
-    const mark = beside(await followLinks(target), "reload");
-    if ((await stat(mark).catch(ifMissing)) === undefined) return false;
-    await this.#run("reload", reload);
-    await rm(mark, { force: true });
-    return true;
-  }
-
-  async #run(name: string, command: readonly string[]): Promise<void> {
-    const { timeoutMs = TIMEOUT_MS, cwd } = this.#options;
-    this.#waitingSince = Infinity;
-    const { failure, output } = await runCommand(command, { timeoutMs, cwd, signal: this.#signal });
-    this.#waitingSince = performance.now();
-    if (failure !== undefined) throw new Error(`${name}: ${failure}${output && `: ${output}`}`);
-  }
+export async function locate(loaded: LoadedTemplate): Promise<Located> {
+  return { loaded, path: await followLinks(loaded.options.target) };
 }
 
-/** The cause of a failure, in words for the user. */
-export function causeOf(error: unknown): string {
-  return systemErrorText(error as Error);
+/** Compares with the file on the disk. Undefined if it has these bytes, its mode and its owner. */
+export async function changeTo(
+  loaded: LoadedTemplate,
+  bytes: Uint8Array,
+): Promise<Change | undefined> {
+  const { path } = await locate(loaded);
+  const before = await stateOf(path);
+  const mode = loaded.options.mode ?? before?.mode ?? NEW_FILE_MODE;
+  const { uid = before?.uid, gid = before?.gid } = loaded.owner;
+  const after = { bytes, mode, uid, gid };
+  return before && isSame(before, after) ? undefined : { loaded, path, before, after };
+}
+
+/**
+ * The path of the next file. For a check it has the target's endings, by which many validators go.
+ * Otherwise it has none, since the globs of Go do not skip a leading dot.
+ */
+export function nextOf(path: string, { options }: LoadedTemplate, id: string): string {
+  const endings = options.check && /\..*/s.exec(basename(options.target))?.[0];
+  return beside(path, `new-${id}${endings ?? ""}`);
+}
+
+/** Writes the next file, and removes those that a killed process has left. */
+export async function prepare({ path, after }: Change, next: string): Promise<void> {
+  const [folder, start] = [dirname(path), basename(beside(path, "new-"))];
+  await makeDirectoriesInPool(folder, NEW_FOLDER_MODE);
+  const names = (await fs.readdir(folder)).filter((name) => name.startsWith(start));
+  await Promise.all(names.map((name) => fs.rm(join(folder, name), { force: true })));
+  await create(next, after);
+}
+
+/** A hard link keeps the file as it is, but not every file system has them. */
+export async function keepOld({ path, before }: Change): Promise<void> {
+  if (before === undefined) return mark(path, "none");
+  await fs.link(path, beside(path, "old")).catch(() => create(beside(path, "old"), before));
+  await syncFolderOf(path);
+}
+
+export async function restoreOld(path: string): Promise<void> {
+  if (await hasMark(path, "none")) await fs.rm(path, { force: true });
+  else await fs.rename(beside(path, "old"), path).catch(ifMissing);
+  await syncFolderOf(path).catch(ifMissing);
+}
+
+export async function dropOld(path: string): Promise<void> {
+  await fs.rm(beside(path, "old"), { force: true });
+  await unmark(path, "none");
+}
+
+export async function hasMark(path: string, name: Mark): Promise<boolean> {
+  return (await fs.stat(beside(path, name)).catch(ifMissing)) !== undefined;
+}
+
+export async function mark(path: string, name: Mark): Promise<void> {
+  const options = { flag: "wx", mode: NEW_FILE_MODE };
+  if (!(await hasMark(path, name))) await fs.writeFile(beside(path, name), "", options);
+  await syncFolderOf(path);
+}
+
+export async function unmark(path: string, name: Mark): Promise<void> {
+  if (!(await hasMark(path, name))) return;
+  await fs.rm(beside(path, name), { force: true });
+  await syncFolderOf(path);
 }
 
 function beside(path: string, ending: string): string {
@@ -150,19 +114,24 @@ function beside(path: string, ending: string): string {
 
 /** As `realpath`, but the file, and the file that a link names, need not exist. */
 async function followLinks(path: string): Promise<string> {
-  const real = await realpath(path).catch(ifMissing);
+  const real = await fs.realpath(path).catch(ifMissing);
   if (real !== undefined) return real;
-  const link = await readlink(path).catch(ifMissing);
+  const link = await fs.readlink(path).catch(ifMissing);
   if (link === undefined) return resolve(path);
   // `resolve` would shorten `..` without a look at the disk, and could go round in a circle.
-  return followLinks(link.startsWith("/") ? link : `${await realpath(dirname(path))}/${link}`);
+  return followLinks(link.startsWith("/") ? link : `${await fs.realpath(dirname(path))}/${link}`);
 }
 
 async function stateOf(path: string): Promise<FileState | undefined> {
-  const stats: Stats | undefined = await stat(path).catch(ifMissing);
+  const stats: Stats | undefined = await fs.stat(path).catch(ifMissing);
   if (stats === undefined) return undefined;
   if (!stats.isFile()) throw new Error(`${path} is not a regular file`);
-  return { bytes: await readFile(path), mode: stats.mode & 0o7777, uid: stats.uid, gid: stats.gid };
+  return {
+    bytes: await fs.readFile(path),
+    mode: stats.mode & 0o7777,
+    uid: stats.uid,
+    gid: stats.gid,
+  };
 }
 
 function isSame(a: FileState, b: FileState): boolean {
@@ -171,7 +140,7 @@ function isSame(a: FileState, b: FileState): boolean {
 
 /** Nobody else can open the file before it has its owner and its mode. */
 async function create(path: string, { bytes, mode, uid = -1, gid = -1 }: FileState): Promise<void> {
-  const file = await open(path, "wx", 0o600);
+  const file = await fs.open(path, "wx", 0o600);
   try {
     await file.writeFile(bytes);
     await file.chown(uid, gid);
@@ -185,26 +154,9 @@ async function create(path: string, { bytes, mode, uid = -1, gid = -1 }: FileSta
   }
 }
 
-/** The mark reaches the disk before the rename, so no crash separates a file from its reload. */
-async function markForReload(path: string): Promise<void> {
-  try {
-    await (await open(beside(path, "reload"), "wx", NEW_FILE_MODE)).close();
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "EEXIST") throw error;
-  }
-  await syncFolderOf(path);
-}
-
-async function syncFolderOf(path: string): Promise<void> {
-  const folder = await open(dirname(path));
+export async function syncFolderOf(path: string): Promise<void> {
+  const folder = await fs.open(dirname(path));
   await folder.sync().finally(() => folder.close());
-}
-
-/** A process that was killed during a check has left its new file. */
-async function removeLeftovers(path: string): Promise<void> {
-  const start = basename(beside(path, "new-"));
-  const names = (await readdir(dirname(path))).filter((name) => name.startsWith(start));
-  await Promise.all(names.map((name) => rm(join(dirname(path), name), { force: true })));
 }
 
 function ifMissing(error: NodeJS.ErrnoException): undefined {

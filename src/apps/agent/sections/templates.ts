@@ -1,29 +1,45 @@
 import { isSameFile } from "../../../common/files/index.ts";
 import { nameProblem } from "../../../client/directory/index.ts";
 import {
+  type LoadedTemplate,
   loadTemplate,
   renderOnce,
   type RunningTemplate,
-  startTemplate,
+  startTemplates,
   type TemplateOptions,
 } from "../../templates/index.ts";
 import { counter, gauge } from "../../shared/index.ts";
-import { type Part, partsOfList, type Running, type Section } from "../part.ts";
+import type { Part, Running, Section } from "../part.ts";
 import type { Setting } from "../setting.ts";
 
-/** `templates`: see docs/reference/templates.md. */
-export const read: Section = (setting) => partsOfList(setting, readTemplate);
+/** `templates`: see docs/reference/templates.md. Those with an equal `reload` are one part. */
+export const read: Section = (list) => {
+  const targets = new Set<string>();
+  const all = list.list().map((setting) => {
+    const options = readOptions(setting);
+    const loaded = setting.blame(() => loadTemplate(options));
+    if (targets.has(options.target)) setting.fail(`${nameOf([options.target])} occurs twice`);
+    targets.add(options.target);
+    return loaded;
+  });
+  const groups = Map.groupBy(all, ({ options }) =>
+    JSON.stringify(options.reload ?? options.target),
+  );
+  return Array.from(groups.values(), partOf);
+};
 
-function readTemplate(setting: Setting): Part {
-  const options = readOptions(setting);
-  const loaded = setting.blame(() => loadTemplate(options));
+const nameOf = (targets: readonly string[]): string => `the template for ${targets.join(" and ")}`;
+
+function partOf(group: readonly LoadedTemplate[]): Part {
+  const files = group.map(({ options }) => options.target);
   return {
-    name: `the template for ${options.target}`,
-    settings: { options, text: loaded.template.text },
-    warnings: loaded.template.warnings,
-    start: ({ cluster, logger }) => asRunning(startTemplate(loaded, cluster, logger), options),
+    name: nameOf(files),
+    files,
+    settings: group.map(({ options, template }) => ({ options, text: template.text })),
+    warnings: group.flatMap(({ template }) => template.warnings),
+    start: ({ cluster, logger }) => asRunning(startTemplates(group, cluster, logger), files),
     once: async ({ cluster }, once) => {
-      const { diff } = await renderOnce(loaded, cluster, once);
+      const { diff } = await renderOnce(group, cluster, once);
       once.stdout.write(diff);
     },
   };
@@ -59,8 +75,8 @@ function readOptions(setting: Setting): TemplateOptions {
 const modeProblem = (text: string): string | undefined =>
   /^0?[0-7]{3}$/.test(text) ? undefined : "expected permissions in octal, such as 0640";
 
-function asRunning(template: RunningTemplate, { target }: TemplateOptions): Running {
-  const metrics = ({ problem, writes, reloads }: RunningTemplate) => [
+function asRunning(group: readonly RunningTemplate[], targets: readonly string[]): Running {
+  const metrics = ({ problem, writes, reloads }: RunningTemplate, target: string) => [
     gauge("quord_agent_template_failing", "Whether a file is behind.", problem !== undefined, {
       target,
     }),
@@ -68,8 +84,8 @@ function asRunning(template: RunningTemplate, { target }: TemplateOptions): Runn
     counter("quord_agent_template_reloads_total", "Successful reloads.", reloads, { target }),
   ];
   return {
-    metrics: () => metrics(template),
-    isFailing: () => template.problem !== undefined,
-    close: () => template.close(),
+    metrics: () => group.flatMap((template, i) => metrics(template, targets[i]!)),
+    isFailing: () => group.some(({ problem }) => problem !== undefined),
+    close: () => group[0]!.close(),
   };
 }

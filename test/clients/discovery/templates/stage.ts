@@ -9,7 +9,7 @@ import {
   renderOnce,
   type RunningTemplate,
   type Sources,
-  startTemplate,
+  startTemplates,
   type TemplateOptions,
 } from "../../../../src/apps/templates/index.ts";
 import type { Client } from "../../../../src/client/core/index.ts";
@@ -84,10 +84,18 @@ export class Stage {
   }
 
   start(options: Partial<TemplateOptions> = {}): RunningTemplate {
+    return this.startGroup([options])[0]!;
+  }
+
+  startGroup(group: readonly Partial<TemplateOptions>[]): RunningTemplate[] {
     const sink = { write: (line: string) => void this.log.push(line), flush() {}, onLost() {} };
     const logger = new Logger({ level: "info", sinks: [sink] });
-    const running = startTemplate(this.load(options), this.#sources(), logger);
-    this.#t.after(() => running.close());
+    const running = startTemplates(
+      group.map((one) => this.load(one)),
+      this.#sources(),
+      logger,
+    );
+    this.#t.after(() => running[0]!.close());
     return running;
   }
 
@@ -96,7 +104,7 @@ export class Stage {
     how: { timeoutMs?: number; isDryRun?: boolean } = {},
   ): Promise<Rendered> {
     const once = { timeoutMs: 60_000, ...how };
-    return renderOnce(this.load(options), this.#sources(), once);
+    return renderOnce([this.load(options)], this.#sources(), once);
   }
 
   #sources(): Sources {

@@ -1,0 +1,209 @@
+import { randomBytes } from "node:crypto";
+import { rename, rm } from "node:fs/promises";
+import { isDeepStrictEqual } from "node:util";
+import { systemErrorText } from "../../common/base/index.ts";
+import { runCommand } from "../shared/index.ts";
+import type { Reading } from "./inputs.ts";
+import { FILE_MARK, type LoadedTemplate } from "./options.ts";
+import * as file from "./target.ts";
+
+const TIMEOUT_MS = 30_000;
+/** The disk hangs if the calls of one step on one file take longer. */
+const HUNG_MS = 5000;
+
+/**
+ * The work that is under way on each target. A reload of the agent leaves behind work that hangs,
+ * whose rename must not come after that of its successor.
+ */
+const underWay = new Map<string, Promise<unknown>>();
+
+/** Why a group has failed, in words for the user, and at which of its files. */
+export class TargetError extends Error {
+  readonly target: string;
+
+  constructor({ options }: LoadedTemplate, cause: string) {
+    super(cause);
+    this.target = options.target;
+  }
+}
+
+/**
+ * Files that change together: those with one `reload`, or one file without any. Methods reject with
+ * `TargetError`. One call runs at a time.
+ */
+export class Group {
+  readonly #members: readonly LoadedTemplate[];
+  readonly #signal: AbortSignal | undefined;
+  /** Two processes must not share a new file. One name for all attempts keeps errors equal. */
+  readonly #id = randomBytes(6).toString("hex");
+  /** Since when this waits for the disk, by `performance.now()`; Infinity while it does not. */
+  #waitingSince = Infinity;
+  /** The last attempt whose check has failed although the other new files were in place. */
+  #refused: { readonly changes: readonly file.Change[]; readonly cause: string } | undefined;
+
+  /** The signal kills a command that runs. */
+  constructor(members: readonly LoadedTemplate[], signal?: AbortSignal) {
+    this.#members = members;
+    this.#signal = signal;
+  }
+
+  get isHung(): boolean {
+    return performance.now() - this.#waitingSince > HUNG_MS;
+  }
+
+  /** Renders each member from its reading. Resolves with the files that differ, and writes none. */
+  async changesFor(readings: readonly Reading[]): Promise<file.Change[]> {
+    const changes: file.Change[] = [];
+    for (const [i, reading] of readings.entries()) {
+      const loaded = this.#members[i]!;
+      if (reading.kind !== "ready") continue;
+      const bytes = await blame(loaded, loaded.template.render(reading.snapshot));
+      const change = await this.#inTurn(() => this.#step(loaded, file.changeTo(loaded, bytes)));
+      if (change !== undefined) changes.push(change);
+    }
+    return changes;
+  }
+
+  /** Replaces all files or none. If the process dies in between, the next `recover` undoes it. */
+  replace(changes: readonly file.Change[]): Promise<void> {
+    const next = ({ path, loaded }: file.Change): string => file.nextOf(path, loaded, this.#id);
+    return this.#inTurn(async () => {
+      try {
+        await this.#each(changes, (change) => file.prepare(change, next(change)));
+        await this.#checkAndRename(changes, next);
+      } finally {
+        await this.#recover();
+        await this.#each(changes, (change) => rm(next(change), { force: true }));
+      }
+    });
+  }
+
+  /** Puts the old files back if a replacement has stopped halfway. */
+  recover(): Promise<void> {
+    return this.#inTurn(() => this.#recover());
+  }
+
+  /** Runs `reload` if this process or an earlier one owes it. Resolves with whether it ran. */
+  reload(): Promise<boolean> {
+    return this.#inTurn(async () => {
+      if (this.#members[0]!.options.reload === undefined) return false;
+      await this.#recover();
+      const owed = await this.#marked("reload");
+      if (owed.length === 0) return false;
+      const timeoutMs = Math.max(...owed.map(({ loaded }) => timeoutOf(loaded)));
+      const { loaded } = owed[0]!;
+      const failure = await this.#run("reload", loaded, loaded.options.reload!, timeoutMs);
+      if (failure !== undefined) throw failure;
+      await this.#each(owed, ({ path }) => file.unmark(path, "reload"));
+      return true;
+    });
+  }
+
+  /**
+   * All checks run before the first rename. A check may read other files of the group, as nginx
+   * reads its includes. So one that fails runs again when the files that have passed are in place.
+   */
+  async #checkAndRename(
+    changes: readonly file.Change[],
+    next: (change: file.Change) => string,
+  ): Promise<void> {
+    const [first, ...others] = changes as [file.Change, ...file.Change[]];
+    for (let left = changes; left.length > 0; ) {
+      const failures = new Map<file.Change, TargetError>();
+      for (const change of left) {
+        const { loaded } = change;
+        const check = loaded.options.check?.map((text) => text.split(FILE_MARK).join(next(change)));
+        const failure = check && (await this.#run("check", loaded, check, timeoutOf(loaded)));
+        if (failure !== undefined) failures.set(change, failure);
+      }
+      const passed = left.filter((change) => !failures.has(change));
+      const [failure] = failures.values();
+      const attempt = failure && { changes, cause: failure.message };
+      if (failure && (passed.length === 0 || isDeepStrictEqual(attempt, this.#refused))) {
+        this.#refused = attempt;
+        throw failure;
+      }
+      if (left === changes && others.length > 0) {
+        await this.#each(changes, file.keepOld);
+        await this.#step(first.loaded, file.mark(first.path, "undo"));
+      }
+      // The mark reaches the disk before the rename, so no crash separates a file from its reload.
+      if (failure === undefined && first.loaded.options.reload !== undefined) {
+        await this.#each(changes, ({ path }) => file.mark(path, "reload"));
+      }
+      await this.#each(passed, (change) => rename(next(change), change.path));
+      await this.#each(passed, ({ path }) => file.syncFolderOf(path));
+      left = [...failures.keys()];
+    }
+    await this.#step(first.loaded, file.unmark(first.path, "undo"));
+  }
+
+  async #recover(): Promise<void> {
+    const [all, marked] = [await this.#located(), await this.#marked("undo")];
+    if (marked.length > 0) await this.#each(all, ({ path }) => file.restoreOld(path));
+    await this.#each(marked, ({ path }) => file.unmark(path, "undo"));
+    await this.#each(all, ({ path }) => file.dropOld(path));
+  }
+
+  #located(): Promise<file.Located[]> {
+    return Promise.all(this.#members.map((loaded) => this.#step(loaded, file.locate(loaded))));
+  }
+
+  async #marked(mark: file.Mark): Promise<file.Located[]> {
+    const all = await this.#located();
+    const has = await this.#each(all, ({ path }) => file.hasMark(path, mark));
+    return all.filter((_, i) => has[i]);
+  }
+
+  async #run(
+    name: string,
+    loaded: LoadedTemplate,
+    command: readonly string[],
+    timeoutMs: number,
+  ): Promise<TargetError | undefined> {
+    const options = { timeoutMs, cwd: loaded.options.cwd, signal: this.#signal };
+    this.#waitingSince = Infinity;
+    const { failure, output } = await runCommand(command, options);
+    if (failure === undefined) return undefined;
+    const error = new TargetError(loaded, `${name}: ${failure}${output && `: ${output}`}`);
+    if (this.#signal?.aborted) throw error;
+    return error;
+  }
+
+  async #each<T extends file.Located, R>(
+    files: readonly T[],
+    work: (one: T) => Promise<R>,
+  ): Promise<R[]> {
+    const results: R[] = [];
+    for (const one of files) results.push(await this.#step(one.loaded, work(one)));
+    return results;
+  }
+
+  #step<T>(loaded: LoadedTemplate, work: Promise<T>): Promise<T> {
+    this.#waitingSince = performance.now();
+    return blame(loaded, work);
+  }
+
+  async #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const targets = this.#members.map(({ options }) => options.target);
+    const busy = (): Promise<unknown>[] => targets.flatMap((target) => underWay.get(target) ?? []);
+    this.#waitingSince = performance.now();
+    while (busy().length > 0) await Promise.allSettled(busy());
+    try {
+      if (this.#signal?.aborted) throw new TargetError(this.#members[0]!, "canceled");
+      const done = work().finally(() => targets.forEach((target) => underWay.delete(target)));
+      for (const target of targets) underWay.set(target, done);
+      return await done;
+    } finally {
+      this.#waitingSince = Infinity;
+    }
+  }
+}
+
+const timeoutOf = ({ options }: LoadedTemplate): number => options.timeoutMs ?? TIMEOUT_MS;
+
+function blame<T>(loaded: LoadedTemplate, work: Promise<T>): Promise<T> {
+  return work.catch((error: Error) => {
+    throw new TargetError(loaded, systemErrorText(error));
+  });
+}

@@ -1,0 +1,138 @@
+/** Templates with one reload: a certificate and its key, under a real agent. */
+import assert from "node:assert/strict";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { describe, test, type TestContext } from "node:test";
+import { op } from "../../../../src/client/sdk/index.ts";
+import { AgentProcess } from "../../../lib/agent.ts";
+import { until } from "../../../lib/until.ts";
+import { clientOf, oneMember } from "../../sdk/stage.ts";
+import { Stage } from "./stage.ts";
+
+const member = await oneMember();
+const LOAD = ["sh", "-c", "echo $(cat cert.pem key.pem) >> loaded"];
+const check = (script: string): string[] => ["sh", "-c", script, "{file}"];
+
+/** Each file has a prefix of its own. `ofKey` adds to the settings of the second. */
+function pair(t: TestContext, ofKey: object = {}) {
+  const agent = new AgentProcess("");
+  t.after(() => agent.stop());
+  const prefix = basename(agent.dir);
+  const keys = clientOf(t, member).namespace(`${prefix}/`);
+  const file = (endpoints = member.endpoint) => ({
+    cluster: { endpoints },
+    templates: ["cert", "key"].map((name) => ({
+      ...{ source: "source", target: `${name}.pem`, prefix: `${prefix}/${name}/` },
+      ...{ reload: LOAD, delay: "0s", timeout: "10m", ...(name === "key" && ofKey) },
+    })),
+  });
+  const path = (name: string): string => join(agent.dir, name);
+  const read = (name: string): string =>
+    existsSync(path(name)) ? readFileSync(path(name), "utf8") : "-";
+  agent.write(file());
+  writeFileSync(path("source"), "{{ keys.pem }}\n");
+  return {
+    ...{ agent, file, read, path },
+    rotate: (cert: string, key = cert) =>
+      keys.txn().do(op.put("cert/pem", cert), op.put("key/pem", key)).commit(),
+    files: () => (read("cert.pem") + read("key.pem")).replaceAll("\n", ""),
+    hidden: () => readdirSync(agent.dir).filter((name) => name[0] === "."),
+  };
+}
+
+describe("files with one reload", { concurrency: true }, () => {
+  test("are replaced before that reload runs, once, with --once and in the agent", async (t) => {
+    const { agent, rotate, read, hidden } = pair(t);
+    await rotate("1");
+    assert.equal((await agent.run("--once")).code, 0);
+    await rotate("2");
+    await agent.start();
+    await agent.logs(/"reloaded"/);
+    await agent.stop();
+    assert.deepEqual([read("loaded"), hidden()], ["1 1\n2 2\n", []]);
+  });
+
+  test("all stay if one fails its rendering or its check, and nothing is reloaded", async (t) => {
+    const { agent, rotate, read, files, hidden } = pair(t, { check: check('! grep bad "$0"') });
+    await rotate("1", "bad");
+    assert.match((await agent.run("--once")).stderr, /key\.pem: check: exit status 1: bad/);
+    assert.deepEqual([files(), hidden()], ["--", []]);
+    await rotate("1");
+    await agent.start();
+    await agent.logs(/"reloaded"/);
+    for (const [key, cause] of [
+      ["two words", /key\.pem.*source:1:/],
+      ["bad", /key\.pem.*check: exit status 1/],
+    ] as const) {
+      await rotate("2", key);
+      await agent.logs(cause);
+      assert.equal(files(), "11");
+    }
+    await rotate("3");
+    await until(() => read("loaded").includes("3"));
+    assert.equal(read("loaded"), "1 1\n3 3\n");
+  });
+
+  test("pass a check that needs the other new file", async (t) => {
+    const { agent, rotate, read } = pair(t, { check: check('cmp cert.pem "$0"') });
+    for (const value of ["1", "2"]) {
+      await rotate(value);
+      assert.equal((await agent.run("--once")).code, 0);
+    }
+    assert.equal(read("loaded"), "1 1\n2 2\n");
+  });
+
+  test("are not put in place again for a check that has failed with them", async (t) => {
+    const { agent, rotate, read } = pair(t, {
+      check: check("cat cert.pem 2>&- >> seen; echo . >> seen; false"),
+    });
+    await rotate("1");
+    await agent.start();
+    await until(() => read("seen").split(".").length > 3);
+    assert.match(read("seen"), /^\.\n1\n\.\n(\.\n)+$/);
+  });
+
+  test("are whole again after kill -9 between their renames, also in an outage", async (t) => {
+    // The check runs for the second time after the first rename.
+    const killer = check('cmp cert.pem "$0" || exit; test ! -e armed || kill -9 $PPID');
+    const { agent, file, rotate, read, path, files, hidden } = pair(t, { check: killer });
+    await rotate("1");
+    await agent.run("--once");
+    await rotate("2");
+    writeFileSync(path("armed"), "");
+    await agent.run("--once");
+    assert.equal(files(), "21");
+
+    writeFileSync(path(".cert.pem.quord-reload"), "");
+    agent.write(file("unix:nobody"));
+    await agent.start();
+    await agent.logs(/"reloaded"/);
+    assert.equal(read("loaded"), "1 1\n1 1\n");
+    const back = file();
+    Object.assign(back.templates[1]!, { check: undefined });
+    await agent.reload(back);
+    await until(() => read("loaded") === "1 1\n1 1\n2 2\n" && hidden().length === 0);
+  });
+});
+
+test("a check sees the endings of the target", async (t) => {
+  const stage = new Stage(t, member);
+  await stage.keys.put("a", "1");
+  for (const name of ["main.tf.json", ".env", "plain"]) {
+    await stage.once({ target: join(stage.dir, name), check: check('basename "$0" >> seen') });
+  }
+  assert.equal(
+    stage.read("seen")!.replaceAll(/new-\w+/g, "new"),
+    ".main.tf.json.quord-new.tf.json\n..env.quord-new.env\n.plain.quord-new\n",
+  );
+});
+
+test("a program that a reload starts can print after the agent has ended", async (t) => {
+  const wait = "for i in $(seq 1200); do test -e go && break; sleep 0.05; done";
+  const program = `(${wait}; head -c 1000000 /dev/zero && echo >&2 && echo yes > alive) &`;
+  const { agent, rotate, read, path } = pair(t, { reload: ["sh", "-c", program] });
+  await rotate("1");
+  assert.equal((await agent.run("--once")).code, 0);
+  writeFileSync(path("go"), "");
+  await until(() => read("alive") === "yes\n");
+});
