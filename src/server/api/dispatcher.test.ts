@@ -30,13 +30,13 @@ const WATCH = "/etcdserverpb.Watch/Watch";
 const RANGE = "/etcdserverpb.KV/Range";
 const REFUSED = fail("notSupportedForLearner");
 
-test("a learner serves its status and activity, serializable ranges and snapshots, and nothing else", () => {
+test("a learner serves its status, activity and peers, serializable ranges and snapshots, and nothing else", () => {
   const { dispatcher } = dispatcherOf({ isLearner: true });
   for (const [path, { kind }] of METHODS) {
     const call = new FakeCall(path);
     dispatcher.serve(call);
     if (/\/(Snapshot|Activity)$/.test(path)) assert.equal(call.ended, undefined);
-    else if (path === RANGE || path.endsWith("Maintenance/Status")) {
+    else if (path === RANGE || /(Maintenance\/Status|Peers)$/.test(path)) {
       assert.equal(call.ended, undefined);
     } else assert.equal(call.ended, REFUSED, `${kind} ${path}`);
   }

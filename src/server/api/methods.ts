@@ -163,6 +163,7 @@ export const METHODS: ReadonlyMap<string, Method> = new Map(
 
     "/quordpb.Insight/Activity": { ...waiting("root", insight.activity), learner: true },
     "/quordpb.Insight/RevisionAges": unary("user", insight.revisionAges),
+    "/quordpb.Insight/Peers": { ...unary("user", cluster.peers), learner: () => true },
 
     "/grpc.health.v1.Health/Check": unary("nothing", health.check),
     "/grpc.health.v1.Health/List": unary("nothing", health.list),

@@ -225,6 +225,7 @@ const TABLE: readonly (readonly [string, string, Schema<object>, Schema<object>]
   ["quord/rollback", "quordpb.History/Rollback", api.RollbackRequest, api.RollbackResponse],
   ["quord/activity", "quordpb.Insight/Activity", api.ActivityRequest, api.ActivityResponse],
   ["quord/ages", "quordpb.Insight/RevisionAges", api.RevisionAgesRequest, api.RevisionAgesResponse],
+  ["quord/peers", "quordpb.Insight/Peers", api.PeersRequest, api.PeersResponse],
 ];
 
 const STREAMS: ReadonlyMap<string, CallType> = new Map([

@@ -67,6 +67,7 @@ const TABLE: Record<string, [answers: string[], request: object, served?: string
   Entries: [ROOT, {}],
   Activity: [ROOT, { durationMs: 1 }],
   RevisionAges: [USER, {}],
+  Peers: [USER, {}],
   "Health/Check": [OPEN, {}],
   "Health/List": [OPEN, {}],
   "Health/Watch": [OPEN, {}],

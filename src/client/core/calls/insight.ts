@@ -10,4 +10,5 @@ export const insight = {
     api.RevisionAgesResponse,
     "repeatable",
   ),
+  peers: unary("/quordpb.Insight/Peers", api.PeersRequest, api.PeersResponse, "repeatable"),
 } as const;

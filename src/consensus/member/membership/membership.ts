@@ -214,6 +214,12 @@ export class Membership {
     return undefined;
   }
 
+  /** The ids of the other members from which this one reads a stream now. */
+  connectedPeers(): bigint[] {
+    const { members, self, isActive } = this.#standing();
+    return members.map(({ id }) => id).filter((id) => id !== self && isActive(id));
+  }
+
   #standing(): ClusterView {
     const { memberId: self, state, network, time } = this.#options;
     const since = time.now() - HEALTH_MS;

@@ -62,6 +62,15 @@ export function memberList(context: HandlerContext, bytes: Uint8Array, call: Una
   else read();
 }
 
+/** quord's own call, for clients that reach only this member. It tells no more than `/metrics`. */
+export function peers(context: HandlerContext, _: Uint8Array, call: UnaryCall): void {
+  context.reply(call, api.PeersResponse, {
+    header: context.header(0),
+    members: context.state.members.list().map(toMessage),
+    connected: context.member.membership.connectedPeers(),
+  });
+}
+
 /** Replies with the new member list. As with etcd, the header of the reply has no revision. */
 function replyMembers(
   context: HandlerContext,

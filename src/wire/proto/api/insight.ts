@@ -1,5 +1,6 @@
 import {
   bytes,
+  id,
   int64,
   many,
   type MessageOf,
@@ -9,6 +10,7 @@ import {
   uint32,
   uint64,
 } from "../schema.ts";
+import { Member } from "./cluster.ts";
 import { ResponseHeader } from "./store.ts";
 
 /** quord's own service. `proto/quordpb/insight.proto` explains the fields. */
@@ -72,3 +74,12 @@ export const RevisionAgesResponse = message("quordpb.RevisionAgesResponse", {
   spans: many(one(2, RevisionSpan)),
 });
 export type RevisionAgesResponse = MessageOf<typeof RevisionAgesResponse>;
+
+export const PeersRequest = message("quordpb.PeersRequest", {});
+
+export const PeersResponse = message("quordpb.PeersResponse", {
+  header: one(1, ResponseHeader),
+  members: many(one(2, Member)),
+  connected: many(id(3)),
+});
+export type PeersResponse = MessageOf<typeof PeersResponse>;

@@ -6,14 +6,17 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
+import type { Member } from "../etcdserverpb/cluster_pb.ts";
+import { file_etcdserverpb_cluster } from "../etcdserverpb/cluster_pb.ts";
+import type { ResponseHeader } from "../etcdserverpb/header_pb.ts";
+import { file_etcdserverpb_header } from "../etcdserverpb/header_pb.ts";
 import type { Message } from "@bufbuild/protobuf";
-import { file_etcdserverpb_header, type ResponseHeader } from "../etcdserverpb/header_pb.ts";
 
 /**
  * Describes the file quordpb/insight.proto.
  */
 export const file_quordpb_insight: GenFile = /*@__PURE__*/
-  fileDesc("ChVxdW9yZHBiL2luc2lnaHQucHJvdG8SB3F1b3JkcGIiNQoPQWN0aXZpdHlSZXF1ZXN0EhMKC2R1cmF0aW9uX21zGAEgASgNEg0KBWRlcHRoGAIgASgNIvUBChBBY3Rpdml0eVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchITCgtkdXJhdGlvbl9tcxgCIAEoBBINCgVjYWxscxgDIAEoBBIOCgZldmVudHMYBCABKAQSJwoHdHJhZmZpYxgFIAMoCzIWLnF1b3JkcGIuUHJlZml4VHJhZmZpYxIpCgh3YXRjaGVycxgGIAMoCzIXLnF1b3JkcGIuUHJlZml4V2F0Y2hlcnMSKwoNc2xvd19yZXF1ZXN0cxgHIAMoCzIULnF1b3JkcGIuU2xvd1JlcXVlc3QiaQoNUHJlZml4VHJhZmZpYxIOCgZwcmVmaXgYASABKAwSDQoFcmVhZHMYAiABKAQSEgoKcmVhZF9ieXRlcxgDIAEoBBIOCgZ3cml0ZXMYBCABKAQSFQoNd3JpdHRlbl9ieXRlcxgFIAEoBCJCCg5QcmVmaXhXYXRjaGVycxIOCgZwcmVmaXgYASABKAwSEAoId2F0Y2hlcnMYAiABKAQSDgoGYmVoaW5kGAMgASgEImMKC1Nsb3dSZXF1ZXN0Eg4KBmFnZV9tcxgBIAEoBBITCgtkdXJhdGlvbl9tcxgCIAEoBBIOCgZtZXRob2QYAyABKAkSDgoGY2xpZW50GAQgASgJEg8KB3JlcXVlc3QYBSABKAkiFQoTUmV2aXNpb25BZ2VzUmVxdWVzdCJqChRSZXZpc2lvbkFnZXNSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISJAoFc3BhbnMYAiADKAsyFS5xdW9yZHBiLlJldmlzaW9uU3BhbiJNCgxSZXZpc2lvblNwYW4SFQoNbGFzdF9yZXZpc2lvbhgBIAEoAxISCgptaW5fYWdlX21zGAIgASgEEhIKCm1heF9hZ2VfbXMYAyABKAQylwEKB0luc2lnaHQSPwoIQWN0aXZpdHkSGC5xdW9yZHBiLkFjdGl2aXR5UmVxdWVzdBoZLnF1b3JkcGIuQWN0aXZpdHlSZXNwb25zZRJLCgxSZXZpc2lvbkFnZXMSHC5xdW9yZHBiLlJldmlzaW9uQWdlc1JlcXVlc3QaHS5xdW9yZHBiLlJldmlzaW9uQWdlc1Jlc3BvbnNlYgZwcm90bzM", [file_etcdserverpb_header]);
+  fileDesc("ChVxdW9yZHBiL2luc2lnaHQucHJvdG8SB3F1b3JkcGIiNQoPQWN0aXZpdHlSZXF1ZXN0EhMKC2R1cmF0aW9uX21zGAEgASgNEg0KBWRlcHRoGAIgASgNIvUBChBBY3Rpdml0eVJlc3BvbnNlEiwKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlchITCgtkdXJhdGlvbl9tcxgCIAEoBBINCgVjYWxscxgDIAEoBBIOCgZldmVudHMYBCABKAQSJwoHdHJhZmZpYxgFIAMoCzIWLnF1b3JkcGIuUHJlZml4VHJhZmZpYxIpCgh3YXRjaGVycxgGIAMoCzIXLnF1b3JkcGIuUHJlZml4V2F0Y2hlcnMSKwoNc2xvd19yZXF1ZXN0cxgHIAMoCzIULnF1b3JkcGIuU2xvd1JlcXVlc3QiaQoNUHJlZml4VHJhZmZpYxIOCgZwcmVmaXgYASABKAwSDQoFcmVhZHMYAiABKAQSEgoKcmVhZF9ieXRlcxgDIAEoBBIOCgZ3cml0ZXMYBCABKAQSFQoNd3JpdHRlbl9ieXRlcxgFIAEoBCJCCg5QcmVmaXhXYXRjaGVycxIOCgZwcmVmaXgYASABKAwSEAoId2F0Y2hlcnMYAiABKAQSDgoGYmVoaW5kGAMgASgEImMKC1Nsb3dSZXF1ZXN0Eg4KBmFnZV9tcxgBIAEoBBITCgtkdXJhdGlvbl9tcxgCIAEoBBIOCgZtZXRob2QYAyABKAkSDgoGY2xpZW50GAQgASgJEg8KB3JlcXVlc3QYBSABKAkiFQoTUmV2aXNpb25BZ2VzUmVxdWVzdCJqChRSZXZpc2lvbkFnZXNSZXNwb25zZRIsCgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXISJAoFc3BhbnMYAiADKAsyFS5xdW9yZHBiLlJldmlzaW9uU3BhbiJNCgxSZXZpc2lvblNwYW4SFQoNbGFzdF9yZXZpc2lvbhgBIAEoAxISCgptaW5fYWdlX21zGAIgASgEEhIKCm1heF9hZ2VfbXMYAyABKAQiDgoMUGVlcnNSZXF1ZXN0IncKDVBlZXJzUmVzcG9uc2USLAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyEiUKB21lbWJlcnMYAiADKAsyFC5ldGNkc2VydmVycGIuTWVtYmVyEhEKCWNvbm5lY3RlZBgDIAMoBDLPAQoHSW5zaWdodBI/CghBY3Rpdml0eRIYLnF1b3JkcGIuQWN0aXZpdHlSZXF1ZXN0GhkucXVvcmRwYi5BY3Rpdml0eVJlc3BvbnNlEksKDFJldmlzaW9uQWdlcxIcLnF1b3JkcGIuUmV2aXNpb25BZ2VzUmVxdWVzdBodLnF1b3JkcGIuUmV2aXNpb25BZ2VzUmVzcG9uc2USNgoFUGVlcnMSFS5xdW9yZHBiLlBlZXJzUmVxdWVzdBoWLnF1b3JkcGIuUGVlcnNSZXNwb25zZWIGcHJvdG8z", [file_etcdserverpb_cluster, file_etcdserverpb_header]);
 
 /**
  * @generated from message quordpb.ActivityRequest
@@ -272,6 +275,50 @@ export const RevisionSpanSchema: GenMessage<RevisionSpan> = /*@__PURE__*/
   messageDesc(file_quordpb_insight, 7);
 
 /**
+ * @generated from message quordpb.PeersRequest
+ */
+export type PeersRequest = Message<"quordpb.PeersRequest"> & {
+};
+
+/**
+ * Describes the message quordpb.PeersRequest.
+ * Use `create(PeersRequestSchema)` to create a new message.
+ */
+export const PeersRequestSchema: GenMessage<PeersRequest> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 8);
+
+/**
+ * @generated from message quordpb.PeersResponse
+ */
+export type PeersResponse = Message<"quordpb.PeersResponse"> & {
+  /**
+   * @generated from field: etcdserverpb.ResponseHeader header = 1;
+   */
+  header?: ResponseHeader | undefined;
+
+  /**
+   * All members, this one too. A proxy answers MemberList with the proxies, but forwards this call.
+   *
+   * @generated from field: repeated etcdserverpb.Member members = 2;
+   */
+  members: Member[];
+
+  /**
+   * The ids of the other members from which this one gets heartbeats now.
+   *
+   * @generated from field: repeated uint64 connected = 3;
+   */
+  connected: bigint[];
+};
+
+/**
+ * Describes the message quordpb.PeersResponse.
+ * Use `create(PeersResponseSchema)` to create a new message.
+ */
+export const PeersResponseSchema: GenMessage<PeersResponse> = /*@__PURE__*/
+  messageDesc(file_quordpb_insight, 9);
+
+/**
  * @generated from service quordpb.Insight
  */
 export const Insight: GenService<{
@@ -294,6 +341,16 @@ export const Insight: GenService<{
     methodKind: "unary";
     input: typeof RevisionAgesRequestSchema;
     output: typeof RevisionAgesResponseSchema;
+  },
+  /**
+   * Says to which other members this one is connected. Needs no leader, and any user may ask.
+   *
+   * @generated from rpc quordpb.Insight.Peers
+   */
+  peers: {
+    methodKind: "unary";
+    input: typeof PeersRequestSchema;
+    output: typeof PeersResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_quordpb_insight, 0);
