@@ -1,15 +1,19 @@
 /** `quordctl doctor` against real members, in which each finding is provoked. */
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { spawn, spawnSync } from "node:child_process";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { describe, test, type TestContext } from "node:test";
 import { Client, dial, kv, LASTING_CLIENT } from "../../src/client/core/index.ts";
-import type { Diagnosis } from "../../src/client/doctor/index.ts";
+import type { Diagnosis, Report } from "../../src/client/doctor/index.ts";
 import { runCtl } from "../../src/commands/quordctl/testkit.ts";
 import { type Kind, peer } from "../lib/binaries.ts";
 import { slowDisk } from "../lib/cluster/disk-faults.ts";
 import { Pki } from "../lib/pki.ts";
-import { freePort, type Member, spawnMember, startMember } from "../lib/processes.ts";
+import { endWithUs, freePort, type Member, spawnMember, startMember } from "../lib/processes.ts";
+import { startProxy } from "../lib/proxy.ts";
+import { findProgram } from "../lib/system-programs.ts";
 import { eventually, until } from "../lib/until.ts";
 import { inWaves } from "../lib/waves.ts";
 
@@ -19,7 +23,7 @@ const DAY_MS = 86_400_000;
 const ctl = (endpoint: string, ...words: string[]) =>
   runCtl([`--endpoints=${endpoint}`, ...PATIENT, ...words]);
 
-/** The exit status, then level and check of each finding. A busy machine's disk is left out. */
+/** The exit status, then level and check of each finding. It leaves out a busy machine's disk, and the note on the default of `--cors`. */
 async function doctor(endpoint: string, ...flags: string[]) {
   const run = await ctl(endpoint, "doctor", "-w", "json", ...flags);
   assert.equal(run.err, "");
@@ -28,7 +32,7 @@ async function doctor(endpoint: string, ...flags: string[]) {
     run.status,
     ["healthy", "warning", "critical", "unknown"].indexOf(diagnosis.verdict),
   );
-  const findings = diagnosis.findings.filter(({ check }) => check !== "disk");
+  const findings = diagnosis.findings.filter(({ check }) => check !== "disk" && check !== "cors");
   const brief = findings.map(({ level, check }) => `${level} ${check}`).join(", ");
   return { ...diagnosis, brief, text: JSON.stringify(diagnosis) };
 }
@@ -45,7 +49,9 @@ function writer(
 
 async function checkStorage(kind: Kind, t: TestContext): Promise<void> {
   // The size counts committed pages only. At the warning, 80 %, a put of 1.5 MB must no longer fit.
-  const member = await startMember(kind, { flags: ["--quota-backend-bytes=7400000"] });
+  const member = await startMember(kind, {
+    flags: ["--quota-backend-bytes=7400000", "--cors=https://none.invalid:443"],
+  });
   t.after(() => member.kill());
   const { endpoint } = member;
   const fresh = await ctl(endpoint, "doctor");
@@ -147,6 +153,111 @@ async function checkAccess(kind: Kind, t: TestContext): Promise<void> {
   );
 }
 
+async function checkOrigins(kind: Kind, t: TestContext): Promise<void> {
+  const member = await startMember(kind);
+  t.after(() => member.kill());
+  const { findings } = await doctor(member.endpoint);
+  const note = findings.find(({ check }) => check === "cors");
+  assert.deepEqual([note?.level, note?.title], ["note", "Any web page may call m"]);
+}
+
+/** Three members. `flagsOf` gets the client URL of one. */
+async function startThree(
+  kind: Kind,
+  t: TestContext,
+  flagsOf: (url: string) => Promise<string[]>,
+): Promise<[Member, Member, Member]> {
+  const ports = [];
+  for (let i = 0; i < 3; i++) ports.push({ client: await freePort(), peer: await freePort() });
+  const all = `--initial-cluster=${ports.map(({ peer }, i) => `m${i}=http://127.0.0.1:${peer}`)}`;
+  const members = await Promise.all(
+    ports.map(async (each, i) => {
+      const flags = [all, "--bcrypt-cost=4", ...(await flagsOf(`http://127.0.0.1:${each.client}`))];
+      return spawnMember(kind, { name: `m${i}`, ports: each, flags });
+    }),
+  );
+  t.after(() => Promise.all(members.map((member) => member.kill())));
+  await Promise.all(members.map((member) => member.serving()));
+  return members as [Member, Member, Member];
+}
+
+/** Nothing listens there, as at an address to which this machine has no route. */
+const unreachable = (url: string): string => url.replace("127.0.0.1", "127.0.0.0");
+
+/** An nginx that gives each call to the next member. Resolves with its endpoint. */
+async function startBalancer(t: TestContext, members: readonly Member[]): Promise<string> {
+  const folder = mkdtempSync(join(tmpdir(), "quord-balancer-"));
+  const endpoint = `127.0.0.1:${await freePort()}`;
+  const servers = members.map((each) => `server ${each.endpoint.replace("http://", "")};`);
+  const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"];
+  const file = `daemon off; master_process off; pid pid; events {}
+    http {
+      access_log off; ${temporary.map((name) => `${name}_temp_path ${name};`).join(" ")}
+      upstream members { ${servers.join(" ")} }
+      server { listen ${endpoint} http2; location / { grpc_pass members; } }
+    }`;
+  writeFileSync(join(folder, "nginx.conf"), file);
+  const words = ["-p", folder, "-c", "nginx.conf", "-e", "error.log"];
+  const nginx = spawn(findProgram("nginx")!, words, { stdio: "ignore" });
+  endWithUs(nginx);
+  t.after(() => (nginx.kill("SIGKILL"), rmSync(folder, { recursive: true, force: true })));
+  return endpoint;
+}
+
+/** quord's members tell their peers over gRPC, so their metrics may be out of reach, too. */
+async function checkWays(kind: Kind, t: TestContext): Promise<void> {
+  const members = await startThree(kind, t, async (url) => [
+    `--advertise-client-urls=${unreachable(url)}`,
+    ...(kind === "quord" ? [`--listen-client-http-urls=http://127.0.0.1:${await freePort()}`] : []),
+  ]);
+  const tunnel = members[0].endpoint;
+  for (const line of ["user add root:r", "user add u:p", "auth enable"]) {
+    // A write may fail with an election, and have happened all the same.
+    await eventually(async () => {
+      const { status, err } = await ctl(tunnel, ...line.split(" "), "--user=root:r");
+      assert.ok(status === 0 || err.includes("already exists"), err);
+    });
+  }
+  const proxy = await startProxy("grpc-proxy", [tunnel], { kind });
+  t.after(() => proxy.kill());
+  const indirect = [proxy.endpoint];
+  if (findProgram("nginx") !== undefined) indirect.push(await startBalancer(t, members));
+
+  for (const endpoint of [tunnel, ...indirect]) {
+    await eventually(async () => {
+      const { brief, verdict, text } = await doctor(endpoint, "--user=u:p");
+      assert.deepEqual([brief, verdict === "unknown"], ["", false], text);
+      if (endpoint === tunnel)
+        assert.match(text, /The state of m1","cause":"the cluster says that it runs/);
+    });
+  }
+  await members[2].kill();
+  for (const endpoint of kind === "quord" ? [tunnel, ...indirect] : [tunnel]) {
+    await eventually(async () => {
+      const { brief, text } = await doctor(endpoint, "--user=u:p");
+      assert.equal(brief, "warning member", text);
+      assert.match(text, /"m2 is down/);
+    });
+  }
+}
+
+async function checkUrls(kind: Kind, t: TestContext): Promise<void> {
+  // Members sort their URLs, so the one that does not work comes first.
+  const members = await startThree(kind, t, async (url) => [
+    `--advertise-client-urls=${unreachable(url)},${url}`,
+  ]);
+  await eventually(async () => {
+    const { brief, unchecked } = await doctor(members[0].endpoint);
+    assert.deepEqual([brief, unchecked], ["", []]);
+  });
+  const top = await ctl(members[0].endpoint, "top", "--count=1", "--interval=100ms", "-w", "json");
+  const { members: rows } = JSON.parse(String(top.out)) as Report;
+  assert.deepEqual(
+    rows.map(({ errors }) => errors),
+    [[], [], []],
+  );
+}
+
 /** strace holds back each system call that writes or syncs the log. */
 async function checkDisk(kind: Kind, t: TestContext): Promise<void> {
   const member = await startMember(kind);
@@ -172,6 +283,9 @@ for (const kind of ["quord", "etcd"] as const) {
   }, () => {
     test("no compaction, a quota nearly reached, and the alarm", (t) => checkStorage(kind, t));
     test("two voters, a learner, a member down, and no leader", (t) => checkMembers(kind, t));
+    test("the default of --cors", (t) => checkOrigins(kind, t));
+    test("a tunnel, a proxy and a balancer, without root", (t) => checkWays(kind, t));
+    test("only the second advertised URL works", (t) => checkUrls(kind, t));
     test("certificates that expire, and users", lacks("openssl", "version"), (t) =>
       checkAccess(kind, t),
     );

@@ -62,6 +62,8 @@ const store = (revision: number, metrics: Partial<Metrics>, dbSizeInUse = 0): Pa
 
 const [m1, m2, m3] = [member(1), member(2), member(3)];
 const lost = (id: number): Patient => member(id, { status: { leader: 0n } });
+const sees = (one: Patient, ...ids: number[]): Patient => ({ ...one, peers: ids.map(BigInt) });
+const away = (...ids: number[]): Patient[] => ids.map((id) => silent(id, "down"));
 const ahead = member(1, { status: { raftIndex: 5010, raftAppliedIndex: 5010 } });
 const at = (id: number, index: number) => member(id, { status: { raftAppliedIndex: index } });
 const weekOld = { startedAtMs: NOW - 7 * DAY };
@@ -72,14 +74,23 @@ const CASES: readonly (readonly [story: string, members: Patient[], findings: st
   ["three fresh members", [m1, m2, m3], ""],
   ["two voters", [m1, m2], "warning voters"],
   ["a learner is no voter", [m1, member(2, { status: { isLearner: true } })], "note learner"],
-  ["a dead learner", [m1, { ...silent(2, "down"), isLearner: true }], "warning learner"],
-  ["one of three down", [m1, m2, silent(3, "down")], "warning member"],
+  ["a dead learner", [sees(m1), { ...silent(2, "down"), isLearner: true }], "warning learner"],
+  ["one of three does not answer", [m1, m2, silent(3, "down")], "warning member"],
   ["one never started", [m1, m2, silent(3, "unstarted")], "warning member"],
-  ["another server in the place of one", [m1, m2, silent(3, "stranger")], "warning member"],
+  ["another server in the place of one", [sees(m1, 2), m2, silent(3, "stranger")], "warning member"],
   ["a load balancer, and no metrics", [{ ...target(1), status: m1.status! }, silent(2, "stranger"),
     silent(3, "stranger")], ""],
-  ["no majority", [lost(1), silent(2, "down"), silent(3, "down")],
+  ["no majority", [sees(lost(1)), silent(2, "down"), silent(3, "down")],
     "critical leader, critical member, critical member"],
+  ["a tunnel to a member that tells nothing of the others", [m2, ...away(1, 3)], ""],
+  ["a tunnel to a member without a leader", [lost(2), ...away(1, 3)], "critical leader"],
+  ["a tunnel to a member that lacks one peer", [sees(m2, 1), ...away(1, 3)], "warning member"],
+  ["only the leader does not answer here", [m2, m3, ...away(1)], ""],
+  ["a follower that sees only the leader of five", [sees(m2, 1), ...away(1, 3, 4, 5)],
+    "warning member, warning member, warning member"],
+  ["a balancer lets one member tell its status, and another its peers",
+    [m1, sees(silent(2, "stranger"), 1), silent(3, "stranger")], "warning member"],
+  ["all origins are allowed", [{ ...m1, allowsAllOrigins: true }], "note cors"],
   ["a sign-in without a leader", [silent(1, "leaderless")], "critical leader"],
   ["a stalled disk", [m1, m2, member(3, { status: { errors: [`${STALLED}: write /wal`] } })],
     "critical disk"],
@@ -117,9 +128,26 @@ test("each state of a cluster gives its findings, and no others", () => {
 });
 
 test("a member that the others reach is not down, but unchecked", () => {
-  const diagnosis = of([member(1, { metrics: { connectedPeers: ["3"] } }), m2, silent(3, "down")]);
+  const diagnosis = of([sees(m1, 3), m2, silent(3, "down")]);
   assert.deepEqual([diagnosis.verdict, diagnosis.findings], ["healthy", []]);
-  assert.match(diagnosis.unchecked[0]!.cause, /connected to it, but m3:1 does not answer/);
+  assert.match(diagnosis.unchecked[0]!.cause, /says that it runs, but this machine does not reach/);
+});
+
+test("a member is called down, and its replacement is mentioned, only on the leader's word", () => {
+  const said = (...others: Patient[]) => {
+    const { title, next } = of([...others, ...away(3)]).findings.at(-1)!;
+    return [title, next.includes("member replace")];
+  };
+  assert.deepEqual(said(sees(m1, 2), ...away(2)), ["m3 is down", true]);
+  assert.deepEqual(said(sees(m2, 1), ...away(1)), ["m3 is down, or cut off from m2", false]);
+  assert.deepEqual(said(sees(m1), ...away(2)), ["m3 is down, or cut off from m1", false]);
+  assert.deepEqual(said(m1, m2), ["m3 cannot be reached from here", false]);
+});
+
+test("the cluster is said to have no leader only if the silent members are no majority", () => {
+  const title = (...members: Patient[]) => of(members).findings[0]!.title;
+  assert.equal(title(lost(1), lost(2), ...away(3)), "The cluster has no leader");
+  assert.equal(title(lost(1), ...away(2, 3)), "No leader is known to m1");
 });
 
 test("an alarm that all members tell is one finding, with the member that has raised it", () => {

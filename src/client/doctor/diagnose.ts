@@ -1,16 +1,9 @@
 import type { Examination, Patient } from "./examine.ts";
 import { certificates } from "./rules/certificates.ts";
 import { type Finding, LEVELS, listOf, nameOf, type Unchecked } from "./rules/finding.ts";
-import {
-  absences,
-  endpoints,
-  isDown,
-  lag,
-  leader,
-  learners,
-  versions,
-  voters,
-} from "./rules/members.ts";
+import { absences, endpoints, lag, leader, learners, versions, voters } from "./rules/members.ts";
+import { origins } from "./rules/origins.ts";
+import { isAbsent, presenceOf } from "./rules/presence.ts";
 import { alarms, compaction, disk, quota, stalledDisks } from "./rules/storage.ts";
 
 export interface Diagnosis {
@@ -36,6 +29,7 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
   voters,
   learners,
   versions,
+  origins,
 ];
 
 /** A pure function: the time, too, is part of the examination. */
@@ -92,8 +86,13 @@ function gapOf(member: Patient, all: readonly Patient[]): Gap | undefined {
     return { what, of, cause: metricsError };
   }
   // Findings tell of these.
-  if (!error || error.kind === "tls" || error.kind === "leaderless" || isDown(member, all)) return;
-  if (error.kind !== "down") return { what: ALL, of, cause: error.reason };
-  const cause = `other members are connected to it, but ${endpoint} does not answer here (${error.reason})`;
+  if (!error || error.kind === "tls" || error.kind === "leaderless" || isAbsent(member, all))
+    return;
+  if (error.kind !== "down" && error.kind !== "stranger")
+    return { what: ALL, of, cause: error.reason };
+  const cause =
+    presenceOf(member, all) === "running"
+      ? `the cluster says that it runs, but this machine does not reach it (${error.reason})`
+      : `this machine does not reach it (${error.reason}), and no member tells whether it runs`;
   return { what: ALL, of, cause };
 }

@@ -1,7 +1,7 @@
 import { parseCertificate, pemBlocks } from "../../wire/x509/index.ts";
 import { type ClientTls, fetchPage } from "../core/index.ts";
 import { type Metrics, parseMetrics } from "./metrics.ts";
-import type { Miss, Reading, Survey } from "./survey.ts";
+import type { Connections, Miss, Reading, Survey } from "./survey.ts";
 
 /** All that can be learned of a cluster at one moment, from its client ports. */
 export interface Examination {
@@ -18,6 +18,10 @@ export interface Examination {
 export interface Patient extends Reading {
   readonly metrics?: Metrics;
   readonly metricsError?: string;
+  /** The ids of the members to which this one says that it is connected; undefined if it is silent. */
+  readonly peers?: readonly bigint[] | undefined;
+  /** Whether its client port lets the scripts of all web pages read its answers. */
+  readonly allowsAllOrigins?: boolean;
   /** The certificate of its client port, then those of the authorities. */
   readonly certificates: readonly CertificateFacts[];
 }
@@ -41,8 +45,10 @@ export interface ExamineOptions {
 /** Changes nothing, and never rejects for the failure of a member. */
 export async function examine(survey: Survey, options: ExamineOptions): Promise<Examination> {
   const { readings, strays } = await survey.look();
-  const members = await Promise.all(
-    readings.map((reading) => withMetrics(reading, options, survey.patienceMs)),
+  const results = await Promise.all(readings.map((each) => examineMember(each, survey, options)));
+  const told = results.flatMap(({ connections }) => connections);
+  const members = results.map(({ member }) =>
+    Object.assign(member, { peers: told.find(({ memberId }) => memberId === member.id)?.peers }),
   );
   const own = pemBlocks(options.tls?.certificate ?? "").filter(
     ({ type }) => type === "CERTIFICATE",
@@ -51,24 +57,54 @@ export async function examine(survey: Survey, options: ExamineOptions): Promise<
   return { nowMs: Date.now(), members, strays, ownCertificates };
 }
 
-async function withMetrics(
+/** Through a load balancer, the `connections` may be those of other members. */
+async function examineMember(
   reading: Reading,
+  survey: Survey,
+  options: ExamineOptions,
+): Promise<{ member: Patient; connections: Connections[] }> {
+  const { id, endpoint, status, error } = reading;
+  const bare = { ...reading, certificates: [] };
+  // Metrics need no rights, so a member that has denied its status still names its peers there.
+  if (status === undefined && error?.kind !== "denied") return { member: bare, connections: [] };
+  const [told, page] = await Promise.all([
+    survey.connections(endpoint),
+    readMetrics(endpoint, options, survey.patienceMs),
+  ]);
+  const { metrics, certificates } = page;
+  const connections = [told ?? [], metrics ? connectionsIn(metrics) : []].flat();
+  if (status === undefined) return { member: bare, connections };
+  if (metrics === undefined || metrics.memberId === id.toString(16)) {
+    return { member: { ...reading, ...page }, connections };
+  }
+  const metricsError = "the client port gave the metrics of another member";
+  return { member: { ...reading, certificates, metricsError }, connections };
+}
+
+const connectionsIn = ({ memberId, connectedPeers }: Metrics): Connections => ({
+  memberId: BigInt(`0x${memberId}`),
+  peers: connectedPeers.map((peer) => BigInt(`0x${peer}`)),
+});
+
+async function readMetrics(
+  endpoint: string,
   { tls, metricsRefusal }: ExamineOptions,
   timeoutMs: number,
-): Promise<Patient> {
+): Promise<Pick<Patient, "metrics" | "metricsError" | "certificates" | "allowsAllOrigins">> {
   let certificates: CertificateFacts[] = [];
-  if (reading.status === undefined) return { ...reading, certificates };
-  if (metricsRefusal) return { ...reading, certificates, metricsError: metricsRefusal };
-  const onCertificates = (chain: readonly Buffer[]) => (certificates = chain.flatMap(factsOf));
+  let allowsAllOrigins = false;
+  if (metricsRefusal) return { certificates, metricsError: metricsRefusal };
   try {
-    const page = await fetchPage(reading.endpoint, "/metrics", { tls, timeoutMs, onCertificates });
-    const metrics = parseMetrics(page);
-    // A load balancer may give the call to one member, and the page to another.
-    if (metrics.memberId !== reading.id.toString(16)) throw new Error("another member answers");
-    return { ...reading, certificates, metrics };
+    const page = await fetchPage(endpoint, "/metrics", {
+      tls,
+      timeoutMs,
+      onCertificates: (chain) => (certificates = chain.flatMap(factsOf)),
+      onHeaders: (headers) => (allowsAllOrigins = headers["access-control-allow-origin"] === "*"),
+    });
+    return { certificates, allowsAllOrigins, metrics: parseMetrics(page) };
   } catch (error) {
     const metricsError = `the client port gave no metrics (${(error as Error).message})`;
-    return { ...reading, certificates, metricsError };
+    return { certificates, metricsError };
   }
 }
 

@@ -1,7 +1,7 @@
 /**
  * Looks at a cluster of quord or etcd from outside, for `quordctl top`, `quordctl doctor` and the
  * console. In reading order: `survey.ts` finds the members and asks each of them; `activity.ts`
- * joins their answers for `top`; `examine.ts` adds their metrics and certificates; `diagnose.ts`
+ * joins their answers for `top`; `examine.ts` adds their connections, metrics and certificates; `diagnose.ts`
  * turns that into findings, by the pure functions in `rules/`.
  */
 export {
@@ -15,6 +15,7 @@ export {
 export { type Diagnosis, diagnose } from "./diagnose.ts";
 export { type Examination, examine, type Patient } from "./examine.ts";
 export type { Finding, Unchecked } from "./rules/finding.ts";
-export { isDown, lagOf, programOf } from "./rules/members.ts";
+export { lagOf, programOf } from "./rules/members.ts";
+export { presenceOf } from "./rules/presence.ts";
 export { alarmsOf, quotaOf } from "./rules/storage.ts";
 export { type Reading, roleOf, type Silence, Survey } from "./survey.ts";

@@ -39,12 +39,14 @@ export function parseMetrics(page: string): Metrics {
     samplesOf(page, name).reduce((total, { value }) => total + value, 0);
   const labels = (name: string, label: string): string[] =>
     samplesOf(page, name).flatMap((sample) => (sample.value > 0 ? labelOf(sample, label) : []));
-  const [memberId] = labels("etcd_server_id", "server_id");
+  const ids = (name: string, label: string): string[] =>
+    labels(name, label).filter((id) => /^[0-9a-f]{1,16}$/.test(id));
+  const [memberId] = ids("etcd_server_id", "server_id");
   if (memberId === undefined) throw new Error("/metrics is not the page of a member");
   return {
     memberId,
     quordVersion: labels("quord_build_info", "version")[0],
-    connectedPeers: labels("etcd_network_active_peers", "Remote"),
+    connectedPeers: ids("etcd_network_active_peers", "Remote"),
     startedAtMs: sum("process_start_time_seconds") * 1000,
     quotaBytes: sum("etcd_server_quota_backend_bytes"),
     memoryBytes: sum("process_resident_memory_bytes"),

@@ -13,6 +13,7 @@ import {
   parseEndpoint,
   StatusError,
   tlsFor,
+  type Unary,
 } from "../core/index.ts";
 
 /** A member, and the endpoint at which it is asked: empty if the member has never run. */
@@ -46,7 +47,7 @@ export interface Silence {
   readonly reason: string;
 }
 
-/** One of the user's endpoints that has not told its status. */
+/** An endpoint that has not told its status. */
 export interface Miss {
   readonly endpoint: string;
   readonly error: Silence;
@@ -60,6 +61,16 @@ export interface Reading extends Target {
   readonly activity?: api.ActivityResponse | undefined;
   readonly error?: Silence;
 }
+
+/** What one member knows of the others. */
+export interface Connections {
+  readonly memberId: bigint;
+  /** The members to which it is connected. */
+  readonly peers: readonly bigint[];
+}
+
+/** The status that an endpoint has told, or why it has told none. */
+type Answer = { readonly endpoint: string; readonly status: api.StatusResponse } | Miss;
 
 export interface SurveyOptions {
   /** How long to wait for each answer of a member. */
@@ -79,6 +90,8 @@ export class Survey {
   readonly #tls: ClientTls | undefined;
   /** The members behind the user's endpoints, which may work where the advertised URLs do not. */
   readonly #given = new Map<string, bigint>();
+  /** The client URLs that each member advertises, by its id. */
+  #advertised = new Map<bigint, readonly string[]>();
   #targets: Target[] = [];
 
   /** `model` has the user's endpoints and credentials. The survey ends when it is closed. */
@@ -95,23 +108,7 @@ export class Survey {
 
   /** Finds the members. Returns those of the user's endpoints that have not answered. */
   async open(): Promise<Miss[]> {
-    const { endpoints } = this.#model;
-    const answers = await Promise.all(endpoints.map((endpoint) => this.#status(endpoint)));
-    const clusterId = answers.find(isStatus)?.header!.clusterId;
-    const misses: Miss[] = [];
-    const found: Reading[] = [];
-    for (const [i, answer] of answers.entries()) {
-      const endpoint = endpoints[i]!;
-      if (!isStatus(answer)) misses.push({ endpoint, error: answer });
-      else if (answer.header!.clusterId !== clusterId) misses.push({ endpoint, error: FOREIGN });
-      else found.push(unlisted(endpoint, answer));
-    }
-    for (const { endpoint, id } of found) this.#given.set(endpoint, id);
-    if (this.#targets.every(({ peerUrls }) => peerUrls.length === 0)) {
-      this.#targets = [...new Map(found.map((each) => [each.id, targetOf(each)])).values()];
-    }
-    await this.#listMembers(found.some(hasLeader) ? found.filter(hasLeader) : found);
-    return misses;
+    return (await this.#open()).misses;
   }
 
   /**
@@ -119,16 +116,62 @@ export class Survey {
    * belong to none of them.
    */
   async look(): Promise<{ readings: Reading[]; strays: Miss[] }> {
-    const misses = await this.open();
-    const isAt = (target: Target, { endpoint }: Miss): boolean =>
-      parseEndpoint(target.endpoint).target === parseEndpoint(endpoint).target;
-    const read = async (target: Target): Promise<Reading> => {
-      const miss = misses.find((each) => isAt(target, each));
-      return miss === undefined ? this.#read(target) : { ...target, error: miss.error };
+    const { found, misses } = await this.#open();
+    if (!this.#hasList) return { readings: found, strays: misses };
+    const answers: Answer[] = [];
+    const ask = async (url: string): Promise<Answer> => {
+      const answer = misses.find(({ endpoint }) => isSame(endpoint, url)) ?? (await this.#ask(url));
+      answers.push(answer);
+      return answer;
     };
-    const readings = await Promise.all(this.#targets.map(read));
-    const strays = misses.filter((miss) => !readings.some((each) => isAt(each, miss)));
+    const targets = this.#targets;
+    const own = await Promise.all(targets.map((target) => this.#read(target, ask)));
+    // A load balancer may give a call to any member, so an answer counts for the one that sent it.
+    const readings = targets.map(
+      (target, i) =>
+        [own[i]!, ...answers.map((answer) => readingOf(target, answer))].find(hasStatus) ?? own[i]!,
+    );
+    const urls = [targets.map(({ endpoint }) => endpoint), ...this.#advertised.values()].flat();
+    const strays = misses.filter((miss) => !urls.some((url) => isSame(url, miss.endpoint)));
     return { readings, strays };
+  }
+
+  /** Undefined if nobody tells: etcd shows its connections only in its metrics. */
+  async connections(endpoint: string): Promise<Connections | undefined> {
+    const answer = await this.#call(endpoint, insight.peers).catch(asStatusError);
+    if (answer instanceof StatusError) return undefined;
+    return { memberId: answer.header?.memberId ?? 0n, peers: answer.connected };
+  }
+
+  get #hasList(): boolean {
+    return this.#advertised.size > 0;
+  }
+
+  async #open(): Promise<{ found: Reading[]; misses: Miss[] }> {
+    const answers = await Promise.all(this.#model.endpoints.map((each) => this.#ask(each)));
+    const clusterId = answers.find((each) => "status" in each)?.status.header!.clusterId;
+    const misses: Miss[] = [];
+    const found = new Map<bigint, Reading>();
+    for (const answer of answers) {
+      const { endpoint } = answer;
+      if ("error" in answer) misses.push(answer);
+      else if (answer.status.header!.clusterId !== clusterId) {
+        misses.push({ endpoint, error: FOREIGN });
+      } else {
+        const reading = unlisted(endpoint, answer.status);
+        found.set(reading.id, reading);
+        this.#given.set(endpoint, reading.id);
+      }
+    }
+    const readings = [...found.values()];
+    if (!this.#hasList) this.#targets = readings.map(targetOf);
+    // etcd 3.6 tells its status only to root, and the list of members to every user.
+    const denials = misses.filter(({ error }) => error.kind === "denied");
+    const sources = [readings.filter(hasLeader), readings, denials].find(
+      ({ length }) => length > 0,
+    );
+    await this.#listMembers(sources ?? []);
+    return { found: readings, misses };
   }
 
   /** Measures the work of all members at once, for `request.durationMs`. */
@@ -153,7 +196,7 @@ export class Survey {
     if (first.status === undefined) return first;
     const begun = performance.now();
     const activity = await this.#lines
-      .call(target.endpoint, insight.activity, request, request.durationMs + this.patienceMs)
+      .call(first.endpoint, insight.activity, request, request.durationMs + this.patienceMs)
       .catch(asStatusError);
     const hasFailed = activity instanceof StatusError;
     if (hasFailed && activity.code !== CODE.unimplemented) {
@@ -167,33 +210,42 @@ export class Survey {
     return { ...last, activity: hasFailed ? undefined : activity, revisionsPerSecond };
   }
 
-  async #read(target: Target): Promise<Reading> {
+  /**
+   * Asks at the user's endpoint for this member. Without one, or if another member answers there,
+   * asks at all URLs that the member advertises.
+   */
+  async #read(target: Target, ask = (url: string) => this.#ask(url)): Promise<Reading> {
     const { id, endpoint } = target;
     if (endpoint === "") return { ...target, error: UNSTARTED };
     if (!this.#mayCall(endpoint)) return { ...target, error: PLAIN };
-    const status = await this.#status(endpoint);
-    if (!isStatus(status)) return { ...target, error: status };
-    if (status.header!.memberId === id) return { ...target, status };
-    const reason = `another member answers at ${endpoint}`;
-    return { ...target, error: { kind: "stranger", reason } };
+    const read = async (url: string): Promise<Reading> => readingOf(target, await ask(url));
+    const urls = (this.#advertised.get(id) ?? []).filter((url) => this.#mayCall(url));
+    if (this.#given.get(endpoint) !== id) return bestOf(urls.map(read));
+    const first = await read(endpoint);
+    if (first.error?.kind !== "stranger") return first;
+    return bestOf([Promise.resolve(first), ...urls.map(read)]);
   }
 
-  #status(endpoint: string): Promise<api.StatusResponse | Silence> {
-    return this.#lines
-      .call(endpoint, maintenance.status, {}, this.patienceMs)
-      .catch((error: unknown) => silenceOf(asStatusError(error)));
+  #ask(endpoint: string): Promise<Answer> {
+    return this.#call(endpoint, maintenance.status).then(
+      (status) => ({ endpoint, status }),
+      (error: unknown) => ({ endpoint, error: silenceOf(asStatusError(error)) }),
+    );
+  }
+
+  #call<R>(endpoint: string, method: Unary<object, R>): Promise<R> {
+    return this.#lines.call(endpoint, method, {}, this.patienceMs);
   }
 
   /** Takes the first list that a source gives. Without any, the members stay as they were. */
-  async #listMembers(sources: readonly Target[]): Promise<void> {
-    const lists = sources.map(({ endpoint }) =>
-      this.#lines.call(endpoint, cluster.memberList, {}, this.patienceMs),
-    );
+  async #listMembers(sources: readonly { readonly endpoint: string }[]): Promise<void> {
+    const lists = sources.map(({ endpoint }) => this.#membersAt(endpoint));
     const list = await Promise.any(lists).catch(() => undefined);
     if (list === undefined) return;
     const given = new Map([...this.#given].map(([endpoint, id]) => [id, endpoint]));
-    this.#targets = list.members
-      .filter(({ ID }) => this.#wholeCluster || given.has(ID))
+    const members = list.filter(({ ID }) => this.#wholeCluster || given.has(ID));
+    this.#advertised = new Map(members.map(({ ID, clientURLs }) => [ID, clientURLs]));
+    this.#targets = members
       .map(({ ID, name, clientURLs, peerURLs, isLearner }) => ({
         id: ID,
         name,
@@ -202,7 +254,16 @@ export class Survey {
         peerUrls: peerURLs,
       }))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
-    this.#lines.close([...this.#model.endpoints, ...this.#targets.map(({ endpoint }) => endpoint)]);
+    this.#lines.close([this.#model.endpoints, ...this.#advertised.values()].flat());
+  }
+
+  /** A learner refuses `MemberList`, and a gRPC proxy answers it with proxies, which have no id. */
+  async #membersAt(endpoint: string): Promise<readonly api.Member[]> {
+    const list = await this.#call(endpoint, cluster.memberList).catch(asStatusError);
+    if (list instanceof StatusError) {
+      if (errorNameOf(list) !== "notSupportedForLearner") throw list;
+    } else if (list.members.some(({ ID }) => ID !== 0n)) return list.members;
+    return (await this.#call(endpoint, insight.peers)).members;
   }
 
   /** Members sort their URLs, so a plain one comes first. */
@@ -233,8 +294,36 @@ const PLAIN: Silence = {
 };
 const FOREIGN: Silence = { kind: "stranger", reason: "it belongs to another cluster" };
 
-const isStatus = (answer: api.StatusResponse | Silence): answer is api.StatusResponse =>
-  !("reason" in answer);
+const hasStatus = ({ status }: Reading): boolean => status !== undefined;
+
+const isSame = (a: string, b: string): boolean =>
+  a !== "" && parseEndpoint(a).target === parseEndpoint(b).target;
+
+function readingOf(target: Target, answer: Answer): Reading {
+  const { endpoint } = answer;
+  if ("error" in answer || answer.status.header!.memberId === target.id) {
+    return { ...target, ...answer };
+  }
+  const reason = `another member answers at ${endpoint}`;
+  return { ...target, endpoint, error: { kind: "stranger", reason } };
+}
+
+/**
+ * The first reading that has a status. If none has, one in which the member may have spoken itself,
+ * as with a refusal, comes before those in which it has not.
+ */
+async function bestOf(attempts: readonly Promise<Reading>[]): Promise<Reading> {
+  const successes = attempts.map(async (attempt) =>
+    hasStatus(await attempt) ? attempt : Promise.reject(new Error("no status")),
+  );
+  return Promise.any(successes).catch(async () => {
+    const failures = await Promise.all(attempts);
+    const spoken = failures.find(({ error }) => !["down", "stranger"].includes(error!.kind));
+    if (spoken !== undefined) return spoken;
+    const reason = [...new Set(failures.map(({ error }) => error!.reason))].join("; ");
+    return { ...failures[0]!, error: { kind: failures[0]!.error!.kind, reason } };
+  });
+}
 
 /** What a status tells of a member, before there is a list of members. */
 function unlisted(endpoint: string, status: api.StatusResponse): Reading {

@@ -3,10 +3,10 @@ import {
   alarmsOf,
   diagnose,
   examine,
-  isDown,
   lagOf,
   makeReport,
   type Patient,
+  presenceOf,
   programOf,
   quotaOf,
   roleOf,
@@ -50,11 +50,12 @@ async function isRoot({ client, context }: ApiRequest): Promise<boolean> {
 function memberInfo(member: Patient, all: readonly Patient[]): MemberInfo {
   const { id, name, endpoint, status, metrics, error } = member;
   const isLeaderless = status?.leader === 0n || error?.kind === "leaderless";
+  const isDown = ["down", "disconnected", "unstarted"].includes(presenceOf(member, all));
   return {
     id: id.toString(16),
     name,
     endpoint,
-    role: isDown(member, all) ? "down" : isLeaderless ? "leaderless" : roleOf(member),
+    role: isDown ? "down" : isLeaderless ? "leaderless" : roleOf(member),
     status: status && {
       version: programOf(member),
       term: Number(status.raftTerm),

@@ -1,4 +1,4 @@
-import type { IncomingMessage } from "node:http";
+import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import type { TLSSocket } from "node:tls";
 import { after } from "../../../common/timers/index.ts";
 import { linkedCertificates } from "../../../wire/tls/index.ts";
@@ -13,13 +13,15 @@ interface PageOptions {
   readonly timeoutMs: number;
   /** Gets the server's certificate and those of its authorities, in DER, if TLS is used. */
   readonly onCertificates?: (chain: readonly Buffer[]) => void;
+  /** Gets the header fields of the response, whatever its status. */
+  readonly onHeaders?: (headers: IncomingHttpHeaders) => void;
 }
 
 /** The text of a member's page, over HTTP/1.1. Rejects unless it comes in time, with status 200. */
 export async function fetchPage(
   endpoint: string,
   path: string,
-  { tls, timeoutMs, onCertificates }: PageOptions,
+  { tls, timeoutMs, onCertificates, onHeaders }: PageOptions,
 ): Promise<string> {
   const address = parseEndpoint(endpoint);
   const until = performance.now() + timeoutMs;
@@ -34,6 +36,7 @@ export async function fetchPage(
     const response = await new Promise<IncomingMessage>((resolve, reject) => {
       process.getBuiltinModule("node:http").get(request, resolve).on("error", reject);
     });
+    onHeaders?.(response.headers);
     if (response.statusCode !== 200) throw new Error(`${path}: status ${response.statusCode}`);
     let text = "";
     for await (const chunk of response.setEncoding("utf8")) {

@@ -27,7 +27,8 @@ export type Check =
   | "quota"
   | "compaction"
   | "disk"
-  | "certificate";
+  | "certificate"
+  | "cors";
 
 /** Something of which nothing is known, good or bad. */
 export interface Unchecked {

@@ -2,6 +2,7 @@
 import type { Examination, Patient } from "../examine.ts";
 import { hasLeader, type Miss, type Reading, roleOf } from "../survey.ts";
 import { counted, type Finding, listOf, nameOf, namesOf } from "./finding.ts";
+import { isAbsent, majorityOf, presenceOf } from "./presence.ts";
 
 /** etcd refuses requests at a member that has this many committed entries left to apply. */
 const LAG_ENTRIES_MAX = 5000;
@@ -21,13 +22,18 @@ export function leader({ members, strays }: Examination): Finding[] {
       next: "Check the network and the certificates between its peer URL and those of the others.",
     }));
   }
+  const voters = members.filter(({ isLearner, peerUrls }) => !isLearner && peerUrls[0]);
+  const silent = voters.filter((member) => !isLeaderless(member));
+  const isSure = voters.length > 0 && silent.length < majorityOf(voters.length);
   return [
     {
       check: "leader",
       level: "critical",
-      title: "The cluster has no leader",
-      detail: `No leader is known to ${listOf(lost)}. Nothing can be written until a majority of the voters has elected one.`,
-      next: "An election takes seconds. If this lasts, start the members that are down, and check the network between them. If a majority is lost for good, restore a snapshot with `quordutl snapshot restore`.",
+      title: isSure ? "The cluster has no leader" : `No leader is known to ${listOf(lost)}`,
+      detail: isSure
+        ? `No leader is known to ${listOf(lost)}. Nothing can be written until a majority of the voters has elected one.`
+        : "Nothing can be written there. Either the cluster has no leader, or the members that do not answer here have one among themselves.",
+      next: "An election takes seconds. If this lasts, look on each machine whether its member runs, and check the network between them. Only if a majority is lost for good, restore a snapshot with `quordutl snapshot restore`.",
     },
   ];
 }
@@ -35,52 +41,64 @@ export function leader({ members, strays }: Examination): Finding[] {
 const isLeaderless = (member: Patient): boolean =>
   member.status === undefined ? member.error?.kind === "leaderless" : !hasLeader(member);
 
-/** Whether the member is absent for the others, too, as far as they tell. */
-export function isDown(member: Patient, all: readonly Patient[]): boolean {
-  const id = member.id.toString(16);
-  if (all.some(({ metrics }) => metrics?.connectedPeers.includes(id))) return false;
-  const kind = member.error?.kind;
-  // A load balancer also lets another member answer, so only the others' metrics can tell.
-  // So it is for a member that was not asked.
-  if (kind === "stranger" || kind === "plain")
-    return all.some(({ metrics }) => metrics !== undefined);
-  return kind === "down" || kind === "unstarted";
-}
-
 export function absences({ members }: Examination): Finding[] {
   const voters = members.filter(({ isLearner }) => !isLearner);
-  const running = voters.filter((member) => !isDown(member, members)).length;
-  const spare = running - majorityOf(voters.length);
+  const absent = voters.filter((member) => isAbsent(member, members));
+  const left = voters.length - absent.length;
+  const spare = left - majorityOf(voters.length);
   const margin =
     spare < 0
       ? "That is no majority."
       : spare === 0
         ? "One more failure stops the cluster."
         : `The cluster survives ${counted(spare, "more failure")}.`;
-  const count = `${running} of ${counted(voters.length, "voter")} ${running === 1 ? "runs" : "run"}.`;
-  return voters
-    .filter((member) => isDown(member, members))
-    .map((member) => {
-      const [name, id] = [nameOf(member), member.id.toString(16)];
-      const isNew = member.error?.kind === "unstarted";
-      const seen = isNew
-        ? "It counts as a voter."
-        : member.error?.kind === "plain"
-          ? "No other member is connected to it."
-          : `It does not answer (${member.error?.reason}).`;
-      return {
-        check: "member",
-        level: spare < 0 ? "critical" : "warning",
-        title: isNew ? `${name} was added, but has never started` : `${name} is down`,
-        detail: `${seen} ${count} ${margin}`,
-        next: isNew
-          ? `Start it, or take it out with \`quordctl member remove ${id}\`.`
-          : "Read its log, and start it again. If its data is lost, use `quordctl member replace`.",
-      };
-    });
+  const count = `Without ${namesOf(absent)}, ${left} of ${counted(voters.length, "voter")} ${left === 1 ? "is" : "are"} left.`;
+  // While a member that answers has a leader, a majority runs, whatever this member sees of it.
+  const level = spare < 0 && !members.some(hasLeader) ? "critical" : "warning";
+  return absent.map((member) => {
+    const { title, seen, next } = absenceOf(member, members);
+    return { check: "member", level, title, detail: `${seen} ${count} ${margin}`, next };
+  });
 }
 
-const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
+/** Says no more about an absent member than is known. */
+function absenceOf(
+  member: Patient,
+  all: readonly Patient[],
+): { title: string; seen: string; next: string } {
+  const name = nameOf(member);
+  const presence = presenceOf(member, all);
+  if (presence === "unstarted") {
+    return {
+      title: `${name} was added, but has never started`,
+      seen: "It counts as a voter.",
+      next: `Start it, or take it out with \`quordctl member remove ${member.id.toString(16)}\`.`,
+    };
+  }
+  const here =
+    member.error?.kind === "plain" ? "" : `It does not answer here (${member.error?.reason}). `;
+  const witnesses = namesOf(all.filter(({ peers }) => peers !== undefined));
+  const look = "Look on its machine whether it runs. If it does, check the network";
+  if (presence === "down") {
+    return {
+      title: `${name} is down`,
+      seen: `${here}The leader has no connection to it.`,
+      next: `${look} and the certificates between the members. If not, read its log, and start it again. Only if its data is lost, use \`quordctl member replace\`.`,
+    };
+  }
+  if (presence === "disconnected") {
+    return {
+      title: `${name} is down, or cut off from ${witnesses}`,
+      seen: `${here}It has no connection to ${witnesses}, and no working leader could be asked.`,
+      next: `${look} and the certificates between the members.`,
+    };
+  }
+  return {
+    title: `${name} cannot be reached from here`,
+    seen: `${here}Most members answer, but none tells whether it is connected to this one.`,
+    next: `${look} between this machine and its client URLs.`,
+  };
+}
 
 /** Endpoints that do not work for this client, although their members may run. */
 export function endpoints({ members, strays }: Examination): Finding[] {
@@ -135,13 +153,14 @@ export function learners({ members }: Examination): Finding[] {
     .map((member) => {
       const [name, id] = [nameOf(member), member.id.toString(16)];
       const remove = `take it out with \`quordctl member remove ${id}\``;
-      if (isDown(member, members)) {
+      if (isAbsent(member, members)) {
+        const { title, seen } = absenceOf(member, members);
         return {
           check: "learner",
           level: "warning",
-          title: `The learner ${name} does not run`,
-          detail: "It may be left from a replacement. By default, no other learner can be added.",
-          next: `Start it, or ${remove}.`,
+          title: `The learner ${title}`,
+          detail: `${seen} It may be left from a replacement. By default, no other learner can be added.`,
+          next: `Start it if it does not run, or ${remove}.`,
         };
       }
       const entries = lagOf(member, members);

@@ -1,0 +1,46 @@
+/** Tells "this machine cannot reach the member" from "the member is down". */
+import type { Patient } from "../examine.ts";
+import { roleOf } from "../survey.ts";
+
+export type Presence =
+  /** It answers, or a member is connected to it. */
+  | "running"
+  /** It was added, and has never published its URLs. */
+  | "unstarted"
+  /** It does not answer here, and the leader has no connection to it. */
+  | "down"
+  /** It does not answer here, and no member that tells is connected to it. The leader is silent. */
+  | "disconnected"
+  /** It does not answer here although most voters do, and no member tells its connections. */
+  | "unreachable"
+  /** Nothing is known: this machine may have no way to it, as at the end of a tunnel. */
+  | "unknown";
+
+export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
+
+export function presenceOf(member: Patient, all: readonly Patient[]): Presence {
+  if (hasAnswered(member)) return "running";
+  const witnesses = all.filter(({ peers }) => peers !== undefined);
+  if (witnesses.some(({ peers }) => peers?.includes(member.id))) return "running";
+  if (member.error?.kind === "unstarted") return "unstarted";
+  const voters = all.filter(({ isLearner }) => !isLearner);
+  const majority = majorityOf(voters.length);
+  // A leader that is cut off still calls itself the leader for a moment.
+  const leads = (one: Patient): boolean =>
+    roleOf(one) === "leader" &&
+    voters.filter(({ id }) => id === one.id || one.peers?.includes(id)).length >= majority;
+  if (witnesses.some(leads)) return "down";
+  if (witnesses.length > 0) return "disconnected";
+  if (all.some(({ status }) => status?.leader === member.id)) return "running";
+  const doMostAnswer = voters.filter(hasAnswered).length >= majority;
+  return doMostAnswer && member.error?.kind === "down" ? "unreachable" : "unknown";
+}
+
+/** Whether there is reason to believe that the cluster has to do without the member. */
+export function isAbsent(member: Patient, all: readonly Patient[]): boolean {
+  return !["running", "unknown"].includes(presenceOf(member, all));
+}
+
+/** A refusal is an answer, too, and so is a failed handshake of TLS. */
+const hasAnswered = ({ error, peers }: Patient): boolean =>
+  peers !== undefined || !["down", "stranger", "plain", "unstarted"].includes(error?.kind ?? "");
