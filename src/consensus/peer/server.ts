@@ -16,6 +16,7 @@ const REQUEST_TIMEOUT_MS = 0;
 const IDLE_MS_MAX = 24 * 3_600_000;
 const DRAIN_MS = 500;
 const HEAD_BYTES_MAX = 1024 * 1024;
+const NO_PAGES = "this origin or host is not allowed: see --cors and --loopback-pages";
 
 type Handler = (
   transport: Transport,
@@ -46,16 +47,18 @@ const FOLDERS: readonly (readonly [string, Handler])[] = [
  * Creates the HTTP server for peers. It does not listen: its connections come from a `Listener`.
  * Requests wait for `transport`, so the port can be open before the member exists. But founding
  * members ask each other for the members of a running cluster: when `bootstrapping` resolves, this
- * member answers that it knows none.
+ * member answers that it knows none. A request that `admits` refuses gets 403.
  */
 export function createPeerServer(
   transport: Promise<Transport>,
   bootstrapping: Promise<void> = new Promise(() => {}),
   readTimeoutMs = READ_TIMEOUT_MS,
+  admits: (request: IncomingMessage) => boolean = () => true,
 ): Server {
   const { createServer } = process.getBuiltinModule("node:http");
   const options = { maxHeaderSize: HEAD_BYTES_MAX, noDelay: true };
   const server = createServer(options, (request, response) => {
+    if (!admits(request)) return refuse(response, 403, NO_PAGES, { Connection: "close" });
     const first = request.url === "/members" ? Promise.race([transport, bootstrapping]) : transport;
     void first.then((ready) => {
       // The sender has disconnected, and may have sent a newer request.

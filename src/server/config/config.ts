@@ -92,6 +92,8 @@ export interface Config {
   readonly cors: readonly string[];
   /** Allowed values of the header `Host`; `*` or an empty list allows all. */
   readonly hostWhitelist: readonly string[];
+  /** Adds this machine's origins and hosts to both lists. An empty list then allows only those. */
+  readonly hasLoopbackPages: boolean;
   readonly auth: {
     /** `--auth-token` as it was given. `serve/credentials.ts` reads it, and the files it names. */
     readonly token: string;
@@ -300,6 +302,11 @@ function limits(settings: Settings) {
 
 function services(settings: Settings) {
   const isDebug = settings.text("log-level").toLowerCase() === "debug";
+  const hasLoopbackPages = settings.isOn("loopback-pages");
+  const cors = settings.text("cors") === "*" ? ["*"] : settings.urls("cors");
+  /** The default of both lists is `*`, which would leave nothing for `--loopback-pages` to refuse. */
+  const isLeftOut = (name: "cors" | "host-whitelist"): boolean =>
+    hasLoopbackPages && !(settings.isSet(name) && settings.text(name) !== "");
   return {
     hasGateway: settings.isOn("enable-grpc-gateway"),
     // Who has closed the JSON API must not find another one open.
@@ -308,8 +315,9 @@ function services(settings: Settings) {
     ),
     hasPprof: settings.isOn("enable-pprof") || isDebug,
     metrics: settings.text("metrics") === "extensive" ? ("extensive" as const) : ("basic" as const),
-    cors: settings.text("cors") === "*" ? ["*"] : settings.urls("cors"),
-    hostWhitelist: settings.list("host-whitelist"),
+    cors: isLeftOut("cors") ? [] : cors,
+    hostWhitelist: isLeftOut("host-whitelist") ? [] : settings.list("host-whitelist"),
+    hasLoopbackPages,
   };
 }
 

@@ -321,6 +321,11 @@ const HTTP = {
   ),
   cors: flag("urls or *", "*", "sites whose pages may call the API from a browser; * is all"),
   "host-whitelist": flag("strings", "*", "host names by which HTTP clients may call; * is all"),
+  "loopback-pages": flag(
+    "bool",
+    false,
+    "serve only web pages on loopback, and those that --cors names (quord's own)",
+  ),
   "enable-pprof": flag("bool", false, "serve profiles of this process under /debug/pprof/"),
 } satisfies Flags;
 

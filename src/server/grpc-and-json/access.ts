@@ -1,56 +1,106 @@
+import { isIP } from "node:net";
 import type { Fields, RequestHead } from "./exchange.ts";
 
 const METHODS = "POST, GET, OPTIONS, PUT, DELETE";
 const HEADERS = "accept, content-type, authorization";
 const NONE: Fields = {};
 
+/** Names by which a container reaches its machine. No public DNS answers for `.internal`. */
+const CONTAINER_HOSTS = ["host.docker.internal", "host.containers.internal"];
+
+type Head = Pick<RequestHead, "field" | "tls">;
+
+export interface AccessOptions {
+  readonly hostWhitelist: readonly string[];
+  readonly cors: readonly string[];
+  /**
+   * Adds the origins on loopback, and the hosts that no DNS answer can change. An empty list then
+   * allows only those.
+   */
+  readonly hasLoopbackPages?: boolean;
+}
+
 /** The hosts and origins that HTTP requests may name. An empty list or `*` allows all. */
 export class Access {
-  readonly #hosts: ReadonlySet<string>;
-  readonly #origins: ReadonlySet<string>;
+  /** Undefined if all hosts are allowed. */
+  readonly #hosts: ReadonlySet<string> | undefined;
+  /** Undefined if all origins are allowed. */
+  readonly #origins: ReadonlySet<string> | undefined;
+  readonly #hasLoopbackPages: boolean;
 
-  constructor(options: { hostWhitelist: readonly string[]; cors: readonly string[] }) {
-    this.#hosts = new Set(options.hostWhitelist);
-    this.#origins = new Set(options.cors);
+  constructor({ hostWhitelist, cors, hasLoopbackPages = false }: AccessOptions) {
+    const limitOf = (list: readonly string[]): Set<string> | undefined =>
+      list.includes("*") || (list.length === 0 && !hasLoopbackPages) ? undefined : new Set(list);
+    this.#hosts = limitOf(hostWhitelist);
+    this.#origins = limitOf([...cors, ...cors.map(asBrowsersSend)]);
+    this.#hasLoopbackPages = hasLoopbackPages;
   }
 
   /**
    * Why a request is refused whose host is not allowed (DNS rebinding); undefined for other
    * requests. Over TLS all hosts are allowed: the browser has compared host and certificate.
    */
-  refuse(head: RequestHead): string | undefined {
-    if (head.tls !== undefined || allowsAll(this.#hosts)) return undefined;
+  refuse(head: Head): string | undefined {
+    if (head.tls !== undefined || this.#hosts === undefined) return undefined;
+    if (this.#hasLoopbackPages && isLocalHost(head)) return undefined;
     const host = hostname(head.field("host") ?? "");
     return this.#hosts.has(host) ? undefined : unknownHost(host);
   }
 
   /**
-   * Whether the request may open a WebSocket. Browsers apply no CORS to those, so the server has to
-   * check the origin (RFC 6455 §10.2). A client that names no origin is not a browser.
+   * False for the request of a web page that may not call, on any port. CORS alone would not do: a
+   * browser sends a simple POST without asking, and has no CORS for a WebSocket (RFC 6455 §10.2).
    */
-  allowsSocket(head: RequestHead): boolean {
-    const origin = head.field("origin");
-    return origin === undefined || allowsAll(this.#origins) || this.namesOrigin(origin);
+  admits(head: Head): boolean {
+    if (this.#hasLoopbackPages && this.refuse(head) !== undefined) return false;
+    return this.#origins === undefined || !isFromPage(head) || this.#isNamedIn(head);
   }
 
   /** Whether the list has this very origin. `*` names none. */
   namesOrigin(origin: string): boolean {
-    if (allowsAll(this.#origins)) return false;
-    // `--cors` demands a port, and browsers leave the default one out.
-    const port = origin.startsWith("https:") ? 443 : 80;
-    return this.#origins.has(origin) || this.#origins.has(`${origin}:${port}`);
+    if (this.#origins?.has(origin) === true) return true;
+    return this.#hasLoopbackPages && isLoopback(URL.parse(origin)?.hostname ?? "");
   }
 
   /** The response's CORS fields, by which browsers let a script read it. */
-  corsFields(head: RequestHead): Fields {
-    if (allowsAll(this.#origins)) return fieldsFor("*");
-    const origin = head.field("origin") ?? "";
-    return this.#origins.has(origin) ? fieldsFor(origin) : NONE;
+  corsFields(head: Head): Fields {
+    if (this.#origins === undefined) return fieldsFor("*");
+    return this.#isNamedIn(head) ? fieldsFor(head.field("origin")!) : NONE;
+  }
+
+  #isNamedIn(head: Head): boolean {
+    const origin = head.field("origin");
+    return origin !== undefined && this.namesOrigin(origin);
   }
 }
 
-function allowsAll(list: ReadonlySet<string>): boolean {
-  return list.size === 0 || list.has("*");
+/** Whether a browser says that a web page has caused the request, and not its user. */
+export function isFromPage(head: Head): boolean {
+  // A page that embeds a URL, as an image or a script, sends no origin.
+  const site = head.field("sec-fetch-site") ?? "none";
+  return head.field("origin") !== undefined || (site !== "none" && site !== "same-origin");
+}
+
+/** Whether the request names an IP address, `localhost` or one of `names`. No DNS answer changes those. */
+export function hasKnownHost(head: Head, names: readonly string[]): boolean {
+  const host = (head.field("host") ?? "localhost").toLowerCase().replace(/:\d*$/, "");
+  const isAddress = isIP(host.replace(/^\[(.*)\]$/, "$1")) !== 0;
+  return isAddress || host === "localhost" || names.some((name) => name.toLowerCase() === host);
+}
+
+function isLocalHost(head: Head): boolean {
+  return hasKnownHost(head, CONTAINER_HOSTS) || isLoopback(hostname(head.field("host") ?? ""));
+}
+
+/** Browsers resolve all names below `localhost` to loopback themselves (RFC 6761 §6.3). */
+function isLoopback(host: string): boolean {
+  if (isIP(host) === 4) return host.startsWith("127.");
+  return host === "[::1]" || host === "localhost" || host.endsWith(".localhost");
+}
+
+/** `--cors` demands a port. Browsers leave the default one out, and write the host in lower case. */
+function asBrowsersSend(origin: string): string {
+  return /^https?:/i.test(origin) ? (URL.parse(origin)?.origin ?? origin) : origin;
 }
 
 function fieldsFor(origin: string): Fields {

@@ -98,6 +98,8 @@ test("browsers are told which origins may come", () => {
   assert.equal(origins(["*"], "http://a"), "*");
   assert.equal(origins(["http://a"], "http://a"), "http://a");
   assert.equal(origins(["http://a"], "http://b"), undefined);
+  assert.equal(origins(["https://A:443"], "https://a"), "https://a");
+  assert.equal(origins(["unix://a:1"], "null"), undefined);
 });
 
 /** What a member with these origins does with a request. */

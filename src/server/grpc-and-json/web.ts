@@ -46,6 +46,8 @@ export interface WebOptions {
   readonly httpApi?: Mount | undefined;
   /** Without it all hosts are allowed, and responses have no CORS fields. */
   readonly access?: Access | undefined;
+  /** Keeps foreign web pages out of a port that has no `access`. */
+  readonly admits?: (head: RequestHead) => boolean;
   readonly onError: (error: unknown) => void;
   /** Whether authentication is on now. */
   readonly isAuthEnabled?: () => boolean;
@@ -77,6 +79,7 @@ export class Web {
       this.#options.onRefused?.(exchange.field("host") ?? "");
       return this.#answer(exchange, errorPage(421, refusal), {});
     }
+    if (!this.#admits(exchange)) return this.#answer(exchange, OTHER_ORIGIN, {});
     if (this.#hasIgnoredName(exchange, path)) return this.#answer(exchange, IGNORED_NAME, {});
     const fields = access?.corsFields(exchange) ?? {};
     if (access !== undefined && exchange.method === "OPTIONS") {
@@ -89,7 +92,6 @@ export class Web {
         exchange.whenRoom(() => this.#servePage(exchange, path, fields)),
       );
     } else if (isWebSocket(exchange)) {
-      if (access?.allowsSocket(exchange) === false) return this.#answer(exchange, OTHER_ORIGIN, {});
       // A valid handshake was already handled by `upgrade`, so this one has failed.
       const failed = handshake(exchange) as { status: number };
       const page = errorPage(failed.status, failed.status === 405 ? NOT_ALLOWED : "Bad Request");
@@ -103,7 +105,7 @@ export class Web {
     const path = apiPath(head.path) ?? "";
     if (!path.startsWith("/v3/") || this.#hasIgnoredName(head, path)) return undefined;
     if (this.#options.access?.refuse(head) !== undefined) return undefined;
-    if (this.#options.access?.allowsSocket(head) === false) return undefined;
+    if (!this.#admits(head)) return undefined;
     const result = handshake(head);
     return "status" in result ? undefined : result;
   }
@@ -111,6 +113,11 @@ export class Web {
   /** Serves the JSON gateway over a WebSocket. */
   serveSocket(exchange: Exchange): void {
     this.#options.gateway!.serve(exchange, apiPath(exchange.path)!, {});
+  }
+
+  #admits(head: RequestHead): boolean {
+    const { access, admits } = this.#options;
+    return access?.admits(head) ?? admits?.(head) ?? true;
   }
 
   /**
@@ -175,7 +182,7 @@ const NO_V2 = errorPage(
     "to the v3 API (gRPC, or JSON under /v3/; for etcdctl, ETCDCTL_API=3). " +
     "See docs/guides/moving.md.",
 );
-const OTHER_ORIGIN = errorPage(403, "websocket: request origin not allowed by --cors");
+const OTHER_ORIGIN = errorPage(403, "a web page may call only if --cors names its origin");
 const IGNORED_NAME = errorPage(
   400,
   "CommonName of client sending a request against gateway will be ignored and not used as expected",

@@ -1,6 +1,5 @@
-import { isIP } from "node:net";
 import { keyToBytes } from "../../common/base/index.ts";
-import type { Fields, RequestHead } from "../grpc-and-json/index.ts";
+import { type Fields, isFromPage, type RequestHead } from "../grpc-and-json/index.ts";
 import { Problem, shown } from "./calls/problem.ts";
 
 /** Which requests of browsers are served. */
@@ -21,9 +20,7 @@ export function admit(head: RequestHead, sites: Sites): Fields | undefined {
   }
   const origin = head.field("origin");
   if (origin !== undefined && sites.namesOrigin(origin)) return corsFields(origin);
-  // A page that embeds a URL, as an image or a script, sends no origin.
-  const site = head.field("sec-fetch-site") ?? "none";
-  if (origin === undefined && (site === "none" || site === "same-origin")) return undefined;
+  if (!isFromPage(head)) return undefined;
   throw new Problem(403, "a web page may call only if the setting cors names its origin");
 }
 
@@ -36,11 +33,4 @@ function corsFields(origin: string): Fields {
     "Access-Control-Expose-Headers": "ETag, Retry-After, Quord-Revision, Quord-Warning",
     "Access-Control-Max-Age": "600",
   };
-}
-
-/** Whether the request names an IP address, `localhost` or one of `names`. No DNS answer changes those. */
-export function hasKnownHost(head: RequestHead, names: readonly string[]): boolean {
-  const host = (head.field("host") ?? "localhost").toLowerCase().replace(/:\d*$/, "");
-  const isAddress = isIP(host.replace(/^\[(.*)\]$/, "$1")) !== 0;
-  return isAddress || host === "localhost" || names.some((name) => name.toLowerCase() === host);
 }

@@ -5,7 +5,6 @@
  * caller; `backends/` carry those to the member's own dispatcher, or to a cluster.
  */
 export { CERTIFICATE_HINT, Problem, problemOf, shown } from "./calls/problem.ts";
-export { hasKnownHost } from "./guard.ts";
 export { keyJson, pairJson } from "./handlers/json.ts";
 export { Query, rangeOf } from "./handlers/query.ts";
 export { Reply } from "./handlers/reply.ts";

@@ -1,8 +1,7 @@
 import type { Client } from "../../client/core/index.ts";
-import { Access } from "../grpc-and-json/index.ts";
+import { Access, hasKnownHost } from "../grpc-and-json/index.ts";
 import { ClientBackend } from "./backends/client-backend.ts";
 import { MemberBackend, type MemberBackendOptions } from "./backends/member-backend.ts";
-import { hasKnownHost } from "./guard.ts";
 import { HttpApi, type HttpApiOptions } from "./http-api.ts";
 
 /** The most that etcd advises for `--max-request-bytes`. The cluster applies its own limit. */

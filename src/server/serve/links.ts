@@ -5,6 +5,7 @@ import { MIN_PEER_VERSION, SERVER_VERSION } from "../../state/cluster/index.ts";
 import { dialTimeoutMs, type PeerInbox, requestTimeoutMs } from "../../consensus/member/index.ts";
 import { type PeerMetrics, Transport } from "../../consensus/peer/index.ts";
 import { checkAtStart, type Config, startError } from "../config/index.ts";
+import { Access } from "../grpc-and-json/index.ts";
 import { tlsFields } from "../monitoring/index.ts";
 import { DirectoryGuard } from "./directory-guard.ts";
 import { PeerPort } from "./peer-port.ts";
@@ -29,6 +30,7 @@ export class Links {
       identity: this.#identity,
       readTimeoutMs,
       reusePort: config.sockets.reusePort,
+      access: new Access(config),
     };
     this.#port = new PeerPort(config.listenPeerUrls, logger, options);
   }

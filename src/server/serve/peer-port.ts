@@ -1,4 +1,4 @@
-import type { Server as HttpServer } from "node:http";
+import type { Server as HttpServer, IncomingMessage } from "node:http";
 import type { Logger } from "../../common/observe/index.ts";
 import {
   Listener,
@@ -7,8 +7,9 @@ import {
   type Secure,
   toNodeServer,
 } from "../../wire/sockets/index.ts";
-import { type TlsIdentity, tlsServer } from "../../wire/tls/index.ts";
+import { type TlsIdentity, tlsClientOf, tlsServer } from "../../wire/tls/index.ts";
 import { createPeerServer, type Transport } from "../../consensus/peer/index.ts";
+import type { Access } from "../grpc-and-json/index.ts";
 
 export interface PeerPortOptions {
   /** Certificates for `https` URLs. */
@@ -17,6 +18,8 @@ export interface PeerPortOptions {
   readonly readTimeoutMs?: number;
   /** See `PortOptions`. */
   readonly reusePort?: boolean;
+  /** Keeps foreign web pages out. */
+  readonly access?: Access;
 }
 
 const READ_TIMEOUT_MS = 5000;
@@ -35,6 +38,7 @@ export class PeerPort {
   readonly #identity: TlsIdentity | undefined;
   readonly #readTimeoutMs: number;
   readonly #reusePort: boolean | undefined;
+  readonly #access: Access | undefined;
   readonly #urls: readonly string[];
   readonly #listeners: Listener[] = [];
   readonly #transport = Promise.withResolvers<Transport>();
@@ -47,6 +51,7 @@ export class PeerPort {
     this.#logger = logger;
     this.#identity = options.identity;
     this.#reusePort = options.reusePort;
+    this.#access = options.access;
     this.#readTimeoutMs = options.readTimeoutMs ?? READ_TIMEOUT_MS;
   }
 
@@ -78,7 +83,11 @@ export class PeerPort {
 
   #newServer(): HttpServer {
     const { promise: bootstrapping } = this.#bootstrapping;
-    return createPeerServer(this.#transport.promise, bootstrapping, this.#readTimeoutMs);
+    const admits = ({ headers, socket }: IncomingMessage): boolean => {
+      const field = (name: string): string | undefined => headers[name]?.toString();
+      return this.#access?.admits({ field, tls: tlsClientOf(socket) }) ?? true;
+    };
+    return createPeerServer(this.#transport.promise, bootstrapping, this.#readTimeoutMs, admits);
   }
 
   /** Until this member serves, it answers others that it knows of no cluster. */

@@ -38,7 +38,7 @@ export function newWebs(parts: WebParts): { client: WebOptions; metrics: WebOpti
     onRefused: (host) =>
       logger.warn("rejecting HTTP request to prevent DNS rebinding attacks", { host }),
   };
-  return { client, metrics: { pages: common, onError } };
+  return { client, metrics: { pages: common, admits: (head) => access.admits(head), onError } };
 }
 
 /** Loads a handler at its first request, so that a member pays for it only if it is used. */

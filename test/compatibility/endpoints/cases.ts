@@ -176,7 +176,10 @@ const STREAMS: readonly Ask[] = [
 
 export const DEFAULTS: readonly Ask[] = [...PAGES, ...METHODS, ...GATEWAY, ...STREAMS];
 
-/** With `--host-whitelist=good.example,127.0.0.1 --cors=http://friend.example:80`. */
+/**
+ * With `--host-whitelist=good.example,127.0.0.1 --cors=http://friend.example:80`. quord refuses
+ * other origins, which etcd serves: `server/serve/web-pages.test.ts` has those.
+ */
 export const GUARDED: readonly Ask[] = [
   get("/version"),
   get("/version", "Host: good.example"),
@@ -191,9 +194,7 @@ export const GUARDED: readonly Ask[] = [
   by("OPTIONS", "/version"),
   { method: "OPTIONS", path: "/version", fields: ["Host: bad.example"] },
   get("/version", "Origin: http://friend.example:80"),
-  get("/version", "Origin: http://stranger.example:80"),
   { method: "OPTIONS", path: "/v3/kv/range", fields: ["Origin: http://friend.example:80"] },
-  { method: "OPTIONS", path: "/v3/kv/range", fields: ["Origin: http://stranger.example:80"] },
 ];
 
 /** With `--enable-grpc-gateway=false`. */

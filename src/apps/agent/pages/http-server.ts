@@ -1,7 +1,7 @@
 import { type Address, Listener, placeOf, type Secure } from "../../../wire/sockets/index.ts";
 import { TlsIdentity, tlsServer, type TlsSettings } from "../../../wire/tls/index.ts";
-import { Http1Server, Intake, Web } from "../../../server/grpc-and-json/index.ts";
-import { hasKnownHost, httpApiOfClient } from "../../../server/http-api/index.ts";
+import { hasKnownHost, Http1Server, Intake, Web } from "../../../server/grpc-and-json/index.ts";
+import { httpApiOfClient } from "../../../server/http-api/index.ts";
 import { clientTurns } from "../../../server/serve/index.ts";
 import type { Running, Surroundings } from "../part.ts";
 import { agentPages } from "./pages.ts";

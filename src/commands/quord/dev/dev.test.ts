@@ -56,6 +56,12 @@ test("quord dev starts a cluster, kills and restarts members by name, and keeps 
     const answer = await fetch(`${origin}/api/session`, { method: "POST", body });
     assert.match(await answer.text(), new RegExp(`"endpoints":\\["127.0.0.1:${port}"]`));
   }
+  const statusFor = async (origin: string): Promise<number> => {
+    const post = { method: "POST", headers: { origin }, body: '{"key":"YQ=="}' };
+    return (await fetch(`http://127.0.0.1:${port}/v3/kv/range`, post)).status;
+  };
+  assert.equal(await statusFor("http://localhost:5173"), 200);
+  assert.equal(await statusFor("https://other.example"), 403);
   const pid = Number(readFileSync(join(dir, "m1.pid"), "utf8"));
   dev.say("kill m1");
   await dev.until(/m1 ended: SIGKILL/);

@@ -76,7 +76,7 @@ export class DevMember {
       ["--listen-client-urls", `http://${client}`, "--advertise-client-urls", `http://${client}`],
       ["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
       ["--initial-cluster", initialCluster, "--initial-cluster-state", "new"],
-      ["--initial-cluster-token", "quord-dev"],
+      ["--initial-cluster-token", "quord-dev", "--loopback-pages"],
       flags,
     ].flat();
   }

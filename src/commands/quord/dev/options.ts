@@ -12,6 +12,7 @@ Starts a cluster on this machine, to try things out, and a console for it.
   -- FLAG...            flags of quord for every member
 
 A directory that holds a cluster keeps its number of members and its ports.
+Of web pages, the members serve those on loopback; -- --cors=URL adds others.
 `;
 
 const MEMBERS_MAX = 9;

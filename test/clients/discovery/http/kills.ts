@@ -90,6 +90,10 @@ async function checkPages(
   assert.equal(await put("forged"), "refused");
   const post = `fetch("${url}", { method: "POST", mode: "no-cors", body: "forged" })`;
   await assert.rejects(page.evaluate(post), /Failed to fetch/);
+  const forged = JSON.stringify({ key: btoa("forged") });
+  const blind = `{ method: "POST", mode: "no-cors", body: '${forged}' }`;
+  await page.evaluate(`fetch("http://${site.address}/v3/kv/put", ${blind}).then(() => {})`);
+  await eventually(async () => assert.equal((await site.get("keys/forged")).status, 404));
   await until(async () => (await site.put("keys/page.js", "window.hasRun = true")).status === 200);
   await assert.rejects(page.addScriptTag({ url: url.replace(".html", ".js") }));
   await page.goto(url);
