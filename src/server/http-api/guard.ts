@@ -34,3 +34,16 @@ function corsFields(origin: string): Fields {
     "Access-Control-Max-Age": "600",
   };
 }
+
+/** Fields by which a reverse proxy says that it passes on the request of another client. */
+const PROXY_FIELDS = ["forwarded", "via", "x-forwarded-for", "x-real-ip"];
+
+/**
+ * The common name of the client's certificate, if the holder of that certificate is the caller. A
+ * browser shows its certificate for any page, and a proxy for any client (CVE-2018-16886).
+ */
+export function certifiedName(head: RequestHead): string | undefined {
+  const name = head.tls?.commonName;
+  if (!name || isFromPage(head)) return undefined;
+  return PROXY_FIELDS.some((field) => head.field(field) !== undefined) ? undefined : name;
+}

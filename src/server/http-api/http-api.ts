@@ -6,7 +6,7 @@ import type { Backend } from "./backends/backend.ts";
 import { credentialsOf, Tokens } from "./calls/credentials.ts";
 import { Problem, problemOf } from "./calls/problem.ts";
 import { Session } from "./calls/session.ts";
-import { admit, type Sites } from "./guard.ts";
+import { admit, certifiedName, type Sites } from "./guard.ts";
 import { Conditions } from "./handlers/conditions.ts";
 import { Query } from "./handlers/query.ts";
 import { Reply } from "./handlers/reply.ts";
@@ -71,6 +71,7 @@ export class HttpApi {
       tokens: this.#tokens,
       credentials: sites && credentialsOf(head.field("authorization")),
       peer: head.peer,
+      commonName: certifiedName(head),
       signal: reply.signal,
       // HTTP/2 makes few answers of a connection at a time, and a stream would never give way.
       whenRoom: waitsForRoom ? (work) => head.whenRoom(work) : undefined,

@@ -25,7 +25,9 @@ export function newWebs(parts: WebParts): { client: WebOptions; metrics: WebOpti
   const loadHttpApi = async (): Promise<Mount["serve"]> => {
     const { httpApiOfMember } = await import("../http-api/index.ts");
     const onBug = (error: unknown) => logger.error("serving a request to /v1/ failed", { error });
-    const api = httpApiOfMember({ onCall, stats, access, bodyBytesMax, onBug });
+    const { auth } = member.state;
+    const lacksUser = (name: string) => auth.isEnabled && auth.users.get(name) === undefined;
+    const api = httpApiOfMember({ onCall, stats, lacksUser, access, bodyBytesMax, onBug });
     return (exchange, body) => api.serve(exchange, body);
   };
   const client: WebOptions = {

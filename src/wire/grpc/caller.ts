@@ -11,7 +11,7 @@ export interface Caller {
   readonly token: string | undefined;
   /**
    * Common name of the client's verified certificate, or "" if the certificate has none. Set only
-   * for gRPC calls over TLS with `--client-cert-auth`: as with etcd, never for JSON requests.
+   * for gRPC and `/v1/` over TLS with `--client-cert-auth`: as with etcd, never for `/v3/`.
    */
   readonly commonName?: string;
 }

@@ -10,8 +10,13 @@ export type EncodedStream = MessageStream<Uint8Array, Message>;
 export interface Requester {
   /** Address of the client, empty on a Unix socket. */
   readonly peer: string;
-  /** The token that the call carries. Undefined if the client has sent no credentials. */
+  /**
+   * The token that the call carries. Undefined if the client has sent no credentials, and empty if
+   * it has sent a password while the cluster had no users.
+   */
   readonly token: string | undefined;
+  /** Of the client's verified certificate. Only a member can take it for the user. */
+  readonly commonName: string | undefined;
   /** Aborts when the client has gone, which cancels the call. */
   readonly signal: AbortSignal;
   /** See `ServerCall`. */

@@ -22,6 +22,7 @@ const UNREAD_BYTES_MAX = 256 * 1024;
 interface LocalCallOptions {
   readonly path: string;
   readonly metadata: Metadata;
+  readonly caller: Caller;
   readonly requester: Requester;
   readonly stats: MethodStats | undefined;
 }
@@ -48,10 +49,10 @@ export class LocalCall implements ServerCall {
   #status: GrpcStatus | undefined;
   #wake: () => void = ignore;
 
-  constructor({ path, metadata, requester, stats }: LocalCallOptions) {
+  constructor({ path, metadata, caller, requester, stats }: LocalCallOptions) {
     this.path = path;
     this.metadata = metadata;
-    this.caller = { address: requester.peer || "@", token: requester.token || undefined };
+    this.caller = caller;
     this.#requester = requester;
     this.#stats = stats;
     this.#begunAt = stats?.begun() ?? 0;

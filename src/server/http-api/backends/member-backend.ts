@@ -1,4 +1,5 @@
 import {
+  type Caller,
   type CallHandler,
   type Message,
   Metadata,
@@ -14,6 +15,8 @@ const NEEDS_LEADER = new Metadata([["hasleader", "true"]]);
 export interface MemberBackendOptions {
   readonly onCall: CallHandler;
   readonly stats: ReadonlyMap<string, MethodStats>;
+  /** Whether authentication is on, and no user has this name. */
+  readonly lacksUser: (name: string) => boolean;
 }
 
 /** Calls the member's own dispatcher, so that rights, limits and metrics are those of gRPC. */
@@ -49,9 +52,20 @@ export class MemberBackend implements Backend {
 
   #begin(path: string, metadata: Metadata, requester: Requester): LocalCall {
     const { onCall, stats } = this.#options;
-    const call = new LocalCall({ path, metadata, requester, stats: stats.get(path) });
+    const caller = this.#callerOf(requester);
+    const call = new LocalCall({ path, metadata, caller, requester, stats: stats.get(path) });
     if (requester.signal.aborted) call.cancel();
     else onCall(call);
     return call;
+  }
+
+  #callerOf({ peer, token, commonName }: Requester): Caller {
+    const address = peer || "@";
+    // A certificate of no user must get 401, since many clients send their password only then.
+    if (commonName === undefined || this.#options.lacksUser(commonName)) {
+      return { address, token: token || undefined };
+    }
+    // An empty token stays, so that the password is checked as soon as the cluster has users.
+    return { address, token, commonName };
   }
 }

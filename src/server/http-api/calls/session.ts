@@ -124,7 +124,7 @@ export class Session {
   }
 
   #requester(token: string | undefined): Requester {
-    const { peer, signal, whenRoom } = this.#options;
-    return { peer, token, signal, whenRoom };
+    const { peer, commonName, signal, whenRoom } = this.#options;
+    return { peer, token, commonName, signal, whenRoom };
   }
 }

@@ -132,7 +132,7 @@ for (const kind of ["quord", "etcd"] as const) {
       }
       if (kind === "etcd") return;
       const ask = [...pki.clientFlags("root"), "-s", "-w", "%{http_code}", `${url}/v1/keys`];
-      assert.match((await run(curl, ask)).stdout, /401$/);
+      assert.match((await run(curl, ask)).stdout, demandsCertificate ? /200$/ : /401$/);
       assert.match((await run(curl, [...ask, "-u", "root:root's"])).stdout, /200$/);
     });
   }
