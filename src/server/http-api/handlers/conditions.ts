@@ -69,17 +69,24 @@ function has(tags: Tags, modRevision: number): boolean {
   return tags === "*" ? modRevision > 0 : tags.includes(modRevision);
 }
 
-/** Leaves out tags that no key can have. Digits without quotes pass, since shells eat quotes. */
+/**
+ * Leaves out tags that no key can have. Digits without quotes pass, since shells eat quotes.
+ *
+ * A proxy that compresses a value makes its tag weak (nginx), or appends the coding (Apache).
+ * Such a tag still names one revision, so it counts also where RFC 9110 asks for a strong one.
+ */
 function tagsOf(head: RequestHead, name: "If-Match" | "If-None-Match"): Tags | undefined {
   const text = head.field(name.toLowerCase());
   if (text === undefined || text === "*") return text;
-  const tags = text.split(",").map((tag) => /^(?:(W\/)?"([^"]*)"|(\d+))$/.exec(tag.trim()));
+  const tags = text
+    .split(",")
+    .map((tag) => /^(?:W\/)?(?:"([^"]*)"|(\d+(?:-[a-z]+)?))$/.exec(tag.trim()));
   if (tags.length > TAGS_MAX || tags.includes(null)) {
     throw new Problem(400, `${name} must be *, or up to ${TAGS_MAX} tags such as "42"`);
   }
   return tags.flatMap((tag) => {
-    const [, weak, quoted, digits = quoted!] = tag!;
-    const counts = /^[1-9]\d{0,14}$/.test(digits) && (weak === undefined || name !== "If-Match");
-    return counts ? [Number(digits)] : [];
+    const [, digits] =
+      /^([1-9]\d{0,14})(?:-(?:gzip|br|zstd|deflate))?$/.exec(tag![1] ?? tag![2]!) ?? [];
+    return digits === undefined ? [] : [Number(digits)];
   });
 }

@@ -85,13 +85,24 @@ function keysContract(place: () => Place): void {
     assert.equal((await site.pages("prefix=/odd/&limit=1")).pages.length, 2);
   });
 
+  claim(place, "a tag counts as a compressing proxy has changed it", async ({ site }) => {
+    for (const form of ['W/"N"', "W/N", '"N-gzip"', '"N-br"', 'W/"N-zstd"']) {
+      const { revision } = (await site.put("keys/zipped")).json;
+      const tag = form.replace("N", revision);
+      assert.equal(await statusOf(site.with({ "if-none-match": tag }).get("keys/zipped")), 304);
+      const matching = site.with({ "if-match": tag });
+      assert.equal(await statusOf(matching.put("keys/zipped")), 200, tag);
+      assert.equal(await statusOf(matching.put("keys/zipped")), 412, tag);
+    }
+  });
+
   claim(place, "conditions decide a write in one transaction", async ({ site }) => {
     const create = site.with({ "if-none-match": "*" });
     const racers = await Promise.all(numbered(8, String).map((n) => create.put("keys/cas", n)));
     assert.deepEqual(racers.map(({ status }) => status).sort(), [200, ...Array(7).fill(412)]);
     const etag = racers[0]!.headers.etag!;
     const matching = (tags: string) => site.with({ "if-match": tags });
-    for (const tags of ['"1"', `W/${etag}`, '"0"', '"other"', '"1", "999999"']) {
+    for (const tags of ['"1"', 'W/"1"', '"1-gzip"', '"0"', '"other"', '"1", "999999"']) {
       assert.equal(await statusOf(matching(tags).put("keys/cas", "lost")), 412, tags);
       assert.equal(await statusOf(matching(tags).delete("keys/cas")), 412, tags);
       assert.equal(await statusOf(matching(tags).get("keys/cas")), 412, tags);
