@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { after, before, describe, test } from "node:test";
+import { numberHint } from "../../src/common/points/index.ts";
 import { assertRefused, type Run, runCtl } from "../../src/commands/quordctl/testkit.ts";
 import type { Report } from "../../src/client/doctor/index.ts";
 import { ctlProgram, peer } from "../lib/binaries.ts";
@@ -70,7 +71,11 @@ async function checkRefusals(): Promise<void> {
   const required = "etcdserver: mvcc: required revision";
   await assertRefused(ctl, [
     ["diff 4..6", 1, `cannot read revision 4: ${required} has been compacted`],
-    ["diff 5..99", 1, `cannot read revision 99: ${required} is a future revision`],
+    [
+      "diff 5..99",
+      1,
+      `cannot read revision 99: ${required} is a future revision; ${numberHint(99)}`,
+    ],
     ["diff ..3", 128, 'bad revisions "..3": expected FROM..TO or FROM.., as in 5..9 or 10:05..'],
     ["diff 5..5 -w table", 4, "table not supported as output format"],
     ["get a --human -w json", 128, "--human is only for `--write-out=simple`"],

@@ -2,6 +2,7 @@ import type { Point } from "../../common/points/index.ts";
 import { api, type KeyRange } from "../../wire/proto/index.ts";
 import { history } from "../core/index.ts";
 import { type Cursor, cursorAt, cursorText, readCursor } from "./cursor.ts";
+import { FutureRevision } from "./future.ts";
 import { type Replayed, replayPage } from "./replay.ts";
 import { ifImplemented, type Source } from "./source.ts";
 import { TimesUnknown } from "./times.ts";
@@ -65,7 +66,8 @@ export async function* changePages(
 
 /**
  * One page of changes, behind the cursor of the page before. Rejects with `StatusError`; with
- * `TimesUnknown` if the query needs times or authors, and the server keeps none.
+ * `TimesUnknown` if the query needs times or authors, and the server keeps none; with
+ * `FutureRevision` if `since` or `until` does not exist yet.
  */
 export async function changesPage(
   source: Source,
@@ -82,6 +84,7 @@ export async function changesPage(
     const request = { ...range, ...shared, sinceMs, author, limit: most, cursor: from?.ofMember };
     const answer = await ifImplemented(source.call(history.changes, request));
     if (answer !== undefined) {
+      if (minRevision - 1 > answer.header!.revision) throw new FutureRevision(minRevision - 1);
       const start = from ?? cursorAt(until ?? answer.header!.revision);
       return pageOf({ ...answer, next: cursorBehind(answer, start) }, { hasTimes: true });
     }

@@ -4,6 +4,7 @@
  * revisions; `changes.ts` lists changes, newest first. etcd and older quord know no times, and have
  * no call that lists changes: for them `replay.ts` finds the changes with watches. `rollback.ts`
  * brings an earlier state back, by the rules of `rollback-writes.ts` where the client plans.
+ * `future.ts` words the refusal of a revision that does not exist yet.
  */
 export {
   type ChangesQuery,
@@ -26,6 +27,7 @@ export {
   type Read,
   withValues,
 } from "./diff.ts";
+export { FutureRevision, withFutureHint } from "./future.ts";
 export { type Source, sourceOf, type WatchStream } from "./source.ts";
 export {
   BeforeHistory,

@@ -7,6 +7,7 @@ import { copyBytes, EMPTY_BYTES, equalBytes, keyAfter } from "../../common/base/
 import { api, type KeyRange } from "../../wire/proto/index.ts";
 import { kv, pipelined } from "../core/index.ts";
 import { type Cursor, cursorAt } from "./cursor.ts";
+import { FutureRevision } from "./future.ts";
 import { pastEvents } from "./past-events.ts";
 import type { Source } from "./source.ts";
 
@@ -49,12 +50,13 @@ export async function replayPage(
 
 /** The read fails for a revision that is compacted or in the future. */
 async function newestRevision(source: Source, query: ReplayQuery): Promise<number> {
-  const { range, maxRevision } = query;
+  const { range, minRevision, maxRevision } = query;
   const { header } = await source.call(kv.range, {
     key: range.key,
     revision: maxRevision,
     countOnly: true,
   });
+  if (minRevision - 1 > header!.revision) throw new FutureRevision(minRevision - 1);
   return maxRevision ?? header!.revision;
 }
 

@@ -7,6 +7,7 @@ import {
   type Unary,
 } from "../core/index.ts";
 import { WATCH } from "../recipes/index.ts";
+import { withFutureHint } from "./future.ts";
 
 export type WatchStream = Omit<MessageStream<api.WatchRequest, api.WatchResponse>, "report">;
 
@@ -19,7 +20,10 @@ export interface Source {
 /** `contextOf` is asked for each call and each watch, so that each has a deadline of its own. */
 export function sourceOf(client: Client, contextOf: () => CallContext): Source {
   return {
-    call: (method, request) => client.call(method, request, contextOf()),
+    call: (method, request) =>
+      client
+        .call(method, request, contextOf())
+        .catch((error: unknown) => Promise.reject(withFutureHint(error, request))),
     watch: () => client.stream(WATCH, contextOf()),
   };
 }

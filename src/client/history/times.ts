@@ -1,6 +1,7 @@
 import type { Point } from "../../common/points/index.ts";
 import { CODE } from "../../wire/proto/index.ts";
-import { history, StatusError } from "../core/index.ts";
+import { history, kv, StatusError } from "../core/index.ts";
+import { FutureRevision } from "./future.ts";
 import { ifImplemented, type Source } from "./source.ts";
 
 /** The revision of a point. */
@@ -14,6 +15,13 @@ export interface Moment {
 
 const NO_TIMES =
   "times and authors are unknown: the server is etcd, or an older quord; only revisions work";
+
+/**
+ * Asks etcd for the latest revision without the right to any key. A member may answer an empty
+ * transaction from an old state, but a nested one goes through the log. It changes nothing.
+ */
+const LATEST = { ...kv.txn, retry: "repeatable" } as const;
+const NO_KEYS = { success: [{ requestTxn: {} }] };
 
 /** The server keeps no times and authors, or cannot tell the revision of a time. */
 export class TimesUnknown extends StatusError {
@@ -52,11 +60,14 @@ export async function resolveTarget(source: Source, point: Point): Promise<Momen
   throw new TimesUnknown(`a clock went back over that time: ${advice}`);
 }
 
-/** As `resolvePoint`, with the time also for a point that is a revision. */
+/** As `resolvePoint`, but a revision gets its time, too, or rejects with `FutureRevision`. */
 export async function momentOf(source: Source, point: Point): Promise<Moment> {
-  const moment = await resolvePoint(source, point);
-  if (point.kind === "time") return moment;
-  return { ...moment, timeMs: await timeOf(source, point.revision) };
+  if (point.kind === "time") return resolvePoint(source, point);
+  const { revision } = point;
+  const answer = await ifImplemented(source.call(history.times, { revisions: [revision] }));
+  const { header } = answer ?? (await source.call(LATEST, NO_KEYS));
+  if (revision > header!.revision) throw new FutureRevision(revision);
+  return { revision, timeMs: answer?.timesMs[0] ?? 0, clockWentBack: false };
 }
 
 /** When a revision was written; 0 if that is unknown. */

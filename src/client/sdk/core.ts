@@ -1,6 +1,7 @@
 import { concatBytes, EMPTY_BYTES } from "../../common/base/index.ts";
 import { CODE, type Init } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, Deadline, type Unary, within } from "../core/index.ts";
+import { withFutureHint } from "../history/index.ts";
 import { ClosedError } from "./api/errors.ts";
 import type { CallOptions, ReadOptions } from "./api/keys.ts";
 import { duration } from "./arguments.ts";
@@ -48,7 +49,7 @@ export class Core {
     try {
       return await this.rpc.call(method, request, context);
     } catch (error) {
-      throw this.failure(error, options.signal, { isWrite });
+      throw this.failure(withFutureHint(error, request), options.signal, { isWrite });
     }
   }
 

@@ -71,7 +71,7 @@ export class PagedRange implements Range {
       return await read(this.#core, request, options);
     } catch (error) {
       // This member lags behind the member of the first page. A linearizable read waits for it.
-      if ((error as Error).message !== fail("futureRev").message) throw error;
+      if (!(error as Error).message.startsWith(fail("futureRev").message)) throw error;
       return read(this.#core, request, { ...options, serializable: false });
     }
   }

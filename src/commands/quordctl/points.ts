@@ -4,6 +4,7 @@ import { describeTime, formatTime, type Point, shownZone } from "../../common/po
 import { type Client, Deadline, describeError, StatusError } from "../../client/core/index.ts";
 import {
   BeforeHistory,
+  FutureRevision,
   resolvePoint,
   type Source,
   sourceOf,
@@ -47,7 +48,7 @@ export async function revisionOf(
 /** The refusals of times are sentences for people, which need no gRPC code. */
 export function reasonOf(error: unknown): string {
   if (error instanceof BeforeHistory) return error.message + IN_A_BACKUP;
-  if (error instanceof TimesUnknown) return error.message;
+  if (error instanceof TimesUnknown || error instanceof FutureRevision) return error.message;
   const isCompacted = error instanceof StatusError && error.is("compacted");
   return describeError(error) + (isCompacted ? IN_A_BACKUP : "");
 }

@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../base/index.ts";
-import { describeTime, formatTime, parsePoint, PointError, shownZone } from "./index.ts";
+import {
+  describeTime,
+  formatTime,
+  numberHint,
+  parsePoint,
+  PointError,
+  shownZone,
+} from "./index.ts";
 import { findZone } from "./zone.ts";
 
 const nowMs = Date.parse("2026-11-20T11:00:00Z");
@@ -15,6 +22,14 @@ function timeOf(text: string, tz = "Europe/Berlin"): string {
 
 test("a number is a revision", () => {
   assert.deepEqual(parsePoint("1005"), { kind: "revision", revision: 1005 });
+});
+
+test("the hint for a Unix time in any unit has a text that is read as that time", () => {
+  for (const count of [nowMs / 1000, nowMs, nowMs * 1000]) {
+    assert.equal(timeOf(numberHint(count).split(" ").at(-1)!), "2026-11-20T11:00:00.000Z");
+  }
+  assert.throws(() => parsePoint(`${nowMs}000000`), /write 2026-11-20T11:00:00Z$/);
+  assert.doesNotMatch(numberHint(999_999), /Unix/);
 });
 
 test("times are read as people type them", () => {

@@ -82,13 +82,28 @@ export function describeTime(timeMs: number, zone: Zone = shownZone()): string {
   return zone.name === undefined ? time : `${time} (${zone.name})`;
 }
 
+/** The time of a number that may count seconds, or ms, µs or ns, from 1970 to a day in 2001 to 2106. */
+export function unixTimeMs(count: number): number | undefined {
+  const readings = [count * 1e3, count, count / 1e3, count / 1e6];
+  return readings.find((ms) => ms >= 1e12 && ms < 2 ** 32 * 1e3);
+}
+
+/** What to tell somebody whose number is no revision, since it may be meant as a time. */
+export function numberHint(count: number): string {
+  const timeMs = unixTimeMs(count);
+  if (timeMs === undefined) return 'a number is always a revision, and a time looks like "15m ago"';
+  const time = new Date(timeMs).toISOString().replace(".000", "");
+  return `a number is always a revision, never a Unix time: as a time, write ${time}`;
+}
+
 function offsetText(offsetMs: number): string {
   return (offsetMs < 0 ? "-" : "+") + new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
 }
 
 function revisionPoint(revision: number): Point {
   if (revision >= 1 && Number.isSafeInteger(revision)) return { kind: "revision", revision };
-  throw new PointError(`revisions go from 1 to ${Number.MAX_SAFE_INTEGER}`);
+  const hint = unixTimeMs(revision) === undefined ? "" : `; ${numberHint(revision)}`;
+  throw new PointError(`revisions go from 1 to ${Number.MAX_SAFE_INTEGER}${hint}`);
 }
 
 /** Reads `now`, `15m`, `1h30m ago` or `2 days ago`. Case counts, since `1M` may mean a month. */

@@ -148,7 +148,51 @@ export const compactionClaims: Claims = (place) => {
     await assert.rejects(client.history("c/a", { until: kept }).toArray(), CompactedError);
     assert.equal((await site.get(`history?until=${kept}`)).status, 410);
     assert.equal((await site.get(`diff?from=${kept}`)).status, 410);
-    assert.match((await place().ctl("history --until 999999")).err, /is a future revision/);
+  });
+
+  test("a revision that does not exist yet is refused with a hint, wherever one is taken", async () => {
+    const { client, site } = place();
+    const { revision: latest } = await client.put("f", "1");
+    const asTime = /is a future revision.*never a Unix time.* 2026-03-01T10:05:00Z/;
+    for (const [n, hint] of [
+      [latest + 1, /is a future revision.*a number is always a revision/],
+      [1_772_359_500, asTime],
+      [1_772_359_500_000, asTime],
+    ] as const) {
+      const paths = ["keys/f?rev=N", "keys/f?at=N", "keys?rev=N", "keys?at=N", "revision?at=N"];
+      paths.push("history?since=N", "history?until=N", "diff?from=N", "diff?from=N&to=N");
+      paths.push(`diff?from=${latest}&to=N`, "rollback?key=f&to=N");
+      if (hint === asTime) paths.push("watch?since=N");
+      const posts = ["rollback?key=f&to=N", `rollback?key=f&to=${latest}&seen=N`];
+      for (const [method, path] of [
+        ...paths.map((one) => ["GET", one]),
+        ...posts.map((one) => ["POST", one]),
+      ]) {
+        const { status, text } = await site.ask(method!, path!.replaceAll("N", `${n}`));
+        assert.ok(status === 400 && hint.test(text), `${path}: ${text}`);
+      }
+      const lines = ["history --since=N", "history --until=N", "diff N..", `diff ${latest}..N`];
+      lines.push("get f --at=N", "export f/ --rev=N", "rollback f --to=N --yes");
+      for (const line of lines) {
+        const { status, err } = await place().ctl(line.replace("N", `${n}`));
+        assert.ok(status !== 0 && hint.test(err), `${line}: ${err}`);
+      }
+      for (const call of [
+        () => client.get("f", { at: n }),
+        () => client.range({ prefix: "f" }, { at: n }).toArray(),
+        () => client.revisionAt(n),
+        () => client.history("f", { since: n }).toArray(),
+        () => client.history("f", { until: `${n}` }).toArray(),
+        () => client.diff("f", { from: n }).toArray(),
+        () => client.previewRollback("f", { to: n }),
+        () => client.rollback("f", { to: n }),
+      ]) {
+        await assert.rejects(call, hint, String(call));
+      }
+    }
+    assert.deepEqual(await place().changes(`history?since=${latest}`), []);
+    assert.equal((await client.revisionAt(latest)).revision, latest);
+    assert.match((await place().ctl("get f --rev=1772359500")).err, /is a future revision\n$/);
   });
 };
 

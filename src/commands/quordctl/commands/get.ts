@@ -68,7 +68,9 @@ quordctl get greeting --human`,
     const client = await ctl.connect(undefined, { isQuiet: flags.human || flags.at !== "" });
     if (findRevision) request = { ...request, revision: await findRevision(ctl, client) };
     const reading = (flags.stream ? readStream : range)(client, request, deadline);
-    const answer = await (findRevision ? reading.catch(pointToBackups) : reading);
+    const answer = await (findRevision
+      ? reading.catch((error) => addHint(error, request))
+      : reading);
     if (flags["count-only"] && ctl.format !== "fields") {
       badArgs("--count-only is only for `--write-out=fields`");
     }
@@ -91,8 +93,13 @@ async function revisionFinder({ at, rev }: { at: string; rev: number }) {
 }
 
 /** Only for `--at`: the errors of `--rev` are those of etcdctl. */
-async function pointToBackups(error: unknown): Promise<never> {
-  if (!(error instanceof Exit) || error.message !== fail("compacted").message) throw error;
+async function addHint(error: unknown, { revision }: Init<api.RangeRequest>): Promise<never> {
+  if (!(error instanceof Exit)) throw error;
+  if (error.message === fail("futureRev").message) {
+    const { FutureRevision } = await import("../../../client/history/index.ts");
+    throw new Exit(error.status, new FutureRevision(Number(revision)).message);
+  }
+  if (error.message !== fail("compacted").message) throw error;
   const { IN_A_BACKUP } = await import("../points.ts");
   throw new Exit(error.status, error.message + IN_A_BACKUP);
 }

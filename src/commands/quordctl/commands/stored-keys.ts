@@ -1,4 +1,5 @@
 /** The reads of `diff`, `export`, `import` and `run`. */
+import { numberHint } from "../../../common/points/index.ts";
 import { type api, fail, type Init } from "../../../wire/proto/index.ts";
 import { type Client, kv } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
@@ -15,8 +16,10 @@ export function reader(ctl: Ctl, client: Client): Read {
 }
 
 function describe(request: Init<api.RangeRequest>, reason: string, { message }: Error): string {
-  if (reason === fail("compacted").message || reason === fail("futureRev").message)
-    return `cannot read revision ${request.revision}: ${reason}`;
+  const unread = `cannot read revision ${request.revision}: ${reason}`;
+  if (reason === fail("compacted").message) return unread;
+  if (reason === fail("futureRev").message)
+    return `${unread}; ${numberHint(Number(request.revision))}`;
   // Most of these commands print no log lines, which would tell why no member was reached.
   const refusal = message.split('connection error: desc = "')[1]?.slice(0, -1);
   return refusal === undefined || reason.includes(refusal) ? reason : `${reason}: ${refusal}`;

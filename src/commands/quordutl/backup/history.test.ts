@@ -65,6 +65,21 @@ test("each change is listed once with the value before, across snapshots and com
   assert.match(err, /^Timeline \w+ ends with revision 13, as of [^\n]*\n$/);
 });
 
+test("a revision beyond the backup is refused with a hint", async (t) => {
+  const { history, recorder } = await threeStretches(t);
+  const hint = /does not exist yet in the backup, which ends with 13; .* 2026-03-01T10:05:00Z/;
+  const get = await runUtl(["backup", "get", recorder.folder, "k", "--at=1772359500"]);
+  for (const run of [
+    get,
+    await history("--since=1772359500"),
+    await history("--until=1772359500"),
+  ]) {
+    assert.ok(run.status !== 0 && hint.test(run.err), run.err);
+  }
+  assert.equal((await history("--since=13")).status, 0);
+  assert.notEqual((await history("--since=14")).status, 0);
+});
+
 test("a search reads only the objects that its bounds and its limit need", async (t) => {
   const { history, snapshots, pathOf } = await threeStretches(t);
   const listed = async (...args: string[]) => {

@@ -9,6 +9,7 @@ import {
 import { defineSub } from "../define.ts";
 import type { Utl } from "../utl.ts";
 import { changesIn, type Finding } from "./changes.ts";
+import { futureNote } from "./moment.ts";
 import { isGiven, SOURCE_FLAGS, withSource } from "./source.ts";
 
 const NO_TIMES = "Some changes have no time and author: etcd or an older quord made them.\n";
@@ -42,6 +43,8 @@ quordutl backup history backups shop/ --prefix --keys-only --limit 20`,
         throw new Exit(EXIT.error, `${url} has no timeline ${flags.timeline}`);
       }
       for (const [word, point] of Object.entries({ Since: wish.since, Until: wish.until })) {
+        const note = futureNote(chosen, point);
+        if (note !== undefined) throw new Exit(EXIT.error, note);
         if (point?.kind === "time") utl.err(`${word} ${describeTime(point.timeMs, point.zone)}\n`);
       }
       const findings = changesIn(source, chosen, wish);

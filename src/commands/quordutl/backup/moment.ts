@@ -2,7 +2,13 @@
 import { rm } from "node:fs/promises";
 import { assert } from "../../../common/base/index.ts";
 import { EXIT, Exit, type FlagValues, stringFlag } from "../../../common/command-line/index.ts";
-import { describeTime, PointError, parsePoint, type Zone } from "../../../common/points/index.ts";
+import {
+  describeTime,
+  numberHint,
+  PointError,
+  parsePoint,
+  type Zone,
+} from "../../../common/points/index.ts";
 import type { Entry } from "../../../wire/proto/index.ts";
 import {
   AmbiguousTime,
@@ -13,6 +19,7 @@ import {
   readEntries,
   type RestorePlan,
   type Target,
+  type Timeline,
   withFallback,
 } from "../../../storage/archive/index.ts";
 import { checkNextHasTime, type Replay, ReplayError } from "../../../server/replay/index.ts";
@@ -53,6 +60,15 @@ export function wishOf({ at, timeline }: FlagValues<typeof MOMENT_FLAGS>): Wish 
   }
 }
 
+/** What to say of a revision above all that the timelines have; undefined for other points. */
+export function futureNote(timelines: readonly Timeline[], point?: Target): string | undefined {
+  if (point?.kind !== "revision" || timelines.length === 0) return undefined;
+  const last = Math.max(...timelines.map(({ lastRevision }) => lastRevision));
+  if (point.revision <= last) return undefined;
+  const what = `revision ${point.revision} does not exist yet in the backup, which ends with ${last}`;
+  return `${what}; ${numberHint(point.revision)}`;
+}
+
 /**
  * Replays to the moment, in the file at `path` or in a temporary one, and closes it after `use`.
  * Warns of objects that it has to do without, and where the backup ends before the moment.
@@ -63,7 +79,11 @@ export async function atMoment<T>(
   use: (replay: Replay, moment: Moment) => Promise<T>,
 ): Promise<T> {
   const { target } = wish;
-  const { plan, replay } = await reach(source, wish);
+  const { plan, replay } = await reach(source, wish).catch((error: unknown) => {
+    const note = futureNote(source.catalog.timelines, target);
+    if (note === undefined || !(error instanceof ArchiveError)) throw error;
+    throw new ArchiveError(error.problem, `${error.message}\n${note}`);
+  });
   try {
     const { index, revision } = replay;
     if (target.kind === "revision" && revision !== target.revision) {

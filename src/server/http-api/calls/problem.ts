@@ -48,6 +48,10 @@ const BY_NAME: Partial<Record<ErrorName, readonly [status: number, detail?: stri
   permissionDenied: [403],
   keyNotFound: [404, "ttl=keep needs a key that exists"],
   compacted: [410],
+  futureRev: [
+    400,
+    `${fail("futureRev").message}; a number is always a revision, never a Unix time`,
+  ],
   requestTooLarge: [413],
   rollbackConflict: [409],
   rollbackTooWide: [413],

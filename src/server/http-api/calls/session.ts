@@ -5,7 +5,7 @@ import {
   StatusError,
   type Unary,
 } from "../../../client/core/index.ts";
-import type { WatchStream } from "../../../client/history/index.ts";
+import { type WatchStream, withFutureHint } from "../../../client/history/index.ts";
 import { WATCH } from "../../../client/recipes/index.ts";
 import { api, decodeMessage, encodeMessage, type Init } from "../../../wire/proto/index.ts";
 import type { Backend, Requester, StreamMethod } from "../backends/backend.ts";
@@ -57,7 +57,7 @@ export class Session {
         if (!(error instanceof StatusError)) throw error;
         if (this.#mayRenew(token, error) && attempt < ATTEMPTS_MAX) continue;
         const problem = problemOf(error, { isWrite: method.retry === "once" });
-        throw problem.status === 504 ? problem : error;
+        throw problem.status === 504 ? problem : withFutureHint(error, request);
       }
     }
   }

@@ -1,6 +1,8 @@
 /** Changes of keys as Server-Sent Events (HTML §9.2). The id of an event is its revision. */
 import { every } from "../../../common/timers/index.ts";
+import { unixTimeMs } from "../../../common/points/index.ts";
 import { kv, StatusError } from "../../../client/core/index.ts";
+import { FutureRevision } from "../../../client/history/index.ts";
 import { Watch, whyCanceled } from "../../../client/recipes/index.ts";
 import { api, type KeyRange } from "../../../wire/proto/index.ts";
 import { problemOf } from "../calls/problem.ts";
@@ -29,12 +31,13 @@ type Reset = "start" | "compacted" | "restored";
 type Position = number | Reset;
 
 export async function watchKeys({ head, query, session, reply }: ApiRequest): Promise<void> {
-  const known = knownRevision(query, head.field("last-event-id") ?? "");
+  const lastId = head.field("last-event-id") ?? "";
+  const known = knownRevision(query, lastId);
   const stream = new EventStream(session, reply, rangeOf(query));
   reply.endAtHalfClose();
   const ticker = every(KEEP_ALIVE_MS, () => stream.keepAlive());
   try {
-    await stream.run(known);
+    await stream.run(known, { isEventId: lastId !== "" });
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     const problem = problemOf(error);
@@ -68,8 +71,12 @@ class EventStream {
   }
 
   /** Resolves when the client has gone. Rejects with `StatusError`. */
-  async run(known: number | undefined): Promise<void> {
+  async run(known: number | undefined, { isEventId }: { isEventId: boolean }): Promise<void> {
     let position: Position = known === undefined ? "start" : await this.#check(known);
+    // A reader may have kept `since` from before a restore, so only a Unix time is a mistake.
+    if (position === "restored" && !isEventId && unixTimeMs(known!) !== undefined) {
+      throw new FutureRevision(known!);
+    }
     while (!this.#session.isClosed) {
       position = await (typeof position === "number"
         ? this.#follow(position)

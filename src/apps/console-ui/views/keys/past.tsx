@@ -15,9 +15,7 @@ export function PastDialog({ onClose }: { onClose: () => void }) {
   const [point, setPoint] = useState(route.text("rev") ?? "");
   const { run, isBusy, problem } = useAction(async () => {
     const at = await readPoint(point.trim());
-    const { revision } = /^\d+$/.test(at)
-      ? { revision: at }
-      : await getJson<{ revision: number }>("/v1/revision", { at });
+    const { revision } = await getJson<{ revision: number }>("/v1/revision", { at });
     navigate(route.with({ rev: revision }));
     onClose();
   });

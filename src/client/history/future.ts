@@ -1,0 +1,23 @@
+import { numberHint } from "../../common/points/index.ts";
+import { type api, fail } from "../../wire/proto/index.ts";
+import { StatusError } from "../core/index.ts";
+
+const { code, message } = fail("futureRev");
+
+/** A revision does not exist yet. The message begins with etcd's, and ends with a hint. */
+export class FutureRevision extends StatusError {
+  constructor(revision: number) {
+    super(code, `${message}: ${revision} does not exist yet; ${numberHint(revision)}`);
+  }
+}
+
+type Asked = Partial<api.RangeRequest & api.ChangesRequest & api.RollbackRequest>;
+
+/** A `FutureRevision` if a server has refused a revision of `request` as such, or else `error`. */
+export function withFutureHint<E>(error: E, request: unknown): E | FutureRevision {
+  if (!(error instanceof StatusError) || !error.is("futureRev")) return error;
+  const { revision, maxRevision, toRevision, seenRevision } = request as Asked;
+  const named = [revision, maxRevision, toRevision, seenRevision];
+  const highest = Math.max(...named.map((each) => Number(each ?? 0)));
+  return highest > 0 ? new FutureRevision(highest) : error;
+}
