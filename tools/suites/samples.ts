@@ -32,6 +32,7 @@ export const SAMPLES: readonly string[] = [
   "failover --quick --only quord --faults disk --seed 1",
   "events --kills 2",
   "http --quick --seed 1",
+  "generated",
   "floods --sample",
   "directory --quick",
   "replace --quick",

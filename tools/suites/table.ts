@@ -91,6 +91,7 @@ export const SUITES: Groups = {
     ["templates", "discovery/templates/main.ts", 1, "nginx, root", "examples/nginx; a full disk"],
     ["proxy", "proxy/main.ts", 3, "etcd", "kills and pauses behind a grpc-proxy"],
     ["http", "discovery/http/main.ts", 2, "etcd, curl, openssl", "/v1/, also with random requests"],
+    ["generated", "discovery/http/generated.ts", 1, "pip", "a generated client calls /v1/"],
     ["events", "discovery/http/kills.ts", 3, "etcd, chromium", "streams of /v1/ through 50 kills"],
     ["console", "console/main.ts", 3, "etcd, chromium, openssl", "the console's views in Chromium"],
     ["agent", "discovery/agent/main.ts", 7, "etcd, dig, prometheus", "kills, reloads, an outage"],

@@ -177,7 +177,10 @@ const ALWAYS = [400, 401, 403, 413, 421, 429, 503];
 const WRITING = [415, 504, 507];
 
 const ETAG = { ETag: { description: "The revision of the key's last change", schema: TEXT } };
-const RAW = { "text/plain": { schema: TEXT }, "application/octet-stream": {} };
+/** Generators need `format` to see bytes, although OpenAPI 3.1 does not. */
+const BYTES = { "application/octet-stream": { schema: { type: "string", format: "binary" } } };
+/** A generated client decodes every answer as the first type, and only bytes hold every value. */
+const RAW = { ...BYTES, "text/plain": { schema: TEXT } };
 
 function answers(successes: Json, statuses: readonly number[] = []): Json {
   const problems = [...ALWAYS, ...statuses].map((status) => [
@@ -192,12 +195,15 @@ function json(name: string, description: string, more: Json = {}): Json {
 }
 
 const PUT = {
-  requestBody: { description: "The value, whatever its Content-Type", content: RAW },
+  requestBody: {
+    description: "The value, whatever its Content-Type",
+    required: true,
+    content: BYTES,
+  },
   responses: answers({ 200: json("Stored", "Stored", { headers: ETAG }) }, [404, 412, ...WRITING]),
 };
 const DELETED = answers({ 200: json("Deleted", "Deleted") }, [404, 412, ...WRITING]);
 const NOT_MODIFIED = { description: "If-None-Match has the key's ETag", headers: ETAG };
-const PAGE = json("Page", "A page; with key, the value");
 
 const KEYS = {
   "/v1/keys/{key}": {
@@ -228,6 +234,8 @@ const KEYS = {
     get: {
       operationId: "listKeys",
       summary: "List keys and directories",
+      // As a parameter, `key` would give one operation two types of answers.
+      description: "With ?key=KEY instead of these parameters, this is the request getKey.",
       parameters: [
         inQuery("prefix", TEXT, "Only keys with this beginning"),
         inQuery("delimiter", TEXT, "Keys that have it behind the prefix fall into directories"),
@@ -236,12 +244,8 @@ const KEYS = {
         REV,
         AT,
         VALUES,
-        BY_QUERY,
       ],
-      responses: answers(
-        { 200: { ...PAGE, content: { ...(PAGE["content"] as Json), ...RAW } }, 304: NOT_MODIFIED },
-        [404, 410, 412, 422],
-      ),
+      responses: answers({ 200: json("Page", "A page, which may be short") }, [410, 422]),
     },
     put: {
       operationId: "putKeyByQuery",
@@ -262,10 +266,12 @@ const KEYS = {
       summary: "Follow keys as Server-Sent Events",
       description:
         "The events are reset, keys, ready, change, progress and problem. Their data is JSON, " +
-        "and their id says where to resume. A resumed stream has a reset only if it needs one.",
+        "and their id says where to resume. A resumed stream has a reset only if it needs one. " +
+        "A client that waits for the end of a response needs once.",
       parameters: [
         ...RANGE,
         inQuery("since", COUNT, "Sends only the changes behind this revision"),
+        inQuery("once", { ...FLAG, default: false }, "Ends after the keys, or the next changes"),
         inHeader("Last-Event-ID", TEXT, "The id of the last event; takes the place of since"),
       ],
       responses: answers({
@@ -399,7 +405,10 @@ export const OPENAPI = {
         operationId: "describe",
         summary: "This description",
         responses: answers({
-          200: { description: "OpenAPI", content: { "application/json": {} } },
+          200: {
+            description: "OpenAPI",
+            content: { "application/json": { schema: { type: "object" } } },
+          },
         }),
       },
     },

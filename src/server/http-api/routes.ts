@@ -16,7 +16,7 @@ export interface Operation {
   readonly parameters: readonly string[];
   /** It obeys `If-Match` and `If-None-Match`. */
   readonly isConditional?: true;
-  /** Its response never ends by itself. */
+  /** Its response may never end. */
   readonly isStream?: true;
   /** Other connections wait for its calls, so it waits for its own client to read before them. */
   readonly holdsLine?: true;
@@ -52,7 +52,7 @@ export const ROUTES: Readonly<Record<string, Operations>> = {
     DELETE: { handler: deletePrefix, parameters: ["prefix"] },
   },
   "/v1/watch": {
-    GET: { handler: watchKeys, parameters: ["prefix", "key", "since"], isStream: true },
+    GET: { handler: watchKeys, parameters: ["prefix", "key", "since", "once"], isStream: true },
   },
   "/v1/history": {
     GET: {

@@ -29,11 +29,14 @@ const RESET_ID = "reset";
 type Reset = "start" | "compacted" | "restored";
 /** The revision up to which the reader has everything, or why it has nothing. */
 type Position = number | Reset;
+/** A stream with `once` has sent its news. */
+const DONE = "done";
 
 export async function watchKeys({ head, query, session, reply }: ApiRequest): Promise<void> {
   const lastId = head.field("last-event-id") ?? "";
   const known = knownRevision(query, lastId);
-  const stream = new EventStream(session, reply, rangeOf(query));
+  const isOnce = query.choice("once", ["false", "true"]) === "true";
+  const stream = new EventStream(session, reply, { range: rangeOf(query), isOnce });
   reply.endAtHalfClose();
   const ticker = every(KEEP_ALIVE_MS, () => stream.keepAlive());
   try {
@@ -62,22 +65,29 @@ class EventStream {
   readonly #session: Session;
   readonly #reply: Reply;
   readonly #range: KeyRange;
+  /** The stream ends as soon as the reader has something new. */
+  readonly #isOnce: boolean;
   #watch: Watch | undefined;
 
-  constructor(session: Session, reply: Reply, range: KeyRange) {
+  constructor(
+    session: Session,
+    reply: Reply,
+    { range, isOnce }: { range: KeyRange; isOnce: boolean },
+  ) {
     this.#session = session;
     this.#reply = reply;
     this.#range = range;
+    this.#isOnce = isOnce;
   }
 
-  /** Resolves when the client has gone. Rejects with `StatusError`. */
+  /** Resolves when the client has gone, or `once` is fulfilled. Rejects with `StatusError`. */
   async run(known: number | undefined, { isEventId }: { isEventId: boolean }): Promise<void> {
-    let position: Position = known === undefined ? "start" : await this.#check(known);
+    let position: Position | typeof DONE = known === undefined ? "start" : await this.#check(known);
     // A reader may have kept `since` from before a restore, so only a Unix time is a mistake.
     if (position === "restored" && !isEventId && unixTimeMs(known!) !== undefined) {
       throw new FutureRevision(known!);
     }
-    while (!this.#session.isClosed) {
+    while (position !== DONE && !this.#session.isClosed) {
       position = await (typeof position === "number"
         ? this.#follow(position)
         : this.#reset(position));
@@ -112,7 +122,7 @@ class EventStream {
   }
 
   /** Sends all keys of the present revision. */
-  async #reset(reason: Reset): Promise<Position> {
+  async #reset(reason: Reset): Promise<Position | typeof DONE> {
     const scan = new Scan(this.#session, this.#range);
     let pairs = await scan.next();
     await this.send(event("reset", [jsonText({ reason })], RESET_ID));
@@ -124,11 +134,13 @@ class EventStream {
       if (error instanceof StatusError && error.is("compacted")) return "compacted";
       throw error;
     }
-    return scan.revision;
+    if (!this.#isOnce) return scan.revision;
+    await this.send(milestone("ready", scan.revision));
+    return DONE;
   }
 
   /** Sends the changes behind a revision, for as long as the cluster has them. */
-  async #follow(revision: number): Promise<Position> {
+  async #follow(revision: number): Promise<Position | typeof DONE> {
     const { signal, canFailOver } = this.#session;
     const options = { signal, endsAfterRestore: true, endsWithoutLeader: !canFailOver };
     const request = { ...this.#range, startRevision: revision + 1 };
@@ -145,6 +157,7 @@ class EventStream {
       const reached = watch.nextRevision - 1;
       if (answer.events.length > 0) await this.send(changes(answer as WatchAnswer));
       else if (reached > revision) await this.send(milestone("progress", reached));
+      if (this.#isOnce && answer.events.length > 0) return DONE;
       revision = reached;
     }
     return revision;

@@ -283,6 +283,18 @@ function watchContract(place: () => Place): void {
     }
   });
 
+  claim(place, "with once, a stream ends after the keys, or after the next change", async (at) => {
+    const namesIn = async (query: string): Promise<string[]> => {
+      const { text } = await at.site.get(`watch?key=once&once=true${query}`);
+      return text.match(/(?<=^event: )(?!progress)\w+/gm)!;
+    };
+    const { revision } = (await at.site.put("keys/once")).json;
+    assert.deepEqual(await namesIn(""), ["reset", "keys", "ready"]);
+    const waiting = namesIn(`&since=${revision}`);
+    await at.site.put("keys/once");
+    assert.deepEqual(await waiting, ["ready", "change"]);
+  });
+
   claim(place, "a stream that was lost before ready begins anew, whatever its URL", async (at) => {
     const { revision } = (await at.site.put("keys/anew")).json;
     const from = (id: string) =>

@@ -33,7 +33,8 @@ test("the description has the operations and parameters of the handlers, and no 
   );
   const served = Object.entries(ROUTES).flatMap(([path, operations]) =>
     Object.entries(operations).map(([method, { parameters }]) => {
-      const names = new Set([...parameters, ...(path === "/v1/keys" ? ["key"] : [])]);
+      const hasKey = path === "/v1/keys" && method !== "GET";
+      const names = new Set([...parameters, ...(hasKey ? ["key"] : [])]);
       return `${method} ${path} ${[...names].sort()}`;
     }),
   );

@@ -164,7 +164,9 @@ function checkAnswer(method: string, target: string, answer: Answer): void {
   assert.match(String(headers["content-security-policy"]), /^sandbox;/, asked);
   assert.equal(headers["cross-origin-resource-policy"], "same-origin", asked);
   if (method === "OPTIONS" && status === 200) return;
-  const path = PATHS.find(({ pattern }) => pattern.test(target.split("?")[0]!));
+  const readsByQuery = /^(GET|HEAD) \/v1\/keys\?(.*&)?key=/s.test(`${method} ${target}`);
+  const asPath = readsByQuery ? "/v1/keys/KEY" : target.split("?")[0]!;
+  const path = PATHS.find(({ pattern }) => pattern.test(asPath));
   const operation = path?.operations[method === "HEAD" ? "get" : method.toLowerCase()];
   const isUnknown = operation === undefined || (method === "HEAD" && status === 405);
   assert.ok(isUnknown ? status >= 400 && status < 500 : status in operation.responses, asked);
