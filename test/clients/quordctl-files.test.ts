@@ -238,6 +238,27 @@ async function checkVariables(): Promise<void> {
     assert.match(await sh(`run --env ${line}`), error);
 }
 
+async function checkNames(): Promise<void> {
+  const file = "TF_VAR_region=eu\nlower=1\nSAME=2\n";
+  const warning = /quordctl: as a variable, TF_VAR_region becomes TF_VAR_REGION(.*); run and /;
+  const imported = await out("import - --prefix=names/", file);
+  assert.equal(warning.exec(imported)?.[1], ", lower becomes LOWER");
+  assert.equal(warning.exec(await sh("run --env names -- printenv TF_VAR_REGION"))?.[1], "");
+  assert.match(await out("export names --format=env"), warning);
+  const kept = "run --env names --keep-case -- printenv TF_VAR_region lower";
+  assert.equal(await sh(kept), "0 eu\n1");
+  await out("put names/db/max.size 3");
+  const exported = await ctl("export names --format=env --keep-case");
+  assert.match(String(exported.out), /^TF_VAR_region=eu\n.*\ndb_max_size=3\n/m);
+  assert.equal(exported.err, "quordctl: as a variable, db/max.size becomes db_max_size\n");
+  assert.match(
+    await out("import - --prefix=names/ --prune", String(exported.out)),
+    /Nothing to do/,
+  );
+  await out("put names/http_proxy x");
+  assert.match(await sh(kept), /^3 .*would set http_proxy, which can take over/);
+}
+
 async function checkInheritance(t: TestContext): Promise<void> {
   if (process.platform !== "linux") return t.skip("reads /proc");
   const state = "grep -h -e SigIgn -e SigBlk -e flags /proc/self/status /proc/self/fdinfo/[012]";
@@ -326,6 +347,8 @@ for (const kind of ["quord", "etcd"] as const) {
     test("import changes nothing behind another's write, and tries again", checkConcurrentWrites);
     test("import prunes nothing by accident, and says what is wrong", checkRefusals);
     test("run sets the keys on top of the caller's variables, or refuses", checkVariables);
+    if (kind === "quord")
+      test("names keep their case on request, or are said to change", checkNames);
     if (kind === "quord") test("run becomes the program, in the caller's state", checkInheritance);
     test("run --restart ends the whole group for a good change, and only then", checkRestarts);
     test("a user needs only the prefix, and no password reaches a file or a program", checkUsers);

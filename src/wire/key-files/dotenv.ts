@@ -17,8 +17,8 @@ const REST_OF_LINE = /[^\n]*/y;
 const SPACES_AND_QUOTE = /(?:[^\S\n]|\u200b)+["'`]/y;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
 
-/** Values by their keys. Throws `KeyFileError`. */
-export function readDotenv(source: Source): Map<string, string> {
+/** Values by their keys. Adds the names of the variables to `names`. Throws `KeyFileError`. */
+export function readDotenv(source: Source, names: string[] = []): Map<string, string> {
   const texts = new Map<string, string>();
   const claim = source.uniqueNames();
   let key: string | undefined;
@@ -31,10 +31,11 @@ export function readDotenv(source: Source): Map<string, string> {
       continue;
     }
     const { name, value, end } = assignmentAt(source, at);
-    if (key !== undefined && variableName(key) !== name)
+    if (key !== undefined && variableName(key) !== variableName(name))
       source.fail(at, `the quord-key comment above belongs to another variable than ${name}`);
     for (const each of new Set([name, key ?? name])) claim(each, at);
     texts.set(key ?? name, value);
+    names.push(name);
     key = undefined;
     at = end;
   }

@@ -14,7 +14,8 @@ export {
   KEY_FILE_FORMATS,
   type KeyFileFormat,
   readKeyFile,
+  variableNamesIn,
   writeKeyFile,
 } from "./key-file.ts";
 export { pastedSpaceInYaml, pastedSpaceProblem } from "./pasted-space.ts";
-export { variablesOf } from "./variables.ts";
+export { type Naming, type Variable, variableName, variablesOf } from "./variables.ts";

@@ -293,7 +293,7 @@ test("a key that a format cannot hold is named", () => {
 
 test("a list of allowed names leaves the others out, and allows PATH only in full", () => {
   const entries = entriesOf({ "db/port": "1", "not a name": "\0", path: "/bin" });
-  const names = (allowed: string[]) => variablesOf(entries, allowed).map(({ name }) => name);
+  const names = (allowed: string[]) => variablesOf(entries, { allowed }).map(({ name }) => name);
   assert.deepEqual(names(["DB_*"]), ["DB_PORT"]);
   assert.deepEqual(names(["DB_*", "PATH"]), ["DB_PORT", "PATH"]);
   assert.throws(() => names(["P*"]), /would set PATH/);

@@ -5,7 +5,7 @@ import { flatten } from "./flatten.ts";
 import { readJson } from "./read-json.ts";
 import { readYaml } from "./read-yaml.ts";
 import { Source } from "./source.ts";
-import { variablesOf } from "./variables.ts";
+import { type Naming, variablesOf } from "./variables.ts";
 import { writeJson, writeYaml } from "./write-tree.ts";
 
 export const KEY_FILE_FORMATS = ["env", "json", "yaml"] as const;
@@ -32,16 +32,23 @@ export function readKeyFile(bytes: Uint8Array, format?: KeyFileFormat, document 
   })).toSorted((a, b) => compareBytes(a.name, b.name));
 }
 
+/** The names of the variables if the file is `.env`; otherwise none. Throws as `readKeyFile` does. */
+export function variableNamesIn(bytes: Uint8Array, format?: KeyFileFormat): string[] {
+  const [source, names] = [new Source(bytes), [] as string[]];
+  if ((format ?? formatOfText(source.text)) === "env") readDotenv(source, names);
+  return names;
+}
+
 /**
- * The lines of a file, without their ends; one of `.env` may hold line feeds. `allowed` is for
+ * The lines of a file, without their ends; one of `.env` may hold line feeds. `naming` is for
  * `.env`, see `variablesOf`. Throws `KeyFileError` with a key that the format cannot hold.
  */
 export function writeKeyFile(
   entries: readonly Entry[],
   format: KeyFileFormat,
-  allowed?: readonly string[],
+  naming?: Naming,
 ): string[] {
-  if (format === "env") return writeDotenv(variablesOf(entries, allowed));
+  if (format === "env") return writeDotenv(variablesOf(entries, naming));
   return format === "json" ? writeJson(entries) : writeYaml(entries);
 }
 

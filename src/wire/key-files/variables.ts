@@ -30,35 +30,40 @@ const POWERFUL = [
   "NODE_TLS_REJECT_UNAUTHORIZED HTTP_PROXY HTTPS_PROXY ALL_PROXY QUORD_* ETCDCTL_*",
 ].flatMap((line) => line.split(" "));
 
+/** Which keys become variables, and under which names. */
+export interface Naming {
+  /** Names, and beginnings that end in `*`. Other keys are left out. Default: all. */
+  readonly allowed?: readonly string[];
+  /** Otherwise all letters become capitals. */
+  readonly keepsCase?: boolean;
+}
+
 export interface Variable {
-  /** Capital letters, digits and underscores. */
+  /** Letters, digits and underscores. */
   readonly name: string;
   readonly value: string;
   readonly entry: Entry;
 }
 
 /** `db/max-size` becomes `DB_MAX_SIZE`. As for `watchConfig`, empty parts of a key do not count. */
-export function variableName(key: string): string {
-  const path = key.split("/").filter(Boolean).join("_");
-  return path.replaceAll(/[.-]/g, "_").replaceAll(/[a-z]+/g, (letters) => letters.toUpperCase());
+export function variableName(key: string, { keepsCase = false }: Naming = {}): string {
+  const name = key.split("/").filter(Boolean).join("_").replaceAll(/[.-]/g, "_");
+  return keepsCase ? name : name.replaceAll(/[a-z]+/g, (letters) => letters.toUpperCase());
 }
 
 /**
- * The variables that keys stand for. `allowed` has names, and beginnings with a `*` behind them;
- * other keys are left out. A name such as `PATH` or `LD_PRELOAD` must be allowed in full.
+ * The variables that keys stand for. A name such as `PATH` or `http_proxy` must be allowed in full.
  * Throws `KeyFileError` for such a name, for two keys with one name, and for what is no variable.
  */
-export function variablesOf(
-  entries: readonly Entry[],
-  allowed: readonly string[] = ["*"],
-): Variable[] {
+export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Variable[] {
+  const { allowed = ["*"] } = naming;
   const variables = new Map<string, Variable>();
   for (const entry of entries) {
-    const name = variableName(bytesToAnyText(entry.name));
+    const name = variableName(bytesToAnyText(entry.name), naming);
     if (!matches(allowed, name)) continue;
-    if (!/^[A-Z_][A-Z\d_]*$/.test(name))
+    if (!/^[A-Za-z_]\w*$/.test(name))
       refuseKey(entry, "makes no variable: it may have letters, _ - . / and, not first, digits");
-    if (matches(POWERFUL, name) && !allowed.includes(name))
+    if (matches(POWERFUL, name.toUpperCase()) && !allowed.includes(name))
       refuseKey(entry, `would set ${name}, which can take over a program and is not allowed`);
     const other = variables.get(name)?.entry.name;
     if (other !== undefined) refuseKey(entry, `and the key ${quoteBytes(other)} both set ${name}`);

@@ -7,14 +7,23 @@ import {
   stringFlag,
   uintFlag,
 } from "../../../common/command-line/index.ts";
-import { KEY_FILE_FORMATS, writeKeyFile } from "../../../wire/key-files/index.ts";
+import { KEY_FILE_FORMATS, variablesOf, writeKeyFile } from "../../../wire/key-files/index.ts";
 import { fail } from "../../../wire/proto/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
 import { entriesOf, list } from "../../../client/transfer/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
-import { allowFlag, below, folderOf, formatOf, orInvalid } from "./folders.ts";
+import {
+  allowFlag,
+  below,
+  folderOf,
+  formatOf,
+  keepCaseFlag,
+  orInvalid,
+  respelledKeys,
+  warnOfNewNames,
+} from "./folders.ts";
 import { reader } from "./stored-keys.ts";
 
 const LINES_PER_WRITE = 100;
@@ -36,12 +45,15 @@ quordctl export shop/ --format env`,
     format: offering(KEY_FILE_FORMATS, stringFlag("json, yaml or env", "json")),
     rev: uintFlag("the revision to read; 0 is the latest"),
     allow: allowFlag,
+    "keep-case": keepCaseFlag,
   },
   run: async ({ args, context: ctl }, flags) => {
     if (args.length !== 1) badArgs("export command needs one prefix; '' stands for all keys");
     const format = formatOf(flags.format);
     if (format !== "env" && flags.allow !== allowFlag.fallback)
       badArgs("--allow is only for --format=env");
+    if (format !== "env" && flags["keep-case"]) badArgs("--keep-case is only for --format=env");
+    const naming = { allowed: flags.allow, keepsCase: flags["keep-case"] };
     ctl.requireFormat("simple", ...(format === "json" ? [format] : []));
     ctl.isOutputData = true;
     const read = reader(ctl, await ctl.connect(undefined, { isQuiet: true }));
@@ -51,8 +63,10 @@ quordctl export shop/ --format env`,
     const entries = entriesOf(folder, pairs);
     await print(
       ctl,
-      orInvalid(below(folder), () => writeKeyFile(entries, format, flags.allow)),
+      orInvalid(below(folder), () => writeKeyFile(entries, format, naming)),
     );
+    if (format === "env")
+      warnOfNewNames(ctl, respelledKeys(variablesOf(entries, naming), naming), naming);
     if (pairs.length === 0) ctl.err(`No key begins with ${quoteBytes(folder)}.\n`);
     const leased = pairs.filter(({ lease }) => lease !== 0n).length;
     if (leased > 0) ctl.err(`The file holds no leases. Keys that have one: ${leased}\n`);

@@ -1,15 +1,44 @@
 /** How `export`, `import` and `run` map a prefix to the names in a file or an environment. */
 import { folderPrefix } from "../../../client/core/index.ts";
-import { quoteBytes } from "../../../common/base/index.ts";
-import { argBytes, EXIT, Exit, stringsFlag } from "../../../common/command-line/index.ts";
-import { KEY_FILE_FORMATS, KeyFileError } from "../../../wire/key-files/index.ts";
-import type { KeyFileFormat } from "../../../wire/key-files/index.ts";
+import { bytesToAnyText, quoteBytes } from "../../../common/base/index.ts";
+import { argBytes, boolFlag, EXIT, Exit, stringsFlag } from "../../../common/command-line/index.ts";
+import { KEY_FILE_FORMATS, KeyFileError, variableName } from "../../../wire/key-files/index.ts";
+import type { KeyFileFormat, Naming, Variable } from "../../../wire/key-files/index.ts";
+import type { Ctl } from "../ctl.ts";
 import { badArgs } from "../define.ts";
 
 export const allowFlag = stringsFlag(
   "variables to set, such as PORT,DB_*; PATH, LD_PRELOAD and the like count only in full",
   ["*"],
 );
+
+export const keepCaseFlag = boolFlag("keep the case of keys in the names of variables");
+
+/** A warning lists so many names. */
+const NAMES_SHOWN_MAX = 10;
+
+/**
+ * Keys whose variable may surprise their writer. Capitals beside small letters are a spelling that
+ * somebody has chosen, while `db/port` is the usual way to write `DB_PORT`.
+ */
+export function respelledKeys(variables: readonly Variable[], { keepsCase }: Naming): string[] {
+  const keys = variables.map(({ entry }) => bytesToAnyText(entry.name));
+  return keys.filter((key) =>
+    keepsCase ? /[.-]/.test(key) : /[A-Z]/.test(key) && /[a-z]/.test(key),
+  );
+}
+
+/** Says which variables these names become, where that is another name. They are ASCII. */
+export function warnOfNewNames(ctl: Ctl, names: readonly string[], naming: Naming = {}): void {
+  const changed = names.filter((name) => variableName(name, naming) !== name);
+  if (changed.length === 0) return;
+  const shown = changed
+    .slice(0, NAMES_SHOWN_MAX)
+    .map((name) => `${name} becomes ${variableName(name, naming)}`);
+  if (changed.length > shown.length) shown.push(`and ${changed.length - shown.length} more change`);
+  const advice = naming.keepsCase ? "" : "; run and export keep the case with --keep-case";
+  ctl.err(`quordctl: as a variable, ${shown.join(", ")}${advice}\n`);
+}
 
 export function folderOf(prefix: string): Uint8Array {
   return argBytes(folderPrefix(prefix));

@@ -16,12 +16,13 @@ import {
   formatOfName,
   KEY_FILE_FORMATS,
   readKeyFile,
+  variableNamesIn,
 } from "../../../wire/key-files/index.ts";
 import { countsOf, type Plan, pairsBelow, planImport } from "../../../client/transfer/index.ts";
 import { changeView } from "../../changes/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
-import { folderOf, formatOf, orInvalid } from "./folders.ts";
+import { folderOf, formatOf, orInvalid, warnOfNewNames } from "./folders.ts";
 import { commit } from "./import-txn.ts";
 import { reader } from "./stored-keys.ts";
 
@@ -82,7 +83,9 @@ async function readEntries(
   if (format === undefined && extname(file) !== "")
     badArgs(`the name ${name} shows no format: add --format with json, yaml or env`);
   const bytes = file === "-" ? await readAll(ctl.io) : readFileSync(file);
-  return orInvalid(`${name},`, () => readKeyFile(bytes, format, document));
+  const entries = orInvalid(`${name},`, () => readKeyFile(bytes, format, document));
+  warnOfNewNames(ctl, variableNamesIn(bytes, format));
+  return entries;
 }
 
 /** An unset variable of the shell makes an empty prefix, and a failed command an empty file. */

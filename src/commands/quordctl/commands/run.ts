@@ -8,22 +8,31 @@ import {
   required,
   stringsFlag,
 } from "../../../common/command-line/index.ts";
-import { variablesOf } from "../../../wire/key-files/index.ts";
+import { type Naming, variablesOf } from "../../../wire/key-files/index.ts";
 import { prefixRange } from "../../../client/core/index.ts";
 import type { Read } from "../../../client/history/index.ts";
 import { entriesOf, list } from "../../../client/transfer/index.ts";
 import { badArgs, define } from "../define.ts";
 import { become, launchOf, warnOfTakenFlags } from "../program/launch.ts";
 import { Supervisor } from "../program/supervisor.ts";
-import { allowFlag, below, folderOf, orInvalid } from "./folders.ts";
+import {
+  allowFlag,
+  below,
+  folderOf,
+  keepCaseFlag,
+  orInvalid,
+  respelledKeys,
+  warnOfNewNames,
+} from "./folders.ts";
 import { reader } from "./stored-keys.ts";
 
 export const run = define({
   use: "run [options] --env <prefix> -- <program> [arguments]",
   long: `
 Reads the keys below <prefix>, and becomes the program with them as variables:
-below shop/, the key shop/db/port is DB_PORT. Keys win over the variables of the
-caller, and a later prefix wins over an earlier one.
+below shop/, the key shop/db/port is DB_PORT, or with --keep-case db_port. Keys
+win over the variables of the caller, and a later prefix wins over an earlier
+one.
 
 Whoever may write the keys can steer the program. Names such as PATH and
 LD_PRELOAD are refused; with --allow, only the names that you list are set.`,
@@ -34,6 +43,7 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
   flags: {
     env: required(stringsFlag("prefixes of the keys, with commas between", [])),
     allow: allowFlag,
+    "keep-case": keepCaseFlag,
     restart: boolFlag("stay, and start the program again when its variables change"),
     "restart-within": durationFlag(
       "wait a random part of this time first, so that machines take turns",
@@ -49,7 +59,18 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
     const client = await ctl.connect(undefined, { isQuiet: true });
     if (ctl.hasAskedPassword) keepBlocking(process.stdin);
     const folders = flags.env.map(folderOf);
-    const read = () => readVariables(reader(ctl, client), folders, flags.allow);
+    const naming = { allowed: flags.allow, keepsCase: flags["keep-case"] };
+    let warned = new Set<string>();
+    const read = async () => {
+      const found = await readVariables(reader(ctl, client), folders, naming);
+      warnOfNewNames(
+        ctl,
+        found.respelled.filter((key) => !warned.has(key)),
+        naming,
+      );
+      warned = new Set(found.respelled);
+      return found;
+    };
     const prepare = async () => launchOf(args, (await read()).variables);
     const { variables, unused } = await read();
     if (unused.length > 0) ctl.err(`quordctl: ${noVariables(unused)}\n`);
@@ -69,22 +90,24 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
 async function readVariables(
   read: Read,
   folders: readonly Uint8Array[],
-  allowed: readonly string[],
-): Promise<{ variables: Map<string, string>; unused: Uint8Array[] }> {
+  naming: Naming,
+): Promise<{ variables: Map<string, string>; unused: Uint8Array[]; respelled: string[] }> {
   const variables = new Map<string, string>();
   const unused: Uint8Array[] = [];
+  const respelled: string[] = [];
   let revision = 0;
   for (const folder of folders) {
     const listing = await list(read, prefixRange(folder), revision);
     revision = listing.revision;
     const entries = entriesOf(folder, listing.pairs);
-    const found = orInvalid(below(folder), () => variablesOf(entries, allowed));
+    const found = orInvalid(below(folder), () => variablesOf(entries, naming));
     if (found.length === 0) unused.push(folder);
+    for (const key of respelledKeys(found, naming)) respelled.push(key);
     for (const { name, value } of found) variables.set(name, value);
   }
   // A typing mistake, or a store that was wiped, must not start a program without its settings.
   if (variables.size === 0) throw new Exit(EXIT.error, noVariables(folders));
-  return { variables, unused };
+  return { variables, unused, respelled };
 }
 
 function noVariables(folders: readonly Uint8Array[]): string {
