@@ -19,12 +19,17 @@ function pair(t: TestContext, ofKey: object = {}) {
   t.after(() => agent.stop());
   const prefix = basename(agent.dir);
   const keys = clientOf(t, member).namespace(`${prefix}/`);
+  const template = (name: string) => ({
+    source: "source",
+    target: `${name}.pem`,
+    prefix: `${prefix}/${name}/`,
+    reload: LOAD,
+    delay: "0s",
+    timeout: "10m",
+  });
   const file = (endpoints = member.endpoint) => ({
     cluster: { endpoints },
-    templates: ["cert", "key"].map((name) => ({
-      ...{ source: "source", target: `${name}.pem`, prefix: `${prefix}/${name}/` },
-      ...{ reload: LOAD, delay: "0s", timeout: "10m", ...(name === "key" && ofKey) },
-    })),
+    templates: [template("cert"), { ...template("key"), ...ofKey }],
   });
   const path = (name: string): string => join(agent.dir, name);
   const read = (name: string): string =>
@@ -32,7 +37,10 @@ function pair(t: TestContext, ofKey: object = {}) {
   agent.write(file());
   writeFileSync(path("source"), "{{ keys.pem }}\n");
   return {
-    ...{ agent, file, read, path },
+    agent,
+    file,
+    read,
+    path,
     rotate: (cert: string, key = cert) =>
       keys.txn().do(op.put("cert/pem", cert), op.put("key/pem", key)).commit(),
     files: () => (read("cert.pem") + read("key.pem")).replaceAll("\n", ""),
