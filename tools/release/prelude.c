@@ -22,6 +22,7 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 enum { KIB = 1024, MIB = 1024 * KIB, HUGE_PAGE_BYTES = 2 * MIB, OPEN_FILES_MIN = 32 };
@@ -139,11 +140,47 @@ static void connect_to_systemd(void) {
   setenv("QUORD_NOTIFY_FD", value, 1);
 }
 
+/* Whether the command starts programs, and the user has not asked for one of them as the init. */
+static int wants_init(char **argv) {
+  if (IS_SERVER) return argv[1] != NULL && strcmp(argv[1], "agent") == 0;
+  for (char **word = argv + 1; *word != NULL && strcmp(*word, "--") != 0; word++) {
+    if (strcmp(*word, "--no-init") == 0) return 0;
+  }
+  return has_argument(argv, "run");
+}
+
+/*
+ * The first process of a container has to reap orphans, and Node cannot. So this function returns
+ * only in a child. The parent passes signals on, except those of the terminal, which the child has
+ * got as well. Only a hang-up goes to the leader of the session alone.
+ */
+static void stay_as_init(void) {
+  int (*next_signal)(const sigset_t *, siginfo_t *) = dlsym(RTLD_DEFAULT, "sigwaitinfo");
+  sigset_t all, before;
+  sigfillset(&all);
+  pthread_sigmask(SIG_BLOCK, &all, &before);
+  /* If SIGCHLD were ignored, the child's status would be lost. */
+  sigaction(SIGCHLD, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
+  pid_t child = fork();
+  while (child > 0) {
+    siginfo_t info;
+    int status, number = next_signal(&all, &info);
+    if (number > 0 && number != SIGCHLD && (info.si_code != SI_KERNEL || number == SIGHUP))
+      kill(child, number);
+    for (pid_t ended; (ended = waitpid(-1, &status, WNOHANG)) > 0;) {
+      if (ended == child) _exit(WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status));
+    }
+  }
+  if (child == 0) setenv("QUORD_INIT", "prelude", 1);
+  pthread_sigmask(SIG_SETMASK, &before, NULL);
+}
+
 /* The function whose place in .init_array the prelude takes. */
 void first_constructor(int argc, char **argv, char **envp);
 
 void prelude(int argc, char **argv, char **envp) {
   check_open_files(argv[0]);
+  if (getpid() == 1 && wants_init(argv)) stay_as_init();
   hide_variables();
   note_ignored_signals();
   const char *options = getenv("QUORD_NODE_OPTIONS");

@@ -55,6 +55,7 @@ export { Descriptor, type Output } from "./output.ts";
 export {
   ignoredSignals,
   inheritanceOf,
+  initOf,
   isExecutable,
   keepBlocking,
   userEnvironment,

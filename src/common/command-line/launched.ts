@@ -6,6 +6,7 @@
  *   QUORD_CALLED     the name that the program was called by
  *   QUORD_IGNORED    the signals that the parent process ignores, each behind a space
  *   QUORD_INHERITED  for quordctl, what else Node changes: `files=1024 fd=3 ignored=SIGPIPE`
+ *   QUORD_INIT       `shell` or `prelude`, if that has stayed as process 1 to reap orphans
  *   QUORD_TUNED      set if GLIBC_TUNABLES is the launcher's, and not the user's
  *   QUORD_KEPT_*     the user's variables for other programs on Node
  */
@@ -131,6 +132,11 @@ export function ignoredSignals(env: NodeJS.ProcessEnv): readonly NodeJS.Signals[
   return (env["QUORD_IGNORED"] ?? "").split(" ").slice(1) as NodeJS.Signals[];
 }
 
+/** What stands in for this process as the first of a container, if anything does. */
+export function initOf(env: NodeJS.ProcessEnv): "shell" | "prelude" | undefined {
+  return env["QUORD_INIT"] as "shell" | "prelude" | undefined;
+}
+
 /** What the parent process gave to this one, and what Node does not pass on to a program. */
 export interface Inheritance {
   /** The soft limit of open files, as `ulimit` takes it. Node has raised it to the hard limit. */
@@ -152,7 +158,13 @@ export function inheritanceOf(env: NodeJS.ProcessEnv): Inheritance {
 }
 
 const KEPT = "QUORD_KEPT_";
-const OWN = new Set(["QUORD_CALLED", "QUORD_IGNORED", "QUORD_INHERITED", "UV_THREADPOOL_SIZE"]);
+const OWN = new Set([
+  "QUORD_CALLED",
+  "QUORD_IGNORED",
+  "QUORD_INHERITED",
+  "QUORD_INIT",
+  "UV_THREADPOOL_SIZE",
+]);
 
 /** The user's own environment, for programs that the user has quord start. */
 export function userEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {

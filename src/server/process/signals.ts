@@ -1,3 +1,4 @@
+import { initOf } from "../../common/command-line/index.ts";
 import type { Logger } from "../../common/observe/index.ts";
 import { after } from "../../common/timers/index.ts";
 
@@ -38,8 +39,9 @@ export function stopInTime(stop: Stop["stop"], die: Stop["die"]): Promise<void> 
 }
 
 function endBy(signal: StopSignal, logger: Logger): void {
-  // The kernel ignores a signal that the first process of a container sends itself.
-  if (process.pid === 1) process.exit(0);
+  // The kernel ignores a signal that the first process of a container sends itself. So a
+  // container that is stopped ends with 0, also if the launcher is that process.
+  if (process.pid === 1 || initOf(process.env) !== undefined) process.exit(0);
   logger.flush();
   process.removeAllListeners(signal);
   process.kill(process.pid, signal);

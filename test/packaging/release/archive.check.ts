@@ -162,6 +162,14 @@ test("run gives a program its keys and the caller's state, also without a shell"
   );
 });
 
+test("as process 1, run reaps orphans and passes signals on", async () => {
+  const orphan = "p=$(sh -c 'true & echo $!'); while test -e /proc/$p; do sleep 0.05; done";
+  const script = `trap 'echo quit; exit' QUIT; ${orphan}; kill -QUIT 1; while sleep 0.05; do :; done`;
+  const asFirst = ["--pid", "--fork", "--mount-proc", "--kill-child", quordctl];
+  const command = ["service", "run", "api", "a:1", "--endpoints=unix:nobody", "--"];
+  assert.equal(await outputOf("unshare", ...asFirst, ...command, "sh", "-c", script), "quit\n");
+});
+
 test("QUORD_NODE_OPTIONS reaches Node", async () => {
   const started = outputOf("env", "QUORD_NODE_OPTIONS=--no-such", join(opt, "quord"), "--version");
   await assert.rejects(started, /--no-such is not allowed/);

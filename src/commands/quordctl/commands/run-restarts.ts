@@ -22,7 +22,7 @@ interface Restarts {
 
 /** Resolves with the status of the first program that ends by itself, or by the caller's signal. */
 export async function runWithRestarts(restarts: Restarts, first: Launch): Promise<number> {
-  const supervisor = new Supervisor({ hasOwnGroup: true });
+  const supervisor = await Supervisor.start({ hasOwnGroup: true });
   const changes = new Changes(restarts);
   for (let launch = first; ; ) {
     const ended = supervisor.run(launch);

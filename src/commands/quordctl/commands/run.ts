@@ -50,6 +50,8 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
       5_000,
     ),
     "stop-timeout": durationFlag("time from SIGTERM to SIGKILL in a restart", 10_000),
+    // The launcher reads this flag, before Node starts.
+    "no-init": boolFlag("as process 1 of a container, let the program be the init"),
   },
   run: async ({ args, argv, context: ctl }, flags) => {
     if (!args[0]) badArgs("run command needs a program, as in: run --env shop/ -- ./server");
@@ -82,7 +84,8 @@ quordctl run --env common/,shop/ --allow 'DB_*' --restart -- printenv DB_PORT`,
     }
     ctl.close();
     if (launch.canReplace) become(launch);
-    throw new Exit(await new Supervisor({ hasOwnGroup: false }).run(launch));
+    const supervisor = await Supervisor.start({ hasOwnGroup: false });
+    throw new Exit(await supervisor.run(launch));
   },
 });
 

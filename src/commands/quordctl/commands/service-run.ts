@@ -14,9 +14,11 @@ export const serviceRun = defineSub({
   short: "Run a program, and keep it registered while it lives",
   long: `
 The program gets quordctl's input, output and signals, and quordctl ends with
-its status. The program goes on while the cluster is away. Nothing checks its
-health: "quord agent" does that. An address such as :8080 gets this machine's
-address on its default route.`,
+its status. SIGTERM, SIGINT and SIGQUIT withdraw the instance first.
+
+The program goes on while the cluster is away. Nothing checks its health:
+"quord agent" does that. An address such as :8080 gets this machine's address on
+its default route.`,
   example: `
 quordctl service run api 10.0.0.7:80 --tag=v2 --meta=zone=b -- sleep 1`,
   flags: {
@@ -41,9 +43,11 @@ quordctl service run api 10.0.0.7:80 --tag=v2 --meta=zone=b -- sleep 1`,
       ttlSeconds: flags.ttl,
       onError: (error) => ctl.err(`${TRYING}: ${readableText(describeError(error))}\n`),
     });
-    const ended = new Supervisor({ hasOwnGroup: false }).run(launch);
+    const withdraw = (): Promise<void> => registrar.close({ withdraw: true });
+    const supervisor = await Supervisor.start({ hasOwnGroup: false, beforeEnd: withdraw });
+    const ended = supervisor.run(launch);
     registrar.set(offer);
-    throw new Exit(await ended.finally(() => registrar.close({ withdraw: true })));
+    throw new Exit(await ended.finally(withdraw));
   },
 });
 

@@ -1,17 +1,19 @@
 /** Starts a user's program as its caller would have, as far as Node lets one. */
 import { existsSync } from "node:fs";
+import { isatty } from "node:tty";
 import { isDeepStrictEqual } from "node:util";
 import { quoteText } from "../../../common/base/index.ts";
 import {
   Exit,
   inheritanceOf,
+  initOf,
   keepBlocking,
   rawEnv,
   userEnvironment,
 } from "../../../common/command-line/index.ts";
 import type { Ctl } from "../ctl.ts";
 
-const SHELL = "/bin/sh";
+export const SHELL = "/bin/sh";
 /** As in shells. */
 export const STATUS_CANNOT_RUN = 126;
 
@@ -49,16 +51,21 @@ export function launchOf(
   const hasOddNames = Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
   if (!existsSync(SHELL) || (hasOddNames && ignored.length === 0))
     return { argv: command, env, descriptors, canReplace: false };
+  const init = initOf(process.env);
   const script = [
     ...ignored.map((signal) => `trap '' ${signal.slice("SIG".length)}`),
     ...(filesMax === undefined ? [] : [`ulimit -S -n ${filesMax}`]),
     // systemd names the process that its sockets are meant for (sd_listen_fds(3)).
-    ...(env["LISTEN_PID"] === String(process.pid) ? ["LISTEN_PID=$$"] : []),
+    ...(env["LISTEN_PID"] === String(init ? 1 : process.pid) ? ["LISTEN_PID=$$"] : []),
     'exec "$@"',
   ];
   const argv = [SHELL, "-c", script.join("; "), "quordctl", ...command];
-  return { argv, env, descriptors, canReplace: descriptors.length === 0 };
+  // The launcher as the init repeats the terminal's signals, and only a `Supervisor` drops repeats.
+  const canReplace = descriptors.length === 0 && !(init === "shell" && hasTerminal());
+  return { argv, env, descriptors, canReplace };
 }
+
+export const hasTerminal = (): boolean => [0, 1, 2].some(isatty);
 
 /** `argv` is quordctl's whole line. Without `--`, flags behind the program do not reach it. */
 export function warnOfTakenFlags(

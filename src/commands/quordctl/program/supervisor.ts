@@ -1,58 +1,77 @@
 import { spawn } from "node:child_process";
+import { existsSync } from "node:fs";
 import { constants } from "node:os";
-import { isatty } from "node:tty";
 import { errnoText, quoteText } from "../../../common/base/index.ts";
-import { Exit, inheritanceOf, keepBlocking } from "../../../common/command-line/index.ts";
+import { Exit, inheritanceOf, initOf, keepBlocking } from "../../../common/command-line/index.ts";
 import { sleep } from "../../../common/timers/index.ts";
-import { type Launch, STATUS_CANNOT_RUN } from "./launch.ts";
+import { GroupSignals } from "./group-signals.ts";
+import { hasTerminal, type Launch, SHELL, STATUS_CANNOT_RUN } from "./launch.ts";
+import { hasOnlyZombies, stateOf } from "./proc.ts";
 
 const STATUS_NOT_FOUND = 127;
 /** A shell reports a program that a signal ended as this plus the signal's number. */
 const STATUS_SIGNALLED = 128;
 /** No event tells that a process group is empty. */
-const POLL_MS = 20;
+const POLL_MS = 50;
 
 const ENDING: readonly NodeJS.Signals[] = ["SIGINT", "SIGQUIT", "SIGTERM"];
-const OTHERS: readonly NodeJS.Signals[] = ["SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH", "SIGCONT"];
-/** A terminal sends these to all processes of its foreground group. */
-const FROM_TERMINAL: ReadonlySet<string> = new Set(["SIGINT", "SIGQUIT", "SIGWINCH"]);
+const OTHERS = ["HUP", "USR1", "USR2", "WINCH", "CONT", "ALRM", "ABRT", "PWR"]
+  .map((name) => `SIG${name}` as NodeJS.Signals)
+  .filter((signal) => signal in constants.signals);
 
-/** Runs one program at a time as a child, and passes this process's signals on to it. */
-export class Supervisor {
-  /** Whether a signal has asked for the end. No program should be started after that. */
-  isEnding = false;
-  readonly #hasOwnGroup: boolean;
-  /** The program's process, or minus its group. */
-  #target: number | undefined;
-
+export interface SupervisorOptions {
   /**
    * In a group of its own, a program can be stopped with all its children. Node makes that group a
    * session, so the program can read and write a terminal, but not open /dev/tty.
    */
-  constructor({ hasOwnGroup }: { readonly hasOwnGroup: boolean }) {
-    this.#hasOwnGroup = hasOwnGroup;
+  readonly hasOwnGroup: boolean;
+  /** Called at the first signal that asks for the end, which is passed on when this has resolved. */
+  readonly beforeEnd?: () => Promise<void>;
+}
+
+/** Runs one program at a time as a child, and sees to it that each signal reaches it once. */
+export class Supervisor {
+  /** Whether a signal has asked for the end. No program should be started after that. */
+  isEnding = false;
+  readonly #options: SupervisorOptions;
+  readonly #groupSignals: GroupSignals | undefined;
+  #ending: Promise<void> | undefined;
+  /** The program's process, or minus its group. */
+  #target: number | undefined;
+
+  static async start(options: SupervisorOptions): Promise<Supervisor> {
+    if (!existsSync(SHELL)) {
+      // Nothing tells the terminal's signals from others, so the program must get none directly.
+      return new Supervisor({ ...options, hasOwnGroup: options.hasOwnGroup || hasTerminal() });
+    }
+    const hasRepeats = initOf(process.env) === "shell";
+    if (options.hasOwnGroup && !hasRepeats) return new Supervisor(options);
+    const groupSignals = new GroupSignals([...ENDING, ...OTHERS], { hasRepeats });
+    await groupSignals.caughtUp();
+    return new Supervisor(options, groupSignals);
+  }
+
+  private constructor(options: SupervisorOptions, groupSignals?: GroupSignals) {
+    this.#options = options;
+    this.#groupSignals = groupSignals;
     // Node would open this stream when the first socket closes, while the program is writing.
     keepBlocking(process.stderr);
-    const sharesTerminal = !hasOwnGroup && [0, 1, 2].some(isatty);
-    const { ignored } = inheritanceOf(process.env);
     for (const signal of [...ENDING, ...OTHERS]) {
-      process.removeAllListeners(signal).on(signal, () => {
-        this.isEnding ||= ENDING.includes(signal) && !ignored.includes(signal);
-        if (!sharesTerminal || !FROM_TERMINAL.has(signal)) this.#send(signal);
-      });
+      process.removeAllListeners(signal).on(signal, () => void this.#passOn(signal));
     }
-    if (hasOwnGroup) process.on("SIGTSTP", () => this.#suspend());
+    if (options.hasOwnGroup) process.on("SIGTSTP", () => this.#suspend());
   }
 
   /** Resolves with the program's exit status, as a shell reports it. Rejects with `Exit`. */
   run({ argv: [program = "", ...args], env, descriptors }: Launch): Promise<number> {
+    const { hasOwnGroup } = this.#options;
     const passed = [0, 1, 2, ...descriptors];
     const stdio = Array.from({ length: Math.max(...passed) + 1 }, (_, fd) =>
       passed.includes(fd) ? fd : "ignore",
     );
     return new Promise<number>((resolve, reject) => {
-      const child = spawn(program, args, { env, stdio, detached: this.#hasOwnGroup });
-      this.#target = child.pid && (this.#hasOwnGroup ? -child.pid : child.pid);
+      const child = spawn(program, args, { env, stdio, detached: hasOwnGroup });
+      this.#target = child.pid && (hasOwnGroup ? -child.pid : child.pid);
       child.once("error", reject).once("exit", (status, signal) => {
         resolve(status ?? STATUS_SIGNALLED + constants.signals[signal!]);
       });
@@ -62,13 +81,30 @@ export class Supervisor {
     });
   }
 
-  /** Sends SIGTERM, and SIGKILL to the processes that are left after the time. */
+  /** Sends SIGTERM to the program's own group, and SIGKILL to what is left after the time. */
   async stop(timeoutMs: number): Promise<void> {
     const killAt = performance.now() + timeoutMs;
     for (let isLeft = this.#send("SIGTERM"); isLeft; isLeft = this.#send(0)) {
       if (performance.now() >= killAt) return void this.#send("SIGKILL");
       await sleep(POLL_MS);
+      if (hasOnlyZombies(-this.#target!)) return;
     }
+  }
+
+  async #passOn(signal: NodeJS.Signals): Promise<void> {
+    const program = stateOf(Math.abs(this.#target ?? 0));
+    // A program may take up a signal that it has inherited as ignored.
+    const isIgnored =
+      inheritanceOf(process.env).ignored.includes(signal) && (program?.ignores(signal) ?? true);
+    const isEnd = ENDING.includes(signal) && !isIgnored;
+    this.isEnding ||= isEnd;
+    if (isEnd) this.#ending ??= this.#options.beforeEnd?.();
+    const receiver = (await this.#groupSignals?.receiverOf(signal)) ?? "process";
+    // Some programs, such as timeout(1), move to a group of their own.
+    const isApart = this.#options.hasOwnGroup || program?.group !== stateOf(process.pid)?.group;
+    if (receiver === "repeat" || (receiver === "group" && !isApart)) return;
+    if (isEnd) await this.#ending;
+    this.#send(signal);
   }
 
   /** Ctrl-Z. A group outside the terminal's session would ignore SIGTSTP. */

@@ -1,0 +1,76 @@
+import { spawn } from "node:child_process";
+import { constants } from "node:os";
+import type { Writable } from "node:stream";
+import { after } from "../../../common/timers/index.ts";
+import { SHELL } from "./launch.ts";
+
+/** The time for the shell's answer, and for which its report of a signal counts. */
+const PATIENCE_MS = 2_000;
+
+/**
+ * Who has got a signal: this process alone, or its whole group. A `repeat` is the second copy of a
+ * group's signal, which the launcher passes on when it is the init.
+ */
+export type Receiver = "process" | "group" | "repeat";
+
+/**
+ * Tells signals to the whole process group, as by Ctrl-C, from those to this process alone, as by
+ * `docker stop`. Node does not name the sender of a signal. So a shell waits in the same group, and
+ * prints the number of each signal that it gets. It answers an empty line with an empty line, after
+ * all earlier signals, and ends with this process.
+ */
+export class GroupSignals {
+  readonly #questions: Writable | undefined;
+  readonly #hasRepeats: boolean;
+  readonly #waiting: (() => void)[] = [];
+  /** By a signal's number: when the shell last reported it, and how many reports are unclaimed. */
+  readonly #reports = new Map<number, { at: number; count: number }>();
+
+  constructor(signals: readonly NodeJS.Signals[], { hasRepeats }: { hasRepeats: boolean }) {
+    const script = [
+      ...signals.map((name) => constants.signals[name]).map((n) => `trap 'echo ${n}; s=1' ${n}`),
+      'while s=; read -r line && echo || [ "$s" ]; do :; done',
+    ];
+    const shell = spawn(SHELL, ["-c", script.join("; ")], { cwd: "/", env: {} });
+    this.#hasRepeats = hasRepeats;
+    // A shell that is missing or killed reports nothing, and each signal is this process's own.
+    shell.on("error", () => {}).on("close", () => this.#giveUp());
+    this.#questions = shell.stdin?.on("error", () => {});
+    shell.stdout?.setEncoding("latin1").on("data", (lines: string) => {
+      for (const line of lines.split("\n").slice(0, -1)) this.#take(line);
+    });
+  }
+
+  /** Resolves when the shell has set its traps, and has reported all signals up to now. */
+  caughtUp(): Promise<void> {
+    if (!this.#questions?.writable) return Promise.resolve();
+    this.#questions.write("\n");
+    const timer = after(PATIENCE_MS, () => this.#giveUp());
+    return new Promise<void>((resolve) => this.#waiting.push(resolve)).then(() => timer.stop());
+  }
+
+  /** For a signal that this process has just got. Answers come in the order of the calls. */
+  async receiverOf(signal: NodeJS.Signals): Promise<Receiver> {
+    await this.caughtUp();
+    const report = this.#recent(constants.signals[signal]);
+    if (report === undefined) return "process";
+    if (report.count === 0) return this.#hasRepeats ? "repeat" : "process";
+    report.count--;
+    return "group";
+  }
+
+  #take(line: string): void {
+    if (line === "") return this.#waiting.shift()?.();
+    const count = (this.#recent(Number(line))?.count ?? 0) + 1;
+    this.#reports.set(Number(line), { at: performance.now(), count });
+  }
+
+  #recent(signal: number): { count: number } | undefined {
+    const report = this.#reports.get(signal);
+    return report && performance.now() - report.at < PATIENCE_MS ? report : undefined;
+  }
+
+  #giveUp(): void {
+    for (const resolve of this.#waiting.splice(0)) resolve();
+  }
+}

@@ -1,0 +1,35 @@
+/** What Linux's /proc tells of other processes, and Node does not. */
+import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { constants } from "node:os";
+
+export interface ProcessState {
+  readonly group: number;
+  /** It has ended, and its parent has yet to collect it. */
+  readonly isZombie: boolean;
+  ignores(signal: NodeJS.Signals): boolean;
+}
+
+/** Undefined if the process is gone, or there is no /proc of this namespace. See proc_pid_stat(5). */
+export function stateOf(pid: number): ProcessState | undefined {
+  try {
+    if (readlinkSync("/proc/self") !== String(process.pid)) return undefined;
+    const text = readFileSync(`/proc/${pid}/stat`, "latin1");
+    // The second field is the name, which may have spaces.
+    const fields = ["", "", "", ...text.slice(text.lastIndexOf(")") + 2).split(" ")];
+    return {
+      group: Number(fields[5]),
+      isZombie: fields[3] === "Z" && fields[20] === "1",
+      ignores: (signal) => ((Number(fields[33]) >> (constants.signals[signal] - 1)) & 1) === 1,
+    };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether a process group is known to have only zombies. An init may never collect them. */
+export function hasOnlyZombies(group: number): boolean {
+  if (stateOf(group)?.isZombie === false || stateOf(process.pid) === undefined) return false;
+  const all = readdirSync("/proc").map(Number).filter(Number.isInteger).map(stateOf);
+  const members = all.filter((state) => state?.group === group);
+  return members.length > 0 && members.every((state) => state!.isZombie);
+}
