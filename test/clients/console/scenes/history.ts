@@ -44,6 +44,22 @@ export const scenes: Scenes = {
     );
   },
 
+  "refuses a Unix time as a revision, and says how to write it": async ({ page, goto, client }) => {
+    const hint = page.getByText("as a time, write 2026-03-01T10:05:00Z");
+    await goto("/history?since=1772359500");
+    await hint.waitFor();
+    await goto("/keys?prefix=shop/");
+    await page.getByRole("button", { name: "As it was" }).click();
+    const field = page.getByRole("dialog").getByRole("textbox");
+    await field.fill("1772359500");
+    await field.press("Enter");
+    await hint.waitFor();
+    const { modRevision } = (await client.get("shop/checkout.json"))!;
+    await field.fill(String(modRevision));
+    await field.press("Enter");
+    await page.getByText("These are the keys as they were").waitFor();
+  },
+
   "undoes a change and then that rollback, and loses no change made meanwhile": async (scene) => {
     const { page, goto, client } = scene;
     const key = Buffer.concat([Buffer.from(`undo/${HOSTILE}`), INVALID_UTF8]);
