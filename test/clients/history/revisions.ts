@@ -226,6 +226,8 @@ export const userClaims: Claims = (place) => {
         assert.equal((await alice.site.get(`${path}prefix=${prefix}`)).status, 403, path);
       }
     }
+    assert.equal((await alice.client.revisionAt(revision)).revision, revision);
+    await assert.rejects(alice.client.revisionAt(1_772_359_500), /never a Unix time/);
     const wider = alice.client.history({ from: "shop/", to: "w" });
     await assert.rejects(wider.toArray(), PermissionDeniedError);
     assert.equal((await place().site.get("history?prefix=shop/")).status, 401);
