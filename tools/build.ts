@@ -86,6 +86,7 @@ const LICENSES = {
   jose: "LICENSE.md",
   diff: "LICENSE",
   liquidjs: "LICENSE",
+  re2js: "LICENSE",
   aws4fetch: "LICENSE",
 };
 

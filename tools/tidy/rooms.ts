@@ -126,6 +126,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
       kind: "edge",
       imports:
         "base timers files observe command-line proto key-files core recipes directory shared",
+      folders: "language .",
     },
     "tcp-gateway": {
       kind: "edge",

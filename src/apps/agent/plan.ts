@@ -33,7 +33,7 @@ export async function readPlan(file: string): Promise<Plan> {
 /** The keys that name a file which is read. */
 const FILE_KEY = /^(source|cacert|cert|key)$|-file$/;
 /** The keys of maps in which the user chooses the names. */
-const FREE_MAP_KEY = /^(metadata|headers)$/;
+const FREE_MAP_KEY = /^(metadata|headers|vars|files|prefix)$/;
 
 /**
  * The same for an agent that serves. The sections read their files on the event loop, so each is

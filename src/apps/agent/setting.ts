@@ -84,6 +84,10 @@ export class Setting {
     return dirname(this.file);
   }
 
+  get isMap(): boolean {
+    return isMap(this.#node);
+  }
+
   fail(problem: string): never {
     const { file, lines } = this.#source;
     const key = this.#key === "" ? "" : `${this.#key}: `;

@@ -3,6 +3,7 @@ import { rename, rm } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { systemErrorText } from "../../common/base/index.ts";
 import { runCommand } from "../shared/index.ts";
+import { withoutSecrets } from "./files.ts";
 import type { Reading } from "./inputs.ts";
 import { FILE_MARK, type LoadedTemplate } from "./options.ts";
 import * as file from "./target.ts";
@@ -41,6 +42,9 @@ export class Group {
   /** The last attempt whose check has failed although the other new files were in place. */
   #refused: { readonly changes: readonly file.Change[]; readonly cause: string } | undefined;
 
+  /** The texts of each member's `files`, which the output of a command must not bring into the log. */
+  readonly #secrets = new Map<LoadedTemplate, string[]>();
+
   /** The signal kills a command that runs. */
   constructor(members: readonly LoadedTemplate[], signal?: AbortSignal) {
     this.#members = members;
@@ -57,6 +61,7 @@ export class Group {
     for (const [i, reading] of readings.entries()) {
       const loaded = this.#members[i]!;
       if (reading.kind !== "ready") continue;
+      this.#secrets.set(loaded, Object.values(reading.snapshot.local["files"] ?? {}));
       const bytes = await blame(loaded, loaded.template.render(reading.snapshot));
       const change = await this.#inTurn(() => this.#step(loaded, file.changeTo(loaded, bytes)));
       if (change !== undefined) changes.push(change);
@@ -165,7 +170,8 @@ export class Group {
     this.#waitingSince = Infinity;
     const { failure, output } = await runCommand(command, options);
     if (failure === undefined) return undefined;
-    const error = new TargetError(loaded, `${name}: ${failure}${output && `: ${output}`}`);
+    const said = withoutSecrets(output, [...this.#secrets.values()].flat());
+    const error = new TargetError(loaded, `${name}: ${failure}${said && `: ${said}`}`);
     if (this.#signal?.aborted) throw error;
     return error;
   }

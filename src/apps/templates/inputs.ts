@@ -1,9 +1,12 @@
 import type { Client } from "../../client/core/index.ts";
 import type { CatalogView } from "../../client/directory/index.ts";
 import { quoteText } from "../../common/base/index.ts";
+import { Files } from "./files.ts";
 import { Keys } from "./keys.ts";
-import type { TemplateOptions } from "./options.ts";
-import type { Snapshot } from "./variables.ts";
+import { LastLists, type Lists } from "./last-lists.ts";
+import { ALL_SERVICES } from "./mistakes.ts";
+import { prefixesOf, type TemplateOptions } from "./options.ts";
+import type { Listed, Mounted, Snapshot } from "./variables.ts";
 
 export interface Sources {
   readonly client: Client;
@@ -11,64 +14,123 @@ export interface Sources {
   catalog(): CatalogView;
 }
 
-export type Reading =
+export type Reading = (
   | { readonly kind: "ready"; readonly snapshot: Snapshot }
   /** A read is under way, or the catalog is stale, which its owner reports. */
   | { readonly kind: "waiting" }
-  /** The keys cannot be read, or there are fewer keys or instances than the template asks for. */
-  | { readonly kind: "lacking"; readonly cause: string };
+  /** Keys or files cannot be read, or there are fewer keys than the options ask for. */
+  | { readonly kind: "lacking"; readonly cause: string }
+  /** This file waits for instances, but the others of its group need not. */
+  | { readonly kind: "short" }
+) & {
+  /** Names the services that have too few instances. */
+  readonly shortage?: string | undefined;
+};
 
-/** The inputs of the templates of a group. */
+/**
+ * The inputs of templates whose files change together. Read in one step, they all show the keys of
+ * one revision. Until the signal is aborted, `onChange` is called when there may be news.
+ */
 export function inputsOf(
   all: readonly TemplateOptions[],
   from: Sources,
   signal: AbortSignal,
   onChange: () => void,
 ): Inputs[] {
-  return all.map((options) => new Inputs(options, from, signal, onChange));
+  const prefixes = all.flatMap(prefixesOf).map(({ prefix }) => prefix);
+  const keys = new Keys(from.client, prefixes, signal, onChange);
+  return all.map((options) => new Inputs(options, { keys, from }, signal, onChange));
 }
 
-/** The keys and the services of one template, and the rule for when they may become a file. */
+/** What one template reads, and the rule for when that may become a file. */
 export class Inputs {
   readonly #options: TemplateOptions;
+  readonly #keys: Keys;
+  readonly #files: Files | undefined;
   readonly #catalog: CatalogView | undefined;
-  readonly #keys: Keys | undefined;
+  readonly #onChange: () => void;
+  #last: LastLists | undefined;
 
-  /** Until the signal is aborted, `onChange` is called when `read` may have a new answer. */
-  constructor(options: TemplateOptions, from: Sources, signal: AbortSignal, onChange: () => void) {
-    const { prefix, services = [] } = options;
-    const { client } = from;
-    this.#options = options;
-    this.#keys = prefix === undefined ? undefined : new Keys(client, prefix, signal, onChange);
+  constructor(
+    options: TemplateOptions,
+    { keys, from }: { readonly keys: Keys; readonly from: Sources },
+    signal: AbortSignal,
+    onChange: () => void,
+  ) {
+    const { files, services = [] } = options;
+    [this.#options, this.#keys, this.#onChange] = [options, keys, onChange];
+    this.#files = files && new Files(files, signal, onChange);
     if (services.length === 0) return;
     const catalog = (this.#catalog = from.catalog());
     let wasStale = catalog.isStale;
     const unsubscribe = catalog.subscribe((changed) => {
-      if (wasStale || services.some((name) => changed.has(name))) onChange();
+      if (wasStale || services.some((it) => it === ALL_SERVICES || changed.has(it))) onChange();
       wasStale = catalog.isStale;
     });
     signal.addEventListener("abort", unsubscribe);
   }
 
-  read(): Reading {
-    const { prefix = "", services: names = [], minKeys = 1, minInstances = 1 } = this.#options;
-    const keys = this.#keys;
-    if (keys?.failure !== undefined) {
-      return lacking(`cannot read the keys under ${quoteText(prefix)}: ${keys.failure}`);
+  /** With `mayHold`, a service that has too few instances does not hold back the other inputs. */
+  read({ mayHold = false } = {}): Reading {
+    const { target, env, vars, minKeys = 1 } = this.#options;
+    const [prefixes, files] = [prefixesOf(this.#options), this.#files?.state];
+    if (mayHold && this.#catalog) this.#last ??= new LastLists(target, this.#onChange);
+    if (prefixes.length > 0 && this.#keys.failure !== undefined) {
+      return lacking(`cannot read the keys under ${namesOf(prefixes)}: ${this.#keys.failure}`);
     }
+    if (files !== undefined && "failure" in files) return lacking(files.failure);
+    const isLoading = (this.#files && !files) || (this.#last && !this.#last.lists);
     // The catalog's cache file may be older than the file that an earlier agent has written.
-    if (keys?.isStale || this.#catalog?.isStale) return { kind: "waiting" };
-    const pairs = keys?.pairs() ?? [];
-    if (keys !== undefined && pairs.length < minKeys) {
-      return lacking(`keys under ${quoteText(prefix)}: ${pairs.length}, min-keys: ${minKeys}`);
+    if (isLoading || this.#keys.isStale || this.#catalog?.isStale) return { kind: "waiting" };
+    const keys = prefixes.map(({ prefix, folder }) => ({
+      prefix,
+      folder,
+      pairs: this.#keys.under(prefix),
+    }));
+    for (const merged of Map.groupBy(keys, ({ folder }) => folder).values()) {
+      const count = merged.reduce((sum, { pairs }) => sum + pairs.length, 0);
+      if (count < minKeys)
+        return lacking(`keys under ${namesOf(merged)}: ${count}, min-keys: ${minKeys}`);
     }
-    const services = new Map(names.map((name) => [name, this.#catalog!.healthy(name)]));
-    for (const [name, { length }] of services) {
-      if (length >= minInstances) continue;
-      return lacking(`healthy instances of ${name}: ${length}, min-instances: ${minInstances}`);
-    }
-    return { kind: "ready", snapshot: { pairs, services } };
+    const { services, shortage } = this.#services();
+    if (services === undefined) return { kind: "short", shortage };
+    const set = Object.entries(process.env).filter(([name]) => env?.includes(name));
+    const local = {
+      env: env && (Object.fromEntries(set) as Record<string, string>),
+      vars,
+      files: files?.texts,
+    };
+    return { kind: "ready", snapshot: { keys, services, local }, shortage };
   }
+
+  /** Without `services`, the file has to wait. */
+  #services(): { readonly services?: Lists; readonly shortage?: string } {
+    const { services: wanted = [], minInstances } = this.#options;
+    const [min, last] = [minInstances ?? 1, this.#last];
+    const healthy = (name: string): readonly Listed[] => this.#catalog!.healthy(name);
+    const isEnough = (name: string): boolean => healthy(name).length >= min;
+    const named = wanted.filter((name) => name !== ALL_SERVICES);
+    const hasAll = named.length < wanted.length;
+    const names = hasAll
+      ? [...named, ...[...this.#catalog!.names()].filter(isEnough)].sort()
+      : named;
+    const services = new Map(
+      names.map((name) => [name, isEnough(name) ? healthy(name) : (last?.lists!.get(name) ?? [])]),
+    );
+    const filled = [...services].filter(([, list]) => list.length >= min);
+    if (min > 0) last?.set(new Map(filled.filter(([name]) => named.includes(name))));
+    const counts = named.filter((it) => !isEnough(it)).map((it) => `${it}: ${healthy(it).length}`);
+    if (hasAll && services.size === 0 && min > 0) counts.push("any service: 0");
+    if (counts.length === 0) return { services };
+    const shortage = `healthy instances of ${counts.join(", of ")}, min-instances: ${min}`;
+    // A service without a last list is shown empty, unless the options demand its instances.
+    const needed = minInstances === undefined ? 1 : Math.max(services.size, 1);
+    return last !== undefined && filled.length >= needed ? { services, shortage } : { shortage };
+  }
+}
+
+function namesOf(all: readonly Pick<Mounted, "prefix">[]): string {
+  return all.map(({ prefix }) => quoteText(prefix)).join(", ");
 }
 
 function lacking(cause: string): Reading {

@@ -1,7 +1,7 @@
 import type { Logger } from "../../common/observe/index.ts";
 import { after, sleep, type Timer } from "../../common/timers/index.ts";
 import { Group, TargetError } from "./group.ts";
-import { type Inputs, inputsOf, type Sources } from "./inputs.ts";
+import { type Inputs, inputsOf, type Reading, type Sources } from "./inputs.ts";
 import type { LoadedTemplate } from "./options.ts";
 
 const DELAY_MS = 50;
@@ -45,7 +45,7 @@ export function startTemplates(
       return keeper.reloads;
     },
     get problem() {
-      return keeper.problem;
+      return keeper.problem ?? keeper.shortages.get(loaded);
     },
     close: () => keeper.close(),
   }));
@@ -87,6 +87,8 @@ class Job {
 /** Runs one job at a time, so no file changes while a command reads it. */
 class Keeper {
   readonly writes = new Map<LoadedTemplate, number>();
+  /** Services with too few instances. They hold back no other file of the group. */
+  readonly shortages = new Map<LoadedTemplate, string | undefined>();
   reloads = 0;
   readonly #members: readonly LoadedTemplate[];
   readonly #logger: Logger;
@@ -158,11 +160,12 @@ class Keeper {
 
   async #write(): Promise<void> {
     await this.#group.recover();
-    const readings = this.#inputs.map((inputs) => inputs.read());
+    const readings = this.#inputs.map((inputs) => inputs.read({ mayHold: true }));
     for (const [i, reading] of readings.entries()) {
       if (reading.kind === "lacking") throw new TargetError(this.#members[i]!, reading.cause);
     }
     if (readings.some(({ kind }) => kind === "waiting")) return;
+    for (const [i, reading] of readings.entries()) this.#noteShortage(this.#members[i]!, reading);
     const changes = await this.#group.changesFor(readings);
     // `replace` may also fail after its renames. The marks on the disk decide about the reload.
     if (changes.length > 0) await this.#group.replace(changes).finally(() => this.#reloadSoon());
@@ -172,6 +175,13 @@ class Keeper {
       this.#logger.info("wrote a file", { target: loaded.options.target });
     }
     this.#writing.succeeded();
+  }
+
+  #noteShortage(loaded: LoadedTemplate, { kind, shortage: error }: Reading): void {
+    const [before, { target }] = [this.shortages.get(loaded), loaded.options];
+    const news = kind === "ready" ? "a service is held back" : "the old file stays";
+    if (error !== undefined && error !== before) this.#logger.warn(news, { target, error });
+    this.shortages.set(loaded, error);
   }
 
   #reloadSoon(): void {

@@ -6,95 +6,124 @@ import {
   pagesOf,
   prefixEnd,
 } from "../../client/core/index.ts";
-import { type Copy, RangeFollower } from "../../client/recipes/index.ts";
+import { RangeFollower } from "../../client/recipes/index.ts";
 import { bytesToAnyText, bytesToKey, textToBytes } from "../../common/base/index.ts";
+import { sleep } from "../../common/timers/index.ts";
 import { api, type KeyRange } from "../../wire/proto/index.ts";
 
 const PAGE_SIZE = 500;
 /** Time for one read. */
 const READ_MS = 5_000;
+/** The pause after a change has made several prefixes be read again. */
+const READ_PAUSE_MS = 100;
 
 /** A key and its value, decoded once for all renderings. */
 export interface Pair {
   /** The key's bytes as characters, which sort as the bytes do. */
   readonly key: string;
-  /** The key without the prefix. */
   readonly name: string;
   readonly value: string;
 }
 
-export function pairOf(
-  { key, value }: Pick<api.KeyValue, "key" | "value">,
-  prefixBytes: number,
-): Pair {
-  const name = bytesToAnyText(key.subarray(prefixBytes));
-  return { key: bytesToKey(key), name, value: bytesToAnyText(value) };
+export function pairOf({ key, value }: Pick<api.KeyValue, "key" | "value">): Pair {
+  return { key: bytesToKey(key), name: bytesToAnyText(key), value: bytesToAnyText(value) };
 }
 
-/** A watched copy of the keys of a prefix. It always shows the state of one revision. */
-export class Keys implements Copy {
-  readonly signal: AbortSignal;
-  /** True before the first read, and while the cluster is away. */
-  isStale = true;
+/**
+ * A watched copy of the keys of some prefixes. It always shows the state of one revision. Two
+ * watches get the parts of one transaction at different times, so with several of them a change
+ * only makes all prefixes be read again.
+ */
+export class Keys {
   /** Why the last attempt to read has failed. */
   failure: string | undefined;
   readonly #client: Client;
-  readonly #range: KeyRange;
+  readonly #signal: AbortSignal;
   readonly #onChange: () => void;
+  readonly #ranges: readonly KeyRange[];
+  readonly #stale: Set<KeyRange>;
   #pairs = new Map<string, Pair>();
+  #listedRevision = 0;
+  #lastRead: Promise<unknown> = Promise.resolve();
 
   /** Follows the cluster until the signal is aborted. `onChange` also tells of failures. */
-  constructor(client: Client, prefix: string, signal: AbortSignal, onChange: () => void) {
-    const key = textToBytes(prefix);
-    this.signal = signal;
-    this.#client = client;
-    this.#range = { key, rangeEnd: prefixEnd(key) };
-    this.#onChange = onChange;
-    void new RangeFollower(client, this.#range, this).run();
+  constructor(client: Client, all: readonly string[], signal: AbortSignal, onChange: () => void) {
+    [this.#client, this.#signal, this.#onChange] = [client, signal, onChange];
+    const isInner = (one: string): boolean => all.some((it) => it !== one && one.startsWith(it));
+    const keys = [...new Set(all)].filter((one) => !isInner(one)).map(textToBytes);
+    this.#ranges = keys.map((key) => ({ key, rangeEnd: prefixEnd(key) }));
+    this.#stale = new Set(this.#ranges);
+    for (const range of this.#ranges) void this.#followerOf(range).run();
+  }
+
+  /** True before the first read, and while the cluster is away. */
+  get isStale(): boolean {
+    return this.#stale.size > 0;
   }
 
   /** In no order. Later changes leave the array as it is. */
-  pairs(): Pair[] {
-    return [...this.#pairs.values()];
+  under(prefix: string): Pair[] {
+    return [...this.#pairs.values()].filter(({ name }) => name.startsWith(prefix));
   }
 
-  limits(): CallContext {
-    return { signal: this.signal, deadline: Deadline.in(READ_MS), requireLeader: true };
-  }
-
-  async list(): Promise<number> {
-    let revision = 0;
-    const pages = pagesOf(this.#range, { pageSize: PAGE_SIZE }, async (rest) => {
-      const page = await this.#client.call(kv.range, { ...rest, revision }, this.limits());
-      revision ||= page.header!.revision;
-      return page;
+  #followerOf(range: KeyRange): RangeFollower {
+    return new RangeFollower(this.#client, range, {
+      signal: this.#signal,
+      limits: () => this.#limits(),
+      list: async () => {
+        const revision = await this.#inOrder(() => this.#list());
+        this.#stale.delete(range);
+        if (!this.isStale) this.failure = undefined;
+        this.#onChange();
+        return revision;
+      },
+      apply: (events) => this.#inOrder(() => this.#apply(events)),
+      onStale: () => void this.#stale.add(range),
+      onError: (error) => {
+        this.failure = error.message;
+        this.#onChange();
+      },
     });
-    this.#pairs = new Map();
-    for await (const pairs of pages) for (const pair of pairs) this.#put(pair);
-    [this.isStale, this.failure] = [false, undefined];
-    this.#onChange();
+  }
+
+  #limits(): CallContext {
+    return { signal: this.#signal, deadline: Deadline.in(READ_MS), requireLeader: true };
+  }
+
+  /** An older read must not replace a newer one. Each follower has at most one step waiting. */
+  #inOrder<T>(step: () => Promise<T>): Promise<T> {
+    const result = this.#lastRead.then(step);
+    this.#lastRead = result.catch(() => {});
+    return result;
+  }
+
+  async #list(): Promise<number> {
+    const pairs = new Map<string, Pair>();
+    let revision = 0;
+    for (const range of this.#ranges) {
+      const pages = pagesOf(range, { pageSize: PAGE_SIZE }, async (rest) => {
+        const page = await this.#client.call(kv.range, { ...rest, revision }, this.#limits());
+        revision ||= page.header!.revision;
+        return page;
+      });
+      for await (const page of pages) for (const it of page.map(pairOf)) pairs.set(it.key, it);
+    }
+    [this.#pairs, this.#listedRevision] = [pairs, revision];
     return revision;
   }
 
-  async apply(events: readonly api.Event[]): Promise<void> {
-    for (const { type, kv: pair } of events) {
-      if (type === api.EVENT_TYPE.DELETE) this.#pairs.delete(bytesToKey(pair!.key));
-      else this.#put(pair!);
+  async #apply(events: readonly api.Event[]): Promise<void> {
+    if (this.#ranges.length === 1) {
+      for (const { type, kv: stored } of events) {
+        const pair = pairOf(stored!);
+        if (type === api.EVENT_TYPE.DELETE) this.#pairs.delete(pair.key);
+        else this.#pairs.set(pair.key, pair);
+      }
+      this.#onChange();
+    } else if (events.at(-1)!.kv!.modRevision > this.#listedRevision) {
+      await this.#list();
+      this.#onChange();
+      await sleep(READ_PAUSE_MS, this.#signal);
     }
-    this.#onChange();
-  }
-
-  onStale(): void {
-    this.isStale = true;
-  }
-
-  onError(error: Error): void {
-    this.failure = error.message;
-    this.#onChange();
-  }
-
-  #put(stored: api.KeyValue): void {
-    const pair = pairOf(stored, this.#range.key.length);
-    this.#pairs.set(pair.key, pair);
   }
 }

@@ -1,6 +1,11 @@
 /** Mistakes that Liquid's parser lets pass, but that need no cluster to be found. */
-import { type Template as Part, Tokenizer, type TopLevelToken, TypeGuards } from "liquidjs";
-import { liquid } from "./language.ts";
+import { type Template as Part, Tokenizer, TypeGuards } from "liquidjs";
+import { nameProblem } from "../../client/directory/index.ts";
+import { liquid } from "./language/liquid.ts";
+import type { TemplateOptions } from "./options.ts";
+
+/** Among the services of a template, this stands for all that have enough instances. */
+export const ALL_SERVICES = "*";
 
 export interface Mistake {
   /** The line and the column, both from 1. */
@@ -9,41 +14,63 @@ export interface Mistake {
 }
 
 /** What the options give a template to see. */
-export interface Given {
-  readonly prefix?: string | undefined;
-  readonly services?: readonly string[] | undefined;
-}
+export type Given = Pick<TemplateOptions, "prefix" | "services" | "env" | "files" | "vars">;
 
 export function* mistakesOf(text: string, parts: Part[], given: Given): Generator<Mistake> {
   // A reload may meet a file that an editor has just emptied.
   if (text.trim() === "") yield { place: [1, 1], cause: "the template is empty" };
-  const tokens = new Tokenizer(text).readTopLevelTokens(liquid.options);
-  yield* unknownNames(parts, given);
-  yield* openRanges(tokens);
-}
-
-/** In a condition or before `default`, a mistyped name would pass for a missing key. */
-function* unknownNames(parts: Part[], { prefix, services = [] }: Given): Generator<Mistake> {
   const { globals, locals } = liquid.analyzeSync(parts);
   for (const { segments, location } of Object.values(globals).flat()) {
     const [root, name] = segments;
-    const place = [location.row, location.col];
-    if (root === "keys") {
-      if (prefix === undefined) yield { place, cause: "a template without a prefix has no keys" };
-    } else if (root === "services") {
-      if (typeof name !== "string" || services.includes(name)) continue;
-      yield { place, cause: `${name} is not among the services of this template` };
-    } else if (root !== "continue" && !Object.hasOwn(locals, String(root))) {
-      yield { place, cause: `undefined variable: ${root}; a template has keys and services` };
-    }
+    const isLocal = Object.hasOwn(locals, String(root)) && root !== "keys" && root !== "services";
+    if (isLocal || root === "continue") continue;
+    const cause = problemOf(String(root), typeof name === "string" ? name : undefined, given);
+    if (cause !== undefined) yield { place: [location.row, location.col], cause };
+  }
+  yield* openRanges(text);
+}
+
+/** The services that a template's text names, and `*` if it may use others. */
+export function servicesIn(parts: Part[]): string[] {
+  const uses = liquid.analyzeSync(parts).globals["services"] ?? [];
+  return uses.map(({ segments: [, name] }) => (typeof name === "string" ? name : ALL_SERVICES));
+}
+
+/** In a condition or before `default`, a mistyped name would pass for a missing value. */
+function problemOf(root: string, name: string | undefined, given: Given): string | undefined {
+  const { prefix, services = [ALL_SERVICES], env, files, vars } = given;
+  const among = (names: readonly string[] | undefined): string | undefined =>
+    (name === undefined ? names !== undefined : names?.includes(name))
+      ? undefined
+      : `${name ?? root} is not among the ${root} of this template: add it in the agent's file`;
+  switch (root) {
+    case "keys":
+      if (prefix === undefined) return "a template without a prefix has no keys";
+      if (typeof prefix === "string" || Array.isArray(prefix) || /\//.test(name ?? "/")) return;
+      return Object.hasOwn(prefix, name!) ? undefined : `no prefix has the name ${name}`;
+    case "services":
+      return services.includes(ALL_SERVICES) ? name && nameProblem(name) : among(services);
+    case "env":
+      return among(env);
+    case "files":
+      return among(files && Object.keys(files));
+    case "vars":
+      return among(vars && Object.keys(vars));
+    default:
+      return `undefined variable: ${root}; a template has keys, services, env, files and vars`;
   }
 }
 
-/** Liquid counts a range up by 1. From a stored 2^53 on, it would count until memory is full. */
-function* openRanges(tokens: readonly TopLevelToken[]): Generator<Mistake> {
+/**
+ * Liquid counts a range up by 1. From a stored 2^53 on, it would count until memory is full. Only
+ * the ranges of `for` and `assign` have their ends checked when they run.
+ */
+function* openRanges(text: string): Generator<Mistake> {
+  const tokens = new Tokenizer(text).readTopLevelTokens(liquid.options);
   for (const token of tokens.filter(TypeGuards.isDelimitedToken)) {
     const code = token.getText().replace(/"[^"]*"|'[^']*'/g, "");
-    if (!/\((?! *-?\d{1,9} *\.\.)[^().]*(?:\.[^().]+)*\.\./.test(code)) continue;
+    const unchecked = code.replace(/(?:\sin|[^=!<>]=) ?\([^().]*(?:\.[^().]+)*\.\./g, "");
+    if (!unchecked.replace(/\( *-?\d{1,9} *\.\./g, "").includes("..")) continue;
     yield { place: token.getPosition(), cause: "a range begins with a number, as in (1..keys.n)" };
   }
 }

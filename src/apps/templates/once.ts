@@ -70,12 +70,16 @@ async function whenReady(
     if (late < 0) return readings;
     if (performance.now() < end) continue;
     const reading = readings[late]!;
-    const cause = reading.kind === "lacking" ? reading.cause : "no answer from the cluster";
+    const cause =
+      reading.kind === "lacking"
+        ? reading.cause
+        : (reading.shortage ?? "no answer from the cluster");
     throw new TargetError(members[late]!, `gave up after ${formatDuration(timeoutMs)}: ${cause}`);
   }
 }
 
-function diffOf({ path, before, after }: Change): string {
+function diffOf({ loaded, path, before, after }: Change): string {
+  if (loaded.options.files) return `${path} differs; a diff would show the secrets of its files\n`;
   const [from, to] = [before, after].map((state) => (state ? bytesToText(state.bytes) : ""));
   const [old, next] = [before, after].map((state) => state && accessOf(state));
   const options = { context: 3, maxEditLength: EDITS_MAX, headerOptions: FILE_HEADERS_ONLY };

@@ -2,8 +2,10 @@ import { readFileSync } from "node:fs";
 import { folderPrefix } from "../../client/core/index.ts";
 import { errnoText } from "../../common/base/index.ts";
 import { isSameFile } from "../../common/files/index.ts";
+import { ALL_SERVICES } from "./mistakes.ts";
 import { type Owner, ownerOf } from "./owner.ts";
 import { Template } from "./template.ts";
+import type { Mounted } from "./variables.ts";
 
 /** In the arguments of `check`, this stands for the path of the new file. */
 export const FILE_MARK = "{file}";
@@ -14,15 +16,24 @@ export interface TemplateOptions {
   readonly source: string;
   /** The path of the file to write. A symbolic link stays, and its file is replaced. */
   readonly target: string;
-  /** The template sees these keys as `keys`, without the prefix. `shop` stands for `shop/`. */
-  readonly prefix?: string | undefined;
-  /** The template sees their healthy instances as `services.NAME`. */
+  /**
+   * The template sees these keys as `keys`, without the prefix. `shop` stands for `shop/`. In a list
+   * the later prefix wins. A map makes each prefix a folder of `keys`.
+   */
+  readonly prefix?: string | readonly string[] | Readonly<Record<string, string>> | undefined;
+  /** It sees their healthy instances as `services.NAME`. `*` is all. Default: those that it uses. */
   readonly services?: readonly string[] | undefined;
-  /** With fewer keys under the prefix, the old file stays. Default: 1. */
+  /** The variables of this process that it sees as `env.NAME`. */
+  readonly env?: readonly string[] | undefined;
+  /** Paths by name. It sees their texts as `files.NAME`. */
+  readonly files?: Readonly<Record<string, string>> | undefined;
+  /** Texts that it sees as `vars.NAME`. */
+  readonly vars?: Readonly<Record<string, string>> | undefined;
+  /** With fewer keys, or fewer in one folder of a map of prefixes, the old file stays. Default: 1. */
   readonly minKeys?: number | undefined;
-  /** With fewer healthy instances of any one service, the old file stays. Default: 1. */
+  /** A service with fewer healthy instances keeps its last list. Default: 1. */
   readonly minInstances?: number | undefined;
-  /** Permission bits. Default: those of the old file, or 0o644. */
+  /** Permission bits. Default: 0o600 with `files`; otherwise those of the old file, or 0o644. */
   readonly mode?: number | undefined;
   /** `USER`, `USER:GROUP` or `:GROUP`, by name or number. Default: those of the old file. */
   readonly owner?: string | undefined;
@@ -50,17 +61,27 @@ export interface LoadedTemplate {
  * user; one in the template's text begins with `FILE:LINE:COLUMN: `.
  */
 export function loadTemplate(options: TemplateOptions): LoadedTemplate {
-  const { source, target, prefix, check, owner = "" } = options;
+  const { source, target, check, files, services, mode = files && 0o600, owner = "" } = options;
   if (isSameFile(source, target)) throw new Error("the target would replace the template");
-  if (prefix === "") throw new Error("prefix is empty: leave it out, or name the keys to follow");
+  if (prefixesOf(options).some(({ prefix }) => prefix === "")) {
+    throw new Error("prefix is empty: leave it out, or name the keys to follow");
+  }
   if (check !== undefined && !check.some((argument) => argument.includes(FILE_MARK))) {
     throw new Error(`check needs ${FILE_MARK} in an argument, or it would check the old file`);
   }
-  return {
-    options: { ...options, prefix: prefix && folderPrefix(prefix) },
-    template: new Template(source, read(source), options),
-    owner: ownerOf(owner),
-  };
+  const template = new Template(source, read(source), options);
+  const isOpen = services?.includes(ALL_SERVICES) ?? true;
+  const followed = isOpen ? [...new Set([...(services ?? []), ...template.services])] : services;
+  return { options: { ...options, services: followed, mode }, template, owner: ownerOf(owner) };
+}
+
+/** Each prefix, with the folder of `keys` that stands for it; "" for `keys` itself. */
+export function prefixesOf({ prefix = [] }: TemplateOptions): Omit<Mounted, "pairs">[] {
+  const list = typeof prefix === "string" ? [prefix] : prefix;
+  return Object.entries(list).map(([name, text]) => ({
+    prefix: text && folderPrefix(text),
+    folder: Array.isArray(list) ? "" : `${name}/`,
+  }));
 }
 
 function read(source: string): Uint8Array {

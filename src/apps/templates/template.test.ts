@@ -1,18 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Context, Liquid } from "liquidjs";
-import type { Instance } from "../../client/directory/index.ts";
-import { liquid } from "./language.ts";
-import { Output } from "./output.ts";
-import { renderParts } from "./renderer.ts";
-import { runInSlices } from "./slices.ts";
+import { liquid } from "./language/liquid.ts";
+import { Output } from "./language/output.ts";
+import { renderParts } from "./language/renderer.ts";
+import { runInSlices } from "./language/slices.ts";
 import { Template } from "./template.ts";
-import { render } from "./testkit.ts";
-
-function instance(address: string, more: Partial<Instance> = {}): Instance {
-  const usual = { service: "api", tags: [], metadata: {}, health: "passing", reason: "" } as const;
-  return { ...usual, address, ...more };
-}
+import { instance, render } from "./testkit.ts";
 
 test("values stay as they were typed", async () => {
   const values = { a: "1.10", b: "007", c: "no", "d/e": "1e3" };
@@ -50,7 +44,7 @@ test("no name of a key is special", async () => {
   for (const name of names.split(" ")) {
     const source = `{{ keys.${name} }} {{ keys | size }} {{ keys | json }}`;
     assert.equal(await render(source, { [name]: "x" }), `x 1 {"${name}":"x"}`);
-    const missing = { message: `t:1:4: undefined variable: keys.${name}` };
+    const missing = { message: new RegExp(`^t:1:4: undefined variable: keys.${name}(;|$)`) };
     await assert.rejects(render(source, { other: "x" }), missing);
     await assert.rejects(render(`{{ ${name} }}`), /undefined variable/);
   }
@@ -154,21 +148,26 @@ test("errors name the file, the line and the column", async () => {
   const cases = [
     ["a\n  {{ keys.x", /^t:2:3: output .* not closed$/],
     ["a\r\n\t{% for i in keys %}", /^t:2:2: tag .* not closed$/],
-    ["\n\n {{ 1 | jsno }}", /^t:3:2: undefined filter: jsno$/],
+    ["\n\n {{ 1 | jsno }}", /^t:3:2: undefined filter: jsno; /],
     ["{% if true %}\n  {{ keys.port }}{% endif %}", /^t:2:6: undefined variable: keys.port$/],
     ["\ufeff\r\n", /^t:1:1: the template is empty$/],
     ["\n {{ keys }}", /^t:2:2: a list or a map is not text/],
     ['{{ "007" | number }}', /^t:1:1: the value is not a number/],
-    ["{{ 1 | under: 2 }}", /^t:1:1: under takes a map/],
+    ["{{ keys.a/b }}", /^t:1:11: .* write an odd name as keys\["a\/b"\]/],
+    ["{% if keys | size > 1 %}{% endif %}", /a filter needs parentheses/],
+    ["{{ 1 | under: 2 }}", /^t:1:1: the filter takes a map/],
   ] as const;
   for (const [source, message] of cases) await assert.rejects(render(source), { message });
 });
 
 test("names that cannot exist are found without a cluster", () => {
-  const parse = (source: string): Template => new Template("t", Buffer.from(source), {});
+  const parse = (source: string): Template =>
+    new Template("t", Buffer.from(source), { services: ["api"] });
   assert.throws(() => parse("{{ key.x | default: 1 }}"), /t:1:4: undefined variable: key; /);
   assert.throws(() => parse("\n{% if keys.x %}{% endif %}"), /t:2:7: a template without a prefix/);
   assert.throws(() => parse("{{ services.db | size }}"), /t:1:4: db is not among the services/);
+  assert.throws(() => parse("{{ env.HOME | default: 1 }}"), /t:1:4: HOME is not among the env/);
+  assert.throws(() => parse("{{ files.a }}"), /t:1:4: a is not among the files/);
   parse(
     "{% for i in (1..2) offset: continue %}{% if last %}{{ forloop.index }}{% endif %}{% assign last = i %}{% endfor %}",
   );
@@ -198,10 +197,11 @@ test("a template is read as people save it", async () => {
 test("stored values cannot make a rendering grow without bound", async () => {
   const values = { n: "1000000000", big: "x".repeat(2 ** 20) };
   await assert.rejects(render("{% for i in (1..keys.n) %}{% endfor %}", values), /memory/);
-  await assert.rejects(
-    render("{% for i in (keys.a..keys.b) %}{% endfor %}"),
-    /begins with a number/,
-  );
+  const ends = { a: `${2 ** 53}`, b: `${2 ** 53 + 2}` };
+  await assert.rejects(render("{% for i in (keys.a..keys.b) %}{% endfor %}", ends), /above 2\^53/);
+  await assert.rejects(render("{% if (keys.a..keys.b) %}{% endif %}"), /begins with a number/);
+  const slow = '{{ keys.x | regex_match: "^(a+)+$" }}';
+  assert.equal(await render(slow, { x: `${"a".repeat(99)}b` }), "false");
   const spaces = { list: `a${" ".repeat(2 ** 20)}b ` };
   assert.equal(await render('{{ keys.list | split: " " | json }}', spaces), '["a","b"]');
   const repeated = "{% for i in (1..99) %}{{ keys.big | raw }}{% endfor %}";

@@ -1,13 +1,24 @@
 /** The text of a template: how it is read and checked, and how it becomes the bytes of a file. */
-import { Context, LiquidError, type Template as Part } from "liquidjs";
+import { LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
-import { liquid } from "./language.ts";
-import { type Given, type Mistake, mistakesOf } from "./mistakes.ts";
-import { Output } from "./output.ts";
-import { renderParts } from "./renderer.ts";
-import { runInSlices } from "./slices.ts";
+import { liquid } from "./language/liquid.ts";
+import { type Given, type Mistake, mistakesOf, servicesIn } from "./mistakes.ts";
+import { Names } from "./language/names.ts";
+import { Output } from "./language/output.ts";
+import { renderParts } from "./language/renderer.ts";
+import { runInSlices } from "./language/slices.ts";
 import { type Snapshot, variablesOf } from "./variables.ts";
 import { warningsOf } from "./warnings.ts";
+
+/** What to write instead, by the beginning of Liquid's message. */
+const HINTS = [
+  [
+    'expected "|" before',
+    '; write an odd name as keys["a/b"], a sum as a | plus: 1, and && as and',
+  ],
+  ['expected ":" after', "; in a comparison, a filter needs parentheses: (list | size) > 1"],
+  ["undefined filter", "; docs/reference/templates.md has the filters, also for those of confd"],
+] as const;
 
 /** A parsed template. All its errors begin with `FILE:LINE:COLUMN: `. */
 export class Template {
@@ -15,6 +26,8 @@ export class Template {
   readonly text: string;
   /** What is probably a mistake, but does not keep the template from being used. */
   readonly warnings: readonly string[];
+  /** The services that the text names, and `*` if it may use others. */
+  readonly services: readonly string[];
   readonly #file: string;
   readonly #parts: Part[];
 
@@ -29,13 +42,14 @@ export class Template {
     }
     const [mistake] = mistakesOf(this.text, this.#parts, given);
     if (mistake !== undefined) throw errorOf(file, mistake);
+    this.services = servicesIn(this.#parts);
     this.warnings = Array.from(warningsOf(this.text), (it) => errorOf(file, it).message);
   }
 
   /** Rejects on a missing key, on a value that its filter cannot hold, and at the limits. */
   async render(snapshot: Snapshot): Promise<Uint8Array> {
     const variables = await runInSlices(variablesOf(snapshot));
-    const context = new Context(variables, liquid.options, {}, { liquid });
+    const context = new Names(variables, liquid.options, {}, { liquid });
     const output = new Output();
     try {
       await runInSlices(renderParts(this.#parts, context, output));
@@ -48,7 +62,8 @@ export class Template {
   #placed(error: unknown): unknown {
     if (!LiquidError.is(error)) return error;
     const cause = error.message.replace(/, line:\d+, col:\d+$/, "");
-    return errorOf(this.#file, { place: error.token.getPosition(), cause });
+    const hint = HINTS.find(([start]) => cause.startsWith(start))?.[1] ?? "";
+    return errorOf(this.#file, { place: error.token.getPosition(), cause: cause + hint });
   }
 }
 

@@ -30,6 +30,11 @@ export function accepted(write: (text: string) => string, texts: readonly string
   });
 }
 
+export function instance(address: string, more: Partial<Instance> = {}): Instance {
+  const usual = { service: "api", tags: [], metadata: {}, health: "passing", reason: "" } as const;
+  return { ...usual, address, ...more };
+}
+
 type Values = Readonly<Record<string, string | Uint8Array>>;
 
 /** The file that a template makes of these keys and of these instances of `api`. */
@@ -39,13 +44,14 @@ export async function render(
   api: readonly Instance[] = [],
 ): Promise<string> {
   const pairs = Object.entries(values).map(([name, value]) =>
-    pairOf(
-      { key: Buffer.from(`shöp/${name}`), value: Buffer.from(value) },
-      Buffer.byteLength("shöp/"),
-    ),
+    pairOf({ key: Buffer.from(`shöp/${name}`), value: Buffer.from(value) }),
   );
   const given = { prefix: "shöp/", services: ["api"] };
-  const snapshot = { pairs, services: new Map([["api", api]]) };
+  const snapshot = {
+    keys: [{ prefix: "shöp/", folder: "", pairs }],
+    services: new Map([["api", api]]),
+    local: {},
+  };
   return Buffer.from(
     await new Template("t", Buffer.from(source), given).render(snapshot),
   ).toString();

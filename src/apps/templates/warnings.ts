@@ -1,8 +1,8 @@
 /** Misplaced filters, as far as the template's own text shows them. A last `| raw` silences one. */
 import { Tokenizer, type TopLevelToken, TypeGuards } from "liquidjs";
-import { liquid } from "./language.ts";
+import { liquid } from "./language/liquid.ts";
 import type { Mistake } from "./mistakes.ts";
-import { QUOTING_FILTERS } from "./quoting.ts";
+import { QUOTING_FILTERS } from "./language/quoting.ts";
 
 const SCRIPT = /^\s*#![^\n]*\b(?:a|ba|da|k|z)?sh\b/;
 const NOT_FOR_SHELL = /^(?:json|yaml|nginx|properties|line|escape)$/;

@@ -1,6 +1,7 @@
 import { isSameFile } from "../../../common/files/index.ts";
 import { nameProblem } from "../../../client/directory/index.ts";
 import {
+  ALL_SERVICES,
   type LoadedTemplate,
   loadTemplate,
   renderOnce,
@@ -49,7 +50,7 @@ function readOptions(setting: Setting): TemplateOptions {
   const keys = setting.keys({
     needed: ["source", "target"],
     optional: [
-      ...(["prefix", "services", "min-keys", "min-instances"] as const),
+      ...(["prefix", "services", "env", "files", "vars", "min-keys", "min-instances"] as const),
       ...(["mode", "owner", "check", "reload", "timeout", "delay"] as const),
     ],
   });
@@ -58,8 +59,13 @@ function readOptions(setting: Setting): TemplateOptions {
   return {
     source: keys.source.path(),
     target,
-    prefix: keys.prefix?.text(),
-    services: keys.services?.oneOrMore().map((name) => name.checked(nameProblem)),
+    prefix: keys.prefix && readPrefix(keys.prefix),
+    services: keys.services?.oneOrMore().map((name) => name.checked(serviceProblem)),
+    env: keys.env?.oneOrMore().map((name) => name.text()),
+    files:
+      keys.files &&
+      Object.fromEntries(Array.from(keys.files.entries(), ([name, path]) => [name, path.path()])),
+    vars: keys.vars?.textsByName(),
     minKeys: keys["min-keys"]?.integer(),
     minInstances: keys["min-instances"]?.integer(),
     mode: keys.mode && Number.parseInt(keys.mode.checked(modeProblem), 8),
@@ -71,6 +77,13 @@ function readOptions(setting: Setting): TemplateOptions {
     cwd: setting.folder,
   };
 }
+
+function readPrefix(setting: Setting): TemplateOptions["prefix"] {
+  return setting.isMap ? setting.textsByName() : setting.oneOrMore().map((one) => one.text());
+}
+
+const serviceProblem = (name: string): string | undefined =>
+  name === ALL_SERVICES ? undefined : nameProblem(name);
 
 const modeProblem = (text: string): string | undefined =>
   /^0?[0-7]{3}$/.test(text) ? undefined : "expected permissions in octal, such as 0640";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { escape, nginx, properties } from "../../../../src/apps/templates/quoting.ts";
+import { escape, nginx, properties } from "../../../../src/apps/templates/language/quoting.ts";
 import { accepted, sampleTexts } from "../../../../src/apps/templates/testkit.ts";
 import { say } from "../../../lib/cluster/command.ts";
 import { endWithUs, freePort, freshDir, run } from "../../../lib/processes.ts";

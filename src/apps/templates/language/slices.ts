@@ -1,4 +1,4 @@
-import { formatDuration, SLICE } from "../../common/base/index.ts";
+import { formatDuration, SLICE } from "../../../common/base/index.ts";
 
 /** The time of all slices of one run. The pauses between them do not count. */
 const WORK_MS_MAX = 10_000;

@@ -2,8 +2,8 @@
  * How a value gets into a file. Each function is pure: it returns one complete literal of its
  * format, or throws. Errors name a character, never the value, which may be a secret.
  */
-import { quoteForShell, quoteText } from "../../common/base/index.ts";
-import { quoteForDotenv } from "../../wire/key-files/index.ts";
+import { quoteForShell, quoteText } from "../../../common/base/index.ts";
+import { quoteForDotenv } from "../../../wire/key-files/index.ts";
 
 /** What the shell, nginx, YAML and a string in quotes all take as a part of one word. */
 const NOT_PLAIN = /[^\p{L}\p{M}\p{N}_.,:/@%+=-]/u;

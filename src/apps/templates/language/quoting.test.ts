@@ -4,10 +4,10 @@ import { test } from "node:test";
 import { parseEnv } from "node:util";
 import dotenv from "dotenv";
 import { parse } from "yaml";
-import { anyTextToBytes, bytesToAnyText } from "../../common/base/index.ts";
+import { anyTextToBytes, bytesToAnyText } from "../../../common/base/index.ts";
 import fc from "fast-check";
 import { env, json, line, nginx, number, plain, properties, shell, yaml } from "./quoting.ts";
-import { accepted, sampleTexts } from "./testkit.ts";
+import { accepted, sampleTexts } from "../testkit.ts";
 
 // The suite `templates` has the readers of `nginx`, `properties` and `escape`.
 const TEXTS = sampleTexts();

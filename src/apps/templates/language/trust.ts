@@ -2,6 +2,7 @@
 import { type Context, evalToken, type Token, toValue, TypeGuards, type Value } from "liquidjs";
 import { isPlain, WRITING_FILTERS } from "./quoting.ts";
 import { isWork } from "./slices.ts";
+import { numberOf } from "./values.ts";
 
 /**
  * - `literal`: made of the template's own text alone.
@@ -45,9 +46,14 @@ export function* evaluate(
   context: Context,
 ): Generator<unknown, Result, unknown> {
   const trusts = Trusts.of(context);
+  const [first] = initial.postfix;
+  for (const end of TypeGuards.isRangeToken(first) ? [first.lhs, first.rhs] : []) {
+    const number = numberOf(yield evalToken(end, context));
+    if (Math.abs(number) > Number.MAX_SAFE_INTEGER) throw new Error("the range ends above 2^53");
+  }
   let value: unknown = initial.evaluate(context, filters[0]?.name === "default");
   if (isWork(value)) value = yield value;
-  let trust = trusts.in(initial.postfix[0]);
+  let trust = trusts.in(first);
   for (const filter of filters) {
     const [input, { name }] = [value, filter];
     value = filter.render(input, context);

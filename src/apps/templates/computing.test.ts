@@ -1,0 +1,157 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { instance, render } from "./testkit.ts";
+
+const KEYS = {
+  "db/host": "h",
+  "db/pool.size": "4",
+  "a.b/c": "d",
+  "log/file": "f",
+  tls: "false",
+  hosts: '["10.0.0.11","b"]',
+  none: "[]",
+  broken: '{"a":',
+  document: "a: 1\n",
+  app: '{"id":12345678901234567890,"v":1.10,"n":2592000,"on":false,"list":[{"w":10},{"w":9}]}',
+  one: "1",
+  nine: "9",
+  ten: "10",
+  time: "30s",
+  yes: "True",
+  word: "auto",
+  nothing: "",
+};
+const API = [
+  instance("a:80", { tags: ["x", "y"], metadata: { weight: "10", backup: "true" } }),
+  instance("b:81", { tags: ["y"], metadata: { weight: "9" } }),
+];
+
+/** Each source gives its text, or fails with its error. A source without braces is one expression. */
+function claim(name: string, cases: Readonly<Record<string, string | RegExp>>): void {
+  test(name, async () => {
+    for (const [source, wanted] of Object.entries(cases)) {
+      const file = render(/\{[%{]/.test(source) ? source : `{{ ${source} }}`, KEYS, API);
+      if (typeof wanted === "string") assert.equal(await file.catch(String), wanted, source);
+      else await assert.rejects(file, wanted, source);
+    }
+  });
+}
+
+claim("a dotted name finds a key in a folder, a key with dots, and a field of JSON", {
+  'keys.db.host | default: "localhost"': "h",
+  'keys.db.port | default: "5432"': "5432",
+  "keys.db.pool.size": "4",
+  "keys.a.b.c": "d",
+  "keys.app.list[1].w": "9",
+  "keys.db | json": '{"host":"h","pool.size":"4"}',
+  '{% assign n = "host" %}{% if keys.db %}{{ keys.db[n] }}{% endif %}': "h",
+  '{% assign db = keys.db | default: "" %}{{ db.host }}': "h",
+  'keys.log | default: "info"': "info",
+  'keys.tls.cert | default: "none"': "none",
+  "keys.broken.a | default: 1": /keys.broken is text, and not a list or a map of JSON/,
+  "keys.document.a | default: 2": /keys.document is text/,
+});
+
+claim("stored JSON is a list or a map wherever one is needed, and keeps its numbers", {
+  "{% for host in keys.hosts %}{{ host }};{% endfor %}": "10.0.0.11;b;",
+  "{% for host in keys.hosts | reverse %}{{ host }};{% endfor %}": "b;10.0.0.11;",
+  "{% for host in keys.none %}{% else %}none{% endfor %}": "none",
+  "{% for host in keys.broken %}{% endfor %}": /not valid JSON/,
+  "{% for host in keys.hosts limit: 1 | reverse %}{% endfor %}": /in parentheses/,
+  "{{ keys.hosts.size }} {{ keys.hosts | size }} {{ keys.hosts | last }}": "2 2 b",
+  'keys.hosts | concat: keys.hosts | slice: 1, 2 | join: " "': "b 10.0.0.11",
+  '{{ keys.hosts contains "10.0.0.1" }} {{ keys.hosts contains "b" }}': "false true",
+  '{{ keys.none == empty }} {{ keys contains "ten" }}': "true true",
+  "{{ keys.app.id }} {{ keys.app.v | json }} {{ keys.app.n }}": "12345678901234567890 1.10 2592000",
+  "keys.app.on | default: true": "false",
+  "keys.app | parse_json | json": KEYS.app,
+  "keys.none | json": '"[]"',
+  "keys.broken | parse_json": /: the value is not JSON$/,
+});
+
+claim("text is compared as the number or the boolean that it spells, or not at all", {
+  "{{ keys.one == 1 }} {{ 1 != keys.one }} {{ keys.word == 1 }}": "true false false",
+  "{{ keys.yes == true }} {{ keys.tls == false }} {{ keys.one == true }}": "true true true",
+  '{{ keys.one == "1.0" }} {{ keys.nothing == 0 }} {{ keys.nothing == false }}':
+    "false false false",
+  '{{ keys.ten > keys.nine }} {{ keys.ten <= 9 }} {{ "a" < keys.word }}': "true false true",
+  "{% if keys.no and keys.no > 1 or keys.no == true %}{% else %}no{% endif %}": "no",
+  "{% case keys.one %}{% when 0, 1 %}a{% else %}b{% endcase %}": "a",
+  "{% case keys.tls %}{% when true %}a{% when false %}b{% endcase %}": "b",
+  '{{ "1,2" | split: "," | has_exp: "it", "it == 2" }} {{ ("1,2" | split: ",") contains 2 }}':
+    "true true",
+  'services.api | where: "port", "81" | map: "host" | join': "b",
+  'services.api | where: "metadata.backup", true | map: "host" | join': "a",
+  'services.api | reject: "metadata.weight", 10 | map: "host" | join': "b",
+  'services.api | sort: "metadata.weight" | map: "host" | join': "b a",
+  'services.api | where: "zone", "a" | size': /no item has the field zone/,
+  "keys.word == true": /neither true nor false/,
+  "keys.yes == 1": /not a number/,
+  "keys.time == 30": /not a number/,
+  "keys.time > 5": /not a number/,
+  'keys.time > "5s"': /not a number/,
+});
+
+test("no filter and no loop takes text that is not a number for 0", async () => {
+  const binary = "plus minus times divided_by modulo at_least at_most round slice truncate".split(
+    " ",
+  );
+  const sources = [
+    ...binary.map((filter) => `{{ 1 | ${filter}: keys.x }}`),
+    ...binary.slice(0, -2).map((filter) => `{{ keys.x | ${filter}: 1 }}`),
+    ...["abs", "ceil", "floor", "to_integer", "sum"].map((filter) => `{{ keys.x | ${filter} }}`),
+    ...["(1..keys.x)", "(keys.x..3)", "(1..3) limit: keys.x", "(1..3) offset: keys.x"].map(
+      (list) => `{% for i in ${list} %}{% endfor %}`,
+    ),
+    "{% assign all = (1..keys.x) %}{{ 1 | truncatewords: 1 }}",
+  ];
+  for (const source of sources) {
+    await render(source, { x: "2" });
+    for (const x of ["30s", "", "1,5"])
+      await assert.rejects(render(source, { x }), /not a number/, source);
+  }
+});
+
+claim("arithmetic gives the exact result, or an error", {
+  "keys.time | seconds | times: 1000": "30000",
+  '{{ "1h30m" | seconds }} {{ keys.ten | seconds }} {{ 1.1 | times: 100 }}': "5400 10 110",
+  '{{ 7 | divided_by: 2 }} {{ 7 | divided_by: 2, true }} {{ "abcdef" | slice: keys.one, "2" }}':
+    "3.5 3 bc",
+  'keys.app.list | sum: "w"': "19",
+  "keys.word | seconds": /not a duration/,
+  "1 | divided_by: 0": /division by 0/,
+  "keys.app.id | plus: 1": /above 2\^53/,
+});
+
+claim("maps have names, values, keys at their top, and folders", {
+  "keys | lsdir | names | join": "a.b db log",
+  'keys | under: "a." | ls | size': "0",
+  "keys.db | ls | values | join": "h 4",
+  'keys | under: "a." | explode | json': '{"b":{"c":"d"}}',
+  "{% for it in keys | lsdir %}{{ it[1].host | default: it[0] }} {% endfor %}": "a.b h log ",
+  "keys.db | join": /is not text/,
+});
+
+test("a folder's marker is no key, and explode refuses a key that is also a folder", async () => {
+  const marked = { "a/": "", "a/b": "1", "ab/c": "2" };
+  assert.equal(await render("{{ keys.a | ls | json }}", marked), '{"b":"1"}');
+  await assert.rejects(render("{{ keys | explode }}", { a: "1", ...marked }), /a is both a key/);
+});
+
+claim("instances and services are chosen by tag", {
+  'services.api | tagged: "x" | map: "host" | join': "a",
+  'services.api | where: "tags", "x" | map: "host" | join': "a",
+  '{{ services | tagged: "x" | size }} {{ services | tagged: "z" | size }}': "1 0",
+  "{% for it in services.api | by_tag %}{{ it[0] }}{{ it[1].size }} {% endfor %}": "x1 y2 ",
+  "{% for it in services | by_tag %}{{ it[1] | names | join }} {% endfor %}": "api api ",
+});
+
+claim("URLs have parts, and patterns keep their backslashes", {
+  '"pg://u:p@w@[::1]:80/db?a=1" | parse_url | values | join | raw':
+    "pg u p@w [::1]:80 ::1 80 /db a=1",
+  '"h:1" | parse_url | json': '{"address":"h:1","host":"h","port":"1"}',
+  '"a:1,b:2" | parse_url': /not a URL/,
+  'keys.time | regex_replace: "^(\\d+)s$", "$1.0"': "30.0",
+  'keys.time | regex_replace: "(\\d)", "${1}1"': "3101s",
+  '{{ keys.time | regex_match: "^\\\\d" }} {{ "axb" | regex_match: "a\\.b" }}': "true false",
+});

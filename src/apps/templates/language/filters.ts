@@ -1,0 +1,235 @@
+/** The filters that compute: quord's own, and those of Liquid that would guess about stored text. */
+import { type FilterImplOptions, filters, toValue, TypeGuards } from "liquidjs";
+import { RE2JS } from "re2js";
+import { parseDurationMs } from "../../../common/command-line/index.ts";
+import { contains, equals } from "./operators.ts";
+import { raw } from "./quoting.ts";
+import {
+  type Dictionary,
+  dictionary,
+  foldersOf,
+  isDictionary,
+  isFolder,
+  isNumeric,
+  itemsOf,
+  numberOf,
+  parseJson,
+  structureOf,
+} from "./values.ts";
+
+export type Handler = Extract<FilterImplOptions, (...args: never[]) => unknown>;
+type Call = ThisParameterType<Handler>;
+
+/** RFC 3986, appendix B, with the parts of the authority. `URL` would drop a port such as 80. */
+const URL_PARTS =
+  /^(?:(?<scheme>[\w+.-]+):\/\/)?(?<authority>[^/?#]*)(?<path>\/[^?#]*)?(?:\?(?<query>[^#]*))?/;
+const ADDRESS = /^(?:\[(?<ipv6>[^\]]+)\]|(?<name>[^:]*))(?::(?<port>\d+))?$/;
+
+const ARITHMETIC = "plus minus times divided_by modulo abs ceil floor round at_least at_most";
+const OF_FIELDS = "map sort sort_natural sum group_by where reject find find_index has";
+const OF_LISTS =
+  `${OF_FIELDS} first last reverse uniq compact concat push pop shift unshift slice ` +
+  "where_exp reject_exp find_exp find_index_exp has_exp group_by_exp";
+
+/** All of them by name. */
+export const FILTERS: Record<string, Handler> = {
+  ...(filters as Record<string, Handler>),
+  default: orDefault,
+  size: (value) => (isDictionary(value) ? Object.keys(value) : (sized(value) as string)).length,
+  join(value, separator) {
+    const items = [structureOf(value)].flat(2).map((item) => raw(toValue(item) ?? ""));
+    return usual(this, "join", items, separator);
+  },
+  // For the separator " ", Liquid's own filter takes quadratic time on a long run of spaces.
+  split(value, separator) {
+    const text = separator === " " ? raw(toValue(value)).replace(/[ \t-\r]+/g, " ") : value;
+    return usual(this, "split", text, separator);
+  },
+  concat(list, more) {
+    return usual(this, "concat", list, itemsOf(more));
+  },
+  *sum(list, field): Generator<unknown, number, unknown> {
+    const items = field === undefined ? [list].flat() : yield usual(this, "map", list, field);
+    return exact((items as unknown[]).reduce((sum: number, item) => sum + numberOf(item ?? 0), 0));
+  },
+  *sort(list, field): Generator<unknown, unknown, unknown> {
+    const items = [list].flat();
+    const values = (
+      field === undefined ? items : yield usual(this, "map", items, field)
+    ) as unknown[];
+    if (!values.every(isNumeric)) return yield usual(this, "sort", items, field);
+    const numbered = items.map((item, i) => ({ item, number: numberOf(values[i]) }));
+    return numbered.sort((a, b) => a.number - b.number).map(({ item }) => item);
+  },
+  to_integer: (value) => exact(Math.trunc(numberOf(value))),
+  seconds,
+  parse_json: (value) => (typeof value === "string" ? jsonIn(value) : value),
+  parse_url: (value) => partsOfUrl(raw(toValue(value))),
+  regex_match(value, pattern) {
+    return patternOf(this, pattern)
+      .matcher(raw(toValue(value)))
+      .find();
+  },
+  regex_replace(value, pattern, replacement) {
+    const matcher = patternOf(this, pattern).matcher(raw(toValue(value)));
+    // Go's tools write `${1}` for the first group.
+    const text = matcher.replaceAll(raw(replacement).replace(/\$\{(\d)\}/g, "$$0$1"));
+    this.context.memoryLimit.use(text.length);
+    return text;
+  },
+  names: (map) => Object.keys(mapOf(map)),
+  values: (map) => Object.values(mapOf(map)),
+  under(map, prefix) {
+    const pairs = Object.entries(mapOf(map)).filter(([name]) => name.startsWith(raw(prefix)));
+    return dictionary(pairs.map(([name, value]) => [name.slice(raw(prefix).length), value]));
+  },
+  ls: (map) => dictionary(Object.entries(mapOf(map)).filter(([name]) => /^[^/]+$/.test(name))),
+  lsdir: (map) => foldersOf(mapOf(map)),
+  explode: (map) => exploded(mapOf(map)),
+  tagged: (from, tag) => tagged(from, raw(tag)),
+  by_tag(from) {
+    const tags = instancesOf(isDictionary(from) ? Object.values(from).flat() : from);
+    const names = [...new Set(tags.flatMap((instance) => instance.tags))].sort();
+    return dictionary(names.map((tag) => [tag, tagged(from, tag)]));
+  },
+};
+
+wrap(ARITHMETIC, (inner, name, [value, operand, ...rest]) => {
+  const operands = operand === undefined ? [] : [numberOf(operand), ...rest];
+  const result = inner(numberOf(value), ...operands) as number;
+  return exact(result, { isRounded: /^(?:plus|minus|times|modulo)$/.test(name) });
+});
+wrap("slice", (inner, _, [value, ...places]) => inner(value, ...places.map(numberOf)));
+wrap("truncate truncatewords", (inner, _, [value, count, end]) =>
+  inner(value, count === undefined ? count : numberOf(count), end),
+);
+wrap("where reject find find_index has", (inner, _, [list, field, wanted]) =>
+  inner(list, field, wanted === undefined ? wanted : matcherOf(wanted)),
+);
+wrap(OF_FIELDS, (inner, _, [list, field, ...rest]) => {
+  checkField(list, field);
+  return inner(list, field, ...rest);
+});
+wrap(OF_LISTS, (inner, _, [list, ...rest]) => inner(itemsOf(list), ...rest));
+
+type Wrapper = (
+  inner: (...inputs: unknown[]) => unknown,
+  name: string,
+  inputs: unknown[],
+) => unknown;
+
+/** Puts a step around some filters. A later step runs before an earlier one. */
+function wrap(names: string, wrapper: Wrapper): void {
+  for (const name of names.split(" ")) {
+    const inner = FILTERS[name]!;
+    FILTERS[name] = function (...inputs): unknown {
+      return wrapper((value, ...rest) => inner.call(this, value, ...rest), name, inputs);
+    };
+  }
+}
+
+function usual(call: Call, name: string, value: unknown, argument: unknown): unknown {
+  return (filters[name] as Handler).call(call, value, argument);
+}
+
+/** `false` is a value. The folder `log/` is none for one who asks for the text of the key `log`. */
+function orDefault(drop: unknown, fallback: unknown): unknown {
+  const value: unknown = toValue(drop);
+  const wantsText = fallback !== "" && typeof structureOf(fallback) !== "object";
+  if (isFolder(value)) return wantsText ? fallback : value;
+  return (Array.isArray(value) ? value.length === 0 : (value ?? "") === "") ? fallback : drop;
+}
+
+/** A list, or else text. */
+function sized(value: unknown): unknown {
+  const items = itemsOf(value);
+  return Array.isArray(items) ? items : raw(toValue(items));
+}
+
+/** Without `isRounded`, 1.1 times 100 would be 110.00000000000001. */
+function exact(result: number, { isRounded = true } = {}): number {
+  if (!(Math.abs(result) <= Number.MAX_SAFE_INTEGER)) {
+    throw new Error("the result is above 2^53, or that of a division by 0 or a missing operand");
+  }
+  return isRounded && !Number.isInteger(result) ? Number(result.toPrecision(15)) : result;
+}
+
+function seconds(value: unknown): number {
+  if (isNumeric(value)) return numberOf(value);
+  try {
+    return exact(parseDurationMs(raw(value).trim()) / 1000);
+  } catch {
+    throw new Error("the value is not a duration such as 500ms, 30s or 1h30m");
+  }
+}
+
+function jsonIn(text: string): unknown {
+  const value = parseJson(text);
+  if (value === undefined) throw new Error("the value is not JSON");
+  return value;
+}
+
+function partsOfUrl(text: string): Dictionary {
+  const { scheme, authority = "", path, query } = URL_PARTS.exec(text.trim())!.groups!;
+  const at = authority.lastIndexOf("@");
+  const [user, ...password] = at < 0 ? [] : authority.slice(0, at).split(":");
+  const address = authority.slice(at + 1);
+  const { ipv6, name, port } = ADDRESS.exec(address)?.groups ?? {};
+  if (!(ipv6 ?? name)) throw new Error("the value is not a URL with one host, nor host:port");
+  const parts = { scheme, user, password: password.join(":"), address, host: ipv6 ?? name, port };
+  return dictionary(Object.entries({ ...parts, path, query }).filter(([, part]) => part));
+}
+
+/** In a literal, Liquid would drop the backslash of `\d`. Here `\d` and `\\d` both mean a digit. */
+function patternOf(call: Call, pattern: unknown): RE2JS {
+  const [token] = call.token.args;
+  const source = TypeGuards.isQuotedToken(token)
+    ? token.getText().slice(1, -1).replaceAll("\\\\", "\\")
+    : raw(pattern);
+  // JavaScript's own engine could take exponential time on a stored value.
+  return RE2JS.compile(source);
+}
+
+function mapOf(value: unknown): Dictionary {
+  const map = structureOf(value);
+  if (isDictionary(map)) return map;
+  throw new Error('the filter takes a map, such as keys, keys.db or keys | under: "db/"');
+}
+
+function exploded(map: Dictionary): Dictionary {
+  const tree = dictionary(Object.entries(map).filter(([name]) => !name.includes("/")));
+  const folders = Object.entries(foldersOf(map));
+  const clash = folders.find(([name]) => (tree[name] ?? "") !== "");
+  if (clash !== undefined) throw new Error(`${clash[0]} is both a key and a folder`);
+  const inner = folders.map(([name, folder]) => [name, exploded(folder as Dictionary)] as const);
+  return dictionary([...Object.entries(tree), ...inner]);
+}
+
+/** The instances with a tag; of a map of services, those services that have such instances. */
+function tagged(from: unknown, tag: string): unknown[] | Dictionary {
+  if (!isDictionary(from)) return instancesOf(from).filter(({ tags }) => tags.includes(tag));
+  const lists = Object.entries(from).map(([name, list]) => [name, tagged(list, tag)] as const);
+  return dictionary(lists.filter(([, list]) => list.length !== 0));
+}
+
+function instancesOf(list: unknown): { readonly tags: readonly string[] }[] {
+  if (Array.isArray(list) && list.every((item) => Array.isArray(item?.tags))) return list;
+  throw new Error("the filter takes services, or instances such as services.api");
+}
+
+/** Liquid leaves a comparison to an object with these methods. A field that is a list has items. */
+function matcherOf(wanted: unknown): object {
+  const matches = (value: unknown): boolean =>
+    equals(value, wanted) || (Array.isArray(value) && contains(value, wanted));
+  const never = (): boolean => false;
+  return { equals: matches, gt: never, geq: never, lt: never, leq: never };
+}
+
+/** A mistyped field would give an empty list, or a list in its old order. */
+function checkField(list: unknown, field: unknown): void {
+  const name = /^[\w-]+/.exec(typeof field === "string" ? field : "")?.[0];
+  if (name === undefined || !Array.isArray(list) || list.length === 0) return;
+  const has = (item: unknown): boolean =>
+    name in Object(item) || (!isDictionary(item) && /^(?:size|first|last)$/.test(name));
+  if (!list.map(structureOf).some(has)) throw new Error(`no item has the field ${name}`);
+}

@@ -1,0 +1,52 @@
+/** Liquid (https://liquidjs.com), made strict, and without a way to files or to chance. */
+import { Liquid, toValue } from "liquidjs";
+import { FILTERS, type Handler } from "./filters.ts";
+import { OPERATORS } from "./operators.ts";
+import { WRITING_FILTERS } from "./quoting.ts";
+import { renderParts } from "./renderer.ts";
+import { TAGS } from "./tags.ts";
+import { dictionary, Digits, numberOf } from "./values.ts";
+
+/** Characters and items of lists that all filters and ranges of one rendering may make. */
+const ITEMS_MAX = 2 ** 24;
+
+/** Four tags work with other files. `cycle` and `tablerow` write past the check of values. */
+const REMOVED_TAGS = ["include", "render", "layout", "block", "cycle", "tablerow"];
+/** With `sample`, an unchanged state would give a new file. */
+const REMOVED_FILTERS = ["sample", "jsonify", "inspect"];
+
+export const liquid = new Liquid({
+  strictVariables: true,
+  strictFilters: true,
+  // `if` and `default` may ask for a key that is missing.
+  lenientIf: true,
+  ownPropertyOnly: true,
+  groupedExpressions: true,
+  operators: OPERATORS,
+  globals: dictionary(),
+  memoryLimit: ITEMS_MAX,
+  // Without a locale, Liquid loads the tables of Intl to find one.
+  locale: "en-US",
+});
+liquid.renderer.renderTemplates = renderParts;
+for (const [name, tag] of Object.entries(TAGS)) liquid.registerTag(name, tag);
+for (const [name, filter] of Object.entries(FILTERS)) liquid.registerFilter(name, filter);
+for (const [name, write] of Object.entries(WRITING_FILTERS)) {
+  liquid.registerFilter(name, writing(name, write));
+}
+for (const name of REMOVED_TAGS) delete liquid.tags[name];
+for (const name of REMOVED_FILTERS) liquid.unregisterFilter(name);
+
+/** Counts the text that a filter makes against the limit of memory. */
+function writing(name: string, write: (value: unknown, indent?: number) => string): Handler {
+  const hasNumbers = name === "json" || name === "yaml";
+  return function (value: unknown, indent?: unknown): string {
+    const isBlank = typeof indent !== "string" || indent.trim() === "";
+    const text = write(
+      hasNumbers && value instanceof Digits ? value.toJSON() : toValue(value),
+      isBlank ? (indent as number | undefined) : numberOf(indent),
+    );
+    this.context.memoryLimit.use(text.length);
+    return text;
+  };
+}

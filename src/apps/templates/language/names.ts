@@ -1,0 +1,73 @@
+/** What a name such as `keys.db.host` stands for. */
+import { Context, toValue } from "liquidjs";
+import { isPlain } from "./quoting.ts";
+import { type Dictionary, foldersOf, isDictionary, structureOf } from "./values.ts";
+
+type Path = Parameters<Context["_getFromScope"]>[1];
+
+/** Liquid's context, in which a dot also leads into a folder of keys, and into stored JSON. */
+export class Names extends Context {
+  override _getFromScope(scope: unknown, path: Path, isStrict = this.strictVariables): unknown {
+    const names = typeof path === "string" ? path.split(".") : path;
+    let value = scope;
+    for (let at = 0; at < names.length && value !== undefined && value !== null; ) {
+      const outer = structureOf(value);
+      let count = 1;
+      value = this.readProperty(outer as Dictionary, names[at]!);
+      const isFinal = typeof value === "object" || (value !== undefined && at + 1 === names.length);
+      if (!isFinal && isDictionary(outer)) [value, count] = entryOf(outer, names.slice(at));
+      // Broken JSON, or a document of YAML, must not pass for a map that lacks the name.
+      if (value === undefined && typeof outer === "string" && !isPlain(outer)) {
+        throw new Error(
+          `${shown(names, at) || "an item"} is text, and not a list or a map of JSON`,
+        );
+      }
+      at += count;
+      if (value === undefined && isStrict) throw new Missing(names, at, outer);
+    }
+    return value;
+  }
+
+  /** Filters such as `where` look at each item in such a context. An item may lack a field. */
+  override spawn(scope: object = {}): Context {
+    const item = structureOf(scope) as object;
+    return new Names(item, this.opts, { strictVariables: false }, this);
+  }
+}
+
+/** Conditions and `default` know this error by its name, and take the value for nil. */
+class Missing extends Error {
+  override readonly name = "InternalUndefinedVariableError";
+
+  constructor(names: readonly unknown[], count: number, outer: unknown) {
+    const isSize = names[count - 1] === "size" && isDictionary(outer);
+    super(`undefined variable: ${shown(names, count)}${isSize ? "; a map has | size" : ""}`);
+  }
+}
+
+/**
+ * The entry for as many of the names as possible, and their number. `a.b` finds `a/b`, the key
+ * `a.b`, or a folder of either name.
+ */
+function entryOf(map: Dictionary, path: readonly unknown[]): [value: unknown, count: number] {
+  const names = path.map((name) => `${toValue(name)}`);
+  for (let count = names.length; count > 0; count--) {
+    const [slashed, dotted] = [names.slice(0, count).join("/"), names.slice(0, count).join(".")];
+    const value = map[slashed] ?? map[dotted];
+    const isUsable = count === names.length || structureOf(value) !== value;
+    if (value !== undefined && isUsable) return [value, count];
+    const entry = folderAt(map, dotted) ?? value;
+    if (entry !== undefined) return [entry, count];
+  }
+  return [undefined, 1];
+}
+
+function folderAt(map: Dictionary, path: string): Dictionary | undefined {
+  let folder: Dictionary | undefined = map;
+  for (const name of path.split("/")) folder &&= foldersOf(folder)[name] as Dictionary | undefined;
+  return folder;
+}
+
+function shown(names: readonly unknown[], count: number): string {
+  return names.slice(0, count).map(toValue).join(".");
+}

@@ -1,0 +1,75 @@
+/** Comparisons. Stored values are text, so `"1" == 1` holds here, and `"30s" > 5` is an error. */
+import { type Context, defaultOperators, Drop, toValue, toValueSync } from "liquidjs";
+import { isDictionary, isNumeric, numberOf, structureOf } from "./values.ts";
+
+const TRUE = /^(?:true|yes|on|1)$/i;
+const FALSE = /^(?:false|no|off|0)$/i;
+/** A number with a unit, such as `30s` or `1.5 GiB`. The order of such texts means nothing. */
+const QUANTITY = /^-?\d[\d.]* ?[a-zµ%]/i;
+
+export const OPERATORS: typeof defaultOperators = {
+  ...defaultOperators,
+  "==": (a: unknown, b: unknown) => equals(a, b),
+  "!=": (a: unknown, b: unknown) => !equals(a, b),
+  "<": (a: unknown, b: unknown) => order(a, b) < 0,
+  "<=": (a: unknown, b: unknown) => order(a, b) <= 0,
+  ">": (a: unknown, b: unknown) => order(a, b) > 0,
+  ">=": (a: unknown, b: unknown) => order(a, b) >= 0,
+  contains: (whole: unknown, part: unknown) => contains(whole, part),
+};
+
+/** Text equals the number or the boolean that it spells. Throws if that is in doubt. */
+export function equals(left: unknown, right: unknown): boolean {
+  if (isKeyword(left) || isKeyword(right)) {
+    const usual = defaultOperators["=="] as (a: unknown, b: unknown, context?: Context) => never;
+    return toValueSync(usual(structureOf(left), structureOf(right)));
+  }
+  const [a, b]: unknown[] = [toValue(left), toValue(right)];
+  if (Array.isArray(a) || Array.isArray(b)) {
+    const [first, second] = [structureOf(a), structureOf(b)];
+    if (!Array.isArray(first) || !Array.isArray(second)) return false;
+    return first.length === second.length && first.every((item, i) => equals(item, second[i]));
+  }
+  if (typeof a === typeof b || !isFilled(a) || !isFilled(b)) return a === b;
+  if (typeof a === "boolean" || typeof b === "boolean") return booleanOf(a) === booleanOf(b);
+  const text = `${typeof a === "string" ? a : b}`.trim();
+  // `auto` is plainly not 1, but `1s` and `true` may be meant to be.
+  const mayBeNumber = /^[+-]?\.?\d/.test(text) || TRUE.test(text) || FALSE.test(text);
+  return mayBeNumber && numberOf(a) === numberOf(b);
+}
+
+/** Below 0 if the left value comes first; NaN if the two have no order. */
+function order(left: unknown, right: unknown): number {
+  if (isKeyword(left) || isKeyword(right)) return Number.NaN;
+  const [a, b]: unknown[] = [toValue(left), toValue(right)];
+  if (typeof a === "string" && typeof b === "string" && !(isNumeric(a) && isNumeric(b))) {
+    if (!QUANTITY.test(a) && !QUANTITY.test(b)) return a < b ? -1 : Number(a > b);
+  }
+  // Liquid evaluates both sides of `and`, so a test for a missing value cannot prevent an error.
+  if ([a, b].some((it) => it === null || it === undefined || it === ""))
+    return Number(a) - Number(b);
+  return numberOf(a) - numberOf(b);
+}
+
+/** A list contains its items, a map its names, and other text its parts. */
+export function contains(whole: unknown, part: unknown): boolean {
+  const structure = structureOf(whole);
+  if (Array.isArray(structure)) return structure.some((item) => equals(item, part));
+  if (isDictionary(whole)) return whole[`${toValue(part)}`] !== undefined;
+  return typeof whole === "string" && whole.includes(`${toValue(part)}`);
+}
+
+function booleanOf(value: unknown): boolean {
+  const text = `${value}`.trim();
+  if (TRUE.test(text) || FALSE.test(text)) return TRUE.test(text);
+  throw new Error('the value is neither true nor false; to compare text, write "true" in quotes');
+}
+
+/** `nil`, `empty` or `blank`. */
+function isKeyword(value: unknown): boolean {
+  return value instanceof Drop && "equals" in value;
+}
+
+function isFilled(value: unknown): boolean {
+  return typeof value !== "object" && value !== undefined && value !== "";
+}

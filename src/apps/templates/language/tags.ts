@@ -1,0 +1,108 @@
+/** The tags that differ from Liquid's. Those that set a variable note the trust in it. */
+import {
+  AssignTag,
+  CaptureTag,
+  CaseTag,
+  type Context,
+  type Emitter,
+  evalToken,
+  ForTag,
+  Tokenizer,
+  Value,
+} from "liquidjs";
+import { equals } from "./operators.ts";
+import { Output } from "./output.ts";
+import { isPlain } from "./quoting.ts";
+import { renderParts } from "./renderer.ts";
+import { evaluate, type Result, Trusts } from "./trust.ts";
+import { type Dictionary, itemsOf, looksLikeJson, numberOf } from "./values.ts";
+
+/** Liquid's own `assign` would turn a missing key into nil. */
+class Assign extends AssignTag {
+  override *render(context: Context): Generator<unknown, void, unknown> {
+    const [[name], [value]] = [this.localScope(), this.arguments()];
+    assign(context, name!.content, yield* evaluate(value as Value, context));
+  }
+}
+
+class Capture extends CaptureTag {
+  override *render(context: Context): Generator<unknown, void, string> {
+    const output = new Output();
+    yield renderParts(this.templates, context, output);
+    assign(context, this.variable, { value: output.buffer, trust: "checked" });
+  }
+}
+
+/** Compares as `==` does. */
+class Case extends CaseTag {
+  override *render(context: Context, output: Emitter): Generator<unknown, void, unknown> {
+    const value: unknown = yield this.value.value(context, true);
+    let hasMatched = false;
+    for (const { values, templates } of this.branches) {
+      let isMatch = false;
+      for (const token of values) isMatch ||= equals(value, yield evalToken(token, context, true));
+      if (isMatch) yield renderParts(templates, context, output);
+      hasMatched ||= isMatch;
+    }
+    if (!hasMatched) yield renderParts(this.elseTemplates, context, output);
+  }
+}
+
+/** Also loops over stored JSON, and applies the filters after the list, which Liquid ignores. */
+class For extends ForTag {
+  readonly #list: Value;
+
+  constructor(...all: ConstructorParameters<typeof ForTag>) {
+    super(...all);
+    const { input, N: tagEnd } = this.tokenizer;
+    const hasFilters = this.tokenizer.remaining().trimStart().startsWith("|");
+    if (hasFilters && Object.keys(this.hash.hash).length > 0) {
+      throw new Error("put the list and its filters in parentheses: (list | sort) limit: 2");
+    }
+    const range: [number, number] = [
+      this.collection.begin,
+      hasFilters ? tagEnd : this.collection.end,
+    ];
+    const tokenizer = new Tokenizer(input, undefined, undefined, range, true);
+    this.#list = new Value(tokenizer.readFilteredValue(), this.liquid);
+  }
+
+  override *arguments(): ReturnType<ForTag["arguments"]> {
+    yield this.#list;
+    yield* super.arguments();
+  }
+
+  override *render(context: Context, output: Emitter): Generator<unknown, void, never> {
+    const { value, trust } = yield* evaluate(this.#list, context);
+    const items = itemsOf(value);
+    if (looksLikeJson(items) && !isPlain(items)) throw new Error("the list is not valid JSON");
+    // `else` sees the outer variable of the same name.
+    const isLiteral = trust === "literal" && Array.isArray(items) && items.length > 0;
+    const { loops } = Trusts.of(context);
+    loops.push({ name: this.variable, trust: isLiteral ? "literal" : "none" });
+    // Liquid's loop evaluates these two tokens itself.
+    const collection = { content: items, getText: () => this.collection.getText() };
+    const hash = { render: (inner: Context) => this.#modifiers(inner) };
+    yield super.render.call(
+      Object.assign(Object.create(this), { collection, hash }),
+      context,
+      output,
+    );
+    loops.pop();
+  }
+
+  *#modifiers(context: Context): Generator<unknown, Dictionary, Dictionary> {
+    const modifiers = yield this.hash.render(context);
+    for (const name of ["limit", "offset"]) {
+      if (typeof modifiers[name] === "string") modifiers[name] = numberOf(modifiers[name]);
+    }
+    return modifiers;
+  }
+}
+
+export const TAGS = { assign: Assign, capture: Capture, case: Case, for: For };
+
+function assign(context: Context, name: string, { value, trust }: Result): void {
+  (context.bottom() as Dictionary)[name] = value;
+  Trusts.of(context).assigned.set(name, trust);
+}

@@ -1,0 +1,108 @@
+/** The values of a template. Stored ones are text, which may hold JSON; keys form folders. */
+import { Drop, toValue } from "liquidjs";
+
+export type Dictionary = Record<string, unknown>;
+
+/** A map for Liquid in which no name is special, not even `__proto__` or `size`. */
+export function dictionary(pairs: Iterable<readonly [string, unknown]> = []): Dictionary {
+  const map: Dictionary = Object.create(null);
+  // Liquid would answer a missing `size` with the number of entries.
+  Object.defineProperty(map, "size", { configurable: true });
+  for (const [name, value] of pairs) add(map, name, value);
+  return map;
+}
+
+export function add(map: Dictionary, name: string, value: unknown): void {
+  if (name === "size") delete map[name];
+  map[name] = value;
+}
+
+export function isDictionary(value: unknown): value is Dictionary {
+  return typeof value === "object" && value !== null && Object.getPrototypeOf(value) === null;
+}
+
+const foldersByMap = new WeakMap<Dictionary, Dictionary>();
+const allFolders = new WeakSet<object>();
+
+/** The folders at the top of a map: `db/host` becomes `host` in the folder `db`. */
+export function foldersOf(map: Dictionary): Dictionary {
+  if (foldersByMap.has(map)) return foldersByMap.get(map)!;
+  const folders = dictionary();
+  for (const name of Object.keys(map)) {
+    const at = name.indexOf("/");
+    if (at < 0) continue;
+    const [first, rest] = [name.slice(0, at), name.slice(at + 1)];
+    if (folders[first] === undefined) add(folders, first, dictionary());
+    const folder = folders[first] as Dictionary;
+    allFolders.add(folder);
+    // Some tools mark a folder with an empty key such as `db/`.
+    if (rest !== "" || map[name] !== "") add(folder, rest, map[name]);
+  }
+  foldersByMap.set(map, folders);
+  return folders;
+}
+
+export function isFolder(value: unknown): boolean {
+  return allFolders.has(value as object);
+}
+
+/** A number of JSON that JavaScript would spell otherwise, such as `1.10` or an id of 20 digits. */
+export class Digits extends Drop {
+  readonly #text: string;
+
+  constructor(text: string) {
+    super();
+    this.#text = text;
+  }
+
+  override valueOf(): string {
+    return this.#text;
+  }
+
+  toJSON(): unknown {
+    return (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(this.#text);
+  }
+}
+
+/** Undefined if the text is not JSON. The parser's own error would quote it. */
+export function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text.trim(), (_name, value: unknown, context?: { source?: string }) => {
+      const source = context?.source;
+      if (typeof value === "number") return source === `${value}` ? value : new Digits(source!);
+      const isMap = typeof value === "object" && value !== null && !Array.isArray(value);
+      return isMap ? dictionary(Object.entries(value)) : value;
+    });
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether a value is text that begins as a list or a map of JSON does. */
+export function looksLikeJson(value: unknown): value is string {
+  return typeof value === "string" && /^\s*[[{]/.test(value);
+}
+
+/** The list or the map that a text holds as JSON. Any other value stays as it is. */
+export function structureOf(value: unknown): unknown {
+  return (looksLikeJson(value) ? parseJson(value) : undefined) ?? value;
+}
+
+/** What a loop or a filter of lists works on: JSON is read, and a map gives its pairs. */
+export function itemsOf(value: unknown): unknown {
+  const structure = structureOf(value);
+  return isDictionary(structure) ? Object.entries(structure) : structure;
+}
+
+/** Whether a value is a number, or text that spells one. */
+export function isNumeric(drop: unknown): boolean {
+  const value: unknown = toValue(drop);
+  const isText = typeof value === "string" && value.trim() !== "";
+  return (isText || typeof value === "number") && Number.isFinite(Number(value));
+}
+
+/** Throws for any other value, which Liquid would take for 0. */
+export function numberOf(value: unknown): number {
+  if (isNumeric(value)) return Number(toValue(value));
+  throw new Error("the value is not a number; the filter seconds reads a duration such as 30s");
+}

@@ -1,0 +1,59 @@
+/**
+ * The last list of each service that had enough instances. It outlives the agent in the file
+ * `.NAME.quord-services` beside the target:
+ *
+ *   {"version": 1, "services": {"api": [{"address": "…", "tags": […], "metadata": {…}}]}}
+ */
+import { basename, dirname, join } from "node:path";
+import { hostPortOf } from "../../client/directory/index.ts";
+import { readFileInTime, replacePrivateFile } from "../../common/files/index.ts";
+import type { Listed } from "./variables.ts";
+
+const VERSION = 1;
+
+export type Lists = ReadonlyMap<string, readonly Listed[]>;
+
+export class LastLists {
+  /** Undefined until the file is read. A missing, damaged or newer file counts as empty. */
+  lists: Lists | undefined;
+  readonly #path: string;
+  /** The lists that the file has. */
+  #saved: Lists | undefined;
+  #isSaving = false;
+
+  constructor(target: string, onLoad: () => void) {
+    this.#path = join(dirname(target), `.${basename(target)}.quord-services`);
+    void readFileInTime(this.#path)
+      .then((bytes) => listsIn(bytes.toString()))
+      .catch(() => new Map())
+      .then((lists) => (this.lists = this.#saved = lists))
+      .then(onLoad);
+  }
+
+  /** Saves in the background. After a failure, which the target shares, the next call tries again. */
+  set(lists: Lists): void {
+    const isSame = ([name, list]: [string, unknown]): boolean => this.lists!.get(name) === list;
+    if (![...lists].every(isSame)) this.lists = lists;
+    if (!this.#isSaving) this.#save().catch(() => {});
+  }
+
+  async #save(): Promise<void> {
+    this.#isSaving = true;
+    try {
+      for (let lists; (lists = this.lists!) !== this.#saved; this.#saved = lists) {
+        const services = Object.fromEntries(lists);
+        await replacePrivateFile(this.#path, JSON.stringify({ version: VERSION, services }));
+      }
+    } finally {
+      this.#isSaving = false;
+    }
+  }
+}
+
+function listsIn(text: string): Lists {
+  const file = JSON.parse(text) as { version: number; services: Record<string, Listed[]> };
+  const isWhole = ({ address, tags, metadata }: Listed): boolean =>
+    hostPortOf(address) !== undefined && Array.isArray(tags) && metadata instanceof Object;
+  const lists = file.version === VERSION ? Object.entries(file.services) : [];
+  return new Map(lists.filter(([, list]) => list.every(isWhole)));
+}
