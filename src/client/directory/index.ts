@@ -2,8 +2,8 @@
  * The directory of services: one layout of keys that the agent, `/v1/`, quordctl, `quord/client`
  * and Go's gRPC resolver share. docs/reference/services.md describes it. In reading order:
  * `instance.ts` has the types and the rules for names; `layout.ts` the keys, records and
- * transactions; `table.ts` joins records to instances. Owners use `registrar.ts`, consumers
- * `catalog.ts` with its `grace.ts`, and operators `rows.ts` and `drain.ts`.
+ * transactions; `table.ts` joins records to instances. Owners use `registrar.ts` and
+ * `reason.ts`, consumers `catalog.ts` with its `grace.ts`, and operators `rows.ts` and `drain.ts`.
  */
 export { Catalog, type CatalogOptions, type CatalogView } from "./catalog.ts";
 export { drain, drainOrder, type Found, recordOf, undrain } from "./drain.ts";
@@ -27,6 +27,7 @@ export {
   removeTxn,
   storeTxn,
 } from "./layout.ts";
+export { StoredReason } from "./reason.ts";
 export { Registrar, type RegistrarOptions } from "./registrar.ts";
 export { countStates, type Row, rowsOf, type State, STATES } from "./rows.ts";
 export { standingsOf, standingsTxn, unchangedRecord } from "./standing.ts";

@@ -95,15 +95,20 @@ export class Registrar {
   }
 
   /**
-   * Adds or changes an instance, and stores it soon. A new reason alone is no change: a check's
-   * output differs at each run. Throws TypeError with the `offerProblem`.
+   * Adds or changes an instance, and stores it soon. Each new reason is a write, so pass a check's
+   * output through `StoredReason`. Throws TypeError with the `offerProblem`.
    */
   set(offer: Offer): void {
     const problem = offerProblem(offer);
     if (problem !== undefined) throw new TypeError(problem);
-    const old = this.#charges.get(idOf(offer))?.offer;
-    if (old && isDeepStrictEqual({ ...old, reason: "" }, { ...offer, reason: "" })) return;
-    this.#change(offer, structuredClone(offer));
+    const old = this.#charges.get(idOf(offer));
+    if (isDeepStrictEqual(old?.offer, offer)) return;
+    const copy = structuredClone(offer);
+    if (!old || !isDeepStrictEqual({ ...old.offer, reason: "" }, { ...offer, reason: "" }))
+      return this.#change(offer, copy);
+    // A new reason alone does not take the instance back from another owner.
+    this.#charges.set(idOf(offer), { ...old, offer: copy });
+    this.#review([idOf(offer)]);
   }
 
   /** Withdraws an instance soon, unless another owner has taken it over. */

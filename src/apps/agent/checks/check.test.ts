@@ -17,7 +17,7 @@ function play(story: string): string {
   const earlier = { P: PASSING, F: failing("earlier"), N: undefined };
   for (const [at, step] of [...story].entries()) {
     if (step in earlier) check.resume(earlier[step as "P"]);
-    else check.record(step === "+" ? PASSING : failing(`step ${at}`));
+    else check.record(step === "+" ? PASSING : failing(`step ${at}`), 0);
     heard = heard.padEnd(at + 1, ".");
   }
   return heard;
@@ -30,13 +30,31 @@ const STORIES = [
   ["a restart keeps an instance passing through one failure", "P-+-+", "p...."],
   ["also if the failure came first", "-P+", ".p."],
   ["a restart keeps an instance failing until it has passed often enough", "F++-+++", "f.....p"],
-  ["a new reason alone is not reported", "P-----", "p.f..."],
+  ["a new number in the reason is not reported", "P-----", "p.f..."],
   ["without the cluster the check decides alone, and then ignores the directory", "--P", ".f."],
 ] as const;
 
 for (const [claim, story, verdicts] of STORIES) {
   test(claim, () => assert.equal(play(story), verdicts));
 }
+
+test("the reason follows its cause, also from the verdict of an earlier agent", () => {
+  const heard: string[] = [];
+  const check = new Check(SCHEDULE, ({ reason }) => heard.push(reason));
+  check.resume(failing("refused"));
+  const startMs = performance.now();
+  const reasons = [
+    "status 404",
+    "status 404",
+    "timed out",
+    "status 404",
+    "lag 1",
+    "lag 2",
+    "lag 3",
+  ];
+  for (const [at, reason] of reasons.entries()) check.record(failing(reason), startMs + at * 6_000);
+  assert.deepEqual(heard, ["refused", "status 404", "lag 2"]);
+});
 
 test("a run that hangs fails at the time-out, and runs never overlap", async () => {
   let [running, most] = [0, 0];

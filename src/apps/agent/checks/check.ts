@@ -1,5 +1,6 @@
 import { formatDuration } from "../../../common/base/index.ts";
 import { after, sleep } from "../../../common/timers/index.ts";
+import { StoredReason } from "../../../client/directory/index.ts";
 
 /**
  * Tries a service once. Rejects with the reason of a failure, which is stored and logged. Ends
@@ -36,8 +37,10 @@ export class Check {
   /** The last result, and how many runs in a row have had its health. */
   #streak: { readonly result: Verdict; readonly length: number } | undefined;
   #isNew = false;
+  /** Defined while the verdict is "failing". */
+  #reason: StoredReason | undefined;
 
-  /** `onVerdict` is called when the health changes, but not when only the reason does. */
+  /** `onVerdict` is called when the health changes, and when `StoredReason` takes a new reason. */
   constructor(schedule: Schedule, onVerdict: (verdict: Verdict) => void) {
     this.#schedule = schedule;
     this.#onVerdict = onVerdict;
@@ -51,7 +54,7 @@ export class Check {
     if (this.verdict !== undefined) return;
     this.#isNew = earlier === undefined;
     const verdict = earlier ?? this.#streak?.result;
-    if (verdict !== undefined) this.#decide(verdict);
+    if (verdict !== undefined) this.#decide(verdict, performance.now());
   }
 
   /** Resolves when the signal has aborted, and the last run has ended. */
@@ -68,17 +71,28 @@ export class Check {
   }
 
   /** Takes the result of one run. */
-  record(result: Verdict): void {
+  record(result: Verdict, nowMs: number = performance.now()): void {
     const { health } = result;
     const length = this.#streak?.result.health === health ? this.#streak.length + 1 : 1;
     this.#streak = { result, length };
     this.runs[health]++;
-    if (health === this.verdict?.health) return;
+    if (health === this.verdict?.health) {
+      const reason = this.#reason?.update(result.reason, nowMs) ?? "";
+      if (reason !== this.verdict.reason) this.#report({ health, reason });
+      return;
+    }
     const needed = health === "passing" ? this.#schedule.passes : this.#schedule.failures;
-    if (length >= needed || (this.#isNew && this.verdict === undefined)) this.#decide(result);
+    if (length >= needed || (this.#isNew && this.verdict === undefined))
+      this.#decide(result, nowMs);
   }
 
-  #decide(verdict: Verdict): void {
+  #decide(verdict: Verdict, nowMs: number): void {
+    const { health, reason } = verdict;
+    this.#reason = health === "failing" ? new StoredReason(reason, nowMs) : undefined;
+    this.#report(verdict);
+  }
+
+  #report(verdict: Verdict): void {
     this.verdict = verdict;
     this.#onVerdict(verdict);
   }

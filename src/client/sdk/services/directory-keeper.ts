@@ -1,6 +1,6 @@
 import { sleep } from "../../../common/timers/index.ts";
 import { type Client, StatusError } from "../../core/index.ts";
-import { type Offer, Registrar } from "../../directory/index.ts";
+import { type Offer, Registrar, StoredReason } from "../../directory/index.ts";
 
 const CHECKS_PER_TTL = 6;
 
@@ -41,9 +41,13 @@ export class DirectoryKeeper {
 
   async #run(offer: Offer, options: DirectoryKeeperOptions): Promise<void> {
     const { signal } = this.#closing;
+    let stored: StoredReason | undefined;
     for (let isFirst = true; !signal.aborted; isFirst = false) {
-      const reason = await options.diagnose?.();
-      this.#isWell = reason === undefined;
+      const found = await options.diagnose?.();
+      const nowMs = performance.now();
+      this.#isWell = found === undefined;
+      stored = found === undefined ? undefined : (stored ?? new StoredReason(found, nowMs));
+      const reason = found && stored?.update(found, nowMs);
       this.#registrar.set({ ...offer, health: this.#isWell ? "passing" : "failing", reason });
       // A refusal also goes to `onError`.
       if (isFirst) this.#registrar.flush().then(options.onState, () => {});

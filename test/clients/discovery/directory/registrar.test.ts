@@ -28,11 +28,14 @@ describe("a registrar", { concurrency: true }, () => {
     assert.deepEqual(await stage.keys(), []);
   });
 
-  test("writes nothing for a new reason, or after an outage", async (t) => {
+  test("writes a new reason once, and nothing after an outage", async (t) => {
     const { server, stage } = await staged(t);
     const owner = stage.owner([A, { ...B, ...FAILING }]);
     await owner.flush();
-    const before = await stage.revision();
+    const before = (await stage.revision()) + 1;
+    owner.set({ ...B, ...FAILING, reason: "timed out" });
+    await until(async () => (await stage.revision()) === before);
+    assert.match((await stage.client.get("services-down/api/b:1"))!.text, /timed out/);
     owner.set({ ...B, ...FAILING, reason: "timed out" });
     await server.kill();
     await server.clock.advance(300_000);
