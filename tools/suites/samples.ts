@@ -23,6 +23,7 @@ export const SAMPLES: readonly string[] = [
   "files",
   "times --quick --seed 1",
   "dns",
+  "default-route",
   "users",
   "proxy --quick",
   "agent --quick --server quord",

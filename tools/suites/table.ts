@@ -87,6 +87,7 @@ export const SUITES: Groups = {
     ["history", "history/main.ts", 3, "etcd", "history against etcd, through agent and proxy"],
     ["recipes", "recipes/main.ts", 3, "", "locks and copies under injected faults"],
     ["directory", "discovery/directory/main.ts", 14, "etcd", "services, with Go's resolver"],
+    ["default-route", "discovery/directory/default-route.ts", 1, "root", "the host of :8080"],
     ["dns", "discovery/dns/main.ts", 1, "root, dig, dnsmasq, haproxy", "the agent's DNS"],
     ["templates", "discovery/templates/main.ts", 1, "nginx, root", "examples/nginx; a full disk"],
     ["proxy", "proxy/main.ts", 3, "etcd", "kills and pauses behind a grpc-proxy"],

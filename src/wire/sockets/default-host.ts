@@ -1,46 +1,114 @@
 import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { joinHostPort, splitHostPort } from "./addresses.ts";
+import { joinHostPort, shortAddress, splitHostPort } from "./addresses.ts";
 
 const UP = 0x1;
+const TEMPORARY = 0x1;
 
 /**
- * The address of this machine on the interface of its default route, IPv4 if possible. Others can
- * reach a member by it that listens on all addresses. Undefined without a default route.
+ * Addresses that are reserved for examples and tests, so that only a default route leads to them. A
+ * laboratory may use one of these networks all the same, and is then outvoted by the other two.
+ */
+const FAR_AWAY = {
+  4: ["198.51.100.1", "203.0.113.1", "192.0.2.1"],
+  6: ["3fff::1", "2001:2::1", "2001:db8:ffff:ffff::1"],
+} as const;
+
+/** No address, loopback, link-local, and the IPv4 side of a translator to IPv6 (RFC 7335). */
+const NOT_FOR_OTHERS = /^(0\.|127\.|169\.254\.|192\.0\.0\.|::1?$|fe80:)/;
+
+/**
+ * The first address of this machine on the interface of its default route, IPv4 if possible. Others
+ * can reach a member by it that listens on all addresses. Undefined without a default route.
  */
 export function defaultHost(): string | undefined {
   const found = networkInterfaces();
-  const ipv4 = found[ipv4Interface()]?.find(({ family }) => family === "IPv4");
+  const ipv4 = found[ipv4Route()?.name ?? ""]?.find(({ family }) => family === "IPv4");
   // An address with a scope is valid on one link only.
   const ipv6 = found[ipv6Interface()]?.find(({ family, scopeid }) => family !== "IPv4" && !scopeid);
   return (ipv4 ?? ipv6)?.address;
 }
 
 /**
- * Completes `:port` with `defaultHost`, so that many machines can have the same setting. Returns any
- * other text as it is. Throws if the machine has no default route.
+ * Completes `:port` with the address from which the default route leaves, IPv4 if possible, so that
+ * many machines can have the same setting. Returns any other text as it is. Throws if the machine
+ * has no default route.
  */
 export function withDefaultHost(address: string): string {
   const place = splitHostPort(address);
   if (place === undefined || !address.startsWith(":")) return address;
-  const host = defaultHost();
+  // The table of routes still has an answer where a filter or a sandbox keeps the system's back.
+  const host = ipv4Source() ?? lasting(routeSource(6)) ?? defaultHost();
   if (host === undefined) throw new Error("this machine has no default route; name the host");
   return joinHostPort(host, place.port);
 }
 
 /**
- * Columns in Linux's list of routes: name, destination, gateway, flags in hexadecimal, and more.
+ * A VPN may leave the default route in place, and override it with routes to both halves of IPv4.
+ * Then only the default route's gateway is still reached from that route's address.
  */
-function ipv4Interface(): string {
-  for (const [name, destination, , flags, , , , mask] of readRoutes("route").slice(1)) {
-    if (destination === "00000000" && mask === "00000000" && isUp(flags)) return name!;
+function ipv4Source(): string | undefined {
+  const hasVpn = readTable("route").some(([, , , , , , , mask]) => mask === "00000080");
+  const gateway = hasVpn ? ipv4Route()?.gateway : undefined;
+  return gateway === undefined ? routeSource(4) : sourceFor(gateway, 4);
+}
+
+/** The source that the system chooses, by metrics, `src`, rules and the gateway's subnet. */
+function routeSource(family: 4 | 6): string | undefined {
+  const [first, second, third] = FAR_AWAY[family].map((far) => sourceFor(far, family));
+  return second === third ? second : first;
+}
+
+/** Connecting a UDP socket only looks the route up. Nothing is sent. */
+function sourceFor(destination: string, family: 4 | 6): string | undefined {
+  const socket = process.getBuiltinModule("node:dgram").createSocket({
+    type: `udp${family}`,
+    // With a look-up that answers at once, `bind` and `connect` are done when they return.
+    lookup: (address, _options, done) => done(null, address, family),
+  });
+  try {
+    socket.on("error", () => {}).bind({ exclusive: true });
+    socket.connect(9, destination);
+    const { address } = socket.address();
+    return NOT_FOR_OTHERS.test(address) ? undefined : address;
+  } catch {
+    return undefined;
+  } finally {
+    socket.close();
   }
-  return "";
+}
+
+/**
+ * The system prefers a temporary IPv6 address (RFC 8981), which ends within days. This returns the
+ * lasting one of the same network. The columns are address, interface, length, scope and flags.
+ */
+function lasting(address: string | undefined): string | undefined {
+  const own = readTable("if_inet6").map(([digits = "", , , , flags = "0"]) => ({
+    address: shortAddress(digits.replace(/.{4}(?!$)/g, "$&:")),
+    network: digits.slice(0, 16),
+    isTemporary: (Number.parseInt(flags, 16) & TEMPORARY) !== 0,
+  }));
+  const temporary = own.find((one) => one.address === address && one.isTemporary);
+  return (
+    own.find((one) => one.network === temporary?.network && !one.isTemporary)?.address ?? address
+  );
+}
+
+/**
+ * Columns in Linux's list of routes: name, destination, gateway, flags, and more. Numbers are
+ * hexadecimal, and addresses have their last byte first.
+ */
+function ipv4Route(): { readonly name: string; readonly gateway: string } | undefined {
+  for (const [name = "", destination, gateway = "", flags, , , , mask] of readTable("route")) {
+    if (destination === "00000000" && mask === "00000000" && isUp(flags))
+      return { name, gateway: Buffer.from(gateway, "hex").toReversed().join(".") };
+  }
+  return undefined;
 }
 
 /** In this list, destination and its length are the first columns, flags and name the last. */
 function ipv6Interface(): string {
-  for (const [destination = "", length, ...rest] of readRoutes("ipv6_route")) {
+  for (const [destination = "", length, ...rest] of readTable("ipv6_route")) {
     const [flags, name] = rest.slice(-2);
     if (/^0+$/.test(destination) && length === "00" && isUp(flags)) return name!;
   }
@@ -50,7 +118,7 @@ function ipv6Interface(): string {
 const isUp = (flags = "0"): boolean => (Number.parseInt(flags, 16) & UP) !== 0;
 
 /** The columns of each line. */
-function readRoutes(file: string): string[][] {
+function readTable(file: string): string[][] {
   try {
     const lines = readFileSync(`/proc/net/${file}`, "utf8").trim().split("\n");
     return lines.map((line) => line.trim().split(/\s+/));

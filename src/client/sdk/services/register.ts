@@ -1,4 +1,5 @@
 import { textToBytes } from "../../../common/base/index.ts";
+import { withDefaultHost } from "../../../wire/sockets/index.ts";
 import { Deadline, within } from "../../core/index.ts";
 import { type Offer, offerProblem } from "../../directory/index.ts";
 import { encodeEndpoint, Registration as Keeper } from "../../recipes/index.ts";
@@ -13,8 +14,8 @@ import { prefixOf, skyDnsPair } from "./layout.ts";
 export interface RegisterOptions {
   /**
    * Joins the directory under `services/`, which the agent's DNS and `quordctl service` share. The
-   * name is then one DNS label in lower case, and the address `host:port`. By default the key is
-   * `service/address`, with any texts.
+   * name is then one DNS label in lower case, and the address `host:port`, or `:port` for this
+   * machine's address on its default route. By default the key is `service/address`, with any texts.
    */
   readonly directory?: boolean | undefined;
   /** Whole seconds after which consumers drop an instance that has died; 10 by default. */
@@ -65,7 +66,11 @@ export async function register(
   const key = textToBytes(prefixOf(service, options) + address);
   const { metadata = null } = options;
   // The copy keeps later changes of the caller's object out of the record.
-  const offer = { service, address, metadata: JSON.parse(jsonOf(metadata, "metadata")) };
+  const offer = {
+    service,
+    address: options.directory ? withDefaultHost(address) : address,
+    metadata: JSON.parse(jsonOf(metadata, "metadata")),
+  };
   if (options.directory) refuseUnfit(offer, options);
   const more = skydns === undefined ? [] : [skyDnsPair(skydns, address, ttlSeconds)];
   const { signal, close } = core.lifetime(options.signal, (): Promise<void> => keeper.close());

@@ -16,7 +16,7 @@ import { list } from "../../../client/transfer/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, callOrExit, commandDeadline, define, defineSub, orExit } from "../define.ts";
 import { instancesView, servicesView } from "../printers/services.ts";
-import { serviceRun } from "./service-run.ts";
+import { completed, serviceRun } from "./service-run.ts";
 import { reader } from "./stored-keys.ts";
 
 const listServices = defineSub({
@@ -54,7 +54,8 @@ const drainInstance = defineSub({
   short: "Take an instance out of service, or with --undo put it back",
   long: `
 Consumers drop the instance at once. It stays drained whatever its checks say,
-and also when its owner starts again.`,
+and also when its owner starts again. An address such as :8080 gets this
+machine's address on its default route.`,
   example: `
 quordctl service drain api 10.0.0.7:80 --reason='new disk' --force
 quordctl service drain api 10.0.0.7:80 --undo`,
@@ -65,7 +66,7 @@ quordctl service drain api 10.0.0.7:80 --undo`,
   },
   run: async ({ args, context: ctl }, { reason, undo, force }) => {
     if (args.length !== 2) badArgs("service drain needs the name of a service, and an address");
-    const [service, address] = args as [string, string];
+    const [service, address] = [args[0]!, completed(args[1]!)];
     refuse(nameProblem(service) ?? addressProblem(address));
     if (undo && reason !== "") badArgs("--undo takes no --reason");
     const client = await connect(ctl);

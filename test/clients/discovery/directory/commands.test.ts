@@ -5,7 +5,6 @@ import type { Socket } from "node:net";
 import { text } from "node:stream/consumers";
 import { describe, test, type TestContext } from "node:test";
 import { assertRefused, assertShown, runCtl } from "../../../../src/commands/quordctl/testkit.ts";
-import { defaultHost, joinHostPort } from "../../../../src/wire/sockets/index.ts";
 import { ctlProgram } from "../../../lib/binaries.ts";
 import { endWithUs } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
@@ -94,20 +93,6 @@ describe("quordctl service", { concurrency: true }, () => {
     await until(() => hasSpoken(child));
     child.kill("SIGTERM");
     assert.deepEqual([await status, await output, await stage.keys()], [7, "hello\n", []]);
-  });
-
-  test("run completes :port with this machine's address, if it has a default route", async (t) => {
-    const { stage, ctl, run } = await withCtl(t);
-    const host = defaultHost();
-    if (host === undefined) {
-      const cause = "this machine has no default route; name the host";
-      return assertRefused(ctl, [["run api :80 -- true", 128, cause]]);
-    }
-    const { child, status } = run("cat", [":80"]);
-    await until(async () => (await stage.keys()).length === 1);
-    assert.deepEqual(await stage.keys(), [`services/api/${joinHostPort(host, 80)}`]);
-    child.stdin.end();
-    assert.equal(await status, 0);
   });
 
   test("run starts its program while the cluster is away, and obeys a drain", async (t) => {
