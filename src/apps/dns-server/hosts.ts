@@ -26,11 +26,21 @@ export function domainProblem(domain: string): string | undefined {
 
 /** The name and address record for an IP address, or for a text of which `isHostName` holds. */
 export function hostOf(text: string, zone: Octets): Host {
-  const ip = ipBytes(text);
-  if (ip === undefined) return { name: encodeName(text), address: undefined };
-  const bytes = ip.length === 16 && isMapped(ip) ? ip.subarray(-4) : ip;
+  const bytes = bytesOf(text);
+  if (bytes === undefined) return { name: encodeName(text), address: undefined };
   const label = bytes.length === 4 ? bytes.join("-") : bytesToHex(bytes);
   return { name: encodeLabel(label) + encodeLabel(ADDR) + zone, address: addressRecord(bytes) };
+}
+
+/** The A or AAAA record of an IP address; undefined for any other text. */
+export function addressRecordOf(text: string): ResourceRecord | undefined {
+  const bytes = bytesOf(text);
+  return bytes && addressRecord(bytes);
+}
+
+function bytesOf(text: string): Uint8Array | undefined {
+  const ip = ipBytes(text);
+  return ip?.length === 16 && isMapped(ip) ? ip.subarray(-4) : ip;
 }
 
 /** The record of a label below `addr`; undefined if the label spells no address. */

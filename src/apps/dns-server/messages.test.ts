@@ -102,8 +102,8 @@ test("a faulty query is FORMERR, and another opcode NOTIMP, with the query's id"
   assert.deepEqual([update.code, Reflect.get(update.packet, "opcode")], ["NOTIMP", "UPDATE"]);
 });
 
-test("a response gets no response, nor do bytes without a header", () => {
-  const response = responder.respond(encode({}), "udp")!;
+test("a response gets no response, nor do bytes without a header", async () => {
+  const response = await responder.respond(encode({}), "udp")!;
   assert.equal(responder.respond(response, "udp"), undefined);
   assert.equal(responder.respond(encode({}).subarray(0, 11), "udp"), undefined);
 });
@@ -120,7 +120,7 @@ function mutate(query: Buffer, random: Prng): Buffer {
   return Buffer.concat([front, Buffer.of(byte), back.subarray(random.oneIn(4) ? 0 : 1)]);
 }
 
-test("whatever arrives, the response is a whole message within its limit (QUORD_SEED)", () => {
+test("whatever arrives, the response is a whole message within its limit (QUORD_SEED)", async () => {
   const random = new Prng(Number(process.env["QUORD_SEED"] ?? 1));
   const questions = ["A many", "SRV _eight._tcp", "ANY a.b.one", "SRV one", "A 10-0-0-1.addr"];
   const samples = [
@@ -131,7 +131,7 @@ test("whatever arrives, the response is a whole message within its limit (QUORD_
   for (let round = 0; round < 20_000; round++) {
     let query = samples[random.below(samples.length)]!;
     for (let left = 1 + random.below(3); left > 0; left--) query = mutate(query, random);
-    const response = responder.respond(query, "udp");
+    const response = await responder.respond(query, "udp");
     const shown = query.toString("hex");
     assert.equal(response === undefined, query.length < 12 || query[2]! >= 0x80, shown);
     if (response === undefined) continue;

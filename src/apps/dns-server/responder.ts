@@ -4,6 +4,8 @@ import {
   decodeQuery,
   encodeResponse,
   isTruncated,
+  type Query,
+  type Response,
   TOO_MANY_ANSWERS,
   type Transport,
 } from "../../wire/dns/index.ts";
@@ -29,11 +31,17 @@ export class Responder {
     this.counts = { responses: responses as DnsCounts["responses"], truncated: 0, dropped: 0 };
   }
 
-  /** Undefined for a message that must get no response. */
-  respond(message: Uint8Array, transport: Transport): Uint8Array | undefined {
+  /** Undefined for a message that must get no response; a promise while host names are looked up. */
+  respond(message: Uint8Array, transport: Transport): Uint8Array | Promise<Uint8Array> | undefined {
     const query = decodeQuery(message);
     if (query === undefined) return this.drop();
     const response = this.#zone.answer(query, TOO_MANY_ANSWERS[transport]);
+    return response instanceof Promise
+      ? response.then((late) => this.#encode(query, late, transport))
+      : this.#encode(query, response, transport);
+  }
+
+  #encode(query: Query, response: Response, transport: Transport): Uint8Array {
     const bytes = encodeResponse(query, response, transport);
     this.counts.responses[response.code]++;
     if (isTruncated(bytes)) this.counts.truncated++;

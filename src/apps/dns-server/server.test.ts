@@ -25,11 +25,14 @@ const catalog = new FixedCatalog({
   one: addresses(1),
   many: addresses(200),
   huge: addresses(5_000),
+  db: ["db.test:5432"],
 });
 
 function start(port: number, ...hosts: string[]) {
   const listen = hosts.map((host) => ({ host, port }));
-  return startDns({ ...DNS_DEFAULTS, listen }, catalog, logger);
+  return startDns({ ...DNS_DEFAULTS, listen }, catalog, logger, async () => [
+    { address: "10.0.9.9", family: 4 },
+  ]);
 }
 
 test("Node's resolver gets a small answer, and a large one after TC, at each address", async (t) => {
@@ -43,6 +46,24 @@ test("Node's resolver gets a small answer, and a large one after TC, at each add
     await assert.rejects(resolver.resolve6("one.service.internal"), { code: "ENODATA" });
     await assert.rejects(resolver.resolve4("nope.service.internal"), { code: "ENOTFOUND" });
   }
+});
+
+test("an answer that waits for a look-up arrives, and over TCP in its place", async (t) => {
+  const [udpPort, tcpPort] = [await freePort(), await freePort()];
+  for (const port of [udpPort, tcpPort]) t.after((await start(port, HOST)).close);
+  const resolver = new Resolver();
+  resolver.setServers([joinHostPort(HOST, udpPort)]);
+  assert.deepEqual(await resolver.resolve4("db.service.internal"), ["10.0.9.9"]);
+  const queries = ["one", "db", "one"].map((name) => queryOf(`A ${name}.service.internal`));
+  const socket = connect(tcpPort, HOST);
+  socket.end(Buffer.concat(queries.flatMap((query) => [Buffer.of(0, query.length), query])));
+  const answers: string[] = [];
+  for (let rest = Buffer.concat(await socket.toArray()); rest.length > 0; ) {
+    const end = 2 + rest.readUInt16BE();
+    answers.push(...replyOf(rest.subarray(2, end)).answers);
+    rest = rest.subarray(end);
+  }
+  assert.deepEqual(answers, ["10.0.0.0", "10.0.9.9", "10.0.0.0"]);
 });
 
 test("datagrams that are no queries get nothing, and the next query its answer", async (t) => {

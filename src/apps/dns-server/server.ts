@@ -6,11 +6,14 @@ import {
   type HostPort,
   ipv4First,
   joinHostPort,
+  type LookUp,
+  lookUpOutside,
   plainAddress,
   shortAddress,
   systemLookUp,
 } from "../../wire/sockets/index.ts";
 import { openPort } from "../shared/index.ts";
+import { LookUps } from "./look-ups.ts";
 import { type DnsCounts, Responder } from "./responder.ts";
 import { TcpConnections } from "./tcp.ts";
 import { serveUdp } from "./udp.ts";
@@ -41,12 +44,18 @@ export async function startDns(
   options: DnsOptions,
   catalog: CatalogView,
   logger: Logger,
+  lookUp: LookUp = lookUpOutside(options.domain),
 ): Promise<DnsServer> {
   const places = await Promise.all(options.listen.map(resolve));
-  const zone = new Zone(options, ownHost(places[0]!), catalog);
+  const lookUps = new LookUps(lookUp, logger);
+  const zone = new Zone(options, ownHost(places[0]!), catalog, (name) => lookUps.find(name));
   const responder = new Responder(zone);
   const connections = new TcpConnections(responder);
-  const closers: (() => unknown)[] = [await zone.keepPrepared(), () => connections.close()];
+  const closers: (() => unknown)[] = [
+    await zone.keepPrepared(),
+    () => connections.close(),
+    () => lookUps.close(),
+  ];
   const close = async (): Promise<void> => {
     await Promise.all(closers.splice(0).map((closer) => closer()));
   };

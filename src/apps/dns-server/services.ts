@@ -7,6 +7,7 @@ import { type CatalogView, hostPortOf, type Instance } from "../../client/direct
 import { eachInTurns } from "../../common/timers/index.ts";
 import { type Octets, type ResourceRecord, srvRecord } from "../../wire/dns/index.ts";
 import { hostOf } from "./hosts.ts";
+import { NamedHost } from "./named-host.ts";
 import { type Node, NodeBuilder } from "./record-set.ts";
 
 /** Instances that one name stands for, in any health. */
@@ -34,7 +35,7 @@ export class Services {
   readonly #zone: Octets;
   readonly #services = new WeakMap<readonly Instance[], Service>();
   /** These outlive a change of the service's other instances. */
-  readonly #records = new WeakMap<Instance, ResourceRecord>();
+  readonly #records = new WeakMap<Instance, ResourceRecord | NamedHost>();
   /** The latest nodes of the large services. */
   readonly #prepared = new Map<string, Node>();
   readonly #unprepared = new Set<string>();
@@ -98,16 +99,22 @@ export class Services {
 
   #add(builder: NodeBuilder, instance: Instance): void {
     const record = this.#recordOf(instance);
+    if (record instanceof NamedHost) return builder.addHost(record);
     if (record?.glue !== undefined) builder.add(record.glue);
     if (record !== undefined) builder.add(record);
   }
 
   /** The catalog reports and drops faulty addresses. Packets do not depend on that. */
-  #recordOf(instance: Instance): ResourceRecord | undefined {
+  #recordOf(instance: Instance): ResourceRecord | NamedHost | undefined {
     if (instance.health !== "passing") return undefined;
     if (!this.#records.has(instance)) {
       const place = hostPortOf(instance.address);
-      if (place) this.#records.set(instance, srvRecord(hostOf(place.host, this.#zone), place.port));
+      if (place === undefined) return undefined;
+      const host = hostOf(place.host, this.#zone);
+      const record = host.address
+        ? srvRecord(host, place.port)
+        : new NamedHost(place.host, place.port);
+      this.#records.set(instance, record);
     }
     return this.#records.get(instance);
   }

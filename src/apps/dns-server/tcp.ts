@@ -73,6 +73,8 @@ class Connection {
   /** Bytes that were received and not answered. */
   #input: Buffer = Buffer.alloc(0);
   #isAnswering = false;
+  /** The next response, if it waits for a look-up or has done so. */
+  #late: Promise<Uint8Array> | Uint8Array | undefined;
   /** The client has sent something else than a query. It gets the answers before that, and no more. */
   #isBroken = false;
 
@@ -102,6 +104,13 @@ class Connection {
       socket.write(output, () => setImmediate(this.#turn));
       return;
     }
+    if (this.#late instanceof Promise) {
+      void this.#late.then((response) => {
+        this.#late = response;
+        this.#turn();
+      });
+      return;
+    }
     this.#isAnswering = false;
     if (this.#isBroken || socket.readableEnded) socket.end();
     else socket.resume();
@@ -120,7 +129,10 @@ class Connection {
   }
 
   #answerNext(): Uint8Array | undefined {
-    const input = this.#input;
+    const [input, late] = [this.#input, this.#late];
+    if (late instanceof Promise) return undefined;
+    this.#late = undefined;
+    if (late !== undefined) return late;
     if (this.#isBroken || input.length < LENGTH_BYTES) return undefined;
     const end = LENGTH_BYTES + input.readUInt16BE(0);
     this.#isBroken = end > LENGTH_BYTES + QUERY_BYTES_MAX;
@@ -128,6 +140,8 @@ class Connection {
     this.#input = input.subarray(end);
     const response = this.#responder.respond(input.subarray(LENGTH_BYTES, end), "tcp");
     this.#isBroken = response === undefined;
-    return response;
+    if (!(response instanceof Promise)) return response;
+    this.#late = response;
+    return undefined;
   }
 }

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import dnsPacket, { type DecodedPacket, type OptAnswer, type RecordType } from "dns-packet";
 import type { CatalogView, Instance } from "../../client/directory/index.ts";
 import type { Transport } from "../../wire/dns/index.ts";
+import type { FindAddresses } from "./named-host.ts";
 import { Responder } from "./responder.ts";
 import { DNS_DEFAULTS } from "./server.ts";
 import { Zone, type ZoneOptions } from "./zone.ts";
@@ -45,8 +46,12 @@ export function addresses(count: number): string[] {
   return Array.from({ length: count }, (_, i) => `10.0.${i >> 8}.${i & 0xff}:80`);
 }
 
-export function responderOf(catalog: CatalogView, options: Partial<ZoneOptions> = {}): Responder {
-  return new Responder(new Zone({ ...DNS_DEFAULTS, ...options }, "127.0.0.1", catalog));
+export function responderOf(
+  catalog: CatalogView,
+  options: Partial<ZoneOptions> = {},
+  find: FindAddresses = async () => [],
+): Responder {
+  return new Responder(new Zone({ ...DNS_DEFAULTS, ...options }, "127.0.0.1", catalog, find));
 }
 
 export interface Asking {
@@ -77,8 +82,8 @@ export interface Reply {
 }
 
 /** Throws unless all bytes are one message. */
-export function replyOf(response: Uint8Array | undefined): Reply {
-  assert.ok(response, "there is no response");
+export function replyOf(response: ReturnType<Responder["respond"]>): Reply {
+  assert.ok(response instanceof Uint8Array, "there is no response");
   const packet = dnsPacket.decode(Buffer.from(response));
   assert.equal(Reflect.get(dnsPacket.decode, "bytes"), response.length);
   const opt = packet.additionals!.find((record) => record.type === "OPT");
@@ -102,4 +107,9 @@ function dataOf(record: dnsPacket.Answer): string {
 
 export function ask(responder: Responder, question: string, asking: Asking = {}): Reply {
   return replyOf(responder.respond(queryOf(question, asking), asking.transport ?? "udp"));
+}
+
+/** The same for a name whose instances have host names. */
+export async function askAndWait(responder: Responder, question: string): Promise<Reply> {
+  return replyOf(await responder.respond(queryOf(question), "udp"));
 }

@@ -28,7 +28,12 @@ export async function serveUdp(
     // Only a forged datagram comes from port 0, and `send` would throw for it.
     if (from.port === 0 || socket.getSendQueueCount() >= WAITING_MAX) return responder.drop();
     const response = responder.respond(query, "udp");
-    if (response !== undefined) socket.send(response, from.port, from.address);
+    if (response instanceof Promise) {
+      // `send` throws if the server has closed meanwhile.
+      response
+        .then((late) => socket.send(late, from.port, from.address))
+        .catch(() => responder.drop());
+    } else if (response !== undefined) socket.send(response, from.port, from.address);
   });
   try {
     await Promise.all([once(socket, "listening"), socket.bind(port, host)]);

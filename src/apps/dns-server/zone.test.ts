@@ -5,7 +5,15 @@ import dnsPacket from "dns-packet";
 import { until } from "../../../test/lib/until.ts";
 import { DNS_DEFAULTS, domainProblem } from "./index.ts";
 import { Responder } from "./responder.ts";
-import { addresses, ask, FixedCatalog, queryOf, replyOf, responderOf } from "./testkit.ts";
+import {
+  addresses,
+  ask,
+  askAndWait,
+  FixedCatalog,
+  queryOf,
+  replyOf,
+  responderOf,
+} from "./testkit.ts";
 import { Zone } from "./zone.ts";
 
 const V6 = "20010db8000000000000000000000007";
@@ -23,7 +31,6 @@ function shop(): FixedCatalog {
       { address: "10.0.0.3:80", tags: ["blue"], health: "drained" },
       { address: "[2001:db8::7]:443", tags: ["green"] },
     ],
-    db: ["DB.example.com:5432"],
     down: [{ address: "10.0.0.9:80", health: "failing" }],
   });
 }
@@ -45,7 +52,6 @@ test("each name has the records of its healthy instances, and each address once"
     "SRV blue.api": [SRV_OF_API[1]],
     "SRV v1.2.api": [SRV_OF_API[1]],
     "AAAA green.api": ["2001:db8::7"],
-    "SRV db": ["1 1 5432 db.example.com"],
     "A 10-0-0-1.addr": ["10.0.0.1"],
     [`AAAA ${V6}.addr`]: ["2001:db8::7"],
   })) {
@@ -56,13 +62,12 @@ test("each name has the records of its healthy instances, and each address once"
   }
 });
 
-test("SRV and NS come with the address of each target, but not of a host name", () => {
+test("SRV and NS come with the address of each target", () => {
   const responder = responderOf(shop());
   assert.deepEqual(ask(responder, "SRV api.service.internal").additionals.toSorted(), [
     "10-0-0-1.addr.service.internal A 10.0.0.1",
     `${V6}.addr.service.internal AAAA 2001:db8::7`,
   ]);
-  assert.deepEqual(ask(responder, "SRV db.service.internal").additionals, []);
   const { answers, additionals } = ask(responder, "NS service.internal");
   assert.deepEqual(answers, ["127-0-0-1.addr.service.internal"]);
   assert.deepEqual(additionals, ["127-0-0-1.addr.service.internal A 127.0.0.1"]);
@@ -71,7 +76,7 @@ test("SRV and NS come with the address of each target, but not of a host name", 
 
 test("only a name with nothing at or below it is NXDOMAIN, and each denial has the SOA", () => {
   const responder = responderOf(shop());
-  const empty = ["TXT api.", "A db.", "A down.", "SRV _down._tcp.", "A red.api.", "A 2.api."];
+  const empty = ["TXT api.", "A down.", "SRV _down._tcp.", "A red.api.", "A 2.api."];
   const parents = ["A ", "A _tcp.", "A addr.", "AAAA 10-0-0-1.addr."];
   const absent = ["A nope.", "A x.nope.", "A pink.api.", "A x.blue.api.", "SRV _nope._tcp."];
   const misspelt = ["SRV api._tcp.", "SRV _api._udp.", "SRV x._api._tcp.", "A 10.0.0.1.addr."];
@@ -160,15 +165,15 @@ test("a limit of one address reaches all in turn, without TC, and leaves SRV who
   assert.equal(ask(responder, "SRV a.service.internal").answers.length, 3);
 });
 
-test("stored addresses that DNS cannot carry are left out", () => {
+test("stored addresses that DNS cannot carry are left out", async () => {
   const hosts = ["", "a..b", "a b", "a\0b", "é.test", "-a", "10.0.0.256", "010.0.0.1", "[1::2::3]"];
   const long = ["x".repeat(64), `${"x.".repeat(127)}x`, "[fe80::1%eth0]"];
   const ports = ["10.0.0.1", "10.0.0.1:0", "10.0.0.1:65536", "10.0.0.1:http", "10.0.0.1:-1"];
   const bad = [...[...hosts, ...long].map((host) => `${host}:80`), ...ports];
   const good = ["[::ffff:10.0.0.8]:65535", "10.0.0.8:65535", "web_1.:80"];
   const responder = responderOf(new FixedCatalog({ a: [...bad, ...good] }));
-  assert.deepEqual(ask(responder, "A a.service.internal").answers, ["10.0.0.8"]);
-  assert.deepEqual(ask(responder, "SRV a.service.internal").answers.toSorted(), [
+  assert.deepEqual((await askAndWait(responder, "A a.service.internal")).answers, ["10.0.0.8"]);
+  assert.deepEqual((await askAndWait(responder, "SRV a.service.internal")).answers.toSorted(), [
     "1 1 65535 10-0-0-8.addr.service.internal",
     "1 1 80 web_1",
   ]);
@@ -196,7 +201,7 @@ test("responses, truncations and dropped messages are counted", () => {
 test("no query makes the records of a large service", async (t) => {
   const catalog = new FixedCatalog({});
   catalog.isReady = false;
-  const zone = new Zone(DNS_DEFAULTS, "127.0.0.1", catalog);
+  const zone = new Zone(DNS_DEFAULTS, "127.0.0.1", catalog, async () => []);
   t.after(await zone.keepPrepared());
   const responder = new Responder(zone);
   catalog.isReady = true;

@@ -2,6 +2,7 @@ import type { CatalogView } from "../../client/directory/index.ts";
 import { assert } from "../../common/base/index.ts";
 import {
   CLASS,
+  cnameRecord,
   type CodeName,
   encodeName,
   type Host,
@@ -14,7 +15,8 @@ import {
   TYPE,
 } from "../../wire/dns/index.ts";
 import { ADDR, addressOf, domainProblem, hostOf } from "./hosts.ts";
-import { type Node, nodeOf, type RecordSet } from "./record-set.ts";
+import type { FindAddresses } from "./named-host.ts";
+import { type Node, nodeOf } from "./record-set.ts";
 import { Services } from "./services.ts";
 
 export interface ZoneOptions {
@@ -28,7 +30,9 @@ export interface ZoneOptions {
 
 const TCP = "_tcp";
 /** A name that only leads to others. NXDOMAIN would deny those too (RFC 8020). */
-const EMPTY: Node = new Map();
+const EMPTY: Node = nodeOf([]);
+/** While so many queries wait for look-ups, further ones get the addresses that are known. */
+const WAITING_MAX = 1024;
 
 /** Answers queries from the present state of a catalog. */
 export class Zone {
@@ -39,17 +43,28 @@ export class Zone {
   readonly #server: Host;
   readonly #mailbox: Octets;
   readonly #services: Services;
+  readonly #findOutside: FindAddresses;
+  #waiting = 0;
   /** True between the catalog's first state and the end of `Services.prepare` for it. */
   #isLoading = false;
 
-  /** `server` is the address or name by which the zone's NS and SOA records call this server. */
-  constructor(options: ZoneOptions, server: string, catalog: CatalogView) {
+  /**
+   * `server` is the address or name by which the zone's NS and SOA records call this server.
+   * `findOutside` gets the host names of instances that are not in the zone.
+   */
+  constructor(
+    options: ZoneOptions,
+    server: string,
+    catalog: CatalogView,
+    findOutside: FindAddresses,
+  ) {
     const { domain } = options;
     assert(domainProblem(domain) === undefined, "the zone has no valid domain");
     this.#options = options;
     this.#catalog = catalog;
+    this.#findOutside = findOutside;
     this.#name = encodeName(domain);
-    this.#labels = domain.toLowerCase().split(".").filter(Boolean);
+    this.#labels = labelsOf(domain);
     this.#server = hostOf(server, this.#name);
     this.#services = new Services(catalog, this.#name);
     this.#mailbox = encodeName(`hostmaster.${domain}`);
@@ -71,8 +86,9 @@ export class Zone {
     return stop;
   }
 
-  /** The response has at most `recordsMax` answers. */
-  answer({ problem, question }: Query, recordsMax: number): Response {
+  /** The response has at most `recordsMax` answers. It is a promise while host names are looked up. */
+  answer(query: Query, recordsMax: number, mayWait: boolean = true): Response | Promise<Response> {
+    const { problem, question } = query;
     if (problem !== undefined) return failure(problem);
     const { type } = question;
     const path = this.#pathOf(question.labels);
@@ -83,12 +99,27 @@ export class Zone {
     if (!this.#catalog.isReady || this.#isLoading) return failure("SERVFAIL");
     const node = this.#find(path);
     if (node === undefined) return this.#denial("NXDOMAIN");
-    // One set of records is enough for ANY (RFC 8482 §4.1).
-    const found = type === TYPE.ANY ? (node.keys().next().value ?? type) : type;
-    const records = node.get(found);
-    if (records === undefined) return this.#denial("NOERROR");
-    return this.#success(found, records, recordsMax);
+    const lookUps = mayWait && node.hosts.length > 0 ? this.#refresh(node) : undefined;
+    if (lookUps !== undefined) return lookUps.then(() => this.answer(query, recordsMax, false));
+    // `_api._tcp` is there for SRV, which a CNAME would hide.
+    const alias = path.at(-1) === TCP ? undefined : this.#alias(node, type);
+    return alias ?? this.#records(node, type, recordsMax);
   }
+
+  #refresh({ hosts }: Node): Promise<unknown> | undefined {
+    const waits = hosts.flatMap((host) => host.refresh(this.#findAddresses) ?? []);
+    if (waits.length === 0 || this.#waiting >= WAITING_MAX) return undefined;
+    this.#waiting++;
+    return Promise.all(waits).finally(() => this.#waiting--);
+  }
+
+  /** A name in the zone gives only its instances' own IP addresses, so that names cannot loop. */
+  readonly #findAddresses: FindAddresses = async (name) => {
+    const path = this.#pathOf(labelsOf(name));
+    if (path === undefined) return this.#findOutside(name);
+    const { sets } = this.#find(path) ?? EMPTY;
+    return [TYPE.A, TYPE.AAAA].flatMap((type) => sets.get(type)?.next(Infinity) ?? []);
+  };
 
   /** The labels before the zone's; undefined for a name outside the zone. */
   #pathOf(labels: readonly Octets[]): readonly Octets[] | undefined {
@@ -110,10 +141,27 @@ export class Zone {
     return address ? nodeOf([address]) : this.#services.findTagged(last, path.slice(0, -1));
   }
 
-  #success(type: number, records: RecordSet, recordsMax: number): Response {
+  #records({ sets, hosts }: Node, asked: number, recordsMax: number): Response {
     const { ttlSeconds, addressesMax } = this.#options;
-    const countMax = type === TYPE.A || type === TYPE.AAAA ? addressesMax : Infinity;
-    return { code: "NOERROR", ttlSeconds, answers: records.next(Math.min(countMax, recordsMax)) };
+    // One set of records is enough for ANY (RFC 8482 §4.1).
+    const type = asked === TYPE.ANY ? (sets.keys().next().value ?? asked) : asked;
+    const countMax = Math.min(isAddress(type) ? addressesMax : Infinity, recordsMax);
+    const found = hosts.flatMap(({ addresses }) => addresses.filter((one) => one.type === type));
+    const answers = sets.get(type)?.next(countMax, found) ?? [];
+    return answers.length > 0 ? { code: "NOERROR", ttlSeconds, answers } : this.#denial("NOERROR");
+  }
+
+  /**
+   * A CNAME, if the agent knows no address of any instance: the client's resolver may know more.
+   * Its TTL is 0, because a resolver that kept it would follow it for SRV, too.
+   */
+  #alias({ sets, hosts, hasAddress }: Node, type: number): Response | undefined {
+    if (hasAddress || !(isAddress(type) || type === TYPE.CNAME)) return undefined;
+    if (hosts.some(({ addresses }) => addresses.length > 0)) return undefined;
+    const outside = hosts.filter(({ name }) => this.#pathOf(labelsOf(name)) === undefined);
+    const records = outside.map(({ name }) => cnameRecord(encodeName(name)));
+    const answers = sets.get(TYPE.CNAME)?.next(1, records) ?? [];
+    return answers.length > 0 ? { code: "NOERROR", ttlSeconds: 0, answers } : undefined;
   }
 
   /** The SOA record tells a resolver how long the denial holds (RFC 2308 §3). */
@@ -130,6 +178,14 @@ export class Zone {
       negativeTtlSeconds: this.#options.ttlSeconds,
     });
   }
+}
+
+function isAddress(type: number): boolean {
+  return type === TYPE.A || type === TYPE.AAAA;
+}
+
+function labelsOf(name: string): string[] {
+  return name.toLowerCase().split(".").filter(Boolean);
 }
 
 function failure(code: CodeName): Response {

@@ -16,6 +16,7 @@ export { CLASS, CODE, type CodeName, type Octets, TYPE, UDP_BYTES_MAX } from "./
 export { decodeQuery, type Query, type Question } from "./query.ts";
 export {
   addressRecord,
+  cnameRecord,
   encodeLabel,
   encodeName,
   type Host,

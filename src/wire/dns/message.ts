@@ -44,6 +44,7 @@ export const DNSSEC_OK = 0x8000;
 export const TYPE = {
   A: 1,
   NS: 2,
+  CNAME: 5,
   SOA: 6,
   PTR: 12,
   AAAA: 28,

@@ -55,6 +55,11 @@ export function srvRecord(host: Host, port: number): ResourceRecord {
   };
 }
 
+/** `name` is a result of `encodeName`. */
+export function cnameRecord(name: Octets): ResourceRecord {
+  return { type: TYPE.CNAME, data: name, glue: undefined };
+}
+
 export function nsRecord(host: Host): ResourceRecord {
   return { type: TYPE.NS, data: host.name, glue: host.address };
 }

@@ -110,11 +110,12 @@ class Writer {
     const added = new Set<Octets>();
     let end = this.#questionEnd;
     for (const { type, data, glue } of answers) {
-      const hostAt = end + OVERHEAD_BYTES + (type === TYPE.SRV ? SRV_TARGET_AT : 0);
+      const offset = type === TYPE.SRV ? SRV_TARGET_AT : 0;
+      const [host, hostAt] = [data.slice(offset), end + OVERHEAD_BYTES + offset];
       end += OVERHEAD_BYTES + data.length;
-      if (glue === undefined || added.has(glue.data)) continue;
+      if (glue === undefined || added.has(host)) continue;
       if (hostAt > POINTER_MAX || !this.#add(SECTION.additional, hostAt, glue)) return;
-      added.add(glue.data);
+      added.add(host);
     }
   }
 

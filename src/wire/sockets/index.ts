@@ -30,7 +30,14 @@ export {
   type Secure,
   type Takeover,
 } from "./listener.ts";
-export { ipv4First, type LookUp, lookUpAt, namesOf, systemLookUp } from "./names/look-up.ts";
+export {
+  ipv4First,
+  type LookUp,
+  lookUpAt,
+  lookUpOutside,
+  namesOf,
+  systemLookUp,
+} from "./names/look-up.ts";
 export { type ClientRecord, lookUpClientRecords, lookUpSrv, type SrvRecord } from "./names/srv.ts";
 export { toNodeServer } from "./node-server.ts";
 export { type Acceptor, Port } from "./port.ts";

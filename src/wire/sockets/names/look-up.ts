@@ -32,6 +32,16 @@ export function lookUpAt(servers: readonly HostPort[]): LookUp {
   return (host, signal) => waitFor(ask(host), host, signal);
 }
 
+/**
+ * As `systemLookUp`, without the search domains in a zone. The server of that zone would otherwise
+ * ask itself for a short name.
+ */
+export function lookUpOutside(zone: string): LookUp {
+  const dotted = (name: string): string => `.${name.toLowerCase().replace(/\.$/, "")}`;
+  const isOutside = (domain: string): boolean => !dotted(domain).endsWith(dotted(zone));
+  return (host, signal) => waitFor(addressesOf(host, isOutside), host, signal);
+}
+
 /** The names of an address in lower case, as Go's `LookupAddr`; none if the look-up fails. */
 export async function namesOf(address: string): Promise<string[]> {
   const { hosts, resolvConf } = await thisMachine();
@@ -71,9 +81,15 @@ function shared<T>(question: string, begin: () => Promise<T>): Promise<T> {
   return answer as Promise<T>;
 }
 
-async function addressesOf(host: string): Promise<readonly LookupAddress[]> {
+async function addressesOf(
+  host: string,
+  isSearched: (domain: string) => boolean = () => true,
+): Promise<readonly LookupAddress[]> {
   try {
-    return await (isOrdinary(host) ? fromSources(host, await thisMachine()) : fromSystem(host));
+    if (!isOrdinary(host)) return await fromSystem(host);
+    const machine = await thisMachine();
+    const domains = machine.resolvConf.domains.filter(isSearched);
+    return await fromSources(host, { ...machine, resolvConf: { ...machine.resolvConf, domains } });
   } catch (error) {
     // A container may have no `/etc/hosts`, but the meaning of "localhost" is fixed (RFC 6761
     // §6.3).
@@ -107,7 +123,9 @@ async function fromSources(host: string, machine: Machine): Promise<readonly Loo
   for (const source of sourcesFor(name, machine.nsswitch, machine.name)) {
     if (source === "system") return fromSystem(host);
     if (source === "dns")
-      outcome = await shared(`host ${name}`, () => askDns(name, "host", machine.resolvConf));
+      outcome = await shared(`host ${name} ${machine.resolvConf.domains}`, () =>
+        askDns(name, "host", machine.resolvConf),
+      );
     const found = source === "dns" ? textsOf(outcome) : addressesInHosts(machine.hosts, name);
     if (found.length > 0) return inOrder(found);
   }

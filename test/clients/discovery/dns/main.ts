@@ -9,9 +9,10 @@ import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
 import type { Kind } from "../../../lib/binaries.ts";
 import { runCommand, say, skip } from "../../../lib/cluster/command.ts";
+import { serveDns } from "../../../lib/dns.ts";
 import { isWithin, Machine, runWithin } from "../../../lib/machine.ts";
 import { until } from "../../../lib/until.ts";
-import { dig, getent, HaProxy, startDnsmasq } from "./programs.ts";
+import { dig, getent, HaProxy, startDnsmasq, UPSTREAM } from "./programs.ts";
 import { API, MANY, Site } from "./site.ts";
 
 const { values } = parseArgs({ options: { server: { type: "string", default: "quord" } } });
@@ -73,6 +74,33 @@ async function withGlibc(): Promise<void> {
   assert.deepEqual(await getent("ahosts", "nope.service.internal"), []);
 }
 
+/** The agent asks dnsmasq for these names, and has its own zone as a search domain. */
+async function withHostNames(): Promise<void> {
+  const zone = { "A a.example": ["198.18.0.1"], "A b.example": ["198.18.0.2", "198.18.0.3"] };
+  const upstream = await serveDns(zone, UPSTREAM);
+  machine.hosts = ["10.0.5.1 short", "2001:db8::5 short"];
+  for (const [name, instances, expected] of [
+    ["one", ["a.example:1"], ["198.18.0.1"]],
+    ["two", ["a.example:1", "b.example:1"], ["198.18.0.1", "198.18.0.2", "198.18.0.3"]],
+    ["mixed", ["a.example:1", "gone.example:1", "10.0.4.1:1"], ["10.0.4.1", "198.18.0.1"]],
+    ["short", ["short:1"], ["10.0.5.1", "2001:db8::5"]],
+    ["alias", ["six.service.internal:1"], ["2001:db8::7"]],
+  ] as const) {
+    await site.store(name, instances);
+    const full = `${name}.service.internal`;
+    await until(async () => String(await getent("ahosts", full)) === String(expected));
+    const dug = [...(await dig(`${full} A +tcp`)).answers, ...(await dig(`${full} AAAA`)).answers];
+    assert.deepEqual(dug, expected);
+    assert.equal((await dig(`${full} SRV`)).answers.length, instances.length);
+  }
+  assert.match((await dig("one.service.internal SRV")).text, /^a\.example\.\s.*198\.18\.0\.1$/m);
+  await site.store("lost", ["lost:1"]);
+  await until(async () => String((await dig("lost.service.internal")).answers) === "lost.");
+  zone["A a.example"] = ["198.18.0.9"];
+  await until(async () => String(await getent("ahosts", "one.service.internal")) === "198.18.0.9");
+  upstream.close();
+}
+
 async function withChanges(haProxy: HaProxy): Promise<void> {
   await allSee(haProxy, API);
   assert.deepEqual(await haProxy.reached(), API);
@@ -110,6 +138,8 @@ await runCommand("dns", async () => {
   say("dig gets each kind of answer");
   await withGlibc();
   say("glibc finds services through dnsmasq");
+  await withHostNames();
+  say("dig and glibc find instances that have host names");
   const haProxy = await HaProxy.start();
   await withChanges(haProxy);
   say("dig, glibc and HAProxy follow changes");

@@ -44,9 +44,13 @@ export async function getent(database: "ahosts" | "ahostsv4", name: string): Pro
   return (stdout.match(/^\S+(?= +STREAM)/gm) ?? []).sort();
 }
 
-/** On port 53, with no other server than the agent. */
+/** Where dnsmasq asks for the names below `example`. */
+export const UPSTREAM = "127.0.0.53";
+
+/** On port 53, with no other servers than the agent and `UPSTREAM`. */
 export function startDnsmasq(): Promise<Daemon> {
   const own = ["no-resolv", "no-hosts", "stop-dns-rebind", "listen-address=127.0.0.1"];
+  own.push("bind-interfaces", `server=/example/${UPSTREAM}`);
   const file = freshFile("dnsmasq.conf", `${own.join("\n")}\n${shipped("dnsmasq")}`);
   const dnsmasq = new Daemon(DNSMASQ, ["--no-daemon", `--conf-file=${file}`]);
   return dnsmasq.until(() => dnsmasq.log.includes("using nameserver"));

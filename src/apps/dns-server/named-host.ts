@@ -1,0 +1,56 @@
+import { after } from "../../common/timers/index.ts";
+import { encodeName, type ResourceRecord, srvRecord } from "../../wire/dns/index.ts";
+
+/** The result of a look-up answers queries for this long. */
+const FRESH_MS = 2_000;
+/** Queries wait for a look-up until it has taken this long. Clients repeat theirs after 2 to 5 s. */
+const WAIT_MS_MAX = 1_000;
+const ADDRESSES_MAX = 32;
+
+/** Resolves to the A and AAAA records of a name; to undefined if no server could tell. */
+export type FindAddresses = (name: string) => Promise<readonly ResourceRecord[] | undefined>;
+
+/**
+ * An instance whose address has a host name. The zone answers with that name's addresses, because
+ * glibc and dnsmasq follow no CNAME, and a CNAME cannot stand beside other instances.
+ */
+export class NamedHost {
+  readonly name: string;
+  /** Its SRV record. The glue is the first of `addresses`. */
+  readonly record: ResourceRecord;
+  /** The result of the last look-up that had one: A before AAAA, in a fixed order. */
+  addresses: readonly ResourceRecord[] = [];
+  /** Infinite while a look-up is under way. */
+  #freshUntilMs = 0;
+  #wait: Promise<void> | undefined;
+
+  constructor(name: string, port: number) {
+    this.name = name;
+    const record = srvRecord({ name: encodeName(name), address: undefined }, port);
+    this.record = Object.defineProperty(record, "glue", { get: () => this.addresses[0] });
+  }
+
+  /** Looks the name up if the last result is old. Returns what a query should wait for, if any. */
+  refresh(find: FindAddresses): Promise<void> | undefined {
+    if (performance.now() < this.#freshUntilMs) return this.#wait;
+    this.#freshUntilMs = Infinity;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const endWait = (): void => {
+      this.#wait = undefined;
+      timer.stop();
+      resolve();
+    };
+    const timer = after(WAIT_MS_MAX, endWait);
+    void find(this.name).then((found) => {
+      this.addresses = found?.toSorted(inFixedOrder).slice(0, ADDRESSES_MAX) ?? this.addresses;
+      this.#freshUntilMs = performance.now() + FRESH_MS;
+      endWait();
+    });
+    return (this.#wait = promise);
+  }
+}
+
+/** HAProxy moves a server whenever the glue of its SRV record changes. */
+function inFixedOrder(a: ResourceRecord, b: ResourceRecord): number {
+  return a.type - b.type || (a.data < b.data ? -1 : 1);
+}
