@@ -41,6 +41,9 @@ A small file:
   dns:
     listen: 127.0.0.1:8600
 
+An HTTP check passes on 2xx, or on those of status: [2xx, 401]. With
+follow-redirects: true it follows redirects on the same host.
+
 SIGHUP makes the agent read the file again. docs/reference/agent.md has all keys.`,
   example: "quord agent --config agent.yaml",
   flags: {

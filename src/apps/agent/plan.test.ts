@@ -39,7 +39,8 @@ const SAMPLE = `${API}    tags: [v2, no]
 test("texts stay as typed, and a check has defaults", async () => {
   const metadata = { version: "1.10", zone: "007" };
   const url = "http://10.0.0.7/healthz?deep=1";
-  const target = { kind: "http", url, headers: {}, tls: undefined };
+  const rules = { statuses: [[200, 299]], followsRedirects: false };
+  const target = { kind: "http", url, headers: {}, tls: undefined, ...rules };
   assert.deepEqual(await settingsOf(SAMPLE), [
     {
       offer: { service: "api", address: "10.0.0.7:80", tags: ["v2", "no"], metadata },
@@ -143,6 +144,11 @@ const MISTAKES: readonly (readonly [text: string, error: string])[] = [
   [withCheck("{tcp: true, interval: -1s}"), "4: services[0].check.interval: expected at least"],
   [withCheck("{tcp: true, failures: 0}"), "4: services[0].check.failures: expected a whole number"],
   [withCheck("{command: test -f up}"), "4: services[0].check.command: expected a program and"],
+  [
+    withCheck("{http: /, status: [200, 399-300]}"),
+    "4: services[0].check.status: expected statuses",
+  ],
+  [withCheck("{http: /, status: []}"), "4: services[0].check.status: the list is empty"],
   [withCheck("{http: healthz}"), "4: services[0].check.http: expected a path such as /healthz"],
   [withCheck('{http: /, headers: {A: "1\\nB: 2"}}'), "4: services[0].check.headers.A: a header is"],
   [withCheck("{http: /, tls: {cacert: no.crt}}"), "4: services[0].check.tls: open no.crt: no such"],
@@ -183,7 +189,7 @@ test("no error quotes a password", async () => {
     ...typed.map((password) => `${API}cluster:\n  user: ada\n  password: ${password}\n`),
     `${API}cluster: {endpoints: ["http://ada:s3cret@db:2379"]}`,
     `${API}cluster: {tls: {cert: a, key: "-----BEGIN s3cret"}}`,
-    withCheck("{http: 'http://ada:s3cret@db/'}"),
+    withCheck("{http: 'ftp://ada:s3cret@db/'}"),
     `${API}cluster: {user: ada, password:s3cret}`,
     withCheck("{http: /, headers: {Authorization:Bearer s3cret}}"),
     withCheck("{command: [mysqladmin -ps3cret ping]}"),

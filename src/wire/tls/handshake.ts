@@ -35,7 +35,7 @@ interface HandshakeOptions {
   /** The server's certificate must be valid for this name or address; "" is "localhost". */
   readonly host: string;
   /** Offered by ALPN. */
-  readonly protocol?: string;
+  readonly protocol?: string | readonly string[];
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -58,7 +58,7 @@ export function handshake(
     secureContext,
     // A server with several certificates chooses one by this name, which has no final dot.
     ...(isIP(host) === 0 && { servername: host.replace(/\.$/, "") }),
-    ...(protocol !== undefined && { ALPNProtocols: [protocol] }),
+    ...(protocol !== undefined && { ALPNProtocols: [protocol].flat() }),
     // The verdict below takes the place of Node's. No caller has the socket before it.
     rejectUnauthorized: false,
     checkServerIdentity: () => undefined,

@@ -51,7 +51,10 @@ test("an HTTP check passes on 2xx, follows no redirect, and shows no query", asy
   const port = await listen(t, createServer(answer));
   assert.equal(await run("http: /200", port), "passes");
   assert.equal(await run(`http: "http://127.0.0.1:${port}/204"`, 1), "passes");
-  assert.equal(await run("http: /302", port), "GET /302: status 302");
+  assert.equal(
+    await run("http: /302", port),
+    "GET /302: status 302 to /200; follow-redirects is off",
+  );
   assert.equal(await run("http: /503?token=secret", port), "GET /503: status 503");
   const headers = "headers: {host: shop, Authorization: Bearer a}";
   assert.equal(await run(`http: /own, ${headers}`, port), "passes");
@@ -70,7 +73,7 @@ test("an answer that is no usual HTTP fails the check at once", async (t) => {
   const upgrade = "HTTP/1.1 101 Yes\r\nConnection: upgrade\r\nUpgrade: other\r\n\r\n";
   for (const text of ["", "SSH-2.0\r\n", upgrade]) {
     const server = createTcpServer((socket) => socket.once("data", () => socket.end(text)));
-    assert.match(await run("http: /", await listen(t, server)), /EOF|Parse Error|status 101/);
+    assert.match(await run("http: /", await listen(t, server)), /EOF|not HTTP|status 101/);
   }
 });
 

@@ -1,8 +1,9 @@
-import { type HostPort, joinHostPort } from "../../../wire/sockets/index.ts";
+import type { HostPort } from "../../../wire/sockets/index.ts";
 import type { Setting } from "../setting.ts";
-import { readTls, SYSTEM_TLS } from "../tls.ts";
+import { readTls } from "../tls.ts";
 import type { Schedule } from "./check.ts";
 import type { Target } from "./probes.ts";
+import { HTTP_KEYS, type HttpKeys, readHttp } from "./read-http.ts";
 
 export interface CheckSettings extends Schedule {
   readonly target: Target;
@@ -17,20 +18,16 @@ const KINDS = ["http", "tcp", "grpc", "command"] as const;
 const SCHEDULE_KEYS = ["interval", "timeout", "failures", "passes"] as const;
 /** The keys that only some kinds have. */
 const MORE_KEYS = {
-  http: ["headers", "tls"],
+  http: HTTP_KEYS,
   tcp: [],
   grpc: ["service", "tls"],
   command: [],
 } as const;
 
-/** RFC 9110 §5.1 and §5.5. */
-const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
-const HEADER_VALUE = /^[\t -~]*$/;
-
 /** Reads the key `check` of the instance that has the address `own`. */
 export function readCheck(setting: Setting, own: HostPort): CheckSettings {
   const given = setting.keys({
-    optional: [...KINDS, ...SCHEDULE_KEYS, "headers", "service", "tls"],
+    optional: [...KINDS, ...SCHEDULE_KEYS, ...HTTP_KEYS, "service"],
   });
   const [kind, second] = KINDS.filter((name) => name in given);
   if (kind === undefined || second !== undefined) {
@@ -48,25 +45,23 @@ export function readCheck(setting: Setting, own: HostPort): CheckSettings {
 }
 
 type Kind = (typeof KINDS)[number];
-type TargetKeys = Record<Kind, Setting> & Partial<Record<"headers" | "tls" | "service", Setting>>;
+type TargetKeys = Record<Kind, Setting> & HttpKeys & { readonly service?: Setting };
 
 function readTarget(kind: Kind, keys: TargetKeys, own: HostPort): Target {
-  const tls = keys.tls && readTls(keys.tls);
   switch (kind) {
     case "tcp":
       return { kind, place: readPlace(keys.tcp, own) };
     case "grpc":
-      return { kind, place: readPlace(keys.grpc, own), service: keys.service?.text() ?? "", tls };
+      return {
+        kind,
+        place: readPlace(keys.grpc, own),
+        service: keys.service?.text() ?? "",
+        tls: keys.tls && readTls(keys.tls),
+      };
     case "command":
       return { kind, command: keys.command.command(), cwd: keys.command.folder };
-    case "http": {
-      const base = `http${tls === undefined ? "" : "s"}://${joinHostPort(own.host, own.port)}`;
-      const { href, protocol } = readUrl(keys.http, base);
-      const isSecure = protocol === "https:";
-      if (!isSecure) keys.tls?.fail("the URL begins with http://, so it would not use TLS");
-      const headers = keys.headers === undefined ? {} : readHeaders(keys.headers);
-      return { kind, url: href, headers, tls: isSecure ? (tls ?? SYSTEM_TLS) : undefined };
-    }
+    case "http":
+      return readHttp(keys, own);
   }
 }
 
@@ -75,23 +70,4 @@ function readPlace(setting: Setting, own: HostPort): HostPort {
   if (setting.text() === "true") return own;
   const { host, port } = setting.hostPort();
   return { host: host || own.host, port };
-}
-
-/** The errors leave the text out, because it may hold a token. */
-function readUrl(setting: Setting, base: string): URL {
-  const text = setting.text();
-  const url = URL.parse(text.startsWith("/") ? base + text : text);
-  if (url === null || !/^https?:$/.test(url.protocol)) {
-    return setting.fail("expected a path such as /healthz, or a URL with http:// or https://");
-  }
-  if (url.username + url.password !== "") setting.fail("a user belongs in headers.Authorization");
-  return url;
-}
-
-function readHeaders(setting: Setting): Record<string, string> {
-  for (const [name, value] of setting.entries()) {
-    if (!HEADER_NAME.test(name)) value.fail("this is no name of a header");
-    if (!HEADER_VALUE.test(value.text())) value.fail("a header is one line of printable ASCII");
-  }
-  return setting.textsByName();
 }

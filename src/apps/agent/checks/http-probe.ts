@@ -1,0 +1,124 @@
+import { networkErrorText } from "../../../common/base/index.ts";
+import { dial, type HostPort, parseTcpAddress } from "../../../wire/sockets/index.ts";
+import { clientSide, followTlsFiles, handshake, tlsText } from "../../../wire/tls/index.ts";
+import { SYSTEM_TLS, type TlsSettings } from "../tls.ts";
+import type { Probe } from "./check.ts";
+import { get } from "./http-get.ts";
+import type { Head } from "./http-head.ts";
+
+export interface HttpTarget {
+  readonly kind: "http";
+  /** Without a user. */
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+  /** Defined for `https`. */
+  readonly tls: TlsSettings | undefined;
+  /** The healthy statuses. Both ends belong to a range. */
+  readonly statuses: readonly (readonly [from: number, to: number])[];
+  readonly followsRedirects: boolean;
+}
+
+/** As in Go. */
+const REDIRECTS_MAX = 10;
+const REDIRECTS = new Set([301, 302, 303, 307, 308]);
+const USUAL_HEADERS = { "User-Agent": "quord-agent", Accept: "*/*", Connection: "close" };
+
+/** One request of a run. */
+interface Hop {
+  /** As the service sees it, so with the host of the header `Host`. */
+  readonly url: URL;
+  readonly place: HostPort;
+  /** The value of the header `Host`. */
+  readonly host: string;
+  /** The name that the service's certificate must have. */
+  readonly serverName: string;
+}
+
+/** Passes on a healthy status, and ignores the body. Throws if a file of TLS cannot be used. */
+export function httpProbe(target: HttpTarget): Probe {
+  const { tls = SYSTEM_TLS, statuses, followsRedirects } = target;
+  const url = new URL(target.url);
+  const headers = withDefaults(target.headers, { Host: url.host, ...USUAL_HEADERS });
+  const place = parseTcpAddress(url.origin);
+  const host = headers["Host"]!;
+  const seen = URL.parse(`${url.protocol}//${host}`)?.origin ?? url.origin;
+  const first = {
+    url: new URL(seen + url.pathname + url.search),
+    place,
+    host,
+    serverName: tls.serverName ?? place.host,
+  };
+  const follow = () =>
+    followTlsFiles(tls, (texts) => clientSide({ ...texts, unverified: tls.unverified }));
+  let side = target.tls && follow();
+  const ask = async (hop: Hop, signal: AbortSignal): Promise<Head> => {
+    const limits = { timeoutMs: Infinity, signal };
+    const fresh = hop.url.protocol === "https:" && (await (side ??= follow()).fresh());
+    const raw = await dial(hop.place, limits);
+    let socket = raw;
+    const close = (): void => void socket.destroy();
+    signal.addEventListener("abort", close);
+    try {
+      const offer = { ...limits, host: hop.serverName, protocol: ["h2", "http/1.1"] };
+      if (fresh) socket = await handshake(raw, fresh, offer);
+      signal.throwIfAborted();
+      const path = hop.url.pathname + hop.url.search;
+      return await get(socket, { path, headers: { ...headers, Host: hop.host } });
+    } finally {
+      signal.removeEventListener("abort", close);
+      close();
+    }
+  };
+  return async (signal) => {
+    for (let hop: Hop = first, left = REDIRECTS_MAX; ; left--) {
+      const { status, location } = await ask(hop, signal).catch(inPlainWords);
+      if (statuses.some(([from, to]) => status >= from && status <= to)) return;
+      // Queries are left out, because they may hold a token.
+      const failure = `GET ${hop.url.pathname}: status ${status}`;
+      const to = REDIRECTS.has(status) && location ? URL.parse(location, hop.url.href) : null;
+      if (to === null || !/^https?:$/.test(to.protocol)) throw new Error(failure);
+      const problem = !followsRedirects
+        ? "follow-redirects is off"
+        : left === 0
+          ? `stopped after ${REDIRECTS_MAX} redirects`
+          : redirectProblem(hop, to);
+      if (problem === undefined) hop = nextHop(hop, to);
+      else throw new Error(`${failure} to ${shownFrom(hop.url, to)}; ${problem}`);
+    }
+  };
+}
+
+export function inPlainWords(error: Error): never {
+  throw new Error(tlsText(error) ?? networkErrorText(error));
+}
+
+/** Another host says nothing about this instance, and must not get the check's headers. */
+function redirectProblem({ url, place }: Hop, to: URL): string | undefined {
+  if (url.protocol === "https:" && to.protocol === "http:") return "a check does not leave TLS";
+  const isOwn = to.hostname === url.hostname || parseTcpAddress(to.origin).host === place.host;
+  return isOwn ? undefined : "a check does not follow to another host";
+}
+
+function nextHop(hop: Hop, url: URL): Hop {
+  if (url.origin === hop.url.origin) return { ...hop, url };
+  const { host, port } = parseTcpAddress(url.origin);
+  const serverName = hop.url.protocol === "https:" ? hop.serverName : host;
+  return { url, place: { host: hop.place.host, port }, host: url.host, serverName };
+}
+
+function shownFrom(from: URL, to: URL): string {
+  return (to.origin === from.origin ? "" : to.origin) + to.pathname;
+}
+
+/** Names match in any case, and keep the spelling of the defaults. */
+function withDefaults(
+  given: Readonly<Record<string, string>>,
+  defaults: Readonly<Record<string, string>>,
+): Record<string, string> {
+  const headers = { ...defaults };
+  for (const [name, value] of Object.entries(given)) {
+    const same = Object.keys(headers).find((one) => one.toLowerCase() === name.toLowerCase());
+    headers[same ?? name] = value;
+  }
+  return headers;
+}
