@@ -40,8 +40,8 @@ test("a consumer follows the instances, and picks them in turn", async (t) => {
 test("in the directory, an instance stays visible while it fails, and obeys a drain", async (t) => {
   const [client, directory] = [clientOf(t, member), true];
   const [metadata, named] = [{ deep: [1] }, { service: "shared", address: "a:1" }];
-  let isWell = true;
-  const check = () => isWell || assert.fail("no disk");
+  let [isWell, cause] = [true, "no disk"];
+  const check = () => isWell || assert.fail(cause);
   const options = { directory, metadata, check, ttl: 3 };
   const registration = await register(client, "shared", "a:1", options);
   const service = await discover(client, "shared", { directory });
@@ -49,6 +49,8 @@ test("in the directory, an instance stays visible while it fails, and obeys a dr
   const down = async () => (await client.get("services-down/shared/a:1"))?.text ?? "";
   isWell = false;
   await until(async () => (await down()).includes('"Reason":"the check failed: no disk"'));
+  cause = "no database";
+  await until(async () => (await down()).includes(cause));
   assert.equal(registration.isRegistered, false);
   const { rpc } = Space.coreOf(client);
   await drain(rpc, { ...named, reason: "", since: "" }, {});

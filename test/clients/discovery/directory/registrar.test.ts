@@ -71,6 +71,16 @@ describe("a registrar", { concurrency: true }, () => {
     await until(() => stage.client.get("services/api/a:1"));
   });
 
+  test("does not take an instance back from a later owner for a new reason", async (t) => {
+    const { stage } = await staged(t);
+    const earlier = stage.owner([{ ...A, ...FAILING }]);
+    await earlier.flush();
+    await stage.owner([A]).flush();
+    earlier.set({ ...A, ...FAILING, reason: "timed out" });
+    await until(() => stage.refusals.length > 0);
+    assert.deepEqual(await stage.keys(), ["services/api/a:1"]);
+  });
+
   test("does not remove what a later owner has taken over", async (t) => {
     const { stage } = await staged(t);
     const earlier = stage.owner([A]);
