@@ -23,7 +23,7 @@ writeFileSync(
   PROGRAM[1]!,
   `const say = (text) => console.log("<" + text + ">");
   const first = Number(process.env.FIRST);
-  for (const name of ["SIGINT", "SIGQUIT", "SIGHUP", "SIGALRM"]) process.on(name, say);
+  for (const name of ["SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGALRM"]) process.on(name, say);
   require("readline").createInterface({ input: process.stdin }).on("line", (line) => eval(line));
   say("ready");`,
 );
@@ -90,7 +90,7 @@ describe("a program under quordctl", { concurrency: 4 }, () => {
           isAtTerminal: true,
         });
         await running.says("ready");
-        for (const signal of ["SIGINT", "SIGQUIT", "SIGHUP"]) {
+        for (const signal of ["SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1"]) {
           running.type(`process.kill(first, "${signal}")\n`);
           await running.says(signal);
         }
@@ -99,7 +99,7 @@ describe("a program under quordctl", { concurrency: 4 }, () => {
         // A second SIGINT would come before this signal.
         running.type('process.kill(first, "SIGALRM")\n');
         await running.says("SIGALRM");
-        assert.equal(running.said, "ready SIGINT SIGQUIT SIGHUP SIGINT SIGALRM");
+        assert.equal(running.said, "ready SIGINT SIGQUIT SIGHUP SIGUSR1 SIGINT SIGALRM");
         const canOpen = name === "run --restart" ? "" : 'require("fs").openSync("/dev/tty");';
         running.type(`${canOpen} process.exit(7)\n`);
         assert.equal(await running.status(), 7);
@@ -122,6 +122,12 @@ describe("a program under quordctl", { concurrency: 4 }, () => {
     await running.says("SIGALRM");
     running.type("process.exit(0)\n");
     assert.deepEqual([await running.status(), running.said], [0, "ready SIGHUP SIGALRM"]);
+  });
+
+  test("has no signal blocked", { skip: process.platform !== "linux" }, async (t) => {
+    await clientOf(t, member).put("shop/a", "1");
+    const program = ["grep", "-q", "SigBlk:.0*$", "/proc/self/status"];
+    assert.equal(await new Running([...CTL, ...COMMANDS.run, ...program]).status(), 0);
   });
 
   test("is process 1 itself with --no-init", { skip }, async (t) => {

@@ -105,20 +105,18 @@ static int has_argument(char **argv, const char *word) {
 }
 
 /*
- * The console is a server, and needs a new seed for V8's hash tables. No variable and no argument
- * overrides a flag of the blob, so the flag is replaced in this process's memory. The flags stand
- * at the end of the blob, which elf.ts makes the last segment.
+ * No variable and no argument overrides a flag of the blob, so this replaces one in this process's
+ * memory, by a flag that is no longer. The flags stand at the end of the blob, which elf.ts makes
+ * the last segment.
  */
-static void renew_hash_seed(void) {
-  static const char kept[] = "--no-rehash-snapshot";
-  static const char renewed[sizeof kept] = "--rehash-snapshot";
-  const size_t length = sizeof kept - 1;
+static void replace_flag(const char *old, const char *new) {
+  const size_t length = strlen(old);
   const Elf64_Phdr *blob = (Elf64_Phdr *)getauxval(AT_PHDR) + getauxval(AT_PHNUM) - 1;
   char *flag = (char *)(blob->p_vaddr + blob->p_memsz - length);
-  while (memcmp(flag, kept, length) != 0) flag--;
+  while (memcmp(flag, old, length) != 0) flag--;
   char *page = flag - (size_t)flag % getpagesize();
   if (mprotect(page, flag + length - page, PROT_READ | PROT_WRITE) != 0) return;
-  memcpy(flag, renewed, length);
+  strncpy(flag, new, length);
 }
 
 /* Opens the socket to which src/server/process/notify.ts writes. See sd_notify(3). */
@@ -192,7 +190,10 @@ void prelude(int argc, char **argv, char **envp) {
   } else {
     note_inheritance();
     use_huge_pages();
-    if (has_argument(argv, "console")) renew_hash_seed();
+    /* The console is a server, and needs a new seed for V8's hash tables. */
+    if (has_argument(argv, "console")) replace_flag("--no-rehash-snapshot", "--rehash-snapshot");
+    /* With the first flag Node blocks SIGUSR1 for good, so a program would never get the signal. */
+    if (has_argument(argv, "run")) replace_flag("--disable-sigusr1", "--inspect-port=0");
   }
   first_constructor(argc, argv, envp);
 }
