@@ -59,7 +59,7 @@ export class ConsoleSite {
       throw new Problem(403, `the console runs with --read-only, and serves no ${method}`);
     }
     const bytes = await visit.body(isWrite ? BODY_BYTES_MAX : 0);
-    await door.confirm(person).catch((error: unknown) => {
+    await door.confirm(person, visit).catch((error: unknown) => {
       // This was no write, so nothing can have been changed.
       throw error instanceof StatusError ? problemOf(error) : error;
     });

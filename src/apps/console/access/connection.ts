@@ -35,6 +35,11 @@ export function operatorClient(connection: Connection): Client {
   return new Client({ ...optionsOf(connection), ...connection.credentials });
 }
 
+/** A client that signs in as nobody. It makes the calls of each `PasswordCheck`. */
+export function checkingClient(connection: Connection): Client {
+  return new Client(optionsOf(connection));
+}
+
 /**
  * A client with the rights of one user. It has to show the console's certificate to a cluster with
  * mutual TLS, and members take the name in it as the user of a call without a token. So its

@@ -8,8 +8,8 @@ export interface Door {
   signIn(form: Readonly<Record<string, unknown>>, peer: string): Promise<string>;
   /** The person of a session; undefined if it has ended. */
   personOf(token: string): Person | undefined;
-  /** Rejects with `StatusError` unless the cluster still knows the person. */
-  confirm(person: Person): Promise<void>;
+  /** Called before each request. Rejects with `StatusError` if the sign-in no longer holds. */
+  confirm(person: Person, request: { readonly isWrite: boolean }): Promise<void>;
   signOut(token: string): void;
   /** What a person learns if the cluster has refused the credentials of a call. */
   refusal(person: Person, reason: string): Problem;

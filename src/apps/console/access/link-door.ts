@@ -1,16 +1,17 @@
-import { every, type Timer } from "../../../common/timers/index.ts";
-import { StatusError } from "../../../client/core/index.ts";
+import { type Client, Deadline, StatusError, within } from "../../../client/core/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
-import { type Connection, operatorClient } from "./connection.ts";
+import { type Connection, checkingClient, operatorClient } from "./connection.ts";
 import type { Door } from "./door.ts";
+import { PasswordCheck } from "./password-check.ts";
 import { Person } from "./person.ts";
 import { Secrets } from "./secrets.ts";
+import { isRefusal, Sessions } from "./sessions.ts";
 
 const DAY_MS = 24 * 3600_000;
 const CODES = { countMax: 16, idleMs: DAY_MS, lifeMs: DAY_MS };
 const SESSIONS = { countMax: 64, idleMs: 7 * DAY_MS, lifeMs: Infinity };
-/** The events of a session whose time is over end at this interval. */
-const SWEEP_MS = 60_000;
+/** A link opens also while the cluster is away, so it waits only so long for the password's check. */
+const SIGN_IN_WAIT_MS = 2000;
 
 /** The door on loopback: whoever has a link from the terminal gets the operator's rights. */
 export class LinkDoor implements Door {
@@ -18,12 +19,12 @@ export class LinkDoor implements Door {
   readonly #connection: Connection;
   readonly #codes = new Secrets<true>(CODES);
   /** Each session has a client of its own, so that its streams and downloads end with it. */
-  readonly #sessions = new Secrets<Person>({ ...SESSIONS, onEnd: (person) => person.close() });
-  readonly #timer: Timer;
+  readonly #sessions = new Sessions(SESSIONS, async ({ password }) => password?.run());
+  readonly #checker: Client;
 
   private constructor(connection: Connection) {
     this.#connection = connection;
-    this.#timer = every(SWEEP_MS, () => this.#sessions.sweep()).unref();
+    this.#checker = checkingClient(connection);
   }
 
   /** Rejects if the cluster refuses the operator's password. A cluster that is away may come. */
@@ -50,17 +51,31 @@ export class LinkDoor implements Door {
       throw new Problem(401, "this link was used before, or is old");
     }
     this.#codes.end(code);
-    const connection = this.#connection;
-    const name = connection.credentials?.username;
-    return this.#sessions.add(new Person(operatorClient(connection), name, connection));
+    const person = this.#newOperator();
+    try {
+      const deadline = Deadline.in(SIGN_IN_WAIT_MS);
+      await within(this.confirm(person, { isWrite: true }), { deadline });
+    } catch (error) {
+      if (isRefusal(error)) {
+        person.close();
+        throw this.refusal(person, error.message);
+      }
+    }
+    return this.#sessions.add(person);
   }
 
   personOf(token: string): Person | undefined {
     return this.#sessions.find(token);
   }
 
-  /** The operator may do whatever the cluster lets quordctl do. */
-  async confirm(): Promise<void> {}
+  /** A check needs a leader. Reads do not wait for it, so that they show a cluster without one. */
+  async confirm(person: Person, { isWrite }: { readonly isWrite: boolean }): Promise<void> {
+    if (!isWrite) return;
+    await person.password?.run().catch((error: unknown) => {
+      if (isRefusal(error)) this.#sessions.endOf(person);
+      throw error;
+    });
+  }
 
   signOut(token: string): void {
     this.#sessions.end(token);
@@ -73,7 +88,15 @@ export class LinkDoor implements Door {
   }
 
   close(): void {
-    this.#timer.stop();
-    this.#sessions.sweep(() => true);
+    this.#sessions.close();
+    this.#checker.close();
+  }
+
+  #newOperator(): Person {
+    const connection = this.#connection;
+    const { username, password, token } = connection.credentials ?? {};
+    const hasPassword = username && password && !token;
+    const check = hasPassword ? new PasswordCheck(this.#checker, username, password) : undefined;
+    return new Person(operatorClient(connection), username, connection, check);
   }
 }

@@ -1,6 +1,7 @@
 import type { Client, ClientTls } from "../../../client/core/index.ts";
 import { Survey } from "../../../client/doctor/index.ts";
 import type { Connection } from "./connection.ts";
+import type { PasswordCheck } from "./password-check.ts";
 
 /** A silent member holds up the view Cluster for so long. */
 const PATIENCE_MS = 5000;
@@ -13,12 +14,20 @@ export class Person {
   readonly survey: Survey;
   /** The name of the user, if the person has given one. */
   readonly name: string | undefined;
+  /** Undefined if the person has given no password. */
+  readonly password: PasswordCheck | undefined;
   readonly #connection: Connection;
 
-  constructor(client: Client, name: string | undefined, connection: Connection) {
+  constructor(
+    client: Client,
+    name: string | undefined,
+    connection: Connection,
+    password?: PasswordCheck,
+  ) {
     this.client = client;
     this.survey = new Survey(client, { patienceMs: PATIENCE_MS, tls: connection.tls?.current() });
     this.name = name;
+    this.password = password;
     this.#connection = connection;
   }
 

@@ -1,11 +1,11 @@
-import { every, type Timer } from "../../../common/timers/index.ts";
-import { auth, type Client, Deadline, StatusError } from "../../../client/core/index.ts";
-import { Problem, problemOf } from "../../../server/http-api/index.ts";
-import { type Connection, NO_USERS, operatorClient, userClient } from "./connection.ts";
+import { type Client, StatusError } from "../../../client/core/index.ts";
+import { Problem } from "../../../server/http-api/index.ts";
+import { type Connection, checkingClient, NO_USERS, userClient } from "./connection.ts";
 import type { Door } from "./door.ts";
 import { Guesses, networkOf } from "./guesses.ts";
+import { authStatus, PasswordCheck } from "./password-check.ts";
 import { Person } from "./person.ts";
-import { Secrets } from "./secrets.ts";
+import { isRefusal, Sessions } from "./sessions.ts";
 
 const HOUR_MS = 3600_000;
 const SESSIONS = { countMax: 256, idleMs: 2 * HOUR_MS, lifeMs: 12 * HOUR_MS };
@@ -15,36 +15,32 @@ const SIGN_INS_MAX = 32;
 const OF_NETWORK = { burst: 10, intervalMs: 30_000 };
 /** Against many machines at once. One machine alone cannot use it up, and so locks nobody out. */
 const OF_NAME = { burst: 20, intervalMs: 5000 };
-/** A stream of events is one request, so its person is confirmed again at this interval. */
-const RECHECK_MS = 10_000;
-const CALL_MS = 10_000;
-/** etcd before 3.7 tells only root that it has users. A certificate may name no user at all. */
-const NOT_ROOT = ["permissionDenied", "userEmpty", "userNotFound"] as const;
 
 /** The door of a team: each person signs in as a user of the cluster, and has only those rights. */
 export class TeamDoor implements Door {
   readonly isTeam = true;
   readonly #connection: Connection;
-  readonly #sessions = new Secrets<Person>({ ...SESSIONS, onEnd: (person) => person.close() });
+  readonly #checker: Client;
+  readonly #sessions = new Sessions(SESSIONS, (person) => this.confirm(person));
   readonly #byNetwork = new Guesses(OF_NETWORK);
   readonly #byName = new Guesses(OF_NAME);
-  readonly #timer: Timer;
   #signingIn = 0;
 
-  private constructor(connection: Connection) {
+  private constructor(connection: Connection, checker: Client) {
     this.#connection = connection;
-    this.#timer = every(RECHECK_MS, () => this.#recheck()).unref();
+    this.#checker = checker;
   }
 
   /** Rejects with the reason unless the cluster answers, and has users. */
   static async open(connection: Connection): Promise<TeamDoor> {
-    const client = operatorClient({ ...connection, credentials: {} });
+    const checker = checkingClient(connection);
     try {
-      if (await hasUsers(client)) return new TeamDoor(connection);
-    } finally {
-      client.close();
+      if ((await authStatus(checker)).enabled) return new TeamDoor(connection, checker);
+      throw new Error("a team's console needs a cluster with users: see quordctl auth enable");
+    } catch (error) {
+      checker.close();
+      throw error;
     }
-    throw new Error("a team's console needs a cluster with users: see quordctl auth enable");
   }
 
   async signIn({ name, password }: Readonly<Record<string, unknown>>, peer: string) {
@@ -53,7 +49,7 @@ export class TeamDoor implements Door {
     }
     const person = await this.#limited(networkOf(peer), name, () => this.#verify(name, password));
     const others = this.#sessions.values.filter((other) => other.name === name);
-    if (others.length >= SESSIONS_OF_USER_MAX) this.#end(others[0]!);
+    if (others.length >= SESSIONS_OF_USER_MAX) this.#sessions.endOf(others[0]!);
     return this.#sessions.add(person);
   }
 
@@ -65,8 +61,8 @@ export class TeamDoor implements Door {
    * A cluster whose users are turned off ignores tokens, and lets in whoever has a certificate.
    * That would be everybody at this console. So each request asks first.
    */
-  async confirm({ client }: Person): Promise<void> {
-    if (!(await hasUsers(client))) throw NO_USERS;
+  async confirm({ password }: Person): Promise<void> {
+    if (!(await password!.run())) throw NO_USERS;
   }
 
   signOut(token: string): void {
@@ -74,13 +70,13 @@ export class TeamDoor implements Door {
   }
 
   refusal(person: Person, reason: string): Problem {
-    this.#end(person);
+    this.#sessions.endOf(person);
     return new Problem(401, `the session has ended (${reason}): sign in again`);
   }
 
   close(): void {
-    this.#timer.stop();
-    this.#sessions.sweep(() => true);
+    this.#sessions.close();
+    this.#checker.close();
   }
 
   /** Runs `verify` if the allowances have room. Only a wrong password uses them up. */
@@ -109,9 +105,10 @@ export class TeamDoor implements Door {
 
   /** Undefined if the cluster refuses the name or the password. */
   async #verify(name: string, password: string): Promise<Person | undefined> {
-    const person = new Person(userClient(this.#connection, name, password), name, this.#connection);
+    const client = userClient(this.#connection, name, password);
+    const check = new PasswordCheck(this.#checker, name, password);
+    const person = new Person(client, name, this.#connection, check);
     try {
-      await person.client.authenticate(Deadline.in(CALL_MS));
       await this.confirm(person);
       return person;
     } catch (error) {
@@ -123,32 +120,7 @@ export class TeamDoor implements Door {
       throw new Problem(503, "the cluster does not answer: try again");
     }
   }
-
-  #recheck(): void {
-    this.#sessions.sweep();
-    for (const person of this.#sessions.values) {
-      this.confirm(person).catch((error: unknown) => isRefusal(error) && this.#end(person));
-    }
-  }
-
-  #end(person: Person): void {
-    this.#sessions.sweep((other) => other === person);
-  }
 }
-
-/** The call also fails if the client's token is refused, and its password does not replace it. */
-export async function hasUsers(client: Client): Promise<boolean> {
-  const status = { ...auth.status, retry: "repeatable" } as const;
-  try {
-    return (await client.call(status, {}, { deadline: Deadline.in(CALL_MS) })).enabled;
-  } catch (error) {
-    if (error instanceof StatusError && NOT_ROOT.some((name) => error.is(name))) return true;
-    throw error;
-  }
-}
-
-const isRefusal = (error: unknown): boolean =>
-  error instanceof StatusError && problemOf(error).status === 401;
 
 const isText = (value: unknown): value is string =>
   typeof value === "string" && value.isWellFormed();

@@ -3,12 +3,12 @@ import { test } from "node:test";
 import { StatusError } from "../../../client/core/index.ts";
 import { fakeClient } from "../../../client/core/testkit.ts";
 import { type ErrorName, fail } from "../../../wire/proto/index.ts";
-import { hasUsers } from "./team-door.ts";
+import { authStatus } from "./password-check.ts";
 
-function askRefusing(name: ErrorName): Promise<boolean> {
+async function askRefusing(name: ErrorName): Promise<boolean> {
   const { code, message } = fail(name);
   const client = fakeClient({ unary: () => Promise.reject(new StatusError(code, message)) });
-  return hasUsers(client).finally(() => client.close());
+  return (await authStatus(client).finally(() => client.close())).enabled;
 }
 
 test("etcd before 3.7 shows that it has users by refusing a certificate that is not root's", async () => {
