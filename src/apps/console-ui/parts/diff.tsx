@@ -2,7 +2,7 @@ import { useMemo } from "preact/hooks";
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import { formatNumber } from "./bytes.tsx";
 import { diffRows, type Row } from "./diff-rows.ts";
-import { Text } from "./text.tsx";
+import { Text, trailingBlanksOf } from "./text.tsx";
 import "../styles/diff.css";
 
 interface Props {
@@ -40,8 +40,12 @@ export function Diff({ before = EMPTY_BYTES, after = EMPTY_BYTES, title }: Props
 
 function DiffRow({ row }: { row: Row }) {
   if (row.kind === "gap") return <div class="diff-gap">{row.text}</div>;
+  const blanks = trailingBlanksOf(row.parts);
   const [head, changed, tail] = row.parts.map(
-    (part) => part && <Text value={part} isMultiline charactersMax={part.length} />,
+    (part, at) =>
+      part && (
+        <Text value={part} isMultiline blanksFrom={blanks[at]!} charactersMax={part.length} />
+      ),
   );
   const Mark = row.kind === "added" ? "ins" : "del";
   return (

@@ -1,3 +1,4 @@
+import type { ComponentChildren } from "preact";
 import { bytesToAnyText } from "../../../common/base/index.ts";
 
 /** Control and format characters, separators of lines, and bytes that are not UTF-8. */
@@ -8,15 +9,21 @@ interface Props {
   readonly value: Uint8Array | string;
   /** Keeps line feeds and tabs, instead of showing them as `\n` and `\t`. */
   readonly isMultiline?: boolean;
+  /** For a part of a line: the offset from which it has only the line's trailing blanks. */
+  readonly blanksFrom?: number;
   /** What is longer ends with an ellipsis. */
   readonly charactersMax?: number;
   readonly class?: string;
 }
 
-/** Stored bytes or text. What would be invisible, or would reorder its line, is shown as an escape. */
+/**
+ * Stored bytes or text. What would be invisible, or would reorder its line, is shown as an escape.
+ * Blanks at the ends of a single line, or of a folder's name, are marked.
+ */
 export function Text({
   value,
   isMultiline = false,
+  blanksFrom = Infinity,
   charactersMax = 2000,
   class: more = "",
 }: Props) {
@@ -24,19 +31,40 @@ export function Text({
     typeof value === "string" ? value : bytesToAnyText(value.subarray(0, 4 * charactersMax + 4));
   const isCut = whole.length > charactersMax;
   const text = isCut ? whole.slice(0, charactersMax).replace(/[\ud800-\udbff]$/, "") : whole;
+  const inner = isMultiline ? text : text.replace(/\/$/, "");
+  const start = isMultiline ? 0 : inner.length - inner.trimStart().length;
+  const end = Math.max(start, isMultiline || isCut ? blanksFrom : inner.trimEnd().length);
   return (
     <bdi dir="ltr" class={`${isMultiline ? "text lines" : "text"} ${more}`}>
-      {text.split(HIDDEN).map((part, at) => {
-        if (at % 2 === 0 || (isMultiline && (part === "\n" || part === "\t"))) return part;
-        return (
-          <span key={at} class="escape">
-            {escapeOf(part)}
-          </span>
-        );
-      })}
+      <Blanks text={inner.slice(0, start)} />
+      {escaped(inner.slice(start, end), isMultiline ? ["\n", "\t"] : [])}
+      <Blanks text={inner.slice(end)} />
+      {text.slice(inner.length)}
       {isCut && "…"}
     </bdi>
   );
+}
+
+/** Spaces stay spaces under their marks, so that a copy of them is right. */
+function Blanks({ text }: { text: string }) {
+  return text === "" ? null : <span class="blanks">{escaped(text, [])}</span>;
+}
+
+function escaped(text: string, kept: readonly string[]): ComponentChildren {
+  return text.split(HIDDEN).map((part, at) => {
+    if (at % 2 === 0 || kept.includes(part)) return part;
+    return (
+      <span key={at} class="escape">
+        {escapeOf(part)}
+      </span>
+    );
+  });
+}
+
+/** The `blanksFrom` of each of the parts that make up one line. */
+export function trailingBlanksOf(parts: readonly string[]): number[] {
+  let left = parts.join("").trimEnd().length;
+  return parts.map(({ length }) => Math.max(0, (left -= length) + length));
 }
 
 /** The same as a string, for a label or a title. */

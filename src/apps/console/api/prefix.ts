@@ -1,11 +1,13 @@
 /**
- * All keys of a prefix at once: delete, export, import, and the leases in a rollback. A write names
+ * All keys of a prefix at once: delete, rename, export, import, and the leases in a rollback. A write names
  * the revision that the person has `seen` in its preview, and is refused if it would now do more
  * than that has shown.
  */
 import {
   anyTextToBytes,
   bytesToAnyText,
+  bytesToKey,
+  concatBytes,
   EMPTY_BYTES,
   formatBytes,
 } from "../../../common/base/index.ts";
@@ -23,6 +25,7 @@ import {
   rollbackHasLease,
   sourceOf,
 } from "../../../client/history/index.ts";
+import { commitGuarded } from "../../../client/recipes/index.ts";
 import {
   commitImport,
   countsOf,
@@ -70,13 +73,13 @@ const IMPORT_ATTEMPTS_MAX = 5;
 const ROLLBACK_CALL_MS = 10_000;
 
 export async function countPrefix({ client, query, context }: ApiRequest): Promise<PrefixAnswer> {
-  const asked = { ...prefixRange(prefixToDelete(query)), keysOnly: true, limit: SAMPLE_KEYS };
+  const asked = { ...prefixRange(prefixIn(query)), keysOnly: true, limit: SAMPLE_KEYS };
   const { header, count, kvs } = await client.call(kv.range, asked, context);
   return { seen: header!.revision, count, keys: kvs.map(({ key }) => keyJson(key)) };
 }
 
 export async function deletePrefix({ client, query, context }: ApiRequest): Promise<Written> {
-  const range = prefixRange(prefixToDelete(query));
+  const range = prefixRange(prefixIn(query));
   const bound = seenIn(query) + 1;
   const guard =
     query.choice("guard", ["values", "names"]) === "values"
@@ -87,6 +90,31 @@ export async function deletePrefix({ client, query, context }: ApiRequest): Prom
   const answer = await client.call(kv.txn, { compare, success }, context);
   if (!answer.succeeded) throw conflict();
   return writtenBy(answer);
+}
+
+/** Moves all keys with their leases to the prefix `to`, in one revision. 412 if that has keys. */
+export async function renamePrefix(request: ApiRequest): Promise<Written> {
+  const { client, query, context } = request;
+  const [from, to] = [prefixIn(query), query.bytes("to") ?? EMPTY_BYTES];
+  const [fromText, toText] = [bytesToKey(from), bytesToKey(to)];
+  if (fromText.startsWith(toText) || toText.startsWith(fromText)) {
+    throw new Problem(400, "the new name must lie outside the folder, and the folder outside it");
+  }
+  const [range, target] = [prefixRange(from), prefixRange(to)];
+  const { revision, pairs } = await list(boundedReader(request, "export"), range, seenIn(query));
+  if (pairs.length === 0) throw new Problem(404, `no key begins with ${shown(from)}`);
+  const operations = pairs.flatMap(({ key, value, lease }) => [
+    { requestPut: { key: concatBytes([to, key.subarray(from.length)]), value, lease } },
+    { requestDeleteRange: { key } },
+  ]);
+  const isEmpty = { ...target, target: api.COMPARE_TARGET.CREATE, createRevision: 0 };
+  const written = await commitGuarded(
+    (txn) => client.call(kv.txn, { ...txn, compare: [isEmpty, ...txn.compare!] }, context),
+    { range, revision, present: pairs.map(({ key }) => key), operations },
+  );
+  if (written !== undefined) return { revision: written };
+  const { count } = await client.call(kv.range, { ...target, countOnly: true }, context);
+  throw count === 0 ? conflict() : new Problem(412, `the folder ${shown(to)} has keys already`);
 }
 
 export async function exportPrefix(request: ApiRequest): Promise<ExportAnswer> {
@@ -190,7 +218,7 @@ function folderIn(query: Query): Uint8Array {
   return anyTextToBytes(folderPrefix(bytesToAnyText(query.bytes("prefix") ?? EMPTY_BYTES)));
 }
 
-function prefixToDelete(query: Query): Uint8Array {
+function prefixIn(query: Query): Uint8Array {
   const prefix = query.bytes("prefix");
   if (!prefix?.length) throw new Problem(400, "name a prefix that is not empty");
   return prefix;

@@ -18,7 +18,9 @@ import {
   findRollbackLeases,
   importFile,
   previewImport,
+  renamePrefix,
 } from "./prefix.ts";
+import { renameKey } from "./rename.ts";
 import type { Route } from "./request.ts";
 import { searchKeys } from "./search.ts";
 import {
@@ -48,8 +50,10 @@ export const ROUTES: Readonly<
   "GET /api/cluster/space": { handler: getSpace, parameters: ["prefix", "from", "limit"] },
   "POST /api/cluster/snapshot": { handler: postSnapshot, parameters: [] },
   "GET /api/value": { handler: getValue, parameters: ["key", "rev"] },
+  "POST /api/rename": { handler: renameKey, parameters: ["key", "to", "seen"] },
   "GET /api/prefix": { handler: countPrefix, parameters: ["prefix"] },
   "DELETE /api/prefix": { handler: deletePrefix, parameters: ["prefix", "seen", "guard"] },
+  "POST /api/prefix/rename": { handler: renamePrefix, parameters: ["prefix", "to", "seen"] },
   "GET /api/export": { handler: exportPrefix, parameters: ["prefix", "format", "rev"] },
   "POST /api/import/preview": { handler: previewImport, parameters: IMPORT, takesBytes: true },
   "POST /api/import": { handler: importFile, parameters: [...IMPORT, "seen"], takesBytes: true },
@@ -59,7 +63,7 @@ export const ROUTES: Readonly<
   },
   "GET /api/search": {
     handler: searchKeys,
-    parameters: ["prefix", "q", "except", "after", "limit", "rev"],
+    parameters: ["prefix", "q", "in", "except", "after", "limit", "rev"],
   },
   "GET /api/readable": { handler: readableKeys, parameters: [] },
   "GET /api/point": { handler: readPoint, parameters: ["text", "zone"] },

@@ -3,9 +3,17 @@ interface Key {
   readonly keyBase64?: string;
 }
 
+export interface Match extends Key {
+  readonly lease?: string;
+  /** With `in=values`: the first match in the value, and some bytes around it. */
+  readonly excerpt?:
+    | { readonly valueBase64: string; readonly isAtStart: boolean; readonly isAtEnd: boolean }
+    | undefined;
+}
+
 /** `GET /api/search`. An answer may have no keys, and still a `next`. */
 export interface Matches {
-  readonly keys: readonly (Key & { readonly lease?: string })[];
+  readonly keys: readonly Match[];
   /** The last key that the search has looked at, and how many follow it. Missing at the end. */
   readonly next?: { readonly after: Key; readonly keysLeft: number };
 }

@@ -1,41 +1,47 @@
-/** Finds keys by a part of their name. */
-import { bytesToKey, EMPTY_BYTES, equalBytes, keyAfter } from "../../../common/base/index.ts";
-import { kv, prefixRange } from "../../../client/core/index.ts";
-import { keyJson, pairJson, Problem } from "../../../server/http-api/index.ts";
+/** Finds keys by a part of their name, or of their value. */
+import { bytesToBase64, EMPTY_BYTES, equalBytes, keyAfter } from "../../../common/base/index.ts";
+import { asStatusError, kv, prefixRange } from "../../../client/core/index.ts";
+import { keyJson, pairJson, Problem, problemOf } from "../../../server/http-api/index.ts";
+import type { api, Init } from "../../../wire/proto/index.ts";
 import type { ApiRequest } from "./request.ts";
-import type { Matches } from "./search-types.ts";
+import type { Match, Matches } from "./search-types.ts";
 
 const MATCHES_MAX = 100;
-/** A request ends behind so many reads, or the read with which it reaches so many bytes. */
+/** A request ends after so many reads, or the read with which it reaches so many bytes. */
 const READS_MAX = 8;
 const BYTES_MAX = 4 * 1024 * 1024;
 /** A read is limited by keys only, so each is sized by the bytes of the one before it. */
 const READ = { keysFirst: 32, keysMax: 4096, growth: 16, bytes: 1024 * 1024 };
+/** The bytes that an excerpt shows around a match. */
+const EXCERPT = { before: 12, after: 60 };
 
-/** Keys below `prefix` that contain `q`, in any case of ASCII letters. No values are read. */
-export async function searchKeys({ client, query, context }: ApiRequest): Promise<Matches> {
+/** Keys below `prefix` whose name, or with `in=values` whose value, contains `q` in any ASCII case. */
+export async function searchKeys(request: ApiRequest): Promise<Matches> {
+  const { query } = request;
   const prefix = query.bytes("prefix") ?? EMPTY_BYTES;
   const after = query.bytes("after");
-  if (after !== undefined && !equalBytes(after.subarray(0, prefix.length), prefix)) {
+  if (after !== undefined && !startsWith(after, prefix)) {
     throw new Problem(400, "after must begin with the prefix");
   }
-  const isMatch = matcher(query.bytes("q") ?? EMPTY_BYTES, query.bytes("except"));
+  const keysOnly = query.choice("in", ["names", "values"]) === "names";
+  const wanted = lowerCase(query.bytes("q") ?? EMPTY_BYTES);
+  const except = query.bytes("except");
   const limit = query.number("limit", { max: MATCHES_MAX }) ?? MATCHES_MAX;
-  const read = {
-    ...prefixRange(prefix),
-    keysOnly: true,
-    revision: query.number("rev") ?? 0,
-    limit: READ.keysFirst,
-  };
+  const revision = query.number("rev") ?? 0;
+  const read = { ...prefixRange(prefix), keysOnly, revision, limit: READ.keysFirst };
   if (after !== undefined) read.key = keyAfter(after);
-  const keys: object[] = [];
+  const keys: Match[] = [];
   for (let reads = 1, bytes = 0; ; reads++) {
-    const { kvs, count } = await client.call(kv.range, read, context);
+    const { kvs, count } = await readBounded(request, read);
     const bytesBefore = bytes;
     let seen = 0;
     for (; seen < kvs.length && keys.length < limit; seen++) {
-      bytes += kvs[seen]!.key.length;
-      if (isMatch(kvs[seen]!.key)) keys.push(pairJson(kvs[seen]!, { hasValue: false }));
+      const pair = kvs[seen]!;
+      bytes += pair.key.length + pair.value.length;
+      const at = lowerCase(keysOnly ? pair.key : pair.value).indexOf(wanted);
+      if (at < 0 || (except !== undefined && startsWith(pair.key, except))) continue;
+      const excerpt = keysOnly ? undefined : excerptOf(pair.value, at, at + wanted.length);
+      keys.push({ ...pairJson(pair, { hasValue: false }), excerpt });
     }
     if (seen === count) return { keys };
     const last = kvs[seen - 1]!.key;
@@ -48,10 +54,40 @@ export async function searchKeys({ client, query, context }: ApiRequest): Promis
   }
 }
 
-function matcher(q: Uint8Array, except: Uint8Array | undefined): (key: Uint8Array) => boolean {
-  const folded = (bytes: Uint8Array): string =>
-    bytesToKey(bytes).replaceAll(/[A-Z]+/g, (letters) => letters.toLowerCase());
-  const wanted = folded(q);
-  return (key) =>
-    folded(key).includes(wanted) && !(except && equalBytes(key.subarray(0, except.length), except));
+/** Large values may follow small ones. Such an answer is refused unread, and fewer keys are asked for. */
+async function readBounded(
+  request: ApiRequest,
+  read: Init<api.RangeRequest> & { readonly limit: number },
+): Promise<api.RangeResponse> {
+  const { client, context } = request;
+  if (read.limit === 1) return await client.call(kv.range, read, context);
+  try {
+    return await client.call(kv.range, read, { ...context, receiveBytesMax: BYTES_MAX });
+  } catch (error) {
+    if (problemOf(asStatusError(error)).status !== 413) throw error;
+    return await readBounded(request, { ...read, limit: Math.ceil(read.limit / READ.growth) });
+  }
 }
+
+/** A copy. Bytes above ASCII stay, since they are parts of characters. */
+function lowerCase(bytes: Uint8Array): Buffer {
+  const lower = Buffer.from(bytes);
+  for (let at = 0; at < lower.length; at++) {
+    if (lower[at]! >= 0x41 && lower[at]! <= 0x5a) lower[at]! += 0x20;
+  }
+  return lower;
+}
+
+/** Neither end splits a character of UTF-8. */
+function excerptOf(value: Uint8Array, from: number, to: number): Match["excerpt"] {
+  const isInside = (at: number): boolean => ((value[at] ?? 0) & 0xc0) === 0x80;
+  let start = Math.max(0, from - EXCERPT.before);
+  let end = Math.min(value.length, to + EXCERPT.after);
+  while (start > 0 && start < from && isInside(start)) start++;
+  while (end > to && isInside(end)) end--;
+  const valueBase64 = bytesToBase64(value.subarray(start, end));
+  return { valueBase64, isAtStart: start === 0, isAtEnd: end === value.length };
+}
+
+const startsWith = (bytes: Uint8Array, prefix: Uint8Array): boolean =>
+  equalBytes(bytes.subarray(0, prefix.length), prefix);

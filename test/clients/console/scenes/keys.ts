@@ -156,6 +156,24 @@ export const scenes: Scenes = {
     await client.delete({ prefix: "live/" });
   },
 
+  "a search finds keys by their values": async (scene) => {
+    const { page, goto, client, screenshot, expectAccessible } = scene;
+    await client.put("found/db", '{\n  "url": "postgres://shop@Old-Host:5432/shop"\n}');
+    await client.put("found/jobs/mail", "smtp://old-host");
+    await client.put("found/old-host", "only in the name");
+    await goto("/keys?prefix=found/&q=old-host");
+    await expectRows(page, ["old-host"]);
+    await page.getByLabel("Search in values").check();
+    await expectRows(page, ['db…gres://shop@Old-Host:5432/shop" }', "jobs/mailsmtp://old-host"]);
+    await row(page, /^db/).click();
+    await page.getByRole("heading", { name: "found/db" }).waitFor();
+    await expectAccessible();
+    await screenshot("keys-search-values");
+    await page.getByRole("searchbox").fill("nowhere");
+    await page.getByText("No value matches").waitFor();
+    await client.delete({ prefix: "found/" });
+  },
+
   "a user with few rights is shown the way to their keys": async ({ stage, newTab }) => {
     const at = await stage.consoleOf("carol");
     const { page, goto, screenshot, expectAccessible } = await newTab(at);

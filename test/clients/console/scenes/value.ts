@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import type { Page, Route } from "playwright-core";
+import { lease as leases } from "../../../../src/client/core/index.ts";
 import type { Client } from "../../../../src/client/sdk/index.ts";
+import { Space } from "../../../../src/client/sdk/space.ts";
 import { until } from "../../../lib/until.ts";
 import { HOSTILE, INVALID_UTF8 } from "../data.ts";
 import type { Scenes } from "../scene.ts";
@@ -38,6 +40,52 @@ async function reviewAndSave(page: Page): Promise<void> {
 }
 
 export const scenes: Scenes = {
+  "a new key gets a TTL, and keeps it under a new name": async (scene) => {
+    const { page, client, goto, screenshot, expectAccessible } = scene;
+    await client.put("named/taken", "theirs");
+    await goto("/keys?prefix=named/");
+    await button(page, "New key").click();
+    await dialog(page).getByLabel("Key").fill("named/first");
+    await dialog(page).getByLabel("TTL").fill("soon");
+    await page.getByText("A TTL is a whole number").waitFor();
+    assert.ok(await button(page, "Create").isDisabled());
+    await dialog(page).getByLabel("TTL").fill("2h");
+    await screenshot("value-ttl");
+    await button(page, "Create").click();
+    await pane(page).getByRole("heading", { name: "named/first" }).waitFor();
+    const lease = await pane(page).locator("a.mono").innerText();
+    const { rpc } = Space.coreOf(client);
+    assert.equal(
+      (await rpc.call(leases.timeToLive, { ID: BigInt(`0x${lease}`) })).grantedTTL,
+      7200,
+    );
+
+    await button(page, "Rename").click();
+    const rename = async (name: string) => {
+      await dialog(page).getByLabel("New name").fill(name);
+      await page.keyboard.press("Enter");
+    };
+    await rename("named/taken");
+    await dialog(page).getByText("exists already").waitFor();
+    await expectAccessible();
+    await screenshot("value-rename");
+    await rename("named/sub/second");
+    await pane(page).getByRole("heading", { name: "named/sub/second" }).waitFor();
+    await pane(page).getByText(lease).waitFor();
+    assert.equal(await client.get("named/first"), undefined);
+    await button(page, "Undo").last().click();
+    await pane(page).getByRole("heading", { name: "named/first" }).waitFor();
+    assert.equal(await client.get("named/sub/second"), undefined);
+
+    await button(page, "Rename folder").click();
+    await dialog(page).getByText("2 keys").waitFor();
+    await screenshot("value-rename-folder");
+    await rename("renamed");
+    await page.waitForURL(/prefix=renamed\/$/);
+    assert.equal(await stored(client, "renamed/taken"), "theirs");
+    await client.delete({ prefix: "renamed/" });
+  },
+
   "a value is shown in its forms, and follows changes": async (scene) => {
     const { page, client, kind, goto, screenshot, expectAccessible } = scene;
     const scripts: string[] = [];

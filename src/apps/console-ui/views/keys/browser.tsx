@@ -26,13 +26,25 @@ interface Scope {
 export function Browser({ prefix, rev }: Scope) {
   const route = useRoute();
   const q = route.bytes("q");
+  const isInValues = route.text("in") === "values";
   const frame = useRef<HTMLDivElement>(null);
   const source = folderSource(prefix, rev);
+  const Results = isInValues ? ValueResults : NameResults;
   const goUp = () =>
     navigate(route.with({ q: undefined, prefix: unlessEmpty(q ? prefix : parentOf(prefix)) }));
   return (
     <section class="keys-browser" aria-label="Tree">
       <SearchField isAtTop={prefix.length === 0} onDone={() => frame.current!.focus()} />
+      {q?.length ? (
+        <label class="keys-search-values">
+          <input
+            type="checkbox"
+            checked={isInValues}
+            onChange={() => navigate(route.with({ in: isInValues ? undefined : "values" }))}
+          />
+          Search in values
+        </label>
+      ) : null}
       <Tree frame={frame} onUp={goUp}>
         {q?.length ? (
           <Results key={source.id + bytesToKey(q)} prefix={prefix} rev={rev} q={q} />
@@ -120,19 +132,12 @@ function Folder({ source }: { source: Source }) {
 }
 
 /** The store finds a beginning at once, but must look at each key for the rest. */
-function Results({ prefix, rev, q }: Scope & { q: Uint8Array }) {
+function NameResults({ prefix, rev, q }: Scope & { q: Uint8Array }) {
   const beginning = startsWith(q, prefix) ? q : concatBytes([prefix, q]);
   const begins = useListing(folderSource(beginning, rev));
-  const contains = useListing(searchSource({ prefix, q, rev, except: beginning }));
+  const contains = useListing(searchSource({ prefix, q, rev, in: "names", except: beginning }));
   if (isEmpty(begins) && isEmpty(contains)) {
-    const everywhere = prefix.length > 0 && (
-      <LinkButton href={href("/keys", { q, rev })}>Search all keys</LinkButton>
-    );
-    return (
-      <Empty title="No key matches" action={everywhere}>
-        The search reads the names of keys, and not their values.
-      </Empty>
-    );
+    return <NoMatch title="No key matches" prefix={prefix} />;
   }
   // The cursor takes the first row that appears, which has to be the first result.
   if (begins.load.data === undefined && begins.load.problem === undefined) return <Loading />;
@@ -150,6 +155,24 @@ function Results({ prefix, rev, q }: Scope & { q: Uint8Array }) {
           </div>
         ))}
     </>
+  );
+}
+
+function ValueResults({ prefix, rev, q }: Scope & { q: Uint8Array }) {
+  const listing = useListing(searchSource({ prefix, q, rev, in: "values" }));
+  if (isEmpty(listing)) {
+    return <NoMatch title="No value matches" prefix={prefix} />;
+  }
+  return <RowsOrNote listing={listing} level={1} from={folderOf(prefix).length} />;
+}
+
+function NoMatch({ title, prefix }: { title: string; prefix: Uint8Array }) {
+  const url = useRoute().with({ prefix: undefined, key: undefined });
+  const everywhere = prefix.length > 0 && <LinkButton href={url}>Search all keys</LinkButton>;
+  return (
+    <Empty title={title} action={everywhere}>
+      Upper and lower case count as the same for the letters A to Z.
+    </Empty>
   );
 }
 

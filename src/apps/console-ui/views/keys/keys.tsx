@@ -12,18 +12,20 @@ import {
   DeletePrefixDialog,
   ExportDialog,
   ImportDialog,
+  RenamePrefixDialog,
   ValuePane,
 } from "../value/index.ts";
 import { Browser } from "./browser.tsx";
 import { Feed } from "./feed.tsx";
 import { PastDialog, PastNotice } from "./past.tsx";
-import { parentOf, unlessEmpty } from "./paths.ts";
+import { parentOf, SLASH, unlessEmpty } from "./paths.ts";
 
 const CRUMBS_MAX = 6;
 
 const DIALOGS = {
   create: CreateDialog,
   delete: DeletePrefixDialog,
+  rename: RenamePrefixDialog,
   import: ImportDialog,
   export: ExportDialog,
   past: PastDialog,
@@ -107,6 +109,14 @@ function Actions({ prefix, isPast }: { prefix: Uint8Array; isPast: boolean }) {
       <Button kind="quiet" icon="download" onClick={() => open("export")} {...named("Export")} />
       {canWrite && (
         <Button kind="quiet" icon="upload" onClick={() => open("import")} {...named("Import")} />
+      )}
+      {canWrite && prefix.at(-1) === SLASH && (
+        <Button
+          kind="quiet"
+          icon="edit"
+          onClick={() => open("rename")}
+          {...named("Rename folder")}
+        />
       )}
       {canWrite && prefix.length > 0 && (
         <Button

@@ -43,7 +43,7 @@ export function useListing(source: Source): Listing {
     }
     if (isStale) reload();
   };
-  useLive(source.rev === undefined ? source.prefix : undefined, hear);
+  useLive(source.isLive ? source.prefix : undefined, hear);
   return {
     source,
     load,

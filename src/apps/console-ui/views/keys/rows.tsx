@@ -1,11 +1,11 @@
 /** The rows of the tree. They are siblings in the document, and `aria-level` gives their depth. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useId, useMemo, useState } from "preact/hooks";
-import { equalBytes } from "../../../../common/base/index.ts";
+import { bytesToAnyText, equalBytes } from "../../../../common/base/index.ts";
 import { counted } from "../../parts/bytes.tsx";
 import { Icon, type IconName } from "../../parts/icons.tsx";
 import { Text, visibleText } from "../../parts/text.tsx";
-import { startsWith } from "../../shell/bytes.ts";
+import { startsWith, valueOf } from "../../shell/bytes.ts";
 import { type Route, useRoute } from "../../shell/router.ts";
 import { type Listing, useListing } from "./listing.ts";
 import { type Entry, folderSource, type Source } from "./sources.ts";
@@ -90,6 +90,7 @@ function KeyRow({ entry, route, level, from, isMarked }: RowProps) {
         <span class="tree-twist" />
         <Icon name="file" />
         <Name bytes={entry.bytes.subarray(from)} />
+        {entry.excerpt && <Excerpt {...entry.excerpt} />}
         {entry.lease !== undefined && (
           <span class="tree-lease" role="img" aria-label="has a lease" title="Has a lease">
             <Icon name="timer" />
@@ -99,7 +100,7 @@ function KeyRow({ entry, route, level, from, isMarked }: RowProps) {
     );
   };
   // Rows are asked to render four times a second while keys change.
-  return useMemo(render, [entry.lease, route, isMarked]);
+  return useMemo(render, [entry.lease, entry.excerpt, route, isMarked]);
 }
 
 function FolderRow(props: RowProps & { rev: number | undefined; isAlone: boolean }) {
@@ -177,6 +178,15 @@ function Indent({ level }: { level: number }) {
         <span key={at} class="tree-indent" />
       ))}
     </>
+  );
+}
+
+function Excerpt({ isAtStart, isAtEnd, ...json }: NonNullable<Entry["excerpt"]>) {
+  const text = bytesToAnyText(valueOf(json)).replaceAll(/\s+/g, " ").trim();
+  return (
+    <span class="tree-excerpt truncate mono muted">
+      <Text value={`${isAtStart ? "" : "…"}${text}${isAtEnd ? "" : "…"}`} />
+    </span>
   );
 }
 

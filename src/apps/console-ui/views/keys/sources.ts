@@ -1,6 +1,6 @@
 /** Where the rows of the tree come from: a folder, or a search. */
 import { bytesToKey, compareBytes } from "../../../../common/base/index.ts";
-import type { Matches } from "../../../console/api/search-types.ts";
+import type { Match, Matches } from "../../../console/api/search-types.ts";
 import { getJson } from "../../shell/api.ts";
 import { type KeyJson, keyOf, type PairJson, startsWith } from "../../shell/bytes.ts";
 import { SLASH } from "./paths.ts";
@@ -17,6 +17,8 @@ export interface Entry {
   readonly id: string;
   readonly isFolder: boolean;
   readonly lease: string | undefined;
+  /** What a search has found in the value. */
+  readonly excerpt: Match["excerpt"];
 }
 
 export interface Page {
@@ -33,6 +35,8 @@ export interface Source {
   readonly prefix: Uint8Array;
   /** Undefined for the present. */
   readonly rev: number | undefined;
+  /** Whether changes of keys make the page load again. */
+  readonly isLive: boolean;
   read(after: Uint8Array | undefined, signal: AbortSignal): Promise<Page>;
   /** The entry that shows a key: the same array, the prefix of a folder, or none. */
   entryOf(key: Uint8Array): Uint8Array | undefined;
@@ -50,6 +54,7 @@ export function folderSource(prefix: Uint8Array, rev: number | undefined): Sourc
     id: `folder ${rev} ${bytesToKey(prefix)}`,
     prefix,
     rev,
+    isLive: rev === undefined,
     async read(after, signal) {
       const params = { prefix, rev, after, delimiter: "/", values: false, limit: PAGE_ENTRIES };
       const { keys, directories, next } = await getJson<ListJson>("/v1/keys", params, signal);
@@ -70,19 +75,22 @@ export function folderSource(prefix: Uint8Array, rev: number | undefined): Sourc
 export interface Search {
   readonly prefix: Uint8Array;
   readonly q: Uint8Array;
+  readonly in: "names" | "values";
   /** Keys with this beginning are left out. */
-  readonly except: Uint8Array;
+  readonly except?: Uint8Array;
   readonly rev: number | undefined;
 }
 
-/** The keys that begin with `prefix`, and contain `q`. */
+/** The keys that begin with `prefix`, and contain `q` in their names or in their values. */
 export function searchSource(search: Search): Source {
   const { prefix, q, except, rev } = search;
   const wanted = bytesToKey(q).toLowerCase();
   return {
-    id: `search ${rev} ${prefix.length} ${bytesToKey(prefix)}${bytesToKey(q)}`,
+    id: `search ${search.in} ${rev} ${prefix.length} ${bytesToKey(prefix)}${bytesToKey(q)}`,
     prefix,
     rev,
+    // Any put could change which values match, and reading them all again costs too much.
+    isLive: rev === undefined && search.in === "names",
     async read(after, signal) {
       const entries: Entry[] = [];
       for (let requests = 1, last = after; ; requests++) {
@@ -96,11 +104,13 @@ export function searchSource(search: Search): Source {
       }
     },
     entryOf: (key) =>
-      !startsWith(key, except) && bytesToKey(key).toLowerCase().includes(wanted) ? key : undefined,
+      !(except && startsWith(key, except)) && bytesToKey(key).toLowerCase().includes(wanted)
+        ? key
+        : undefined,
   };
 }
 
-function entryOf(json: KeyJson & { readonly lease?: string }, isFolder: boolean): Entry {
+function entryOf(json: Match, isFolder: boolean): Entry {
   const bytes = keyOf(json);
-  return { bytes, id: bytesToKey(bytes), isFolder, lease: json.lease };
+  return { bytes, id: bytesToKey(bytes), isFolder, lease: json.lease, excerpt: json.excerpt };
 }

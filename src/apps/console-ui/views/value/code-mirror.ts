@@ -8,6 +8,7 @@ import {
   EditorView,
   highlightActiveLineGutter,
   highlightSpecialChars,
+  highlightTrailingWhitespace,
   keymap,
   lineNumbers,
 } from "@codemirror/view";
@@ -42,6 +43,7 @@ export function openEditor(host: HTMLElement, options: EditorOptions): EditorVie
     extensions: [
       exactLineEnds,
       escapes,
+      highlightTrailingWhitespace(),
       LANGUAGES[options.language](),
       syntaxHighlighting(colors),
       theme,
@@ -105,6 +107,10 @@ const theme = EditorView.theme({
   ".cm-textfield": control,
   ".cm-button": control,
   ".cm-searchMatch": { background: "var(--warning-soft)", outline: "1px solid var(--warning)" },
+  ".cm-trailingSpace": {
+    background: "var(--blanks)",
+    borderRadius: "3px",
+  },
   ".escape": {
     margin: "0 1px",
     padding: "0 2px",

@@ -3,4 +3,5 @@ export { CreateDialog } from "./create-dialog.tsx";
 export { DeletePrefixDialog } from "./delete-dialogs.tsx";
 export { ExportDialog } from "./export-dialog.tsx";
 export { ImportDialog } from "./import-dialog.tsx";
+export { RenamePrefixDialog } from "./rename-dialogs.tsx";
 export { ValuePane } from "./value-pane.tsx";

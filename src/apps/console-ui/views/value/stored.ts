@@ -4,6 +4,8 @@ import type { ValueAnswer } from "../../../console/api/value-types.ts";
 import { isBinary } from "../../parts/value-kind.ts";
 import { getJson, problemOf, send } from "../../shell/api.ts";
 import { valueOf } from "../../shell/bytes.ts";
+import { href, navigate } from "../../shell/router.ts";
+import { folderOf, unlessEmpty } from "../keys/paths.ts";
 
 export interface Stored extends ValueAnswer {
   /** Empty if the key is missing. */
@@ -22,6 +24,11 @@ export async function readKey(
   return { ...answer, value: pair ? valueOf(pair) : EMPTY_BYTES, revision: pair?.modRevision ?? 0 };
 }
 
+/** Opens a key, and its folder in the tree. */
+export function showKey(key: Uint8Array): void {
+  navigate(href("/keys", { prefix: unlessEmpty(folderOf(key)), key }));
+}
+
 /** Whether hex suits the value better than text. */
 export function isOpaque({ value, kubernetes }: Stored): boolean {
   return kubernetes === undefined ? isBinary(value) : kubernetes.encoding !== "json";
@@ -29,14 +36,16 @@ export function isOpaque({ value, kubernetes }: Stored): boolean {
 
 /**
  * Keeps the key's lease. Resolves with the new revision, or with undefined if the key is not at the
- * revision `over` any more, where 0 stands for a missing key. Rejects with `Problem`.
+ * revision `over` any more, where 0 stands for a missing key. Only such a key takes `ttlSeconds`.
+ * Rejects with `Problem`.
  */
 export function writeKey(
   key: Uint8Array,
   body: Uint8Array,
   over: number,
+  ttlSeconds?: number,
 ): Promise<number | undefined> {
-  const params = { key, ttl: over === 0 ? undefined : "keep" };
+  const params = { key, ttl: over === 0 ? ttlSeconds : "keep" };
   return unlessChanged(send("PUT", "/v1/keys", { params, body, headers: conditionOf(over) }));
 }
 

@@ -10,14 +10,20 @@ type Range = { readonly key: Uint8Array } | { readonly prefix: Uint8Array };
 export function toastWithUndo(message: string, range: Range, revision: number | undefined): void {
   if (revision === undefined) return toast("This was done already. History can undo it.");
   const params = { ...range, to: revision - 1, seen: revision };
-  const undo = async () => {
-    try {
-      const { skipped } = await send<{ skipped: unknown[] }>("POST", "/v1/rollback", { params });
-      if (skipped.length === 0) toast("Undone");
-      else toast("A key whose lease has ended cannot come back.", { tone: "danger" });
-    } catch (error) {
-      toast(`The undo has failed: ${problemOf(error).message}`, { tone: "danger" });
-    }
+  offerUndo(message, async () => {
+    const { skipped } = await send<{ skipped: unknown[] }>("POST", "/v1/rollback", { params });
+    return skipped.length === 0 ? undefined : "A key whose lease has ended cannot come back.";
+  });
+}
+
+/** `undo` resolves with a sentence if it has done only a part, and rejects with `Problem`. */
+export function offerUndo(message: string, undo: () => Promise<string | undefined>): void {
+  const run = async () => {
+    const failure = await undo().catch(
+      (error) => `The undo has failed: ${problemOf(error).message}`,
+    );
+    if (failure === undefined) toast("Undone");
+    else toast(failure, { tone: "danger" });
   };
-  toast(message, { action: { title: "Undo", run: () => void undo() } });
+  toast(message, { action: { title: "Undo", run: () => void run() } });
 }

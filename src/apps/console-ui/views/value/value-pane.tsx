@@ -11,6 +11,7 @@ import { useStore } from "../../shell/store.ts";
 import { KeyFacts, KubernetesCard } from "./about.tsx";
 import { DeleteKeyDialog } from "./delete-dialogs.tsx";
 import { type Edit, Editing, editOf, takeInterruptedEdit } from "./editing.tsx";
+import { RenameKeyDialog } from "./rename-dialogs.tsx";
 import { isOpaque, readKey, type Stored } from "./stored.ts";
 import { Viewer } from "./viewer.tsx";
 import "./value.css";
@@ -39,6 +40,7 @@ function Pane({ keyBytes: key, revision }: Props) {
   useTimer(load.reload, isBlind && load.data !== undefined ? POLL_MS : undefined);
   const [edit, setEdit] = useState<Edit | undefined>(() => takeInterruptedEdit(key, user));
   const [doomed, setDoomed] = useState<Stored | undefined>(undefined);
+  const [isRenaming, setRenaming] = useState(false);
   const stored = load.data;
   const mayChange = !isReadOnly && revision === undefined && stored?.pair && !edit;
   const name = bytesToAnyText(key);
@@ -59,6 +61,7 @@ function Pane({ keyBytes: key, revision }: Props) {
           <LinkButton icon="history" href={href("/history", { key })}>
             History
           </LinkButton>
+          {mayChange && <Button onClick={() => setRenaming(true)}>Rename</Button>}
           {mayChange && (
             <Button icon="trash" label="Delete the key" onClick={() => setDoomed(stored)} />
           )}
@@ -78,6 +81,9 @@ function Pane({ keyBytes: key, revision }: Props) {
         </Loaded>
       )}
       {doomed && <DeleteKeyDialog keyBytes={key} seen={doomed} onClose={finish(setDoomed)} />}
+      {isRenaming && stored && (
+        <RenameKeyDialog keyBytes={key} stored={stored} onClose={() => setRenaming(false)} />
+      )}
     </section>
   );
 }

@@ -6,7 +6,7 @@ import { Button, CopyButton } from "../../parts/button.tsx";
 import { wholeAt } from "../../parts/diff-rows.ts";
 import { Loaded } from "../../parts/states.tsx";
 import { Tabs } from "../../parts/tabs.tsx";
-import { Text } from "../../parts/text.tsx";
+import { Text, trailingBlanksOf } from "../../parts/text.tsx";
 import { saveFile, useLoad } from "../../shell/api.ts";
 import { textDraft } from "./draft.ts";
 import { type Language, languageOf, tokensOf, YAML_CHARACTERS_MAX } from "./syntax.ts";
@@ -70,7 +70,7 @@ export function Viewer({ name, value, prefersHex }: Props) {
         ) : form === "yaml" && language === "json" ? (
           <JsonAsYaml json={text} />
         ) : (
-          <Lines text={indented} language={form} />
+          <Lines text={indented} language={form} showsEnd={form === "text"} />
         )}
       </div>
     </div>
@@ -86,31 +86,51 @@ function formsOf(text: string, language: Language): Form[] {
     : ["json", "yaml", "text", "hex"];
 }
 
-export function Lines({ text, language }: { text: string; language: Language }) {
+interface LinesProps {
+  readonly text: string;
+  readonly language: Language;
+  /** Shows a line feed after the only line: after a password or a number it is often a mistake. */
+  readonly showsEnd?: boolean;
+}
+
+export function Lines({ text, language, showsEnd = false }: LinesProps) {
   const [parts, setParts] = useState(1);
   const body = text.replace(/\n$/, "");
   const lines = body
     .slice(0, wholeAt(body, parts * PART.characters, 1))
     .split("\n", parts * PART.lines);
+  const hasHiddenEnd = showsEnd && lines[0] === body && body !== text;
   return (
     <>
       {lines.map((line, at) => (
         <div key={at} class="value-line">
           <span>
-            {tokensOf(line, language).map((token, i) => (
-              <Text
-                key={i}
-                class={token.kind ? `syntax-${token.kind}` : ""}
-                value={token.text}
-                isMultiline
-                charactersMax={line.length}
-              />
-            ))}
+            <Line line={line} language={language} />
+            {hasHiddenEnd && <span class="escape">\n</span>}
             {line === "" && <br />}
           </span>
         </div>
       ))}
       {lines.join("\n").length < body.length && <More onClick={() => setParts(2 * parts)} />}
+    </>
+  );
+}
+
+function Line({ line, language }: { line: string; language: Language }) {
+  const tokens = tokensOf(line, language);
+  const blanks = trailingBlanksOf(tokens.map(({ text }) => text));
+  return (
+    <>
+      {tokens.map((token, at) => (
+        <Text
+          key={at}
+          class={token.kind ? `syntax-${token.kind}` : ""}
+          value={token.text}
+          isMultiline
+          blanksFrom={blanks[at]!}
+          charactersMax={line.length}
+        />
+      ))}
     </>
   );
 }

@@ -1,0 +1,62 @@
+import type { ComponentChildren } from "preact";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { anyTextToBytes, bytesToAnyText } from "../../../../common/base/index.ts";
+import { Field } from "../../parts/field.tsx";
+import { Text, visibleText } from "../../parts/text.tsx";
+
+export interface TypedKey {
+  readonly typed: string;
+  readonly setTyped: (text: string) => void;
+  /** The key as a text, and as bytes. */
+  readonly name: string;
+  readonly key: Uint8Array;
+  /** Whether the person has typed a key that is not the start. */
+  readonly isReady: boolean;
+}
+
+/** The state of a field that begins with `start`. It shows escapes for bytes that it cannot hold. */
+export function useTypedKey(start: Uint8Array): TypedKey {
+  const [typed, setTyped] = useState(visibleText(start));
+  let [name, rest] = ["", typed];
+  // An escape stands for its bytes as long as nothing before it was changed.
+  for (const character of bytesToAnyText(start)) {
+    const shown = visibleText(character);
+    if (!rest.startsWith(shown)) break;
+    [name, rest] = [name + character, rest.slice(shown.length)];
+  }
+  name += rest;
+  const isReady = name !== "" && name !== bytesToAnyText(start);
+  return { typed, setTyped, name, key: anyTextToBytes(name), isReady };
+}
+
+interface Props {
+  readonly label: string;
+  readonly state: TypedKey;
+  readonly error?: ComponentChildren;
+}
+
+export function KeyField({ label, state: { typed, setTyped, name }, error }: Props) {
+  const field = useRef<HTMLInputElement>(null);
+  useLayoutEffect(() => field.current!.setSelectionRange(typed.length, typed.length), []);
+  const hint =
+    name === name.trim() ? (
+      "Slashes make folders."
+    ) : (
+      <>
+        The key begins or ends with a space: <Text class="mono" value={name} />
+      </>
+    );
+  return (
+    <Field label={label} hint={hint} error={error}>
+      <input
+        ref={field}
+        class="mono"
+        autofocus
+        autocomplete="off"
+        spellcheck={false}
+        value={typed}
+        onInput={(event) => setTyped(event.currentTarget.value)}
+      />
+    </Field>
+  );
+}

@@ -1,0 +1,119 @@
+/** A rename is one transaction, and never replaces a key that exists. */
+import { anyTextToBytes, equalBytes } from "../../../../common/base/index.ts";
+import type { PrefixAnswer, Written } from "../../../console/api/value-types.ts";
+import { Button } from "../../parts/button.tsx";
+import { counted } from "../../parts/bytes.tsx";
+import { Dialog } from "../../parts/dialog.tsx";
+import { Loaded, ProblemNotice } from "../../parts/states.tsx";
+import { getJson, send, useAction, useLoad } from "../../shell/api.ts";
+import { parseQuery } from "../../shell/bytes.ts";
+import { href, navigate } from "../../shell/router.ts";
+import { KeyField, useTypedKey } from "./key-field.tsx";
+import { usePreviewedWrite } from "./previewed-write.tsx";
+import { showKey, type Stored } from "./stored.ts";
+import { offerUndo } from "./undo.ts";
+
+interface Props {
+  readonly keyBytes: Uint8Array;
+  /** The key as the page shows it now. */
+  readonly stored: Stored;
+  readonly onClose: () => void;
+}
+
+export function RenameKeyDialog({ keyBytes: key, stored, onClose }: Props) {
+  const target = useTypedKey(key);
+  const action = useAction(async () => {
+    const revision = await rename(key, target.key, stored.revision);
+    offerUndo("Renamed the key", async () => void (await rename(target.key, key, revision)));
+    onClose();
+  });
+  const footer = (
+    <>
+      <Button onClick={onClose}>Cancel</Button>
+      <Button kind="primary" type="submit" disabled={!target.isReady} isBusy={action.isBusy}>
+        Rename
+      </Button>
+    </>
+  );
+  return (
+    <Dialog
+      title="Rename this key"
+      footer={footer}
+      onClose={onClose}
+      onSubmit={() => target.isReady && action.run()}
+    >
+      <ProblemNotice problem={action.problem} />
+      <KeyField label="New name" state={target} />
+      <p class="muted">
+        The value{stored.pair?.lease ? " and the lease move" : " moves"} in one transaction.
+        Programs see the old key deleted, and its history stays with the old name.
+      </p>
+    </Dialog>
+  );
+}
+
+/** Resolves with the new revision. The page follows the key if it still shows it. */
+async function rename(key: Uint8Array, to: Uint8Array, seen: number): Promise<number> {
+  const { revision } = await send<Written>("POST", "/api/rename", { params: { key, to, seen } });
+  if (isShown("key", key)) showKey(to);
+  return revision!;
+}
+
+export function RenamePrefixDialog({
+  prefix,
+  onClose,
+}: {
+  prefix: Uint8Array;
+  onClose: () => void;
+}) {
+  const load = useLoad((signal) => getJson<PrefixAnswer>("/api/prefix", { prefix }, signal), []);
+  const { count = 0, seen = 0 } = load.data ?? {};
+  const target = useTypedKey(prefix);
+  const to = anyTextToBytes(target.name.replace(/\/?$/, "/"));
+  const isReady = target.isReady && count > 0 && !load.isLoading;
+  const action = usePreviewedWrite(load, async () => {
+    const revision = await renamePrefix(prefix, to, seen);
+    const undo = async () => void (await renamePrefix(to, prefix, revision));
+    offerUndo(`Renamed ${counted(count, "key")}`, undo);
+    onClose();
+  });
+  const footer = (
+    <>
+      <Button onClick={onClose}>Cancel</Button>
+      <Button kind="primary" type="submit" disabled={!isReady} isBusy={action.isBusy}>
+        Rename
+      </Button>
+    </>
+  );
+  return (
+    <Dialog
+      title="Rename this folder"
+      footer={footer}
+      onClose={onClose}
+      onSubmit={() => isReady && action.run()}
+    >
+      {action.notice}
+      <KeyField label="New name" state={target} />
+      <Loaded load={load} needs="the permission to read all of these keys">
+        {() => (
+          <p class="muted">
+            One transaction moves <b>{counted(count, "key")}</b>, with values and leases. Programs
+            see the old keys deleted, and their history stays with the old names.
+          </p>
+        )}
+      </Loaded>
+    </Dialog>
+  );
+}
+
+async function renamePrefix(prefix: Uint8Array, to: Uint8Array, seen: number): Promise<number> {
+  const params = { prefix, to, seen };
+  const { revision } = await send<Written>("POST", "/api/prefix/rename", { params });
+  if (isShown("prefix", prefix)) navigate(href("/keys", { prefix: to }));
+  return revision!;
+}
+
+function isShown(parameter: "key" | "prefix", name: Uint8Array): boolean {
+  const shown = parseQuery(location.search).get(parameter);
+  return shown !== undefined && equalBytes(shown, name);
+}

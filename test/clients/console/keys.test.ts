@@ -1,0 +1,104 @@
+/** The console's search in values, and its rename, against a real member. */
+import assert from "node:assert/strict";
+import { test, type TestContext } from "node:test";
+import type { Match, Matches } from "../../../src/apps/console/api/search-types.ts";
+import { openConsole } from "../../../src/apps/console/index.ts";
+import { eventually } from "../../lib/until.ts";
+import { staged } from "../discovery/directory/stage.ts";
+import { Caller } from "./caller.ts";
+
+async function opened(t: TestContext) {
+  const { server, stage } = await staged(t, undefined, { timeoutMs: 60_000 });
+  const running = await openConsole({
+    connection: { endpoints: server.endpoints },
+    listen: { host: "127.0.0.1", port: 0 },
+    isReadOnly: false,
+    readPageFile: async () => undefined,
+    log: assert.fail,
+  });
+  t.after(() => running.close());
+  return { caller: await Caller.of(running.newLink()), client: stage.client };
+}
+
+async function search(caller: Caller, query: string) {
+  const found: Match[] = [];
+  for (let requests = 1, after = ""; ; requests++) {
+    const { text } = await caller.ask(`GET /api/search?in=values&${query}${after}`);
+    const { keys, next } = JSON.parse(text) as Matches;
+    found.push(...keys);
+    if (next === undefined) return { found, requests, names: found.map(({ key }) => key) };
+    after = `&after=${next.after.key}`;
+  }
+}
+
+test("a search in values ignores the case of ASCII only, and shows whole characters", async (t) => {
+  const { caller, client } = await opened(t);
+  const { revision } = await client.put("a/url", `${"€".repeat(9)}.DB-1.${"€".repeat(30)}`);
+  await client.put("a/db-1", "only the name");
+  await client.put("b/outside", "db-1");
+  // The first bytes of these differ as those of "A" and "a" do.
+  await client.put("a/bytes", Uint8Array.of(0xe3, 0x80));
+  const { found, names } = await search(caller, "prefix=a/&q=db-1");
+  assert.deepEqual(names, ["a/url"]);
+  const excerpt = `${Buffer.from(found[0]!.excerpt!.valueBase64, "base64")}`;
+  assert.match(excerpt, /^€+\.DB-1\.€+$/);
+  assert.deepEqual((await search(caller, "q=%C3%80")).names, []);
+  assert.deepEqual((await search(caller, "q=%E3%80")).names, ["a/bytes"]);
+  assert.deepEqual((await search(caller, `q=db-1&rev=${revision}`)).names, ["a/url"]);
+});
+
+test("a search in values goes in bounded steps, also if large values follow small ones", async (t) => {
+  const { caller, client } = await opened(t);
+  await Promise.all(Array.from({ length: 40 }, (_, at) => client.put(`a/${at}`, "small")));
+  const large = Array.from({ length: 8 }, (_, at) => `b/${at}`);
+  for (const key of large) await eventually(() => client.put(key, `${"x".repeat(1_400_000)}end`));
+  const { names, requests } = await search(caller, "q=END");
+  assert.deepEqual(names, large);
+  assert.ok(requests >= 2, `${requests}`);
+});
+
+test("a rename moves value and lease in one revision, and replaces nothing", async (t) => {
+  const { caller, client } = await opened(t);
+  const lease = await client.lease({ ttl: 600 });
+  await client.put("taken", "theirs");
+  const { revision: seen } = await client.put("old", Uint8Array.of(0xff, 0), { lease });
+  const refusals = {
+    [`key=old&to=taken&seen=${seen}`]: /409.*exists already/,
+    [`key=old&to=new&seen=${seen - 1}`]: /409.*has changed/,
+    [`key=none&to=new&seen=${seen}`]: /404/,
+    [`key=old&to=old&seen=${seen}`]: /400/,
+    [`key=old&to=&seen=${seen}`]: /400/,
+    "key=old&to=new": /400/,
+  };
+  for (const [query, refusal] of Object.entries(refusals)) {
+    assert.match((await caller.ask(`POST /api/rename?${query}`)).text, refusal);
+  }
+  const { text } = await caller.ask(`POST /api/rename?key=old&to=new&seen=${seen}`);
+  assert.deepEqual(JSON.parse(text), { revision: seen + 1 });
+  assert.equal(await client.get("old"), undefined);
+  assert.deepEqual([...(await client.get("new"))!.bytes], [0xff, 0]);
+  await lease.revoke();
+  assert.equal(await client.get("new"), undefined);
+});
+
+test("a folder is renamed whole or not at all, also beyond one transaction's 128 steps", async (t) => {
+  const { caller, client } = await opened(t);
+  const lease = await client.lease({ ttl: 600 });
+  const keysOf = async (prefix: string) => (await client.range({ prefix }).toArray()).length;
+  const rename = (to: string, seen: number) =>
+    caller.status(`POST /api/prefix/rename?prefix=old/&to=${to}&seen=${seen}`);
+  await Promise.all(Array.from({ length: 150 }, (_, at) => client.put(`old/${at}`, `${at}`)));
+  const { revision: first } = await client.put("taken/other", "");
+  const { revision: second } = await client.put("old/leased", "", { lease });
+  assert.equal(await rename("new/", first), 409, "a key has come");
+  await client.delete("old/0");
+  assert.equal(await rename("new/", second), 409, "a key has gone");
+  const seen = second + 1;
+  assert.equal(await rename("taken/", seen), 412);
+  for (const to of ["", "ol", "old/", "old/in/"]) assert.equal(await rename(to, seen), 400, to);
+  assert.deepEqual([await keysOf("old/"), await keysOf("new/")], [150, 0]);
+  assert.equal(await rename("new/", seen), 200);
+  assert.equal((await caller.ask(`GET /v1/keys/new/149?rev=${seen + 1}`)).text, "149");
+  await lease.revoke();
+  assert.deepEqual([await keysOf("old/"), await keysOf("new/")], [0, 149]);
+});
