@@ -72,7 +72,7 @@ function timeTo(name: string, action: string): Promise<number> {
   );
 }
 
-const click = (url: string): string => `document.querySelector('a[href="${url}"]').click()`;
+const click = (url: string): string => `document.querySelector('a[href=".${url}"]').click()`;
 const toTop = () => timeTo("sessions/", click("/keys"));
 const toSessions = () => timeTo("000000", click("/keys?prefix=sessions/"));
 

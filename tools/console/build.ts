@@ -43,7 +43,7 @@ export async function buildConsolePage(): Promise<void> {
 }
 
 function indexPage({ outputs }: Metafile): string {
-  const url = (file: string) => `/assets/${basename(file)}`;
+  const url = (file: string) => `./assets/${basename(file)}`;
   const files = Object.keys(outputs);
   const script = files.find((file) => outputs[file]!.entryPoint === `${ROOM}/main.tsx`)!;
   const { imports, cssBundle } = outputs[script]!;

@@ -94,7 +94,13 @@ export const SUITES: Groups = {
     ["http", "discovery/http/main.ts", 2, "etcd, curl, openssl", "/v1/, also with random requests"],
     ["generated", "discovery/http/generated.ts", 1, "pip", "a generated client calls /v1/"],
     ["events", "discovery/http/kills.ts", 3, "etcd, chromium", "streams of /v1/ through 50 kills"],
-    ["console", "console/main.ts", 3, "etcd, chromium, openssl", "the console's views in Chromium"],
+    [
+      "console",
+      "console/main.ts",
+      3,
+      "etcd, chromium, nginx, openssl",
+      "the console's views in Chromium",
+    ],
     ["agent", "discovery/agent/main.ts", 7, "etcd, dig, prometheus", "kills, reloads, an outage"],
   ]),
   "Does it work as it is shipped?": table("test/packaging", [

@@ -12,6 +12,7 @@ import { followLinks } from "./shell/router.ts";
 import { startSession } from "./shell/session.ts";
 import { applyTheme } from "./shell/theme.ts";
 
+document.querySelector("#not-started")!.remove();
 applyTheme();
 followLinks();
 startSession();

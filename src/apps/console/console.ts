@@ -1,3 +1,4 @@
+import { isIP } from "node:net";
 import { hostname } from "node:os";
 import { Http1Server, Intake } from "../../server/grpc-and-json/index.ts";
 import { clientTurns } from "../../server/serve/index.ts";
@@ -6,21 +7,28 @@ import type { Connection } from "./access/connection.ts";
 import { LinkDoor } from "./access/link-door.ts";
 import { TeamDoor } from "./access/team-door.ts";
 import { type CertificateFiles, ownCertificate } from "./certificate.ts";
+import { parseExternalUrl } from "./external-url.ts";
 import { isLoopbackName } from "./guard.ts";
 import type { ReadPageFile } from "./page.ts";
 import { ConsoleSite } from "./site.ts";
 
 const CONNECTIONS_MAX = 2048;
 const NEEDS_TLS =
-  "--listen on another address than loopback serves a team, which needs --listen-cert, " +
-  "--listen-key and a cluster with users; for yourself alone, use an SSH tunnel";
+  "--listen on another address than loopback serves a team, which needs a cluster with users, " +
+  "and --listen-cert with --listen-key, or --external-url behind a proxy with TLS; " +
+  "for yourself alone, use an SSH tunnel";
+const IN_CLEAR =
+  "warning: passwords travel in clear between the proxy and this port; " +
+  "keep that network private, or add --listen-cert and --listen-key";
 
 export interface ConsoleOptions {
   readonly connection: Connection;
   /** The port 0 is any free one. */
   readonly listen: HostPort;
   /** Paths of the console's own certificate and key. With them, it serves a team. */
-  readonly team?: CertificateFiles | undefined;
+  readonly certificate?: CertificateFiles | undefined;
+  /** The `https:` URL at which a reverse proxy shows the console. With it, it serves a team. */
+  readonly externalUrl?: string | undefined;
   readonly isReadOnly: boolean;
   readonly readPageFile: ReadPageFile;
   /** Gets a line for the operator. */
@@ -28,21 +36,27 @@ export interface ConsoleOptions {
 }
 
 export interface RunningConsole {
-  /** A link that signs one tab in. For a team it is the plain URL. */
+  /** A link that signs one browser in. For a team it is the plain URL. */
   newLink(): string;
   close(): void;
 }
 
 /** Rejects with the reason if the console would not be safe, or its port is not available. */
 export async function openConsole(options: ConsoleOptions): Promise<RunningConsole> {
-  const { connection, listen, team, log } = options;
-  if (team === undefined && !isLoopbackName(listen.host)) throw new Error(NEEDS_TLS);
-  const tls = team && ownCertificate(team, log);
-  const door = await (team === undefined ? LinkDoor : TeamDoor).open(connection);
+  const { connection, listen, certificate, externalUrl, log } = options;
+  const external = externalUrl === undefined ? undefined : parseExternalUrl(externalUrl);
+  const isTeam = certificate !== undefined || external !== undefined;
+  if (certificate === undefined && !isLoopbackName(listen.host)) {
+    if (!isTeam) throw new Error(NEEDS_TLS);
+    log(IN_CLEAR);
+  }
+  const tls = certificate && ownCertificate(certificate, log);
+  const door = await (isTeam ? TeamDoor : LinkDoor).open(connection);
   const onError = (error: unknown): void => log(`${(error as Error).stack ?? error}`);
   const scheme = tls === undefined ? "http" : "https";
-  const hasName = tls?.hasName ?? isLoopbackName;
-  const site = new ConsoleSite({ ...options, door, scheme, hasName, onBug: onError });
+  const hasName = (host: string): boolean =>
+    tls?.hasName(host) ?? (isLoopbackName(host) || (isTeam && isIP(host) !== 0));
+  const site = new ConsoleSite({ ...options, door, scheme, hasName, external, onBug: onError });
   const http1 = new Http1Server({
     web: { serve: (exchange) => site.serve(exchange), upgrade: () => undefined, serveSocket() {} },
     intake: new Intake(clientTurns({ pendingProposals: 0 })),
@@ -62,7 +76,7 @@ export async function openConsole(options: ConsoleOptions): Promise<RunningConso
   });
   const isEverywhere = ["", "0.0.0.0", "::"].includes(listen.host);
   const host = isEverywhere ? (tls?.firstName ?? hostname()) : listen.host;
-  const url = `${scheme}://${joinHostPort(host, listener.port)}/`;
+  const url = external?.href ?? `${scheme}://${joinHostPort(host, listener.port)}/`;
   return {
     newLink: () => (door instanceof LinkDoor ? `${url}#code=${door.newCode()}` : url),
     close,

@@ -10,28 +10,48 @@ export interface Site {
   readonly scheme: "http" | "https";
   /** Whether browsers may know the console by this name or address. */
   readonly hasName: (host: string) => boolean;
+  /** Where browsers reach the console through a reverse proxy, if the operator has said so. */
+  readonly external: URL | undefined;
 }
 
+export const PROXY_ADVICE =
+  "behind a reverse proxy, start the console with --external-url=https://HOST/PATH/, " +
+  "the address that browsers use";
+
 /** Keeps the pages of other origins out, also after DNS rebinding. Throws `Problem`. */
-export function admit(head: RequestHead, { scheme, hasName }: Site): void {
+export function admit(head: RequestHead, { scheme, hasName, external }: Site): void {
   const authority = (head.field("host") ?? "").toLowerCase();
   const [, address, name] = /^(?:\[([\da-f:.]+)\]|([\w.-]+))(?::\d+)?$/.exec(authority) ?? [];
   const host = address ?? name;
-  if (host === undefined || !hasName(host)) {
+  const advice = external
+    ? `its --external-url is ${external.href}, and the proxy must pass the Host header on`
+    : PROXY_ADVICE;
+  if (host === undefined || !(hasName(host) || host === external?.hostname)) {
     const guard = "as a guard against DNS rebinding";
-    throw new Problem(421, `the host ${shown(authority)} is not allowed, ${guard}`);
+    throw new Problem(421, `the host ${shown(authority)} is not allowed, ${guard}; ${advice}`);
   }
-  const own = `${scheme}://${authority}`;
-  // Another port of the same host is "same-site", and no more trusted than any other site.
-  const isOwnSite = ["none", "same-origin"].includes(head.field("sec-fetch-site") ?? "none");
-  if ((head.field("origin") ?? own) === own && (isOwnSite || isVisit(head))) return;
-  throw new Problem(403, "the console answers no page of another origin");
+  const origins = [`${scheme}://${authority}`, external?.origin];
+  if (isFromOwnPage(head, origins) || isPublic(head)) return;
+  throw new Problem(403, `the console answers no page of another origin; ${advice}`);
+}
+
+/**
+ * A browser that sends `Sec-Fetch-Site` has compared the origins itself, which holds behind any
+ * proxy. Another port of the same host is "same-site", and no more trusted than any other site.
+ */
+function isFromOwnPage(head: RequestHead, origins: readonly (string | undefined)[]): boolean {
+  const [site = "none", origin] = [head.field("sec-fetch-site"), head.field("origin")];
+  if (site === "same-origin") return true;
+  return site === "none" && (origin === undefined || origins.includes(origin));
 }
 
 export const isApiPath = (path: string): boolean => /^\/(v1|api)\//.test(path);
 
-/** A person follows a link in a chat or a wiki. The page itself has no data, and changes nothing. */
-function isVisit(head: RequestHead): boolean {
-  const isTab = head.field("sec-fetch-dest") === "document";
-  return isTab && head.method === "GET" && !isApiPath(head.rawPath);
+/**
+ * The page has no data, and changes nothing. A person may follow a link to it from a chat, and its
+ * scripts must load also behind a wrong proxy, so that they can show what is wrong.
+ */
+function isPublic(head: RequestHead): boolean {
+  const isTab = head.field("sec-fetch-dest") === "document" && !isApiPath(head.rawPath);
+  return head.method === "GET" && (isTab || head.rawPath.startsWith("/assets/"));
 }

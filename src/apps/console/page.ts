@@ -4,6 +4,7 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import type { Fields, RequestHead } from "../../server/grpc-and-json/index.ts";
 import { Problem, type Reply, shown } from "../../server/http-api/index.ts";
+import { PROXY_ADVICE } from "./guard.ts";
 
 /** Reads a file of the built page by its path in `dist/console/`; undefined if there is none. */
 export type ReadPageFile = (path: string) => Promise<Buffer | undefined>;
@@ -40,13 +41,16 @@ const PAGE_FIELDS: Fields = {
   "Referrer-Policy": "same-origin",
 };
 
-/** Serves the files below `/assets/`, and the one page at every other path. */
+/** Serves the files below `/assets/`, and the one page at every path of one segment. */
 export class Page {
   readonly #read: ReadPageFile;
+  readonly #basePath: string;
   /** By the digest of a file, so there are no more entries than built files. */
   readonly #zipped = new Map<string, Promise<Buffer>>();
 
-  constructor(read: ReadPageFile) {
+  /** `basePath` is that of the external URL, or else "/". */
+  constructor(read: ReadPageFile, basePath: string) {
+    this.#basePath = basePath;
     this.#read = read;
   }
 
@@ -55,14 +59,19 @@ export class Page {
     if (head.method !== "GET" && head.method !== "HEAD") {
       throw new Problem(405, "this path takes GET, HEAD", { Allow: "GET, HEAD" });
     }
-    if (/^\/assets\/|\./.test(head.rawPath)) await this.#serveAsset(head, reply);
-    else await this.#servePage(reply);
+    const { rawPath } = head;
+    if (/^\/[^/.]*$/.test(rawPath) || `${rawPath}/` === this.#basePath)
+      await this.#servePage(reply);
+    else if (rawPath.startsWith("/assets/")) await this.#serveAsset(head, reply);
+    else throw new Problem(404, `there is no page ${shown(rawPath)}; ${PROXY_ADVICE}`);
   }
 
   async #servePage(reply: Reply): Promise<void> {
     const html = await this.#read("index.html");
     if (html === undefined) throw new Problem(500, "the page is not built; run: npm run build");
-    reply.send(200, PAGE_FIELDS, html);
+    // Relative URLs fit any path, unless the browser's address lacks the slash at its end.
+    const base = this.#basePath === "/" ? "./" : this.#basePath;
+    reply.send(200, PAGE_FIELDS, `${html}`.replaceAll('"./assets/', `"${base}assets/`));
   }
 
   async #serveAsset(head: RequestHead, reply: Reply): Promise<void> {

@@ -12,6 +12,7 @@ import type { Door } from "./access/door.ts";
 import type { Person } from "./access/person.ts";
 import { jsonObjectOf, serveRoute } from "./api/serve.ts";
 import type { NoSession, SessionInfo, SignedIn } from "./api/session-types.ts";
+import { forwardedPeer, pathWithin } from "./external-url.ts";
 import { admit, isApiPath, type Site } from "./guard.ts";
 import { Page, type ReadPageFile } from "./page.ts";
 import { Visit } from "./visit.ts";
@@ -32,16 +33,20 @@ export interface SiteOptions extends Site {
 /** Takes each request past the guards to the page, the door, `/v1/` or a route of `/api/`. */
 export class ConsoleSite {
   readonly #options: SiteOptions;
+  readonly #basePath: string;
   readonly #page: Page;
   readonly #about = new About();
   readonly #apis = new WeakMap<Person, HttpApi>();
 
   constructor(options: SiteOptions) {
     this.#options = options;
-    this.#page = new Page(options.readPageFile);
+    this.#basePath = options.external?.pathname ?? "/";
+    this.#page = new Page(options.readPageFile, this.#basePath);
   }
 
   serve(exchange: Exchange): void {
+    // The routes of `/v1/` read the path from the exchange, too.
+    Object.assign(exchange, { rawPath: pathWithin(this.#basePath, exchange.rawPath) });
     const visit = new Visit(exchange);
     this.#answer(visit).catch((error: unknown) => visit.fail(this.#problemOf(error, visit)));
     visit.dropUnwantedBody();
@@ -63,6 +68,8 @@ export class ConsoleSite {
       // This was no write, so nothing can have been changed.
       throw error instanceof StatusError ? problemOf(error) : error;
     });
+    // The session may have ended during that wait.
+    this.#personOf(visit);
     if (reply.signal.aborted) return;
     if (path.startsWith("/v1/")) this.#apiOf(person).serve(exchange, bytes);
     else await serveRoute(exchange, reply, { person, bytes, isTeam: door.isTeam });
@@ -70,11 +77,12 @@ export class ConsoleSite {
 
   async #serveSession(visit: Visit): Promise<void> {
     const { exchange, reply } = visit;
-    const { door } = this.#options;
+    const { door, external } = this.#options;
+    const peer = external === undefined ? exchange.peer : forwardedPeer(exchange);
     const bytes = await visit.body(SIGN_IN_BYTES_MAX);
     switch (exchange.method) {
       case "POST":
-        visit.token = await door.signIn(jsonObjectOf(bytes), exchange.peer);
+        visit.token = await door.signIn(jsonObjectOf(bytes), peer);
         return reply.json({ ...(await this.#info(visit)), token: visit.token } satisfies SignedIn);
       case "GET":
         return reply.json(await this.#info(visit));

@@ -1,6 +1,11 @@
 import { type Exchange, Http1Exchange, TOO_MANY_BODIES } from "../../server/grpc-and-json/index.ts";
 import { Problem, Reply } from "../../server/http-api/index.ts";
 import type { Person } from "./access/person.ts";
+import { isApiPath } from "./guard.ts";
+
+const TOKEN_FIELD = "quord-session";
+const PROBLEM = { "Content-Type": "application/problem+json" };
+const TEXT = { "Content-Type": "text/plain; charset=utf-8" };
 
 /** One request. Its body is read only after the guards have said how long it may be. */
 export class Visit {
@@ -15,7 +20,9 @@ export class Visit {
   constructor(exchange: Exchange) {
     this.exchange = exchange;
     this.reply = new Reply(exchange);
-    this.token = /^Bearer +(\S+)$/i.exec(exchange.field("authorization") ?? "")?.[1] ?? "";
+    // The page leaves `Authorization` to a proxy that asks for a password of its own.
+    const bearer = /^Bearer +(\S+)$/i.exec(exchange.field("authorization") ?? "")?.[1];
+    this.token = exchange.field(TOKEN_FIELD) ?? bearer ?? "";
   }
 
   get isWrite(): boolean {
@@ -40,8 +47,14 @@ export class Visit {
     await this.#read(0);
     const { exchange, reply } = this;
     // Half a file must not look whole.
-    if (reply.hasBegun && exchange instanceof Http1Exchange) exchange.request.cut();
-    else reply.fail(problem);
+    if (reply.hasBegun && exchange instanceof Http1Exchange) return exchange.request.cut();
+    const { status, fields, message, json } = problem;
+    const isTab = !isApiPath(exchange.rawPath) && exchange.field("accept")?.includes("text/html");
+    if (isTab) return reply.send(status, { ...fields, ...TEXT }, `quord console: ${message}\n`);
+    // At a 401 a browser forgets the password of a proxy. The page takes the status from the body.
+    const isPastProxy = exchange.field(TOKEN_FIELD) && exchange.field("authorization");
+    if (status === 401 && isPastProxy) return reply.send(403, PROBLEM, JSON.stringify(json));
+    reply.fail(problem);
   }
 
   #read(bytesMax: number): Promise<Uint8Array | string> {

@@ -5,6 +5,7 @@ import http, { type IncomingHttpHeaders, type IncomingMessage } from "node:http"
 import https from "node:https";
 import { buffer } from "node:stream/consumers";
 import type { SignIn } from "../../../src/apps/console/api/session-types.ts";
+import { until } from "../../lib/until.ts";
 
 export interface Answer {
   readonly status: number;
@@ -64,6 +65,18 @@ export class Caller {
     const response = await this.open(line, options);
     const bytes = await buffer(response);
     return { status: response.statusCode!, headers: response.headers, bytes, text: `${bytes}` };
+  }
+
+  /** Opens a stream of events, and resolves when it is ready. The result follows the stream. */
+  async follow(line: string): Promise<{ readonly text: string; readonly isClosed: boolean }> {
+    const stream = { text: "", isClosed: false };
+    (await this.open(line))
+      .on("data", (chunk) => (stream.text += chunk))
+      .on("error", () => {})
+      .on("close", () => (stream.isClosed = true));
+    await until(() => stream.text.includes("event: ready") || stream.isClosed);
+    assert.equal(stream.isClosed, false, stream.text);
+    return stream;
   }
 
   async status(line: string, options?: Options): Promise<number> {

@@ -7,13 +7,14 @@ import { ROUTES } from "../../../src/apps/console/api/routes.ts";
 import { type ConsoleOptions, openConsole } from "../../../src/apps/console/index.ts";
 import { Problem } from "../../../src/server/http-api/index.ts";
 import { ROUTES as V1 } from "../../../src/server/http-api/routes.ts";
+import { freePort } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
 import { staged } from "../discovery/directory/stage.ts";
 import { Caller, codeOf } from "./caller.ts";
 
 const SCRIPT = "console.log(1);".repeat(100);
 const FILES: Readonly<Record<string, string>> = {
-  "index.html": "<head></head>",
+  "index.html": '<script src="./assets/main-ABCD2345.js"></script>',
   "assets/main-ABCD2345.js": SCRIPT,
 };
 
@@ -73,15 +74,7 @@ test("a link opens one session, and nothing but its token gets an answer", async
 test("the end of a link's session ends its events, and those of no other", async (t) => {
   const { running, caller, stage } = await opened(t);
   const other = await Caller.of(running.newLink());
-  const follow = async (each: Caller) => {
-    const stream = { text: "", isClosed: false };
-    (await each.open("GET /v1/watch?prefix="))
-      .on("data", (chunk) => (stream.text += chunk))
-      .on("error", () => {})
-      .on("close", () => (stream.isClosed = true));
-    await until(() => stream.text.includes("event: ready"));
-    return stream;
-  };
+  const follow = (each: Caller) => each.follow("GET /v1/watch?prefix=");
   const [ended, kept] = [await follow(caller), await follow(other)];
   await caller.ask("DELETE /api/session");
   await stage.client.put("a", "secret");
@@ -96,6 +89,7 @@ test("a foreign Host, Origin or site is refused even with the token, and gets no
     [200, { origin: caller.origin, "sec-fetch-site": "same-origin" }],
     [200, { host: "localhost:9", origin: "http://localhost:9" }],
     [200, { host: "[::1]:9" }],
+    [200, { origin: "https://proxy.test", "sec-fetch-site": "same-origin" }],
     [421, { host: "rebound.test", origin: "http://rebound.test" }],
     [421, { host: "127.0.0.1.rebound.test" }],
     [421, { host: "0.0.0.0" }],
@@ -203,6 +197,50 @@ test("without TLS, the console listens only on loopback", async (t) => {
   const { options } = await opened(t);
   for (const host of ["0.0.0.0", "::", ""]) {
     await assert.rejects(openConsole({ ...options, listen: { host, port: 0 } }), /--listen-cert/);
+  }
+});
+
+test("below an external URL, paths count with and without its own", async (t) => {
+  const { options, stage } = await opened(t);
+  const refusals = {
+    "http://a.test/": /must begin with https/,
+    "a.test": /must begin with https/,
+    "https://ann:secret@a.test/": /no user/,
+    "https://a.test/?a": /no user/,
+    "https://a.test/a$b/": /takes letters/,
+    "https://a.test//b.test/": /single slashes/,
+    "https://a.test/api": /cannot begin/,
+    "https://a.test/": /needs a cluster with users/,
+  };
+  for (const [externalUrl, refusal] of Object.entries(refusals)) {
+    await assert.rejects(openConsole({ ...options, externalUrl }), refusal);
+  }
+  await stage.client.users.add("root", "secret");
+  await stage.client.users.grantRole("root", "root");
+  await stage.client.auth.enable();
+  const listen = { host: "127.0.0.1", port: await freePort() };
+  const running = await openConsole({ ...options, listen, externalUrl: "https://a.test/b.c/d" });
+  t.after(() => running.close());
+  assert.equal(running.newLink(), "https://a.test/b.c/d/");
+  const stranger = new Caller(`http://127.0.0.1:${listen.port}`);
+  const caller = await stranger.as({ name: "root", password: "secret" });
+  assert.equal(await caller.status("PUT /b.c/d/v1/keys/b.c/d//e", { body: "1" }), 200);
+  assert.equal((await caller.ask("GET /v1/keys?key=b.c/d//e")).text, "1");
+  assert.equal(await stranger.status("GET /b.c/d/v1/keys"), 401);
+  for (const path of ["/", "//keys", "/b.c/d", "/b.c/d/", "/b.c/d/keys"]) {
+    assert.match((await caller.ask(`GET ${path}`)).text, /src="\/b\.c\/d\/assets\//, path);
+  }
+  const cases = [
+    [200, { host: "a.test", origin: "https://a.test" }],
+    [200, { origin: "https://a.test" }],
+    [403, { host: "a.test", origin: "https://a.test:8443" }],
+    [403, { origin: "https://a.test", "sec-fetch-site": "same-site" }],
+    [421, { host: "b.test", "x-forwarded-host": "a.test" }],
+  ] as const;
+  for (const [status, headers] of cases) {
+    const answer = await caller.ask("GET /api/session", { headers });
+    assert.equal(answer.status, status, JSON.stringify(headers));
+    assert.equal(answer.text.includes("--external-url"), status !== 200);
   }
 });
 

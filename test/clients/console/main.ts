@@ -1,6 +1,7 @@
 /**
  * The console in Chromium, against three members with mutual TLS and users, and against etcd. Each
- * file of `scenes/` has the scenes of a view. Halfway through, the leader is killed.
+ * file of `scenes/` has the scenes of a view. Halfway through, the leader is killed. With etcd,
+ * the claims of `sign-ins.ts` follow.
  *
  *   npm run suite -- console [--only REGEXP] [--server quord|etcd] [--screenshots DIR] [--keep]
  *
@@ -11,9 +12,10 @@ import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
-import type { Kind } from "../../lib/binaries.ts";
+import { type Kind, needPeer } from "../../lib/binaries.ts";
 import { runCommand, say } from "../../lib/cluster/command.ts";
 import { play, type Scenes } from "./scene.ts";
+import { checkSignIns, TOKENS } from "./sign-ins.ts";
 import { Stage } from "./stage.ts";
 
 const text = { type: "string" } as const;
@@ -53,6 +55,21 @@ async function playAll(kind: Kind): Promise<string[]> {
   return problems;
 }
 
+/** Before 3.7, etcd tells less of its users, so the console has to ask in another way. */
+async function checkSignInsAtEtcd(): Promise<string[]> {
+  const runs = ["etcd", "etcd-3.6", "etcd-3.5"].flatMap((name) =>
+    TOKENS.map(async (tokens) => {
+      const claim = `sign-ins: changes of users end them at ${name}, with ${tokens} tokens`;
+      if (!new RegExp(values.only ?? "").test(claim)) return [];
+      const checked = checkSignIns("etcd", tokens, { program: needPeer(name) });
+      const error = await checked.catch((failure: Error) => failure);
+      say(`${error ? "FAILED" : "ok"}  ${claim}`);
+      return error ? [`${claim}\n${error.stack}`] : [];
+    }),
+  );
+  return (await Promise.all(runs)).flat();
+}
+
 async function keep(kind: Kind): Promise<never> {
   const stage = await Stage.start(kind);
   await stage.browser.close();
@@ -66,5 +83,6 @@ await runCommand("console", async () => {
   if (values.keep) await keep(kinds[0]!);
   const problems: string[] = [];
   for (const kind of kinds) problems.push(...(await playAll(kind)));
+  if (kinds.includes("etcd")) problems.push(...(await checkSignInsAtEtcd()));
   return problems;
 });

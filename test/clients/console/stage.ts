@@ -9,6 +9,7 @@ import { freePort } from "../../lib/processes.ts";
 import { needProgram, QUIET_CHROMIUM } from "../../lib/system-programs.ts";
 import { eventually } from "../../lib/until.ts";
 import { addUsers, fill, passwordOf, type UserName } from "./data.ts";
+import { PROXY_HOST } from "./nginx.ts";
 import { ConsoleProcess } from "./process.ts";
 
 /** For each tab, Chromium would start processes for its address bar, and a spare one. */
@@ -43,6 +44,8 @@ export class Stage {
     const stage = new Stage(kind);
     const executablePath = needProgram("chromium");
     const args = [...QUIET_CHROMIUM, `--disable-features=${FEATURES_OFF.flat().join(",")}`];
+    args.push("--no-proxy-server", `--host-resolver-rules=MAP ${PROXY_HOST} 127.0.0.1`);
+    needProgram("nginx");
     const launched = chromium.launch({ executablePath, args });
     await stage.#startCluster(kind === "quord" ? 3 : 1);
     stage.client = stage.clientOf("root");

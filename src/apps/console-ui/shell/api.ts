@@ -6,20 +6,13 @@ import { Store, useStore, visibility } from "./store.ts";
 /** Why a request has failed (RFC 9457). The status is 0 if the console's process gave no answer. */
 export class Problem extends Error {
   readonly status: number;
-  /** The `ETag` of the response: with 412, the key's present revision in quotes. */
-  readonly etag: string | undefined;
   /** All members of the problem's JSON. */
   readonly members: Readonly<Record<string, unknown>>;
 
-  constructor(
-    status: number,
-    detail: string,
-    more: Partial<Pick<Problem, "etag" | "members">> = {},
-  ) {
+  constructor(status: number, detail: string, members: Problem["members"] = {}) {
     super(detail);
     this.status = status;
-    this.etag = more.etag;
-    this.members = more.members ?? {};
+    this.members = members;
   }
 
   /** Whether the console or the cluster is away, so that the same request may succeed later. */
@@ -40,6 +33,7 @@ export function problemOf(error: unknown): Problem {
 
 /** A refused code or password leaves the present session as it is. */
 const SIGN_IN = "POST/api/session";
+export const TOKEN_FIELD = "Quord-Session";
 
 /** The token of the session. */
 export const token = new Store<string | undefined>(undefined);
@@ -64,7 +58,7 @@ export async function request(
   const isRaw = body === undefined || typeof body === "string" || body instanceof Uint8Array;
   const sentToken = token.value;
   const headers = {
-    ...(sentToken !== undefined && { Authorization: `Bearer ${sentToken}` }),
+    [TOKEN_FIELD]: sentToken ?? "none",
     ...(!isRaw && { "Content-Type": "application/json" }),
     ...options.headers,
   };
@@ -80,15 +74,31 @@ export async function request(
     throw new Problem(0, "The console's process does not answer.");
   });
   if (response.ok || response.status === 304) return response;
-  if (response.status === 401 && token.value === sentToken && method + path !== SIGN_IN)
+  if (!response.headers.get("Content-Type")?.includes("problem+json")) throw proxyProblem(response);
+  const members = (await response.json().catch(() => ({}))) as { status?: number; detail?: string };
+  const { status = response.status, detail = `status ${status}` } = members;
+  if (status === 401 && token.value === sentToken && method + path !== SIGN_IN)
     token.set(undefined);
-  if (response.status === 503) lost.set("cluster");
-  const members = (await response.json().catch(() => ({}))) as { detail?: string };
-  const etag = response.headers.get("ETag") ?? undefined;
-  throw new Problem(response.status, members.detail ?? `status ${response.status}`, {
-    etag,
-    members,
-  });
+  if (status === 503) lost.set("cluster");
+  throw new Problem(status, detail, members);
+}
+
+/** The console's own refusals are all JSON. Another's status says nothing of keys or the session. */
+function proxyProblem({ status }: Response): Problem {
+  if ([502, 503, 504].includes(status)) {
+    lost.set("console");
+    return new Problem(
+      0,
+      `The proxy gets no answer from the console's process (status ${status}).`,
+    );
+  }
+  if (status === 414 || status === 431)
+    return new Problem(status, "The key is too long for a URL.");
+  const advice =
+    status === 413
+      ? "Let it pass larger bodies, in nginx with client_max_body_size 10m."
+      : "It must pass on all requests below the console's path.";
+  return new Problem(502, `A proxy has refused the request with the status ${status}. ${advice}`);
 }
 
 /** `path` may have a query of its own if there are no `params`, as the `next` of a page has. */
@@ -104,11 +114,6 @@ export async function send<T = unknown>(
 ): Promise<T> {
   const response = await request(method, path, options);
   return (response.status === 204 ? undefined : await response.json()) as T;
-}
-
-/** Saves the answer to a GET as a file. A link cannot do that, since it sends no token. */
-export async function download(path: string, params: Params, fileName: string): Promise<void> {
-  saveFile(await (await request("GET", path, { params })).blob(), fileName);
 }
 
 export function saveFile(content: Blob, fileName: string): void {

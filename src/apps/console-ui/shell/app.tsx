@@ -6,7 +6,7 @@ import { Toasts } from "../parts/toast.tsx";
 import { KeysView } from "../views/keys/keys.tsx";
 import { Problem, problemOf, useLoad } from "./api.ts";
 import { Banner } from "./banner.tsx";
-import { navigate, useRoute } from "./router.ts";
+import { href, navigate, useRoute } from "./router.ts";
 import { Sidebar } from "./sidebar.tsx";
 import { SignedIn } from "./sign-in.tsx";
 
@@ -86,7 +86,7 @@ export function App() {
           <Banner />
           {view === undefined ? (
             <Empty title="There is no such page">
-              <a href="/keys">Go to the keys</a>
+              <a href={href("/keys")}>Go to the keys</a>
             </Empty>
           ) : (
             <LazyView key={view.path} view={view} />
@@ -101,7 +101,7 @@ export function App() {
 function Home() {
   const { path } = useRoute();
   useEffect(() => {
-    if (path === "/") navigate(`/keys${location.search}`, { replace: true });
+    if (path === "/") navigate(href("/keys") + location.search, { replace: true });
   }, [path]);
   return null;
 }

@@ -10,7 +10,7 @@ const PATIENCE_MS = 4000;
 /** Says that the cluster or the console is away, until it is back. */
 export function Banner() {
   const what = useStore(lost);
-  const { version } = useSession();
+  const { version, isTeam } = useSession();
   const check = async (signal: AbortSignal) => {
     const missing = await probe(signal);
     if (signal.aborted) return;
@@ -25,7 +25,7 @@ export function Banner() {
           <Icon name="unplugged" />
           <span>
             <b>The {what} does not answer.</b>{" "}
-            {what === "console"
+            {what === "console" && !isTeam
               ? "Does it still run in your terminal?"
               : "What you see may be out of date."}{" "}
             Trying again…

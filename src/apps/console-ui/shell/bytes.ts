@@ -39,13 +39,17 @@ export function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
 /** The parameters of a URL. Undefined ones are left out. */
 export type Params = Readonly<Record<string, Uint8Array | string | number | boolean | undefined>>;
 
-/** A path with a query. Unlike `URLSearchParams`, this keeps bytes that are not UTF-8. */
+/**
+ * A path of the console with a query. It is relative, since a proxy may show the console below any
+ * path. Unlike `URLSearchParams`, this keeps bytes that are not UTF-8.
+ */
 export function href(path: string, params: Params = {}): string {
   const pairs = Object.entries(params).flatMap(([name, value]) => {
     if (value === undefined) return [];
     return `${name}=${escapeBytes(value instanceof Uint8Array ? value : anyTextToBytes(`${value}`))}`;
   });
-  return pairs.length === 0 ? path : `${path}?${pairs.join("&")}`;
+  const relative = path.replace(/^\//, "./");
+  return pairs.length === 0 ? relative : `${relative}?${pairs.join("&")}`;
 }
 
 function escapeBytes(bytes: Uint8Array): string {

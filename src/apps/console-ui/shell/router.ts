@@ -6,7 +6,11 @@ import { Store, useStore } from "./store.ts";
 
 export { href };
 
+/** The path below which the browser finds the console. All scripts lie in its `assets/`. */
+export const BASE_PATH = new URL("..", import.meta.url).pathname;
+
 export interface Route {
+  /** Within the console, such as `/keys`. */
   readonly path: string;
   /** The same array for as long as the parameter stays the same, so it can be a hook's dependency. */
   bytes(name: string): Uint8Array | undefined;
@@ -17,6 +21,8 @@ export interface Route {
   with(changes: Params): string;
 }
 
+enterBasePath();
+
 let params = new Map<string, Uint8Array>();
 let shownUrl = "";
 const current = new Store(readRoute());
@@ -25,7 +31,10 @@ const guards = new Set<(url: URL) => boolean>();
 
 export const useRoute = (): Route => useStore(current);
 
-export function navigate(url: string, { replace = false } = {}): void {
+/** `target` comes from `href`, or from a link. */
+export function navigate(target: string, { replace = false } = {}): void {
+  const { pathname, search } = new URL(target, location.href);
+  const url = pathname + search;
   if (url === shownUrl || !mayLeave(url)) return;
   history[replace ? "replaceState" : "pushState"](null, "", url);
   current.set(readRoute());
@@ -66,19 +75,27 @@ export function followLinks(): void {
   });
 }
 
+/** Relative URLs need this. The page is also served without its last slash, or past the proxy. */
+function enterBasePath(): void {
+  const { pathname, search, hash } = location;
+  if (pathname.startsWith(BASE_PATH)) return;
+  const view = `${pathname}/` === BASE_PATH ? "" : pathname.slice(1);
+  history.replaceState(null, "", BASE_PATH + view + search + hash);
+}
+
 function mayLeave(url: string): boolean {
   return [...guards].every((guard) => guard(new URL(url, location.href)));
 }
 
 function readRoute(): Route {
-  const path = location.pathname;
+  const path = location.pathname.slice(BASE_PATH.length - 1);
   const query = parseQuery(location.search);
   for (const [name, bytes] of query) {
     const before = params.get(name);
     if (before?.join() === bytes.join()) query.set(name, before);
   }
   params = query;
-  shownUrl = path + location.search;
+  shownUrl = location.pathname + location.search;
   const text = (name: string) => (query.has(name) ? bytesToAnyText(query.get(name)!) : undefined);
   return {
     path,

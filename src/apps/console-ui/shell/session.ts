@@ -1,17 +1,33 @@
-/** Who the person is. The token stays in `sessionStorage`: a cookie would go to every port of the host. */
+/**
+ * Who the person is. The token stays in `sessionStorage`: a cookie would go to every port of the
+ * host, and `localStorage` to whatever serves this port later. A new tab gets it from an open one.
+ */
 import type { SessionInfo, SignedIn, SignIn } from "../../console/api/session-types.ts";
-import { getJson, problemOf, send, token } from "./api.ts";
+import { getJson, Problem, problemOf, send, TOKEN_FIELD, token } from "./api.ts";
+import { BASE_PATH } from "./router.ts";
 import { Store, useStore } from "./store.ts";
 
-const ITEM = "quord.session";
+/** One origin may have the consoles of several clusters, each below a path of its own. */
+const ITEM = BASE_PATH === "/" ? "quord.session" : `quord.session${BASE_PATH}`;
+/** A tab without a session waits so long for the token of another. A later one counts, too. */
+const OFFER_WAIT_MS = 250;
+const RETRY_MS = 1000;
+const NEEDS_HTTPS =
+  "This address has no TLS, so passwords and keys would travel in clear. Let the proxy serve " +
+  "https://, and start quordctl console with that address as its --external-url.";
 
 export type Entry =
   | { readonly kind: "unknown" }
   | { readonly kind: "in"; readonly session: SessionInfo }
-  | { readonly kind: "out"; readonly isTeam: boolean };
+  | { readonly kind: "out"; readonly isTeam: boolean }
+  /** No sign-in can help: the console or its proxy is away, or is set up wrongly. */
+  | { readonly kind: "blocked"; readonly problem: Problem };
 
 export const entry = new Store<Entry>({ kind: "unknown" });
 
+/** Only tabs of this origin hear it. A message is a token, or null to ask for one. */
+const tabs = new BroadcastChannel(ITEM);
+const tellTabs = tabs.postMessage.bind(tabs);
 let known: SessionInfo | undefined;
 
 /** For components inside the shell, which shows them only with a session. */
@@ -21,11 +37,17 @@ export function useSession(): SessionInfo {
 }
 
 export function startSession(): void {
+  if (!isSecureContext)
+    return entry.set({ kind: "blocked", problem: new Problem(403, NEEDS_HTTPS) });
   token.set(sessionStorage.getItem(ITEM) ?? undefined);
   token.listen(() => {
     if (token.value !== undefined) return sessionStorage.setItem(ITEM, token.value);
     sessionStorage.removeItem(ITEM);
     if (known !== undefined) entry.set({ kind: "out", isTeam: known.isTeam });
+  });
+  tabs.addEventListener("message", ({ data }: MessageEvent<string | null>) => {
+    if (data !== null) void adopt(data);
+    else if (token.value !== undefined) tellTabs(token.value);
   });
   // A new link in the same tab loads no new page.
   addEventListener("hashchange", () => void refreshSession());
@@ -36,20 +58,17 @@ export function startSession(): void {
 export async function refreshSession(): Promise<void> {
   const code = /^#code=(.+)$/.exec(location.hash)?.[1];
   if (code !== undefined) history.replaceState(null, "", location.pathname + location.search);
+  const refusal = code === undefined ? undefined : await signIn({ code }).then(() => {}, problemOf);
+  if (refusal?.status === 403) return entry.set({ kind: "blocked", problem: refusal });
+  if (code !== undefined && refusal === undefined) return;
   try {
-    if (
-      code !== undefined &&
-      (await signIn({ code }).then(
-        () => true,
-        () => false,
-      ))
-    )
-      return;
     enter(await getJson<SessionInfo>("/api/session"));
   } catch (error) {
-    const { status, members } = problemOf(error);
-    if (status === 401) entry.set({ kind: "out", isTeam: members["isTeam"] === true });
-    else if (entry.value.kind === "unknown") setTimeout(refreshSession, 1000);
+    const problem = problemOf(error);
+    if (problem.status === 401) return askOtherTabs({ isTeam: problem.members["isTeam"] === true });
+    if (known !== undefined) return;
+    entry.set({ kind: "blocked", problem });
+    setTimeout(refreshSession, RETRY_MS);
   }
 }
 
@@ -57,11 +76,27 @@ export async function signIn(body: SignIn): Promise<void> {
   const { token: granted, ...session } = await send<SignedIn>("POST", "/api/session", { body });
   token.set(granted);
   enter(session);
+  tellTabs(granted);
 }
 
 export async function signOut(): Promise<void> {
   await send("DELETE", "/api/session").catch(() => {});
   token.set(undefined);
+}
+
+function askOtherTabs({ isTeam }: { isTeam: boolean }): void {
+  tellTabs(null);
+  setTimeout(() => token.value === undefined && entry.set({ kind: "out", isTeam }), OFFER_WAIT_MS);
+}
+
+/** A hidden tab may offer a token whose session has ended, so the console is asked first. */
+async function adopt(offered: string): Promise<void> {
+  if (token.value !== undefined) return;
+  const headers = { [TOKEN_FIELD]: offered };
+  const session = await send<SessionInfo>("GET", "/api/session", { headers }).catch(() => {});
+  if (session === undefined || token.value !== undefined) return;
+  token.set(offered);
+  enter(session);
 }
 
 function enter(session: SessionInfo): void {

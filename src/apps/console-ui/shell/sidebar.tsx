@@ -4,6 +4,7 @@ import { Button } from "../parts/button.tsx";
 import { Icon, Logo } from "../parts/icons.tsx";
 import { Text } from "../parts/text.tsx";
 import type { View } from "./app.tsx";
+import { href } from "./router.ts";
 import { signOut, useSession } from "./session.ts";
 import { useStore } from "./store.ts";
 import { isDark, switchTheme } from "./theme.ts";
@@ -17,7 +18,7 @@ export function Sidebar({ views, current }: { views: readonly View[]; current: V
         Skip to the content
       </button>
       <div class="sidebar-top">
-        <a class="brand" href="/keys">
+        <a class="brand" href={href("/keys")}>
           <Logo /> quord
         </a>
         {useSession().isReadOnly && <Badge tone="warning">read only</Badge>}
@@ -37,7 +38,7 @@ export function Sidebar({ views, current }: { views: readonly View[]; current: V
             {members.map((view) => (
               <a
                 key={view.path}
-                href={view.path}
+                href={href(view.path)}
                 aria-current={view === current ? "page" : undefined}
               >
                 <Icon name={view.icon} />

@@ -3,7 +3,7 @@ import { Button } from "../parts/button.tsx";
 import { Field } from "../parts/field.tsx";
 import { Logo } from "../parts/icons.tsx";
 import { Loading, ProblemNotice } from "../parts/states.tsx";
-import { useAction } from "./api.ts";
+import { type Problem, useAction } from "./api.ts";
 import { entry, signIn } from "./session.ts";
 import { useStore } from "./store.ts";
 
@@ -12,7 +12,20 @@ export function SignedIn({ children }: { children: ComponentChildren }) {
   const state = useStore(entry);
   if (state.kind === "in") return <>{children}</>;
   if (state.kind === "unknown") return <Loading />;
+  if (state.kind === "blocked") return <Blocked problem={state.problem} />;
   return <main class="sign-in">{state.isTeam ? <PasswordForm /> : <NeedsLink />}</main>;
+}
+
+function Blocked({ problem }: { problem: Problem }) {
+  return (
+    <main class="sign-in">
+      <div class="stack">
+        <Logo />
+        <h1>The console cannot open</h1>
+        <ProblemNotice problem={problem} />
+      </div>
+    </main>
+  );
 }
 
 function NeedsLink() {
@@ -21,7 +34,7 @@ function NeedsLink() {
       <Logo />
       <h1>This tab needs a new link</h1>
       <p class="muted">
-        A link opens the console once, in one tab. For another, press Enter where{" "}
+        A link works once, and lasts while a tab of it is open. For another, press Enter where{" "}
         <code>quordctl console</code> runs, or type <code>console</code> in <code>quord dev</code>.
       </p>
     </div>

@@ -1,7 +1,7 @@
 /**
- * All keys of a prefix at once: delete, rename, export, import, and the leases in a rollback. A write names
- * the revision that the person has `seen` in its preview, and is refused if it would now do more
- * than that has shown.
+ * All keys of a prefix at once: delete, rename, export, import, and the leases in a rollback. A
+ * write names the revision that the person has `seen` in its preview, and is refused if it would
+ * now do more than that has shown.
  */
 import {
   anyTextToBytes,

@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { bytesToText, textToBytes } from "../../../common/base/index.ts";
-import { Deadline } from "../../../client/core/index.ts";
-import type { RequestHead } from "../../../server/grpc-and-json/index.ts";
+import { canceled, Deadline } from "../../../client/core/index.ts";
+import { Http1Exchange, type RequestHead } from "../../../server/grpc-and-json/index.ts";
 import { Problem, Query, type Reply, shown } from "../../../server/http-api/index.ts";
 import { type ApiRequest, Download, type Route } from "./request.ts";
 import { ROUTES } from "./routes.ts";
@@ -26,8 +26,12 @@ export async function serveRoute(
     context: { signal, deadline: Deadline.in(REQUEST_MS) },
     isTeam,
   });
-  if (answer instanceof Download) await sendFile(answer, reply);
-  else reply.json(answer);
+  if (!(answer instanceof Download)) return reply.json(answer);
+  if (head instanceof Http1Exchange && head.request.head.minor === 0) {
+    const advice = "set the proxy to HTTP/1.1, in nginx with proxy_http_version 1.1";
+    throw new Problem(505, `over HTTP/1.0 half a file would look whole: ${advice}`);
+  }
+  await sendFile(answer, reply, person.client.closed);
 }
 
 function routeOf({ method, rawPath }: RequestHead): Route {
@@ -51,12 +55,20 @@ export function jsonObjectOf(bytes: Uint8Array): Record<string, unknown> {
   throw new Problem(400, "the body must be a JSON object in UTF-8");
 }
 
-async function sendFile({ fileName, parts }: Download, reply: Reply): Promise<void> {
+/** `ended` aborts with the session. Parts that the process holds by then are not sent. */
+async function sendFile(
+  { fileName, parts }: Download,
+  reply: Reply,
+  ended: AbortSignal,
+): Promise<void> {
   const fields = {
     "Content-Type": "application/octet-stream",
     "Content-Disposition": `attachment; filename="${fileName}"`,
+    // nginx would copy the file to its disk, and go on sending it after the session has ended.
+    "X-Accel-Buffering": "no",
   };
   for await (const part of parts) {
+    if (ended.aborted) throw canceled();
     if (!reply.hasBegun) reply.begin(fields);
     await reply.writeBytes(typeof part === "string" ? textToBytes(part) : part);
     if (reply.signal.aborted) return;

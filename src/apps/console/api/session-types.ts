@@ -16,7 +16,10 @@ export type SignIn =
   | { readonly code: string }
   | { readonly name: string; readonly password: string };
 
-/** The answer to that. Requests carry the token as `Bearer`, and `DELETE /api/session` ends it. */
+/**
+ * The answer to that. Requests carry the token in the field `Quord-Session`, or as `Bearer`.
+ * `DELETE /api/session` ends it.
+ */
 export interface SignedIn extends SessionInfo {
   readonly token: string;
 }

@@ -18,7 +18,7 @@ stop NAME     stop a member as an operator would
 start NAME    start a member again, on its data; restart NAME does both
 pause NAME    suspend a member (SIGSTOP); resume NAME continues it
 status        show which members run, and which one leads
-console       print a new link to the console; each link opens one tab
+console       print a new link to the console; each link works once
 quit          stop all members
 `;
 

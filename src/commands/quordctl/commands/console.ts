@@ -12,15 +12,20 @@ export const consoleCommand = define({
   use: "console [options]",
   long: `
 Serves the console on this machine, and prints a link to it. The link works
-once, and gives its tab the rights of this command: its user and certificate.
+once, and gives its browser the rights of this command: its user and certificate.
 Enter prints another link.
 
 With --listen-cert and --listen-key it serves a team, on any address. The
-cluster must have users then, and each person signs in as their own.`,
+cluster must have users then, and each person signs in as their own.
+
+With --external-url it serves a team behind a reverse proxy that has the
+certificate. The URL may have a path, which the proxy passes on or removes.`,
   example: `
 quordctl console
-quordctl console --user=alice --read-only`,
+quordctl console --user=alice --read-only
+quordctl console --listen=127.0.0.1:8080 --external-url=https://example.com/db/`,
   flags: {
+    "external-url": stringFlag("the https:// URL at which a reverse proxy shows the console"),
     listen: stringFlag("HOST:PORT of the console; port 0 is a free one", "127.0.0.1:0"),
     "listen-cert": stringFlag("the console's own certificate, for a team"),
     "listen-key": stringFlag("the key of --listen-cert"),
@@ -29,11 +34,14 @@ quordctl console --user=alice --read-only`,
   run: async ({ args, context: ctl }, flags) => {
     if (args.length > 0) badArgs("console command takes no arguments");
     const listen = splitHostPort(flags.listen) ?? badArgs("--listen must be HOST:PORT");
-    const team = teamOf(ctl, { certFile: flags["listen-cert"], keyFile: flags["listen-key"] });
+    const team = teamOf(ctl, flags);
+    if (team?.externalUrl !== undefined && listen.port === 0) {
+      badArgs("--external-url needs a fixed port for the proxy, such as --listen=127.0.0.1:8080");
+    }
     const running = await startConsole({
       connection: await ctl.connection(),
       listen,
-      team,
+      ...team,
       isReadOnly: flags["read-only"],
       log: (line) => ctl.err(`${line}\n`),
     }).catch((error: Error) => {
@@ -53,13 +61,22 @@ quordctl console --user=alice --read-only`,
   },
 });
 
-function teamOf(ctl: Ctl, files: { readonly certFile: string; readonly keyFile: string }) {
+type TeamFlags = Readonly<Record<"listen-cert" | "listen-key" | "external-url", string>>;
+
+/** Undefined if the console is the operator's own. */
+function teamOf(ctl: Ctl, flags: TeamFlags) {
+  const { "listen-cert": certFile, "listen-key": keyFile, "external-url": url } = flags;
   ctl.configure();
-  refuseEmpty(ctl, { "listen-cert": files.certFile, "listen-key": files.keyFile });
-  if (!files.certFile !== !files.keyFile) badArgs("--listen-cert and --listen-key need each other");
-  if (files.certFile === "") return undefined;
-  if (ctl.flags.user === "" && ctl.flags["auth-jwt-token"] === "") return files;
-  return badArgs("a team's console takes no --user or --auth-jwt-token: each person signs in");
+  refuseEmpty(ctl, { "listen-cert": certFile, "listen-key": keyFile, "external-url": url });
+  if (!certFile !== !keyFile) badArgs("--listen-cert and --listen-key need each other");
+  if (certFile === "" && url === "") return undefined;
+  if (ctl.flags.user !== "" || ctl.flags["auth-jwt-token"] !== "") {
+    badArgs("a team's console takes no --user or --auth-jwt-token: each person signs in");
+  }
+  return {
+    certificate: certFile === "" ? undefined : { certFile, keyFile },
+    externalUrl: url === "" ? undefined : url,
+  };
 }
 
 async function printLinks(ctl: Ctl, running: RunningConsole): Promise<void> {

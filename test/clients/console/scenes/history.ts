@@ -32,7 +32,7 @@ export const scenes: Scenes = {
     await page.getByRole("link", { name: `Compare ${from} with ${to}` }).click();
     await page.locator(".diff-added").filter({ hasText: "paypal" }).waitFor();
     const tree = page.getByRole("region", { name: "From" }).getByRole("link");
-    assert.equal(await tree.getAttribute("href"), `/keys?prefix=shop/&rev=${from}`);
+    assert.equal(await tree.getAttribute("href"), `./keys?prefix=shop/&rev=${from}`);
     await scene.screenshot("history-compare");
 
     await goto("/history?prefix=shop/&by=bob");

@@ -49,6 +49,29 @@ export const scenes: Scenes = {
 };
 
 export const browserScenes: Scenes = {
+  "a new tab gets the sign-in, and another port does not": async ({ page, goto, stage }) => {
+    await goto("/keys?prefix=shop/");
+    const opened = page.context().waitForEvent("page");
+    await page.getByRole("treeitem", { name: "workers" }).click({ button: "middle" });
+    const second = await opened;
+    await second.getByRole("heading", { name: "shop/workers" }).waitFor();
+    await page.close();
+    const third = await page.context().newPage();
+    await third.goto(`${stage.console.origin}/services`);
+    await third.getByRole("heading", { name: "Services" }).waitFor();
+    assert.deepEqual(await page.context().storageState(), { cookies: [], origins: [] });
+
+    const other = await stage.consoleOf(undefined);
+    const tokens: unknown[] = [];
+    third.on("request", (request) => {
+      if (request.url().startsWith(other.origin)) tokens.push(request.headers()["quord-session"]);
+    });
+    await third.goto(other.origin);
+    await third.getByRole("heading", { name: /new link/ }).waitFor();
+    assert.deepEqual([...new Set(tokens)], [undefined, "none"]);
+    await other.stop();
+  },
+
   "a page of another origin can neither read nor write": async ({ stage, page, client }) => {
     const server = createServer((_, response) => response.end("<!doctype html><body>"));
     await once(server.listen(0, "127.0.0.1").unref(), "listening");

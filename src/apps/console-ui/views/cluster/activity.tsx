@@ -66,7 +66,7 @@ function Lists({ info: { prefixes, watchers, slowRequests } }: { info: ActivityI
     return (
       <NotInEtcd>
         Only quord counts traffic and watchers by prefix, and lists slow requests. etcd writes slow
-        requests to its log, and <a href="/cluster">Health</a> has the rates of each member.
+        requests to its log, and <a href={href("/cluster")}>Health</a> has the rates of each member.
       </NotInEtcd>
     );
   }
@@ -110,7 +110,7 @@ function List<Row>({ title, columns, rows, none }: ListProps<Row>) {
 
 function Prefix({ prefix }: { prefix: string }) {
   if (prefix === "") return <span class="muted">All others</span>;
-  if (prefix === FIRST_KEY) return <a href="/keys">From the first key on</a>;
+  if (prefix === FIRST_KEY) return <a href={href("/keys")}>From the first key on</a>;
   const text = <Text class="mono" value={prefix} charactersMax={200} />;
   // In quotes, the text is not the prefix itself.
   if (prefix.startsWith('"')) return text;

@@ -13,7 +13,7 @@ import { formatSeconds } from "../../parts/time.tsx";
 import { toast } from "../../parts/toast.tsx";
 import { getJson, send, useAction, useLoad } from "../../shell/api.ts";
 import { keyOf } from "../../shell/bytes.ts";
-import { navigate, useRoute } from "../../shell/router.ts";
+import { href, navigate, useRoute } from "../../shell/router.ts";
 import { useSession } from "../../shell/session.ts";
 import { KeyLink } from "./key-link.tsx";
 import { type Timed, TimeLeft, useTimed } from "./time-left.tsx";
@@ -33,7 +33,7 @@ export function LeasePage({ id }: { id: string }) {
   return (
     <Page
       title={<Text value={id} />}
-      parent={{ title: "Leases", href: "/leases" }}
+      parent={{ title: "Leases", href: href("/leases") }}
       actions={
         mayRevoke && (
           <Button icon="trash" onClick={() => setAsking(true)}>
@@ -55,7 +55,7 @@ function Lease({ lease }: { lease: Timed<LeaseDetails> }) {
       <Empty
         icon="timer"
         title="There is no such lease"
-        action={<LinkButton href="/leases">All leases</LinkButton>}
+        action={<LinkButton href={href("/leases")}>All leases</LinkButton>}
       >
         It has run out or was revoked, and its keys were deleted with it.
       </Empty>
@@ -106,7 +106,7 @@ function RevokeDialog({ id, onClose }: { id: string; onClose: () => void }) {
       throw error;
     });
     toast(`Revoked the lease, and deleted ${counted(deleted, "key")}`);
-    navigate("/leases");
+    navigate(href("/leases"));
   });
   const footer = (
     <>

@@ -20,7 +20,7 @@ export function LockPage({ name }: { name: Uint8Array }) {
   return (
     <Page
       title={<Text value={name} charactersMax={200} />}
-      parent={{ title: "Locks", href: "/locks" }}
+      parent={{ title: "Locks", href: href("/locks") }}
     >
       <Loaded load={load} needs="read permission for the keys below this name">
         {({ lock, readAt }) =>

@@ -38,7 +38,7 @@ export function ServicePage({ name }: { name: string }) {
   return (
     <Page
       title={<Text value={name} />}
-      parent={{ title: "Services", href: "/services" }}
+      parent={{ title: "Services", href: href("/services") }}
       summary={
         counts &&
         `${formatNumber(counts.passing)} of ${counted(instancesIn(counts), "instance")} passing`

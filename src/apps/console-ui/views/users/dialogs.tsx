@@ -155,7 +155,7 @@ export function GrantRoleDialog({
         ))}
       </div>
       <p class="muted small">
-        Is one missing? Search for it, or <a href="/roles">create it</a>.
+        Is one missing? Search for it, or <a href={href("/roles")}>create it</a>.
       </p>
       {role === "root" && (
         <Notice tone="warning">

@@ -32,7 +32,7 @@ export function RolePage({ role }: { role: string }) {
       verb="Delete role"
       change={{ kind: "delete-role", role }}
       isDangerous
-      next="/roles"
+      next={href("/roles")}
       onClose={onClose}
     >
       <p>These users lose it:</p>
@@ -41,7 +41,7 @@ export function RolePage({ role }: { role: string }) {
   );
   return (
     <Page
-      parent={{ title: "Roles", href: "/roles" }}
+      parent={{ title: "Roles", href: href("/roles") }}
       title={<Text value={role} charactersMax={200} />}
       actions={
         load.data &&
@@ -151,7 +151,7 @@ function Holders({ role }: { role: string }) {
           {page.items.length === 0 ? (
             <p class="muted">
               {skip || page.next ? "Nobody on this page." : "Nobody."} Grant it on the page of a{" "}
-              <a href="/users">user</a>.
+              <a href={href("/users")}>user</a>.
             </p>
           ) : (
             <NameLinks path="/users" names={page.items} />

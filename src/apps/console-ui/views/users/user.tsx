@@ -28,7 +28,7 @@ export function UserPage({ user }: { user: string }) {
       verb="Delete user"
       change={{ kind: "delete-user", user }}
       isDangerous
-      next="/users"
+      next={href("/users")}
       onClose={onClose}
     >
       <p>Programs that sign in as this user are refused from then on. Keys and roles stay.</p>
@@ -51,7 +51,7 @@ export function UserPage({ user }: { user: string }) {
   );
   return (
     <Page
-      parent={{ title: "Users", href: "/users" }}
+      parent={{ title: "Users", href: href("/users") }}
       title={<Text value={user} charactersMax={200} />}
       summary={user === session.user && "This is you."}
       actions={actions}
