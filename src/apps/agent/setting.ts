@@ -274,6 +274,7 @@ export class Setting {
 const SYNTAX_ERRORS: Readonly<Record<string, string>> = {
   MULTIPLE_DOCS: "the file has more than one document",
   TAB_AS_INDENT: "YAML is indented with spaces, not with tabs",
+  "Alias cannot be an empty string": "a text that begins with * needs quotes",
   TAG_RESOLVE_FAILED: "a text that begins with ! needs quotes",
   "Unexpected scalar at node end": "a text that begins with [ or a quotation mark needs quotes",
 };

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { instance, render } from "./testkit.ts";
 
@@ -40,6 +41,7 @@ function claim(name: string, cases: Readonly<Record<string, string | RegExp>>): 
 claim("a dotted name finds a key in a folder, a key with dots, and a field of JSON", {
   'keys.db.host | default: "localhost"': "h",
   'keys.db.port | default: "5432"': "5432",
+  '{{ keys["/db/host"] }} {{ keys | under: "/db/" | size }}': "h 2",
   "keys.db.pool.size": "4",
   "keys.a.b.c": "d",
   "keys.app.list[1].w": "9",
@@ -85,6 +87,7 @@ claim("text is compared as the number or the boolean that it spells, or not at a
   'services.api | reject: "metadata.weight", 10 | map: "host" | join': "b",
   'services.api | sort: "metadata.weight" | map: "host" | join': "b a",
   'services.api | where: "zone", "a" | size': /no item has the field zone/,
+  '{{ keys.word == false }} {{ "10.0.0.1" == 1 }} {{ keys.tls == 8 }}': "false false false",
   "keys.word == true": /neither true nor false/,
   "keys.yes == 1": /not a number/,
   "keys.time == 30": /not a number/,
@@ -154,4 +157,16 @@ claim("URLs have parts, and patterns keep their backslashes", {
   'keys.time | regex_replace: "^(\\d+)s$", "$1.0"': "30.0",
   'keys.time | regex_replace: "(\\d)", "${1}1"': "3101s",
   '{{ keys.time | regex_match: "^\\\\d" }} {{ "axb" | regex_match: "a\\.b" }}': "true false",
+});
+
+test("the manual's example of members and tags works", async () => {
+  const page = readFileSync(new URL("../../../docs/reference/templates.md", import.meta.url));
+  const source = `${page}`.split("```liquid\n")[2]!.split("```")[0]!;
+  const member = (host: string): string => `{"conn_url":"postgres://u:p@${host}:5433/postgres"}`;
+  const keys = { leader: "pg.2", "members/pg-1": member("a"), "members/pg.2": member("b") };
+  assert.equal(
+    (await render(source, keys, [instance("c:80", { tags: ["http"] })])).trim(),
+    "server pg-1 a:5433 backup\nserver pg.2 b:5433\nprimary host=b port=5433\n\n" +
+      "upstream api { server c:80; }",
+  );
 });

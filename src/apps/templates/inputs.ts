@@ -1,8 +1,8 @@
 import type { Client } from "../../client/core/index.ts";
 import type { CatalogView } from "../../client/directory/index.ts";
+import { PrefixCopy } from "../../client/recipes/index.ts";
 import { quoteText } from "../../common/base/index.ts";
-import { Files } from "./files.ts";
-import { Keys } from "./keys.ts";
+import { followFiles, type Texts } from "./files.ts";
 import { LastLists, type Lists } from "./last-lists.ts";
 import { ALL_SERVICES } from "./mistakes.ts";
 import { prefixesOf, type TemplateOptions } from "./options.ts";
@@ -14,7 +14,8 @@ export interface Sources {
   catalog(): CatalogView;
 }
 
-export type Reading = (
+/** `shortage` names the services that have too few instances. */
+export type Reading = { readonly shortage?: string | undefined } & (
   | { readonly kind: "ready"; readonly snapshot: Snapshot }
   /** A read is under way, or the catalog is stale, which its owner reports. */
   | { readonly kind: "waiting" }
@@ -22,10 +23,7 @@ export type Reading = (
   | { readonly kind: "lacking"; readonly cause: string }
   /** This file waits for instances, but the others of its group need not. */
   | { readonly kind: "short" }
-) & {
-  /** Names the services that have too few instances. */
-  readonly shortage?: string | undefined;
-};
+);
 
 /**
  * The inputs of templates whose files change together. Read in one step, they all show the keys of
@@ -38,29 +36,29 @@ export function inputsOf(
   onChange: () => void,
 ): Inputs[] {
   const prefixes = all.flatMap(prefixesOf).map(({ prefix }) => prefix);
-  const keys = new Keys(from.client, prefixes, signal, onChange);
-  return all.map((options) => new Inputs(options, { keys, from }, signal, onChange));
+  const keys = new PrefixCopy(from.client, prefixes, signal, onChange);
+  return all.map((options) => new Inputs(options, keys, onChange).follow(from, signal));
 }
 
 /** What one template reads, and the rule for when that may become a file. */
 export class Inputs {
   readonly #options: TemplateOptions;
-  readonly #keys: Keys;
-  readonly #files: Files | undefined;
-  readonly #catalog: CatalogView | undefined;
+  readonly #keys: PrefixCopy;
   readonly #onChange: () => void;
+  /** The texts, or why one is missing. Undefined before the first read. */
+  #files: Texts | string | undefined;
+  #catalog: CatalogView | undefined;
   #last: LastLists | undefined;
 
-  constructor(
-    options: TemplateOptions,
-    { keys, from }: { readonly keys: Keys; readonly from: Sources },
-    signal: AbortSignal,
-    onChange: () => void,
-  ) {
-    const { files, services = [] } = options;
+  constructor(options: TemplateOptions, keys: PrefixCopy, onChange: () => void) {
     [this.#options, this.#keys, this.#onChange] = [options, keys, onChange];
-    this.#files = files && new Files(files, signal, onChange);
-    if (services.length === 0) return;
+  }
+
+  /** Begins to follow the files and the services. */
+  follow(from: Sources, signal: AbortSignal): this {
+    const [{ files, services = [] }, onChange] = [this.#options, this.#onChange];
+    if (files) void followFiles(files, signal, (state) => ((this.#files = state), onChange()));
+    if (services.length === 0) return this;
     const catalog = (this.#catalog = from.catalog());
     let wasStale = catalog.isStale;
     const unsubscribe = catalog.subscribe((changed) => {
@@ -68,39 +66,32 @@ export class Inputs {
       wasStale = catalog.isStale;
     });
     signal.addEventListener("abort", unsubscribe);
+    return this;
   }
 
   /** With `mayHold`, a service that has too few instances does not hold back the other inputs. */
   read({ mayHold = false } = {}): Reading {
-    const { target, env, vars, minKeys = 1 } = this.#options;
-    const [prefixes, files] = [prefixesOf(this.#options), this.#files?.state];
+    const { target, env: names, vars, minKeys = 1 } = this.#options;
+    const [prefixes, copy, files] = [prefixesOf(this.#options), this.#keys, this.#files];
     if (mayHold && this.#catalog) this.#last ??= new LastLists(target, this.#onChange);
-    if (prefixes.length > 0 && this.#keys.failure !== undefined) {
-      return lacking(`cannot read the keys under ${namesOf(prefixes)}: ${this.#keys.failure}`);
+    if (prefixes.length > 0 && copy.failure !== undefined) {
+      return lacking(`cannot read the keys under ${namesOf(prefixes)}: ${copy.failure}`);
     }
-    if (files !== undefined && "failure" in files) return lacking(files.failure);
-    const isLoading = (this.#files && !files) || (this.#last && !this.#last.lists);
+    if (typeof files === "string") return lacking(files);
+    const isLoading = (this.#options.files && !files) || (this.#last && !this.#last.lists);
     // The catalog's cache file may be older than the file that an earlier agent has written.
-    if (isLoading || this.#keys.isStale || this.#catalog?.isStale) return { kind: "waiting" };
-    const keys = prefixes.map(({ prefix, folder }) => ({
-      prefix,
-      folder,
-      pairs: this.#keys.under(prefix),
-    }));
+    if (isLoading || copy.isStale || this.#catalog?.isStale) return { kind: "waiting" };
+    const keys = prefixes.map((it) => Object.assign(it, { pairs: copy.under(it.prefix) }));
     for (const merged of Map.groupBy(keys, ({ folder }) => folder).values()) {
       const count = merged.reduce((sum, { pairs }) => sum + pairs.length, 0);
-      if (count < minKeys)
-        return lacking(`keys under ${namesOf(merged)}: ${count}, min-keys: ${minKeys}`);
+      if (count >= minKeys) continue;
+      return lacking(`keys under ${namesOf(merged)}: ${count}, min-keys: ${minKeys}`);
     }
     const { services, shortage } = this.#services();
     if (services === undefined) return { kind: "short", shortage };
-    const set = Object.entries(process.env).filter(([name]) => env?.includes(name));
-    const local = {
-      env: env && (Object.fromEntries(set) as Record<string, string>),
-      vars,
-      files: files?.texts,
-    };
-    return { kind: "ready", snapshot: { keys, services, local }, shortage };
+    const set = Object.entries(process.env).filter(([name]) => names?.includes(name));
+    const env = names && (Object.fromEntries(set) as Texts);
+    return { kind: "ready", snapshot: { keys, services, local: { env, vars, files } }, shortage };
   }
 
   /** Without `services`, the file has to wait. */
@@ -112,7 +103,7 @@ export class Inputs {
     const named = wanted.filter((name) => name !== ALL_SERVICES);
     const hasAll = named.length < wanted.length;
     const names = hasAll
-      ? [...named, ...[...this.#catalog!.names()].filter(isEnough)].sort()
+      ? [...this.#catalog!.names()].filter(isEnough).concat(named).sort()
       : named;
     const services = new Map(
       names.map((name) => [name, isEnough(name) ? healthy(name) : (last?.lists!.get(name) ?? [])]),

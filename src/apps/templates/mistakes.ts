@@ -19,13 +19,17 @@ export type Given = Pick<TemplateOptions, "prefix" | "services" | "env" | "files
 export function* mistakesOf(text: string, parts: Part[], given: Given): Generator<Mistake> {
   // A reload may meet a file that an editor has just emptied.
   if (text.trim() === "") yield { place: [1, 1], cause: "the template is empty" };
+  const lines = text.split("\n");
   const { globals, locals } = liquid.analyzeSync(parts);
   for (const { segments, location } of Object.values(globals).flat()) {
-    const [root, name] = segments;
+    const [[root, name], place] = [segments, [location.row, location.col]];
+    // Liquid's analysis does not see the variables in `(a | first).b`.
+    const isGroup = lines[location.row - 1]![location.col - 1] === "(";
+    if (isGroup) yield { place, cause: "assign the result to a variable, and take a part of that" };
     const isLocal = Object.hasOwn(locals, String(root)) && root !== "keys" && root !== "services";
     if (isLocal || root === "continue") continue;
     const cause = problemOf(String(root), typeof name === "string" ? name : undefined, given);
-    if (cause !== undefined) yield { place: [location.row, location.col], cause };
+    if (cause !== undefined) yield { place, cause };
   }
   yield* openRanges(text);
 }
@@ -57,7 +61,7 @@ function problemOf(root: string, name: string | undefined, given: Given): string
     case "vars":
       return among(vars && Object.keys(vars));
     default:
-      return `undefined variable: ${root}; a template has keys, services, env, files and vars`;
+      return `undefined variable: ${root}; a template is Liquid, with keys, services, env, files and vars`;
   }
 }
 

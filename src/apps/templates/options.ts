@@ -2,6 +2,7 @@ import { readFileSync } from "node:fs";
 import { folderPrefix } from "../../client/core/index.ts";
 import { errnoText } from "../../common/base/index.ts";
 import { isSameFile } from "../../common/files/index.ts";
+import type { Texts } from "./files.ts";
 import { ALL_SERVICES } from "./mistakes.ts";
 import { type Owner, ownerOf } from "./owner.ts";
 import { Template } from "./template.ts";
@@ -20,15 +21,15 @@ export interface TemplateOptions {
    * The template sees these keys as `keys`, without the prefix. `shop` stands for `shop/`. In a list
    * the later prefix wins. A map makes each prefix a folder of `keys`.
    */
-  readonly prefix?: string | readonly string[] | Readonly<Record<string, string>> | undefined;
+  readonly prefix?: string | readonly string[] | Texts | undefined;
   /** It sees their healthy instances as `services.NAME`. `*` is all. Default: those that it uses. */
   readonly services?: readonly string[] | undefined;
   /** The variables of this process that it sees as `env.NAME`. */
   readonly env?: readonly string[] | undefined;
   /** Paths by name. It sees their texts as `files.NAME`. */
-  readonly files?: Readonly<Record<string, string>> | undefined;
+  readonly files?: Texts | undefined;
   /** Texts that it sees as `vars.NAME`. */
-  readonly vars?: Readonly<Record<string, string>> | undefined;
+  readonly vars?: Texts | undefined;
   /** With fewer keys, or fewer in one folder of a map of prefixes, the old file stays. Default: 1. */
   readonly minKeys?: number | undefined;
   /** A service with fewer healthy instances keeps its last list. Default: 1. */

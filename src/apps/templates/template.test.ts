@@ -2,8 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Context, Liquid } from "liquidjs";
 import { liquid } from "./language/liquid.ts";
-import { Output } from "./language/output.ts";
-import { renderParts } from "./language/renderer.ts";
+import { Output, renderParts } from "./language/renderer.ts";
 import { runInSlices } from "./language/slices.ts";
 import { Template } from "./template.ts";
 import { instance, render } from "./testkit.ts";
@@ -155,6 +154,9 @@ test("errors name the file, the line and the column", async () => {
     ['{{ "007" | number }}', /^t:1:1: the value is not a number/],
     ["{{ keys.a/b }}", /^t:1:11: .* write an odd name as keys\["a\/b"\]/],
     ["{% if keys | size > 1 %}{% endif %}", /a filter needs parentheses/],
+    ["{{ (keys | first).size }}", /^t:1:4: assign the result/],
+    ['{{ range gets "/a" }}', /^t:1:4: undefined variable: range; .* Liquid/],
+    ["{% for p in services %}{{ p.key }}{% endfor %}", /p.key; a pair has \[0\] and \[1\]$/],
     ["{{ 1 | under: 2 }}", /^t:1:1: the filter takes a map/],
   ] as const;
   for (const [source, message] of cases) await assert.rejects(render(source), { message });

@@ -4,8 +4,7 @@ import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
 import { liquid } from "./language/liquid.ts";
 import { type Given, type Mistake, mistakesOf, servicesIn } from "./mistakes.ts";
 import { Names } from "./language/names.ts";
-import { Output } from "./language/output.ts";
-import { renderParts } from "./language/renderer.ts";
+import { Output, renderParts } from "./language/renderer.ts";
 import { runInSlices } from "./language/slices.ts";
 import { type Snapshot, variablesOf } from "./variables.ts";
 import { warningsOf } from "./warnings.ts";
@@ -17,6 +16,7 @@ const HINTS = [
     '; write an odd name as keys["a/b"], a sum as a | plus: 1, and && as and',
   ],
   ['expected ":" after', "; in a comparison, a filter needs parentheses: (list | size) > 1"],
+  ["illegal tag: {% for", "; a loop has one variable, and for a map that is a pair"],
   ["undefined filter", "; docs/reference/templates.md has the filters, also for those of confd"],
 ] as const;
 

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import type { Instance } from "../../client/directory/index.ts";
-import { pairOf } from "./keys.ts";
+import { textPairOf } from "../../client/recipes/index.ts";
 import { Template } from "./template.ts";
 
 /** Values that mean something to a shell, to YAML, to JSON, to nginx or to a page. */
@@ -44,7 +44,7 @@ export async function render(
   api: readonly Instance[] = [],
 ): Promise<string> {
   const pairs = Object.entries(values).map(([name, value]) =>
-    pairOf({ key: Buffer.from(`shöp/${name}`), value: Buffer.from(value) }),
+    textPairOf({ key: Buffer.from(`shöp/${name}`), value: Buffer.from(value) }),
   );
   const given = { prefix: "shöp/", services: ["api"] };
   const snapshot = {

@@ -1,8 +1,9 @@
 /** What a template sees: `keys`, `services`, and what its options name of this machine. */
 import { isIP } from "node:net";
 import { hostPortOf, type Instance } from "../../client/directory/index.ts";
+import type { TextPair } from "../../client/recipes/index.ts";
 import { SliceBudget, type Slices, sortInSlices } from "../../common/base/index.ts";
-import type { Pair } from "./keys.ts";
+import type { Texts } from "./files.ts";
 import { add, type Dictionary, dictionary } from "./language/values.ts";
 
 const ITEM_NANOSECONDS = 1_500;
@@ -14,7 +15,7 @@ export type Listed = Pick<Instance, "address" | "tags" | "metadata">;
 export interface Mounted {
   readonly prefix: string;
   readonly folder: string;
-  readonly pairs: readonly Pair[];
+  readonly pairs: readonly TextPair[];
 }
 
 /** The state that one file is made from. */
@@ -23,37 +24,33 @@ export interface Snapshot {
   readonly keys: readonly Mounted[];
   readonly services: ReadonlyMap<string, readonly Listed[]>;
   /** `env`, `files` and `vars`, as far as the options have them. */
-  readonly local: Readonly<Record<string, Readonly<Record<string, string>> | undefined>>;
+  readonly local: Readonly<Record<string, Texts | undefined>>;
 }
 
 /** The keys are sorted, so that equal states give equal files on all machines. */
 export function* variablesOf(snapshot: Snapshot): Slices<Dictionary> {
   const budget = new SliceBudget();
-  const isDue = (): boolean => {
-    budget.spend(ITEM_NANOSECONDS);
-    return budget.isSpent();
-  };
-  const [keys, services, renamed] = [dictionary(), dictionary(), new Map<string, Pair>()];
-  for (const { prefix, folder, pairs } of snapshot.keys) {
-    const prefixBytes = Buffer.byteLength(prefix);
-    for (const pair of pairs) {
-      const name = folder + pair.name.slice(prefix.length);
-      renamed.set(name, { key: folder + pair.key.slice(prefixBytes), name, value: pair.value });
-      if (isDue()) yield;
+  function* each<T>(items: Iterable<T>, work: (item: T) => unknown): Slices<void> {
+    for (const item of items) {
+      work(item);
+      budget.spend(ITEM_NANOSECONDS);
+      if (budget.isSpent()) yield;
     }
   }
-  const sorted = yield* sortInSlices([...renamed.values()], (a, b) => (a.key < b.key ? -1 : 1));
-  for (const { name, value } of sorted) {
-    add(keys, name, value);
-    if (isDue()) yield;
+  const [keys, services, all] = [dictionary(), dictionary(), new Map<string, TextPair>()];
+  for (const { prefix, folder, pairs } of snapshot.keys) {
+    const prefixBytes = Buffer.byteLength(prefix);
+    yield* each(pairs, (pair) => {
+      const name = folder + pair.name.slice(prefix.length);
+      all.set(name, { key: folder + pair.key.slice(prefixBytes), name, value: pair.value });
+    });
   }
+  const sorted = yield* sortInSlices([...all.values()], (a, b) => (a.key < b.key ? -1 : 1));
+  yield* each(sorted, ({ name, value }) => add(keys, name, value));
   for (const [name, instances] of snapshot.services) {
     const list: object[] = [];
     add(services, name, list);
-    for (const instance of instances) {
-      list.push(variableOf(instance));
-      if (isDue()) yield;
-    }
+    yield* each(instances, (instance) => list.push(variableOf(instance)));
   }
   const variables = dictionary(Object.entries({ keys, services }));
   for (const [name, texts] of Object.entries(snapshot.local)) {

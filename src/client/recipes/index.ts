@@ -7,6 +7,7 @@ export { observeLeader } from "./election.ts";
 export { commitGuarded, type GuardedTxn, isTooLarge, TxnOverLimit } from "./guarded-txn.ts";
 export { keepAlive, keepAliveOnce } from "./keep-alive.ts";
 export { Mutex, SessionExpired } from "./mutex.ts";
+export { PrefixCopy, type TextPair, textPairOf } from "./prefix-copy.ts";
 export { type Copy, RangeFollower } from "./range-follower.ts";
 export { decodeEndpoint, encodeEndpoint, Registration } from "./registration.ts";
 export { attemptMsFor, Session } from "./session.ts";

@@ -14,6 +14,7 @@ import {
   itemsOf,
   numberOf,
   parseJson,
+  relativeTo,
   structureOf,
 } from "./values.ts";
 
@@ -35,43 +36,43 @@ const OF_LISTS =
 export const FILTERS: Record<string, Handler> = {
   ...(filters as Record<string, Handler>),
   default: orDefault,
-  size: (value) => (isDictionary(value) ? Object.keys(value) : (sized(value) as string)).length,
+  size(value) {
+    const items = itemsOf(value);
+    return (Array.isArray(items) ? items : textOf(items)).length;
+  },
   join(value, separator) {
     const items = [structureOf(value)].flat(2).map((item) => raw(toValue(item) ?? ""));
     return usual(this, "join", items, separator);
   },
   // For the separator " ", Liquid's own filter takes quadratic time on a long run of spaces.
   split(value, separator) {
-    const text = separator === " " ? raw(toValue(value)).replace(/[ \t-\r]+/g, " ") : value;
+    const text = separator === " " ? textOf(value).replace(/[ \t-\r]+/g, " ") : value;
     return usual(this, "split", text, separator);
   },
-  concat(list, more) {
-    return usual(this, "concat", list, itemsOf(more));
-  },
-  *sum(list, field): Generator<unknown, number, unknown> {
+  *sum(list, field): Generator<unknown, number, unknown[]> {
     const items = field === undefined ? [list].flat() : yield usual(this, "map", list, field);
-    return exact((items as unknown[]).reduce((sum: number, item) => sum + numberOf(item ?? 0), 0));
+    return exact(items.reduce((sum: number, item) => sum + numberOf(item ?? 0), 0));
   },
-  *sort(list, field): Generator<unknown, unknown, unknown> {
-    const items = [list].flat();
-    const values = (
-      field === undefined ? items : yield usual(this, "map", items, field)
-    ) as unknown[];
+  *sort(list, field): Generator<unknown, unknown, unknown[]> {
+    const items = [toValue(list) ?? []].flat();
+    const values: unknown[] = field === undefined ? items : yield usual(this, "map", items, field);
     if (!values.every(isNumeric)) return yield usual(this, "sort", items, field);
     const numbered = items.map((item, i) => ({ item, number: numberOf(values[i]) }));
     return numbered.sort((a, b) => a.number - b.number).map(({ item }) => item);
   },
   to_integer: (value) => exact(Math.trunc(numberOf(value))),
   seconds,
-  parse_json: (value) => (typeof value === "string" ? jsonIn(value) : value),
-  parse_url: (value) => partsOfUrl(raw(toValue(value))),
+  parse_json(text) {
+    const value = typeof text === "string" ? parseJson(text) : text;
+    if (value === undefined) throw new Error("the value is not JSON");
+    return value;
+  },
+  parse_url: (value) => partsOfUrl(textOf(value)),
   regex_match(value, pattern) {
-    return patternOf(this, pattern)
-      .matcher(raw(toValue(value)))
-      .find();
+    return patternOf(this, pattern).test(textOf(value));
   },
   regex_replace(value, pattern, replacement) {
-    const matcher = patternOf(this, pattern).matcher(raw(toValue(value)));
+    const matcher = patternOf(this, pattern).matcher(textOf(value));
     // Go's tools write `${1}` for the first group.
     const text = matcher.replaceAll(raw(replacement).replace(/\$\{(\d)\}/g, "$$0$1"));
     this.context.memoryLimit.use(text.length);
@@ -79,9 +80,11 @@ export const FILTERS: Record<string, Handler> = {
   },
   names: (map) => Object.keys(mapOf(map)),
   values: (map) => Object.values(mapOf(map)),
-  under(map, prefix) {
-    const pairs = Object.entries(mapOf(map)).filter(([name]) => name.startsWith(raw(prefix)));
-    return dictionary(pairs.map(([name, value]) => [name.slice(raw(prefix).length), value]));
+  under(value, path) {
+    const map = mapOf(value);
+    const prefix = relativeTo(map, raw(path));
+    const pairs = Object.entries(map).filter(([name]) => name.startsWith(prefix));
+    return dictionary(pairs.map(([name, entry]) => [name.slice(prefix.length), entry]));
   },
   ls: (map) => dictionary(Object.entries(mapOf(map)).filter(([name]) => /^[^/]+$/.test(name))),
   lsdir: (map) => foldersOf(mapOf(map)),
@@ -94,38 +97,24 @@ export const FILTERS: Record<string, Handler> = {
   },
 };
 
-wrap(ARITHMETIC, (inner, name, [value, operand, ...rest]) => {
-  const operands = operand === undefined ? [] : [numberOf(operand), ...rest];
-  const result = inner(numberOf(value), ...operands) as number;
-  return exact(result, { isRounded: /^(?:plus|minus|times|modulo)$/.test(name) });
-});
-wrap("slice", (inner, _, [value, ...places]) => inner(value, ...places.map(numberOf)));
-wrap("truncate truncatewords", (inner, _, [value, count, end]) =>
-  inner(value, count === undefined ? count : numberOf(count), end),
-);
-wrap("where reject find find_index has", (inner, _, [list, field, wanted]) =>
-  inner(list, field, wanted === undefined ? wanted : matcherOf(wanted)),
-);
-wrap(OF_FIELDS, (inner, _, [list, field, ...rest]) => {
-  checkField(list, field);
-  return inner(list, field, ...rest);
-});
-wrap(OF_LISTS, (inner, _, [list, ...rest]) => inner(itemsOf(list), ...rest));
-
-type Wrapper = (
-  inner: (...inputs: unknown[]) => unknown,
-  name: string,
-  inputs: unknown[],
-) => unknown;
-
-/** Puts a step around some filters. A later step runs before an earlier one. */
-function wrap(names: string, wrapper: Wrapper): void {
-  for (const name of names.split(" ")) {
-    const inner = FILTERS[name]!;
-    FILTERS[name] = function (...inputs): unknown {
-      return wrapper((value, ...rest) => inner.call(this, value, ...rest), name, inputs);
-    };
-  }
+// Liquid's filters get numbers and lists in place of the text that spells them.
+for (const [name, inner] of Object.entries(FILTERS)) {
+  const isIn = (names: string): boolean => names.split(" ").includes(name);
+  const [isArithmetic, takesList, takesField] = [ARITHMETIC, OF_LISTS, OF_FIELDS].map(isIn);
+  const takesCount = isArithmetic || isIn("slice truncate truncatewords");
+  const takesWanted = isIn("where reject find find_index has");
+  const isRounded = isIn("plus minus times modulo");
+  if (!takesCount && !takesList) continue;
+  FILTERS[name] = function (value: unknown, ...args: unknown[]): unknown {
+    if (takesCount && args.length > 0) args[0] = numberOf(args[0]);
+    if (isArithmetic) return exact(inner.call(this, numberOf(value), ...args), { isRounded });
+    const input = takesList ? itemsOf(value) : value;
+    if (takesField) checkField(input, args[0]);
+    if (takesWanted && args.length > 1) args[1] = matcherOf(args[1]);
+    if (name === "slice" && args.length > 1) args[1] = numberOf(args[1]);
+    if (name === "concat") args[0] = itemsOf(args[0]);
+    return inner.call(this, input, ...args);
+  };
 }
 
 function usual(call: Call, name: string, value: unknown, argument: unknown): unknown {
@@ -140,10 +129,8 @@ function orDefault(drop: unknown, fallback: unknown): unknown {
   return (Array.isArray(value) ? value.length === 0 : (value ?? "") === "") ? fallback : drop;
 }
 
-/** A list, or else text. */
-function sized(value: unknown): unknown {
-  const items = itemsOf(value);
-  return Array.isArray(items) ? items : raw(toValue(items));
+function textOf(value: unknown): string {
+  return raw(toValue(value));
 }
 
 /** Without `isRounded`, 1.1 times 100 would be 110.00000000000001. */
@@ -161,12 +148,6 @@ function seconds(value: unknown): number {
   } catch {
     throw new Error("the value is not a duration such as 500ms, 30s or 1h30m");
   }
-}
-
-function jsonIn(text: string): unknown {
-  const value = parseJson(text);
-  if (value === undefined) throw new Error("the value is not JSON");
-  return value;
 }
 
 function partsOfUrl(text: string): Dictionary {

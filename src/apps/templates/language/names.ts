@@ -1,7 +1,7 @@
 /** What a name such as `keys.db.host` stands for. */
 import { Context, toValue } from "liquidjs";
 import { isPlain } from "./quoting.ts";
-import { type Dictionary, foldersOf, isDictionary, structureOf } from "./values.ts";
+import { type Dictionary, foldersOf, isDictionary, relativeTo, structureOf } from "./values.ts";
 
 type Path = Parameters<Context["_getFromScope"]>[1];
 
@@ -41,7 +41,9 @@ class Missing extends Error {
 
   constructor(names: readonly unknown[], count: number, outer: unknown) {
     const isSize = names[count - 1] === "size" && isDictionary(outer);
-    super(`undefined variable: ${shown(names, count)}${isSize ? "; a map has | size" : ""}`);
+    const isPair = Array.isArray(outer) && /^(?:key|name|value)$/i.test(`${names[count - 1]}`);
+    const hint = isSize ? "; a map has | size" : isPair ? "; a pair has [0] and [1]" : "";
+    super(`undefined variable: ${shown(names, count)}${hint}`);
   }
 }
 
@@ -51,6 +53,7 @@ class Missing extends Error {
  */
 function entryOf(map: Dictionary, path: readonly unknown[]): [value: unknown, count: number] {
   const names = path.map((name) => `${toValue(name)}`);
+  names[0] = relativeTo(map, names[0]!);
   for (let count = names.length; count > 0; count--) {
     const [slashed, dotted] = [names.slice(0, count).join("/"), names.slice(0, count).join(".")];
     const value = map[slashed] ?? map[dotted];

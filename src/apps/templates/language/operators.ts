@@ -5,7 +5,7 @@ import { isDictionary, isNumeric, numberOf, structureOf } from "./values.ts";
 const TRUE = /^(?:true|yes|on|1)$/i;
 const FALSE = /^(?:false|no|off|0)$/i;
 /** A number with a unit, such as `30s` or `1.5 GiB`. The order of such texts means nothing. */
-const QUANTITY = /^-?\d[\d.]* ?[a-zµ%]/i;
+const QUANTITY = /^-?\d[\d.]* ?[a-z\xb5%]/i;
 
 export const OPERATORS: typeof defaultOperators = {
   ...defaultOperators,
@@ -31,11 +31,13 @@ export function equals(left: unknown, right: unknown): boolean {
     return first.length === second.length && first.every((item, i) => equals(item, second[i]));
   }
   if (typeof a === typeof b || !isFilled(a) || !isFilled(b)) return a === b;
-  if (typeof a === "boolean" || typeof b === "boolean") return booleanOf(a) === booleanOf(b);
-  const text = `${typeof a === "string" ? a : b}`.trim();
+  // Templates also use `false` for "none yet", and compare that with any text.
+  if (a === false || b === false) return FALSE.test(`${a === false ? b : a}`.trim());
+  if (a === true || b === true) return booleanOf(a === true ? b : a);
+  const [text, number] = typeof a === "string" ? [a.trim(), b] : [`${b}`.trim(), a];
   // `auto` is plainly not 1, but `1s` and `true` may be meant to be.
-  const mayBeNumber = /^[+-]?\.?\d/.test(text) || TRUE.test(text) || FALSE.test(text);
-  return mayBeNumber && numberOf(a) === numberOf(b);
+  const isSwitch = (number === 0 || number === 1) && (TRUE.test(text) || FALSE.test(text));
+  return (isNumeric(text) || isSwitch || QUANTITY.test(text)) && numberOf(text) === number;
 }
 
 /** Below 0 if the left value comes first; NaN if the two have no order. */

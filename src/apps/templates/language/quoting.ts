@@ -9,6 +9,10 @@ import { quoteForDotenv } from "../../../wire/key-files/index.ts";
 const NOT_PLAIN = /[^\p{L}\p{M}\p{N}_.,:/@%+=-]/u;
 const IPV6_ADDRESS = /^\[[\da-f:.]+\](?::\d+)?$/i;
 
+const ADVICE =
+  ": quote it with json, yaml, shell, nginx, env or properties, write it as it is with line, " +
+  "or trust it with raw";
+
 /** RFC 8259, §6. */
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 
@@ -34,7 +38,7 @@ export const WRITING_FILTERS = { ...QUOTING_FILTERS, properties, line, escape, n
 
 /** Text, a number or a boolean as it is. */
 export function raw(value: unknown): string {
-  checkPresent(value);
+  if (value === undefined || value === null) throw new Error("the value is missing");
   if (typeof value === "object") throw new Error("a list or a map is not text: use json or join");
   return String(value);
 }
@@ -47,11 +51,7 @@ export function isPlain(text: string): boolean {
 /** A value without a filter: as it is, if it is plain. */
 export function plain(value: unknown): string {
   const text = raw(value);
-  if (isPlain(text)) return text;
-  throw new Error(
-    `the value contains ${named(NOT_PLAIN.exec(text)![0])}: quote it with json, yaml, shell, ` +
-      "nginx, env or properties, write it as it is with line, or trust it with raw",
-  );
+  return isPlain(text) ? text : without(NOT_PLAIN, text, ADVICE);
 }
 
 /** A decimal number, with the digits that it was stored with. */
@@ -63,10 +63,9 @@ export function number(value: unknown): string {
 
 /** JSON. Stored text is always a string. */
 export function json(value: unknown, indent?: number): string {
-  checkPresent(value);
   // A replacer would double the time for one text.
-  const isText = typeof value === "string" && value.isWellFormed();
-  const text = isText ? JSON.stringify(value) : JSON.stringify(value, checkMember, indent);
+  if (typeof value !== "object" || value === null) unicode(raw(value));
+  const text = JSON.stringify(value, typeof value === "object" ? checkMember : undefined, indent);
   return text.replace(ESCAPED_IN_JSON, coded);
 }
 
@@ -85,7 +84,7 @@ export function shell(value: unknown): string {
 
 /** One argument of a directive of nginx, without variables. */
 export function nginx(value: unknown): string {
-  const text = without(NOT_IN_NGINX, raw(value), "which no quotes make safe in nginx");
+  const text = without(NOT_IN_NGINX, raw(value), ", which no quotes make safe in nginx");
   return `"${text.replace(/["\\]/g, "\\$&")}"`;
 }
 
@@ -104,7 +103,7 @@ export function properties(value: unknown): string {
 
 /** The text as it is, if it stays in its line. */
 export function line(value: unknown): string {
-  return without(NOT_IN_LINE, raw(value), "which one line cannot hold: quote it, or use raw");
+  return without(NOT_IN_LINE, raw(value), ", which one line cannot hold: quote it, or use raw");
 }
 
 /** Text of a page, or the value of an attribute in quotes. */
@@ -115,11 +114,8 @@ export function escape(value: unknown): string {
 function without(characters: RegExp, text: string, why: string): string {
   const found = characters.exec(text)?.[0];
   if (found === undefined) return text;
-  throw new Error(`the value contains ${named(found)}, ${why}`);
-}
-
-function checkPresent(value: unknown): void {
-  if (value === undefined || value === null) throw new Error("the value is missing");
+  const named = found.isWellFormed() ? quoteText(found) : "bytes that are not UTF-8";
+  throw new Error(`the value contains ${named}${why}`);
 }
 
 function checkMember(name: string, value: unknown): unknown {
@@ -134,8 +130,4 @@ function unicode(text: string): string {
 
 function coded(character: string): string {
   return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
-}
-
-function named(character: string): string {
-  return character.isWellFormed() ? quoteText(character) : "bytes that are not UTF-8";
 }

@@ -2,48 +2,45 @@
  * The loop over the parts of a template, in place of Liquid's own. It is the only way of a value
  * into a file, so it holds the rule that a value without trust must be a plain word.
  */
-import {
-  type Context,
-  EchoTag,
-  type Emitter,
-  LiquidError,
-  Output as OutputPart,
-  RenderError,
-  type Template as Part,
-  toValue,
-  TypeGuards,
-  type Value,
-} from "liquidjs";
+import * as liquid from "liquidjs";
 import { plain, raw } from "./quoting.ts";
 import { evaluate } from "./trust.ts";
 
+const CHARACTERS_MAX = 2 ** 23;
+
+/** The text of a file or of a `capture`. */
+export class Output implements liquid.Emitter {
+  buffer = "";
+
+  write(text: string): void {
+    this.buffer += text;
+    if (this.buffer.length <= CHARACTERS_MAX) return;
+    throw new Error(`the file would have more than ${CHARACTERS_MAX} characters`);
+  }
+}
+
 /** Yields to `runInSlices`. Throws `LiquidError`. */
 export function* renderParts(
-  parts: readonly Part[],
-  context: Context,
-  output: Emitter,
+  parts: readonly liquid.Template[],
+  context: liquid.Context,
+  output: liquid.Emitter,
 ): Generator<unknown, void, unknown> {
-  for (let i = 0; i < parts.length && !context.breakCalled && !context.continueCalled; i++) {
-    const part = parts[i]!;
-    const expression = writtenBy(part);
+  for (const part of parts) {
+    if (context.breakCalled || context.continueCalled) return;
     try {
-      if (TypeGuards.isHTMLToken(part.token)) output.write(part.token.getContent());
+      const isValue = part instanceof liquid.Output || part instanceof liquid.EchoTag;
+      const [expression] = isValue ? (part.arguments() as Iterable<liquid.Value>) : [];
+      if (liquid.TypeGuards.isHTMLToken(part.token)) output.write(part.token.getContent());
       // The tag `raw` returns its text. All others write theirs.
       else if (expression === undefined) output.write((yield part.render(context, output)) ?? "");
       else {
         const { value, trust } = yield* evaluate(expression, context);
-        const text = (trust === "none" ? plain : raw)(toValue(value));
+        const text = (trust === "none" ? plain : raw)(liquid.toValue(value));
         if (expression.filters.length === 0) context.memoryLimit.use(text.length);
         output.write(text);
       }
     } catch (error) {
-      throw LiquidError.is(error) ? error : new RenderError(error as Error, part);
+      throw liquid.LiquidError.is(error) ? error : new liquid.RenderError(error as Error, part);
     }
   }
-}
-
-/** The expression that a part writes, if it is `{{ … }}` or `echo`. */
-function writtenBy(part: Part): Value | undefined {
-  if (part instanceof OutputPart) return part.value;
-  return part instanceof EchoTag ? ([...part.arguments()][0] as Value | undefined) : undefined;
 }

@@ -1,31 +1,21 @@
 /** The tags that differ from Liquid's. Those that set a variable note the trust in it. */
-import {
-  AssignTag,
-  CaptureTag,
-  CaseTag,
-  type Context,
-  type Emitter,
-  evalToken,
-  ForTag,
-  Tokenizer,
-  Value,
-} from "liquidjs";
+import * as liquid from "liquidjs";
+import type { Context, Emitter } from "liquidjs";
 import { equals } from "./operators.ts";
-import { Output } from "./output.ts";
 import { isPlain } from "./quoting.ts";
-import { renderParts } from "./renderer.ts";
+import { Output, renderParts } from "./renderer.ts";
 import { evaluate, type Result, Trusts } from "./trust.ts";
 import { type Dictionary, itemsOf, looksLikeJson, numberOf } from "./values.ts";
 
 /** Liquid's own `assign` would turn a missing key into nil. */
-class Assign extends AssignTag {
+class Assign extends liquid.AssignTag {
   override *render(context: Context): Generator<unknown, void, unknown> {
     const [[name], [value]] = [this.localScope(), this.arguments()];
-    assign(context, name!.content, yield* evaluate(value as Value, context));
+    assign(context, name!.content, yield* evaluate(value as liquid.Value, context));
   }
 }
 
-class Capture extends CaptureTag {
+class Capture extends liquid.CaptureTag {
   override *render(context: Context): Generator<unknown, void, string> {
     const output = new Output();
     yield renderParts(this.templates, context, output);
@@ -34,13 +24,14 @@ class Capture extends CaptureTag {
 }
 
 /** Compares as `==` does. */
-class Case extends CaseTag {
+class Case extends liquid.CaseTag {
   override *render(context: Context, output: Emitter): Generator<unknown, void, unknown> {
     const value: unknown = yield this.value.value(context, true);
     let hasMatched = false;
     for (const { values, templates } of this.branches) {
       let isMatch = false;
-      for (const token of values) isMatch ||= equals(value, yield evalToken(token, context, true));
+      for (const token of values)
+        isMatch ||= equals(value, yield liquid.evalToken(token, context, true));
       if (isMatch) yield renderParts(templates, context, output);
       hasMatched ||= isMatch;
     }
@@ -49,25 +40,23 @@ class Case extends CaseTag {
 }
 
 /** Also loops over stored JSON, and applies the filters after the list, which Liquid ignores. */
-class For extends ForTag {
-  readonly #list: Value;
+class For extends liquid.ForTag {
+  readonly #list: liquid.Value;
 
-  constructor(...all: ConstructorParameters<typeof ForTag>) {
+  constructor(...all: ConstructorParameters<typeof liquid.ForTag>) {
     super(...all);
     const { input, N: tagEnd } = this.tokenizer;
     const hasFilters = this.tokenizer.remaining().trimStart().startsWith("|");
     if (hasFilters && Object.keys(this.hash.hash).length > 0) {
       throw new Error("put the list and its filters in parentheses: (list | sort) limit: 2");
     }
-    const range: [number, number] = [
-      this.collection.begin,
-      hasFilters ? tagEnd : this.collection.end,
-    ];
-    const tokenizer = new Tokenizer(input, undefined, undefined, range, true);
-    this.#list = new Value(tokenizer.readFilteredValue(), this.liquid);
+    const { begin, end } = this.collection;
+    const range: [number, number] = [begin, hasFilters ? tagEnd : end];
+    const tokenizer = new liquid.Tokenizer(input, undefined, undefined, range, true);
+    this.#list = new liquid.Value(tokenizer.readFilteredValue(), this.liquid);
   }
 
-  override *arguments(): ReturnType<ForTag["arguments"]> {
+  override *arguments(): ReturnType<liquid.ForTag["arguments"]> {
     yield this.#list;
     yield* super.arguments();
   }
@@ -83,11 +72,8 @@ class For extends ForTag {
     // Liquid's loop evaluates these two tokens itself.
     const collection = { content: items, getText: () => this.collection.getText() };
     const hash = { render: (inner: Context) => this.#modifiers(inner) };
-    yield super.render.call(
-      Object.assign(Object.create(this), { collection, hash }),
-      context,
-      output,
-    );
+    const view: unknown = Object.assign(Object.create(this), { collection, hash });
+    yield super.render.call(view, context, output);
     loops.pop();
   }
 

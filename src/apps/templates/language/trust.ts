@@ -34,15 +34,13 @@ export class Trusts {
     if (!TypeGuards.isPropertyAccessToken(token) || token.variable !== undefined) return "none";
     const name = (token.props[0] as { content?: unknown }).content as string;
     const trust = this.loops.findLast((it) => it.name === name)?.trust ?? this.assigned.get(name);
-    return trust === "literal" || (trust === "checked" && token.props.length === 1)
-      ? trust
-      : "none";
+    return trust === "literal" || token.props.length === 1 ? (trust ?? "none") : "none";
   }
 }
 
 /** Evaluates an expression with its filters. Only `default` may ask for a missing value. */
 export function* evaluate(
-  { initial, filters }: Pick<Value, "initial" | "filters">,
+  { initial, filters }: Value,
   context: Context,
 ): Generator<unknown, Result, unknown> {
   const trusts = Trusts.of(context);
@@ -58,14 +56,14 @@ export function* evaluate(
     const [input, { name }] = [value, filter];
     value = filter.render(input, context);
     if (isWork(value)) value = yield value;
-    const tokens = filter.args.map((each) => (Array.isArray(each) ? each[1] : each));
-    // The expression of a filter such as `group_by_exp` can read keys.
-    const isLiteral = trust === "literal" && !name.endsWith("_exp");
-    if (isLiteral && tokens.every((token) => trusts.in(token) === "literal")) continue;
     if (Object.hasOwn(WRITING_FILTERS, name)) {
       trust = "checked";
       continue;
     }
+    const tokens = filter.args.map((each) => (Array.isArray(each) ? each[1] : each));
+    // The expression of a filter such as `group_by_exp` can read keys.
+    const isLiteral = trust === "literal" && !name.endsWith("_exp");
+    if (isLiteral && tokens.every((token) => trusts.in(token) === "literal")) continue;
     const isJoining = JOINING.test(name) || (/^[lr]?strip$/.test(name) && tokens.length === 0);
     let isChecked: boolean =
       (isJoining && trust !== "none") || ((isJoining || name === "replace") && isWords(input));

@@ -42,6 +42,11 @@ export function foldersOf(map: Dictionary): Dictionary {
   return folders;
 }
 
+/** A path such as `/db/host`, as confd has it, without the slash that the map's names lack. */
+export function relativeTo(map: Dictionary, path: string): string {
+  return path.startsWith("/") && foldersOf(map)[""] === undefined ? path.slice(1) : path;
+}
+
 export function isFolder(value: unknown): boolean {
   return allFolders.has(value as object);
 }

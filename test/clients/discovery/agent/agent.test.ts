@@ -174,6 +174,23 @@ test("--dry-run shows a template's change, --once makes it, and SIGHUP reads it 
   await until(() => readFileSync(target, "utf8") === "8 workers");
 });
 
+test("the agent's file gives a template prefixes, variables and secret files", async () => {
+  await client.put("infra/db/host", "h");
+  const inputs = {
+    prefix: { db: "infra/db" },
+    env: "PATH",
+    vars: { a: "1.10" },
+    files: { b: "b" },
+  };
+  const templates = [{ source: "in", target: "out", ...inputs }];
+  const agent = new AgentProcess({ cluster, templates });
+  const source = "{{ keys.db.host }} {{ env | size }} {{ vars.a }} {{ files.b }}";
+  writeFileSync(join(agent.dir, "in"), source);
+  writeFileSync(join(agent.dir, "b"), "secret\n");
+  assert.deepEqual(await agent.run("--once"), { code: 0, stdout: "", stderr: "" });
+  assert.equal(readFileSync(join(agent.dir, "out"), "utf8"), "h 1 1.10 secret");
+});
+
 test("--check and --once warn of a misplaced filter, and go on", async () => {
   const agent = new AgentProcess({ cluster, templates: [{ source: "in", target: "out" }] });
   writeFileSync(join(agent.dir, "in"), "#!/bin/sh\necho {{ 1 | json }}");

@@ -1,15 +1,8 @@
-import {
-  type CallContext,
-  type Client,
-  Deadline,
-  kv,
-  pagesOf,
-  prefixEnd,
-} from "../../client/core/index.ts";
-import { RangeFollower } from "../../client/recipes/index.ts";
 import { bytesToAnyText, bytesToKey, textToBytes } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { api, type KeyRange } from "../../wire/proto/index.ts";
+import { type CallContext, type Client, Deadline, kv, pagesOf, prefixEnd } from "../core/index.ts";
+import { RangeFollower } from "./range-follower.ts";
 
 const PAGE_SIZE = 500;
 /** Time for one read. */
@@ -17,15 +10,15 @@ const READ_MS = 5_000;
 /** The pause after a change has made several prefixes be read again. */
 const READ_PAUSE_MS = 100;
 
-/** A key and its value, decoded once for all renderings. */
-export interface Pair {
+/** A key and its value, decoded once for all readers. */
+export interface TextPair {
   /** The key's bytes as characters, which sort as the bytes do. */
   readonly key: string;
   readonly name: string;
   readonly value: string;
 }
 
-export function pairOf({ key, value }: Pick<api.KeyValue, "key" | "value">): Pair {
+export function textPairOf({ key, value }: Pick<api.KeyValue, "key" | "value">): TextPair {
   return { key: bytesToKey(key), name: bytesToAnyText(key), value: bytesToAnyText(value) };
 }
 
@@ -34,7 +27,7 @@ export function pairOf({ key, value }: Pick<api.KeyValue, "key" | "value">): Pai
  * watches get the parts of one transaction at different times, so with several of them a change
  * only makes all prefixes be read again.
  */
-export class Keys {
+export class PrefixCopy {
   /** Why the last attempt to read has failed. */
   failure: string | undefined;
   readonly #client: Client;
@@ -42,7 +35,7 @@ export class Keys {
   readonly #onChange: () => void;
   readonly #ranges: readonly KeyRange[];
   readonly #stale: Set<KeyRange>;
-  #pairs = new Map<string, Pair>();
+  #pairs = new Map<string, TextPair>();
   #listedRevision = 0;
   #lastRead: Promise<unknown> = Promise.resolve();
 
@@ -62,7 +55,7 @@ export class Keys {
   }
 
   /** In no order. Later changes leave the array as it is. */
-  under(prefix: string): Pair[] {
+  under(prefix: string): TextPair[] {
     return [...this.#pairs.values()].filter(({ name }) => name.startsWith(prefix));
   }
 
@@ -98,7 +91,7 @@ export class Keys {
   }
 
   async #list(): Promise<number> {
-    const pairs = new Map<string, Pair>();
+    const pairs = new Map<string, TextPair>();
     let revision = 0;
     for (const range of this.#ranges) {
       const pages = pagesOf(range, { pageSize: PAGE_SIZE }, async (rest) => {
@@ -106,7 +99,7 @@ export class Keys {
         revision ||= page.header!.revision;
         return page;
       });
-      for await (const page of pages) for (const it of page.map(pairOf)) pairs.set(it.key, it);
+      for await (const page of pages) for (const it of page.map(textPairOf)) pairs.set(it.key, it);
     }
     [this.#pairs, this.#listedRevision] = [pairs, revision];
     return revision;
@@ -115,7 +108,7 @@ export class Keys {
   async #apply(events: readonly api.Event[]): Promise<void> {
     if (this.#ranges.length === 1) {
       for (const { type, kv: stored } of events) {
-        const pair = pairOf(stored!);
+        const pair = textPairOf(stored!);
         if (type === api.EVENT_TYPE.DELETE) this.#pairs.delete(pair.key);
         else this.#pairs.set(pair.key, pair);
       }
