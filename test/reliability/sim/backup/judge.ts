@@ -112,8 +112,10 @@ export class Judge {
     const pauseMs = Math.max(0, ...times.slice(1).map((ms, at) => ms - times[at]!));
     const startMs = times.at(-1)! - this.#site.retentionMs - pauseMs - MINUTE_MS;
     for (const { snapshots } of timelines) {
-      const [oldest, next] = snapshots.filter(({ storedMs }) => storedMs! < startMs);
-      if (next !== undefined) throw new Violation(`retention has left ${oldest!.name}`);
+      const [oldest, ...later] = snapshots.filter(({ storedMs }) => storedMs! < startMs);
+      // A snapshot that was cut to nothing cannot take the place of an older one.
+      const isReplaced = later.some(({ bytes }) => bytes > 0);
+      if (isReplaced) throw new Violation(`retention has left ${oldest!.name}`);
     }
   }
 
