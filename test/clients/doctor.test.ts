@@ -250,6 +250,10 @@ async function checkUrls(kind: Kind, t: TestContext): Promise<void> {
     const { brief, unchecked } = await doctor(members[0].endpoint);
     assert.deepEqual([brief, unchecked], ["", []]);
   });
+  await eventually(async () => {
+    const { brief } = await doctor(`${members[0].endpoint},${unreachable(members[1].endpoint)}`);
+    assert.equal(brief, "warning endpoint", "the user's own endpoint must work");
+  });
   const top = await ctl(members[0].endpoint, "top", "--count=1", "--interval=100ms", "-w", "json");
   const { members: rows } = JSON.parse(String(top.out)) as Report;
   assert.deepEqual(

@@ -8,7 +8,7 @@ export interface Examination {
   /** Since 1970. */
   readonly nowMs: number;
   readonly members: readonly Patient[];
-  /** The user's endpoints that have not answered, and belong to no known member. */
+  /** The user's endpoints that have not answered, but for those of a member without a status. */
   readonly strays: readonly Miss[];
   /** The certificates that this client shows, its own first. */
   readonly ownCertificates: readonly CertificateFacts[];

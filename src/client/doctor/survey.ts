@@ -112,8 +112,8 @@ export class Survey {
   }
 
   /**
-   * The status of all members at one moment, and the user's endpoints that have not answered and
-   * belong to none of them.
+   * The status of all members at one moment, and the user's endpoints that have not answered, but
+   * for the URLs of members whose readings already tell of that.
    */
   async look(): Promise<{ readings: Reading[]; strays: Miss[] }> {
     const { found, misses } = await this.#open();
@@ -131,7 +131,9 @@ export class Survey {
       (target, i) =>
         [own[i]!, ...answers.map((answer) => readingOf(target, answer))].find(hasStatus) ?? own[i]!,
     );
-    const urls = [targets.map(({ endpoint }) => endpoint), ...this.#advertised.values()].flat();
+    const urls = readings
+      .filter((reading) => !hasStatus(reading))
+      .flatMap(({ id, endpoint }) => [endpoint, this.#advertised.get(id) ?? []].flat());
     const strays = misses.filter((miss) => !urls.some((url) => isSame(url, miss.endpoint)));
     return { readings, strays };
   }
