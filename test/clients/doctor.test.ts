@@ -1,9 +1,12 @@
 /** `quordctl doctor` against real members, in which each finding is provoked. */
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import { describe, test, type TestContext } from "node:test";
 import { Client, dial, kv, LASTING_CLIENT } from "../../src/client/core/index.ts";
 import type { Diagnosis, Report } from "../../src/client/doctor/index.ts";
@@ -278,6 +281,21 @@ async function checkDisk(kind: Kind, t: TestContext): Promise<void> {
 
 const lacks = (program: string, flag: string) => ({
   skip: spawnSync(program, [flag]).status !== 0,
+});
+
+test("a balancer that gives one connection to a dead member is no outage", async (t) => {
+  const member = await startMember("quord");
+  t.after(() => member.kill());
+  let connections = 0;
+  const balancer = createServer((socket) => {
+    if (++connections === 1) return socket.destroy();
+    const behind = connect(Number(member.endpoint.split(":").at(-1)), "127.0.0.1");
+    return pipeline(socket, behind, socket, () => {});
+  });
+  const port = await freePort();
+  await once(balancer.listen(port, "127.0.0.1"), "listening");
+  t.after(() => balancer.close());
+  assert.equal((await doctor(`127.0.0.1:${port}`)).brief, "");
 });
 
 for (const kind of ["quord", "etcd"] as const) {

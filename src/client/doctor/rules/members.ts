@@ -116,7 +116,7 @@ export function endpoints({ members, strays }: Examination): Finding[] {
     detail: `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`,
     next:
       kind !== "tls"
-        ? "Start the member that belongs there, or correct `--endpoints`."
+        ? "Check `--endpoints` and the way there, such as a tunnel or a load balancer. Then look whether the member runs."
         : reason.includes("x509: certificate has expired")
           ? "Renew the member's certificate, or its authority's. If they are valid, check this machine's clock."
           : "Check `--cacert`, `--cert` and `--key`, and the names in the member's certificate.",

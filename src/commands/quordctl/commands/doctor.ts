@@ -27,8 +27,12 @@ quordctl doctor --write-out=json`,
     ctl.requireFormat("simple", "json");
     const client = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
     const tls = (await ctl.connection()).tls?.current();
-    const survey = new Survey(client, { patienceMs: ctl.flags["command-timeout"], tls });
-    const examination = await examine(survey, { tls });
+    const patienceMs = ctl.flags["command-timeout"];
+    const look = () => examine(new Survey(client, { patienceMs, tls }), { tls });
+    let examination = await look();
+    // A load balancer may have given the connection to the one member that is down.
+    const isSilent = examination.strays.every(({ error }) => error.kind === "down");
+    if (examination.members.length === 0 && isSilent) examination = await look();
     const diagnosis = diagnose(examination);
     const { members, nowMs } = examination;
     const answering = members.filter(({ status }) => status !== undefined).length;
