@@ -234,6 +234,10 @@ async function checkWays(kind: Kind, t: TestContext): Promise<void> {
         assert.match(text, /The state of m1","cause":"the cluster says that it runs/);
     });
   }
+  if (kind === "etcd") {
+    const { out } = await ctl(proxy.endpoint, "doctor", "--user=u:p");
+    assert.doesNotMatch(String(out), /1 of 1/, "etcd's proxy hides the number of members");
+  }
   await members[2].kill();
   for (const endpoint of kind === "quord" ? [tunnel, ...indirect] : [tunnel]) {
     await eventually(async () => {

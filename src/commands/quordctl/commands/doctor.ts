@@ -36,8 +36,8 @@ quordctl doctor --write-out=json`,
     const diagnosis = diagnose(examination);
     const { members, nowMs } = examination;
     const answering = members.filter(({ status }) => status !== undefined).length;
-    const count =
-      members.length === 0 ? "" : ` Members that answer: ${answering} of ${members.length}.`;
+    const hasList = members.some(({ peerUrls }) => peerUrls.length > 0);
+    const count = hasList ? ` Members that answer: ${answering} of ${members.length}.` : "";
     ctl.show({
       simple: (page) => print(page, diagnosis).line(SUMMARY[diagnosis.verdict], count),
       json: () => ({ time: new Date(nowMs).toISOString(), ...diagnosis }),
