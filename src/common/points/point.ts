@@ -93,7 +93,7 @@ export function numberHint(count: number): string {
   const timeMs = unixTimeMs(count);
   if (timeMs === undefined) return 'a number is always a revision, and a time looks like "15m ago"';
   const time = new Date(timeMs).toISOString().replace(".000", "");
-  return `a number is always a revision, never a Unix time: as a time, write ${time}`;
+  return `a number is always a revision, never a Unix time: where times are taken, write ${time}`;
 }
 
 function offsetText(offsetMs: number): string {

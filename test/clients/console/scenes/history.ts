@@ -45,7 +45,7 @@ export const scenes: Scenes = {
   },
 
   "refuses a Unix time as a revision, and says how to write it": async ({ page, goto, client }) => {
-    const hint = page.getByText("as a time, write 2026-03-01T10:05:00Z");
+    const hint = page.getByText("where times are taken, write 2026-03-01T10:05:00Z");
     await goto("/history?since=1772359500");
     await hint.waitFor();
     await goto("/keys?prefix=shop/");
