@@ -125,7 +125,7 @@ export class Group {
       const [failure] = failures.values();
       const attempt = failure && { changes, cause: failure.message };
       if (failure && (passed.length === 0 || isDeepStrictEqual(attempt, this.#refused))) {
-        this.#refused = attempt;
+        if (left !== changes) this.#refused = attempt;
         throw failure;
       }
       if (left === changes && others.length > 0) {
