@@ -65,6 +65,7 @@ claim("stored JSON is a list or a map wherever one is needed, and keeps its numb
   '{{ keys.hosts contains "10.0.0.1" }} {{ keys.hosts contains "b" }}': "false true",
   '{{ keys.none == empty }} {{ keys contains "ten" }}': "true true",
   "{{ keys.app.id }} {{ keys.app.v | json }} {{ keys.app.n }}": "12345678901234567890 1.10 2592000",
+  'keys.hosts | join: ", "': "10.0.0.11, b",
   "keys.app.on | default: true": "false",
   "keys.app | parse_json | json": KEYS.app,
   "keys.none | json": '"[]"',

@@ -75,6 +75,7 @@ test("a value that is more than a word needs a filter, on every way into the fil
     "{{ keys.x | shell | slice: 1, 2 }}",
     `{{ keys.x | shell | strip: "'" }}`,
     `{{ keys.x | shell | replace: "'", "" }}`,
+    '{{ keys.x | split: "," | json | join }}',
     '{{ "a" | append: keys.x }}',
     '{{ keys.x | default: "1; include /etc/passwd" }}',
     '{{ keys.x | split: " " | join: " " }}',

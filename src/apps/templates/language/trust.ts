@@ -2,7 +2,7 @@
 import { type Context, evalToken, type Token, toValue, TypeGuards, type Value } from "liquidjs";
 import { isPlain, WRITING_FILTERS } from "./quoting.ts";
 import { isWork } from "./slices.ts";
-import { numberOf } from "./values.ts";
+import { numberOf, structureOf } from "./values.ts";
 
 /**
  * - `literal`: made of the template's own text alone.
@@ -11,13 +11,10 @@ import { numberOf } from "./values.ts";
  */
 export type Trust = "literal" | "checked" | "none";
 
-export interface Result {
-  readonly value: unknown;
-  readonly trust: Trust;
-}
+export type Result = { readonly value: unknown; readonly trust: Trust };
 
 /** These filters put texts together, and leave the quoted values in them whole. */
-const JOINING = /^(?:append|prepend|default|join)$/;
+const JOINING = /^(?:append|prepend|default)$/;
 
 /** The trust in each variable of one rendering. A loop's variable hides an assigned one. */
 export class Trusts {
@@ -39,10 +36,8 @@ export class Trusts {
 }
 
 /** Evaluates an expression with its filters. Only `default` may ask for a missing value. */
-export function* evaluate(
-  { initial, filters }: Value,
-  context: Context,
-): Generator<unknown, Result, unknown> {
+export function* evaluate(expression: Value, context: Context): Generator<unknown, Result> {
+  const { initial, filters } = expression;
   const trusts = Trusts.of(context);
   const [first] = initial.postfix;
   for (const end of TypeGuards.isRangeToken(first) ? [first.lhs, first.rhs] : []) {
@@ -65,8 +60,9 @@ export function* evaluate(
     const isLiteral = trust === "literal" && !name.endsWith("_exp");
     if (isLiteral && tokens.every((token) => trusts.in(token) === "literal")) continue;
     const isJoining = JOINING.test(name) || (/^[lr]?strip$/.test(name) && tokens.length === 0);
-    let isChecked: boolean =
-      (isJoining && trust !== "none") || ((isJoining || name === "replace") && isWords(input));
+    const isOfWords = (): boolean => isWords(name === "join" ? structureOf(input) : input);
+    let isChecked: boolean = isJoining && trust !== "none";
+    isChecked ||= (isJoining || name === "join" || name === "replace") && isOfWords();
     for (const token of tokens) {
       isChecked &&= trusts.in(token) !== "none" || isWords(yield evalToken(token, context));
     }
