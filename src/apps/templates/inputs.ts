@@ -75,17 +75,18 @@ export class Inputs {
     const [prefixes, copy, files] = [prefixesOf(this.#options), this.#keys, this.#files];
     if (mayHold && this.#catalog) this.#last ??= new LastLists(target, this.#onChange);
     if (prefixes.length > 0 && copy.failure !== undefined) {
-      return lacking(`cannot read the keys under ${namesOf(prefixes)}: ${copy.failure}`);
+      const cause = `cannot read the keys under ${namesOf(prefixes)}: ${copy.failure}`;
+      return { kind: "lacking", cause };
     }
-    if (typeof files === "string") return lacking(files);
+    if (typeof files === "string") return { kind: "lacking", cause: files };
     const isLoading = (this.#options.files && !files) || (this.#last && !this.#last.lists);
     // The catalog's cache file may be older than the file that an earlier agent has written.
     if (isLoading || copy.isStale || this.#catalog?.isStale) return { kind: "waiting" };
     const keys = prefixes.map((it) => Object.assign(it, { pairs: copy.under(it.prefix) }));
     for (const merged of Map.groupBy(keys, ({ folder }) => folder).values()) {
       const count = merged.reduce((sum, { pairs }) => sum + pairs.length, 0);
-      if (count >= minKeys) continue;
-      return lacking(`keys under ${namesOf(merged)}: ${count}, min-keys: ${minKeys}`);
+      const cause = `keys under ${namesOf(merged)}: ${count}, min-keys: ${minKeys}`;
+      if (count < minKeys) return { kind: "lacking", cause };
     }
     const { services, shortage } = this.#services();
     if (services === undefined) return { kind: "short", shortage };
@@ -122,8 +123,4 @@ export class Inputs {
 
 function namesOf(all: readonly Pick<Mounted, "prefix">[]): string {
   return all.map(({ prefix }) => quoteText(prefix)).join(", ");
-}
-
-function lacking(cause: string): Reading {
-  return { kind: "lacking", cause };
 }

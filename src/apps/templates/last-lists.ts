@@ -17,7 +17,6 @@ export class LastLists {
   /** Undefined until the file is read. A missing, damaged or newer file counts as empty. */
   lists: Lists | undefined;
   readonly #path: string;
-  /** The lists that the file has. */
   #saved: Lists | undefined;
   #isSaving = false;
 
@@ -34,18 +33,15 @@ export class LastLists {
   set(lists: Lists): void {
     const isSame = ([name, list]: [string, unknown]): boolean => this.lists!.get(name) === list;
     if (![...lists].every(isSame)) this.lists = lists;
-    if (!this.#isSaving) this.#save().catch(() => {});
+    if (this.#isSaving) return;
+    this.#isSaving = true;
+    void Promise.allSettled([this.#save()]).then(() => (this.#isSaving = false));
   }
 
   async #save(): Promise<void> {
-    this.#isSaving = true;
-    try {
-      for (let lists; (lists = this.lists!) !== this.#saved; this.#saved = lists) {
-        const services = Object.fromEntries(lists);
-        await replacePrivateFile(this.#path, JSON.stringify({ version: VERSION, services }));
-      }
-    } finally {
-      this.#isSaving = false;
+    for (let lists; (lists = this.lists!) !== this.#saved; this.#saved = lists) {
+      const services = Object.fromEntries(lists);
+      await replacePrivateFile(this.#path, JSON.stringify({ version: VERSION, services }));
     }
   }
 }

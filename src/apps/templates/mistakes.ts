@@ -6,6 +6,7 @@ import type { TemplateOptions } from "./options.ts";
 
 /** Among the services of a template, this stands for all that have enough instances. */
 export const ALL_SERVICES = "*";
+const ROOTS = "a template is Liquid, with keys, services, env, files and vars";
 
 export interface Mistake {
   /** The line and the column, both from 1. */
@@ -43,26 +44,18 @@ export function servicesIn(parts: Part[]): string[] {
 /** In a condition or before `default`, a mistyped name would pass for a missing value. */
 function problemOf(root: string, name: string | undefined, given: Given): string | undefined {
   const { prefix, services = [ALL_SERVICES], env, files, vars } = given;
-  const among = (names: readonly string[] | undefined): string | undefined =>
-    (name === undefined ? names !== undefined : names?.includes(name))
-      ? undefined
-      : `${name ?? root} is not among the ${root} of this template: add it in the agent's file`;
-  switch (root) {
-    case "keys":
-      if (prefix === undefined) return "a template without a prefix has no keys";
-      if (typeof prefix === "string" || Array.isArray(prefix) || /\//.test(name ?? "/")) return;
-      return Object.hasOwn(prefix, name!) ? undefined : `no prefix has the name ${name}`;
-    case "services":
-      return services.includes(ALL_SERVICES) ? name && nameProblem(name) : among(services);
-    case "env":
-      return among(env);
-    case "files":
-      return among(files && Object.keys(files));
-    case "vars":
-      return among(vars && Object.keys(vars));
-    default:
-      return `undefined variable: ${root}; a template is Liquid, with keys, services, env, files and vars`;
+  if (root === "keys") {
+    if (prefix === undefined) return "a template without a prefix has no keys";
+    if (typeof prefix === "string" || Array.isArray(prefix) || /\//.test(name ?? "/")) return;
+    return Object.hasOwn(prefix, name!) ? undefined : `no prefix has the name ${name}`;
   }
+  if (root === "services" && services.includes(ALL_SERVICES)) return name && nameProblem(name);
+  const [secrets, texts] = [files, vars].map((map) => map && Object.keys(map));
+  const all = { services, env, files: secrets, vars: texts };
+  if (!Object.hasOwn(all, root)) return `undefined variable: ${root}; ${ROOTS}`;
+  const names = all[root as keyof typeof all];
+  if (name === undefined ? names !== undefined : names?.includes(name)) return undefined;
+  return `${name ?? root} is not among the ${root} of this template: add it in the agent's file`;
 }
 
 /**

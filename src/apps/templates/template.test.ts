@@ -153,7 +153,7 @@ test("errors name the file, the line and the column", async () => {
     ["\ufeff\r\n", /^t:1:1: the template is empty$/],
     ["\n {{ keys }}", /^t:2:2: a list or a map is not text/],
     ['{{ "007" | number }}', /^t:1:1: the value is not a number/],
-    ["{{ keys.a/b }}", /^t:1:11: .* write an odd name as keys\["a\/b"\]/],
+    ["{{ keys.a/b }}", /^t:1:11: .* write odd names as keys\["a\/b"\]/],
     ["{% if keys | size > 1 %}{% endif %}", /a filter needs parentheses/],
     ["{{ (keys | first).size }}", /^t:1:4: assign the result/],
     ['{{ range gets "/a" }}', /^t:1:4: undefined variable: range; .* Liquid/],

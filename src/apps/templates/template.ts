@@ -11,10 +11,7 @@ import { warningsOf } from "./warnings.ts";
 
 /** What to write instead, by the beginning of Liquid's message. */
 const HINTS = [
-  [
-    'expected "|" before',
-    '; write an odd name as keys["a/b"], a sum as a | plus: 1, and && as and',
-  ],
+  ['expected "|" before', '; write odd names as keys["a/b"], a sum as a | plus: 1, && as and'],
   ['expected ":" after', "; in a comparison, a filter needs parentheses: (list | size) > 1"],
   ["illegal tag: {% for", "; a loop has one variable, and for a map that is a pair"],
   ["undefined filter", "; docs/reference/templates.md has the filters, also for those of confd"],

@@ -5,11 +5,11 @@ import { parseDurationMs } from "../../../common/command-line/index.ts";
 import { contains, equals } from "./operators.ts";
 import { raw } from "./quoting.ts";
 import {
+  allFolders,
   type Dictionary,
   dictionary,
   foldersOf,
   isDictionary,
-  isFolder,
   isNumeric,
   itemsOf,
   numberOf,
@@ -125,7 +125,7 @@ function usual(call: Call, name: string, value: unknown, argument: unknown): unk
 function orDefault(drop: unknown, fallback: unknown): unknown {
   const value: unknown = toValue(drop);
   const wantsText = fallback !== "" && typeof structureOf(fallback) !== "object";
-  if (isFolder(value)) return wantsText ? fallback : value;
+  if (allFolders.has(value as object)) return wantsText ? fallback : value;
   return (Array.isArray(value) ? value.length === 0 : (value ?? "") === "") ? fallback : drop;
 }
 

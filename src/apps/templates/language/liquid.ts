@@ -5,7 +5,7 @@ import { OPERATORS } from "./operators.ts";
 import { WRITING_FILTERS } from "./quoting.ts";
 import { renderParts } from "./renderer.ts";
 import { TAGS } from "./tags.ts";
-import { dictionary, Digits, numberOf } from "./values.ts";
+import { dictionary, isNumeric, numberOf } from "./values.ts";
 
 /** Characters and items of lists that all filters and ranges of one rendering may make. */
 const ITEMS_MAX = 2 ** 24;
@@ -39,13 +39,11 @@ for (const name of REMOVED_FILTERS) liquid.unregisterFilter(name);
 
 /** Counts the text that a filter makes against the limit of memory. */
 function writing(name: string, write: (value: unknown, indent?: number) => string): Handler {
-  const hasNumbers = name === "json" || name === "yaml";
-  return function (value: unknown, indent?: unknown): string {
-    const isBlank = typeof indent !== "string" || indent.trim() === "";
-    const text = write(
-      hasNumbers && value instanceof Digits ? value.toJSON() : toValue(value),
-      isBlank ? (indent as number | undefined) : numberOf(indent),
-    );
+  const isJson = name === "json" || name === "yaml";
+  return function (value: { toJSON?: unknown } | undefined, indent?: number): string {
+    // A number of stored JSON that keeps its digits is text for all other filters.
+    const input = isJson && typeof value?.toJSON === "function" ? value : toValue(value);
+    const text = write(input, isNumeric(indent) ? numberOf(indent) : indent);
     this.context.memoryLimit.use(text.length);
     return text;
   };

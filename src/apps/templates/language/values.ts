@@ -22,7 +22,8 @@ export function isDictionary(value: unknown): value is Dictionary {
 }
 
 const foldersByMap = new WeakMap<Dictionary, Dictionary>();
-const allFolders = new WeakSet<object>();
+/** The maps that stand for folders of keys, and not for JSON. */
+export const allFolders = new WeakSet<object>();
 
 /** The folders at the top of a map: `db/host` becomes `host` in the folder `db`. */
 export function foldersOf(map: Dictionary): Dictionary {
@@ -47,26 +48,10 @@ export function relativeTo(map: Dictionary, path: string): string {
   return path.startsWith("/") && foldersOf(map)[""] === undefined ? path.slice(1) : path;
 }
 
-export function isFolder(value: unknown): boolean {
-  return allFolders.has(value as object);
-}
-
 /** A number of JSON that JavaScript would spell otherwise, such as `1.10` or an id of 20 digits. */
-export class Digits extends Drop {
-  readonly #text: string;
-
-  constructor(text: string) {
-    super();
-    this.#text = text;
-  }
-
-  override valueOf(): string {
-    return this.#text;
-  }
-
-  toJSON(): unknown {
-    return (JSON as unknown as { rawJSON(text: string): unknown }).rawJSON(this.#text);
-  }
+function digitsOf(text: string): Drop {
+  const toJSON = (): unknown => (JSON as JSON & { rawJSON(text: string): unknown }).rawJSON(text);
+  return Object.assign(Object.create(Drop.prototype) as Drop, { valueOf: () => text, toJSON });
 }
 
 /** Undefined if the text is not JSON. The parser's own error would quote it. */
@@ -74,7 +59,7 @@ export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text.trim(), (_name, value: unknown, context?: { source?: string }) => {
       const source = context?.source;
-      if (typeof value === "number") return source === `${value}` ? value : new Digits(source!);
+      if (typeof value === "number") return source === `${value}` ? value : digitsOf(source!);
       const isMap = typeof value === "object" && value !== null && !Array.isArray(value);
       return isMap ? dictionary(Object.entries(value)) : value;
     });
