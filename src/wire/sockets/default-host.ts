@@ -6,13 +6,11 @@ const UP = 0x1;
 const TEMPORARY = 0x1;
 
 /**
- * Addresses that are reserved for examples and tests, so that only a default route leads to them. A
- * laboratory may use one of these networks all the same, and is then outvoted by the other two.
+ * Addresses that are reserved for examples and tests, so that only a default route leads to them.
+ * There are three of each family, because a laboratory may use these networks all the same.
  */
-const FAR_AWAY = {
-  4: ["198.51.100.1", "203.0.113.1", "192.0.2.1"],
-  6: ["3fff::1", "2001:2::1", "2001:db8:ffff:ffff::1"],
-} as const;
+const FAR_IPV4 = ["198.51.100.213", "203.0.113.213", "192.0.2.213"];
+const FAR_IPV6 = ["3fff::1", "2001:2::1", "2001:db8:ffff:ffff::1"];
 
 /** No address, loopback, link-local, and the IPv4 side of a translator to IPv6 (RFC 7335). */
 const NOT_FOR_OTHERS = /^(0\.|127\.|169\.254\.|192\.0\.0\.|::1?$|fe80:)/;
@@ -38,28 +36,30 @@ export function withDefaultHost(address: string): string {
   const place = splitHostPort(address);
   if (place === undefined || !address.startsWith(":")) return address;
   // The table of routes still has an answer where a filter or a sandbox keeps the system's back.
-  const host = ipv4Source() ?? lasting(routeSource(6)) ?? defaultHost();
+  const host = ipv4Source() ?? lasting(ipv6Source()) ?? defaultHost();
   if (host === undefined) throw new Error("this machine has no default route; name the host");
   return joinHostPort(host, place.port);
 }
 
 /**
- * A VPN may leave the default route in place, and override it with routes to both halves of IPv4.
- * Then only the default route's gateway is still reached from that route's address.
+ * Other routes may cover all the far addresses, as those of a VPN to both halves of IPv4 do. Then
+ * only the default route's gateway is still reached from that route's address.
  */
 function ipv4Source(): string | undefined {
-  const hasVpn = readTable("route").some(([, , , , , , , mask]) => mask === "00000080");
-  const gateway = hasVpn ? ipv4Route()?.gateway : undefined;
-  return gateway === undefined ? routeSource(4) : sourceFor(gateway, 4);
+  const destination = FAR_IPV4.find((far) => !hasOwnRoute(far)) ?? ipv4Route()?.gateway;
+  return destination === undefined ? undefined : sourceFor(destination, 4);
 }
 
-/** The source that the system chooses, by metrics, `src`, rules and the gateway's subnet. */
-function routeSource(family: 4 | 6): string | undefined {
-  const [first, second, third] = FAR_AWAY[family].map((far) => sourceFor(far, family));
+/** Two far addresses outvote the third. */
+function ipv6Source(): string | undefined {
+  const [first, second, third] = FAR_IPV6.map((far) => sourceFor(far, 6));
   return second === third ? second : first;
 }
 
-/** Connecting a UDP socket only looks the route up. Nothing is sent. */
+/**
+ * The source that the system chooses, by metrics, `src`, rules and the gateway's subnet. Connecting
+ * a UDP socket only looks the route up. Nothing is sent.
+ */
 function sourceFor(destination: string, family: 4 | 6): string | undefined {
   const socket = process.getBuiltinModule("node:dgram").createSocket({
     type: `udp${family}`,
@@ -104,6 +104,15 @@ function ipv4Route(): { readonly name: string; readonly gateway: string } | unde
       return { name, gateway: Buffer.from(gateway, "hex").toReversed().join(".") };
   }
   return undefined;
+}
+
+/** Whether that list has a route to an IPv4 address that comes before the default route. */
+function hasOwnRoute(address: string): boolean {
+  const bits = Buffer.from(address.split(".").map(Number)).readUInt32LE();
+  return readTable("route").some(([, destination, , , , , , digits]) => {
+    const [network, mask] = [Number(`0x${destination}`), Number(`0x${digits}`)];
+    return mask > 0 && ((bits ^ network) & mask) === 0;
+  });
 }
 
 /** In this list, destination and its length are the first columns, flags and name the last. */

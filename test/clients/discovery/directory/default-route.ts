@@ -30,6 +30,16 @@ const NETWORKS: readonly (readonly [string, string, string | undefined])[] = [
   ["a route of a rule", `${TWO}; ${VIA} table 7; rule add table 7`, "10.0.0.7"],
   ["a network for examples", `${TWO}; addr add 198.51.100.7/24 dev b; ${VIA}`, "10.0.0.7"],
   [
+    "two networks for examples",
+    `${TWO}; addr add 198.51.100.7/24 dev b; addr add 203.0.113.7/24 dev b; ${VIA}`,
+    "10.0.0.7",
+  ],
+  [
+    "routes to all networks for examples",
+    `${TWO}; ${VIA}; addr add 10.8.0.2/24 dev b; route add 192.0.0.0/4 dev b`,
+    "10.0.0.7",
+  ],
+  [
     "a VPN beside the default route",
     `${TWO}; ${VIA}; addr add 10.8.0.2/24 dev b; route add 0.0.0.0/1 dev b; route add 128.0.0.0/1 dev b`,
     "10.0.0.7",
