@@ -161,6 +161,7 @@ test("redirects are followed on request, and only on the instance's host", async
     "/302": "GET /302: status 302 to /302; stopped after 10 redirects",
     "/302?//a:secret@127.0.0.2/200":
       "GET /302: status 302 to http://127.0.0.2/200; a check does not follow to another host",
+    [`/302?//127.0.0.2/${"a".repeat(5_000)}`]: `GET /302: status 302 to http://127.0.0.2/${"a".repeat(83)}...; a check does not follow to another host`,
     "/302?mailto:a": "GET /302: status 302",
   })) {
     const check = `http: "${path}", follow-redirects: true, headers: {host: shop}`;

@@ -21,6 +21,7 @@ export interface HttpTarget {
 /** As in Go. */
 const REDIRECTS_MAX = 10;
 const REDIRECTS = new Set([301, 302, 303, 307, 308]);
+const SHOWN_CHARS_MAX = 100;
 const USUAL_HEADERS = { "User-Agent": "quord-agent", Accept: "*/*", Connection: "close" };
 
 /** One request of a run. */
@@ -74,7 +75,7 @@ export function httpProbe(target: HttpTarget): Probe {
       const { status, location } = await ask(hop, signal).catch(inPlainWords);
       if (statuses.some(([from, to]) => status >= from && status <= to)) return;
       // Queries are left out, because they may hold a token.
-      const failure = `GET ${hop.url.pathname}: status ${status}`;
+      const failure = `GET ${shownFrom(hop.url, hop.url)}: status ${status}`;
       const to = REDIRECTS.has(status) && location ? URL.parse(location, hop.url.href) : null;
       if (to === null || !/^https?:$/.test(to.protocol)) throw new Error(failure);
       const problem = !followsRedirects
@@ -106,8 +107,10 @@ function nextHop(hop: Hop, url: URL): Hop {
   return { url, place: { host: hop.place.host, port }, host: url.host, serverName };
 }
 
+/** A service chooses this text, which is logged and must leave room for the rest of the reason. */
 function shownFrom(from: URL, to: URL): string {
-  return (to.origin === from.origin ? "" : to.origin) + to.pathname;
+  const text = (to.origin === from.origin ? "" : to.origin) + to.pathname;
+  return text.length > SHOWN_CHARS_MAX ? `${text.slice(0, SHOWN_CHARS_MAX)}...` : text;
 }
 
 /** Names match in any case, and keep the spelling of the defaults. */
