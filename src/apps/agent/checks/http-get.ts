@@ -17,14 +17,17 @@ const ONLY_HTTP1 = /^(host|connection|keep-alive|proxy-connection|te|transfer-en
 
 /** Resolves to the head of the answer, and drops its body. Rejects if the socket closes before. */
 export async function get(socket: Socket, request: Request): Promise<Head> {
-  const isHttp2 = "alpnProtocol" in socket && socket.alpnProtocol === "h2";
-  const { head, ended } = (isHttp2 ? getHttp2 : getHttp1)(socket, request);
+  const { head, ended } = (speaksHttp2(socket) ? getHttp2 : getHttp1)(socket, request);
   await head;
   const late = Promise.withResolvers<void>();
   const timer = after(BODY_MS_MAX, late.resolve);
   await Promise.race([ended, late.promise]);
   timer.stop();
   return head;
+}
+
+export function speaksHttp2(socket: Socket): boolean {
+  return "alpnProtocol" in socket && socket.alpnProtocol === "h2";
 }
 
 interface Exchange {

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
-import { createSecureServer } from "node:http2";
+import { constants, createSecureServer } from "node:http2";
 import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
 import { test, type TestContext } from "node:test";
+import { createServer as createTlsServer } from "node:tls";
 import { Pki } from "../../../../test/lib/pki.ts";
 import { run as runProgram } from "../../../../test/lib/processes.ts";
 import { findProgram } from "../../../../test/lib/system-programs.ts";
@@ -200,4 +201,25 @@ test("a service that speaks only HTTP/2 over TLS passes", async (t) => {
   assert.equal(await run(`http: "/302?/200", ${more}`, port), "passes");
   assert.equal(await run(`http: /503, ${more}`, port), "GET /503: status 503");
   assert.match(await run(`http: "/302?http://127.0.0.1/200", ${more}`, port), /not leave TLS/);
+});
+
+test("a service that chooses HTTP/2 and then fails in it is asked in HTTP/1.1", async (t) => {
+  const pki = new Pki();
+  pki.issue("service");
+  const files = { cert: pki.read("service.crt"), key: pki.read("service.key") };
+  const demanding = createSecureServer({ ...files, allowHTTP1: true }, (request, response) => {
+    if (request.httpVersion === "1.1") response.end();
+    else request.stream.close(constants.NGHTTP2_HTTP_1_1_REQUIRED);
+  });
+  // A proxy that ends TLS may offer more than the service behind it speaks.
+  const proxy = createTlsServer({ ...files, ALPNProtocols: ["h2", "http/1.1"] }, (socket) => {
+    socket.on("error", () => {}).once("data", () => socket.end(`${OK}\r\n`));
+  });
+  const broken = createSecureServer(files, ({ stream }) =>
+    stream.close(constants.NGHTTP2_INTERNAL_ERROR),
+  );
+  const check = "http: /, tls: {insecure-skip-tls-verify: true}";
+  assert.equal(await run(check, await listen(t, demanding)), "passes");
+  assert.equal(await run(check, await listen(t, proxy)), "passes");
+  assert.match(await run(check, await listen(t, broken)), /INTERNAL_ERROR/);
 });

@@ -3,7 +3,7 @@ import { dial, type HostPort, parseTcpAddress } from "../../../wire/sockets/inde
 import { clientSide, followTlsFiles, handshake, tlsText } from "../../../wire/tls/index.ts";
 import { SYSTEM_TLS, type TlsSettings } from "../tls.ts";
 import type { Probe } from "./check.ts";
-import { get } from "./http-get.ts";
+import { get, speaksHttp2 } from "./http-get.ts";
 import type { Head } from "./http-head.ts";
 
 export interface HttpTarget {
@@ -52,7 +52,11 @@ export function httpProbe(target: HttpTarget): Probe {
   const follow = () =>
     followTlsFiles(tls, (texts) => clientSide({ ...texts, unverified: tls.unverified }));
   let side = target.tls && follow();
-  const ask = async (hop: Hop, signal: AbortSignal): Promise<Head> => {
+  const ask = async (
+    hop: Hop,
+    signal: AbortSignal,
+    protocol = ["h2", "http/1.1"],
+  ): Promise<Head> => {
     const limits = { timeoutMs: Infinity, signal };
     const fresh = hop.url.protocol === "https:" && (await (side ??= follow()).fresh());
     const raw = await dial(hop.place, limits);
@@ -60,11 +64,16 @@ export function httpProbe(target: HttpTarget): Probe {
     const close = (): void => void socket.destroy();
     signal.addEventListener("abort", close);
     try {
-      const offer = { ...limits, host: hop.serverName, protocol: ["h2", "http/1.1"] };
+      const offer = { ...limits, host: hop.serverName, protocol };
       if (fresh) socket = await handshake(raw, fresh, offer);
       signal.throwIfAborted();
       const path = hop.url.pathname + hop.url.search;
       return await get(socket, { path, headers: { ...headers, Host: hop.host } });
+    } catch (error) {
+      if (!speaksHttp2(socket) || signal.aborted) throw error;
+      // IIS demands HTTP/1.1 for some paths, and a proxy may offer more than its service speaks.
+      close();
+      return await ask(hop, signal, ["http/1.1"]).catch(() => Promise.reject(error));
     } finally {
       signal.removeEventListener("abort", close);
       close();
