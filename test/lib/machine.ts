@@ -2,7 +2,7 @@
  * A machine of its own for what this process starts: a network of its own, and files for names
  * that can be written anew. Needs root, and util-linux and iproute2.
  */
-import { execFileSync, spawnSync } from "node:child_process";
+import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freshDir } from "./processes.ts";
@@ -26,10 +26,12 @@ export function runWithin(): number | undefined {
   return spawnSync("unshare", command, { stdio: "inherit", env }).status ?? 1;
 }
 
-/** Runs the words of a command. Throws what it says when it fails. */
+/** Runs the words of a command. When it fails, throws how it ended and what it said. */
 export function must(command: string): string {
   const [program = "", ...args] = command.split(" ");
-  return execFileSync(program, args, { encoding: "utf8" });
+  const { error, status, signal, stdout, stderr } = spawnSync(program, args, { encoding: "utf8" });
+  if (error === undefined && status === 0) return stdout;
+  throw new Error(`${command}: ${error?.message ?? signal ?? `status ${status}`} ${stderr ?? ""}`);
 }
 
 export class Machine {
