@@ -1,7 +1,7 @@
 import { isUtf8 } from "node:buffer";
 import { bytesToText, textToBytes } from "../../../common/base/index.ts";
 import { canceled, Deadline } from "../../../client/core/index.ts";
-import { Http1Exchange, type RequestHead } from "../../../server/grpc-and-json/index.ts";
+import type { RequestHead } from "../../../server/grpc-and-json/index.ts";
 import { Problem, Query, type Reply, shown } from "../../../server/http-api/index.ts";
 import { type ApiRequest, Download, type Route } from "./request.ts";
 import { ROUTES } from "./routes.ts";
@@ -26,12 +26,8 @@ export async function serveRoute(
     context: { signal, deadline: Deadline.in(REQUEST_MS) },
     isTeam,
   });
-  if (!(answer instanceof Download)) return reply.json(answer);
-  if (head instanceof Http1Exchange && head.request.head.minor === 0) {
-    const advice = "set the proxy to HTTP/1.1, in nginx with proxy_http_version 1.1";
-    throw new Problem(505, `over HTTP/1.0 half a file would look whole: ${advice}`);
-  }
-  await sendFile(answer, reply, person.client.closed);
+  if (answer instanceof Download) await sendFile(answer, reply, person.client.closed);
+  else reply.json(answer);
 }
 
 function routeOf({ method, rawPath }: RequestHead): Route {

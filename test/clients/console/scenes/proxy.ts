@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { hash } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import type { Page } from "playwright-core";
 import { freePort } from "../../../lib/processes.ts";
@@ -16,6 +17,17 @@ async function signIn(page: Page, name: string): Promise<void> {
   await page.getByLabel("Password").fill(passwordOf(name));
   await page.keyboard.press("Enter");
   await button(page, "Sign out").waitFor();
+}
+
+async function downloadSnapshot(page: Page): Promise<Buffer> {
+  await button(page, "Snapshot").click();
+  const [download] = await Promise.all([
+    page.waitForEvent("download"),
+    button(page, "Download").click(),
+  ]);
+  const file = readFileSync(await download.path());
+  assert.deepEqual(file.subarray(-32), hash("sha256", file.subarray(0, -32), "buffer"));
+  return file;
 }
 
 export const browserScenes: Scenes = {
@@ -55,10 +67,7 @@ export const browserScenes: Scenes = {
       const links = await page.evaluate<string[]>("[...document.links].map(({ href }) => href)");
       outside.push(...links.filter((link) => !link.startsWith(base)));
     }
-    await button(page, "Snapshot").click();
-    const download = page.waitForEvent("download");
-    await button(page, "Download").click();
-    assert.equal(readFileSync(await (await download).path()).length % 512, 32);
+    await downloadSnapshot(page);
     assert.deepEqual(outside, []);
 
     await process.stop();
@@ -109,9 +118,12 @@ export const browserScenes: Scenes = {
     await signIn(page, "root");
     assert.equal(page.url(), `${site}/told/keys`);
     await page.getByRole("link", { name: "Cluster" }).click();
+    // This location speaks HTTP/1.0 to the console, so a cut file would arrive without an error.
+    const body = (await downloadSnapshot(page)).subarray(0, -32);
+    await page.route("**/api/cluster/snapshot", (route) => route.fulfill({ body }));
     await button(page, "Snapshot").click();
     await button(page, "Download").click();
-    await page.getByText("proxy_http_version 1.1").waitFor();
+    await page.getByText("The transfer broke off").waitFor();
 
     // The browser remembers the password of the proxy. This console needs a sign-in of its own.
     await page.goto(`${site.replace("//", "//gate:open@")}/removed/assets/none`);

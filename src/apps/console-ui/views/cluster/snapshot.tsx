@@ -10,6 +10,10 @@ import { useSession } from "../../shell/session.ts";
 import { largestOf } from "./members.tsx";
 import { Meter } from "./meter.tsx";
 
+/** A snapshot is whole blocks, and then their SHA-256. etcd recognizes the checksum by this length. */
+const BLOCK_BYTES = 512;
+const DIGEST_BYTES = 32;
+
 export function Snapshot({ members }: { members: readonly MemberInfo[] }) {
   const [isOpen, setOpen] = useState(false);
   return (
@@ -83,7 +87,10 @@ function SnapshotDialog({
   );
 }
 
-/** Resolves only with a whole file: the console cuts the connection if the checksum fails. */
+/**
+ * The console cuts the connection if the checksum fails. A proxy that speaks HTTP/1.0 hides such a
+ * cut, so the file's length must also show that the checksum has come.
+ */
 async function fetchSnapshot(signal: AbortSignal, onBytes: (count: number) => void): Promise<Blob> {
   let count = 0;
   onBytes(count);
@@ -94,8 +101,8 @@ async function fetchSnapshot(signal: AbortSignal, onBytes: (count: number) => vo
     },
   });
   const { body } = await request("POST", "/api/cluster/snapshot", { signal });
-  return new Response(body!.pipeThrough(counter)).blob().catch(() => {
-    const hint = "Try again; for more than the browser can hold, use quordctl snapshot save.";
-    throw new Problem(502, `The transfer broke off, and no file was saved. ${hint}`);
-  });
+  const file = await new Response(body!.pipeThrough(counter)).blob().catch(() => {});
+  if (file !== undefined && file.size % BLOCK_BYTES === DIGEST_BYTES) return file;
+  const hint = "Try again; for more than the browser can hold, use quordctl snapshot save.";
+  throw new Problem(502, `The transfer broke off, and no file was saved. ${hint}`);
 }
