@@ -3,7 +3,7 @@
  * host, and `localStorage` to whatever serves this port later. A new tab gets it from an open one.
  */
 import type { SessionInfo, SignedIn, SignIn } from "../../console/api/session-types.ts";
-import { getJson, Problem, problemOf, send, TOKEN_FIELD, token } from "./api.ts";
+import { getJson, type Problem, problemOf, send, TOKEN_FIELD, token } from "./api.ts";
 import { BASE_PATH } from "./router.ts";
 import { Store, useStore } from "./store.ts";
 
@@ -12,9 +12,6 @@ const ITEM = BASE_PATH === "/" ? "quord.session" : `quord.session${BASE_PATH}`;
 /** A tab without a session waits so long for the token of another. A later one counts, too. */
 const OFFER_WAIT_MS = 250;
 const RETRY_MS = 1000;
-const NEEDS_HTTPS =
-  "This address has no TLS, so passwords and keys would travel in clear. Let the proxy serve " +
-  "https://, and start quordctl console with that address as its --external-url.";
 
 export type Entry =
   | { readonly kind: "unknown" }
@@ -37,8 +34,6 @@ export function useSession(): SessionInfo {
 }
 
 export function startSession(): void {
-  if (!isSecureContext)
-    return entry.set({ kind: "blocked", problem: new Problem(403, NEEDS_HTTPS) });
   token.set(sessionStorage.getItem(ITEM) ?? undefined);
   token.listen(() => {
     if (token.value !== undefined) return sessionStorage.setItem(ITEM, token.value);

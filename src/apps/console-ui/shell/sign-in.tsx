@@ -2,7 +2,7 @@ import type { ComponentChildren } from "preact";
 import { Button } from "../parts/button.tsx";
 import { Field } from "../parts/field.tsx";
 import { Logo } from "../parts/icons.tsx";
-import { Loading, ProblemNotice } from "../parts/states.tsx";
+import { Loading, Notice, ProblemNotice } from "../parts/states.tsx";
 import { type Problem, useAction } from "./api.ts";
 import { entry, signIn } from "./session.ts";
 import { useStore } from "./store.ts";
@@ -56,6 +56,12 @@ function PasswordForm() {
         <h1>Sign in</h1>
         <p class="muted">Use your own user of the cluster.</p>
       </div>
+      {!isSecureContext && (
+        <Notice tone="warning">
+          This address has no TLS, so your password would travel in clear. Let the proxy serve
+          https://, and give that address to the console as its --external-url.
+        </Notice>
+      )}
       <Field label="User">
         <input name="name" autocomplete="username" autocapitalize="off" required autofocus />
       </Field>

@@ -89,7 +89,8 @@ export const browserScenes: Scenes = {
     await using _ = await startNginx(
       stage.pki,
       secure,
-      `server { listen 127.0.0.1:${plain}; location / { proxy_pass ${origin}; } }
+      `server { listen 127.0.0.1:${plain}; location / { proxy_pass ${origin}; }
+         location /own/ { proxy_pass ${stage.console.origin}/; proxy_set_header Origin ""; } }
        server { listen 127.0.0.1:${secure} ${TLS};
          location /told { proxy_pass http://127.0.0.1:${own}/; }
          location /removed/ { proxy_pass ${origin}/; auth_basic gate; auth_basic_user_file people; }
@@ -113,6 +114,10 @@ export const browserScenes: Scenes = {
       await page.getByText(text).waitFor();
       if (at >= 3) await screenshot(`proxy-advice-${at}`);
     }
+
+    const { hash: code } = new URL(await stage.console.link());
+    await page.goto(`http://${PROXY_HOST}:${plain}/own/keys?key=shop/workers${code}`);
+    await page.getByRole("heading", { name: "shop/workers" }).waitFor();
 
     await page.goto(`${site}/told`);
     await signIn(page, "root");
