@@ -6,14 +6,15 @@
  *   npm run suite -- console [--only REGEXP] [--server quord|etcd] [--screenshots DIR] [--keep]
  *
  * `--only` is matched against "FILE: CLAIM". `--keep` plays nothing: it prints a link, and another
- * for each Enter.
+ * for each Enter. Without nginx, or without a version of etcd, only what needs it is skipped.
  */
 import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { parseArgs } from "node:util";
-import { type Kind, needPeer } from "../../lib/binaries.ts";
+import { type Kind, peer } from "../../lib/binaries.ts";
 import { runCommand, say } from "../../lib/cluster/command.ts";
+import { findProgram } from "../../lib/system-programs.ts";
 import { play, type Scenes } from "./scene.ts";
 import { checkSignIns, TOKENS } from "./sign-ins.ts";
 import { Stage } from "./stage.ts";
@@ -23,6 +24,19 @@ const { values } = parseArgs({
   options: { only: text, server: text, screenshots: text, keep: { type: "boolean" } },
 });
 const kinds: Kind[] = values.server === undefined ? ["quord", "etcd"] : [values.server as Kind];
+let chosenCount = 0;
+
+function isChosen(claim: string): boolean {
+  const matches = new RegExp(values.only ?? "").test(claim);
+  if (matches) chosenCount++;
+  return matches;
+}
+
+/** To end the command as skipped would hide the failures so far. */
+function isHere(program: string, path: string | undefined, claim: string): boolean {
+  if (path === undefined) say(`skipped  ${claim}: ${program} not found`);
+  return path !== undefined;
+}
 
 async function chosenScenes(kind: Kind): Promise<[string, Scenes[string]][]> {
   const folder = join(import.meta.dirname, "scenes");
@@ -33,12 +47,15 @@ async function chosenScenes(kind: Kind): Promise<[string, Scenes[string]][]> {
     for (const [claim, scene] of Object.entries(scenes))
       all[`${file.slice(0, -3)}: ${claim}`] = scene;
   }
-  return Object.entries(all).filter(([name]) => new RegExp(values.only ?? "").test(name));
+  return Object.entries(all)
+    .filter(([name]) => isChosen(name))
+    .filter(([name]) => !name.startsWith("proxy:") || isHere("nginx", findProgram("nginx"), name));
 }
 
 async function playAll(kind: Kind): Promise<string[]> {
   const scenes = await chosenScenes(kind);
-  if (scenes.length === 0) return kind === kinds[0] ? [`no scene matches ${values.only}`] : [];
+  if (scenes.length === 0) return [];
+  if (kind === "etcd" && !isHere(kind, peer(kind), "the scenes with etcd")) return [];
   const stage = await Stage.start(kind);
   const problems: string[] = [];
   for (const [at, [name, scene]] of scenes.entries()) {
@@ -60,8 +77,8 @@ async function checkSignInsAtEtcd(): Promise<string[]> {
   const runs = ["etcd", "etcd-3.6", "etcd-3.5"].flatMap((name) =>
     TOKENS.map(async (tokens) => {
       const claim = `sign-ins: changes of users end them at ${name}, with ${tokens} tokens`;
-      if (!new RegExp(values.only ?? "").test(claim)) return [];
-      const checked = checkSignIns("etcd", tokens, { program: needPeer(name) });
+      if (!isChosen(claim) || !isHere(name, peer(name), claim)) return [];
+      const checked = checkSignIns("etcd", tokens, { program: peer(name)! });
       const error = await checked.catch((failure: Error) => failure);
       say(`${error ? "FAILED" : "ok"}  ${claim}`);
       return error ? [`${claim}\n${error.stack}`] : [];
@@ -84,5 +101,5 @@ await runCommand("console", async () => {
   const problems: string[] = [];
   for (const kind of kinds) problems.push(...(await playAll(kind)));
   if (kinds.includes("etcd")) problems.push(...(await checkSignInsAtEtcd()));
-  return problems;
+  return chosenCount > 0 ? problems : [`no scene matches ${values.only}`];
 });

@@ -45,7 +45,6 @@ export class Stage {
     const executablePath = needProgram("chromium");
     const args = [...QUIET_CHROMIUM, `--disable-features=${FEATURES_OFF.flat().join(",")}`];
     args.push("--no-proxy-server", `--host-resolver-rules=MAP ${PROXY_HOST} 127.0.0.1`);
-    needProgram("nginx");
     const launched = chromium.launch({ executablePath, args });
     await stage.#startCluster(kind === "quord" ? 3 : 1);
     stage.client = stage.clientOf("root");
