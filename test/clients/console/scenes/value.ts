@@ -356,6 +356,17 @@ export const scenes: Scenes = {
 };
 
 export const browserScenes: Scenes = {
+  "a rename keeps the bytes that its field shows as escapes": async ({ page, client, goto }) => {
+    await client.put(Buffer.from("escaped/old/\xff\n", "latin1"), "moved");
+    await goto("/keys?key=escaped/old/%FF%0A");
+    await button(page, "Rename").click();
+    await dialog(page).getByLabel("New name").fill("escaped/new/\\xff\\n");
+    await page.keyboard.press("Enter");
+    await page.waitForURL(/key=escaped\/new\//);
+    assert.ok(await client.get(Buffer.from("escaped/new/\xff\n", "latin1")));
+    await client.delete({ prefix: "escaped/" });
+  },
+
   "a dialog keeps its folder when the browser goes back": async ({ page, client, goto }) => {
     await client.put("back/kept", "");
     await client.put("back/doomed/a", "");

@@ -18,12 +18,15 @@ export interface TypedKey {
 export function useTypedKey(start: Uint8Array): TypedKey {
   const [typed, setTyped] = useState(visibleText(start));
   let [name, rest] = ["", typed];
-  // An escape stands for its bytes as long as nothing before it was changed.
+  // The part that was not changed is exact, also if it has a backslash of its own.
   for (const character of bytesToAnyText(start)) {
     const shown = visibleText(character);
     if (!rest.startsWith(shown)) break;
     [name, rest] = [name + character, rest.slice(shown.length)];
   }
+  // After the first change, each escape of the start still stands for its bytes.
+  for (const character of new Set(bytesToAnyText(start).slice(name.length)))
+    rest = rest.replaceAll(visibleText(character), character);
   name += rest;
   const isReady = name !== "" && name !== bytesToAnyText(start);
   return { typed, setTyped, name, key: anyTextToBytes(name), isReady };
