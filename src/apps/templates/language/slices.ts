@@ -24,7 +24,7 @@ export async function runInSlices<T>(
       const result: IteratorResult<unknown> = isError ? work.throw(value) : work.next(value);
       [value, isError] = [result.value, false];
       if (result.done === true) stack.pop();
-      if (isWork(value)) stack.push(value);
+      if (typeof (value as Work | undefined)?.throw === "function") stack.push(value as Work);
     } catch (error) {
       [value, isError] = [error, true];
       stack.pop();
@@ -39,8 +39,4 @@ export async function runInSlices<T>(
   }
   if (isError) throw value;
   return value as T;
-}
-
-export function isWork(value: unknown): value is Work {
-  return typeof (value as Partial<Work> | undefined)?.throw === "function";
 }

@@ -1,7 +1,6 @@
 /** Which results of expressions may be written although they are more than a plain word. */
 import { type Context, evalToken, type Token, toValue, TypeGuards, type Value } from "liquidjs";
 import { isPlain, WRITING_FILTERS } from "./quoting.ts";
-import { isWork } from "./slices.ts";
 import { numberOf, structureOf } from "./values.ts";
 
 /**
@@ -44,13 +43,11 @@ export function* evaluate(expression: Value, context: Context): Generator<unknow
     const number = numberOf(yield evalToken(end, context));
     if (Math.abs(number) > Number.MAX_SAFE_INTEGER) throw new Error("the range ends above 2^53");
   }
-  let value: unknown = initial.evaluate(context, filters[0]?.name === "default");
-  if (isWork(value)) value = yield value;
+  let value: unknown = yield initial.evaluate(context, filters[0]?.name === "default");
   let trust = trusts.in(first);
   for (const filter of filters) {
     const [input, { name }] = [value, filter];
-    value = filter.render(input, context);
-    if (isWork(value)) value = yield value;
+    value = yield filter.render(input, context);
     if (Object.hasOwn(WRITING_FILTERS, name)) {
       trust = "checked";
       continue;
