@@ -14,6 +14,7 @@ const KEYS = {
   broken: '{"a":',
   document: "a: 1\n",
   app: '{"id":12345678901234567890,"v":1.10,"n":2592000,"on":false,"list":[{"w":10},{"w":9}]}',
+  nulls: '{"db":null,"list":[null]}',
   one: "1",
   nine: "9",
   ten: "10",
@@ -70,6 +71,14 @@ claim("stored JSON is a list or a map wherever one is needed, and keeps its numb
   "keys.app | parse_json | json": KEYS.app,
   "keys.none | json": '"[]"',
   "keys.broken | parse_json": /: the value is not JSON$/,
+});
+
+claim("a null of JSON is a missing value, and not empty text", {
+  'keys.nulls.db.host | prepend: "http://"': /undefined variable: keys.nulls.db$/,
+  '"a" | append: keys.nulls.db': /undefined variable/,
+  "{% for it in keys.nulls.list %}{{ it | upcase }}{% endfor %}": /undefined variable/,
+  "{% if keys.nulls.db %}a{% endif %}{{ keys.nulls.db.host | default: 1 }}": "1",
+  "keys.nulls.list | json": "[null]",
 });
 
 claim("text is compared as the number or the boolean that it spells, or not at all", {

@@ -23,7 +23,7 @@ export class Names extends Context {
         );
       }
       at += count;
-      if (value === undefined && isStrict) throw new Missing(names, at, outer);
+      if ((value === undefined || value === null) && isStrict) throw new Missing(names, at, outer);
     }
     return value;
   }
