@@ -65,6 +65,8 @@ claim("stored JSON is a list or a map wherever one is needed, and keeps its numb
   'keys.hosts | concat: keys.hosts | slice: 1, 2 | join: " "': "b 10.0.0.11",
   '{{ keys.hosts contains "10.0.0.1" }} {{ keys.hosts contains "b" }}': "false true",
   '{{ keys.none == empty }} {{ keys contains "ten" }}': "true true",
+  [`{{ keys.hosts contains '"b"' }} {{ keys.hosts contains '"c"' }}`]: "true false",
+  [`{{ '[{"role":"master"}]' contains "master" }} {{ keys.app contains '"on":f' }}`]: "true true",
   "{{ keys.app.id }} {{ keys.app.v | json }} {{ keys.app.n }}": "12345678901234567890 1.10 2592000",
   'keys.hosts | join: ", "': "10.0.0.11, b",
   "keys.app.on | default: true": "false",

@@ -53,12 +53,14 @@ function order(left: unknown, right: unknown): number {
   return numberOf(a) - numberOf(b);
 }
 
-/** A list contains its items, a map its names, and other text its parts. */
+/** A list contains its items, a map its names, and text its parts, unless it lists words in JSON. */
 export function contains(whole: unknown, part: unknown): boolean {
-  const structure = structureOf(whole);
-  if (Array.isArray(structure)) return structure.some((item) => equals(item, part));
   if (isDictionary(whole)) return whole[`${toValue(part)}`] !== undefined;
-  return typeof whole === "string" && whole.includes(`${toValue(part)}`);
+  const [items, text] = [structureOf(whole), toValue(part)];
+  const isList = Array.isArray(items);
+  if (isList && items.some((item) => equals(item, part))) return true;
+  if (typeof whole !== "string") return false;
+  return (!isList || items.some(isDictionary) || `${text}`.includes('"')) && whole.includes(text);
 }
 
 function booleanOf(value: unknown): boolean {
