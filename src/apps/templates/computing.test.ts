@@ -136,6 +136,8 @@ claim("arithmetic gives the exact result, or an error", {
   "keys.word | seconds": /not a duration/,
   "1 | divided_by: 0": /division by 0/,
   "keys.app.id | plus: 1": /above 2\^53/,
+  "keys.app.id | modulo: 7": /above 2\^53/,
+  "keys.app.id | minus: keys.app.id": /above 2\^53/,
 });
 
 claim("maps have names, values, keys at their top, and folders", {

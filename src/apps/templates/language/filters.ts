@@ -107,6 +107,7 @@ for (const [name, inner] of Object.entries(FILTERS)) {
   if (!takesCount && !takesList) continue;
   FILTERS[name] = function (value: unknown, ...args: unknown[]): unknown {
     if (takesCount && args.length > 0) args[0] = numberOf(args[0]);
+    if (isRounded) exact(numberOf(value));
     if (isArithmetic) return exact(inner.call(this, numberOf(value), ...args), { isRounded });
     const input = takesList ? itemsOf(value) : value;
     if (takesField) checkField(input, args[0]);
@@ -136,7 +137,7 @@ function textOf(value: unknown): string {
 /** Without `isRounded`, 1.1 times 100 would be 110.00000000000001. */
 function exact(result: number, { isRounded = true } = {}): number {
   if (!(Math.abs(result) <= Number.MAX_SAFE_INTEGER)) {
-    throw new Error("the result is above 2^53, or that of a division by 0 or a missing operand");
+    throw new Error("a number is above 2^53, or comes of a division by 0 or a missing operand");
   }
   return isRounded && !Number.isInteger(result) ? Number(result.toPrecision(15)) : result;
 }
