@@ -72,6 +72,9 @@ claim("stored JSON is a list or a map wherever one is needed, and keeps its numb
   "keys.app.on | default: true": "false",
   "keys.app | parse_json | json": KEYS.app,
   "keys.none | json": '"[]"',
+  "keys.app.list[0] | json: keys.one": '{\n "w": 10\n}',
+  'keys.app.list[0] | json: "\\t"': '{\n\t"w": 10\n}',
+  "keys.app.list | json: keys.word": /not a number/,
   "keys.broken | parse_json": /: the value is not JSON$/,
 });
 

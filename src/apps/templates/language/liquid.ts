@@ -5,7 +5,7 @@ import { OPERATORS } from "./operators.ts";
 import { WRITING_FILTERS } from "./quoting.ts";
 import { renderParts } from "./renderer.ts";
 import { TAGS } from "./tags.ts";
-import { dictionary, isNumeric, numberOf } from "./values.ts";
+import { dictionary, numberOf } from "./values.ts";
 
 /** Characters and items of lists that all filters and ranges of one rendering may make. */
 const ITEMS_MAX = 2 ** 24;
@@ -43,7 +43,10 @@ function writing(name: string, write: (value: unknown, indent?: number) => strin
   return function (value: { toJSON?: unknown } | undefined, indent?: number): string {
     // A number of stored JSON that keeps its digits is text for all other filters.
     const input = isJson && typeof value?.toJSON === "function" ? value : toValue(value);
-    const text = write(input, isNumeric(indent) ? numberOf(indent) : indent);
+    const text = write(
+      input,
+      isJson && /[^ \t]/.test(`${indent ?? ""}`) ? numberOf(indent) : indent,
+    );
     this.context.memoryLimit.use(text.length);
     return text;
   };
