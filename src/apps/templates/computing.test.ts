@@ -15,6 +15,7 @@ const KEYS = {
   document: "a: 1\n",
   app: '{"id":12345678901234567890,"v":1.10,"n":2592000,"on":false,"list":[{"w":10},{"w":9}]}',
   nulls: '{"db":null,"list":[null]}',
+  password: "a$$b$&$1",
   one: "1",
   nine: "9",
   ten: "10",
@@ -173,6 +174,9 @@ claim("URLs have parts, and patterns keep their backslashes", {
   '"a:1,b:2" | parse_url': /not a URL/,
   'keys.time | regex_replace: "^(\\d+)s$", "$1.0"': "30.0",
   'keys.time | regex_replace: "(\\d)", "${1}1"': "3101s",
+  'keys.time | regex_replace: "s", "$0${0}"': "30ss",
+  'keys.time | regex_replace: "(s)", keys.password | line': `30${KEYS.password}`,
+  '{% assign to = "${1}" | append: keys.one %}{{ keys.time | regex_replace: "(s)", to }}': "30s1",
   '{{ keys.time | regex_match: "^\\\\d" }} {{ "axb" | regex_match: "a\\.b" }}': "true false",
 });
 

@@ -1,9 +1,10 @@
 /** The filters that compute: quord's own, and those of Liquid that would guess about stored text. */
-import { type FilterImplOptions, filters, toValue, TypeGuards } from "liquidjs";
+import { type FilterImplOptions, filters, type Token, toValue, TypeGuards } from "liquidjs";
 import { RE2JS } from "re2js";
 import { parseDurationMs } from "../../../common/command-line/index.ts";
 import { contains, equals } from "./operators.ts";
 import { raw } from "./quoting.ts";
+import { Trusts } from "./trust.ts";
 import {
   allFolders,
   type Dictionary,
@@ -72,9 +73,9 @@ export const FILTERS: Record<string, Handler> = {
     return patternOf(this, pattern).test(textOf(value));
   },
   regex_replace(value, pattern, replacement) {
-    const matcher = patternOf(this, pattern).matcher(textOf(value));
-    // Go's tools write `${1}` for the first group.
-    const text = matcher.replaceAll(raw(replacement).replace(/\$\{(\d)\}/g, "$$0$1"));
+    const isStored = Trusts.of(this.context).in(this.token.args[1] as Token) === "none";
+    const to = isStored ? RE2JS.quoteReplacement(raw(replacement)) : fromGo(raw(replacement));
+    const text = patternOf(this, pattern).matcher(textOf(value)).replaceAll(to);
     this.context.memoryLimit.use(text.length);
     return text;
   },
@@ -170,6 +171,11 @@ function patternOf(call: Call, pattern: unknown): RE2JS {
     : raw(pattern);
   // JavaScript's own engine could take exponential time on a stored value.
   return RE2JS.compile(source);
+}
+
+/** Go's tools write `${1}` for the first group, and `$0` for the whole match. */
+function fromGo(replacement: string): string {
+  return replacement.replace(/\$0(?!\d)|\$\{0\}/g, "$$&").replace(/\$\{(\d)\}/g, "$$0$1");
 }
 
 function mapOf(value: unknown): Dictionary {
