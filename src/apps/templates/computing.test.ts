@@ -102,6 +102,7 @@ claim("text is compared as the number or the boolean that it spells, or not at a
   'services.api | where: "metadata.backup", true | map: "host" | join': "a",
   'services.api | reject: "metadata.weight", 10 | map: "host" | join': "b",
   'services.api | sort: "metadata.weight" | map: "host" | join': "b a",
+  [`'[{"w":"10"},{},{"w":"9"}]' | sort: "w" | json`]: '[{"w":"9"},{"w":"10"},{}]',
   'services.api | where: "zone", "a" | size': /no item has the field zone/,
   '{{ keys.word == false }} {{ "10.0.0.1" == 1 }} {{ keys.tls == 8 }}': "false false false",
   "keys.word == true": /neither true nor false/,

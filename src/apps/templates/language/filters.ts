@@ -57,8 +57,9 @@ export const FILTERS: Record<string, Handler> = {
   *sort(list, field): Generator<unknown, unknown, unknown[]> {
     const items = [toValue(list) ?? []].flat();
     const values: unknown[] = field === undefined ? items : yield usual(this, "map", items, field);
-    if (!values.every(isNumeric)) return yield usual(this, "sort", items, field);
-    const numbered = items.map((item, i) => ({ item, number: numberOf(values[i]) }));
+    const filled = values.map((value) => value ?? Number.MAX_VALUE);
+    if (!filled.every(isNumeric)) return yield usual(this, "sort", items, field);
+    const numbered = items.map((item, i) => ({ item, number: numberOf(filled[i]) }));
     return numbered.sort((a, b) => a.number - b.number).map(({ item }) => item);
   },
   to_integer: (value) => exact(Math.trunc(numberOf(value))),
