@@ -173,6 +173,7 @@ claim("URLs have parts, and patterns keep their backslashes", {
     "pg u p@w [::1]:80 ::1 80 /db a=1",
   '"h:1" | parse_url | json': '{"address":"h:1","host":"h","port":"1"}',
   '"a:1,b:2" | parse_url': /not a URL/,
+  '"host=h port=1" | parse_url | json': /not a URL/,
   'keys.time | regex_replace: "^(\\d+)s$", "$1.0"': "30.0",
   'keys.time | regex_replace: "(\\d)", "${1}1"': "3101s",
   'keys.time | regex_replace: "s", "$0${0}"': "30ss",

@@ -25,7 +25,7 @@ type Call = ThisParameterType<Handler>;
 /** RFC 3986, appendix B, with the parts of the authority. `URL` would drop a port such as 80. */
 const URL_PARTS =
   /^(?:(?<scheme>[\w+.-]+):\/\/)?(?<authority>[^/?#]*)(?<path>\/[^?#]*)?(?:\?(?<query>[^#]*))?/;
-const ADDRESS = /^(?:\[(?<ipv6>[^\]]+)\]|(?<name>[^:]*))(?::(?<port>\d+))?$/;
+const ADDRESS = /^(?:\[(?<ipv6>[^\]]+)\]|(?<name>[^:\s]*))(?::(?<port>\d+))?$/;
 
 const ARITHMETIC = "plus minus times divided_by modulo abs ceil floor round at_least at_most";
 const OF_FIELDS = "map sort sort_natural sum group_by where reject find find_index has";
