@@ -34,7 +34,7 @@ export function* renderParts(
       // The tag `raw` returns its text. All others write theirs.
       else if (expression === undefined) output.write((yield part.render(context, output)) ?? "");
       else {
-        const { value, trust } = yield* evaluate(expression, context);
+        const { value, trust } = yield* evaluate(expression, context, "raw");
         const text = (trust === "none" ? plain : raw)(liquid.toValue(value));
         if (expression.filters.length === 0) context.memoryLimit.use(text.length);
         output.write(text);

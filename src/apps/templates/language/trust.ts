@@ -1,7 +1,7 @@
 /** Which results of expressions may be written although they are more than a plain word. */
 import { type Context, evalToken, type Token, toValue, TypeGuards, type Value } from "liquidjs";
 import { isPlain, WRITING_FILTERS } from "./quoting.ts";
-import { numberOf, structureOf } from "./values.ts";
+import { allFolders, numberOf, structureOf } from "./values.ts";
 
 /**
  * - `literal`: made of the template's own text alone.
@@ -34,8 +34,12 @@ export class Trusts {
   }
 }
 
-/** Evaluates an expression with its filters. Only `default` may ask for a missing value. */
-export function* evaluate(expression: Value, context: Context): Generator<unknown, Result> {
+/** Only `default` may ask for a missing value. `last` is the filter that the caller will apply. */
+export function* evaluate(
+  expression: Value,
+  context: Context,
+  last = "",
+): Generator<unknown, Result> {
   const { initial, filters } = expression;
   const trusts = Trusts.of(context);
   const [first] = initial.postfix;
@@ -45,14 +49,20 @@ export function* evaluate(expression: Value, context: Context): Generator<unknow
   }
   let value: unknown = yield initial.evaluate(context, filters[0]?.name === "default");
   let trust = trusts.in(first);
-  for (const filter of filters) {
-    const [input, { name }] = [value, filter];
+  for (const [i, filter] of filters.entries()) {
+    const { name, args } = filter;
+    // `default` replaces the template's own `false`, and a folder where text is written.
+    const isWritten = Object.hasOwn(WRITING_FILTERS, filters[i + 1]?.name ?? last);
+    const isEmpty = (args[0] as { content?: unknown } | undefined)?.content === "";
+    const isFolder = allFolders.has(value as object) && isWritten && isEmpty;
+    const isUnset = isFolder || (value === false && trust === "literal" && args.length === 1);
+    const input = name === "default" && isUnset ? undefined : value;
     value = yield filter.render(input, context);
     if (Object.hasOwn(WRITING_FILTERS, name)) {
       trust = "checked";
       continue;
     }
-    const tokens = filter.args.map((each) => (Array.isArray(each) ? each[1] : each));
+    const tokens = args.map((each) => (Array.isArray(each) ? each[1] : each));
     // The expression of a filter such as `group_by_exp` can read keys.
     const isLiteral = trust === "literal" && !name.endsWith("_exp");
     if (isLiteral && tokens.every((token) => trusts.in(token) === "literal")) continue;
