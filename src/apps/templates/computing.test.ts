@@ -83,6 +83,13 @@ claim("stored JSON is a list or a map wherever one is needed, and keeps its numb
   "keys.broken | parse_json": /: the value is not JSON$/,
 });
 
+test("a loop does not parse the JSON around its list again", async (t) => {
+  const app = JSON.stringify({ port: 1, hosts: Array.from({ length: 50 }, (_, i) => `h${i}`) });
+  const parse = t.mock.method(JSON, "parse");
+  await render("{% for host in keys.app.hosts %}{{ keys.app.port }}{% endfor %}", { app });
+  assert.equal(parse.mock.calls.filter((call) => call.arguments[0] === app).length, 1);
+});
+
 claim("a null of JSON is a missing value, and not empty text", {
   'keys.nulls.db.host | prepend: "http://"': /undefined variable: keys.nulls.db$/,
   '"a" | append: keys.nulls.db': /undefined variable/,

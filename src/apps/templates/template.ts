@@ -6,6 +6,7 @@ import { type Given, type Mistake, mistakesOf, servicesIn } from "./mistakes.ts"
 import { Names } from "./language/names.ts";
 import { Output, renderParts } from "./language/renderer.ts";
 import { runInSlices } from "./language/slices.ts";
+import { structures } from "./language/values.ts";
 import { type Snapshot, variablesOf } from "./variables.ts";
 import { warningsOf } from "./warnings.ts";
 
@@ -53,6 +54,8 @@ export class Template {
       return anyTextToBytes(output.buffer);
     } catch (error) {
       throw this.#placed(error);
+    } finally {
+      structures.clear();
     }
   }
 

@@ -73,9 +73,14 @@ export function looksLikeJson(value: unknown): value is string {
   return typeof value === "string" && /^\s*[[{]/.test(value);
 }
 
+/** Each dot in a loop would parse its text again. The end of a rendering clears this. */
+export const structures = new Map<string, unknown>();
+
 /** The list or the map that a text holds as JSON. Any other value stays as it is. */
 export function structureOf(value: unknown): unknown {
-  return (looksLikeJson(value) ? parseJson(value) : undefined) ?? value;
+  if (!looksLikeJson(value)) return value;
+  if (!structures.has(value)) structures.set(value, parseJson(value));
+  return structures.get(value) ?? value;
 }
 
 /** What a loop or a filter of lists works on: JSON is read, and a map gives its pairs. */
