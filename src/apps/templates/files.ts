@@ -22,10 +22,12 @@ export async function followFiles(
   }
 }
 
-/** Masks secrets in the output of a command. Quoting cuts a secret into parts, so each is masked. */
+/** Masks secrets in a message. Quoting cuts a secret into parts, and a message may cut those short. */
 export function withoutSecrets(output: string, secrets: readonly string[]): string {
-  const parts = secrets.flatMap((secret) => [secret, ...(secret.match(/[\w+/.-]{4,}/g) ?? [])]);
-  return parts.reduce((text, part) => text.replaceAll(part, "…"), output);
+  const parts = [...secrets, ...(secrets.join(" ").match(/[\p{L}\w+/.-]{4,}/gu) ?? [])];
+  for (const part of parts.sort((a, b) => b.length - a.length))
+    output = output.replaceAll(part, "…");
+  return output.replace(/[\p{L}\d]{4,}/gu, (word) => (secrets.join().includes(word) ? "…" : word));
 }
 
 /** Without a byte order mark and the last line end. An empty file may be about to be written. */

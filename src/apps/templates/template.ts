@@ -1,6 +1,7 @@
 /** The text of a template: how it is read and checked, and how it becomes the bytes of a file. */
 import { LiquidError, type Template as Part } from "liquidjs";
 import { anyTextToBytes, encodingOf } from "../../common/base/index.ts";
+import { withoutSecrets } from "./files.ts";
 import { liquid } from "./language/liquid.ts";
 import { type Given, type Mistake, mistakesOf, servicesIn } from "./mistakes.ts";
 import { Names } from "./language/names.ts";
@@ -53,15 +54,15 @@ export class Template {
       await runInSlices(renderParts(this.#parts, context, output));
       return anyTextToBytes(output.buffer);
     } catch (error) {
-      throw this.#placed(error);
+      throw this.#placed(error, Object.values(snapshot.local["files"] ?? {}));
     } finally {
       structures.clear();
     }
   }
 
-  #placed(error: unknown): unknown {
+  #placed(error: unknown, secrets: readonly string[] = []): unknown {
     if (!LiquidError.is(error)) return error;
-    const cause = error.message.replace(/, line:\d+, col:\d+$/, "");
+    const cause = withoutSecrets(error.message.replace(/, line:\d+, col:\d+$/, ""), secrets);
     const hint = HINTS.find(([start]) => cause.startsWith(start))?.[1] ?? "";
     return errorOf(this.#file, { place: error.token.getPosition(), cause: cause + hint });
   }
