@@ -63,7 +63,13 @@ export const FILTERS: Record<string, Handler> = {
     return numbered.sort((a, b) => a.number - b.number).map(({ item }) => item);
   },
   to_integer: (value) => exact(Math.trunc(numberOf(value))),
-  seconds,
+  seconds(value) {
+    try {
+      return isNumeric(value) ? numberOf(value) : exact(parseDurationMs(raw(value).trim()) / 1000);
+    } catch {
+      throw new Error("the value is not a duration such as 500ms, 30s or 1h30m");
+    }
+  },
   parse_json(text) {
     const value = typeof text === "string" ? parseJson(text) : text;
     if (value === undefined) throw new Error("the value is not JSON");
@@ -75,7 +81,10 @@ export const FILTERS: Record<string, Handler> = {
   },
   regex_replace(value, pattern, replacement) {
     const isStored = Trusts.of(this.context).in(this.token.args[1] as Token) === "none";
-    const to = isStored ? RE2JS.quoteReplacement(raw(replacement)) : fromGo(raw(replacement));
+    // Go's tools write `${1}` for the first group, and `$0` for the whole match.
+    const given = raw(replacement);
+    const own = given.replace(/\$0(?!\d)|\$\{0\}/g, "$$&").replace(/\$\{(\d)\}/g, "$$0$1");
+    const to = isStored ? RE2JS.quoteReplacement(given) : own;
     const text = patternOf(this, pattern).matcher(textOf(value)).replaceAll(to);
     this.context.memoryLimit.use(text.length);
     return text;
@@ -144,15 +153,6 @@ function exact(result: number, { isRounded = true } = {}): number {
   return isRounded && !Number.isInteger(result) ? Number(result.toPrecision(15)) : result;
 }
 
-function seconds(value: unknown): number {
-  if (isNumeric(value)) return numberOf(value);
-  try {
-    return exact(parseDurationMs(raw(value).trim()) / 1000);
-  } catch {
-    throw new Error("the value is not a duration such as 500ms, 30s or 1h30m");
-  }
-}
-
 function partsOfUrl(text: string): Dictionary {
   const { scheme, authority = "", path, query } = URL_PARTS.exec(text.trim())!.groups!;
   const at = authority.lastIndexOf("@");
@@ -172,11 +172,6 @@ function patternOf(call: Call, pattern: unknown): RE2JS {
     : raw(pattern);
   // JavaScript's own engine could take exponential time on a stored value.
   return RE2JS.compile(source);
-}
-
-/** Go's tools write `${1}` for the first group, and `$0` for the whole match. */
-function fromGo(replacement: string): string {
-  return replacement.replace(/\$0(?!\d)|\$\{0\}/g, "$$&").replace(/\$\{(\d)\}/g, "$$0$1");
 }
 
 function mapOf(value: unknown): Dictionary {

@@ -59,16 +59,11 @@ function entryOf(map: Dictionary, path: readonly unknown[]): [value: unknown, co
     const value = map[slashed] ?? map[dotted];
     const isUsable = count === names.length || structureOf(value) !== value;
     if (value !== undefined && isUsable) return [value, count];
-    const entry = folderAt(map, dotted) ?? value;
-    if (entry !== undefined) return [entry, count];
+    let folder: unknown = map;
+    for (const name of dotted.split("/")) folder &&= foldersOf(folder as Dictionary)[name];
+    if ((folder ?? value) !== undefined) return [folder ?? value, count];
   }
   return [undefined, 1];
-}
-
-function folderAt(map: Dictionary, path: string): Dictionary | undefined {
-  let folder: Dictionary | undefined = map;
-  for (const name of path.split("/")) folder &&= foldersOf(folder)[name] as Dictionary | undefined;
-  return folder;
 }
 
 function shown(names: readonly unknown[], count: number): string {

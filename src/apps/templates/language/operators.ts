@@ -4,6 +4,7 @@ import { isDictionary, isNumeric, numberOf, structureOf } from "./values.ts";
 
 const TRUE = /^(?:true|yes|on|1)$/i;
 const FALSE = /^(?:false|no|off|0)$/i;
+const NO_SWITCH = 'the value is neither true nor false; to compare text, write "true" in quotes';
 /** A number with a unit, such as `30s` or `1.5 GiB`. The order of such texts means nothing. */
 const QUANTITY = /^-?\d[\d.]* ?[a-z\xb5%]/i;
 
@@ -30,14 +31,18 @@ export function equals(left: unknown, right: unknown): boolean {
     if (!Array.isArray(first) || !Array.isArray(second)) return false;
     return first.length === second.length && first.every((item, i) => equals(item, second[i]));
   }
-  if (typeof a === typeof b || !isFilled(a) || !isFilled(b)) return a === b;
+  const areFilled = [a, b].every((it) => typeof it !== "object" && it !== undefined && it !== "");
+  if (typeof a === typeof b || !areFilled) return a === b;
+  const isTextFirst = typeof a === "string" || typeof b === "boolean";
+  const [text, wanted] = isTextFirst ? [`${a}`.trim(), b] : [`${b}`.trim(), a];
+  const isSwitch = TRUE.test(text) || FALSE.test(text);
   // Templates also use `false` for "none yet", and compare that with any text.
-  if (a === false || b === false) return FALSE.test(`${a === false ? b : a}`.trim());
-  if (a === true || b === true) return booleanOf(a === true ? b : a);
-  const [text, number] = typeof a === "string" ? [a.trim(), b] : [`${b}`.trim(), a];
+  if (wanted === false) return FALSE.test(text);
+  if (wanted === true && !isSwitch) throw new Error(NO_SWITCH);
+  if (wanted === true) return TRUE.test(text);
   // `auto` is plainly not 1, but `1s` and `true` may be meant to be.
-  const isSwitch = (number === 0 || number === 1) && (TRUE.test(text) || FALSE.test(text));
-  return (isNumeric(text) || isSwitch || QUANTITY.test(text)) && numberOf(text) === number;
+  const mayBeMeant = (isSwitch && (wanted === 0 || wanted === 1)) || QUANTITY.test(text);
+  return (isNumeric(text) || mayBeMeant) && numberOf(text) === wanted;
 }
 
 /** Below 0 if the left value comes first; NaN if the two have no order. */
@@ -48,8 +53,7 @@ function order(left: unknown, right: unknown): number {
     if (!QUANTITY.test(a) && !QUANTITY.test(b)) return a < b ? -1 : Number(a > b);
   }
   // Liquid evaluates both sides of `and`, so a test for a missing value cannot prevent an error.
-  if ([a, b].some((it) => it === null || it === undefined || it === ""))
-    return Number(a) - Number(b);
+  if ((a ?? "") === "" || (b ?? "") === "") return Number(a) - Number(b);
   return numberOf(a) - numberOf(b);
 }
 
@@ -63,17 +67,7 @@ export function contains(whole: unknown, part: unknown): boolean {
   return (!isList || items.some(isDictionary) || `${text}`.includes('"')) && whole.includes(text);
 }
 
-function booleanOf(value: unknown): boolean {
-  const text = `${value}`.trim();
-  if (TRUE.test(text) || FALSE.test(text)) return TRUE.test(text);
-  throw new Error('the value is neither true nor false; to compare text, write "true" in quotes');
-}
-
 /** `nil`, `empty` or `blank`. */
 function isKeyword(value: unknown): boolean {
   return value instanceof Drop && "equals" in value;
-}
-
-function isFilled(value: unknown): boolean {
-  return typeof value !== "object" && value !== undefined && value !== "";
 }

@@ -63,10 +63,7 @@ export function number(value: unknown): string {
 
 /** JSON. Stored text is always a string. */
 export function json(value: unknown, indent?: number): string {
-  // A replacer would double the time for one text.
-  if (typeof value !== "object" || value === null) unicode(raw(value));
-  const text = JSON.stringify(value, typeof value === "object" ? checkMember : undefined, indent);
-  return text.replace(ESCAPED_IN_JSON, coded);
+  return JSON.stringify(value ?? raw(value), checkMember, indent).replace(ESCAPED_IN_JSON, coded);
 }
 
 /** JSON that is also YAML 1.1 and 1.2. */

@@ -30,8 +30,7 @@ class Case extends liquid.CaseTag {
     let hasMatched = false;
     for (const { values, templates } of this.branches) {
       let isMatch = false;
-      for (const token of values)
-        isMatch ||= equals(value, yield liquid.evalToken(token, context, true));
+      for (const it of values) isMatch ||= equals(value, yield liquid.evalToken(it, context, true));
       if (isMatch) yield renderParts(templates, context, output);
       hasMatched ||= isMatch;
     }
