@@ -18,3 +18,10 @@ test("without the start-up snapshot, quordutl finds backup by any beginning of i
     assert.match(String(out), /verify/, line);
   }
 });
+
+test("a member and the tools do not load the library of regular expressions", () => {
+  const has = (name: string): boolean =>
+    readFileSync(join(import.meta.dirname, "../dist", name)).includes("error parsing regexp");
+  const bundles = ["re2js.cjs", "quord.main.cjs", "quordctl.main.cjs", "snapshot/tools.cjs"];
+  assert.deepEqual(bundles.filter(has), ["re2js.cjs"]);
+});

@@ -73,8 +73,22 @@ const withoutBackup: Plugin = {
   },
 };
 
+/** Only templates need re2js. In the server's bundle, every member would read it and keep its text. */
+const RE2JS_LOADER = `
+const { getAsset, isSea } = require("node:sea");
+if (!isSea()) module.exports = require("./re2js.cjs");
+else require("node:vm").compileFunction(getAsset("re2js.cjs", "utf8"), ["module"])(module);`;
+const withoutRe2js: Plugin = {
+  name: "without-re2js",
+  setup({ onLoad, onResolve }) {
+    onResolve({ filter: /^re2js$/ }, ({ path }) => ({ path, namespace: "loader" }));
+    onResolve({ filter: /^\.\/re2js\.cjs$/ }, () => ({ external: true }));
+    onLoad({ filter: /^re2js$/, namespace: "loader" }, () => ({ contents: RE2JS_LOADER }));
+  },
+};
+
 const PLUGINS: Record<string, Plugin[]> = {
-  quord: [callers, asciiLiquid],
+  quord: [callers, asciiLiquid, withoutRe2js],
   quordctl: [withoutBackup],
   quordutl: [withoutBackup],
 };
@@ -118,6 +132,7 @@ await build({
   outfile: "dist/bcrypt-thread.cjs",
 });
 await build({ ...BUNDLE, entryPoints: ["src/apps/console/index.ts"], outfile: "dist/console.cjs" });
+await build({ ...BUNDLE, entryPoints: ["re2js"], outfile: "dist/re2js.cjs", sourcemap: false });
 for (const [library, file] of Object.entries(LICENSES)) {
   copyFileSync(`${root}node_modules/${library}/${file}`, `${root}dist/${library}.LICENSE`);
 }

@@ -9,7 +9,11 @@ import { run, writeTree } from "./system.ts";
 
 /** Runs the executables, and rejects unless they answer as the commands of the checkout do. */
 export async function smokeTest(pair: Pair<Buffer>, emulator: readonly string[]): Promise<void> {
-  const dir = writeTree(commands(pair));
+  const dir = writeTree({
+    ...commands(pair),
+    "agent.yaml": "templates: [{source: source, target: target}]",
+    source: '{{ "30s" | regex_replace: "s$", "000" }}',
+  });
   const built = (name: string): Command => ["env", ...emulator, join(dir, name)];
   const env: NodeJS.ProcessEnv = {
     PATH: process.env["PATH"],
@@ -35,6 +39,8 @@ export async function smokeTest(pair: Pair<Buffer>, emulator: readonly string[])
     compare("quordctl member list --write-out table");
     compare("quordctl snapshot save backup.db");
     compare("quordutl snapshot status backup.db");
+    // The library of regular expressions is an asset of its own.
+    assert.match(compare("quord agent --config agent.yaml --dry-run"), /^\+30000$/m);
     // The server hashes the password in a thread, whose code is an asset of its own.
     const added = run([...built("quordctl"), "user", "add", "ada:secret"], { env });
     assert.equal(added, "User ada created\n");

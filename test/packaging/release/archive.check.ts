@@ -44,7 +44,7 @@ test("the checksums are right, and licenses, README and unit are inside", () => 
   assert.match(report, /amd64.deb: OK\n.*amd64.oci.tar: OK\n.*amd64.tar.xz: OK\n/);
   const files = "LICENSE licenses/node.LICENSE licenses/yaml.LICENSE README.md quord.service";
   for (const file of files.split(" ")) assert.ok(existsSync(join(opt, file)), file);
-  for (const library of ["preact", "codemirror-view"]) {
+  for (const library of ["preact", "codemirror-view", "re2js"]) {
     assert.ok(existsSync(join(opt, `licenses/${library}.LICENSE`)), library);
   }
   assert.ok(existsSync(join(opt, "quord-backup.service")));
