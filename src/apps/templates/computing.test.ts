@@ -58,6 +58,15 @@ claim("a dotted name finds a key in a folder, a key with dots, and a field of JS
   "keys.document.a | default: 2": /keys.document is text/,
 });
 
+claim("a condition asks for a key, and for a folder only if the template uses it by that name", {
+  '{% if keys.log %}{{ keys["log/file"] }}{% else %}off{% endif %}': "off",
+  '{% unless keys.ten and keys["log"] -%}off{% endunless %}': "off",
+  '{% assign all = keys | under: "" %}{% if all.log %}on{% endif %}': "",
+  "{% if keys.log %}{{ keys.log.file }}{% endif %}": "f",
+  "{% if keys.log %}{% for pair in keys.log %}{{ pair[1] }}{% endfor %}{% endif %}": "f",
+  '{% if keys.log contains "file" %}on{% endif %}': "on",
+});
+
 claim("stored JSON is a list or a map wherever one is needed, and keeps its numbers", {
   "{% for host in keys.hosts %}{{ host }};{% endfor %}": "10.0.0.11;b;",
   "{% for host in keys.hosts | reverse %}{{ host }};{% endfor %}": "b;10.0.0.11;",

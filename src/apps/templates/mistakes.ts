@@ -1,5 +1,5 @@
 /** Mistakes that Liquid's parser lets pass, but that need no cluster to be found. */
-import { type Template as Part, Tokenizer, TypeGuards } from "liquidjs";
+import { type StaticAnalysis, Tokenizer, TypeGuards } from "liquidjs";
 import { nameProblem } from "../../client/directory/index.ts";
 import { liquid } from "./language/liquid.ts";
 import type { TemplateOptions } from "./options.ts";
@@ -17,11 +17,11 @@ export interface Mistake {
 /** What the options give a template to see. */
 export type Given = Pick<TemplateOptions, "prefix" | "services" | "env" | "files" | "vars">;
 
-export function* mistakesOf(text: string, parts: Part[], given: Given): Generator<Mistake> {
+export function* mistakesOf(text: string, uses: StaticAnalysis, given: Given): Generator<Mistake> {
   // A reload may meet a file that an editor has just emptied.
   if (text.trim() === "") yield { place: [1, 1], cause: "the template is empty" };
   const lines = text.split("\n");
-  const { globals, locals } = liquid.analyzeSync(parts);
+  const { globals, locals } = uses;
   for (const { segments, location } of Object.values(globals).flat()) {
     const [[root, name], place] = [segments, [location.row, location.col]];
     // Liquid's analysis does not see the variables in `(a | first).b`.
@@ -36,8 +36,8 @@ export function* mistakesOf(text: string, parts: Part[], given: Given): Generato
 }
 
 /** The services that a template's text names, and `*` if it may use others. */
-export function servicesIn(parts: Part[]): string[] {
-  const uses = liquid.analyzeSync(parts).globals["services"] ?? [];
+export function servicesIn({ globals }: StaticAnalysis): string[] {
+  const uses = globals["services"] ?? [];
   return uses.map(({ segments: [, name] }) => (typeof name === "string" ? name : ALL_SERVICES));
 }
 

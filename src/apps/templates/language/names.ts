@@ -1,12 +1,22 @@
 /** What a name such as `keys.db.host` stands for. */
-import { Context, toValue } from "liquidjs";
+import { Context, type StaticAnalysis, toValue } from "liquidjs";
 import { isPlain } from "./quoting.ts";
-import { type Dictionary, foldersOf, isDictionary, relativeTo, structureOf } from "./values.ts";
+import {
+  allFolders,
+  type Dictionary,
+  foldersOf,
+  isDictionary,
+  relativeTo,
+  structureOf,
+} from "./values.ts";
 
 type Path = Parameters<Context["_getFromScope"]>[1];
 
 /** Liquid's context, in which a dot also leads into a folder of keys, and into stored JSON. */
 export class Names extends Context {
+  /** The names that do not stand for a folder: see `switchesIn`. */
+  switches: readonly string[] = [];
+
   override _getFromScope(scope: unknown, path: Path, isStrict = this.strictVariables): unknown {
     const names = typeof path === "string" ? path.split(".") : path;
     let value = scope;
@@ -25,7 +35,8 @@ export class Names extends Context {
       at += count;
       if ((value === undefined || value === null) && isStrict) throw new Missing(names, at, outer);
     }
-    return value;
+    const isFolder = allFolders.has(value as object);
+    return isFolder && this.switches.includes(shown(names, names.length)) ? undefined : value;
   }
 
   /** Filters such as `where` look at each item in such a context. An item may lack a field. */
@@ -33,6 +44,23 @@ export class Names extends Context {
     const item = structureOf(scope) as object;
     return new Names(item, this.opts, { strictVariables: false }, this);
   }
+}
+
+/**
+ * The names that a template uses only as whole conditions. `{% if keys.tls %}` then asks for the
+ * key `tls`, which may be a switch for the settings in the folder `tls/`.
+ */
+export function switchesIn(lines: readonly string[], { variables }: StaticAnalysis): string[] {
+  const uses = Object.values(variables).flatMap((all) =>
+    all.map(({ segments, location: { row, col } }) => ({
+      name: segments.join("."),
+      isCondition:
+        /\b(?:if|elsif|unless|and|or|not)\s+$/.test(lines[row - 1]!.slice(0, col - 1)) &&
+        /^[^\s%]+\s*(?:-?%}|and\b|or\b|$)/.test(lines[row - 1]!.slice(col - 1)),
+    })),
+  );
+  const others = uses.filter(({ isCondition }) => !isCondition).map(({ name }) => `${name}.`);
+  return uses.map(({ name }) => name).filter((it) => !others.some((to) => to.startsWith(`${it}.`)));
 }
 
 /** Conditions and `default` know this error by its name, and take the value for nil. */
