@@ -100,6 +100,18 @@ describe("files with one reload", { concurrency: true }, () => {
     assert.match(read("seen"), /^\.\n1\n\.\n(\.\n)+$/);
   });
 
+  test("are tried together although all their checks have failed before", async (t) => {
+    const { agent, file, rotate, read, path } = pair(t, { check: check("test -e cert.pem") });
+    const both = file();
+    Object.assign(both.templates[0]!, { check: check("test -e go") });
+    agent.write(both);
+    await rotate("1");
+    await agent.start();
+    await agent.logs(/check: exit status 1/);
+    writeFileSync(path("go"), "");
+    await until(() => read("loaded") === "1 1\n");
+  });
+
   test("are whole again after kill -9 between their renames, also in an outage", async (t) => {
     // The check runs for the second time after the first rename.
     const killer = check('cmp cert.pem "$0" || exit; test ! -e armed || kill -9 $PPID');
