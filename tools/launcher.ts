@@ -15,5 +15,8 @@ export const SERVER_FLAGS: readonly string[] = words("_server_flags");
 /** Node's flags for building the snapshot of the tools, and for starting from it. */
 export const SNAPSHOT_FLAGS: readonly string[] = words("_snapshot_flags");
 
+/** Node's flags that keep its debugger closed where `--disable-sigusr1` cannot be used. */
+export const NO_DEBUGGER_FLAGS: readonly string[] = words("_no_debugger");
+
 /** Environment variables that Node must not see. */
 export const HIDDEN_VARIABLES: readonly string[] = words("_hidden");

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { describe, test } from "node:test";
 import { AgentProcess } from "../lib/agent.ts";
 import { ctlProgram, serverProgram } from "../lib/binaries.ts";
-import { endWithUs, freshDir } from "../lib/processes.ts";
+import { endWithUs, freshDir, WITH_EARLY_USR1 } from "../lib/processes.ts";
 import { atTerminal } from "../lib/terminal.ts";
 import { until } from "../lib/until.ts";
 import { clientOf, oneMember } from "./sdk/stage.ts";
@@ -16,6 +16,7 @@ const member = await oneMember();
 const CTL = [ctlProgram("quord"), `--endpoints=${member.endpoint}`, "--command-timeout=1m"];
 const AS_FIRST = ["unshare", "--pid", "--fork", "--mount-proc", "--kill-child"];
 const skip = spawnSync(AS_FIRST[0]!, [...AS_FIRST.slice(1), "true"]).status !== 0;
+const onLinux = { skip: process.platform !== "linux" };
 
 /** Prints its signals, and evaluates each line of its input. FIRST is the process of the command. */
 const PROGRAM = [process.execPath, join(freshDir(), "program.cjs")];
@@ -39,7 +40,7 @@ interface Setting {
 /** A command in a session of its own. */
 class Running {
   readonly #child: ChildProcessWithoutNullStreams;
-  #output = "";
+  output = "";
 
   constructor(command: readonly string[], { isFirst, isAtTerminal }: Setting = {}) {
     const line = [...(isFirst ? AS_FIRST : []), "sh", "-c", 'FIRST=$$ exec "$@"', "-", ...command];
@@ -47,15 +48,15 @@ class Running {
     this.#child = spawn(program, words, { detached: true });
     endWithUs(this.#child);
     for (const stream of [this.#child.stdout, this.#child.stderr])
-      stream.on("data", (chunk) => (this.#output += chunk));
+      stream.on("data", (chunk) => (this.output += chunk));
   }
 
   get said(): string {
-    return Array.from(this.#output.matchAll(/<(\w+)>/g), ([, text]) => text).join(" ");
+    return Array.from(this.output.matchAll(/<(\w+)>/g), ([, text]) => text).join(" ");
   }
 
   async says(ending: string): Promise<void> {
-    await until(() => this.said.endsWith(ending)).catch(() => assert.fail(this.#output));
+    await until(() => this.said.endsWith(ending)).catch(() => assert.fail(this.output));
   }
 
   type(text: string): void {
@@ -124,7 +125,17 @@ describe("a program under quordctl", { concurrency: 4 }, () => {
     assert.deepEqual([await running.status(), running.said], [0, "ready SIGHUP SIGALRM"]);
   });
 
-  test("has no signal blocked", { skip: process.platform !== "linux" }, async (t) => {
+  test("finds no debugger open after a SIGUSR1 at the start", onLinux, async () => {
+    const command = [...CTL, ...COMMANDS["service run"], ...PROGRAM];
+    const running = new Running([...WITH_EARLY_USR1, ...command]);
+    await running.says("ready");
+    await until(() => /inspector|debugger/i.test(running.output));
+    running.type("process.exit(0)\n");
+    assert.equal(await running.status(), 0);
+    assert.doesNotMatch(running.output, /Debugger listening/);
+  });
+
+  test("has no signal blocked", onLinux, async (t) => {
     await clientOf(t, member).put("shop/a", "1");
     const program = ["grep", "-q", "SigBlk:.0*$", "/proc/self/status"];
     assert.equal(await new Running([...CTL, ...COMMANDS.run, ...program]).status(), 0);

@@ -283,3 +283,13 @@ export async function run(
     running.delete(child);
   }
 }
+
+/** Starts the command that follows with a SIGUSR1 that arrives as soon as Node unblocks it. */
+export const WITH_EARLY_USR1: readonly string[] = [
+  "env",
+  "--block-signal=USR1",
+  "sh",
+  "-c",
+  'kill -USR1 $$; exec "$@"',
+  "-",
+];

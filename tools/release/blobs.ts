@@ -2,7 +2,7 @@
 import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { buildSync } from "esbuild";
-import { SERVER_FLAGS, SNAPSHOT_FLAGS } from "../launcher.ts";
+import { NO_DEBUGGER_FLAGS, SERVER_FLAGS, SNAPSHOT_FLAGS } from "../launcher.ts";
 import { type Command, withMember } from "../snapshot/member.ts";
 import { ownFile, run, writeTree } from "./system.ts";
 
@@ -42,7 +42,8 @@ export async function compiledBlobs(node: Command): Promise<Pair<Buffer>> {
   const tools = await withMember([...node, ...SERVER_FLAGS, join(dir, SERVER.main)], (endpoint) =>
     makeBlob(["env", `QUORD_WARM_UP=${endpoint}`, ...node], dir, {
       main: "tools.cjs",
-      execArgv: SNAPSHOT_FLAGS,
+      // For `run`, the prelude takes out --disable-sigusr1.
+      execArgv: [...SNAPSHOT_FLAGS, ...NO_DEBUGGER_FLAGS],
       execArgvExtension: "env",
       useSnapshot: true,
     }),

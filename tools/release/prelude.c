@@ -192,7 +192,10 @@ void prelude(int argc, char **argv, char **envp) {
     use_huge_pages();
     /* The console is a server, and needs a new seed for V8's hash tables. */
     if (has_argument(argv, "console")) replace_flag("--no-rehash-snapshot", "--rehash-snapshot");
-    /* With the first flag Node blocks SIGUSR1 for good, so a program would never get the signal. */
+    /*
+     * With the first flag Node blocks SIGUSR1 for good, so a program would never get the signal. The
+     * second only fills its place: a later flag of the blob overrides it, and keeps the debugger closed.
+     */
     if (has_argument(argv, "run")) replace_flag("--disable-sigusr1", "--inspect-port=0");
   }
   first_constructor(argc, argv, envp);

@@ -174,7 +174,7 @@ test("QUORD_NODE_OPTIONS has options of Node.js for the commands themselves", ()
   const options = "--stack-trace-limit=7 --no-warnings";
   const given = { ...env, QUORD_NODE_OPTIONS: options };
   const { stdout } = spawnSync(launcher, { env: given, encoding: "utf8" });
-  assert.equal(stdout, options.replace(" ", ","));
+  assert.equal(stdout, `--inspect-port=ff00::1:0,${options.replace(" ", ",")}`);
 });
 
 test("an installed command runs on the Node.js beside it, also with cron's short PATH", () => {

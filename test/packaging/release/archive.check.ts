@@ -9,7 +9,7 @@ import { HIDDEN_VARIABLES } from "../../../tools/launcher.ts";
 import { run, writeTree } from "../../../tools/release/system.ts";
 import { serveDns } from "../../lib/dns.ts";
 import { Pki } from "../../lib/pki.ts";
-import { freshDir } from "../../lib/processes.ts";
+import { freshDir, WITH_EARLY_USR1 } from "../../lib/processes.ts";
 import { atTerminal } from "../../lib/terminal.ts";
 import { testConsole } from "../shipped/console.ts";
 import { testTls } from "../shipped/tls.ts";
@@ -168,6 +168,13 @@ test("as process 1, run reaps orphans and passes signals on", async () => {
   const asFirst = ["--pid", "--fork", "--mount-proc", "--kill-child", quordctl];
   const command = ["service", "run", "api", "a:1", "--endpoints=unix:nobody", "--"];
   assert.equal(await outputOf("unshare", ...asFirst, ...command, "sh", "-c", script), "got\n");
+});
+
+test("a SIGUSR1 at the start of run opens no debugger", () => {
+  const [program, ...words] = [...WITH_EARLY_USR1, quordctl, "run", "--help"];
+  const { status, stderr } = spawnSync(program, words, { encoding: "utf8" });
+  assert.equal(status, 0);
+  assert.doesNotMatch(stderr, /Debugger listening/);
 });
 
 test("QUORD_NODE_OPTIONS reaches Node", async () => {
