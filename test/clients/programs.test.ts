@@ -143,8 +143,17 @@ describe("a program under quordctl", { concurrency: 4 }, () => {
 
   test("is process 1 itself with --no-init", { skip }, async (t) => {
     await clientOf(t, member).put("shop/a", "1");
-    const command = [...CTL, "run", "--env=shop/", "--no-init", "--", "sh", "-c", "exit $$"];
-    assert.equal(await new Running(command, { isFirst: true }).status(), 1);
+    for (const flag of ["--no-init", "--no-init=true"]) {
+      const command = [...CTL, "run", "--env=shop/", flag, "--", "sh", "-c", "exit $((6 + $$))"];
+      assert.equal(await new Running(command, { isFirst: true }).status(), 7, flag);
+    }
+  });
+
+  test("has an init after flags with values, and with a closed input", { skip }, async (t) => {
+    await clientOf(t, member).put("shop/a", "1");
+    const ctl = ["sh", "-c", 'exec "$@" <&-', "-", ...CTL, "--dial-timeout", "1m"];
+    const command = [...ctl, ...COMMANDS.run, "sh", "-c", "test $PPID = 1 && exit 7"];
+    assert.equal(await new Running(command, { isFirst: true }).status(), 7);
   });
 
   test("restarts without a wait for zombies that no init collects", { skip }, async (t) => {
@@ -182,6 +191,13 @@ describe("a program under quordctl", { concurrency: 4 }, () => {
     running.type("process.exit(0)\n");
     assert.equal(await running.status(), 0);
   });
+});
+
+test("another command stays process 1, also with the argument run", { skip }, async () => {
+  const command = [...CTL, "lock", "run", "--", "sh", "-c", "echo \"<$PPID>\"", "run"];
+  const running = new Running(command, { isFirst: true });
+  await until(() => running.said !== "");
+  assert.deepEqual([await running.status(), running.said], [0, "1"]);
 });
 
 test("the agent as process 1 reaps orphans, and ends with 0 at SIGTERM", { skip }, async () => {

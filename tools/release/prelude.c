@@ -138,13 +138,24 @@ static void connect_to_systemd(void) {
   setenv("QUORD_NOTIFY_FD", value, 1);
 }
 
+/* Whether the arguments are those of `run` or `service run`. A word after a flag may be its value. */
+static int is_run(char **argv) {
+  for (int is_value = 0; *++argv != NULL;) {
+    if (strcmp(*argv, "run") == 0) return 1;
+    if (**argv != '-' && !is_value && strcmp(*argv, "service") != 0) break;
+    is_value = **argv == '-' && strcmp(*argv, "--") != 0 && strchr(*argv, '=') == NULL;
+  }
+  return 0;
+}
+
 /* Whether the command starts programs, and the user has not asked for one of them as the init. */
 static int wants_init(char **argv) {
   if (IS_SERVER) return argv[1] != NULL && strcmp(argv[1], "agent") == 0;
   for (char **word = argv + 1; *word != NULL && strcmp(*word, "--") != 0; word++) {
     if (strcmp(*word, "--no-init") == 0) return 0;
+    if (strncmp(*word, "--no-init=", 10) == 0 && strspn(*word + 10, "1tT") > 0) return 0;
   }
-  return has_argument(argv, "run");
+  return is_run(argv);
 }
 
 /*
@@ -196,7 +207,7 @@ void prelude(int argc, char **argv, char **envp) {
      * With the first flag Node blocks SIGUSR1 for good, so a program would never get the signal. The
      * second only fills its place: a later flag of the blob overrides it, and keeps the debugger closed.
      */
-    if (has_argument(argv, "run")) replace_flag("--disable-sigusr1", "--inspect-port=0");
+    if (is_run(argv)) replace_flag("--disable-sigusr1", "--inspect-port=0");
   }
   first_constructor(argc, argv, envp);
 }

@@ -170,6 +170,13 @@ test("as process 1, run reaps orphans and passes signals on", async () => {
   assert.equal(await outputOf("unshare", ...asFirst, ...command, "sh", "-c", script), "got\n");
 });
 
+test("another command stays process 1, also with the argument run", async (t) => {
+  await start(t, "/opt/quord");
+  const asFirst = ["--pid", "--fork", "--mount-proc", "--kill-child", quordctl];
+  const command = ["lock", "run", "--", "sh", "-c", "echo $PPID"];
+  assert.equal(await outputOf("unshare", ...asFirst, ...command), "1\n");
+});
+
 test("a SIGUSR1 at the start of run opens no debugger", () => {
   const [program, ...words] = [...WITH_EARLY_USR1, quordctl, "run", "--help"];
   const { status, stderr } = spawnSync(program, words, { encoding: "utf8" });
