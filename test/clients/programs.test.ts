@@ -4,7 +4,7 @@ import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:chil
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, test } from "node:test";
+import { after, describe, test } from "node:test";
 import { AgentProcess } from "../lib/agent.ts";
 import { ctlProgram, serverProgram } from "../lib/binaries.ts";
 import { endWithUs, freshDir, WITH_EARLY_USR1 } from "../lib/processes.ts";
@@ -29,8 +29,9 @@ writeFileSync(
   say("ready");`,
 );
 
-/** Leaves an orphan, and waits until nothing is left of it. */
-const ORPHAN = "p=$(sh -c 'true & echo $!'); while test -e /proc/$p; do sleep 0.05; done";
+/** Kills an orphan, and waits until nothing is left of it. */
+const ORPHAN =
+  "p=$(sh -c 'sleep 600 >&- & echo $!'); kill -9 $p; while test -e /proc/$p; do sleep 0.05; done";
 
 interface Setting {
   readonly isFirst?: boolean;
@@ -47,6 +48,7 @@ class Running {
     const [program, words] = isAtTerminal ? atTerminal("exec", line) : [line[0]!, line.slice(1)];
     this.#child = spawn(program, words, { detached: true });
     endWithUs(this.#child);
+    after(() => this.#child.kill("SIGKILL"));
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream.on("data", (chunk) => (this.output += chunk));
   }
@@ -61,10 +63,6 @@ class Running {
 
   type(text: string): void {
     this.#child.stdin.write(text);
-  }
-
-  kill(): void {
-    this.#child.kill("SIGKILL");
   }
 
   async status(): Promise<number | null> {
@@ -166,7 +164,6 @@ describe("a program under quordctl", { concurrency: 4 }, () => {
     await running.says("1");
     await client.put("zombies/n", "2");
     await running.says("1 2");
-    running.kill();
   });
 
   test("service run is withdrawn before it gets the signal to stop", async (t) => {
@@ -194,7 +191,7 @@ describe("a program under quordctl", { concurrency: 4 }, () => {
 });
 
 test("another command stays process 1, also with the argument run", { skip }, async () => {
-  const command = [...CTL, "lock", "run", "--", "sh", "-c", "echo \"<$PPID>\"", "run"];
+  const command = [...CTL, "lock", "run", "--", "sh", "-c", 'echo "<$PPID>"', "run"];
   const running = new Running(command, { isFirst: true });
   await until(() => running.said !== "");
   assert.deepEqual([await running.status(), running.said], [0, "1"]);

@@ -163,7 +163,8 @@ test("run gives a program its keys and the caller's state, also without a shell"
 });
 
 test("as process 1, run reaps orphans and passes signals on", async () => {
-  const orphan = "p=$(sh -c 'true & echo $!'); while test -e /proc/$p; do sleep 0.05; done";
+  const orphan =
+    "p=$(sh -c 'sleep 600 >&- & echo $!'); kill -9 $p; while test -e /proc/$p; do sleep 0.05; done";
   const script = `trap 'echo got; exit 0' USR1; ${orphan}; kill -USR1 1; while sleep 0.05; do :; done`;
   const asFirst = ["--pid", "--fork", "--mount-proc", "--kill-child", quordctl];
   const command = ["service", "run", "api", "a:1", "--endpoints=unix:nobody", "--"];
