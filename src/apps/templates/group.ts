@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { rename, rm } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { systemErrorText } from "../../common/base/index.ts";
+import { syncFolderOf } from "../../common/files/index.ts";
 import { runCommand } from "../shared/index.ts";
 import { withoutSecrets } from "./files.ts";
 import type { Reading } from "./inputs.ts";
@@ -137,7 +138,7 @@ export class Group {
         await this.#each(changes, ({ path }) => file.mark(path, "reload"));
       }
       await this.#each(passed, (change) => rename(next(change), change.path));
-      await this.#each(passed, ({ path }) => file.syncFolderOf(path));
+      await this.#each(passed, ({ path }) => syncFolderOf(path));
       left = [...failures.keys()];
     }
     await this.#step(first.loaded, file.unmark(first.path, "undo"));

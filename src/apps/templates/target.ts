@@ -13,7 +13,7 @@ import type { Stats } from "node:fs";
 import * as fs from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { equalBytes } from "../../common/base/index.ts";
-import { makeDirectoriesInPool } from "../../common/files/index.ts";
+import { makeDirectoriesInPool, syncFolderOf } from "../../common/files/index.ts";
 import type { LoadedTemplate } from "./options.ts";
 import type { Owner } from "./owner.ts";
 
@@ -84,7 +84,7 @@ export async function keepOld({ path, before }: Change): Promise<void> {
 export async function restoreOld(path: string): Promise<void> {
   if (await hasMark(path, "none")) await fs.rm(path, { force: true });
   else await fs.rename(beside(path, "old"), path).catch(ifMissing);
-  await syncFolderOf(path).catch(ifMissing);
+  await syncFolderOf(path);
 }
 
 export async function dropOld(path: string): Promise<void> {
@@ -152,11 +152,6 @@ async function create(path: string, { bytes, mode, uid = -1, gid = -1 }: FileSta
   } finally {
     await file.close();
   }
-}
-
-export async function syncFolderOf(path: string): Promise<void> {
-  const folder = await fs.open(dirname(path));
-  await folder.sync().finally(() => folder.close());
 }
 
 function ifMissing(error: NodeJS.ErrnoException): undefined {

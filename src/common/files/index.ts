@@ -4,3 +4,4 @@ export { makeDirectories, makeDirectoriesInPool } from "./make-directories.ts";
 export { type ReadFile, readFileInTime, readFileNow } from "./read-file.ts";
 export { replacePrivateFile } from "./replace-private-file.ts";
 export { isSameFile } from "./same-file.ts";
+export { syncFolderOf } from "./sync-folder.ts";

@@ -3,7 +3,7 @@ import { createReadStream } from "node:fs";
 import { mkdir, open, readdir, rename, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { type SystemError, systemErrorText } from "../../common/base/index.ts";
-import { makeDirectoriesInPool } from "../../common/files/index.ts";
+import { makeDirectoriesInPool, syncFolderOf } from "../../common/files/index.ts";
 import type { Chunks } from "./byte-stream.ts";
 import { FileCalls } from "./file-calls.ts";
 import { lookAt, type Place, unlessAbsent } from "./mount.ts";
@@ -27,9 +27,6 @@ const PROBLEMS: Readonly<Record<string, StoreProblem>> = {
   ENOTDIR: "refused",
 };
 
-/** How SMB, FUSE and others say that they cannot sync a directory. EIO is a real failure. */
-const CANNOT_SYNC = /^E(INVAL|NOTSUP|NOSYS|NOTTY|BADF|ISDIR|ACCES|PERM|NOENT)$/;
-
 /** Objects as files that only their owner may read. The first `put` makes the folder. */
 export class FolderStore implements ObjectStore {
   readonly url: string;
@@ -50,7 +47,7 @@ export class FolderStore implements ObjectStore {
       }
       await this.#calls.wait(makeBelow(this.url, dirname(name)), signal);
       const bytes = await this.#write(path, body, signal);
-      await this.#calls.wait(syncDirectory(dirname(path)), signal);
+      await this.#calls.wait(syncFolderOf(path), signal);
       if ((await this.sizeOf(name, signal)) !== bytes) {
         throw new StoreError("unavailable", `cannot write ${path}: the file system has lost bytes`);
       }
@@ -216,7 +213,7 @@ async function makeRoot(root: string): Promise<void> {
   const topmost = (await makeDirectoriesInPool(root, 0o700)) ?? root;
   // A new directory survives a power cut only if its parent is synced.
   for (let made = root; made.length >= topmost.length; made = dirname(made)) {
-    await syncDirectory(dirname(made));
+    await syncFolderOf(made);
   }
 }
 
@@ -228,7 +225,7 @@ async function makeBelow(root: string, folder: string): Promise<void> {
   await mkdir(path, { mode: 0o700 }).catch((error: SystemError) => {
     if (error.code !== "EEXIST") throw error;
   });
-  await syncDirectory(dirname(path));
+  await syncFolderOf(path);
 }
 
 async function removeIfEmpty(root: string, folder: string): Promise<void> {
@@ -236,15 +233,6 @@ async function removeIfEmpty(root: string, folder: string): Promise<void> {
     for (let left = folder; left !== "."; left = dirname(left)) await rmdir(join(root, left));
   } catch {
     // The folder has other files, or is gone already.
-  }
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  try {
-    const directory = await open(path, "r");
-    await directory.sync().finally(() => directory.close());
-  } catch (error) {
-    if (!CANNOT_SYNC.test((error as SystemError).code ?? "")) throw error;
   }
 }
 
