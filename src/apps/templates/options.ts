@@ -1,10 +1,9 @@
 import { readFileSync } from "node:fs";
 import { folderPrefix } from "../../client/core/index.ts";
 import { errnoText } from "../../common/base/index.ts";
-import { isSameFile } from "../../common/files/index.ts";
+import { isSameFile, type Owner, ownerOf } from "../../common/files/index.ts";
 import type { Texts } from "./files.ts";
 import { ALL_SERVICES } from "./mistakes.ts";
-import { type Owner, ownerOf } from "./owner.ts";
 import { Template } from "./template.ts";
 import type { Mounted } from "./variables.ts";
 

@@ -13,9 +13,8 @@ import type { Stats } from "node:fs";
 import * as fs from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { equalBytes } from "../../common/base/index.ts";
-import { makeDirectoriesInPool, syncFolderOf } from "../../common/files/index.ts";
+import { makeDirectoriesInPool, type Owner, syncFolderOf } from "../../common/files/index.ts";
 import type { LoadedTemplate } from "./options.ts";
-import type { Owner } from "./owner.ts";
 
 const NEW_FILE_MODE = 0o644;
 const NEW_FOLDER_MODE = 0o755;

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { quoteText } from "../../common/base/index.ts";
+import { quoteText } from "../base/index.ts";
 
 /** A part that is undefined stays as it is. */
 export interface Owner {
