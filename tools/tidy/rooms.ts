@@ -20,7 +20,7 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   common: {
     base: { kind: "pure", imports: "" },
     timers: { kind: "edge", imports: "base" },
-    files: { kind: "edge", imports: "timers" },
+    files: { kind: "edge", imports: "base timers" },
     observe: { kind: "edge", imports: "base timers files" },
     "command-line": { kind: "edge", imports: "base timers" },
     points: { kind: "edge", imports: "base" },
