@@ -3,12 +3,12 @@ import { spawn } from "node:child_process";
 
 const CHECKS: Readonly<Record<string, readonly string[]>> = {
   types: ["tsc", "-p", "."],
-  "types of pure rooms": ["tsc", "-p", "tools/pure"],
+  "types of pure modules": ["tsc", "-p", "tools/pure"],
   "types of the console's page": ["tsc", "-p", "src/apps/console-ui"],
   "types of the page's tests": ["tsc", "-p", "tools/console"],
   lint: ["oxlint", "--deny-warnings", "src", "test", "tools", "bench"],
   format: ["biome", "format", "."],
-  rooms: ["node", "tools/tidy.ts"],
+  modules: ["node", "tools/tidy.ts"],
   "unused members": ["node", "tools/unused-members.ts"],
   "regular expressions": ["node", "tools/regexps.ts"],
   "reference pages": ["node", "tools/library/reference.ts", "--check"],

@@ -79,7 +79,7 @@ function anchorsOf(text: string): Set<string> {
 }
 
 /**
- * A word is a path if it begins in a folder of the sources or in a wing, or ends with `.ts`. It
+ * A word is a path if it begins in a folder of the sources or in a layer, or ends with `.ts`. It
  * counts from the root, from `src/` or from the page. A file's name alone may be in any folder.
  */
 function missingPaths(page: string, line: string, paths: Set<string>): string[] {

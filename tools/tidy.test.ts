@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { tidy } from "./tidy.ts";
-import { ROOMS } from "./tidy/rooms.ts";
+import { MODULES } from "./tidy/modules.ts";
 
 const root = join(import.meta.dirname, "..");
 
@@ -21,28 +21,28 @@ const breaches: { what: string; file: string; text: string; says: RegExp }[] = [
     says: /bolt may not import wal/,
   },
   {
-    what: "an import from a wing above, also by a room that may import all below it",
+    what: "an import from a layer above, also by a module that may import all below it",
     file: "src/server/serve/planted.ts",
     text: 'import type { X } from "../../apps/shared/index.ts";\nexport type Y = X;\n',
     says: /imports shared, which is above/,
   },
   {
-    what: "a file outside the rooms",
+    what: "a file outside the modules",
     file: "src/wire/planted.ts",
     text: "export const x = 1;\n",
-    says: /this file is in no room/,
+    says: /this file is in no module/,
   },
   {
-    what: "a face that does not introduce its room",
+    what: "an entry point that does not introduce its module",
     file: "src/storage/wal/index.ts",
     text: "export {};\n",
-    says: /does not say what its room is for/,
+    says: /does not say what its module is for/,
   },
   {
-    what: "an import past a face",
+    what: "an import past an entry point",
     file: "src/storage/bolt/planted.ts",
     text: 'import { Heap } from "../../common/base/heap.ts";\nexport const x = Heap;\n',
-    says: /past its face/,
+    says: /past its entry point/,
   },
   {
     what: "a dynamic import that the table does not allow",
@@ -51,7 +51,7 @@ const breaches: { what: string; file: string; text: string; says: RegExp }[] = [
     says: /tls may not import grpc/,
   },
   {
-    what: "a type of another room, named in place",
+    what: "a type of another module, named in place",
     file: "src/state/lease/planted.ts",
     text: 'export type X = import("../../storage/mvcc/index.ts").Store;\n',
     says: /lease may not import mvcc/,
@@ -69,16 +69,16 @@ const breaches: { what: string; file: string; text: string; says: RegExp }[] = [
     says: /calls may not import client.ts, which comes after it/,
   },
   {
-    what: "a clock in a pure room",
+    what: "a clock in a pure module",
     file: "src/state/lease/planted.ts",
     text: "export const now = () => Date.now();\n",
-    says: /"Date" in a pure room/,
+    says: /"Date" in a pure module/,
   },
   {
-    what: "await in a pure room",
+    what: "await in a pure module",
     file: "src/storage/wal/planted.ts",
     text: "export async function f() {}\n",
-    says: /"async" in a pure room/,
+    says: /"async" in a pure module/,
   },
   {
     what: "a file that nobody imports",
@@ -87,7 +87,7 @@ const breaches: { what: string; file: string; text: string; says: RegExp }[] = [
     says: /nothing imports this file/,
   },
   {
-    what: "a name that a face shows to nobody",
+    what: "a name that an entry point exports and nobody uses",
     file: "src/state/member-ids/index.ts",
     text: 'export { type Shape, x } from "./x.ts";\n',
     says: /nobody outside uses x$/m,
@@ -131,15 +131,15 @@ test("tidy finds a folder with more than 25 source files", () => {
   }
 });
 
-test("the table of rooms names only rooms that stand earlier", () => {
-  for (const [at, { name, imports, types }] of ROOMS.entries()) {
-    const earlier = new Set(ROOMS.slice(0, at).map((room) => room.name));
-    assert.ok(!earlier.has(name), `two rooms are called ${name}`);
+test("the table of modules names only modules that stand earlier", () => {
+  for (const [at, { name, imports, types }] of MODULES.entries()) {
+    const earlier = new Set(MODULES.slice(0, at).map((module) => module.name));
+    assert.ok(!earlier.has(name), `two modules are called ${name}`);
     for (const other of [...imports, ...types]) assert.ok(earlier.has(other), `${name}: ${other}`);
   }
 });
 
-test("a pure room that calls Node does not compile", () => {
+test("a pure module that calls Node does not compile", () => {
   const dir = mkdtempSync(join(tmpdir(), "tidy-"));
   try {
     const text = [
@@ -161,8 +161,8 @@ test("a pure room that calls Node does not compile", () => {
   }
 });
 
-test("all rooms that are pure or ported are compiled without Node's types", () => {
+test("all modules that are pure or ported are compiled without Node's types", () => {
   const { include } = JSON.parse(readFileSync(join(root, "tools/pure/tsconfig.json"), "utf8"));
-  const rooms = ROOMS.filter(({ kind }) => kind !== "edge");
-  assert.deepEqual(include, ["globals.d.ts", ...rooms.map(({ path }) => `../../${path}`)]);
+  const modules = MODULES.filter(({ kind }) => kind !== "edge");
+  assert.deepEqual(include, ["globals.d.ts", ...modules.map(({ path }) => `../../${path}`)]);
 });

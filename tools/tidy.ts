@@ -3,7 +3,7 @@
  * `npm run check` and of the tests.
  */
 import { join } from "node:path";
-import { checkFace, fullFolders } from "./tidy/folders.ts";
+import { checkEntryPoint, fullFolders } from "./tidy/folders.ts";
 import { checkImports } from "./tidy/imports.ts";
 import { checkLines } from "./tidy/lines.ts";
 import { readSources } from "./tidy/sources.ts";
@@ -16,7 +16,7 @@ export function tidy(root: string): string[] {
   return [
     ...sources.flatMap((source) => [
       ...checkImports(source),
-      ...checkFace(source),
+      ...checkEntryPoint(source),
       ...checkWords(source),
       ...checkLines(source),
     ]),

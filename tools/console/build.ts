@@ -4,15 +4,15 @@ import { basename, join } from "node:path";
 import { build, type Metafile, type Plugin } from "esbuild";
 
 const root = join(import.meta.dirname, "../..");
-const ROOM = "src/apps/console-ui";
+const MODULE = "src/apps/console-ui";
 
-/** The face of a room imports all of its files. The page takes only those that it uses. */
+/** A module's entry point imports all of its files. The page bundles only those that it uses. */
 const onlyWhatIsUsed: Plugin = {
   name: "only-what-is-used",
   setup({ onResolve }) {
     onResolve({ filter: /^\..*\.ts$/ }, ({ path, resolveDir }) => {
       const file = join(resolveDir, path);
-      return file.startsWith(join(root, ROOM)) ? undefined : { path: file, sideEffects: false };
+      return file.startsWith(join(root, MODULE)) ? undefined : { path: file, sideEffects: false };
     });
   },
 };
@@ -23,11 +23,11 @@ export async function buildConsolePage(): Promise<void> {
   rmSync(folder, { recursive: true, force: true });
   const { metafile } = await build({
     absWorkingDir: root,
-    entryPoints: [`${ROOM}/main.tsx`, `${ROOM}/styles/icon.svg`],
+    entryPoints: [`${MODULE}/main.tsx`, `${MODULE}/styles/icon.svg`],
     outdir: join(folder, "assets"),
     entryNames: "[name]-[hash]",
     loader: { ".svg": "copy" },
-    inject: [`${ROOM}/shell/buffer.ts`],
+    inject: [`${MODULE}/shell/buffer.ts`],
     plugins: [onlyWhatIsUsed],
     bundle: true,
     splitting: true,
@@ -45,7 +45,7 @@ export async function buildConsolePage(): Promise<void> {
 function indexPage({ outputs }: Metafile): string {
   const url = (file: string) => `./assets/${basename(file)}`;
   const files = Object.keys(outputs);
-  const script = files.find((file) => outputs[file]!.entryPoint === `${ROOM}/main.tsx`)!;
+  const script = files.find((file) => outputs[file]!.entryPoint === `${MODULE}/main.tsx`)!;
   const { imports, cssBundle } = outputs[script]!;
   const links = [
     `<link rel="icon" href="${url(files.find((file) => file.endsWith(".svg"))!)}">`,
@@ -59,7 +59,7 @@ function indexPage({ outputs }: Metafile): string {
   for (const file of files) {
     if (file.endsWith(".css") && file !== cssBundle) rmSync(join(root, file));
   }
-  const page = readFileSync(join(root, ROOM, "index.html"), "utf8");
+  const page = readFileSync(join(root, MODULE, "index.html"), "utf8");
   return page.replace("<!-- assets -->", links.join("\n    "));
 }
 

@@ -38,8 +38,8 @@ export async function buildLibraries(): Promise<void> {
 async function bundle(): Promise<void> {
   await build({
     absWorkingDir: ROOT,
-    entryPoints: Object.entries(LIBRARIES).map(([out, room]) => ({
-      in: `./src/${room}/index.ts`,
+    entryPoints: Object.entries(LIBRARIES).map(([out, module]) => ({
+      in: `./src/${module}/index.ts`,
       out,
     })),
     outdir: "dist",

@@ -4,7 +4,7 @@ import { collect } from "./declarations.ts";
 
 const of = (files: Record<string, string>) => collect("index", (module) => files[module]!);
 
-test("a face publishes its exports and the types that they name, and nothing else", () => {
+test("an entry point publishes its exports and the types that they name, and nothing else", () => {
   const found = of({
     index: 'export { open, type File, } from "./a/open.ts";',
     "a/open": `import type { Mode } from "../mode.ts";

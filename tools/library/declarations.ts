@@ -1,6 +1,7 @@
 /**
  * The public types of `quord/client` and `quord/testing`. The compiler writes a declaration file for
- * each source; this file picks the statements that a face exports, and the types that these name.
+ * each source; this file picks the statements that an entry point exports, and the types that these
+ * name.
  */
 import { execFile } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -10,7 +11,7 @@ import { promisify } from "node:util";
 
 export const ROOT = join(import.meta.dirname, "../..");
 
-/** The room behind each export of the package. */
+/** The module behind each export of the package. */
 export const LIBRARIES = { client: "client/sdk", testing: "server/embedded" } as const;
 
 export interface Declaration {
@@ -37,7 +38,7 @@ export async function publicDeclarations(): Promise<Map<string, Declaration[]>> 
     await promisify(execFile)(process.execPath, [tsc, "-p", import.meta.dirname, "--outDir", out]);
     const read = (module: string): string => readFileSync(join(out, `${module}.d.ts`), "utf8");
     return new Map(
-      Object.entries(LIBRARIES).map(([name, room]) => [name, collect(`${room}/index`, read)]),
+      Object.entries(LIBRARIES).map(([name, module]) => [name, collect(`${module}/index`, read)]),
     );
   } finally {
     rmSync(out, { recursive: true });
@@ -45,14 +46,14 @@ export async function publicDeclarations(): Promise<Map<string, Declaration[]>> 
 }
 
 /**
- * The exports of the module `face` in their order, and then the types that they name. `read` returns
- * the declaration file of a module. Throws if the declarations cannot stand in one file.
+ * The exports of the file `entryPoint` in their order, and then the types that they name. `read`
+ * returns the declaration file of a module. Throws if the declarations cannot stand in one file.
  */
-export function collect(face: string, read: (module: string) => string): Declaration[] {
-  const exported = [...read(face).matchAll(EXPORT)].flatMap(([, list, one]) =>
+export function collect(entryPoint: string, read: (module: string) => string): Declaration[] {
+  const exported = [...read(entryPoint).matchAll(EXPORT)].flatMap(([, list, one]) =>
     namesIn(list ?? one!),
   );
-  const wanted = exported.map((name) => ({ name, user: face }));
+  const wanted = exported.map((name) => ({ name, user: entryPoint }));
   const homes = new Map<string, string>();
   const found: Declaration[] = [];
   for (const { name, user } of wanted) {
@@ -68,7 +69,7 @@ export function collect(face: string, read: (module: string) => string): Declara
     }
   }
   const missing = exported.find((name) => !homes.has(name));
-  if (missing !== undefined) throw new Error(`${face}: found no declaration of "${missing}"`);
+  if (missing !== undefined) throw new Error(`${entryPoint}: found no declaration of "${missing}"`);
   return found;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Pure and ported rooms are compiled without Node's types, so that a call of Node's does not
+ * Pure and ported modules are compiled without Node's types, so that a call of Node's does not
  * compile. Beside the language itself they have these globals.
  */
 

@@ -1,6 +1,6 @@
 import { globSync, readFileSync } from "node:fs";
 import { dirname, join, normalize } from "node:path";
-import { type Room, roomOf } from "./rooms.ts";
+import { type Module, moduleOf } from "./modules.ts";
 
 export interface Import {
   /** Path of the imported file from the root of the checkout. */
@@ -15,8 +15,8 @@ export interface Source {
   readonly path: string;
   readonly text: string;
   readonly lines: readonly string[];
-  /** The room that the file belongs to; nothing for files outside `src/`. */
-  readonly room: Room | undefined;
+  /** The module that the file belongs to; nothing for files outside `src/`. */
+  readonly module: Module | undefined;
   /** Whether only tests use this file. */
   readonly isTest: boolean;
   readonly imports: readonly Import[];
@@ -45,9 +45,9 @@ export function readSources(root: string): Source[] {
 }
 
 function parseSource(path: string, text: string): Source {
-  const room = roomOf(path);
+  const module = moduleOf(path);
   const isTest = !path.startsWith("src/") || TEST_FILE.test(path);
-  return { path, text, lines: text.split("\n"), room, isTest, imports: importsOf(path, text) };
+  return { path, text, lines: text.split("\n"), module, isTest, imports: importsOf(path, text) };
 }
 
 function importsOf(path: string, text: string): Import[] {

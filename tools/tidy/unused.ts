@@ -1,5 +1,5 @@
-/** Files of `src/` and names on the faces of its rooms that nobody uses. */
-import { ROOMS } from "./rooms.ts";
+/** Files of `src/` and exports of its modules' entry points that nobody uses. */
+import { MODULES } from "./modules.ts";
 import { at, type Source } from "./sources.ts";
 
 /** Where the three commands and the console's page begin, and what the build adds to the page. */
@@ -22,19 +22,19 @@ function targetsOf({ imports }: Source): string[] {
   return imports.map(({ target }) => target);
 }
 
-/** Values that a room's face shows, and that neither other rooms nor tests use. */
+/** Values that a module's entry point exports, and that neither other modules nor tests use. */
 export function unusedNames(sources: readonly Source[]): string[] {
-  return ROOMS.flatMap((room) => {
-    const face = sources.find(({ path }) => path === `${room.path}/index.ts`);
-    if (face === undefined) return [];
+  return MODULES.flatMap((module) => {
+    const entryPoint = sources.find(({ path }) => path === `${module.path}/index.ts`);
+    if (entryPoint === undefined) return [];
     const users = sources
-      .filter((source) => source.room !== room || source.isTest)
-      .filter((source) => targetsOf(source).includes(face.path))
+      .filter((source) => source.module !== module || source.isTest)
+      .filter((source) => targetsOf(source).includes(entryPoint.path))
       .map(({ text }) => text)
       .join();
-    return valuesOf(face)
+    return valuesOf(entryPoint)
       .filter((name) => !new RegExp(`\\b${name}\\b`).test(users))
-      .map((name) => at(face, 1, `nobody outside uses ${name}`));
+      .map((name) => at(entryPoint, 1, `nobody outside uses ${name}`));
   });
 }
 

@@ -1,5 +1,5 @@
-/** Words that a room must not use, where the compiler cannot know that. */
-import type { Kind } from "./rooms.ts";
+/** Words that a module must not use, where the compiler cannot know that. */
+import type { Kind } from "./modules.ts";
 import { at, type Source } from "./sources.ts";
 
 /** The language's own means of time, chance and waiting. Node's do not compile, see tools/pure. */
@@ -24,14 +24,14 @@ const EXCEPTIONS: Readonly<Record<string, RegExp>> = {
   "src/common/base/bytes.ts": /Buffer/,
 };
 
-/** The room that wraps Node's timers, and the one that runs in a browser. */
+/** The module that wraps Node's timers, and the one that runs in a browser. */
 const OWN_TIMERS: ReadonlySet<string> = new Set(["timers", "console-ui"]);
 
 export function checkWords(source: Source): string[] {
-  const { room } = source;
-  if (room === undefined || source.isTest || OWN_TIMERS.has(room.name)) return [];
-  const words = room.kind === "edge" ? TIMERS : [...FORBIDDEN[room.kind], /\bBuffer\b/];
-  const where = room.kind === "edge" ? "outside the room timers" : `in a ${room.kind} room`;
+  const { module } = source;
+  if (module === undefined || source.isTest || OWN_TIMERS.has(module.name)) return [];
+  const words = module.kind === "edge" ? TIMERS : [...FORBIDDEN[module.kind], /\bBuffer\b/];
+  const where = module.kind === "edge" ? "outside the module timers" : `in a ${module.kind} module`;
   return source.lines.flatMap((line, i) => {
     const code = line.replace(/\/\/.*|^\s*\*.*|^\s*\/\*.*/, "").replace(/"[^"]*"(?! *;?$)/g, '""');
     return words.flatMap((word) => {

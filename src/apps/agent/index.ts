@@ -8,6 +8,6 @@
  * HTTP port.
  *
  * Each section of the file is one small file in `sections/` and one row in `plan.ts`. It maps keys
- * to the options of the room that does the work.
+ * to the options of the module that does the work.
  */
 export { agentCommand } from "./command.ts";

@@ -65,7 +65,7 @@ export class Core {
     return { signal: signal ?? undefined, deadline, requireLeader: serializable !== true };
   }
 
-  /** The error that the caller gets for an error of the room `core`. */
+  /** The error that the caller gets for an error of the module `core`. */
   failure(error: unknown, signal?: AbortSignal, kind?: { isWrite: boolean }): unknown {
     if (signal?.aborted === true) return signal.reason;
     return this.#shared.closing === undefined ? publicError(error, kind) : closed();

@@ -22,7 +22,7 @@ const BY_CODE: Readonly<Record<number, typeof QuordError>> = {
   [CODE.resourceExhausted]: ResourceExhaustedError,
 };
 
-/** The public error for one of the room `core`. Other errors stay as they are. */
+/** The public error for one of the module `core`. Other errors stay as they are. */
 export function publicError(error: unknown, { isWrite } = { isWrite: false }): unknown {
   if (error instanceof SessionExpired) return new LeaseLostError(error.message, CODE.notFound);
   if (!(error instanceof StatusError)) return error;

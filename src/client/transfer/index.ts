@@ -1,7 +1,7 @@
 /**
  * Moves the keys of a prefix out of a cluster and into it, for quordctl and the console.
  * `listing.ts` reads them at one revision; `import-plan.ts` finds what a file would change, and
- * makes those changes in one transaction. The room `key-files` has the formats.
+ * makes those changes in one transaction. The module `key-files` has the formats.
  * `rollback-plan.ts` compares a range with a state from elsewhere, and keeps the differences in a
  * `change-file.ts`; `rollback-parts.ts` writes more of them than one transaction takes.
  */

@@ -25,7 +25,7 @@ export const isBelow = (a: SchemaVersion, b: SchemaVersion) =>
 export const isSame = (a: SchemaVersion, b: SchemaVersion) =>
   a.major === b.major && a.minor === b.minor;
 
-/** Converts a version of the room `cluster`: 3007 is 3.7. */
+/** Converts a version of the module `cluster`: 3007 is 3.7. */
 export const schemaVersion = (version: number): SchemaVersion => ({
   major: Math.floor(version / 1000),
   minor: version % 1000,

@@ -1,5 +1,5 @@
 /**
- * What every room may use: assertions, bytes, checksums, small containers, and sliced work
+ * What every module may use: assertions, bytes, checksums, small containers, and sliced work
  * (`slices.ts`). Nothing here depends on what a key, a log or a member is.
  */
 export { anyTextToBytes, bytesToAnyText, type Encoding, encodingOf } from "./any-text.ts";

@@ -35,7 +35,7 @@ export class PageMiss extends Error {
 /** How much work a slice does. Simulations shorten it, so that more can happen between slices. */
 export const SLICE = { nanoseconds: 1_000_000 };
 
-/** Counts the work of a slice by what its steps usually cost: pure rooms have no clock. */
+/** Counts the work of a slice by what its steps usually cost: pure modules have no clock. */
 export class SliceBudget {
   #left = SLICE.nanoseconds;
 

@@ -1,4 +1,4 @@
-/** The log and the metrics page. Other rooms use them through ports. */
+/** The log and the metrics page. Other modules use them through ports. */
 export { LoopMeter } from "./loop-meter.ts";
 export { type Family, formatNumber, type Labels, metricsPage, type Sample } from "./metrics.ts";
 export { at } from "./caller.ts";

@@ -65,9 +65,9 @@ test("a part of the program has a name in its lines, and the sinks of the whole"
 
 test("a place that is said is believed", () => {
   const { lines, logger } = listen();
-  at(logger, "room/file.ts:7").info("x");
+  at(logger, "module/file.ts:7").info("x");
   logger.info("y");
-  assert.match(lines[0]!, /"caller":"room\/file\.ts:7"/);
+  assert.match(lines[0]!, /"caller":"module\/file\.ts:7"/);
   assert.match(lines[1]!, /"caller":"observe\/log\.test\.ts:\d+"/);
 });
 

@@ -10,8 +10,8 @@ import type { Commit, Db } from "../../storage/bolt/index.ts";
 import type { State } from "../../state/apply/index.ts";
 
 /**
- * Everything that a member needs from outside: files, network, time, and ids. The rest of this room
- * only computes, so a test with other ports decides what happens and when.
+ * Everything that a member needs from outside: files, network, time, and ids. The rest of this
+ * module only computes, so a test with other ports decides what happens and when.
  */
 
 export interface LogPort {

@@ -208,7 +208,7 @@ type OwnSettings = Pick<
   "onPlain" | "isPlainOnly" | "commonName" | "pingPolicy"
 >;
 
-/** Joins a socket and a connection of the room `grpc`. */
+/** Joins a socket and a connection of the module `grpc`. */
 class SocketConnection implements Worker {
   readonly grpc: GrpcServerConnection;
   readonly #socket: Socket;

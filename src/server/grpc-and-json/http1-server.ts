@@ -68,7 +68,7 @@ export class Http1Server {
   }
 }
 
-/** Joins a socket and a connection of the room `http1`. */
+/** Joins a socket and a connection of the module `http1`. */
 class SocketConnection implements Worker {
   readonly #socket: Socket;
   readonly #server: Http1Server;

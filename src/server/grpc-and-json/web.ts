@@ -188,7 +188,7 @@ const IGNORED_NAME = errorPage(
   "CommonName of client sending a request against gateway will be ignored and not used as expected",
 );
 const EMPTY: Page = { status: 200, fields: {}, body: "" };
-/** The answer to a malformed path over HTTP/2. Over HTTP/1 the room `http1` refuses it. */
+/** The answer to a malformed path over HTTP/2. Over HTTP/1 the module `http1` refuses it. */
 const BAD_REQUEST = errorPage(400, "400 Bad Request");
 
 function redirect({ method, rawQuery }: RequestHead, path: string): Page {

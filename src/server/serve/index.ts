@@ -1,6 +1,6 @@
 /**
- * Joins the rooms to a running server, and stops it. `kv-server.ts` is a member with its API and no
- * ports; `front.ts` adds gRPC, JSON and the pages; `serve.ts` adds ports, TLS and peers.
+ * Joins the modules to a running server, and stops it. `kv-server.ts` is a member with its API and
+ * no ports; `front.ts` adds gRPC, JSON and the pages; `serve.ts` adds ports, TLS and peers.
  */
 export { selfSigned } from "./auto-tls.ts";
 export { isSecure, prepareClientTls } from "./client-tls.ts";

@@ -12,7 +12,7 @@ import { TxnReply } from "./txn-reply.ts";
 
 const NO_BYTES = new Uint8Array(0);
 
-function newRooms() {
+function newState() {
   const db = Db.create({ pageSize: 4096, source: { read: () => undefined } });
   const store = new Store({ key: db.bucket("key"), meta: db.bucket("meta") });
   toEnd(store.restore(() => {}));
@@ -53,7 +53,7 @@ const cases: readonly [claim: string, ops: RequestOp[], one: string[], two: stri
 
 for (const [claim, success, one, two] of cases) {
   test(claim, () => {
-    const { store, lessor, transaction } = newRooms();
+    const { store, lessor, transaction } = newState();
     for (const id of [1n, 2n]) lessor.grant(id, 60, 0);
     const run = (ops: RequestOp[]) => {
       const plan = toEnd(transaction.plan({ compare: [], success: ops, failure: [] }));

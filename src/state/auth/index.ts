@@ -8,7 +8,7 @@
  *   store.ts          all of these together
  *   changes.ts        the rules for changing users and roles
  *
- * This room neither hashes passwords nor checks signatures: `credentials` does both.
+ * This module neither hashes passwords nor checks signatures: `credentials` does both.
  * Source: etcd `server/auth`.
  */
 export { AuthChanges, type ChangeLines, NAME_BYTES_MAX } from "./changes.ts";

@@ -28,7 +28,7 @@ const TERM_KEY = textToBytes("term");
 
 /**
  * The replicated member list, and the versions of cluster and storage: in memory and in the page
- * file. Only the room `apply` changes them. A change that throws PageMiss has changed nothing in
+ * file. Only the module `apply` changes them. A change that throws PageMiss has changed nothing in
  * memory, and can be repeated.
  */
 export class Members {

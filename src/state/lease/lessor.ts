@@ -52,7 +52,7 @@ export interface LessorOptions {
 }
 
 /**
- * Holds all leases. Only the room `apply` may call `grant`, `remove`, `attach` and `detach`. Each
+ * Holds all leases. Only the module `apply` may call `grant`, `remove`, `attach` and `detach`. Each
  * `now` is the monotonic time of the machine; deadlines are times of `clock`.
  */
 export class Lessor {

@@ -1,6 +1,6 @@
 /**
  * The files of a member: the write-ahead log, the page file, snapshots, the data directory and its
- * lock. This room reads and writes; what the content means is decided in `wal` and `bolt`.
+ * lock. This module reads and writes; what the content means is decided in `wal` and `bolt`.
  */
 export { v2StoreJson } from "../wal/index.ts";
 export {

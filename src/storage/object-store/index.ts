@@ -1,6 +1,6 @@
 /**
  * Places that keep named bytes: a folder, or a bucket of S3. `store.ts` says what both promise.
- * This room knows nothing of what the objects hold.
+ * This module knows nothing of what the objects hold.
  */
 export { ByteStream, type Chunks } from "./byte-stream.ts";
 export { openStore, STORE_FLAGS, type StoreOptions } from "./open.ts";

@@ -1,7 +1,7 @@
 /**
  * The messages of an authoritative DNS server (RFC 1035, with EDNS of RFC 6891). `decodeQuery`
  * reads what a client sent, `records.ts` makes records once, and `encodeResponse` copies as many of
- * them as fit into an answer. `asking.ts` is the side of a client. The room uses no sockets, and
+ * them as fit into an answer. `asking.ts` is the side of a client. The module uses no sockets, and
  * knows no zone.
  */
 export {

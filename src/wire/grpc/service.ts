@@ -5,7 +5,7 @@ import type { MethodStats } from "./method-stats.ts";
 import { Code, type GrpcStatus, quote } from "./status.ts";
 
 /**
- * Compresses and decompresses messages. The caller provides this, because pure rooms cannot load
+ * Compresses and decompresses messages. The caller provides this, because pure modules cannot load
  * zlib.
  */
 export interface Gzip {

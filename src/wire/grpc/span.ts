@@ -3,7 +3,7 @@ import type { GrpcStatus } from "./status.ts";
 /** Numbers are integers. Bytes are shown as text, and may be views of a request. */
 export type Attributes = Readonly<Record<string, string | number | bigint | boolean | Uint8Array>>;
 
-/** A call in a trace, or an operation of that call. The room `tracing` records spans. */
+/** A call in a trace, or an operation of that call. The module `tracing` records spans. */
 export interface Span {
   /** Begins a span below this one. */
   child(name: string, attributes: Attributes): Span;

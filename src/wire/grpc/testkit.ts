@@ -4,7 +4,7 @@ import { messagePrefix } from "./message-reader.ts";
 import { GrpcServerConnection } from "./server.ts";
 import type { GrpcService } from "./service.ts";
 
-/** Tools for the tests of this room: malformed requests, which no client library sends. */
+/** Tools for the tests of this module: malformed requests, which no client library sends. */
 
 export interface RawRequest {
   readonly fields: readonly (readonly [string, string])[];

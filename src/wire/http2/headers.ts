@@ -84,7 +84,7 @@ export class HeaderList {
   bytes = 0;
   /** The list is longer than allowed, and has only its first fields. */
   tooLarge = false;
-  /** What the room `grpc` has parsed from this list, so that equal blocks are parsed once. */
+  /** What the module `grpc` has parsed from this list, so that equal blocks are parsed once. */
   derived: unknown = undefined;
   #seen: number | undefined = undefined;
   #contentLength = -1;

@@ -8,7 +8,9 @@ import { EncodedField, HpackDecoder, HpackEncoder } from "./hpack/hpack.ts";
 import type { KeepaliveOptions } from "./keepalive.ts";
 import type { Stream } from "./stream.ts";
 
-/** Tools for the tests of this room: hand-made frames, and a connection that records its events. */
+/**
+ * Tools for the tests of this module: hand-made frames, and a connection that records its events.
+ */
 
 export interface Frame {
   readonly type: number;

@@ -1,6 +1,6 @@
 /**
  * Ports and connections, over TCP and Unix sockets: addresses, listening, dialling, and telling
- * HTTP/2 from HTTP/1 on one port. `names/` finds the addresses of names. The room `tls` secures
+ * HTTP/2 from HTTP/1 on one port. `names/` finds the addresses of names. The module `tls` secures
  * these connections.
  */
 export {

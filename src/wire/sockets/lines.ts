@@ -1,4 +1,4 @@
-/** The part of a log that this room writes to. */
+/** The part of a log that this module writes to. */
 export interface Lines {
   debug(message: string, fields: object): void;
   info(message: string, fields: object): void;

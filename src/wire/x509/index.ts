@@ -1,8 +1,8 @@
 /**
  * Certificates, judged as Go's `crypto/x509` judges them, with Go's texts. OpenSSL has other rules:
- * it refuses certificates that etcd accepts, and accepts some that etcd refuses. This room decides
- * on chains and names for every connection; `node:crypto` checks the signatures. It reads no file
- * and no clock. `npm run suite -- chains` compares it with Go.
+ * it refuses certificates that etcd accepts, and accepts some that etcd refuses. This module
+ * decides on chains and names for every connection; `node:crypto` checks the signatures. It reads
+ * no file and no clock. `npm run suite -- chains` compares it with Go.
  */
 export { type Certificate, parseCertificate } from "./certificate.ts";
 export { hostProblem } from "./hosts.ts";

@@ -21,7 +21,7 @@ export function pointOf(value: Argument, name: string): Point {
   }
 }
 
-/** Its errors are those of the room `core`. */
+/** Its errors are those of the module `core`. */
 export function sourceFor(core: Core, options: CallOptions): Source {
   return sourceOf(core.rpc, () => core.contextOf(options));
 }

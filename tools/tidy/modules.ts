@@ -1,12 +1,17 @@
-/** The wings of `src/`, their rooms, and the imports of each. docs/ARCHITECTURE.md explains them. */
+/**
+ * The layers of `src/`, their modules, and the imports of each. docs/ARCHITECTURE.md explains them.
+ */
 
 export type Kind = "pure" | "ported" | "edge";
 
 interface Row {
   readonly kind: Kind;
-  /** Names of rooms, with spaces between them; "*" is every room that stands earlier in the table. */
+  /**
+   * Names of modules, with spaces between them; "*" is every module that stands earlier in the
+   * table.
+   */
   readonly imports: string;
-  /** Rooms of which types may be imported, but no code. */
+  /** Modules of which types may be imported, but no code. */
   readonly types?: string;
   /**
    * Subfolders in order: each may import those before it. "." stands for the files beside the
@@ -15,8 +20,8 @@ interface Row {
   readonly folders?: string;
 }
 
-/** Wings and rooms from the bottom up: no room may import one that stands later. */
-const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
+/** Layers and modules from the bottom up: no module may import one that stands later. */
+const LAYERS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   common: {
     base: { kind: "pure", imports: "" },
     timers: { kind: "edge", imports: "base" },
@@ -157,9 +162,9 @@ const WINGS: Readonly<Record<string, Readonly<Record<string, Row>>>> = {
   },
 };
 
-export interface Room {
+export interface Module {
   readonly name: string;
-  /** The room's folder, from the root of the checkout. */
+  /** The module's folder, from the root of the checkout. */
   readonly path: string;
   readonly kind: Kind;
   readonly imports: readonly string[];
@@ -169,19 +174,21 @@ export interface Room {
 
 const words = (text = ""): string[] => text.match(/\S+/g) ?? [];
 
-/** All rooms, from the bottom up. */
-export const ROOMS: readonly Room[] = Object.entries(WINGS)
-  .flatMap(([wing, rooms]) => Object.entries(rooms).map(([name, row]) => ({ wing, name, row })))
-  .map(({ wing, name, row }, at, all) => ({
+/** All modules, from the bottom up. */
+export const MODULES: readonly Module[] = Object.entries(LAYERS)
+  .flatMap(([layer, modules]) =>
+    Object.entries(modules).map(([name, row]) => ({ layer, name, row })),
+  )
+  .map(({ layer, name, row }, at, all) => ({
     name,
-    path: `src/${wing}/${name}`,
+    path: `src/${layer}/${name}`,
     kind: row.kind,
     imports: row.imports === "*" ? all.slice(0, at).map((one) => one.name) : words(row.imports),
     types: words(row.types),
     folders: words(row.folders),
   }));
 
-/** The room of a file, by its path from the root of the checkout. */
-export function roomOf(path: string): Room | undefined {
-  return ROOMS.find((room) => path.startsWith(`${room.path}/`));
+/** The module of a file, by its path from the root of the checkout. */
+export function moduleOf(path: string): Module | undefined {
+  return MODULES.find((module) => path.startsWith(`${module.path}/`));
 }
