@@ -5,11 +5,11 @@ import { sleep } from "../../common/timers/index.ts";
 import { gauge } from "../shared/index.ts";
 import { Cluster } from "./cluster.ts";
 import { joinFamilies } from "./metrics.ts";
-import type { Part, Running, Surroundings } from "./part.ts";
+import type { Part, Running, AgentContext } from "./part.ts";
 import type { Plan } from "./plan.ts";
 
 /** Keeps the parts of a plan running, and moves from one plan to the next. */
-export class Agent implements Surroundings {
+export class Agent implements AgentContext {
   readonly cluster: Cluster;
   readonly logger: Logger;
   /** Some settings are read only at the start. */
@@ -34,14 +34,14 @@ export class Agent implements Surroundings {
 
   /** Resolves when all ports are open, whether the cluster is there or not. */
   start(): Promise<void> {
-    return this.#inTurn(() => this.#run(this.#plan));
+    return this.#serially(() => this.#run(this.#plan));
   }
 
   /** Goes over to the plan that `read` gives. If that fails, the present plan stays in force. */
   async reload(read: () => Promise<Plan>): Promise<void> {
     if (this.#isReloadDue || this.#isClosed) return;
     this.#isReloadDue = true;
-    await this.#inTurn(async () => {
+    await this.#serially(async () => {
       this.#isReloadDue = false;
       try {
         await this.#changeTo(await read());
@@ -57,7 +57,7 @@ export class Agent implements Surroundings {
   /** Instances stay registered until their lease ends, so that a restart leaves no gap. */
   close(): Promise<void> {
     this.#isClosed = true;
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       await Promise.all(Array.from(this.#running.keys(), (name) => this.#stop(name)));
       await this.cluster.close();
     });
@@ -82,7 +82,7 @@ export class Agent implements Surroundings {
     ];
   }
 
-  #inTurn(work: () => Promise<void>): Promise<void> {
+  #serially(work: () => Promise<void>): Promise<void> {
     const done = this.#work.then(work);
     this.#work = done.catch(() => {});
     return done;

@@ -21,9 +21,9 @@ export interface Part {
   /** Probable mistakes in the part's files, which do not keep it from running. */
   readonly warnings?: readonly string[];
   /** Must not wait for the cluster. If it rejects, it leaves nothing open. */
-  start(surroundings: Surroundings): Running | Promise<Running>;
+  start(agentContext: AgentContext): Running | Promise<Running>;
   /** Does the part's work for `--once` and `--dry-run`. Rejects with the cause of a failure. */
-  once?(surroundings: Surroundings, options: OnceOptions): Promise<void>;
+  once?(agentContext: AgentContext, options: OnceOptions): Promise<void>;
 }
 
 export interface Running {
@@ -37,7 +37,7 @@ export interface Running {
 }
 
 /** What the parts of an agent share. */
-export interface Surroundings {
+export interface AgentContext {
   readonly cluster: Cluster;
   readonly logger: Logger;
   /** The metrics of the whole agent. */

@@ -4,7 +4,7 @@ import { sleep } from "../../common/timers/index.ts";
 import { type Archive, readKeysAgain } from "../../storage/archive/index.ts";
 import type { Status } from "./steps/status.ts";
 
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 
 export interface KeyFileWatch {
   readonly logger: Logger;
@@ -27,7 +27,7 @@ export async function followKeyFile(
   }
   let ids = keys.map(({ id }) => id);
   let problem: string | undefined;
-  for (await sleep(LOOK_MS, signal); !signal.aborted; await sleep(LOOK_MS, signal)) {
+  for (await sleep(POLL_MS, signal); !signal.aborted; await sleep(POLL_MS, signal)) {
     try {
       const found = await readKeysAgain(keyFile);
       if (problem !== undefined) logger.info("the key file can be used again");

@@ -10,7 +10,7 @@ const CONNECTIONS_MAX = 256;
 /** Serves `/health` and `/metrics` until the process ends. Rejects if the address is taken. */
 export async function servePages(place: HostPort, status: Status, logger: Logger): Promise<void> {
   const health: PageMaker["make"] = async () =>
-    healthPage(status.illnessAt(performance.now()), logger);
+    healthPage(status.healthProblemAt(performance.now()), logger);
   const metrics: PageMaker["make"] = async () => {
     const used = await readProcess();
     const body = metricsPage([

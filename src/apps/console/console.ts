@@ -4,8 +4,8 @@ import { Http1Server, Intake } from "../../server/grpc-and-json/index.ts";
 import { clientTurns } from "../../server/serve/index.ts";
 import { type HostPort, joinHostPort, Listener } from "../../wire/sockets/index.ts";
 import type { Connection } from "./access/connection.ts";
-import { LinkDoor } from "./access/link-door.ts";
-import { TeamDoor } from "./access/team-door.ts";
+import { LinkAuthenticator } from "./access/link-authenticator.ts";
+import { TeamAuthenticator } from "./access/team-authenticator.ts";
 import { type CertificateFiles, ownCertificate } from "./certificate.ts";
 import { parseExternalUrl } from "./external-url.ts";
 import { isLoopbackName } from "./guard.ts";
@@ -51,12 +51,19 @@ export async function openConsole(options: ConsoleOptions): Promise<RunningConso
     log(IN_CLEAR);
   }
   const tls = certificate && ownCertificate(certificate, log);
-  const door = await (isTeam ? TeamDoor : LinkDoor).open(connection);
+  const authenticator = await (isTeam ? TeamAuthenticator : LinkAuthenticator).open(connection);
   const onError = (error: unknown): void => log(`${(error as Error).stack ?? error}`);
   const scheme = tls === undefined ? "http" : "https";
   const hasName = (host: string): boolean =>
     tls?.hasName(host) ?? (isLoopbackName(host) || (isTeam && isIP(host) !== 0));
-  const site = new ConsoleSite({ ...options, door, scheme, hasName, external, onBug: onError });
+  const site = new ConsoleSite({
+    ...options,
+    authenticator,
+    scheme,
+    hasName,
+    external,
+    onBug: onError,
+  });
   const http1 = new Http1Server({
     web: { serve: (exchange) => site.serve(exchange), upgrade: () => undefined, serveSocket() {} },
     intake: new Intake(clientTurns({ pendingProposals: 0 })),
@@ -69,7 +76,7 @@ export async function openConsole(options: ConsoleOptions): Promise<RunningConso
     onHttp2: (socket) => socket.destroy(),
     onError,
   });
-  const close = (): void => [listener, http1, door].forEach((part) => part.close());
+  const close = (): void => [listener, http1, authenticator].forEach((part) => part.close());
   await listener.listen({ kind: "tcp", secure: tls !== undefined, ...listen }).catch((error) => {
     close();
     throw error;
@@ -78,7 +85,8 @@ export async function openConsole(options: ConsoleOptions): Promise<RunningConso
   const host = isEverywhere ? (tls?.firstName ?? hostname()) : listen.host;
   const url = external?.href ?? `${scheme}://${joinHostPort(host, listener.port)}/`;
   return {
-    newLink: () => (door instanceof LinkDoor ? `${url}#code=${door.newCode()}` : url),
+    newLink: () =>
+      authenticator instanceof LinkAuthenticator ? `${url}#code=${authenticator.newCode()}` : url,
     close,
   };
 }

@@ -8,14 +8,14 @@ import {
   problemOf,
 } from "../../server/http-api/index.ts";
 import { About } from "./about.ts";
-import type { Door } from "./access/door.ts";
-import type { Person } from "./access/person.ts";
+import type { Authenticator } from "./access/authenticator.ts";
+import type { Principal } from "./access/principal.ts";
 import { jsonObjectOf, serveRoute } from "./api/serve.ts";
 import type { NoSession, SessionInfo, SignedIn } from "./api/session-types.ts";
 import { forwardedPeer, pathWithin } from "./external-url.ts";
 import { admit, isApiPath, type Site } from "./guard.ts";
 import { Page, type ReadPageFile } from "./page.ts";
-import { Visit } from "./visit.ts";
+import { ConsoleRequest } from "./console-request.ts";
 
 /** Only a person who has signed in can make the process hold a long body, or parse one. */
 const SIGN_IN_BYTES_MAX = 4096;
@@ -23,7 +23,7 @@ const BODY_BYTES_MAX = 10 * 1024 * 1024;
 const SESSION_PATH = "/api/session";
 
 export interface SiteOptions extends Site {
-  readonly door: Door;
+  readonly authenticator: Authenticator;
   readonly isReadOnly: boolean;
   readonly readPageFile: ReadPageFile;
   /** Called with an error that no request should cause. */
@@ -36,7 +36,7 @@ export class ConsoleSite {
   readonly #basePath: string;
   readonly #page: Page;
   readonly #about = new About();
-  readonly #apis = new WeakMap<Person, HttpApi>();
+  readonly #apis = new WeakMap<Principal, HttpApi>();
 
   constructor(options: SiteOptions) {
     this.#options = options;
@@ -47,89 +47,101 @@ export class ConsoleSite {
   serve(exchange: Exchange): void {
     // The routes of `/v1/` read the path from the exchange, too.
     Object.assign(exchange, { rawPath: pathWithin(this.#basePath, exchange.rawPath) });
-    const visit = new Visit(exchange);
-    this.#answer(visit).catch((error: unknown) => visit.fail(this.#problemOf(error, visit)));
-    visit.dropUnwantedBody();
+    const request = new ConsoleRequest(exchange);
+    this.#answer(request).catch((error: unknown) => request.fail(this.#problemOf(error, request)));
+    request.dropUnwantedBody();
   }
 
-  async #answer(visit: Visit): Promise<void> {
-    const { exchange, reply, isWrite } = visit;
-    const { door, isReadOnly } = this.#options;
+  async #answer(request: ConsoleRequest): Promise<void> {
+    const { exchange, reply, isWrite } = request;
+    const { authenticator, isReadOnly } = this.#options;
     const { rawPath: path, method } = exchange;
     admit(exchange, this.#options);
-    if (!isApiPath(path)) return await visit.body(0).then(() => this.#page.serve(exchange, reply));
-    if (path === SESSION_PATH) return await this.#serveSession(visit);
-    const person = this.#personOf(visit);
+    if (!isApiPath(path))
+      return await request.body(0).then(() => this.#page.serve(exchange, reply));
+    if (path === SESSION_PATH) return await this.#serveSession(request);
+    const principal = this.#principalOf(request);
     if (isWrite && isReadOnly) {
       throw new Problem(403, `the console runs with --read-only, and serves no ${method}`);
     }
-    const bytes = await visit.body(isWrite ? BODY_BYTES_MAX : 0);
-    await door.confirm(person, visit).catch((error: unknown) => {
+    const bytes = await request.body(isWrite ? BODY_BYTES_MAX : 0);
+    await authenticator.confirm(principal, request).catch((error: unknown) => {
       // This was no write, so nothing can have been changed.
       throw error instanceof StatusError ? problemOf(error) : error;
     });
     // The session may have ended during that wait.
-    this.#personOf(visit);
+    this.#principalOf(request);
     if (reply.signal.aborted) return;
-    if (path.startsWith("/v1/")) this.#apiOf(person).serve(exchange, bytes);
-    else await serveRoute(exchange, reply, { person, bytes, isTeam: door.isTeam });
+    if (path.startsWith("/v1/")) this.#apiOf(principal).serve(exchange, bytes);
+    else await serveRoute(exchange, reply, { principal, bytes, isTeam: authenticator.isTeam });
   }
 
-  async #serveSession(visit: Visit): Promise<void> {
-    const { exchange, reply } = visit;
-    const { door, external } = this.#options;
+  async #serveSession(request: ConsoleRequest): Promise<void> {
+    const { exchange, reply } = request;
+    const { authenticator, external } = this.#options;
     const peer = external === undefined ? exchange.peer : forwardedPeer(exchange);
-    const bytes = await visit.body(SIGN_IN_BYTES_MAX);
+    const bytes = await request.body(SIGN_IN_BYTES_MAX);
     switch (exchange.method) {
       case "POST":
-        visit.token = await door.signIn(jsonObjectOf(bytes), peer);
-        return reply.json({ ...(await this.#info(visit)), token: visit.token } satisfies SignedIn);
+        request.token = await authenticator.signIn(jsonObjectOf(bytes), peer);
+        return reply.json({
+          ...(await this.#info(request)),
+          token: request.token,
+        } satisfies SignedIn);
       case "GET":
-        return reply.json(await this.#info(visit));
+        return reply.json(await this.#info(request));
       case "DELETE":
-        door.signOut(visit.token);
+        authenticator.signOut(request.token);
         return reply.json({});
       default:
         throw new Problem(405, "this path takes GET, POST, DELETE", { Allow: "GET, POST, DELETE" });
     }
   }
 
-  async #info(visit: Visit): Promise<SessionInfo> {
-    const { door, isReadOnly } = this.#options;
-    const { client, name: user } = this.#personOf(visit);
+  async #info(request: ConsoleRequest): Promise<SessionInfo> {
+    const { authenticator, isReadOnly } = this.#options;
+    const { client, name: user } = this.#principalOf(request);
     const server = await this.#about.server(client);
-    return { isReadOnly, isTeam: door.isTeam, user, endpoints: client.endpoints, ...server };
+    return {
+      isReadOnly,
+      isTeam: authenticator.isTeam,
+      user,
+      endpoints: client.endpoints,
+      ...server,
+    };
   }
 
-  #personOf(visit: Visit): Person {
-    const { door } = this.#options;
-    visit.person = door.personOf(visit.token);
-    if (visit.person !== undefined) return visit.person;
-    const advice = door.isTeam ? "sign in" : "open a new link from the terminal";
+  #principalOf(request: ConsoleRequest): Principal {
+    const { authenticator } = this.#options;
+    request.principal = authenticator.principalOf(request.token);
+    if (request.principal !== undefined) return request.principal;
+    const advice = authenticator.isTeam ? "sign in" : "open a new link from the terminal";
     throw new Problem(401, `there is no session, or it has ended: ${advice}`);
   }
 
-  #apiOf(person: Person): HttpApi {
-    const reword = (problem: Problem): Problem => this.#reword(problem, person);
+  #apiOf(principal: Principal): HttpApi {
+    const reword = (problem: Problem): Problem => this.#reword(problem, principal);
     const { onBug } = this.#options;
-    const api = this.#apis.get(person) ?? httpApiOfAdmitted(person.client, { onBug, reword });
-    this.#apis.set(person, api);
+    const api = this.#apis.get(principal) ?? httpApiOfAdmitted(principal.client, { onBug, reword });
+    this.#apis.set(principal, api);
     return api;
   }
 
-  #problemOf(error: unknown, { person, isWrite }: Visit): Problem {
-    if (error instanceof Problem) return this.#reword(error, person);
-    if (error instanceof StatusError) return this.#reword(problemOf(error, { isWrite }), person);
+  #problemOf(error: unknown, { principal, isWrite }: ConsoleRequest): Problem {
+    if (error instanceof Problem) return this.#reword(error, principal);
+    if (error instanceof StatusError) return this.#reword(problemOf(error, { isWrite }), principal);
     this.#options.onBug(error);
     return new Problem(500, "internal error; the console's terminal has the cause");
   }
 
   /** The advice of `/v1/` is for callers with credentials of their own. */
-  #reword(problem: Problem, person: Person | undefined): Problem {
-    const { door } = this.#options;
-    const isRefused = problem.status === 401 && person !== undefined;
-    const { status, message, fields } = isRefused ? door.refusal(person, problem.message) : problem;
-    if (status === 401) return new SignInProblem(message, door.isTeam);
+  #reword(problem: Problem, principal: Principal | undefined): Problem {
+    const { authenticator } = this.#options;
+    const isRefused = problem.status === 401 && principal !== undefined;
+    const { status, message, fields } = isRefused
+      ? authenticator.refusal(principal, problem.message)
+      : problem;
+    if (status === 401) return new SignInProblem(message, authenticator.isTeam);
     return new Problem(status, message.replace(CERTIFICATE_HINT, ""), fields);
   }
 }

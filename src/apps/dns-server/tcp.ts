@@ -20,7 +20,7 @@ const LENGTH_BYTES = 2;
 /** The longest name with all usual options of EDNS needs less. A longer query ends its connection. */
 const QUERY_BYTES_MAX = UDP_BYTES_MAX;
 /** When a connection has got so many answers, or bytes of them, the others have their turn. */
-const TURN = { answersMax: 64, bytesMax: 16 * 1024 } as const;
+const BATCH = { answersMax: 64, bytesMax: 16 * 1024 } as const;
 
 /** All connections of a server. */
 export class TcpConnections {
@@ -119,7 +119,7 @@ class Connection {
   #answerSome(): Buffer {
     const parts: Uint8Array[] = [];
     let bytes = 0;
-    for (let left = TURN.answersMax; left > 0 && bytes < TURN.bytesMax; left--) {
+    for (let left = BATCH.answersMax; left > 0 && bytes < BATCH.bytesMax; left--) {
       const response = this.#answerNext();
       if (response === undefined) break;
       parts.push(Uint8Array.of(response.length >>> 8, response.length & 0xff), response);

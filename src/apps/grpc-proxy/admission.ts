@@ -16,7 +16,7 @@ export class Admission {
   /** Returns false at a bound. Otherwise call `leave` with the same arguments later. */
   enter(client: string, bytes: number): boolean {
     const own = this.#byClient.get(client) ?? { calls: 0, bytes: 0 };
-    if (!hasRoom(own, CLIENT_SHARE) || !hasRoom(this.#total, 1)) return false;
+    if (!hasCapacity(own, CLIENT_SHARE) || !hasCapacity(this.#total, 1)) return false;
     this.#byClient.set(client, own);
     this.#count(own, 1, bytes);
     return true;
@@ -36,6 +36,6 @@ export class Admission {
   }
 }
 
-function hasRoom({ calls, bytes }: Load, share: number): boolean {
+function hasCapacity({ calls, bytes }: Load, share: number): boolean {
   return calls < CALLS_MAX * share && bytes < BYTES_MAX * share;
 }

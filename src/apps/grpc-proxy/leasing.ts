@@ -29,7 +29,7 @@ import { writtenBy } from "./spans.ts";
 const TTL_SECONDS = 60;
 const RETRY_MS = 1_000;
 /** A key that was given back is not leased again for this time, so that its writer gets through. */
-const REST_MS = 2_000;
+const COOLDOWN_MS = 2_000;
 /** Further keys, and larger values, are read from a member each time. */
 const KEYS_MAX = 4_096;
 const VALUE_BYTES_MAX = 64 * 1024;
@@ -37,7 +37,7 @@ const REVOKE = textToBytes("REVOKE");
 const { CREATE, LEASE } = api.COMPARE_TARGET;
 
 /** A session, and the keys that it has claimed. A claim without a response serves no read. */
-interface Tenure {
+interface Ownership {
   readonly session: Session;
   readonly claims: Map<string, { response?: api.RangeResponse }>;
   /** Up to this header's revision, no claimed key has changed. */
@@ -53,7 +53,7 @@ interface Tenure {
 export class Leasing {
   readonly #client: Client;
   readonly #prefix: Uint8Array;
-  #tenure: Tenure | undefined;
+  #ownership: Ownership | undefined;
 
   constructor(client: Client, prefix: Uint8Array) {
     this.#client = client;
@@ -78,24 +78,27 @@ export class Leasing {
 
   /** Gives all keys back. */
   release(): void {
-    this.#tenure?.session.close();
+    this.#ownership?.session.close();
   }
 
   /** The encoded response; undefined if a member has to be asked in the usual way. */
   async read(request: RangeRequest, context: CallContext): Promise<Uint8Array | undefined> {
-    const tenure = this.#tenure;
+    const ownership = this.#ownership;
     // The session has no user, so only callers without a user share its answers.
     const isAnonymous = context.metadata?.["token"] === undefined;
-    if (tenure?.session.isAlive !== true || !isAnonymous || !isPlainGet(request)) return undefined;
-    const claim = tenure.claims.get(bytesToKey(request.key));
-    const mayClaim = claim === undefined && tenure.claims.size < KEYS_MAX;
-    const response = mayClaim ? await this.#claim(tenure, request.key, context) : claim?.response;
+    if (ownership?.session.isAlive !== true || !isAnonymous || !isPlainGet(request))
+      return undefined;
+    const claim = ownership.claims.get(bytesToKey(request.key));
+    const mayClaim = claim === undefined && ownership.claims.size < KEYS_MAX;
+    const response = mayClaim
+      ? await this.#claim(ownership, request.key, context)
+      : claim?.response;
     if (response === undefined) return undefined;
     // Clients watch from the revision of a read, so it must not fall behind compactions.
-    const isLater = !mayClaim && (tenure.progress?.revision ?? 0) > response.header!.revision;
+    const isLater = !mayClaim && (ownership.progress?.revision ?? 0) > response.header!.revision;
     return encodeMessage(
       api.RangeResponse,
-      isLater ? { ...response, header: tenure.progress } : response,
+      isLater ? { ...response, header: ownership.progress } : response,
     );
   }
 
@@ -115,8 +118,8 @@ export class Leasing {
     }
   }
 
-  async #serve(tenure: Tenure, closing: AbortSignal): Promise<void> {
-    const { session, claims } = tenure;
+  async #serve(ownership: Ownership, closing: AbortSignal): Promise<void> {
+    const { session, claims } = ownership;
     const all = this.#markers({ key: EMPTY_BYTES, rangeEnd: FROM_KEY });
     const signal = AbortSignal.any([session.signal, closing]);
     const watch = new Watch(this.#client, all, { signal, endsAfterRestore: true });
@@ -124,13 +127,14 @@ export class Leasing {
     void session.done.then(() => timer.stop());
     for await (const answer of watch) {
       if (answer.canceled) throw whyCanceled(answer);
-      this.#tenure = tenure;
-      if (!answer.created && answer.events.length === 0) tenure.progress = answer.header;
+      this.#ownership = ownership;
+      if (!answer.created && answer.events.length === 0) ownership.progress = answer.header;
       for (const { type, kv: marker } of answer.events) {
         const { key, value, lease, createRevision } = marker!;
         const name = bytesToKey(key.subarray(this.#prefix.length));
         const isRecalled = lease === session.leaseId && equalBytes(value, REVOKE);
-        if (isRecalled || (type === api.EVENT_TYPE.DELETE && claims.has(name))) rest(tenure, name);
+        if (isRecalled || (type === api.EVENT_TYPE.DELETE && claims.has(name)))
+          coolDown(ownership, name);
         if (!isRecalled) continue;
         const success = [{ requestDeleteRange: { key } }];
         await this.#client.call(kv.txn, { compare: [createdAt({ key }, createRevision)], success });
@@ -138,14 +142,18 @@ export class Leasing {
     }
   }
 
-  async #claim(tenure: Tenure, key: Uint8Array, context: CallContext): Promise<api.RangeResponse> {
+  async #claim(
+    ownership: Ownership,
+    key: Uint8Array,
+    context: CallContext,
+  ): Promise<api.RangeResponse> {
     const claim: { response?: api.RangeResponse } = {};
-    tenure.claims.set(bytesToKey(key), claim);
+    ownership.claims.set(bytesToKey(key), claim);
     const [marker, read] = [this.#markers({ key }), { requestRange: { key } }];
     const request = {
       // A key with a lease can vanish without a writer.
       compare: [createdAt(marker, 0), { key, target: LEASE, lease: 0n }],
-      success: [read, { requestPut: { key: marker.key, lease: tenure.session.leaseId } }],
+      success: [read, { requestPut: { key: marker.key, lease: ownership.session.leaseId } }],
       failure: [read],
     };
     try {
@@ -155,7 +163,7 @@ export class Leasing {
       if (succeeded && isSmall) claim.response = response;
       return response;
     } finally {
-      if (claim.response === undefined) rest(tenure, bytesToKey(key));
+      if (claim.response === undefined) coolDown(ownership, bytesToKey(key));
     }
   }
 
@@ -176,11 +184,11 @@ export class Leasing {
 }
 
 /** Ends a claim, also one that is still under way, and prevents a new one for a while. */
-function rest({ claims, session }: Tenure, name: string): void {
-  const resting = {};
-  claims.set(name, resting);
-  void sleep(REST_MS, session.signal).then(
-    () => claims.get(name) === resting && claims.delete(name),
+function coolDown({ claims, session }: Ownership, name: string): void {
+  const coolingDown = {};
+  claims.set(name, coolingDown);
+  void sleep(COOLDOWN_MS, session.signal).then(
+    () => claims.get(name) === coolingDown && claims.delete(name),
   );
 }
 

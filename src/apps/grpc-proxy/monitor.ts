@@ -4,13 +4,13 @@ import type { ServerCall } from "../../wire/grpc/index.ts";
 import { fail } from "../../wire/proto/index.ts";
 import { type Client, Deadline, health, StatusError } from "../../client/core/index.ts";
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** While all is well and no stream needs a leader, only the log and a metric wait for a look. */
-const TURNS_AT_REST = 10;
+const IDLE_TICKS_PER_POLL = 10;
 const ATTEMPT_MS = 1_000;
 const ANSWER_MS = 5_000;
 /** Members wait as long before they end streams: an election alone ends none. */
-const LEADERLESS_LOOKS_MAX = 6;
+const LEADERLESS_POLLS_MAX = 6;
 
 type State = "serving" | "leaderless" | "unreachable";
 
@@ -32,19 +32,19 @@ export class Monitor {
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    for (let turn = 0, leaderless = 0; !signal.aborted; await sleep(LOOK_MS, signal)) {
-      const isAtRest = this.state === "serving" && this.#needLeader.size === 0;
-      if (isAtRest && ++turn % TURNS_AT_REST !== 0) continue;
-      await this.#look(signal);
+    for (let tick = 0, leaderless = 0; !signal.aborted; await sleep(POLL_MS, signal)) {
+      const isIdle = this.state === "serving" && this.#needLeader.size === 0;
+      if (isIdle && ++tick % IDLE_TICKS_PER_POLL !== 0) continue;
+      await this.#poll(signal);
       leaderless = this.state === "leaderless" ? leaderless + 1 : 0;
       for (const call of this.#needLeader) {
-        if (leaderless >= LEADERLESS_LOOKS_MAX) call.end(fail("noLeader"));
+        if (leaderless >= LEADERLESS_POLLS_MAX) call.end(fail("noLeader"));
         if (!call.isOpen) this.#needLeader.delete(call);
       }
     }
   }
 
-  async #look(signal: AbortSignal): Promise<void> {
+  async #poll(signal: AbortSignal): Promise<void> {
     const limits = { signal, deadline: Deadline.in(ANSWER_MS), attemptMs: ATTEMPT_MS };
     try {
       await this.#client.call(health, {}, { ...limits, requireLeader: true });

@@ -44,7 +44,7 @@ export class TcpGateway {
   readonly #options: TcpGatewayOptions;
   readonly #inactive = new Set<Target>();
   readonly #retrying = new Set<Target>();
-  #turn = 0;
+  #counter = 0;
 
   constructor(options: TcpGatewayOptions) {
     this.#options = options;
@@ -59,7 +59,7 @@ export class TcpGateway {
     while (untried.size > 0 && !client.destroyed) {
       // Inactive endpoints are the last resort: one may be back before its next retry.
       const active = [...untried].filter((each) => !this.#inactive.has(each));
-      const target = choose(active.length > 0 ? active : [...untried], this.#turn++);
+      const target = choose(active.length > 0 ? active : [...untried], this.#counter++);
       untried.delete(target);
       try {
         return splice(client, await this.#connect(target));
@@ -111,10 +111,14 @@ export class TcpGateway {
 }
 
 /** One of the targets of the best priority: by weight, or in turn if none has a weight. */
-export function choose(targets: readonly Target[], turn: number, random = Math.random()): Target {
+export function choose(
+  targets: readonly Target[],
+  counter: number,
+  random = Math.random(),
+): Target {
   const priority = Math.min(...targets.map((each) => each.priority));
   const best = targets.filter((each) => each.priority === priority);
-  if (best.every(({ weight }) => weight === 0)) return best[turn % best.length]!;
+  if (best.every(({ weight }) => weight === 0)) return best[counter % best.length]!;
   const weights = best.map(({ weight }) => Math.max(weight, WEIGHT_MIN));
   let left = random * weights.reduce((sum, weight) => sum + weight);
   return best.at(weights.findIndex((weight) => (left -= weight) < 0))!;

@@ -64,7 +64,7 @@ export class Group {
       if (reading.kind !== "ready") continue;
       this.#secrets.set(loaded, Object.values(reading.snapshot.local["files"] ?? {}));
       const bytes = await blame(loaded, loaded.template.render(reading.snapshot));
-      const change = await this.#inTurn(() => this.#step(loaded, file.changeTo(loaded, bytes)));
+      const change = await this.#serially(() => this.#step(loaded, file.changeTo(loaded, bytes)));
       if (change !== undefined) changes.push(change);
     }
     return changes;
@@ -73,7 +73,7 @@ export class Group {
   /** Replaces all files or none. If the process dies in between, the next `recover` undoes it. */
   replace(changes: readonly file.Change[]): Promise<void> {
     const next = ({ path, loaded }: file.Change): string => file.nextOf(path, loaded, this.#id);
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       try {
         await this.#each(changes, (change) => file.prepare(change, next(change)));
         await this.#checkAndRename(changes, next);
@@ -86,12 +86,12 @@ export class Group {
 
   /** Puts the old files back if a replacement has stopped halfway. */
   recover(): Promise<void> {
-    return this.#inTurn(() => this.#recover());
+    return this.#serially(() => this.#recover());
   }
 
   /** Runs `reload` if this process or an earlier one owes it. Resolves with whether it ran. */
   reload(): Promise<boolean> {
-    return this.#inTurn(async () => {
+    return this.#serially(async () => {
       if (this.#members[0]!.options.reload === undefined) return false;
       await this.#recover();
       const owed = await this.#marked("reload");
@@ -191,7 +191,7 @@ export class Group {
     return blame(loaded, work);
   }
 
-  async #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  async #serially<T>(work: () => Promise<T>): Promise<T> {
     const targets = this.#members.map(({ options }) => options.target);
     const busy = (): Promise<unknown>[] => targets.flatMap((target) => underWay.get(target) ?? []);
     this.#waitingSince = performance.now();

@@ -2,13 +2,13 @@
  * Templates: keys of one revision and healthy instances become a file, which is checked, replaced
  * atomically, and followed by a reload. Whatever fails, the old file stays.
  *
- * Read `options.ts` first, then `keeper.ts`, which follows `inputs.ts`, renders `template.ts` and
+ * Read `options.ts` first, then `runner.ts`, which follows `inputs.ts`, renders `template.ts` and
  * has `group.ts` replace the files of `target.ts`. In `language/`, `liquid.ts` sets up Liquid, and
  * `renderer.ts` writes a value only if it is a plain word, a result of a filter of `quoting.ts`, or
  * the template's own text (`trust.ts`).
  */
 export type { Sources } from "./inputs.ts";
-export { type RunningTemplate, startTemplates } from "./keeper.ts";
+export { type RunningTemplate, startTemplates } from "./runner.ts";
 export { ALL_SERVICES } from "./mistakes.ts";
 export { type OnceOptions, type Rendered, renderOnce } from "./once.ts";
 export { type LoadedTemplate, loadTemplate, type TemplateOptions } from "./options.ts";

@@ -22,17 +22,17 @@ export const HISTORY_FLAGS = {
 };
 
 /** A query whose end may still be a time. */
-export interface HistoryWish extends Omit<ChangesQuery, "until" | "prevKv"> {
+export interface HistoryQuery extends Omit<ChangesQuery, "until" | "prevKv"> {
   readonly until: Point | undefined;
   readonly keysOnly: boolean;
 }
 
 /** What `[key] [range_end]` and the flags ask for. Throws `Exit`. */
-export function historyWish(
+export function historyQuery(
   keys: readonly string[],
   flags: FlagValues<typeof HISTORY_FLAGS>,
   isGiven: (flag: string) => boolean,
-): HistoryWish {
+): HistoryQuery {
   if (keys.length > 2) badArgs("history command takes a key and a range_end");
   if (flags.limit < 0) badArgs("--limit must not be negative");
   // An unset variable of the shell must not stand for all times, or for everybody.

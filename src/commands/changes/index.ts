@@ -5,7 +5,7 @@
  * where one is incomplete.
  */
 export { compactionNote } from "./compaction.ts";
-export { HISTORY_FLAGS, type HistoryWish, historyWish, pointOf } from "./history-flags.ts";
+export { HISTORY_FLAGS, type HistoryQuery, historyQuery, pointOf } from "./history-flags.ts";
 export { HistoryPrinter } from "./history-printer.ts";
 export { changeView } from "./key-change.ts";
 export { valueLines } from "./value-lines.ts";

@@ -63,7 +63,7 @@ class Stage {
   }
 
   illnessOf({ status }: Runner): string | undefined {
-    return status.illnessAt(this.nowMs);
+    return status.healthProblemAt(this.nowMs);
   }
 
   /** Waits until the backup has all writes from before this call. */

@@ -3,7 +3,7 @@ import { sleep } from "../../../common/timers/index.ts";
 import { type Client, Deadline, kv, StatusError } from "../../../client/core/index.ts";
 import { keyOf, listingOf, type Offer, type Registrar } from "../../../client/directory/index.ts";
 import { counter, gauge } from "../../shared/index.ts";
-import type { Running, Surroundings } from "../part.ts";
+import type { Running, AgentContext } from "../part.ts";
 import { Check, PASSING, type Verdict } from "./check.ts";
 import { probeOf } from "./probes.ts";
 import type { CheckSettings } from "./read-check.ts";
@@ -26,7 +26,7 @@ export class CheckedInstance implements Running {
   readonly #closing = new AbortController();
   readonly #work: Promise<unknown> | undefined;
 
-  constructor({ offer, check, ttlSeconds }: InstanceSettings, { cluster, logger }: Surroundings) {
+  constructor({ offer, check, ttlSeconds }: InstanceSettings, { cluster, logger }: AgentContext) {
     this.#offer = offer;
     this.#registrar = cluster.registrar(ttlSeconds);
     const { service, address } = offer;

@@ -3,7 +3,7 @@ import { TlsIdentity, tlsServer, type TlsSettings } from "../../../wire/tls/inde
 import { hasKnownHost, Http1Server, Intake, Web } from "../../../server/grpc-and-json/index.ts";
 import { httpApiOfClient } from "../../../server/http-api/index.ts";
 import { clientTurns } from "../../../server/serve/index.ts";
-import type { Running, Surroundings } from "../part.ts";
+import type { Running, AgentContext } from "../part.ts";
 import { agentPages } from "./pages.ts";
 
 /** Each takes a file descriptor, of which checks and templates need some, too. */
@@ -21,13 +21,13 @@ export interface HttpOptions {
 
 /** Serves HTTP/1.1 on the addresses of the section `http`. */
 export class HttpServer implements Running {
-  readonly #agent: Surroundings;
+  readonly #agent: AgentContext;
   readonly #options: HttpOptions;
   readonly #secure: Secure | undefined;
   readonly #intake = new Intake(clientTurns({ pendingProposals: 0 }));
   readonly #open: { close(): void }[] = [];
 
-  private constructor(options: HttpOptions, agent: Surroundings) {
+  private constructor(options: HttpOptions, agent: AgentContext) {
     const { logger: lines } = agent;
     const identity = options.tls && new TlsIdentity(options.tls, lines);
     this.#agent = agent;
@@ -38,7 +38,7 @@ export class HttpServer implements Running {
   }
 
   /** If an address is not available, it closes the others and rejects. */
-  static async open(options: HttpOptions, agent: Surroundings): Promise<HttpServer> {
+  static async open(options: HttpOptions, agent: AgentContext): Promise<HttpServer> {
     await agent.cluster.loadedCatalog();
     const server = new HttpServer(options, agent);
     try {

@@ -12,14 +12,14 @@ import {
   processFamilies,
   readProcess,
 } from "../../../server/monitoring/index.ts";
-import type { Surroundings } from "../part.ts";
+import type { AgentContext } from "../part.ts";
 import { NOT_READY, targetsPage } from "./prometheus.ts";
 
 const METRICS_FIELDS = { "Content-Type": "text/plain; version=0.0.4" };
 const OTHER_HOST = errorPage(421, "http.hosts lacks this host; that guards against DNS rebinding");
 
 /** The pages that the agent has beside the API of `/v1/`. None of them calls the cluster. */
-export function agentPages(agent: Surroundings, allowsHost: (head: RequestHead) => boolean): Pages {
+export function agentPages(agent: AgentContext, allowsHost: (head: RequestHead) => boolean): Pages {
   const { logger } = agent;
   const catalog = agent.cluster.catalog();
   const usage = new Coalesced(readProcess);

@@ -7,7 +7,7 @@ import {
   startDns,
 } from "../../dns-server/index.ts";
 import { counter } from "../../shared/index.ts";
-import type { Running, Section, Surroundings } from "../part.ts";
+import type { Running, Section, AgentContext } from "../part.ts";
 import type { Setting } from "../setting.ts";
 
 /** Resolvers keep no record for much longer, whatever it says. */
@@ -31,7 +31,7 @@ function readTtlSeconds(setting: Setting): number {
   return setting.fail("expected whole seconds, at most 24h");
 }
 
-async function start(options: DnsOptions, { cluster, logger }: Surroundings): Promise<Running> {
+async function start(options: DnsOptions, { cluster, logger }: AgentContext): Promise<Running> {
   const server = await startDns(options, await cluster.loadedCatalog(), logger);
   return { close: server.close, metrics: () => metricsOf(server) };
 }

@@ -18,7 +18,7 @@ export const read: Section = (setting, { ttlSeconds }) =>
     return {
       name: `the service ${service} at ${address}`,
       settings,
-      start: (surroundings) => new CheckedInstance(settings, surroundings),
+      start: (agentContext) => new CheckedInstance(settings, agentContext),
     };
   });
 

@@ -27,7 +27,7 @@ test("after the move back to etcd, a snapshot is taken at once, and then at the 
   assert.equal(scene.snapshots.at(-1)!.revision, scene.log.length);
   scene.write();
   scene.pass(6 * HOUR - MINUTE);
-  assert.deepEqual([scene.illness, scene.snapshots.length], [undefined, 2]);
+  assert.deepEqual([scene.healthProblem, scene.snapshots.length], [undefined, 2]);
   scene.pass(MINUTE);
   assert.equal(scene.snapshots.length, 3);
   scene.members[0] = "quord";
@@ -53,12 +53,12 @@ test("while that quord stays away, etcd gives a snapshot; then the old timeline 
   scene.write();
   scene.pass(2 * MINUTE);
   assert.equal(scene.snapshots.at(-1)!.revision, scene.log.length);
-  assert.match(scene.illness!, /^the backup is 1m\d+s old; 1: down$/);
+  assert.match(scene.healthProblem!, /^the backup is 1m\d+s old; 1: down$/);
   assert.equal(scene.sparedTimeline, "run 1");
   scene.members[1] = "quord";
   scene.pass(12 * SECOND);
   const timelines = scene.snapshots.map(({ run }) => run.timeline);
-  assert.deepEqual([timelines, scene.illness], [["run 1", "run 2", "run 1"], undefined]);
+  assert.deepEqual([timelines, scene.healthProblem], [["run 1", "run 2", "run 1"], undefined]);
 });
 
 for (const member of ["quord", "etcd"] as const) {
@@ -108,10 +108,10 @@ test("health says why the snapshot fails that would mend a loss", () => {
   scene.failing.add("fetch");
   scene.stored.clear();
   scene.pass(MINUTE);
-  assert.match(scene.illness!, /cannot be restored: .*; cannot take a snapshot: no room$/);
+  assert.match(scene.healthProblem!, /cannot be restored: .*; cannot take a snapshot: no room$/);
   scene.failing.clear();
   scene.pass(MINUTE);
-  assert.deepEqual([scene.illness, scene.backup.status.problems.size], [undefined, 0]);
+  assert.deepEqual([scene.healthProblem, scene.backup.status.problems.size], [undefined, 0]);
 });
 
 test("the age grows although the clock goes back", () => {
@@ -120,7 +120,7 @@ test("the age grows although the clock goes back", () => {
   scene.members[0] = "down";
   scene.wallMs -= HOUR;
   scene.pass(2 * MINUTE);
-  assert.match(scene.illness!, /^the backup is 2m0s old/);
+  assert.match(scene.healthProblem!, /^the backup is 2m0s old/);
 });
 
 test("a stop waits for the entries in memory", () => {

@@ -164,7 +164,8 @@ export class Backup {
     const confirmed = this.#checker.listed(listing);
     const { verdict } = this.status;
     if (this.#phase.kind === "finishing") {
-      if (verdict.kind === "lost") this.#end(new Error(this.status.illnessAt(this.#context.nowMs)));
+      if (verdict.kind === "lost")
+        this.#end(new Error(this.status.healthProblemAt(this.#context.nowMs)));
       else if (confirmed !== undefined) this.#prune();
     } else if (confirmed !== undefined) {
       this.#snapshotter.confirmed();

@@ -7,7 +7,7 @@ test("a backup is not healthy before a list has shown its first snapshot", () =>
   scene.hanging.add("list");
   scene.pass(10 * SECOND);
   assert.equal(scene.snapshots.length, 1);
-  assert.match(scene.illness!, /^nothing that can be restored/);
+  assert.match(scene.healthProblem!, /^nothing that can be restored/);
   assert.equal(scene.count("prune"), 0, "nothing is deleted in favour of an unseen snapshot");
 });
 
@@ -18,7 +18,7 @@ test("the checks add less than a tenth to the requests of a busy cluster, in eac
     scene.pass(HOUR, { isBusy: true });
     const [uploads, checks] = [scene.count("put-segment"), scene.count("probe", "list")];
     assert.ok(uploads >= 3599 && checks <= 320, `${checks} checks for ${uploads} uploads`);
-    assert.equal(scene.illness, undefined);
+    assert.equal(scene.healthProblem, undefined);
   }
 });
 
@@ -30,11 +30,14 @@ for (const member of ["quord", "etcd"] as const) {
       scene.stored.clear();
       scene.failing.add("put-snapshot");
       scene.pass(15 * SECOND, { isBusy });
-      assert.match(scene.illness!, /^the latest state cannot be restored: snapshot \d+ is missing/);
+      assert.match(
+        scene.healthProblem!,
+        /^the latest state cannot be restored: snapshot \d+ is missing/,
+      );
       scene.failing.clear();
       scene.pass(15 * SECOND, { isBusy });
-      const { illness, snapshots, backup } = scene;
-      assert.deepEqual([illness, snapshots.length, backup.status.losses], [undefined, 1, 1]);
+      const { healthProblem, snapshots, backup } = scene;
+      assert.deepEqual([healthProblem, snapshots.length, backup.status.losses], [undefined, 1, 1]);
     });
   }
 }
@@ -52,7 +55,7 @@ test("one lost object among those of five hours is noticed within the next one",
   scene.pass(5 * HOUR - MINUTE, { isBusy: true });
   scene.stored.delete([...scene.stored][100]!);
   scene.pass(HOUR, { isBusy: true });
-  assert.deepEqual([scene.backup.status.losses, scene.illness], [1, undefined]);
+  assert.deepEqual([scene.backup.status.losses, scene.healthProblem], [1, undefined]);
 });
 
 test("a destination that fails its checks is not healthy, but has lost nothing", () => {
@@ -60,10 +63,10 @@ test("a destination that fails its checks is not healthy, but has lost nothing",
   scene.pass(MINUTE);
   scene.failing.add("probe").add("list");
   scene.pass(15 * SECOND);
-  assert.equal(scene.illness, "the backup cannot be checked: the store is away");
+  assert.equal(scene.healthProblem, "the backup cannot be checked: the store is away");
   scene.failing.clear();
   scene.pass(5 * SECOND);
-  assert.deepEqual([scene.illness, scene.snapshots.length], [undefined, 1]);
+  assert.deepEqual([scene.healthProblem, scene.snapshots.length], [undefined, 1]);
 });
 
 test("a destination that hangs is not healthy after 45 s, and does not hold up the stop", () => {
@@ -71,7 +74,7 @@ test("a destination that hangs is not healthy after 45 s, and does not hold up t
   scene.pass(MINUTE);
   scene.hanging.add("probe").add("list");
   scene.pass(46 * SECOND);
-  assert.match(scene.illness!, /has not answered a check/);
+  assert.match(scene.healthProblem!, /has not answered a check/);
   scene.step({ kind: "stop" });
   assert.equal(scene.count("end"), 1);
 });
@@ -81,5 +84,5 @@ test("snapshots that do not mend the backup become rare", () => {
   scene.stored.add = () => scene.stored;
   scene.pass(HOUR);
   assert.ok(scene.count("fetch") > 5 && scene.count("fetch") < 15, `${scene.count("fetch")}`);
-  assert.match(scene.illness!, /cannot be restored/);
+  assert.match(scene.healthProblem!, /cannot be restored/);
 });

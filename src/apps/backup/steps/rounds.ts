@@ -67,7 +67,7 @@ export class Rounds {
       this.#round = this.#newRound();
       return { kind: "begin-timeline", reason: round.lost };
     }
-    if (!this.#turnsToSnapshots(round.withoutLog, situation)) return this.#backOff(mostMs);
+    if (!this.#fallsBackToSnapshots(round.withoutLog, situation)) return this.#backOff(mostMs);
     this.#round = { kind: "copying", endpoints: round.withoutLog };
     return this.next(situation);
   }
@@ -103,7 +103,7 @@ export class Rounds {
    * While a member that is silent might have the log, snapshots are stored, but the backup keeps
    * the age limit of a log: it has less than it had.
    */
-  #turnsToSnapshots(withoutLog: readonly string[], { hasLog }: Situation): boolean {
+  #fallsBackToSnapshots(withoutLog: readonly string[], { hasLog }: Situation): boolean {
     const { status, settings, logger, nowMs } = this.#context;
     if (withoutLog.length === 0) return false;
     if (hasLog && withoutLog.length < this.#endpoints.length) {

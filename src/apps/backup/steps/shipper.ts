@@ -20,7 +20,7 @@ type State =
   | { readonly kind: "uploading"; readonly count: number; readonly beganMs: number };
 
 /** Entries that arrived together. */
-interface Parcel {
+interface EntryGroup {
   readonly entries: readonly Entry[];
   readonly bytes: number;
   readonly revision: number;
@@ -48,7 +48,7 @@ export class Shipper {
   shippedIndex: number;
   readonly #context: Context;
   readonly #clusterId: bigint;
-  readonly #parcels: Parcel[] = [];
+  readonly #groups: EntryGroup[] = [];
   #state: State;
   #bytes = 0;
   #revision: number;
@@ -78,7 +78,7 @@ export class Shipper {
   }
 
   get isEmpty(): boolean {
-    return this.#parcels.length === 0;
+    return this.#groups.length === 0;
   }
 
   /** A new key needs a new run. That must wait for the segment under way: it begins behind it. */
@@ -103,7 +103,7 @@ export class Shipper {
     this.receivedIndex = entries.at(-1)!.index;
     this.#revision = Math.max(this.#revision, revision);
     const bytes = entries.reduce((sum, { data }) => sum + data.length + ENTRY_BYTES, 0);
-    this.#parcels.push({ entries, bytes, revision: this.#revision, arrivedMs: clocks.wallMs });
+    this.#groups.push({ entries, bytes, revision: this.#revision, arrivedMs: clocks.wallMs });
     this.#context.status.bufferedBytes = this.#bytes += bytes;
   }
 
@@ -115,7 +115,7 @@ export class Shipper {
   /** Notes that the cluster has no entry beyond those that were added. */
   markComplete(): void {
     const { status, nowMs } = this.#context;
-    const last = this.#parcels.at(-1);
+    const last = this.#groups.at(-1);
     if (last !== undefined) last.completeMs = nowMs;
     else if (this.#state.kind !== "new") status.completeMs = nowMs;
   }
@@ -126,10 +126,10 @@ export class Shipper {
    */
   timeUpTo(index: number): number {
     const isUpTo = (entry: Entry): boolean => entry.index <= index && isRequest(entry);
-    const parcel = this.#parcels
+    const group = this.#groups
       .filter(({ entries }) => entries[0]!.index <= index)
       .findLast(({ entries }) => entries.some(isUpTo));
-    return parcel ? entryTimeMs(parcel.entries.findLast(isUpTo)!.data) : this.#shippedMs;
+    return group ? entryTimeMs(group.entries.findLast(isUpTo)!.data) : this.#shippedMs;
   }
 
   /** With `isEnding` no more entries will come, and the rest is uploaded without pauses. */
@@ -138,12 +138,12 @@ export class Shipper {
     if (this.#state.kind !== "waiting" || this.isEmpty) return;
     if (!isEnding && this.#bytes < SEGMENT_BYTES && !context.hasReached(this.#state.dueMs)) return;
     let [count, bytes] = [0, 0];
-    while (count < this.#parcels.length && bytes < SEGMENT_BYTES) {
-      bytes += this.#parcels[count++]!.bytes;
+    while (count < this.#groups.length && bytes < SEGMENT_BYTES) {
+      bytes += this.#groups[count++]!.bytes;
     }
-    const parcels = this.#parcels.slice(0, count);
-    const entries = parcels.flatMap((parcel) => parcel.entries);
-    const facts = { revision: parcels.at(-1)!.revision, ...timesOf(parcels) };
+    const groups = this.#groups.slice(0, count);
+    const entries = groups.flatMap((group) => group.entries);
+    const facts = { revision: groups.at(-1)!.revision, ...timesOf(groups) };
     context.emit({ kind: "put-segment", writer: this.writer()!, entries, facts });
     this.#state = { kind: "uploading", count, beganMs: context.nowMs };
   }
@@ -152,7 +152,7 @@ export class Shipper {
     const { status, settings } = this.#context;
     assert(this.#state.kind === "uploading", "only a segment under way is stored");
     this.#shippedMs = this.timeUpTo(lastIndex);
-    for (const { bytes, completeMs } of this.#parcels.splice(0, this.#state.count)) {
+    for (const { bytes, completeMs } of this.#groups.splice(0, this.#state.count)) {
       status.bufferedBytes = this.#bytes -= bytes;
       status.completeMs = completeMs ?? status.completeMs;
     }
@@ -168,9 +168,9 @@ export class Shipper {
 }
 
 /** A request without a stamp, from a leader that is etcd, counts as made when it arrived. */
-function timesOf(parcels: readonly Parcel[]): { earliestMs: number; latestMs: number } {
+function timesOf(groups: readonly EntryGroup[]): { earliestMs: number; latestMs: number } {
   let [earliestMs, latestMs] = [Infinity, 0];
-  for (const { entries, arrivedMs } of parcels) {
+  for (const { entries, arrivedMs } of groups) {
     for (const entry of entries) {
       if (!isRequest(entry)) continue;
       const timeMs = entryTimeMs(entry.data) || arrivedMs;
@@ -178,6 +178,6 @@ function timesOf(parcels: readonly Parcel[]): { earliestMs: number; latestMs: nu
       latestMs = Math.max(latestMs, timeMs);
     }
   }
-  latestMs ||= parcels.at(-1)!.arrivedMs;
+  latestMs ||= groups.at(-1)!.arrivedMs;
   return { earliestMs: Math.min(earliestMs, latestMs), latestMs };
 }

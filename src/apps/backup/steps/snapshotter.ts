@@ -13,10 +13,10 @@ import type { Shipper } from "./shipper.ts";
 /** The pause after a snapshot that failed beside the log. */
 const AGAIN_MS = 60_000;
 /** A snapshot costs the member much, so the pause grows while snapshots do not mend the backup. */
-const MEND_MS = { first: 5_000, most: 15 * 60_000 };
+const REPAIR_MS = { first: 5_000, most: 15 * 60_000 };
 
 /** `settings` is undefined for a member that sends no log. */
-interface Order {
+interface SnapshotRequest {
   readonly clusterId: bigint;
   readonly settings: ReplaySettings | undefined;
   readonly askedMs: number;
@@ -24,9 +24,9 @@ interface Order {
 
 type State =
   | { readonly kind: "idle" }
-  | { readonly kind: "fetching"; readonly order: Order }
-  | { readonly kind: "waiting"; readonly order: Order; readonly file: SnapshotFile }
-  | { readonly kind: "uploading"; readonly order: Order; readonly file: SnapshotFile };
+  | { readonly kind: "fetching"; readonly request: SnapshotRequest }
+  | { readonly kind: "waiting"; readonly request: SnapshotRequest; readonly file: SnapshotFile }
+  | { readonly kind: "uploading"; readonly request: SnapshotRequest; readonly file: SnapshotFile };
 
 /** Says when a snapshot is due, and takes one at a time from the member to the destination. */
 export class Snapshotter {
@@ -36,7 +36,7 @@ export class Snapshotter {
   /** When the interval ends, and when a failure or a mend allows the next snapshot. */
   #dueMs = -Infinity;
   #againMs = -Infinity;
-  #mend = { dueMs: -Infinity, pauseMs: MEND_MS.first };
+  #repair = { dueMs: -Infinity, pauseMs: REPAIR_MS.first };
   /** The run for snapshots without a log. */
   #writer: RunWriter | undefined;
 
@@ -62,27 +62,27 @@ export class Snapshotter {
     // Until this timeline has the newest snapshot, a restore would ask which one is meant.
     if (base === undefined || base.run.timeline !== shipper.timeline) return true;
     const hasNews = shipper.receivedIndex > base.index;
-    return this.#isMendDue() || (hasNews && this.#context.hasReached(this.#dueMs));
+    return this.#isRepairDue() || (hasNews && this.#context.hasReached(this.#dueMs));
   }
 
-  /** With `isLogBehind`, the backup ends with a log that no member sends any more. */
-  isDueAlone({ isLogBehind }: { readonly isLogBehind: boolean }): boolean {
+  /** With `endsWithLog`, the backup ends with a log that no member sends any more. */
+  isDueAlone({ endsWithLog }: { readonly endsWithLog: boolean }): boolean {
     if (!this.isIdle) return false;
     const { settings } = this.#context;
-    if (settings.isOnce || isLogBehind) return true;
-    return this.#isMendDue() || this.#context.hasReached(this.#dueMs);
+    if (settings.isOnce || endsWithLog) return true;
+    return this.#isRepairDue() || this.#context.hasReached(this.#dueMs);
   }
 
   fetch(clusterId: bigint, settings: ReplaySettings | undefined): void {
     assert(this.isIdle, "one snapshot is taken at a time");
-    const order = { clusterId, settings, askedMs: this.#context.nowMs };
-    this.#state = { kind: "fetching", order };
+    const request = { clusterId, settings, askedMs: this.#context.nowMs };
+    this.#state = { kind: "fetching", request };
     this.#context.emit({ kind: "fetch" });
   }
 
   fetched(file: SnapshotFile): void {
     assert(this.#state.kind === "fetching", "only a snapshot that was asked for arrives");
-    this.#state = { kind: "waiting", order: this.#state.order, file };
+    this.#state = { kind: "waiting", request: this.#state.request, file };
   }
 
   fetchFailed({ isBesideLog }: { readonly isBesideLog: boolean }): void {
@@ -93,8 +93,8 @@ export class Snapshotter {
   /** With `isEnding`, the shipper gets no more entries. */
   advance(shipper: Shipper | undefined, { isEnding }: { readonly isEnding: boolean }): void {
     if (this.#state.kind !== "waiting") return;
-    const { order, file } = this.#state;
-    if (order.settings === undefined) return this.#storeAlone(order, file);
+    const { request, file } = this.#state;
+    if (request.settings === undefined) return this.#storeAlone(request, file);
     assert(shipper !== undefined, "a snapshot with a log has a timeline");
     // The first snapshot of a timeline takes its time from the entries before it. A later one goes
     // after those entries, or not at all: ahead of them it would look like a gap.
@@ -109,44 +109,44 @@ export class Snapshotter {
     const { timeline } = writer.run;
     if (isFirst)
       this.#context.logger.info("beginning a timeline", { timeline, revision: file.revision });
-    this.#upload(writer, { order, file, entriesMs: shipper.timeUpTo(file.index) });
+    this.#upload(writer, { request, file, entriesMs: shipper.timeUpTo(file.index) });
   }
 
   /** Call it before the checker learns of the snapshot. */
   stored(snapshot: Snapshot, shipper: Shipper | undefined): void {
     assert(this.#state.kind === "uploading", "only a snapshot under way is stored");
     const { status, settings, nowMs } = this.#context;
-    const { order, file } = this.#state;
-    const isFirst = order.settings !== undefined && shipper?.timeline === undefined;
+    const { request, file } = this.#state;
+    const isFirst = request.settings !== undefined && shipper?.timeline === undefined;
     if (isFirst) shipper?.storedFirstSnapshot(snapshot);
-    if (isFirst || order.settings === undefined) this.#noteComplete(order, file);
+    if (isFirst || request.settings === undefined) this.#noteComplete(request, file);
     status.lastSnapshotMs = snapshot.timeMs;
     if (this.#checker.base !== undefined && this.#checker.needsSnapshot) {
-      const { pauseMs } = this.#mend;
-      this.#mend = { dueMs: nowMs + pauseMs, pauseMs: Math.min(2 * pauseMs, MEND_MS.most) };
+      const { pauseMs } = this.#repair;
+      this.#repair = { dueMs: nowMs + pauseMs, pauseMs: Math.min(2 * pauseMs, REPAIR_MS.most) };
     }
-    this.#dueMs = order.askedMs + settings.snapshotIntervalMs;
+    this.#dueMs = request.askedMs + settings.snapshotIntervalMs;
     if (settings.isOnce) this.#againMs = Infinity;
     this.drop(file);
   }
 
   /** A list has seen all that the latest state needs. */
   confirmed(): void {
-    if (!this.#checker.needsSnapshot) this.#mend.pauseMs = MEND_MS.first;
+    if (!this.#checker.needsSnapshot) this.#repair.pauseMs = REPAIR_MS.first;
   }
 
-  #isMendDue(): boolean {
-    return this.#checker.needsSnapshot && this.#context.hasReached(this.#mend.dueMs);
+  #isRepairDue(): boolean {
+    return this.#checker.needsSnapshot && this.#context.hasReached(this.#repair.dueMs);
   }
 
-  #storeAlone(order: Order, file: SnapshotFile): void {
+  #storeAlone(request: SnapshotRequest, file: SnapshotFile): void {
     const { settings, logger, keyId } = this.#context;
     const { base, needsSnapshot } = this.#checker;
     const { index, revision } = file;
     if (index === base?.index && revision === base.revision && !needsSnapshot) {
       logger.info("nothing has changed since the last snapshot", { revision });
-      this.#noteComplete(order, file);
-      this.#dueMs = order.askedMs + settings.snapshotIntervalMs;
+      this.#noteComplete(request, file);
+      this.#dueMs = request.askedMs + settings.snapshotIntervalMs;
       return this.drop(file);
     }
     // Only a restore makes a cluster go back, and it begins a timeline.
@@ -154,26 +154,30 @@ export class Snapshotter {
     const goesOn =
       base && run?.id === base.run.id && index >= base.index && revision >= base.revision;
     if (run === undefined || !goesOn || run.keyId !== keyId) {
-      this.#writer = settings.newWriter(order.clusterId);
+      this.#writer = settings.newWriter(request.clusterId);
     }
-    this.#upload(this.#writer!, { order, file, entriesMs: 0 });
+    this.#upload(this.#writer!, { request, file, entriesMs: 0 });
   }
 
   #upload(
     writer: RunWriter,
-    { order, file, entriesMs }: { order: Order; file: SnapshotFile; entriesMs: number },
+    {
+      request,
+      file,
+      entriesMs,
+    }: { request: SnapshotRequest; file: SnapshotFile; entriesMs: number },
   ): void {
     const { index, revision } = file;
     const { base, lastMs } = this.#checker;
     // If this machine's clock is behind, the snapshot must not seem older than what it follows.
     const isNear = lastMs < file.timeMs + CLOCK_ERROR_MS_MAX || index === base?.index;
     const timeMs = Math.max(file.timeMs, entriesMs, isNear ? lastMs + 1 : 0);
-    const facts = { index, revision, timeMs, settings: order.settings };
+    const facts = { index, revision, timeMs, settings: request.settings };
     this.#context.emit({ kind: "put-snapshot", writer, file, facts });
-    this.#state = { kind: "uploading", order, file };
+    this.#state = { kind: "uploading", request, file };
   }
 
-  #noteComplete({ askedMs }: Order, { revision }: SnapshotFile): void {
+  #noteComplete({ askedMs }: SnapshotRequest, { revision }: SnapshotFile): void {
     const { status } = this.#context;
     [status.completeMs, status.revision] = [askedMs, revision];
   }

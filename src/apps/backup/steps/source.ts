@@ -236,8 +236,8 @@ export class Source {
   #isCopyDue(): boolean {
     const { shipper } = this;
     if (shipper?.isEmpty === false) return false;
-    const isLogBehind = shipper !== undefined && shipper.receivedIndex !== this.#copiedIndex;
-    return this.#snapshotter.isDueAlone({ isLogBehind });
+    const endsWithLog = shipper !== undefined && shipper.receivedIndex !== this.#copiedIndex;
+    return this.#snapshotter.isDueAlone({ endsWithLog });
   }
 
   #isOwn(clusterId: bigint): boolean {

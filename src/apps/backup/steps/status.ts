@@ -52,7 +52,7 @@ export class Status {
   }
 
   /** Why the backup is not healthy; undefined if it is. */
-  illnessAt(nowMs: number): string | undefined {
+  healthProblemAt(nowMs: number): string | undefined {
     const ageMs = nowMs - this.completeMs;
     const age = ageMs > this.#ageMsMax ? `the backup is ${roughly(ageMs)} old` : undefined;
     const causes = [this.#doubtAt(nowMs), age].filter((cause) => cause !== undefined);

@@ -51,8 +51,8 @@ export class Scene {
     this.backup = new Backup({ endpoints, ...times, ...rest, newWriter, ...changes }, this.#clocks);
   }
 
-  get illness(): string | undefined {
-    return this.backup.status.illnessAt(this.nowMs);
+  get healthProblem(): string | undefined {
+    return this.backup.status.healthProblemAt(this.nowMs);
   }
 
   get snapshots(): Piece[] {

@@ -50,7 +50,7 @@ export function Filter({ label, placeholder }: { label: string; placeholder: str
 }
 
 /** Keeps the last page on the screen while the next one loads. */
-export function useKept<T>(load: Load<T>): Load<T> {
+export function useLastLoaded<T>(load: Load<T>): Load<T> {
   const last = useRef<T | undefined>(undefined);
   if (load.data !== undefined || load.problem !== undefined) last.current = load.data;
   return { ...load, data: last.current };

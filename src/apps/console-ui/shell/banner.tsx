@@ -5,7 +5,7 @@ import { useStore } from "./store.ts";
 
 const PROBE_MS = { whileFine: 3000, whileLost: 1000 };
 /** The console waits much longer for a cluster than a person should wait for the news. */
-const PATIENCE_MS = 4000;
+const PROBE_TIMEOUT_MS = 4000;
 
 /** Says that the cluster or the console is away, until it is back. */
 export function Banner() {
@@ -38,9 +38,9 @@ export function Banner() {
 
 /** What is missing, if anything. A refusal is an answer, too. */
 async function probe(stop: AbortSignal): Promise<typeof lost.value> {
-  const patience = AbortSignal.timeout(PATIENCE_MS);
-  const read = getJson("/api/cluster/probe", {}, AbortSignal.any([stop, patience]));
+  const timeout = AbortSignal.timeout(PROBE_TIMEOUT_MS);
+  const read = getJson("/api/cluster/probe", {}, AbortSignal.any([stop, timeout]));
   const problem = await read.then(() => undefined, problemOf);
-  if (problem === undefined || (!problem.isPassing && !patience.aborted)) return undefined;
+  if (problem === undefined || (!problem.isPassing && !timeout.aborted)) return undefined;
   return problem.status === 0 ? "console" : "cluster";
 }

@@ -24,7 +24,7 @@ export const entry = new Store<Entry>({ kind: "unknown" });
 
 /** Only tabs of this origin hear it. A message is a token, or null to ask for one. */
 const tabs = new BroadcastChannel(ITEM);
-const tellTabs = tabs.postMessage.bind(tabs);
+const postToTabs = tabs.postMessage.bind(tabs);
 let known: SessionInfo | undefined;
 
 /** For components inside the shell, which shows them only with a session. */
@@ -42,7 +42,7 @@ export function startSession(): void {
   });
   tabs.addEventListener("message", ({ data }: MessageEvent<string | null>) => {
     if (data !== null) void adopt(data);
-    else if (token.value !== undefined) tellTabs(token.value);
+    else if (token.value !== undefined) postToTabs(token.value);
   });
   // A new link in the same tab loads no new page.
   addEventListener("hashchange", () => void refreshSession());
@@ -71,7 +71,7 @@ export async function signIn(body: SignIn): Promise<void> {
   const { token: granted, ...session } = await send<SignedIn>("POST", "/api/session", { body });
   token.set(granted);
   enter(session);
-  tellTabs(granted);
+  postToTabs(granted);
 }
 
 export async function signOut(): Promise<void> {
@@ -80,7 +80,7 @@ export async function signOut(): Promise<void> {
 }
 
 function askOtherTabs({ isTeam }: { isTeam: boolean }): void {
-  tellTabs(null);
+  postToTabs(null);
   setTimeout(() => token.value === undefined && entry.set({ kind: "out", isTeam }), OFFER_WAIT_MS);
 }
 

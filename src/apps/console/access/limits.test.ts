@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Guesses, networkOf } from "./guesses.ts";
+import { LoginThrottle, networkOf } from "./login-throttle.ts";
 import { Secrets } from "./secrets.ts";
 
 function secrets() {
@@ -33,7 +33,7 @@ test("at the bound, the secret ends that was unused for longest", () => {
 
 test("a guesser gets the burst and one attempt for each interval, also with an own password", () => {
   let now = 0;
-  const guesses = new Guesses({ burst: 3, intervalMs: 100 }, () => now);
+  const guesses = new LoginThrottle({ burst: 3, intervalMs: 100 }, () => now);
   let wrong = 0;
   for (; now <= 1000; now++) {
     if (guesses.waitMs("guesser") > 0) continue;

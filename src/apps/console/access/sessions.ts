@@ -1,7 +1,7 @@
 import { every, type Timer } from "../../../common/timers/index.ts";
 import { StatusError } from "../../../client/core/index.ts";
 import { problemOf } from "../../../server/http-api/index.ts";
-import type { Person } from "./person.ts";
+import type { Principal } from "./principal.ts";
 import { type SecretLimits, Secrets } from "./secrets.ts";
 
 /** At this interval one session asks the cluster. If users or roles have changed, all others follow. */
@@ -13,22 +13,25 @@ const RECHECK_MS = 10_000;
  * The sessions of a console, by their tokens. A stream or a download is only one request, so
  * sessions are confirmed in the background, too, and end when the cluster refuses their person.
  */
-export class Sessions extends Secrets<Person> {
-  readonly #confirm: (person: Person) => Promise<unknown>;
+export class Sessions extends Secrets<Principal> {
+  readonly #confirm: (principal: Principal) => Promise<unknown>;
   /** When each person's last check in the background has ended; Infinity while one is running. */
-  readonly #checkedAt = new WeakMap<Person, number>();
+  readonly #checkedAt = new WeakMap<Principal, number>();
   readonly #timer: Timer;
   /** A refused session learns no revision, but its user may have further sessions. */
   #areAllDue = false;
 
-  constructor(limits: SecretLimits<Person>, confirm: (person: Person) => Promise<unknown>) {
-    super({ ...limits, onEnd: (person) => person.close() });
+  constructor(
+    limits: SecretLimits<Principal>,
+    confirm: (principal: Principal) => Promise<unknown>,
+  ) {
+    super({ ...limits, onEnd: (principal) => principal.close() });
     this.#confirm = confirm;
     this.#timer = every(TICK_MS, () => this.#tick()).unref();
   }
 
-  endOf(person: Person): void {
-    this.sweep((other) => other === person);
+  endOf(principal: Principal): void {
+    this.sweep((other) => other === principal);
     this.#areAllDue = true;
   }
 
@@ -39,22 +42,24 @@ export class Sessions extends Secrets<Person> {
 
   #tick(): void {
     this.sweep();
-    const ageOf = (person: Person): number =>
-      performance.now() - (this.#checkedAt.get(person) ?? 0);
+    const ageOf = (principal: Principal): number =>
+      performance.now() - (this.#checkedAt.get(principal) ?? 0);
     const people = this.values.toSorted((a, b) => ageOf(b) - ageOf(a));
     const newest = Math.max(...people.map(({ password }) => password?.authRevision ?? 0));
-    for (const [at, person] of people.entries()) {
-      const isOutdated = (person.password?.authRevision ?? newest) < newest;
-      const isDue = at === 0 || this.#areAllDue || isOutdated || ageOf(person) >= RECHECK_MS;
-      if (isDue && ageOf(person) >= 0) void this.#recheck(person);
+    for (const [at, principal] of people.entries()) {
+      const isOutdated = (principal.password?.authRevision ?? newest) < newest;
+      const isDue = at === 0 || this.#areAllDue || isOutdated || ageOf(principal) >= RECHECK_MS;
+      if (isDue && ageOf(principal) >= 0) void this.#recheck(principal);
     }
     this.#areAllDue = false;
   }
 
-  async #recheck(person: Person): Promise<void> {
-    this.#checkedAt.set(person, Infinity);
-    await this.#confirm(person).catch((error: unknown) => isRefusal(error) && this.endOf(person));
-    this.#checkedAt.set(person, performance.now());
+  async #recheck(principal: Principal): Promise<void> {
+    this.#checkedAt.set(principal, Infinity);
+    await this.#confirm(principal).catch(
+      (error: unknown) => isRefusal(error) && this.endOf(principal),
+    );
+    this.#checkedAt.set(principal, performance.now());
   }
 }
 

@@ -26,13 +26,13 @@ export async function probeCluster({ client, context }: ApiRequest): Promise<obj
 }
 
 export async function getCluster(request: ApiRequest): Promise<ClusterInfo> {
-  const { person, isTeam } = request;
+  const { principal, isTeam } = request;
   // Members give their metrics to any certificate, and a team's console does not lend its own.
   const options =
     !isTeam || (await isRoot(request))
-      ? { tls: await person.tls() }
+      ? { tls: await principal.tls() }
       : { tls: undefined, metricsRefusal: "a team's console shows metrics only to the role root" };
-  const examination = await examine(person.survey, options);
+  const examination = await examine(principal.survey, options);
   const { nowMs, members } = examination;
   return {
     timeMs: nowMs,
@@ -69,9 +69,9 @@ function memberInfo(member: Patient, all: readonly Patient[]): MemberInfo {
   };
 }
 
-export async function getActivity({ person, query }: ApiRequest): Promise<ActivityInfo> {
+export async function getActivity({ principal, query }: ApiRequest): Promise<ActivityInfo> {
   const depth = query.number("depth", { max: DEPTH.max }) ?? DEPTH.usual;
-  const readings = await person.survey.measure({ durationMs: ACTIVITY_MS, depth });
+  const readings = await principal.survey.measure({ durationMs: ACTIVITY_MS, depth });
   const errors = readings.flatMap(({ error }) => error ?? []);
   const denial = errors.find(({ kind }) => kind === "denied");
   if (denial !== undefined) throw new Problem(403, denial.reason);

@@ -57,21 +57,26 @@ function fieldsAt(message: Uint8Array, [number, ...rest]: readonly number[]): Ui
 }
 
 function fromJson(text: string): KubernetesObject | undefined {
-  return text.includes('"apiVersion"') ? objectOf("json", JSON.parse(text) as Loose) : undefined;
+  return text.includes('"apiVersion"')
+    ? objectOf("json", JSON.parse(text) as UncheckedObject)
+    : undefined;
 }
 
-interface Loose {
+interface UncheckedObject {
   readonly apiVersion?: unknown;
   readonly kind?: unknown;
   readonly metadata?: Partial<Record<"name" | "namespace" | "labels", unknown>> | null;
 }
 
-function objectOf(encoding: "json" | "protobuf", loose: Loose): KubernetesObject | undefined {
+function objectOf(
+  encoding: "json" | "protobuf",
+  unchecked: UncheckedObject,
+): KubernetesObject | undefined {
   const textOf = (text: unknown) =>
     typeof text === "string" ? text.slice(0, TEXT_LENGTH_MAX) : "";
-  const [apiVersion, kind] = [textOf(loose.apiVersion), textOf(loose.kind)];
+  const [apiVersion, kind] = [textOf(unchecked.apiVersion), textOf(unchecked.kind)];
   if (apiVersion === "" || kind === "") return undefined;
-  const { name, namespace, labels } = loose.metadata ?? {};
+  const { name, namespace, labels } = unchecked.metadata ?? {};
   const pairs = Object.entries(labels instanceof Object ? labels : {}).slice(0, LABELS_MAX);
   return {
     encoding,

@@ -1,12 +1,12 @@
 import type { CallContext, Client } from "../../../client/core/index.ts";
 import type { Query } from "../../../server/http-api/index.ts";
-import type { Person } from "../access/person.ts";
+import type { Principal } from "../access/principal.ts";
 
 export interface ApiRequest {
   /** Calls any member, with exactly the rights of the person. */
   readonly client: Client;
   /** Has a `survey` for single members, and the user's `name`. */
-  readonly person: Person;
+  readonly principal: Principal;
   readonly query: Query;
   /** The JSON object of the request; empty if there is no body, or if the route `takesBytes`. */
   readonly body: Readonly<Record<string, unknown>>;

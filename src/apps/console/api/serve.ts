@@ -12,13 +12,13 @@ const REQUEST_MS = 15_000;
 export async function serveRoute(
   head: RequestHead,
   reply: Reply,
-  { person, bytes, isTeam }: Pick<ApiRequest, "person" | "bytes" | "isTeam">,
+  { principal, bytes, isTeam }: Pick<ApiRequest, "principal" | "bytes" | "isTeam">,
 ): Promise<void> {
   const { handler, parameters, takesBytes } = routeOf(head);
   const { signal } = reply;
   const answer = await handler({
-    client: person.client,
-    person,
+    client: principal.client,
+    principal,
     query: new Query(head.rawQuery, parameters),
     body: takesBytes ? {} : jsonObjectOf(bytes),
     bytes,
@@ -26,7 +26,7 @@ export async function serveRoute(
     context: { signal, deadline: Deadline.in(REQUEST_MS) },
     isTeam,
   });
-  if (answer instanceof Download) await sendFile(answer, reply, person.client.closed);
+  if (answer instanceof Download) await sendFile(answer, reply, principal.client.closed);
   else reply.json(answer);
 }
 

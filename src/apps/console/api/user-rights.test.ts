@@ -66,7 +66,7 @@ test("the search for readable keys looks at each permission a few times", async 
   );
   perm.push(grant("read", { kind: "prefix", key: "z/" }));
   const client = { call: async () => ({ roles: ["writer"], perm }) };
-  const request = { client, person: { name: "carol" } } as unknown as ApiRequest;
+  const request = { client, principal: { name: "carol" } } as unknown as ApiRequest;
   const { mock } = t.mock.method(KeyRanges.prototype, "covers");
   assert.deepEqual(await readableKeys(request), { ranges: [{ key: "z/", isPrefix: true }] });
   assert.ok(mock.callCount() < 10 * perm.length, `${mock.callCount()} look-ups`);

@@ -75,7 +75,7 @@ export async function checkKeys(request: ApiRequest): Promise<Json.RightJson> {
 
 /** Each user may read their own roles. Ranges that are no prefix have no place in a tree. */
 export async function readableKeys(request: ApiRequest): Promise<Readable> {
-  const { name } = request.person;
+  const { name } = request.principal;
   if (name === undefined) return { ranges: [] };
   const rights = await rightsOf(request, name);
   const ranges: Readable["ranges"][number][] = [];

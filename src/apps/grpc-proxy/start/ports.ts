@@ -19,7 +19,7 @@ const MESSAGE_BYTES = 4 * 1024 * 1024;
 /** How long a stopping proxy waits for open calls. */
 const DRAIN_MS = 500;
 
-interface Offer {
+interface PortOptions {
   readonly pages: Pages;
   readonly secure: Secure | undefined;
   /** The port serves no gRPC. */
@@ -53,7 +53,7 @@ export class ProxyPorts {
     });
   }
 
-  serve(port: Port, { pages, secure, isPlainOnly }: Offer): void {
+  serve(port: Port, { pages, secure, isPlainOnly }: PortOptions): void {
     const onError = this.#onError;
     const web = new Web({ pages, onError });
     const http1 = new Http1Server({ web, intake: this.#grpc.intake, onError });

@@ -72,7 +72,7 @@ export class Broadcast {
         const update = new Update(response);
         this.#isAhead = response.created && update.revision < this.nextRevision;
         if (response.created) {
-          if (++streams > 1) await this.#tellAll(({ sink }) => sink.resumed());
+          if (++streams > 1) await this.#notifyAll(({ sink }) => sink.resumed());
           continue;
         }
         await this.#deliver(update);
@@ -89,14 +89,14 @@ export class Broadcast {
     if (hasEvents) this.from = update.revision + 1;
     this.nextRevision = this.#watch.nextRevision;
     // A watcher that joins between two turns is past this update, and gets nothing of it.
-    await this.#tellAll((watcher) => watcher.sink.deliver(watcher, update));
+    await this.#notifyAll((watcher) => watcher.sink.deliver(watcher, update));
     if (!hasEvents) this.#onProgress?.();
   }
 
-  async #tellAll(tell: (watcher: Watcher) => void): Promise<void> {
+  async #notifyAll(notify: (watcher: Watcher) => void): Promise<void> {
     let count = 0;
     for (const watcher of this.watchers) {
-      tell(watcher);
+      notify(watcher);
       if (++count % WATCHERS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
     }
   }

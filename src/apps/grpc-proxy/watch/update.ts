@@ -41,15 +41,15 @@ export class Update {
 /** Fills each part up to the limit, but puts at least one event into it. */
 function split(events: readonly api.Event[], bytesMax: number): api.Event[][] {
   const parts: api.Event[][] = [];
-  let room = 0;
+  let bytesLeft = 0;
   for (const event of events) {
     const bytes = EVENT_OVERHEAD_BYTES + bytesOf(event.kv) + bytesOf(event.prevKv);
-    if (bytes > room) {
+    if (bytes > bytesLeft) {
       parts.push([]);
-      room = bytesMax;
+      bytesLeft = bytesMax;
     }
     parts.at(-1)!.push(event);
-    room -= bytes;
+    bytesLeft -= bytes;
   }
   return parts;
 }

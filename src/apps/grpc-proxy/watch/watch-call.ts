@@ -39,9 +39,9 @@ export class WatchCall implements Sink {
   /** The newest header so far. */
   #header: api.ResponseHeader = { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
   /** The highest revision that the client may take as reached by one of its watches. */
-  #toldRevision = 0;
+  #sentRevision = 0;
   #progress: "idle" | "syncing" | "asked again" = "idle";
-  #hasRoom = true;
+  #hasCapacity = true;
 
   constructor(groups: WatchGroups, call: ServerCall) {
     this.#groups = groups;
@@ -71,7 +71,7 @@ export class WatchCall implements Sink {
       this.#send(idField, message, update.revision);
     }
     const isPeriodic = events.length === 0 && watchId !== -1;
-    if (isPeriodic && request.progressNotify) this.#tellProgress(idField, update.revision);
+    if (isPeriodic && request.progressNotify) this.#sendProgress(idField, update.revision);
   }
 
   /** As at a member, the id stays taken until the client cancels the watch. */
@@ -126,7 +126,7 @@ export class WatchCall implements Sink {
       return this.#refuse(WATCH_REFUSALS["duplicate id"]);
     }
     const subject = { token: tokenOf(this.#call), request };
-    if (!this.#groups.hasRoomFor(subject)) return this.#refuse(fail("tooManyRequests").message);
+    if (!this.#groups.hasCapacityFor(subject)) return this.#refuse(fail("tooManyRequests").message);
     const id = request.watchId === 0n ? this.#freeId() : request.watchId;
     const revision = this.#groups.currentRevision(subject, verdict);
     const nextRevision = request.startRevision || revision + 1;
@@ -165,7 +165,7 @@ export class WatchCall implements Sink {
       this.#progress = "syncing";
       const broadcasts = new Set(Array.from(this.#watchers.values(), (each) => each.broadcast));
       const synced = await Promise.all(Array.from(broadcasts, async (each) => each?.sync()));
-      if (!synced.includes(false) && this.#parked.size === 0) this.#tellAllProgress();
+      if (!synced.includes(false) && this.#parked.size === 0) this.#sendAllProgress();
     }
     this.#progress = "idle";
   }
@@ -176,17 +176,17 @@ export class WatchCall implements Sink {
    * One notice speaks for the whole stream, unless a watch was already sent a later revision than
    * another has reached: the client would resume that watch too early, and get events twice.
    */
-  #tellAllProgress(): void {
+  #sendAllProgress(): void {
     const watchers = [...this.#watchers.values()].filter(({ broadcast }) => broadcast);
     const waitsForStart = (each: Watcher): boolean =>
       each.request.startRevision > each.broadcast!.nextRevision;
     if (watchers.length === 0 || watchers.some(waitsForStart)) return;
     const lowest = watchers.reduce((low, each) => Math.min(low, each.nextRevision - 1), Infinity);
-    if (lowest >= this.#toldRevision) this.#tellProgress(NO_WATCH, lowest);
-    else for (const each of watchers) this.#tellProgress(each.idField, each.nextRevision - 1);
+    if (lowest >= this.#sentRevision) this.#sendProgress(NO_WATCH, lowest);
+    else for (const each of watchers) this.#sendProgress(each.idField, each.nextRevision - 1);
   }
 
-  #tellProgress(idField: Uint8Array, revision: number): void {
+  #sendProgress(idField: Uint8Array, revision: number): void {
     this.#reply(idField, { header: { ...this.#header, revision } }, revision);
   }
 
@@ -195,11 +195,11 @@ export class WatchCall implements Sink {
   }
 
   #send(idField: Uint8Array, message: Uint8Array, reached: number): void {
-    this.#toldRevision = Math.max(this.#toldRevision, reached);
+    this.#sentRevision = Math.max(this.#sentRevision, reached);
     // Each part becomes a frame. Long messages are shared among the watchers instead of copied.
     const parts = [idField, message];
     const whole = message.length > COPIED_BYTES_MAX ? parts : Buffer.concat(parts);
-    this.#hasRoom = this.#call.send(whole, "owned");
+    this.#hasCapacity = this.#call.send(whole, "owned");
   }
 
   #see(header: api.ResponseHeader | undefined): void {
@@ -208,14 +208,14 @@ export class WatchCall implements Sink {
 
   /** True only after a send without room, which makes sure that `onDrain` follows. */
   get #isBehind(): boolean {
-    if (this.#hasRoom) return false;
+    if (this.#hasCapacity) return false;
     const { bufferedBytes, connectionBufferedBytes = 0 } = this.#call;
     return bufferedBytes > STREAM_BYTES_MAX || connectionBufferedBytes > UNREAD_BYTES_MAX;
   }
 
   /** Parked watchers read the events that they have missed from a member's history. */
   #drained(): void {
-    this.#hasRoom = true;
+    this.#hasCapacity = true;
     // No broadcast was there to notice a restore for them.
     if (this.#parked.size > 0) this.resumed();
     if (!this.#call.isOpen) return;

@@ -67,7 +67,7 @@ export class WatchGroups implements BroadcastEvents {
     return (await this.#checks.ask(groupOf(subject), ask)).header!;
   }
 
-  hasRoomFor(subject: Subject): boolean {
+  hasCapacityFor(subject: Subject): boolean {
     return this.#groups.size < GROUPS_MAX || this.#groups.has(groupOf(subject));
   }
 
@@ -160,9 +160,9 @@ export class WatchGroups implements BroadcastEvents {
   }
 
   #tick(): void {
-    let turn = this.#ticks++;
+    let tick = this.#ticks++;
     for (const group of this.#groups.values()) {
-      if (turn++ % REFRESH_TICKS !== 0 && group.size === 1) continue;
+      if (tick++ % REFRESH_TICKS !== 0 && group.size === 1) continue;
       for (const broadcast of group) void broadcast.sync();
     }
   }

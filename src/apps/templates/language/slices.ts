@@ -3,7 +3,7 @@ import { formatDuration, SLICE } from "../../../common/base/index.ts";
 /** The time of all slices of one run. The pauses between them do not count. */
 const WORK_MS_MAX = 10_000;
 /** A look at the clock costs as much as a step. */
-const STEPS_PER_LOOK = 8;
+const STEPS_PER_CHECK = 8;
 
 type Work = Generator<unknown, unknown, unknown>;
 
@@ -29,7 +29,7 @@ export async function runInSlices<T>(
       [value, isError] = [error, true];
       stack.pop();
     }
-    const sliceMs = steps % STEPS_PER_LOOK === 0 && !isError ? performance.now() - startedAt : 0;
+    const sliceMs = steps % STEPS_PER_CHECK === 0 && !isError ? performance.now() - startedAt : 0;
     if (sliceMs < SLICE.nanoseconds / 1e6) continue;
     workMs += sliceMs;
     isError = workMs > workMsMax;

@@ -118,12 +118,12 @@ class Dev {
         .join(", ")}`,
     );
     // The console is loaded last, so that the cluster serves no later for it.
-    await this.#tellConsole();
+    await this.#printConsoleLink();
     this.#listen();
   }
 
   /** The cluster is of use without a console, so a failure is only told. */
-  async #tellConsole(): Promise<void> {
+  async #printConsoleLink(): Promise<void> {
     this.#console ??= startConsole({
       connection: { endpoints: this.#members.map(({ client }) => client) },
       listen: { host: "127.0.0.1", port: 0 },
@@ -156,8 +156,8 @@ class Dev {
   async #obey([word = "", name = ""]: readonly string[]): Promise<void> {
     if (word === "") return;
     if (word === "quit" || word === "exit") return this.#stop(0);
-    if (word === "status") return this.#tellStatus();
-    if (word === "console") return this.#tellConsole();
+    if (word === "status") return this.#printStatus();
+    if (word === "console") return this.#printConsoleLink();
     const action = ACTIONS[word];
     if (action === undefined) return print(HELP.trimEnd());
     const member = this.#members.find((one) => one.name === name);
@@ -167,7 +167,7 @@ class Dev {
     await action(member);
   }
 
-  async #tellStatus(): Promise<void> {
+  async #printStatus(): Promise<void> {
     const lines = await Promise.all(this.#members.map((member) => member.describe()));
     for (const line of lines) print(line);
   }

@@ -2,7 +2,7 @@ import { argBytes, EXIT, Exit, stringFlag } from "../../../common/command-line/i
 import type { Client } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { defineSub, orExit } from "../define.ts";
-import { type Afterwards, afterwards, loadFlag, type Size, sizeOf } from "./check-flags.ts";
+import { type CleanupFlags, cleanupFlags, loadFlag, type Size, sizeOf } from "./check-flags.ts";
 import type { LoadReport } from "./check-load.ts";
 import { residentBytes } from "./check-memory.ts";
 
@@ -31,7 +31,7 @@ much more memory the first server in --endpoints has then.
   flags: {
     load: loadFlag("s (small), m (medium), l (large) or xl (xLarge)"),
     prefix: stringFlag("what the written keys begin with", "/etcdctl-check-datascale/"),
-    ...afterwards,
+    ...cleanupFlags,
   },
   run: async ({ context: ctl }, flags) => {
     const load = LOADS[sizeOf(flags.load)];
@@ -85,7 +85,7 @@ async function cleanUp(
   ctl: Ctl,
   client: Client,
   prefix: Uint8Array,
-  flags: Afterwards,
+  flags: CleanupFlags,
 ): Promise<void> {
   const { compact, defragment, removeKeys } = await import("./check-steps.ts");
   const revision = await orExit(() => removeKeys(client, prefix));

@@ -8,12 +8,12 @@ import {
 } from "../../../common/command-line/index.ts";
 
 /** Work after the check has deleted its keys. */
-export const afterwards = {
+export const cleanupFlags = {
   "auto-compact": boolFlag("compact the store afterwards, at its latest revision"),
   "auto-defrag": boolFlag("defragment the servers in --endpoints afterwards"),
 } as const;
 
-export type Afterwards = FlagValues<typeof afterwards>;
+export type CleanupFlags = FlagValues<typeof cleanupFlags>;
 
 const SIZES = { small: "s", medium: "m", large: "l", xLarge: "xl" } as const;
 

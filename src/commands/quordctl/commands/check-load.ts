@@ -108,7 +108,7 @@ export class Pace {
   }
 
   /** Resolves at the next turn; with false if the time ends before. */
-  async turn(): Promise<boolean> {
+  async nextSlot(): Promise<boolean> {
     const now = performance.now();
     const at = Math.max(now, this.#next);
     if (at >= this.#until || this.#signal.aborted) return false;

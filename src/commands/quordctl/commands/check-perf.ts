@@ -4,7 +4,7 @@ import type { Ctl } from "../ctl.ts";
 import { defineSub } from "../define.ts";
 import { interrupts } from "../interrupts.ts";
 import type { LoadReport } from "./check-load.ts";
-import { type Afterwards, afterwards, loadFlag, type Size, sizeOf } from "./check-flags.ts";
+import { type CleanupFlags, cleanupFlags, loadFlag, type Size, sizeOf } from "./check-flags.ts";
 
 const LOADS: Readonly<Record<Size, { readonly perSecond: number; readonly clients: number }>> = {
   s: { perSecond: 150, clients: 50 },
@@ -36,7 +36,7 @@ end. The test passes if the cluster keeps up and no write takes half a second.
   flags: {
     load: loadFlag("s (small), m (medium), l (large) or xl (xLarge)"),
     prefix: stringFlag("what the written keys begin with", "/etcdctl-check-perf/"),
-    ...afterwards,
+    ...cleanupFlags,
   },
   run: async ({ context: ctl }, flags) => {
     const load = LOADS[sizeOf(flags.load)];
@@ -66,7 +66,7 @@ async function measure(
   const pace = new Pace(perSecond, DURATION_MS, interrupts());
   const next = () => {
     progress.update(pace.elapsedMs);
-    return pace.turn();
+    return pace.nextSlot();
   };
   const sizes = { keyBytes: KEY_BYTES, valueBytes: VALUE_BYTES };
   return write({ clients, prefix, ...sizes, next }).finally(() => progress.clear());
@@ -78,7 +78,7 @@ async function cleanUp(
   ctl: Ctl,
   client: Client,
   prefix: Uint8Array,
-  flags: Afterwards,
+  flags: CleanupFlags,
 ): Promise<void> {
   const { compact, defragment, removeKeys } = await import("./check-steps.ts");
   const { Deadline, describeError } = await import("../../../client/core/index.ts");

@@ -54,19 +54,19 @@ test("turns come at an even rate, missed turns are lost, and there are none afte
   const clock = t.mock.method(performance, "now", () => now);
   const pace = new Pace(1000, 100, new AbortController().signal);
   now = 40;
-  const asked = Array.from({ length: 200 }, () => pace.turn());
+  const asked = Array.from({ length: 200 }, () => pace.nextSlot());
   clock.mock.restore();
   const turns = await Promise.all(asked);
   assert.equal(turns.filter((isTurn) => isTurn).length, 60);
-  assert.equal(await pace.turn(), false);
+  assert.equal(await pace.nextSlot(), false);
 });
 
 test("an interrupt ends the turns", async () => {
   const controller = new AbortController();
   const pace = new Pace(100, 60_000, controller.signal);
-  assert.equal(await pace.turn(), true);
+  assert.equal(await pace.nextSlot(), true);
   controller.abort();
-  assert.equal(await pace.turn(), false);
+  assert.equal(await pace.nextSlot(), false);
 });
 
 test("an unknown load is refused before a request is sent", async () => {

@@ -8,7 +8,12 @@ import {
   type Source,
   timeOf,
 } from "../../../client/history/index.ts";
-import { compactionNote, HISTORY_FLAGS, HistoryPrinter, historyWish } from "../../changes/index.ts";
+import {
+  compactionNote,
+  HISTORY_FLAGS,
+  HistoryPrinter,
+  historyQuery,
+} from "../../changes/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { define } from "../define.ts";
 import { historyOf, reasonOf, revisionOf } from "../points.ts";
@@ -32,7 +37,7 @@ quordctl history app/color
 quordctl history app/ --prefix --since '15m ago' --keys-only`,
   flags: HISTORY_FLAGS,
   run: async ({ args, context: ctl }, flags) => {
-    const { since, until, ...asked } = historyWish(args, flags, (name) => ctl.given(name));
+    const { since, until, ...asked } = historyQuery(args, flags, (name) => ctl.given(name));
     ctl.requireFormat("simple", "json");
     const client = await ctl.connect(undefined, { isQuiet: true });
     if (since?.kind === "time") ctl.err(`Since ${describeTime(since.timeMs, since.zone)}\n`);

@@ -84,13 +84,13 @@ function renamer(from: Uint8Array, to: Uint8Array): (key: Uint8Array) => Uint8Ar
 
 /** Mirrors until a call fails, and prints the number of copied keys at intervals. */
 async function run(ctl: Ctl, mirror: Mirror, revision: number): Promise<void> {
-  const telling = every(TOTAL_EVERY_MS, () => ctl.out(`${mirror.total}\n`));
+  const reporting = every(TOTAL_EVERY_MS, () => ctl.out(`${mirror.total}\n`));
   try {
     const reason = await orExit(async () => {
       return mirror.follow(revision === 0 ? await mirror.copy() : revision);
     });
     throw new Exit(EXIT.error, reason);
   } finally {
-    telling.stop();
+    reporting.stop();
   }
 }

@@ -10,7 +10,7 @@ import { Screen } from "../top/screen.ts";
 const INTERVAL_MS_MIN = 100;
 const DEPTH_MAX = 16;
 /** A silent member holds up a report for so long, unless `--command-timeout` is given. */
-const PATIENCE_MS = 2000;
+const MEMBER_TIMEOUT_MS = 2000;
 /** The height of a report that is printed as text. */
 const PRINTED_LINES = 60;
 
@@ -52,7 +52,9 @@ quordctl top --count=2 --depth=3 --write-out=json`,
 /** Throws `Exit` if no endpoint answers. */
 async function openSurvey(ctl: Ctl, options: { wholeCluster: boolean }): Promise<Survey> {
   const client = await ctl.connect(undefined, { isQuiet: true, signsInLater: true });
-  const patienceMs = ctl.given("command-timeout") ? ctl.flags["command-timeout"] : PATIENCE_MS;
+  const patienceMs = ctl.given("command-timeout")
+    ? ctl.flags["command-timeout"]
+    : MEMBER_TIMEOUT_MS;
   const tls = (await ctl.connection()).tls?.current();
   const survey = new Survey(client, { ...options, patienceMs, tls });
   const misses = await survey.open();

@@ -34,7 +34,7 @@ type WatchFlags = FlagValues<typeof watchFlags>;
 export const watch = define({
   use: "watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",
   long: `
-Runs until Ctrl-C. A command behind -- is run for each change, which these
+Runs until Ctrl-C. A command watchArgv -- is run for each change, which these
 variables describe: ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY, ETCD_WATCH_VALUE and
 ETCD_WATCH_REVISION.
 
@@ -47,8 +47,8 @@ quordctl watch greeting -- sh -c 'echo "now $ETCD_WATCH_VALUE"'`,
   run: async ({ args, argv, context: ctl }, flags) => {
     const fixed = fixedRange(ctl);
     if (flags.interactive) return watchInteractively(ctl, fixed);
-    const behind = argv.slice(argv.findIndex((arg) => arg === "watch") + 1);
-    const split = orBadArgs(() => splitWatchArgs(behind, args, fixed));
+    const watchArgv = argv.slice(argv.findIndex((arg) => arg === "watch") + 1);
+    const split = orBadArgs(() => splitWatchArgs(watchArgv, args, fixed));
     const watcher = await startWatcher(ctl);
     const request = orBadArgs(() => watchRequest(split.range, flags));
     await printAnswers(ctl, watcher, request, split.command);

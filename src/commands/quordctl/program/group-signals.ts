@@ -5,7 +5,7 @@ import { after } from "../../../common/timers/index.ts";
 import { SHELL } from "./launch.ts";
 
 /** The time for the shell's answer, and for which its report of a signal counts. */
-const PATIENCE_MS = 2_000;
+const TIMEOUT_MS = 2_000;
 
 /**
  * Who has got a signal: this process alone, or its whole group. A `repeat` is the second copy of a
@@ -45,7 +45,7 @@ export class GroupSignals {
   caughtUp(): Promise<void> {
     if (!this.#questions?.writable) return Promise.resolve();
     this.#questions.write("\n");
-    const timer = after(PATIENCE_MS, () => this.#giveUp());
+    const timer = after(TIMEOUT_MS, () => this.#giveUp());
     return new Promise<void>((resolve) => this.#waiting.push(resolve)).then(() => timer.stop());
   }
 
@@ -67,7 +67,7 @@ export class GroupSignals {
 
   #recent(signal: number): { count: number } | undefined {
     const report = this.#reports.get(signal);
-    return report && performance.now() - report.at < PATIENCE_MS ? report : undefined;
+    return report && performance.now() - report.at < TIMEOUT_MS ? report : undefined;
   }
 
   #giveUp(): void {

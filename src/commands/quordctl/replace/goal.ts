@@ -1,9 +1,9 @@
 /** Finds the old member and the new one, also when an earlier run has done a part of the work. */
 import { quoteText } from "../../../common/base/index.ts";
-import { hasUrls, hexId, label, type Member, Refusal, sharesUrl, votersOf } from "./roster.ts";
+import { hasUrls, hexId, label, type Member, Refusal, sharesUrl, votersOf } from "./members.ts";
 
 /** What the command line says. */
-export interface Wish {
+export interface ReplaceArgs {
   /** The name or the id of the old member. */
   readonly old: string;
   /** Of the new member; by default those of the old one. */
@@ -28,28 +28,28 @@ export const NAME = /^[^\s\p{C},=]+$/u;
 const ID = /^[0-9a-f]{12,16}$/i;
 
 /** Throws `Refusal` if the wish is ambiguous, or looks like a mistake. */
-export function goalOf(wish: Wish, members: readonly Member[]): Goal {
-  const named = findNamed(wish, members);
-  const name = wish.name ?? named?.name ?? (ID.test(wish.old) ? "" : wish.old);
-  const old = named !== undefined && isNewMember(named, wish) ? undefined : named;
-  const peerUrls = wish.peerUrls ?? named?.peerUrls ?? urlsOfWaitingLearner(members);
+export function goalOf(args: ReplaceArgs, members: readonly Member[]): Goal {
+  const named = findNamed(args, members);
+  const name = args.name ?? named?.name ?? (ID.test(args.old) ? "" : args.old);
+  const old = named !== undefined && isNewMember(named, args) ? undefined : named;
+  const peerUrls = args.peerUrls ?? named?.peerUrls ?? urlsOfWaitingLearner(members);
   if (old?.isLearner === true) {
     throw new Refusal(`${label(old)} is a learner: use "member remove" and "member add --learner"`);
   }
-  if (old === undefined) checkRemoved(wish, members);
+  if (old === undefined) checkRemoved(args, members);
   if (name === "") throw new Refusal("give the name of the new member with --name");
   if (!NAME.test(name)) {
     throw new Refusal(`--initial-cluster cannot hold the name ${quoteText(name)}: give a --name`);
   }
   if (peerUrls === undefined) {
-    throw new Refusal(`${quoteText(wish.old)} is no member any more: give --peer-urls`);
+    throw new Refusal(`${quoteText(args.old)} is no member any more: give --peer-urls`);
   }
   const goal = { oldId: old?.id, name, peerUrls };
-  for (const member of members) if (member !== old) checkBystander(member, goal);
+  for (const member of members) if (member !== old) checkNoConflict(member, goal);
   return goal;
 }
 
-function findNamed({ old, peerUrls }: Wish, members: readonly Member[]): Member | undefined {
+function findNamed({ old, peerUrls }: ReplaceArgs, members: readonly Member[]): Member | undefined {
   const byId = members.find((member) => hexId(member) === old.toLowerCase().replace(/^0+/, ""));
   if (byId !== undefined) return byId;
   const named = members.filter(({ name }) => name === old);
@@ -65,9 +65,9 @@ function findNamed({ old, peerUrls }: Wish, members: readonly Member[]): Member 
  * After a replacement the name leads to the new member, which a second run must leave alone. An id
  * is never used twice, so it always means the old member.
  */
-function isNewMember(member: Member, { old, name = old, peerUrls }: Wish): boolean {
-  const isAsWished = member.name === name && hasUrls(member, peerUrls ?? member.peerUrls);
-  if (member.name !== old || !isAsWished) return false;
+function isNewMember(member: Member, { old, name = old, peerUrls }: ReplaceArgs): boolean {
+  const isAsRequested = member.name === name && hasUrls(member, peerUrls ?? member.peerUrls);
+  if (member.name !== old || !isAsRequested) return false;
   const { health } = member;
   if (member.isLearner || health.kind === "up") return true;
   if (health.kind === "down") return false;
@@ -83,7 +83,10 @@ function urlsOfWaitingLearner(members: readonly Member[]): readonly string[] | u
  * The list does not tell a removed member from a typing mistake, which would make the cluster grow.
  * Signs of an earlier run are a member at the given URLs, and an even number of voters.
  */
-function checkRemoved({ old, peerUrls = [], isResumed }: Wish, members: readonly Member[]): void {
+function checkRemoved(
+  { old, peerUrls = [], isResumed }: ReplaceArgs,
+  members: readonly Member[],
+): void {
   const voters = votersOf(members);
   if (isResumed === true || voters.length % 2 === 0) return;
   if (members.some((member) => hasUrls(member, peerUrls))) return;
@@ -94,7 +97,7 @@ function checkRemoved({ old, peerUrls = [], isResumed }: Wish, members: readonly
   );
 }
 
-function checkBystander(member: Member, { name, peerUrls }: Goal): void {
+function checkNoConflict(member: Member, { name, peerUrls }: Goal): void {
   const isWaiting = member.isLearner && member.name === "";
   if (hasUrls(member, peerUrls) && (member.name === name || isWaiting)) return;
   if (sharesUrl(member, peerUrls)) {

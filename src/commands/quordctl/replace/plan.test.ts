@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { assertRefused, runCtl } from "../testkit.ts";
-import { goalOf, type Wish } from "./goal.ts";
+import { goalOf, type ReplaceArgs } from "./goal.ts";
 import { plan, type Step } from "./plan.ts";
 import { stepReport } from "./report.ts";
-import { type Health, hexId, isLeader, isUp, type Member, Refusal, UNSTARTED } from "./roster.ts";
+import { type Health, hexId, isLeader, isUp, type Member, Refusal, UNSTARTED } from "./members.ts";
 
 const UP: Health = { kind: "up", endpoint: "", isLeader: false };
 const HEALTHS: Readonly<Record<string, Health>> = {
@@ -29,13 +29,18 @@ function roster(text: string): Member[] {
   });
 }
 
-function stepsOf(members: readonly Member[], wish: Wish, learnersMax = 1): Step[] {
-  return plan(goalOf(wish, members), members, learnersMax);
+function stepsOf(members: readonly Member[], args: ReplaceArgs, learnersMax = 1): Step[] {
+  return plan(goalOf(args, members), members, learnersMax);
 }
 
 const kindsOf = (steps: readonly Step[]): string => steps.map(({ kind }) => kind).join(" ");
 
-const STORIES: readonly (readonly [claim: string, string, Wish, outcome: string | RegExp])[] = [
+const STORIES: readonly (readonly [
+  claim: string,
+  string,
+  ReplaceArgs,
+  outcome: string | RegExp,
+])[] = [
   ["a dead member leaves first", "m1:leads m2 m3:down", { old: "m3" }, "remove add start promote"],
   [
     "a living member leaves last",
@@ -138,9 +143,9 @@ const STORIES: readonly (readonly [claim: string, string, Wish, outcome: string 
   ],
 ];
 
-for (const [claim, members, wish, outcome] of STORIES) {
+for (const [claim, members, args, outcome] of STORIES) {
   test(`${claim}: ${members}`, () => {
-    const kinds = () => kindsOf(stepsOf(roster(members), wish));
+    const kinds = () => kindsOf(stepsOf(roster(members), args));
     if (typeof outcome === "string") assert.equal(kinds(), outcome);
     else assert.throws(kinds, outcome);
   });
@@ -198,22 +203,22 @@ test("in every cluster, a run that is killed after each step keeps the quorum, a
     for (const old of first) {
       for (const peerUrls of [old.peerUrls, NEW]) {
         const isResumed = first.length % 2 === 0;
-        const wish = { old: hexId(old), name: old.name, peerUrls, isResumed };
+        const args = { old: hexId(old), name: old.name, peerUrls, isResumed };
         const others = first.filter((member) => member !== old);
         const hosts = peerUrls === NEW && isUp(old) ? first : others;
         if (!takeLearner(hosts)) {
-          assert.throws(() => stepsOf(first, wish), Refusal);
+          assert.throws(() => stepsOf(first, args), Refusal);
           continue;
         }
         let members = first;
-        const planned = stepsOf(first, wish);
+        const planned = stepsOf(first, args);
         for (const at of planned.keys()) {
-          const left = stepsOf(members, wish);
+          const left = stepsOf(members, args);
           assert.equal(kindsOf(left), kindsOf(planned.slice(at)));
           members = carryOut(left[0]!, members);
           assert.ok(hasQuorum(members));
         }
-        assert.deepEqual(stepsOf(members, wish), []);
+        assert.deepEqual(stepsOf(members, args), []);
         const ids = members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
         assert.deepEqual(ids, [...others.map(({ id }) => id), idOf(99)]);
       }
@@ -221,8 +226,8 @@ test("in every cluster, a run that is killed after each step keeps the quorum, a
   }
 });
 
-function instructions(members: readonly Member[], wish: Wish): string {
-  const start = stepsOf(members, wish).find(({ kind }) => kind === "start")!;
+function instructions(members: readonly Member[], args: ReplaceArgs): string {
+  const start = stepsOf(members, args).find(({ kind }) => kind === "start")!;
   return stepReport(start, { isDryRun: false }).text;
 }
 

@@ -16,7 +16,7 @@ import {
   sharesUrl,
   UNSTARTED,
   votersOf,
-} from "./roster.ts";
+} from "./members.ts";
 
 export type Step =
   | { readonly kind: "move-leader"; readonly from: Member; readonly to: Member }
@@ -41,7 +41,7 @@ export function plan(goal: Goal, members: readonly Member[], learnersMax: number
     const step = nextStep(goal, now);
     if (step === undefined) return steps;
     if (step.kind !== "start") checkQuorum(now, "too few voters answer");
-    if (step.kind === "add") checkRoom(now, learnersMax);
+    if (step.kind === "add") checkCanAdd(now, learnersMax);
     now = after(step, now);
     if (step.kind === "remove") {
       checkQuorum(now, `removing ${label(step.member)} would lose the quorum`);
@@ -78,8 +78,9 @@ function leave(old: Member, members: readonly Member[]): Step {
         "give other --peer-urls",
     );
   }
-  const heir = others.find(isUp);
-  if (isLeader(old) && heir !== undefined) return { kind: "move-leader", from: old, to: heir };
+  const successor = others.find(isUp);
+  if (isLeader(old) && successor !== undefined)
+    return { kind: "move-leader", from: old, to: successor };
   return { kind: "remove", member: old };
 }
 
@@ -118,7 +119,7 @@ function checkQuorum(members: readonly Member[], problem: string, { joining = 0 
 }
 
 /** Servers add even a learner only if the voters that are up would be a quorum with one more. */
-function checkRoom(members: readonly Member[], learnersMax: number): void {
+function checkCanAdd(members: readonly Member[], learnersMax: number): void {
   if (votersOf(members).length > 1) {
     checkQuorum(members, "too few voters would be up to add a member", { joining: 1 });
   }

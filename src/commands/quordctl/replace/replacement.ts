@@ -2,7 +2,7 @@
  * `member replace`: looks at the cluster, takes the first step of the plan, and looks again. It
  * keeps nothing that the member list does not say, so it may be killed at any moment.
  *
- * In reading order: `roster.ts`, `goal.ts`, `plan.ts`; `roll-call.ts` asks the members, and
+ * In reading order: `members.ts`, `goal.ts`, `plan.ts`; `member-poller.ts` asks the members, and
  * `report.ts` has the output.
  */
 import { formatDuration, readableText } from "../../../common/base/index.ts";
@@ -16,18 +16,18 @@ import {
   StatusError,
 } from "../../../client/core/index.ts";
 import type { Ctl } from "../ctl.ts";
-import { type Goal, goalOf, type Wish } from "./goal.ts";
+import { type Goal, goalOf, type ReplaceArgs } from "./goal.ts";
 import { newMemberOf, plan, type Step } from "./plan.ts";
 import { doneReport, type Report, resumeArguments, stepReport } from "./report.ts";
-import { RollCall } from "./roll-call.ts";
-import { isUp, label, type Member, Refusal } from "./roster.ts";
+import { MemberPoller } from "./member-poller.ts";
+import { isUp, label, type Member, Refusal } from "./members.ts";
 
 const POLL_MS = 250;
 /**
  * How long steps may fail in a row. It covers an election, and the 5 seconds for which a server
  * wants to have been connected to the others before it changes the members.
  */
-const PATIENCE_MS = 60_000;
+const RETRY_MS_MAX = 60_000;
 
 export interface ReplaceOptions {
   readonly isDryRun: boolean;
@@ -37,12 +37,12 @@ export interface ReplaceOptions {
 }
 
 /** Throws `Exit` unless the new member votes and the old one is gone, or the run is dry. */
-export async function replace(ctl: Ctl, wish: Wish, options: ReplaceOptions): Promise<void> {
+export async function replace(ctl: Ctl, args: ReplaceArgs, options: ReplaceOptions): Promise<void> {
   const client = await ctl.connect(undefined, { isQuiet: true });
-  const rollCall = new RollCall(client, ctl.flags["command-timeout"]);
+  const poller = new MemberPoller(client, ctl.flags["command-timeout"]);
   try {
-    const members = await rollCall.take().catch(refuseWithoutList);
-    const goal = goalOf(wish, members);
+    const members = await poller.poll().catch(refuseWithoutList);
+    const goal = goalOf(args, members);
     const steps = plan(goal, members, options.learnersMax);
     if (steps.length === 0) {
       const member = newMemberOf(goal, members)!;
@@ -52,18 +52,18 @@ export async function replace(ctl: Ctl, wish: Wish, options: ReplaceOptions): Pr
       for (const step of steps) show(ctl, stepReport(step, options));
     } else {
       ctl.err(
-        `If this is interrupted, go on with: member replace ${resumeArguments(wish, goal)}\n`,
+        `If this is interrupted, go on with: member replace ${resumeArguments(args, goal)}\n`,
       );
-      await new Replacement({ ctl, rollCall, goal, ...options }).run(members);
+      await new Replacement({ ctl, poller, goal, ...options }).run(members);
     }
   } finally {
-    rollCall.close();
+    poller.close();
   }
 }
 
 interface ReplacementOptions extends ReplaceOptions {
   readonly ctl: Ctl;
-  readonly rollCall: RollCall;
+  readonly poller: MemberPoller;
   readonly goal: Goal;
 }
 
@@ -72,7 +72,7 @@ class Replacement {
   /** The new member's id, once it is listed. */
   #newId: bigint | undefined;
   /** The last instructions and the last reason to wait. Each is printed when it changes. */
-  readonly #told = { start: "", reason: "" };
+  readonly #printed = { start: "", reason: "" };
   /** Set when the wait for the new member begins. */
   #startBy: Deadline | undefined;
   /** Set while steps fail. */
@@ -83,17 +83,17 @@ class Replacement {
   }
 
   async run(first: readonly Member[]): Promise<void> {
-    const { ctl, rollCall, goal, learnersMax } = this.#options;
+    const { ctl, poller, goal, learnersMax } = this.#options;
     for (let known: readonly Member[] | undefined = first; ; known = undefined) {
       try {
-        const members = known ?? (await rollCall.take());
+        const members = known ?? (await poller.poll());
         this.#followNewMember(members);
         const [step] = plan(goal, members, learnersMax);
         if (step === undefined) return show(ctl, doneReport(newMemberOf(goal, members)!, members));
         await this.#take(step, members);
         this.#recoverBy = undefined;
       } catch (error) {
-        await this.#bear(error);
+        await this.#retryOrThrow(error);
       }
     }
   }
@@ -102,25 +102,26 @@ class Replacement {
   #followNewMember(members: readonly Member[]): void {
     const id = newMemberOf(this.#options.goal, members)?.id;
     this.#newId ??= id;
-    if (id !== this.#newId) throw new End("somebody has removed or changed the new member");
+    if (id !== this.#newId)
+      throw new FinalRefusal("somebody has removed or changed the new member");
   }
 
   async #take(step: Step, members: readonly Member[]): Promise<void> {
-    const { ctl, rollCall } = this.#options;
+    const { ctl, poller } = this.#options;
     if (step.kind === "start") return this.#awaitStart(step);
     // Only the leader moves the leadership, and a follower cannot pass on a user's certificate.
     const leader = endpointOfLeader(members);
     let done = step;
     if (step.kind === "move-leader") {
-      await rollCall.call(leader, maintenance.moveLeader, { targetID: step.to.id });
+      await poller.call(leader, maintenance.moveLeader, { targetID: step.to.id });
     } else if (step.kind === "remove") {
-      await rollCall.call(leader, cluster.memberRemove, { ID: step.member.id });
+      await poller.call(leader, cluster.memberRemove, { ID: step.member.id });
     } else if (step.kind === "add") {
       const request = { peerURLs: step.member.peerUrls, isLearner: true };
-      this.#newId = (await rollCall.call(leader, cluster.memberAdd, request)).member!.ID;
+      this.#newId = (await poller.call(leader, cluster.memberAdd, request)).member!.ID;
       done = { ...step, member: { ...step.member, id: this.#newId } };
     } else {
-      await rollCall.call(leader, cluster.memberPromote, { ID: step.member.id });
+      await poller.call(leader, cluster.memberPromote, { ID: step.member.id });
     }
     show(ctl, stepReport(done, this.#options));
   }
@@ -129,10 +130,10 @@ class Replacement {
     const { health } = step.member;
     const report = stepReport(step, this.#options);
     // A member that has served must keep its directory: it has promised to remember the log.
-    if (health.kind === "unstarted" && report.text !== this.#told.start) {
-      if (this.#told.start !== "") this.#options.ctl.err("The members have changed.\n");
+    if (health.kind === "unstarted" && report.text !== this.#printed.start) {
+      if (this.#printed.start !== "") this.#options.ctl.err("The members have changed.\n");
       show(this.#options.ctl, report);
-      this.#told.start = report.text;
+      this.#printed.start = report.text;
     }
     if (health.kind !== "up") await this.#awaitNewMember(`${label(step.member)}: ${health.why}`);
   }
@@ -141,38 +142,40 @@ class Replacement {
     const { waitMs } = this.#options;
     this.#startBy ??= Deadline.in(waitMs);
     if (!this.#startBy.expired) return this.#pause(reason);
-    throw new End(
+    throw new FinalRefusal(
       `the new member is not ready after ${formatDuration(waitMs)} (${reason})\n` +
         `Run the command again to go on, or give up with: member remove ${this.#newId?.toString(16)}`,
     );
   }
 
   /** Waits before the next attempt. Throws if no attempt can succeed, or too many have failed. */
-  async #bear(error: unknown): Promise<void> {
-    if (error instanceof End) throw error;
+  async #retryOrThrow(error: unknown): Promise<void> {
+    if (error instanceof FinalRefusal) throw error;
     const { message } = error instanceof Refusal ? error : asStatusError(error);
     if (error instanceof StatusError) {
-      if (isFinal(error)) throw new End(message);
+      if (isFinal(error)) throw new FinalRefusal(message);
       if (error.is("learnerNotReady")) {
         this.#recoverBy = undefined;
         return this.#awaitNewMember("the new member is catching up");
       }
     }
     const reason = error instanceof StatusError && error.is("unhealthy") ? UNHEALTHY : message;
-    this.#recoverBy ??= Deadline.in(PATIENCE_MS);
-    if (this.#recoverBy.expired) throw new End(`${reason}\nRun the command again to go on.`);
+    this.#recoverBy ??= Deadline.in(RETRY_MS_MAX);
+    if (this.#recoverBy.expired)
+      throw new FinalRefusal(`${reason}\nRun the command again to go on.`);
     await this.#pause(reason.split("\n")[0]!);
   }
 
   async #pause(reason: string): Promise<void> {
-    if (reason !== this.#told.reason) this.#options.ctl.err(`Waiting: ${readableText(reason)}\n`);
-    this.#told.reason = reason;
+    if (reason !== this.#printed.reason)
+      this.#options.ctl.err(`Waiting: ${readableText(reason)}\n`);
+    this.#printed.reason = reason;
     await sleep(POLL_MS);
   }
 }
 
 /** A refusal that no further attempt can change. */
-class End extends Refusal {}
+class FinalRefusal extends Refusal {}
 
 const UNHEALTHY =
   "the leader has not been connected to enough members for 5s (unhealthy cluster)\n" +

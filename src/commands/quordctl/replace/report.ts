@@ -1,9 +1,9 @@
 /** What a replacement prints: sentences for people, or a line of JSON for each step. */
 import { readableText } from "../../../common/base/index.ts";
 import { shellWord } from "../../../common/command-line/index.ts";
-import { type Goal, NAME, type Wish } from "./goal.ts";
+import { type Goal, NAME, type ReplaceArgs } from "./goal.ts";
 import { NO_ID, type Step } from "./plan.ts";
-import { hexId, label, type Member, votersOf } from "./roster.ts";
+import { hexId, label, type Member, votersOf } from "./members.ts";
 
 export interface Report {
   readonly text: string;
@@ -47,8 +47,8 @@ export function doneReport(member: Member, members: readonly Member[]): Report {
 }
 
 /** Arguments that mean the same replacement at any later time. */
-export function resumeArguments(wish: Wish, { oldId, name, peerUrls }: Goal): string {
-  const old = oldId === undefined ? wish.old : hexId({ id: oldId });
+export function resumeArguments(args: ReplaceArgs, { oldId, name, peerUrls }: Goal): string {
+  const old = oldId === undefined ? args.old : hexId({ id: oldId });
   return [old, `--name=${name}`, `--peer-urls=${peerUrls.join()}`, "--resume"]
     .map(shellWord)
     .join(" ");

@@ -46,7 +46,8 @@ export class Dialogue {
       await ctl.io.stdout.flushed?.();
     }
     await this.#list("skipped", preview.skipped, ENDED);
-    if (leased > 0) this.tell(`Keys with a lease: ${leased}. They belong to running programs.`);
+    if (leased > 0)
+      this.printNote(`Keys with a lease: ${leased}. They belong to running programs.`);
     const isIdle = preview.added + preview.changed + preview.deleted === 0;
     if (!isIdle && !this.#flags["dry-run"]) return true;
     this.#report(isIdle ? "Nothing to do" : "Dry run", preview, preview);
@@ -70,12 +71,13 @@ export class Dialogue {
     await this.#list("kept", kept ?? [], "it was changed meanwhile");
     if (revision === undefined) return this.#report("Nothing to do", preview, done);
     this.#report(`${kept ? "Up to revision" : "Revision"} ${revision}`, preview, done);
-    if (kept) this.tell(`To undo this run, roll back to revision ${preview.seen} of this cluster.`);
-    else this.tell(`To undo it: ${undoLine(this.#ctl, this.#keys, this.#flags, revision)}`);
+    if (kept)
+      this.printNote(`To undo this run, roll back to revision ${preview.seen} of this cluster.`);
+    else this.printNote(`To undo it: ${undoLine(this.#ctl, this.#keys, this.#flags, revision)}`);
   }
 
   /** A line for people. */
-  tell(line: string): void {
+  printNote(line: string): void {
     if (this.#ctl.format === "simple") this.#ctl.err(`${line}\n`);
   }
 
@@ -89,7 +91,7 @@ export class Dialogue {
 
   /** The last line: for people on standard error, or as JSON behind the changes. */
   #report(title: string, { to, seen }: Preview, outcome: Outcome): void {
-    if (this.#ctl.format === "simple") return this.tell(`${title}: ${sums(outcome)}`);
+    if (this.#ctl.format === "simple") return this.printNote(`${title}: ${sums(outcome)}`);
     const { revision, added, changed, deleted } = outcome;
     const [skipped, kept] = [outcome.skipped, outcome.kept].map((keys) =>
       keys?.map((key) => Buffer.from(key).toString("base64")),

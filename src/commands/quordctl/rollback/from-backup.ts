@@ -54,7 +54,7 @@ export async function rollBackFromBackup(
     const differs = preview.added + preview.changed + preview.deleted > 0;
     if (differs && !isAtomic && !flags["in-parts"]) {
       if (goesOn) throw new Exit(EXIT.error, `nothing was rolled back: ${TOO_LARGE}; ${IN_PARTS}`);
-      dialogue.tell(`Note: ${TOO_LARGE}; ${IN_PARTS}.`);
+      dialogue.printNote(`Note: ${TOO_LARGE}; ${IN_PARTS}.`);
     }
     if (!goesOn) return;
     await dialogue.confirm(preview, " of the backup");

@@ -78,8 +78,8 @@ async function stage(t: TestContext, options: RecorderOptions = {}) {
 test("a restore has the HashKV of its revision or time, and says which it is", async (t) => {
   const { restore, restored, hashes, hashKv, target } = await stage(t);
   const wishes = { 1: 1, 5: 5, 7: 7, [at(3.5)]: 4, [at(8)]: 9, latest: 13 };
-  for (const [wish, revision] of Object.entries(wishes)) {
-    const answer = await restored("--at", wish, "--bump-revision=0");
+  for (const [query, revision] of Object.entries(wishes)) {
+    const answer = await restored("--at", query, "--bump-revision=0");
     assert.deepEqual([answer.revision, answer.time, answer.err], [revision, at(revision - 1), ""]);
     assert.equal(await hashKv(), `${hashes[revision]}, ${revision}, -1`);
   }
@@ -119,8 +119,8 @@ test("the revision is above the highest known one, and compacted", async (t) => 
 
 test("members that were restored to different entries get different cluster ids", async (t) => {
   const { restored } = await stage(t);
-  const idOf = async (m: number, wish: string) =>
-    (await restored(...memberFlags(m), `--at=${wish}`)).clusterId;
+  const idOf = async (m: number, query: string) =>
+    (await restored(...memberFlags(m), `--at=${query}`)).clusterId;
   assert.equal(await idOf(1, "13"), await idOf(2, "latest"));
   assert.notEqual(await idOf(1, "13"), await idOf(2, "12"));
 });
@@ -390,8 +390,8 @@ test("list tells without any key which moments need which one, and the retention
     (await run("list")).out,
     new RegExp(`for 1h0m0s.*key ${b} for revisions 14 to`, "s"),
   );
-  const get = (key: string, wish: string) =>
-    run("get", "shop/k1", "--at", wish, "--encryption-key-file", join(dir, key));
+  const get = (key: string, query: string) =>
+    run("get", "shop/k1", "--at", query, "--encryption-key-file", join(dir, key));
   assert.equal((await get("b", "latest")).out, "k1: new\n");
   assert.equal((await get("a", at(12.5))).out, "k1: v9\n");
   assert.match((await get("b", "13")).err, new RegExp(`needs the key with the id ${a}`));

@@ -16,7 +16,7 @@ import {
   type Timeline,
 } from "../../../storage/archive/index.ts";
 import type { Replay } from "../../../server/replay/index.ts";
-import { compactionNote, type HistoryWish } from "../../changes/index.ts";
+import { compactionNote, type HistoryQuery } from "../../changes/index.ts";
 import { openSnapshot, replayToIndex } from "./replaying.ts";
 import type { Source } from "./source.ts";
 
@@ -53,21 +53,21 @@ interface Reached {
 export async function* changesIn(
   source: Source,
   timelines: readonly Timeline[],
-  wish: HistoryWish,
+  query: HistoryQuery,
 ): Findings {
   /** All changes behind this snapshot are listed. */
   let next: Snapshot | undefined;
   for (const timeline of timelines.toReversed()) {
     // Revisions that two timelines have may be the same changes, or different ones.
     if (next !== undefined && next.revision < timeline.lastRevision) {
-      yield* keptIn(source, next, wish);
+      yield* keptIn(source, next, query);
       next = undefined;
     }
     for (const snapshot of timeline.snapshots.toReversed()) {
       const stretch = stretchOf(timeline, snapshot, next);
       // A second snapshot of one state has taken the place of the first, perhaps for a new key.
       if (!isLast(stretch) && snapshot.index === next!.index) continue;
-      if (!isAskedFor(stretch, wish) || (yield* listStretch(source, stretch, wish))) {
+      if (!isAskedFor(stretch, query) || (yield* listStretch(source, stretch, query))) {
         next = snapshot;
       }
     }
@@ -76,7 +76,7 @@ export async function* changesIn(
       yield { kind: "failure", text };
     }
   }
-  if (next !== undefined) yield* keptIn(source, next, wish);
+  if (next !== undefined) yield* keptIn(source, next, query);
 }
 
 function stretchOf(timeline: Timeline, snapshot: Snapshot, next: Snapshot | undefined): Stretch {
@@ -94,7 +94,10 @@ function isLast({ timeline, next }: Pick<Stretch, "timeline" | "next">): boolean
 }
 
 /** Goes by the names of the objects, so that the other stretches cost nothing. */
-function isAskedFor({ snapshot, segments, next }: Stretch, { since, until }: HistoryWish): boolean {
+function isAskedFor(
+  { snapshot, segments, next }: Stretch,
+  { since, until }: HistoryQuery,
+): boolean {
   const isLateEnough =
     since?.kind === "time"
       ? segments.some(({ latestMs }) => latestMs >= since.timeMs) ||
@@ -109,7 +112,7 @@ function isAskedFor({ snapshot, segments, next }: Stretch, { since, until }: His
 }
 
 /** Whether the replay has passed the end of what is asked for. */
-function isBeyond({ revision, lastMs }: Replay, { until }: HistoryWish): boolean {
+function isBeyond({ revision, lastMs }: Replay, { until }: HistoryQuery): boolean {
   return until?.kind === "time" ? lastMs > until.timeMs : revision >= (until?.revision ?? Infinity);
 }
 
@@ -117,15 +120,15 @@ function isBeyond({ revision, lastMs }: Replay, { until }: HistoryWish): boolean
 async function* listStretch(
   source: Source,
   stretch: Stretch,
-  wish: HistoryWish,
+  query: HistoryQuery,
 ): Findings<boolean> {
   const { timeline, snapshot, segments, lastIndex, next } = stretch;
   const replay = yield* attempt(() => openSnapshot(source, snapshot));
   if (replay === undefined) return false;
   const file = new ChangeFile();
   try {
-    replay.follow(wish.range, async (change) => {
-      if (isWanted(change, wish)) await file.add(shaped(change, wish));
+    replay.follow(query.range, async (change) => {
+      if (isWanted(change, query)) await file.add(shaped(change, query));
     });
     const whole = yield* attempt(() =>
       replayToIndex(source, replay, segments, lastIndex).then(() => replay),
@@ -134,9 +137,9 @@ async function* listStretch(
     const endsTimeline = isLast(stretch);
     const timeMs = endsTimeline ? Math.max(timeline.lastMs, replay.highestMs) : Infinity;
     const reached = { revision, timeMs, replay: whole };
-    const fallsShort = endsTimeline || (revision < next!.revision && !isBeyond(replay, wish));
+    const fallsShort = endsTimeline || (revision < next!.revision && !isBeyond(replay, query));
     const hasHole =
-      fallsShort && next !== undefined && (yield* keptIn(source, next, wish, reached));
+      fallsShort && next !== undefined && (yield* keptIn(source, next, query, reached));
     if (endsTimeline || hasHole) {
       const what = endsTimeline && whole ? `Timeline ${timeline.id} ends with` : "No log follows";
       const known = formatTime(replay.lastMs || snapshot.timeMs, shownZone());
@@ -160,10 +163,10 @@ async function* listStretch(
 async function* keptIn(
   source: Source,
   snapshot: Snapshot,
-  wish: HistoryWish,
+  query: HistoryQuery,
   reached?: Reached,
 ): Findings<boolean> {
-  const { range, since } = wish;
+  const { range, since } = query;
   const afterRevision = since?.kind === "revision" ? since.revision : 0;
   if (snapshot.revision <= Math.max(1, afterRevision)) return false;
   if (since?.kind === "time" && snapshot.timeMs < since.timeMs) return false;
@@ -174,14 +177,14 @@ async function* keptIn(
     const floor = Math.max(afterRevision, timeMs === Infinity ? revision : 0);
     for await (const change of replay.changesAfter(floor, range)) {
       const isNew = change.kv!.modRevision > revision || change.timeMs > timeMs;
-      if (isNew && isWanted(change, wish)) yield { kind: "change", change: shaped(change, wish) };
+      if (isNew && isWanted(change, query)) yield { kind: "change", change: shaped(change, query) };
     }
     const compacted = replay.compactedRevision;
     if (compacted <= revision) return false;
     const text = await compactionNote(since, compacted, () => replay.timeOf(compacted));
     if (text === undefined) return false;
     yield note(text);
-    if (reached?.replay !== undefined) yield* deletedBetween(reached.replay, replay, wish);
+    if (reached?.replay !== undefined) yield* deletedBetween(reached.replay, replay, query);
     return true;
   } finally {
     await replay.close();
@@ -189,7 +192,7 @@ async function* keptIn(
 }
 
 /** Keys that the one state has, and that were gone when the other was compacted. */
-async function* deletedBetween(earlier: Replay, later: Replay, { range }: HistoryWish): Findings {
+async function* deletedBetween(earlier: Replay, later: Replay, { range }: HistoryQuery): Findings {
   const [from, to] = [earlier.revision, later.compactedRevision];
   const read = (request: Init<api.RangeRequest>) =>
     (request.revision === from ? earlier : later).range(request);
@@ -204,7 +207,7 @@ async function* deletedBetween(earlier: Replay, later: Replay, { range }: Histor
 }
 
 /** A change without a time may be from any time, and by anybody. */
-function isWanted(change: api.Change, { since, until, author }: HistoryWish): boolean {
+function isWanted(change: api.Change, { since, until, author }: HistoryQuery): boolean {
   const [revision, timeMs] = [change.kv!.modRevision, change.timeMs];
   if (author && timeMs > 0 && change.author !== author) return false;
   if (since?.kind === "revision" && revision <= since.revision) return false;
@@ -213,7 +216,7 @@ function isWanted(change: api.Change, { since, until, author }: HistoryWish): bo
   return until?.kind !== "time" || timeMs <= until.timeMs;
 }
 
-function shaped(change: api.Change, { keysOnly }: HistoryWish): api.Change {
+function shaped(change: api.Change, { keysOnly }: HistoryQuery): api.Change {
   if (!keysOnly) return change;
   const bare = (pair: api.KeyValue | undefined) => pair && { ...pair, value: EMPTY_BYTES };
   return { ...change, kv: bare(change.kv), prevKv: bare(change.prevKv) };

@@ -10,7 +10,7 @@ import {
 import { type Entry, KeyFileError, writeKeyFile } from "../../../wire/key-files/index.ts";
 import { prefixRange } from "../../../wire/proto/index.ts";
 import { defineSub } from "../define.ts";
-import { atMoment, MOMENT_FLAGS, wishOf } from "./moment.ts";
+import { atMoment, MOMENT_FLAGS, momentQueryOf } from "./moment.ts";
 import { SOURCE_FLAGS, withSource } from "./source.ts";
 
 const FORMATS = ["json", "yaml"] as const;
@@ -41,12 +41,12 @@ quordctl import shop.yaml --prefix shop/ --prune --dry-run`,
     const wanted = utl.flags["write-out"] === "json" ? "json" : flags.format;
     const format = FORMATS.find((one) => one === wanted);
     if (format === undefined) throw new Exit(EXIT.badArgs, "--format must be yaml or json");
-    const wish = wishOf(flags);
+    const query = momentQueryOf(flags);
     const key = anyTextToBytes(text!);
     const folder = text!.slice(0, text!.lastIndexOf("/") + 1);
     const folderBytes = anyTextToBytes(folder).length;
     await withSource(invocation, flags, (source) =>
-      atMoment(source, wish, async (replay, moment) => {
+      atMoment(source, query, async (replay, moment) => {
         const pairs = await replay.read(flags.prefix ? prefixRange(key) : { key });
         if (pairs.length === 0) {
           const what = flags.prefix ? "no key begins with" : "there is no key";

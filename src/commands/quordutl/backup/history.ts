@@ -3,8 +3,8 @@ import { describeTime, shownZone } from "../../../common/points/index.ts";
 import {
   HISTORY_FLAGS,
   HistoryPrinter,
-  type HistoryWish,
-  historyWish,
+  type HistoryQuery,
+  historyQuery,
 } from "../../changes/index.ts";
 import { defineSub } from "../define.ts";
 import type { Utl } from "../utl.ts";
@@ -33,8 +33,8 @@ quordutl backup history backups shop/ --prefix --keys-only --limit 20`,
   run: async (invocation, flags) => {
     const { args, argv, context: utl } = invocation;
     if (args.length === 0) badArgs("backup history needs a destination");
-    const wish = historyWish(args.slice(1), flags, (name) => isGiven(argv, name));
-    if (wish.range.key.length === 0) badArgs("the key is empty");
+    const query = historyQuery(args.slice(1), flags, (name) => isGiven(argv, name));
+    if (query.range.key.length === 0) badArgs("the key is empty");
     utl.requireFormat("simple", "json");
     await withSource(invocation, flags, async (source) => {
       const { timelines, url } = source.catalog;
@@ -42,18 +42,18 @@ quordutl backup history backups shop/ --prefix --keys-only --limit 20`,
       if (chosen.length === 0) {
         throw new Exit(EXIT.error, `${url} has no timeline ${flags.timeline}`);
       }
-      for (const [word, point] of Object.entries({ Since: wish.since, Until: wish.until })) {
+      for (const [word, point] of Object.entries({ Since: query.since, Until: query.until })) {
         const note = futureNote(chosen, point);
         if (note !== undefined) throw new Exit(EXIT.error, note);
         if (point?.kind === "time") utl.err(`${word} ${describeTime(point.timeMs, point.zone)}\n`);
       }
-      const findings = changesIn(source, chosen, wish);
-      await show(utl, findings, { ...wish, hex: flags.hex, signal: source.archive.signal });
+      const findings = changesIn(source, chosen, query);
+      await show(utl, findings, { ...query, hex: flags.hex, signal: source.archive.signal });
     });
   },
 });
 
-interface Style extends HistoryWish {
+interface Style extends HistoryQuery {
   readonly hex: boolean;
   readonly signal: AbortSignal | undefined;
 }

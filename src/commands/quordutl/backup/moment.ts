@@ -33,7 +33,7 @@ export const MOMENT_FLAGS = {
   timeline: stringFlag('the timeline, if several have that moment; see "backup list"'),
 };
 
-export interface Wish {
+export interface MomentQuery {
   readonly target: Target & { readonly zone?: Zone | undefined };
   readonly timeline: string | undefined;
 }
@@ -51,7 +51,7 @@ export interface Moment {
 }
 
 /** Throws `Exit`. */
-export function wishOf({ at, timeline }: FlagValues<typeof MOMENT_FLAGS>): Wish {
+export function momentQueryOf({ at, timeline }: FlagValues<typeof MOMENT_FLAGS>): MomentQuery {
   try {
     const target = at === "latest" ? { kind: "latest" as const } : parsePoint(at);
     return { target, timeline: timeline || undefined };
@@ -75,11 +75,11 @@ export function futureNote(timelines: readonly Timeline[], point?: Target): stri
  */
 export async function atMoment<T>(
   source: Source,
-  wish: Wish & { readonly path?: string },
+  query: MomentQuery & { readonly path?: string },
   use: (replay: Replay, moment: Moment) => Promise<T>,
 ): Promise<T> {
-  const { target } = wish;
-  const { plan, replay } = await reach(source, wish).catch((error: unknown) => {
+  const { target } = query;
+  const { plan, replay } = await reach(source, query).catch((error: unknown) => {
     const note = futureNote(source.catalog.timelines, target);
     if (note === undefined || !(error instanceof ArchiveError)) throw error;
     throw new ArchiveError(error.problem, `${error.message}\n${note}`);
@@ -109,13 +109,16 @@ interface Reached {
 }
 
 /** Throws if a time has several revisions. The caller closes the replay. */
-async function reach(source: Source, wish: Wish & { readonly path?: string }): Promise<Reached> {
+async function reach(
+  source: Source,
+  query: MomentQuery & { readonly path?: string },
+): Promise<Reached> {
   const { archive, catalog, utl } = source;
-  const { target, path } = wish;
+  const { target, path } = query;
   const skip = ({ message }: Error) => utl.err(`Warning: ${message}; trying other objects\n`);
   const attempt = (plan: RestorePlan) => follow(source, plan, target, path);
   try {
-    const reached = await withFallback(archive, catalog, wish, attempt, skip);
+    const reached = await withFallback(archive, catalog, query, attempt, skip);
     if (new Set(reached.revisions).size === 1) return reached;
     await reached.replay.close();
     throw ambiguity(target, reached.revisions);
@@ -146,7 +149,7 @@ async function candidatesOf(
   return candidates;
 }
 
-function ambiguity(target: Wish["target"], revisions: readonly number[]): ArchiveError {
+function ambiguity(target: MomentQuery["target"], revisions: readonly number[]): ArchiveError {
   assert(target.kind === "time", "only a time has several revisions");
   const what = `a clock went back over ${describeTime(target.timeMs, target.zone)}`;
   const candidates = [...new Set(revisions)].map((revision) => `revision ${revision}`).join(" or ");

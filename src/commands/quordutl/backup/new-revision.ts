@@ -8,7 +8,7 @@ import type { Catalog } from "../../../storage/archive/index.ts";
 /** Six times what a member makes when it takes puts as fast as it can. */
 const REVISIONS_PER_MS_MAX = 200;
 
-export interface RevisionWish {
+export interface RevisionOptions {
   /** Above 0. */
   readonly bump: number;
   /** The restored one. */
@@ -28,25 +28,30 @@ export interface NewRevision {
   readonly warning?: string | undefined;
 }
 
-export function newRevisionOf({ timelines, records }: Catalog, wish: RevisionWish): NewRevision {
+export function newRevisionOf(
+  { timelines, records }: Catalog,
+  query: RevisionOptions,
+): NewRevision {
   const restores = records.filter((record) => record.kind === "restore");
   const recorded = Math.max(0, ...restores.map(({ revision }) => revision));
   // A drill, or a member with a mistyped flag, may be restored between the members of a cluster.
-  const own = restores.filter(({ founding }) => founding === wish.founding);
+  const own = restores.filter(({ founding }) => founding === query.founding);
   const shared = Math.max(0, ...own.map(({ revision }) => revision));
-  const isAgain = own.some(({ revision, member }) => revision === shared && member === wish.member);
+  const isAgain = own.some(
+    ({ revision, member }) => revision === shared && member === query.member,
+  );
   if (own.length > 0 && !isAgain) {
     const what = `since the other members, another restore began at revision ${recorded}`;
     const how = "if clients have used it, give all members a --new-revision far above that";
     return { revision: shared, warning: shared < recorded ? `${what}; ${how}` : undefined };
   }
   // The backup may still grow while the members are restored, and rounding hides that.
-  const above = (revision: number): number => (Math.ceil(revision / wish.bump) + 1) * wish.bump;
-  const known = Math.max(wish.revision, ...timelines.map(({ lastRevision }) => lastRevision));
+  const above = (revision: number): number => (Math.ceil(revision / query.bump) + 1) * query.bump;
+  const known = Math.max(query.revision, ...timelines.map(({ lastRevision }) => lastRevision));
   // Without a record, the time since the end of the backup bounds what an earlier restore has made.
-  const byClock = above(known) + REVISIONS_PER_MS_MAX * ageMsOf(timelines, wish.nowMs);
+  const byClock = above(known) + REVISIONS_PER_MS_MAX * ageMsOf(timelines, query.nowMs);
   const revision = Math.max(byClock, above(recorded));
-  if (!isAgain || wish.isAlone) return { revision };
+  if (!isAgain || query.isAlone) return { revision };
   const others = `restore the others again, too, so that all begin at revision ${revision}`;
   return { revision, warning: `this member was restored before, at a lower revision; ${others}` };
 }

@@ -1,7 +1,7 @@
 import type { FlagValues, Invocation } from "../../../common/command-line/index.ts";
 import type { Read } from "../../../client/history/index.ts";
 import type { Utl } from "../utl.ts";
-import { atMoment, type Moment, wishOf } from "./moment.ts";
+import { atMoment, type Moment, momentQueryOf } from "./moment.ts";
 import { type SOURCE_FLAGS, withSource } from "./source.ts";
 
 export interface PastState extends Moment {
@@ -13,13 +13,13 @@ export interface PastState extends Moment {
 /** Loads a moment of the backup that the first argument names, for `use` alone. Throws `Exit`. */
 export async function withPastState<T>(
   invocation: Invocation<Utl>,
-  flags: FlagValues<typeof SOURCE_FLAGS> & Parameters<typeof wishOf>[0],
+  flags: FlagValues<typeof SOURCE_FLAGS> & Parameters<typeof momentQueryOf>[0],
   use: (state: PastState) => Promise<T>,
 ): Promise<T> {
-  const wish = wishOf(flags);
+  const query = momentQueryOf(flags);
   let result!: T;
   await withSource(invocation, flags, (source) =>
-    atMoment(source, wish, async (replay, moment) => {
+    atMoment(source, query, async (replay, moment) => {
       const read: Read = async (request) => {
         source.archive.signal?.throwIfAborted();
         return replay.range(request);

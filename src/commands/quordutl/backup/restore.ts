@@ -16,7 +16,7 @@ import {
 import { changeDatabase, databasePath, syncPath } from "../database.ts";
 import { defineSub } from "../define.ts";
 import { checkTargets, foundingOf, MEMBER_FLAGS, type Targets, targetsOf } from "../restore.ts";
-import { atMoment, MOMENT_FLAGS, type Moment, type Wish, wishOf } from "./moment.ts";
+import { atMoment, MOMENT_FLAGS, type Moment, type MomentQuery, momentQueryOf } from "./moment.ts";
 import { type NewRevision, newRevisionOf } from "./new-revision.ts";
 import { isGiven, SOURCE_FLAGS, type Source, withSource } from "./source.ts";
 import { NO_CONTENT, Staging } from "./staging.ts";
@@ -27,7 +27,7 @@ const BUMP_MAX = 10 ** 15;
 /** The lines of etcdutl would name the unfinished directory. */
 const SILENT = { log: () => {}, warn: () => {} };
 
-interface Order extends Wish, Targets {
+interface RestoreRequest extends MomentQuery, Targets {
   readonly founding: Founding;
   readonly bump: number;
   /** Whether the clock may raise the revision: no other member needs it, and no flag sets it. */
@@ -82,20 +82,20 @@ quordutl backup restore backups --at '2026-03-01 10:05' --data-dir new`,
       badArgs("the history is compacted by a bump, and only then; --bump-revision=0 keeps it");
     }
     utl.requireFormat("simple", "json");
-    const wish = { ...wishOf(flags), ...targetsOf(flags), bump, fixedRevision };
+    const query = { ...momentQueryOf(flags), ...targetsOf(flags), bump, fixedRevision };
     const founding = await foundingOf(utl, flags);
     const asksClock = founding.members.length === 1 && !isGiven(argv, "bump-revision");
-    const order = { ...wish, founding, asksClock };
-    await checkTargets(order, { ignored: NO_CONTENT });
+    const request = { ...query, founding, asksClock };
+    await checkTargets(request, { ignored: NO_CONTENT });
     await withSource(invocation, flags, async (source) => {
-      const restored = await restoreWhole(source, order);
+      const restored = await restoreWhole(source, request);
       if (restored.warning !== undefined) utl.err(`Warning: ${restored.warning}\n`);
-      if (bump > 0) await record(source, order, restored);
+      if (bump > 0) await record(source, request, restored);
       for (const { memberID, alarm } of restored.alarms) {
         const name = alarm === api.ALARM_TYPE.CORRUPT ? "CORRUPT" : "NOSPACE";
         utl.err(`Warning: member ${memberID.toString(16)} had the alarm ${name}; it is cleared\n`);
       }
-      utl.show(viewOf(restored, order.dataDir));
+      utl.show(viewOf(restored, request.dataDir));
     });
   },
 });
@@ -105,8 +105,12 @@ function badArgs(message: string): never {
 }
 
 /** Tells later restores of this one. A destination may well be read only. */
-async function record({ archive, utl }: Source, order: Order, restored: Restored): Promise<void> {
-  const { founding, asksClock } = order;
+async function record(
+  { archive, utl }: Source,
+  request: RestoreRequest,
+  restored: Restored,
+): Promise<void> {
+  const { founding, asksClock } = request;
   const { newRevision: revision } = restored;
   const ids = { founding: foundingIdOf(founding, restored), member: founding.self.id };
   await writeRecord(archive, { kind: "restore", revision, ...ids }).catch((error: unknown) => {
@@ -119,15 +123,15 @@ async function record({ archive, utl }: Source, order: Order, restored: Restored
 }
 
 /** Makes the directories under other names, and renames them when they are complete. */
-async function restoreWhole(source: Source, order: Order): Promise<Restored> {
-  const data = new Staging(order.dataDir);
-  const walWithin = relative(order.dataDir, order.walDir);
-  const wal = /^\.\.($|\/)/.test(walWithin) ? new Staging(order.walDir) : undefined;
+async function restoreWhole(source: Source, request: RestoreRequest): Promise<Restored> {
+  const data = new Staging(request.dataDir);
+  const walWithin = relative(request.dataDir, request.walDir);
+  const wal = /^\.\.($|\/)/.test(walWithin) ? new Staging(request.walDir) : undefined;
   const stagings = wal === undefined ? [data] : [wal, data];
   try {
     for (const staging of stagings) await staging.begin();
     const walDir = wal === undefined ? join(data.path, walWithin) : join(wal.path, "wal");
-    const restored = await restoreInto(source, { ...order, dataDir: data.path, walDir });
+    const restored = await restoreInto(source, { ...request, dataDir: data.path, walDir });
     source.archive.signal?.throwIfAborted();
     await wal?.publish(walDir);
     await data.publish();
@@ -137,39 +141,39 @@ async function restoreWhole(source: Source, order: Order): Promise<Restored> {
   }
 }
 
-async function restoreInto(source: Source, order: Order): Promise<Restored> {
-  const path = databasePath(order.dataDir);
+async function restoreInto(source: Source, request: RestoreRequest): Promise<Restored> {
+  const path = databasePath(request.dataDir);
   const snapDir = dirname(path);
   makeDirectories(snapDir, 0o700);
-  const replayed = await atMoment(source, { ...order, path }, async (replay, moment) => ({
+  const replayed = await atMoment(source, { ...request, path }, async (replay, moment) => ({
     ...moment,
     counts: replay.counts,
     alarms: await replay.finish(),
   }));
-  const { revision: newRevision, warning } = revisionOf(source, order, replayed);
-  const founding = boundToState(order.founding, [replayed.index, replayed.revision, newRevision]);
+  const { revision: newRevision, warning } = revisionOf(source, request, replayed);
+  const founding = boundToState(request.founding, [replayed.index, replayed.revision, newRevision]);
   await changeDatabase(source.utl, path, async (opened) => {
     const latest = await withPages(opened.file, () => latestRevision(opened.db.bucket("key")));
     // The new revision has the state of the moment, and all members must give it the same time.
     const origin = { timeMs: replayed.knownMs, author: "", cause: api.CAUSE.ROLLBACK };
-    const bump = order.bump > 0 ? newRevision - latest : 0;
+    const bump = request.bump > 0 ? newRevision - latest : 0;
     if (bump > 0) await withPages(opened.file, () => storeOrigin(opened.db, newRevision, origin));
     await rewriteDatabase(SILENT, opened, founding, bump);
   });
-  makeDirectories(dirname(order.walDir), 0o700);
-  await writeLog({ directory: order.walDir, io: nodeFileIo }, snapDir, founding);
+  makeDirectories(dirname(request.walDir), 0o700);
+  await writeLog({ directory: request.walDir, io: nodeFileIo }, snapDir, founding);
   for (const made of [path, snapDir, dirname(snapDir)]) await syncPath(made);
   return { ...replayed, newRevision, warning, clusterId: founding.clusterId };
 }
 
-function revisionOf({ catalog }: Source, order: Order, moment: Moment): NewRevision {
-  const { bump, fixedRevision, founding } = order;
+function revisionOf({ catalog }: Source, request: RestoreRequest, moment: Moment): NewRevision {
+  const { bump, fixedRevision, founding } = request;
   const { revision } = moment;
   if (fixedRevision > 0 && fixedRevision <= revision) {
     badArgs(`--new-revision must be above the restored revision, ${revision}`);
   }
   if (bump === 0 || fixedRevision > 0) return { revision: fixedRevision || revision };
-  const nowMs = order.asksClock ? Date.now() : undefined;
+  const nowMs = request.asksClock ? Date.now() : undefined;
   const ids = { founding: foundingIdOf(founding, moment), member: founding.self.id };
   const isAlone = founding.members.length === 1;
   return newRevisionOf(catalog, { bump, revision, nowMs, isAlone, ...ids });

@@ -59,7 +59,7 @@ export class Judge {
 
   async look(service: Process): Promise<void> {
     const { world } = this.#site;
-    const isGreen = service.isAlive && service.status.illnessAt(world.nowMs) === undefined;
+    const isGreen = service.isAlive && service.status.healthProblemAt(world.nowMs) === undefined;
     this.#greenSinceMs = isGreen ? Math.min(this.#greenSinceMs, world.nowMs) : Infinity;
     if (!isGreen) this.#askingSinceMs = undefined;
     if (!isGreen || (world.nowMs < this.#noticedMs && service.lookedMs <= this.#harmedMs)) return;

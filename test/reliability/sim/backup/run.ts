@@ -73,8 +73,9 @@ export class Run {
     this.#look();
     world.after(MINUTE_MS, () => this.#fail());
     await world.runUntil(END_MS);
-    const illness = this.service.status.illnessAt(world.nowMs);
-    if (illness !== undefined) throw new Violation(`long after the last fault: ${illness}`);
+    const healthProblem = this.service.status.healthProblemAt(world.nowMs);
+    if (healthProblem !== undefined)
+      throw new Violation(`long after the last fault: ${healthProblem}`);
   }
 
   /** `--once` with a short retention or none, while the destination remembers the service's. */

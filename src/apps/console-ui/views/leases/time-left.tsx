@@ -1,6 +1,6 @@
 /** The time of a lease, which counts down between two answers. */
 import type { LeaseTime } from "../../../console/api/leases-types.ts";
-import { useKept } from "../../parts/pager.tsx";
+import { useLastLoaded } from "../../parts/pager.tsx";
 import { formatSeconds, useNow } from "../../parts/time.tsx";
 import { getJson, type Load, usePoll } from "../../shell/api.ts";
 import { href, type Params } from "../../shell/bytes.ts";
@@ -15,7 +15,7 @@ export function useTimed<T>(path: string, params: Params, everyMs: number): Load
     ...(await getJson<T>(path, params, signal)),
     readAt: Date.now(),
   });
-  return useKept(usePoll(read, [href(path, params)], everyMs));
+  return useLastLoaded(usePoll(read, [href(path, params)], everyMs));
 }
 
 /** An owner renews when two thirds are left, so less than one third is a warning. */

@@ -1,6 +1,6 @@
 import { useRef, useState } from "preact/hooks";
 import { bytesToKey, textToBytes } from "../../../../common/base/index.ts";
-import { useKept } from "../../parts/pager.tsx";
+import { useLastLoaded } from "../../parts/pager.tsx";
 import { getJson, type Load, usePoll } from "../../shell/api.ts";
 import { href, type Params } from "../../shell/bytes.ts";
 import { liveState, useLive } from "../../shell/live.ts";
@@ -30,5 +30,5 @@ export function useDirectory<T>(path: string, params: Params & { name?: string }
     return answer;
   };
   const pauseMs = Math.max(hasChanged ? PAUSE_MS.changed : pause, PAUSE_PER_READ * readMs.current);
-  return useKept(usePoll(read, [href(path, params)], pauseMs));
+  return useLastLoaded(usePoll(read, [href(path, params)], pauseMs));
 }

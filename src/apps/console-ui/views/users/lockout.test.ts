@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { AuthChange } from "../../../console/api/users-types.ts";
-import { lockoutOf, type Standing } from "./lockout.ts";
+import { lockoutOf, type AuthState } from "./lockout.ts";
 
-const ANN: Standing = { isEnabled: true, user: "ann", isTeam: false };
+const ANN: AuthState = { isEnabled: true, user: "ann", isTeam: false };
 
-const CASES: readonly (readonly [AuthChange, Partial<Standing>, RegExp | undefined])[] = [
+const CASES: readonly (readonly [AuthChange, Partial<AuthState>, RegExp | undefined])[] = [
   [{ kind: "enable" }, { isEnabled: false, user: undefined }, /again with --user/],
   [{ kind: "disable" }, { isTeam: true }, /sign everybody out/],
   [{ kind: "delete-user", user: "ann" }, {}, /your own user/],

@@ -1,6 +1,6 @@
 import type { AuthChange } from "../../../console/api/users-types.ts";
 
-export interface Standing {
+export interface AuthState {
   /** Whether authentication is on. */
   readonly isEnabled: boolean;
   /** The console's user; undefined if it has none, or only the name in a certificate. */
@@ -11,7 +11,7 @@ export interface Standing {
 /** How a change can shut the person or others out; undefined if it cannot. */
 export function lockoutOf(
   change: AuthChange,
-  { isEnabled, user, isTeam }: Standing,
+  { isEnabled, user, isTeam }: AuthState,
 ): string | undefined {
   if (change.kind === "enable") {
     const own =

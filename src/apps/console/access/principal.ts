@@ -4,10 +4,10 @@ import type { Connection } from "./connection.ts";
 import type { PasswordCheck } from "./password-check.ts";
 
 /** A silent member holds up the view Cluster for so long. */
-const PATIENCE_MS = 5000;
+const MEMBER_TIMEOUT_MS = 5000;
 
 /** Somebody who uses the console. Each call has exactly this person's rights. */
-export class Person {
+export class Principal {
   /** Calls any member. */
   readonly client: Client;
   /** Asks each member by itself. It opens its connections when it is first used. */
@@ -25,7 +25,10 @@ export class Person {
     password?: PasswordCheck,
   ) {
     this.client = client;
-    this.survey = new Survey(client, { patienceMs: PATIENCE_MS, tls: connection.tls?.current() });
+    this.survey = new Survey(client, {
+      patienceMs: MEMBER_TIMEOUT_MS,
+      tls: connection.tls?.current(),
+    });
     this.name = name;
     this.password = password;
     this.#connection = connection;

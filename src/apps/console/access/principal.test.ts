@@ -4,7 +4,7 @@ import { Pki } from "../../../../test/lib/pki.ts";
 import { waitForChecks } from "../../../common/files/testkit.ts";
 import { followTlsFiles } from "../../../wire/tls/index.ts";
 import { operatorClient } from "./connection.ts";
-import { Person } from "./person.ts";
+import { Principal } from "./principal.ts";
 
 test("the pages of members are fetched with a renewed certificate, without a new dial", async (t) => {
   waitForChecks(t);
@@ -12,9 +12,9 @@ test("the pages of members are fetched with a renewed certificate, without a new
   pki.issue("own");
   const files = { caFile: "", certFile: pki.path("own.crt"), keyFile: pki.path("own.key") };
   const connection = { endpoints: ["unix://none"], tls: followTlsFiles(files, (texts) => texts) };
-  const person = new Person(operatorClient(connection), undefined, connection);
-  person.close();
-  const before = await person.tls();
+  const principal = new Principal(operatorClient(connection), undefined, connection);
+  principal.close();
+  const before = await principal.tls();
   pki.issue("own");
-  assert.notEqual((await person.tls())!.certificate, before!.certificate);
+  assert.notEqual((await principal.tls())!.certificate, before!.certificate);
 });

@@ -1,10 +1,10 @@
 import { type Client, StatusError } from "../../../client/core/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
 import { type Connection, checkingClient, NO_USERS, userClient } from "./connection.ts";
-import type { Door } from "./door.ts";
-import { Guesses, networkOf } from "./guesses.ts";
+import type { Authenticator } from "./authenticator.ts";
+import { LoginThrottle, networkOf } from "./login-throttle.ts";
 import { authStatus, PasswordCheck } from "./password-check.ts";
-import { Person } from "./person.ts";
+import { Principal } from "./principal.ts";
 import { isRefusal, Sessions } from "./sessions.ts";
 
 const HOUR_MS = 3600_000;
@@ -17,13 +17,13 @@ const OF_NETWORK = { burst: 10, intervalMs: 30_000 };
 const OF_NAME = { burst: 20, intervalMs: 5000 };
 
 /** The door of a team: each person signs in as a user of the cluster, and has only those rights. */
-export class TeamDoor implements Door {
+export class TeamAuthenticator implements Authenticator {
   readonly isTeam = true;
   readonly #connection: Connection;
   readonly #checker: Client;
-  readonly #sessions = new Sessions(SESSIONS, (person) => this.confirm(person));
-  readonly #byNetwork = new Guesses(OF_NETWORK);
-  readonly #byName = new Guesses(OF_NAME);
+  readonly #sessions = new Sessions(SESSIONS, (principal) => this.confirm(principal));
+  readonly #byNetwork = new LoginThrottle(OF_NETWORK);
+  readonly #byName = new LoginThrottle(OF_NAME);
   #signingIn = 0;
 
   private constructor(connection: Connection, checker: Client) {
@@ -32,10 +32,10 @@ export class TeamDoor implements Door {
   }
 
   /** Rejects with the reason unless the cluster answers, and has users. */
-  static async open(connection: Connection): Promise<TeamDoor> {
+  static async open(connection: Connection): Promise<TeamAuthenticator> {
     const checker = checkingClient(connection);
     try {
-      if ((await authStatus(checker)).enabled) return new TeamDoor(connection, checker);
+      if ((await authStatus(checker)).enabled) return new TeamAuthenticator(connection, checker);
       throw new Error("a team's console needs a cluster with users: see quordctl auth enable");
     } catch (error) {
       checker.close();
@@ -47,13 +47,15 @@ export class TeamDoor implements Door {
     if (!isText(name) || !isText(password)) {
       throw new Problem(400, 'the body must have the texts "name" and "password"');
     }
-    const person = await this.#limited(networkOf(peer), name, () => this.#verify(name, password));
+    const principal = await this.#limited(networkOf(peer), name, () =>
+      this.#verify(name, password),
+    );
     const others = this.#sessions.values.filter((other) => other.name === name);
     if (others.length >= SESSIONS_OF_USER_MAX) this.#sessions.endOf(others[0]!);
-    return this.#sessions.add(person);
+    return this.#sessions.add(principal);
   }
 
-  personOf(token: string): Person | undefined {
+  principalOf(token: string): Principal | undefined {
     return this.#sessions.find(token);
   }
 
@@ -61,7 +63,7 @@ export class TeamDoor implements Door {
    * A cluster whose users are turned off ignores tokens, and lets in whoever has a certificate.
    * That would be everybody at this console. So each request asks first.
    */
-  async confirm({ password }: Person): Promise<void> {
+  async confirm({ password }: Principal): Promise<void> {
     if (!(await password!.run())) throw NO_USERS;
   }
 
@@ -69,8 +71,8 @@ export class TeamDoor implements Door {
     this.#sessions.end(token);
   }
 
-  refusal(person: Person, reason: string): Problem {
-    this.#sessions.endOf(person);
+  refusal(principal: Principal, reason: string): Problem {
+    this.#sessions.endOf(principal);
     return new Problem(401, `the session has ended (${reason}): sign in again`);
   }
 
@@ -80,7 +82,7 @@ export class TeamDoor implements Door {
   }
 
   /** Runs `verify` if the allowances have room. Only a wrong password uses them up. */
-  async #limited(network: string, name: string, verify: () => Promise<Person | undefined>) {
+  async #limited(network: string, name: string, verify: () => Promise<Principal | undefined>) {
     const waitMs = Math.max(this.#byNetwork.waitMs(network), this.#byName.waitMs(name));
     if (waitMs > 0 || this.#signingIn >= SIGN_INS_MAX) {
       const seconds = Math.max(1, Math.ceil(waitMs / 1000));
@@ -92,9 +94,9 @@ export class TeamDoor implements Door {
     this.#signingIn++;
     let isWrong = false;
     try {
-      const person = await verify();
-      isWrong = person === undefined;
-      if (person !== undefined) return person;
+      const principal = await verify();
+      isWrong = principal === undefined;
+      if (principal !== undefined) return principal;
       throw new Problem(401, "the name or the password is wrong");
     } finally {
       this.#signingIn--;
@@ -104,15 +106,15 @@ export class TeamDoor implements Door {
   }
 
   /** Undefined if the cluster refuses the name or the password. */
-  async #verify(name: string, password: string): Promise<Person | undefined> {
+  async #verify(name: string, password: string): Promise<Principal | undefined> {
     const client = userClient(this.#connection, name, password);
     const check = new PasswordCheck(this.#checker, name, password);
-    const person = new Person(client, name, this.#connection, check);
+    const principal = new Principal(client, name, this.#connection, check);
     try {
-      await this.confirm(person);
-      return person;
+      await this.confirm(principal);
+      return principal;
     } catch (error) {
-      person.close();
+      principal.close();
       if (error === NO_USERS) throw new Problem(403, `${NO_USERS.message}, so nobody can sign in`);
       if (!(error instanceof StatusError)) throw error;
       if (isRefusal(error)) return undefined;

@@ -1,6 +1,6 @@
 import { type Exchange, Http1Exchange, TOO_MANY_BODIES } from "../../server/grpc-and-json/index.ts";
 import { Problem, Reply } from "../../server/http-api/index.ts";
-import type { Person } from "./access/person.ts";
+import type { Principal } from "./access/principal.ts";
 import { isApiPath } from "./guard.ts";
 
 const TOKEN_FIELD = "quord-session";
@@ -8,13 +8,13 @@ const PROBLEM = { "Content-Type": "application/problem+json" };
 const TEXT = { "Content-Type": "text/plain; charset=utf-8" };
 
 /** One request. Its body is read only after the guards have said how long it may be. */
-export class Visit {
+export class ConsoleRequest {
   readonly exchange: Exchange;
   readonly reply: Reply;
   /** The token of the session, or empty. Never a cookie: those go to every port of a host. */
   token: string;
   /** Known once the door has admitted the token. */
-  person: Person | undefined;
+  principal: Principal | undefined;
   #body: Promise<Uint8Array | string> | undefined;
 
   constructor(exchange: Exchange) {

@@ -36,18 +36,18 @@ export function startTemplates(
   from: Sources,
   logger: Logger,
 ): RunningTemplate[] {
-  const keeper = new Keeper(members, from, logger);
+  const runner = new Runner(members, from, logger);
   return members.map((loaded) => ({
     get writes() {
-      return keeper.writes.get(loaded) ?? 0;
+      return runner.writes.get(loaded) ?? 0;
     },
     get reloads() {
-      return keeper.reloads;
+      return runner.reloads;
     },
     get problem() {
-      return keeper.problem ?? keeper.shortages.get(loaded);
+      return runner.problem ?? runner.shortages.get(loaded);
     },
-    close: () => keeper.close(),
+    close: () => runner.close(),
   }));
 }
 
@@ -85,7 +85,7 @@ class Job {
 }
 
 /** Runs one job at a time, so no file changes while a command reads it. */
-class Keeper {
+class Runner {
   readonly writes = new Map<LoadedTemplate, number>();
   /** Services with too few instances. They hold back no other file of the group. */
   readonly shortages = new Map<LoadedTemplate, string | undefined>();
@@ -169,7 +169,7 @@ class Keeper {
     const changes = await this.#group.changesFor(readings);
     // `replace` may also fail after its renames. The marks on the disk decide about the reload.
     if (changes.length > 0) await this.#group.replace(changes).finally(() => this.#reloadSoon());
-    else if (this.#writing.problem !== undefined) this.#tell("the file is up to date");
+    else if (this.#writing.problem !== undefined) this.#logInfo("the file is up to date");
     for (const { loaded } of changes) {
       this.writes.set(loaded, (this.writes.get(loaded) ?? 0) + 1);
       this.#logger.info("wrote a file", { target: loaded.options.target });
@@ -198,10 +198,10 @@ class Keeper {
     this.#reloading.succeeded();
     if (!hasRun) return;
     this.reloads++;
-    this.#tell("reloaded");
+    this.#logInfo("reloaded");
   }
 
-  #tell(news: string): void {
+  #logInfo(news: string): void {
     for (const { options } of this.#members) this.#logger.info(news, { target: options.target });
   }
 }

@@ -14,7 +14,7 @@ export interface Allowance {
  * Makes guessing slow. An attempt counts when it begins, so that neither many at once nor hanging
  * up gains anything.
  */
-export class Guesses {
+export class LoginThrottle {
   readonly #allowance: Allowance;
   readonly #now: () => number;
   /** When each subject has its whole burst again. By digest, since strangers choose the subjects. */

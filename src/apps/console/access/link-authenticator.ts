@@ -1,9 +1,9 @@
 import { type Client, Deadline, StatusError, within } from "../../../client/core/index.ts";
 import { Problem } from "../../../server/http-api/index.ts";
 import { type Connection, checkingClient, operatorClient } from "./connection.ts";
-import type { Door } from "./door.ts";
+import type { Authenticator } from "./authenticator.ts";
 import { PasswordCheck } from "./password-check.ts";
-import { Person } from "./person.ts";
+import { Principal } from "./principal.ts";
 import { Secrets } from "./secrets.ts";
 import { isRefusal, Sessions } from "./sessions.ts";
 
@@ -14,7 +14,7 @@ const SESSIONS = { countMax: 64, idleMs: 7 * DAY_MS, lifeMs: Infinity };
 const SIGN_IN_WAIT_MS = 2000;
 
 /** The door on loopback: whoever has a link from the terminal gets the operator's rights. */
-export class LinkDoor implements Door {
+export class LinkAuthenticator implements Authenticator {
   readonly isTeam = false;
   readonly #connection: Connection;
   readonly #codes = new Secrets<true>(CODES);
@@ -28,7 +28,7 @@ export class LinkDoor implements Door {
   }
 
   /** Rejects if the cluster refuses the operator's password. A cluster that is away may come. */
-  static async open(connection: Connection): Promise<LinkDoor> {
+  static async open(connection: Connection): Promise<LinkAuthenticator> {
     const client = operatorClient(connection);
     try {
       await client.authenticate();
@@ -37,7 +37,7 @@ export class LinkDoor implements Door {
     } finally {
       client.close();
     }
-    return new LinkDoor(connection);
+    return new LinkAuthenticator(connection);
   }
 
   /** A code that opens one session. */
@@ -51,28 +51,28 @@ export class LinkDoor implements Door {
       throw new Problem(401, "this link was used before, or is old");
     }
     this.#codes.end(code);
-    const person = this.#newOperator();
+    const principal = this.#newOperator();
     try {
       const deadline = Deadline.in(SIGN_IN_WAIT_MS);
-      await within(this.confirm(person, { isWrite: true }), { deadline });
+      await within(this.confirm(principal, { isWrite: true }), { deadline });
     } catch (error) {
       if (isRefusal(error)) {
-        person.close();
-        throw this.refusal(person, error.message);
+        principal.close();
+        throw this.refusal(principal, error.message);
       }
     }
-    return this.#sessions.add(person);
+    return this.#sessions.add(principal);
   }
 
-  personOf(token: string): Person | undefined {
+  principalOf(token: string): Principal | undefined {
     return this.#sessions.find(token);
   }
 
   /** A check needs a leader. Reads do not wait for it, so that they show a cluster without one. */
-  async confirm(person: Person, { isWrite }: { readonly isWrite: boolean }): Promise<void> {
+  async confirm(principal: Principal, { isWrite }: { readonly isWrite: boolean }): Promise<void> {
     if (!isWrite) return;
-    await person.password?.run().catch((error: unknown) => {
-      if (isRefusal(error)) this.#sessions.endOf(person);
+    await principal.password?.run().catch((error: unknown) => {
+      if (isRefusal(error)) this.#sessions.endOf(principal);
       throw error;
     });
   }
@@ -82,7 +82,7 @@ export class LinkDoor implements Door {
   }
 
   /** Not 401, which tells the page that its session has ended: a new link would not help. */
-  refusal(_person: Person, reason: string): Problem {
+  refusal(_principal: Principal, reason: string): Problem {
     const cause = /has users|user name is empty/.test(reason) ? "the cluster has users" : reason;
     return new Problem(403, `${cause}: start quordctl console with --user and a valid password`);
   }
@@ -92,11 +92,11 @@ export class LinkDoor implements Door {
     this.#checker.close();
   }
 
-  #newOperator(): Person {
+  #newOperator(): Principal {
     const connection = this.#connection;
     const { username, password, token } = connection.credentials ?? {};
     const hasPassword = username && password && !token;
     const check = hasPassword ? new PasswordCheck(this.#checker, username, password) : undefined;
-    return new Person(operatorClient(connection), username, connection, check);
+    return new Principal(operatorClient(connection), username, connection, check);
   }
 }

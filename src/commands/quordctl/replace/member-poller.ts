@@ -9,7 +9,7 @@ import {
   StatusError,
   type Unary,
 } from "../../../client/core/index.ts";
-import { type Health, type Member, UNSTARTED } from "./roster.ts";
+import { type Health, type Member, UNSTARTED } from "./members.ts";
 
 type Answer = api.StatusResponse | StatusError;
 
@@ -17,27 +17,27 @@ type Answer = api.StatusResponse | StatusError;
  * Asks each member of one cluster by itself: at the user's endpoints, and at the URLs that members
  * advertise. So the work goes on when the user's only endpoint is the member that leaves.
  */
-export class RollCall {
-  readonly #model: Client;
+export class MemberPoller {
+  readonly #client: Client;
   readonly #timeoutMs: number;
-  readonly #lines: MemberLines;
+  readonly #connections: MemberLines;
   #endpoints: readonly string[];
   /** From the first answer. An advertised `localhost` may lead to another cluster. */
   #clusterId: bigint | undefined;
 
-  /** `model` has the user's endpoints and credentials. `timeoutMs` is for each call. */
-  constructor(model: Client, timeoutMs: number) {
-    this.#model = model;
-    this.#lines = new MemberLines(model);
+  /** `client` has the user's endpoints and credentials. `timeoutMs` is for each call. */
+  constructor(client: Client, timeoutMs: number) {
+    this.#client = client;
+    this.#connections = new MemberLines(client);
     this.#timeoutMs = timeoutMs;
-    this.#endpoints = model.endpoints;
+    this.#endpoints = client.endpoints;
   }
 
   /** The members that a quorum confirms. Rejects with `StatusError`. */
-  async take(): Promise<Member[]> {
+  async poll(): Promise<Member[]> {
     const members = await this.#list();
     const advertised = members.flatMap(({ clientURLs }) => clientURLs);
-    this.#endpoints = [...new Set([...this.#model.endpoints, ...advertised])];
+    this.#endpoints = [...new Set([...this.#client.endpoints, ...advertised])];
     const ask = async (endpoint: string): Promise<[string, Answer]> => [
       endpoint,
       await this.call(endpoint, maintenance.status, {}).catch(asStatusError),
@@ -54,11 +54,11 @@ export class RollCall {
 
   /** Rejects with `StatusError`; at once if the endpoint refuses connections. */
   async call<Q, R>(endpoint: string, method: Unary<Q, R>, request: Init<Q>): Promise<R> {
-    return this.#lines.call(endpoint, method, request, this.#timeoutMs);
+    return this.#connections.call(endpoint, method, request, this.#timeoutMs);
   }
 
   close(): void {
-    this.#lines.close();
+    this.#connections.close();
   }
 
   async #list(): Promise<readonly api.Member[]> {
@@ -70,7 +70,10 @@ export class RollCall {
     });
     return Promise.any(lists).catch(({ errors }: AggregateError) => {
       // The error of a member that was reached says more than a refused connection.
-      throw errors[this.#endpoints.findIndex((each) => this.#lines.isConnected(each))] ?? errors[0];
+      throw (
+        errors[this.#endpoints.findIndex((each) => this.#connections.isConnected(each))] ??
+        errors[0]
+      );
     });
   }
 
@@ -97,7 +100,7 @@ export class RollCall {
     if (isLearner && answer.is("notSupportedForLearner")) {
       return { kind: "up", endpoint, isLeader: false };
     }
-    const isThere = this.#lines.isConnected(endpoint) || isTlsRefusal(answer.message);
+    const isThere = this.#connections.isConnected(endpoint) || isTlsRefusal(answer.message);
     return { kind: isThere ? "unclear" : "down", why: `${endpoint}: ${answer.message}` };
   }
 }
