@@ -42,6 +42,7 @@ export const SAMPLES: readonly string[] = [
   "history --quick",
   "rollback --quick",
   "chains",
+  "readme",
   "guide",
   "traces",
   "h2spec",
