@@ -13,7 +13,7 @@ import { endWithUs, type Member, run, startMember } from "../lib/processes.ts";
 import { startProxy } from "../lib/proxy.ts";
 import { atTerminal } from "../lib/terminal.ts";
 import { until } from "../lib/until.ts";
-import { Stage } from "./discovery/directory/stage.ts";
+import { Fixture } from "./discovery/directory/fixture.ts";
 import { mount } from "./discovery/http/mount.ts";
 import { Site } from "./discovery/http/site.ts";
 
@@ -209,10 +209,10 @@ async function checkUsers(): Promise<void> {
 
 /** `/v1/` of the member, or in front of a client as in the agent. */
 async function checkHttp(kind: Kind): Promise<void> {
-  const stage = new Stage({ endpoints: [servers[0]!.endpoint] });
+  const fixture = new Fixture({ endpoints: [servers[0]!.endpoint] });
   await using opened = new AsyncDisposableStack();
-  opened.defer(() => stage.close());
-  const sites = [opened.use(await mount(stage.rpc)).site];
+  opened.defer(() => fixture.close());
+  const sites = [opened.use(await mount(fixture.rpc)).site];
   if (kind === "quord") sites.push(new Site(servers[0]!.endpoint));
   for (const [i, site] of sites.entries()) {
     const to = await mistake(`web${i}/`);

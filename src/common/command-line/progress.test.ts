@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
 import { Progress, type ProgressOptions } from "./progress.ts";
 
-interface Scene {
+interface Fixture {
   readonly format?: ProgressOptions["format"];
   readonly isTTY?: boolean;
   readonly columns?: number;
@@ -11,13 +11,13 @@ interface Scene {
 }
 
 /** The output for `steps` of 1,000 units, with half a second between two steps. */
-function shown(t: TestContext, scene: Scene, steps: readonly number[]): string {
+function shown(t: TestContext, fixture: Fixture, steps: readonly number[]): string {
   let [now, text] = [0, ""];
   t.mock.method(performance, "now", () => now);
   const term = process.env["TERM"];
-  process.env["TERM"] = scene.term ?? "xterm";
+  process.env["TERM"] = fixture.term ?? "xterm";
   const write = (chunk: string | Uint8Array) => void (text += String(chunk));
-  const { format = "simple", isTTY = true, columns = 0, isLogged = false } = scene;
+  const { format = "simple", isTTY = true, columns = 0, isLogged = false } = fixture;
   const out = { isTTY, columns, write };
   const progress = new Progress({
     out,
@@ -55,8 +55,8 @@ test("a line of progress never wraps, because it could not be cleared", (t) => {
 });
 
 test("no progress is shown beside output for programs, or where a line cannot be overwritten", (t) => {
-  const scenes: Scene[] = [{ isTTY: false }, { term: "dumb" }, { format: "json" }];
-  for (const scene of scenes) assert.equal(shown(t, scene, [100, 300, 500]), "");
+  const fixtures: Fixture[] = [{ isTTY: false }, { term: "dumb" }, { format: "json" }];
+  for (const fixture of fixtures) assert.equal(shown(t, fixture, [100, 300, 500]), "");
 });
 
 test("logged progress is a whole line every five seconds, also beside JSON", (t) => {

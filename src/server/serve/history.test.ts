@@ -21,22 +21,22 @@ const BEGIN_MS = Date.UTC(2026, 2, 1, 10);
 const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
 /** A server whose wall clock the test sets. */
-class Scene {
+class Fixture {
   server!: TestServer;
   seconds = 0;
   readonly #dir = mkdtempSync(join(tmpdir(), "quord-history-"));
 
-  static async start(t: TestContext): Promise<Scene> {
-    const scene = new Scene();
-    await scene.open();
+  static async start(t: TestContext): Promise<Fixture> {
+    const fixture = new Fixture();
+    await fixture.open();
     // The timers of a server do not keep the process alive.
     const alive = setInterval(() => {}, 60_000);
     t.after(async () => {
-      await scene.server.stop();
+      await fixture.server.stop();
       clearInterval(alive);
-      rmSync(scene.#dir, { recursive: true });
+      rmSync(fixture.#dir, { recursive: true });
     });
-    return scene;
+    return fixture;
   }
 
   async open(): Promise<void> {
@@ -89,23 +89,23 @@ class Scene {
 }
 
 test("changes tell when, who and why, also after a restart", async (t) => {
-  const scene = await Scene.start(t);
+  const fixture = await Fixture.start(t);
   const key = textToBytes("a");
-  await scene.as("ann", REQUEST.put, api.PutRequest, { key });
+  await fixture.as("ann", REQUEST.put, api.PutRequest, { key });
   for (const [ID, TTL] of [
     [1n, 1000],
     [2n, 1],
   ] as const) {
-    scene.seconds++;
-    await scene.as("bob", REQUEST.leaseGrant, api.LeaseGrantRequest, { ID, TTL });
-    await scene.as("bob", REQUEST.put, api.PutRequest, { key, lease: ID });
-    if (TTL > 1) await scene.as("ann", REQUEST.leaseRevoke, api.LeaseRevokeRequest, { ID });
+    fixture.seconds++;
+    await fixture.as("bob", REQUEST.leaseGrant, api.LeaseGrantRequest, { ID, TTL });
+    await fixture.as("bob", REQUEST.put, api.PutRequest, { key, lease: ID });
+    if (TTL > 1) await fixture.as("ann", REQUEST.leaseRevoke, api.LeaseRevokeRequest, { ID });
   }
-  while (scene.server.member.state.lessor.size > 0) await scene.server.member.sleep(20);
-  await scene.server.stop();
-  scene.seconds = 100;
-  await scene.open();
-  const all = await scene.lines({ key });
+  while (fixture.server.member.state.lessor.size > 0) await fixture.server.member.sleep(20);
+  await fixture.server.stop();
+  fixture.seconds = 100;
+  await fixture.open();
+  const all = await fixture.lines({ key });
   assert.deepEqual(all, [
     "6 delete a at 2 by nobody: LEASE_EXPIRED",
     "5 put a at 2 by bob: REQUEST",
@@ -113,67 +113,67 @@ test("changes tell when, who and why, also after a restart", async (t) => {
     "3 put a at 1 by bob: REQUEST",
     "2 put a at 0 by ann: REQUEST",
   ]);
-  assert.deepEqual(await scene.lines({ key, author: "ann" }), [all[2], all[4]]);
-  assert.deepEqual(await scene.lines({ key, sinceMs: BEGIN_MS + 1000 }), all.slice(0, 4));
-  assert.deepEqual(await scene.lines({ key, minRevision: 3, maxRevision: 4 }), all.slice(2, 4));
-  assert.deepEqual(await scene.times([3, 1, 7, -1]), [BEGIN_MS + 1000, 0, 0, 0]);
+  assert.deepEqual(await fixture.lines({ key, author: "ann" }), [all[2], all[4]]);
+  assert.deepEqual(await fixture.lines({ key, sinceMs: BEGIN_MS + 1000 }), all.slice(0, 4));
+  assert.deepEqual(await fixture.lines({ key, minRevision: 3, maxRevision: 4 }), all.slice(2, 4));
+  assert.deepEqual(await fixture.times([3, 1, 7, -1]), [BEGIN_MS + 1000, 0, 0, 0]);
 });
 
 test("pages end at their limit and at half a mebibyte, and the last has no cursor", async (t) => {
-  const scene = await Scene.start(t);
-  for (const bytes of [1, 2, 3, 600_000]) await scene.putAt(0, "a", bytes);
+  const fixture = await Fixture.start(t);
+  for (const bytes of [1, 2, 3, 600_000]) await fixture.putAt(0, "a", bytes);
   const pages: string[] = [];
   let cursor: Uint8Array = new Uint8Array(0);
   do {
-    const page = await scene.page({ ...ALL, limit: 2, prevKv: true, cursor });
+    const page = await fixture.page({ ...ALL, limit: 2, prevKv: true, cursor });
     pages.push(
       page.changes.map((one) => `${one.prevKv?.value.length}>${one.kv!.value.length}`).join(),
     );
     cursor = page.cursor;
   } while (cursor.length > 0);
   assert.deepEqual(pages, ["3>600000", "2>3,1>2", "undefined>1"]);
-  const { kv, prevKv } = (await scene.page({ ...ALL, keysOnly: true, prevKv: true })).changes[0]!;
+  const { kv, prevKv } = (await fixture.page({ ...ALL, keysOnly: true, prevKv: true })).changes[0]!;
   assert.deepEqual([kv!.version, kv!.value.length, prevKv!.value.length], [4, 0, 0]);
 });
 
 test("a time names the newest revision up to it, or is refused with the reason", async (t) => {
-  const scene = await Scene.start(t);
-  assert.equal((await scene.at(0)).revision, 1);
+  const fixture = await Fixture.start(t);
+  assert.equal((await fixture.at(0)).revision, 1);
   // The clock goes back once, and once it is before 1970, which leaves revision 7 without a time.
-  for (const seconds of [10, 20, 30, 25, 40, -BEGIN_MS, 50]) await scene.putAt(seconds, "a");
+  for (const seconds of [10, 20, 30, 25, 40, -BEGIN_MS, 50]) await fixture.putAt(seconds, "a");
   const found = async (seconds: number) => {
-    const { revision, timeMs, clockWentBack } = await scene.at(seconds);
+    const { revision, timeMs, clockWentBack } = await fixture.at(seconds);
     return [revision, (timeMs - BEGIN_MS) / 1000, clockWentBack];
   };
   assert.deepEqual(await found(20), [3, 20, false]);
   assert.deepEqual(await found(27), [5, 25, true]);
   assert.deepEqual(await found(99), [8, 50, false]);
-  await assert.rejects(scene.at(45), /: 9 .*revision 7 has no time/);
-  await assert.rejects(scene.at(9), /: 11 .*revision 2 at 2026-03-01T10:00:10.000Z/);
-  await scene.as("", REQUEST.compaction, api.CompactionRequest, { revision: 3 });
-  await assert.rejects(scene.at(19), /: 11 .*revision 3 at 2026-03-01T10:00:20.000Z/);
-  await assert.rejects(scene.page({ ...ALL, maxRevision: 2 }), /compacted/);
-  assert.equal((await scene.page(ALL)).compactRevision, 3);
+  await assert.rejects(fixture.at(45), /: 9 .*revision 7 has no time/);
+  await assert.rejects(fixture.at(9), /: 11 .*revision 2 at 2026-03-01T10:00:10.000Z/);
+  await fixture.as("", REQUEST.compaction, api.CompactionRequest, { revision: 3 });
+  await assert.rejects(fixture.at(19), /: 11 .*revision 3 at 2026-03-01T10:00:20.000Z/);
+  await assert.rejects(fixture.page({ ...ALL, maxRevision: 2 }), /compacted/);
+  assert.equal((await fixture.page(ALL)).compactRevision, 3);
 });
 
 test("bad requests are refused with their cause", async (t) => {
-  const scene = await Scene.start(t);
-  await assert.rejects(scene.page({}), /key is not provided/);
-  await assert.rejects(scene.page({ ...ALL, limit: -1 }), /must not be negative/);
-  await assert.rejects(scene.page({ ...ALL, maxRevision: 9 }), /future revision/);
-  await assert.rejects(scene.page({ ...ALL, cursor: Uint8Array.of(255) }), /the cursor/);
-  await assert.rejects(scene.times(Array.from({ length: 10_001 }, () => 2)), /at most 10000/);
+  const fixture = await Fixture.start(t);
+  await assert.rejects(fixture.page({}), /key is not provided/);
+  await assert.rejects(fixture.page({ ...ALL, limit: -1 }), /must not be negative/);
+  await assert.rejects(fixture.page({ ...ALL, maxRevision: 9 }), /future revision/);
+  await assert.rejects(fixture.page({ ...ALL, cursor: Uint8Array.of(255) }), /the cursor/);
+  await assert.rejects(fixture.times(Array.from({ length: 10_001 }, () => 2)), /at most 10000/);
 });
 
 test("a header inside a client's request sets neither time nor author", async (t) => {
-  const scene = await Scene.start(t);
+  const fixture = await Fixture.start(t);
   const stamp = new Uint8Array(STAMP_BYTES);
   writeStamp(stamp, 5);
   const header = encodeMessage(api.InternalRaftRequest, { header: { username: "root" } });
   const call = new FakeCall("/etcdserverpb.KV/Put");
-  scene.server.api.serve(call);
+  fixture.server.api.serve(call);
   const put = encodeMessage(api.PutRequest, { key: textToBytes("a") });
   call.onMessage(concatBytes([put, header, stamp]), call);
   await call.over;
-  assert.deepEqual(await scene.lines(ALL), ["2 put a at 0 by nobody: REQUEST"]);
+  assert.deepEqual(await fixture.lines(ALL), ["2 put a at 0 by nobody: REQUEST"]);
 });

@@ -22,7 +22,7 @@ import { Tracer } from "./tracer.ts";
 const PARENT = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7";
 const SOON = { OTEL_BSP_SCHEDULE_DELAY: "5" };
 
-interface Scene {
+interface Fixture {
   readonly collector: Collector;
   readonly tracer: Tracer;
   /** Each line of the log: its message and the last of its fields. */
@@ -34,7 +34,7 @@ async function start(
   t: TestContext,
   env: Environment = {},
   options: { samplesPerMillion?: number; collector?: Collector; address?: string } = {},
-): Promise<Scene> {
+): Promise<Fixture> {
   const { samplesPerMillion = 1e6, collector = await Collector.start(), address } = options;
   const log: string[] = [];
   const write = (message: string, fields: object = {}): void =>
@@ -51,7 +51,7 @@ async function start(
     { info: write, warn: write },
   );
   t.after(() => tracer.close().then(() => collector.close()));
-  const begin: Scene["begin"] = (name, metadata) => {
+  const begin: Fixture["begin"] = (name, metadata) => {
     const call: ServerCall = new FakeCall(`/${name}`, metadata);
     tracer.around(() => {})(call);
     return call.span;

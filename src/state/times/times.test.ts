@@ -12,7 +12,7 @@ const BEGIN_MS = 1_700_000_000_000;
 const AUTHORS = ["", "ann", "b\udcffb"];
 
 /** A store with its times, and all origins in a list. */
-class Scene {
+class Fixture {
   readonly file: TestFile;
   readonly origins: (Origin | undefined)[] = [];
   store!: Store;
@@ -82,37 +82,37 @@ class Scene {
 }
 
 /** Writes with a clock that jumps, and with holes, compactions and restarts. */
-function live(seed: number): Scene {
+function live(seed: number): Fixture {
   const prng = new Prng(seed);
-  const scene = new Scene(prng, 10);
+  const fixture = new Fixture(prng, 10);
   let now = BEGIN_MS;
   let holeLeft = 0;
   for (let i = 0; i < 1500; i++) {
     now += prng.oneIn(200) ? prng.below(200_000) - 100_000 : prng.below(300);
     holeLeft = prng.oneIn(300) ? prng.below(20) : holeLeft - 1;
     const key = prng.oneIn(seed % 2 === 0 ? 100 : 5) ? `rare${i}` : "busy";
-    scene.put(key, holeLeft > 0 ? 0 : now, AUTHORS[(i >> (seed % 5)) % 3], 1 + ((i >> 5) % 2));
-    if (prng.oneIn(40)) scene.commit();
-    if (prng.oneIn(500)) scene.restart();
-    if (prng.oneIn(400)) scene.compact(scene.store.currentRevision - prng.below(200));
+    fixture.put(key, holeLeft > 0 ? 0 : now, AUTHORS[(i >> (seed % 5)) % 3], 1 + ((i >> 5) % 2));
+    if (prng.oneIn(40)) fixture.commit();
+    if (prng.oneIn(500)) fixture.restart();
+    if (prng.oneIn(400)) fixture.compact(fixture.store.currentRevision - prng.below(200));
   }
-  return scene;
+  return fixture;
 }
 
 test("origins and searches agree with a list, through holes, compactions and restarts", () => {
   for (let seed = 1; seed <= 6; seed++) {
-    const scene = live(seed);
-    const { file, store, times, origins } = scene;
+    const fixture = live(seed);
+    const { file, store, times, origins } = fixture;
     const records = store.scan(0);
     while (file.call(() => records.next())) {
-      assert.deepEqual(scene.of(records.main), origins[records.main], `seed ${seed}`);
+      assert.deepEqual(fixture.of(records.main), origins[records.main], `seed ${seed}`);
     }
     for (const { timeMs } of origins.filter((one, i) => one && i % 13 === 0) as Origin[]) {
       for (const asked of [timeMs - 1, timeMs]) {
-        const moment = scene.at(asked);
+        const moment = fixture.at(asked);
         const told =
           moment.kind === "found" ? [moment.revision, moment.clockWentBack] : moment.kind;
-        assert.deepEqual(told, scene.expectedAt(asked), `seed ${seed}`);
+        assert.deepEqual(told, fixture.expectedAt(asked), `seed ${seed}`);
       }
       const since = file.run(revisionSince(times, timeMs));
       const leftOut = origins.slice(Math.max(0, store.compactedRevision), since);
@@ -135,66 +135,66 @@ test("the span of a revision includes its age", () => {
 });
 
 test("a revision without a time lies between its neighbours, and an old one has no bound", () => {
-  const scene = new Scene();
-  for (const ms of [0, BEGIN_MS, 0, BEGIN_MS + 60_000]) scene.put("k", ms);
-  const spans = scene.file.run(revisionAges(scene.times, scene.store, BEGIN_MS + 70_000));
+  const fixture = new Fixture();
+  for (const ms of [0, BEGIN_MS, 0, BEGIN_MS + 60_000]) fixture.put("k", ms);
+  const spans = fixture.file.run(revisionAges(fixture.times, fixture.store, BEGIN_MS + 70_000));
   assert.deepEqual(spans.map(Object.values), [
     [2, 70_000, 0],
     [3, 70_000, 70_001],
     [4, 10_000, 70_001],
     [5, 10_000, 10_001],
   ]);
-  assert.deepEqual(scene.at(BEGIN_MS + 1), { kind: "hole", first: 4, last: 4 });
-  assert.equal(scene.file.run(revisionSince(scene.times, BEGIN_MS + 1)), 4);
+  assert.deepEqual(fixture.at(BEGIN_MS + 1), { kind: "hole", first: 4, last: 4 });
+  assert.equal(fixture.file.run(revisionSince(fixture.times, BEGIN_MS + 1)), 4);
 });
 
 test("a search for the revisions since a time goes through many rows in slices", () => {
-  const { times } = new Scene();
+  const { times } = new Fixture();
   for (let i = 1; i <= 30_000; i++) times.add(2 * i, { timeMs: i, author: "", cause: 1 });
   const search = revisionSince(times, 30_000);
   assert.deepEqual([search.next().done, search.next().value], [false, 59_999]);
 });
 
 test("a compaction leaves the origins of its survivors, and no others", () => {
-  const scene = new Scene();
-  for (let i = 0; i < 3000; i++) scene.put(i % 1000 === 7 ? `rare${i}` : "busy", BEGIN_MS + i);
-  scene.compact(2990);
-  scene.restart();
-  while (scene.times.wantsPruning) scene.commit();
-  scene.restart();
-  const bounds = scene.times.rows.map(({ first, last }) => `${first}-${last}`);
+  const fixture = new Fixture();
+  for (let i = 0; i < 3000; i++) fixture.put(i % 1000 === 7 ? `rare${i}` : "busy", BEGIN_MS + i);
+  fixture.compact(2990);
+  fixture.restart();
+  while (fixture.times.wantsPruning) fixture.commit();
+  fixture.restart();
+  const bounds = fixture.times.rows.map(({ first, last }) => `${first}-${last}`);
   assert.deepEqual(bounds, ["9-9", "1009-1009", "2009-2009", "2050-3001"]);
-  assert.equal(scene.of(1009)?.timeMs, BEGIN_MS + 1007);
+  assert.equal(fixture.of(1009)?.timeMs, BEGIN_MS + 1007);
 });
 
 test("a start prunes nothing again, and a compaction only the rows that have lost records", (t) => {
-  const scene = new Scene();
+  const fixture = new Fixture();
   const prune = (): number => {
-    const scans = t.mock.method(scene.store, "scan");
-    while (scene.times.wantsPruning) scene.commit();
+    const scans = t.mock.method(fixture.store, "scan");
+    while (fixture.times.wantsPruning) fixture.commit();
     scans.mock.restore();
     return scans.mock.callCount();
   };
-  for (let i = 0; i < 20_000; i++) scene.put(i % 100 === 7 ? `rare${i}` : "busy", BEGIN_MS + i);
-  scene.compact(20_001);
+  for (let i = 0; i < 20_000; i++) fixture.put(i % 100 === 7 ? `rare${i}` : "busy", BEGIN_MS + i);
+  fixture.compact(20_001);
   assert.ok(prune() > 200);
-  scene.restart();
-  assert.equal(scene.times.wantsPruning, false);
-  const rows = scene.times.rows.length;
-  scene.put("rare107", BEGIN_MS);
-  scene.compact(20_002);
+  fixture.restart();
+  assert.equal(fixture.times.wantsPruning, false);
+  const rows = fixture.times.rows.length;
+  fixture.put("rare107", BEGIN_MS);
+  fixture.compact(20_002);
   assert.ok(prune() < 20);
-  assert.deepEqual([scene.of(9)?.timeMs, scene.of(109)], [BEGIN_MS + 7, undefined]);
-  assert.ok(scene.times.rows.length < rows + 20);
+  assert.deepEqual([fixture.of(9)?.timeMs, fixture.of(109)], [BEGIN_MS + 7, undefined]);
+  assert.ok(fixture.times.rows.length < rows + 20);
 
   // A start that comes between a compaction and its pruning does not know what was removed.
-  scene.put("rare207", BEGIN_MS);
-  scene.commit();
-  scene.compact(20_003);
-  scene.file.commit();
-  scene.reopen();
+  fixture.put("rare207", BEGIN_MS);
+  fixture.commit();
+  fixture.compact(20_003);
+  fixture.file.commit();
+  fixture.reopen();
   prune();
-  assert.equal(scene.of(209), undefined);
+  assert.equal(fixture.of(209), undefined);
 });
 
 for (const [what, stepMs, users, bytesMax] of [
@@ -203,7 +203,7 @@ for (const [what, stepMs, users, bytesMax] of [
   ["one write in five minutes", 300_000, 1, 4],
 ] as const) {
   test(`${what}: a revision takes at most ${bytesMax} bytes of the file`, () => {
-    const { file, store, bucket } = new Scene();
+    const { file, store, bucket } = new Fixture();
     const times = new Times(bucket, store);
     for (let i = 0; i < 100_000; i++) {
       times.add(2 + i, { timeMs: BEGIN_MS + i * stepMs, author: `user-${i % users}`, cause: 1 });
@@ -217,18 +217,18 @@ for (const [what, stepMs, users, bytesMax] of [
 }
 
 test("rows of another version, damaged rows and rows of future revisions tell nothing", () => {
-  const scene = new Scene();
-  for (let i = 0; i < 3; i++) scene.put("k", 0);
+  const fixture = new Fixture();
+  for (let i = 0; i < 3; i++) fixture.put("k", 0);
   const { value } = new RowWriter(2, { timeMs: BEGIN_MS, author: "ann", cause: 1 });
-  scene.bucket.put(rowKey(2), Uint8Array.of(2, ...value.subarray(1)));
-  scene.bucket.put(rowKey(3), value.subarray(0, -1));
-  for (const revision of [4, 5]) scene.bucket.put(rowKey(revision), value);
-  scene.restart();
-  scene.put("k", 0);
-  scene.restart();
-  const authors = [2, 3, 4, 5].map((revision) => scene.of(revision)?.author);
+  fixture.bucket.put(rowKey(2), Uint8Array.of(2, ...value.subarray(1)));
+  fixture.bucket.put(rowKey(3), value.subarray(0, -1));
+  for (const revision of [4, 5]) fixture.bucket.put(rowKey(revision), value);
+  fixture.restart();
+  fixture.put("k", 0);
+  fixture.restart();
+  const authors = [2, 3, 4, 5].map((revision) => fixture.of(revision)?.author);
   assert.deepEqual(authors, [undefined, undefined, "ann", undefined]);
-  assert.equal(scene.bucket.get(rowKey(2))?.[0], 2);
+  assert.equal(fixture.bucket.get(rowKey(2))?.[0], 2);
 });
 
 test("a row has the documented bytes, and no bytes make its decoder throw", () => {

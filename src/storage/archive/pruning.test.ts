@@ -12,7 +12,7 @@ import { CLUSTER, chunksOf, entriesOf, inMemory, SETTINGS } from "./testkit.ts";
 const HOUR_MS = 3600 * 1000;
 
 /** A destination that gets an entry and a snapshot at each hour that `write` is given. */
-function stage() {
+function setUp() {
   const archive = inMemory();
   let [writer, index, revision] = [new RunWriter(archive, CLUSTER), 10, 10];
   const hourOf = new Map<string, number>();
@@ -68,7 +68,7 @@ const range = (first: number, last: number, step = 1): number[] =>
 
 test("a destination remembers its retention, also for ever, until it is shortened on purpose", async () => {
   for (const hours of [720, Infinity]) {
-    const { write, process, left } = stage();
+    const { write, process, left } = setUp();
     await process(hours).start(0);
     await write(range(10, 200, 10));
     // A job that names no retention expects the default, and must learn that nothing ever goes.
@@ -85,7 +85,7 @@ test("a destination remembers its retention, also for ever, until it is shortene
 });
 
 test("any process lengthens the retention, and the flag for shortening counts once", async () => {
-  const { process } = stage();
+  const { process } = setUp();
   assert.equal((await process(undefined).start(0)).keepMs, 72 * HOUR_MS);
   const service = process(20, { mayShorten: true });
   await service.start(1);
@@ -94,7 +94,7 @@ test("any process lengthens the retention, and the flag for shortening counts on
 });
 
 test("a destination that loses its record gets it back from the running process", async () => {
-  const { archive, process, catalog } = stage();
+  const { archive, process, catalog } = setUp();
   await process(720).start(0);
   const service = process(20);
   await service.start(1);
@@ -104,7 +104,7 @@ test("a destination that loses its record gets it back from the running process"
 });
 
 test("without a record, a run by hand deletes nothing, nor does a much shorter retention", async () => {
-  const { write, process, left, catalog } = stage();
+  const { write, process, left, catalog } = setUp();
   await write(range(10, 120, 10));
   assert.match((await process(undefined).prune(120)).warning!, /no record .* with --retention/);
   assert.match((await process(20).prune(120)).warning!, /longer than 20h0m0s/);
@@ -115,7 +115,7 @@ test("without a record, a run by hand deletes nothing, nor does a much shorter r
 
 test("runs from cron that have kept the default go on deleting, without a flag", async () => {
   for (const daysBefore of [1, 5]) {
-    const { write, continueRun, process, left } = stage();
+    const { write, continueRun, process, left } = setUp();
     for (const day of range(1, 20)) {
       const cron = process(undefined);
       if (day > daysBefore) await cron.start(24 * day);
@@ -128,14 +128,14 @@ test("runs from cron that have kept the default go on deleting, without a flag",
 });
 
 test("a run by hand does not take a young service for one that keeps the default", async () => {
-  const { write, process, catalog } = stage();
+  const { write, process, catalog } = setUp();
   await write(range(24, 120, 24));
   assert.match((await process(undefined).prune(120)).warning!, /no record/);
   assert.equal((await catalog()).retention, undefined);
 });
 
 test("one jump of the only clock deletes nothing recent, and retention goes on after it", async () => {
-  const { write, process, left } = stage();
+  const { write, process, left } = setUp();
   await process(5).start(0);
   await write([...range(1, 8), 1000]);
   await process(5).prune(1000);
@@ -147,13 +147,13 @@ test("one jump of the only clock deletes nothing recent, and retention goes on a
 
 test("against several jumps, the store's dates are enough, and so is the steady clock", async () => {
   const hours = [1, 2, 3, 1000, 2000, 3000];
-  const dated = stage();
+  const dated = setUp();
   await dated.process(5).start(0);
   await dated.write(hours, (hour) => Math.min(hour, 4));
   await dated.process(5).prune(3000);
   assert.deepEqual(dated.left(), hours);
 
-  const { write, process, left } = stage();
+  const { write, process, left } = setUp();
   const service = process(5);
   await service.start(0);
   await write(hours);
@@ -166,7 +166,7 @@ test("against several jumps, the store's dates are enough, and so is the steady 
 });
 
 test("a store whose clock jumps ahead deletes nothing by that", async () => {
-  const { write, process, left } = stage();
+  const { write, process, left } = setUp();
   await write(range(1, 4), (hour) => hour * 1000);
   await process(5).prune(4);
   assert.deepEqual(left(), range(1, 4));
@@ -174,7 +174,7 @@ test("a store whose clock jumps ahead deletes nothing by that", async () => {
 
 test("a timeline stays while the one behind it began empty, or lacks objects", async () => {
   for (const heir of ["restored", "empty", "broken"]) {
-    const { archive, write, beginTimeline, process, left, catalog } = stage();
+    const { archive, write, beginTimeline, process, left, catalog } = setUp();
     await process(2).start(0);
     await write([1, 2]);
     beginTimeline({ index: 3, revision: heir === "empty" ? 0 : 2e9 });
@@ -188,7 +188,7 @@ test("a timeline stays while the one behind it began empty, or lacks objects", a
 });
 
 test("the timeline that a process writes stays, although its times are the oldest", async () => {
-  const { write, beginTimeline, process, left } = stage();
+  const { write, beginTimeline, process, left } = setUp();
   await process(2).start(0);
   beginTimeline({ index: 3, revision: 2e9 });
   await write(range(101, 108));
@@ -199,7 +199,7 @@ test("the timeline that a process writes stays, although its times are the oldes
 });
 
 test("an object that the store will not delete stops nothing, and is no loss", async () => {
-  const { archive, write, process, left, catalog, losses } = stage();
+  const { archive, write, process, left, catalog, losses } = setUp();
   await process(2).start(0);
   await write(range(1, 8));
   const held = (await catalog()).timelines[0]!.snapshots[0]!.name;
@@ -214,7 +214,7 @@ test("an object that the store will not delete stops nothing, and is no loss", a
 });
 
 test("no step of retention looks like a loss, but a snapshot that a bucket's rule took does", async () => {
-  const { archive, write, beginTimeline, process, catalog, losses } = stage();
+  const { archive, write, beginTimeline, process, catalog, losses } = setUp();
   await process(2).start(0);
   await write([1, 2]);
   beginTimeline({ index: 3, revision: 2e9 });
@@ -232,7 +232,7 @@ test("no step of retention looks like a loss, but a snapshot that a bucket's rul
 });
 
 test("of the records of restores, the hundred with the highest revisions stay", async () => {
-  const { archive, process, catalog } = stage();
+  const { archive, process, catalog } = setUp();
   for (const revision of range(1, 102)) {
     await writeRecord(archive, { kind: "restore", revision, founding: 1n, member: 1n });
   }
@@ -245,7 +245,7 @@ test("of the records of restores, the hundred with the highest revisions stay", 
 });
 
 test("a full destination without a record gets it when there is room again", async () => {
-  const { archive, write, process, left, catalog } = stage();
+  const { archive, write, process, left, catalog } = setUp();
   await write(range(1, 6));
   const { store } = archive;
   const [put, objectsMax] = [store.put.bind(store), store.objects.size];

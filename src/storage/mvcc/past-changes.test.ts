@@ -15,7 +15,7 @@ function restoreBounds(): void {
 }
 
 /** A store and its model, with random writes. */
-class Scene {
+class Fixture {
   readonly file: TestFile;
   readonly store: Store;
   readonly model = new ModelStore();
@@ -89,16 +89,16 @@ for (const [way, keys] of [
       const prng = new Prng(seed);
       Object.assign(PAGE_WORK, { keys, nanoseconds: 1 + prng.below(200_000) });
       SLICE.nanoseconds = 1 + prng.below(30_000);
-      const scene = new Scene(prng, 8);
-      const { file, store } = scene;
-      for (let i = 0; i < 80; i++) scene.write();
+      const fixture = new Fixture(prng, 8);
+      const { file, store } = fixture;
+      for (let i = 0; i < 80; i++) fixture.write();
       const isCompacted = seed % 3 > 0;
       if (isCompacted) file.call(() => store.compact(2 + prng.below(store.currentRevision - 1)));
       const compaction = isCompacted ? store.runCompaction() : undefined;
       const between = () => {
         const yielded = compaction?.next().value;
         if (yielded instanceof Error) file.load(yielded);
-        if (prng.oneIn(40)) scene.write();
+        if (prng.oneIn(40)) fixture.write();
       };
       for (const [key, end] of [
         ["b", "c"],
@@ -107,8 +107,8 @@ for (const [way, keys] of [
         ["x", ""],
       ] as const) {
         const minRevision = prng.oneIn(2) ? 0 : prng.below(80);
-        const expected = scene.expected(key, end, minRevision);
-        const found = scene.pages(key, end, minRevision, between).flat();
+        const expected = fixture.expected(key, end, minRevision);
+        const found = fixture.pages(key, end, minRevision, between).flat();
         assert.deepEqual(found, expected, `seed ${seed}, ${key}`);
       }
     }
@@ -117,20 +117,20 @@ for (const [way, keys] of [
 
 test("the work for a quiet range does not grow with the changes of other keys", (t) => {
   t.after(restoreBounds);
-  const scene = new Scene(new Prng(1), 0);
+  const fixture = new Fixture(new Prng(1), 0);
   const put = (key: string) => {
-    const txn = scene.store.begin();
+    const txn = fixture.store.begin();
     txn.put(textToBytes(key), EMPTY_BYTES, 0n);
     txn.end();
   };
   for (const key of ["quiet/1", "quiet/2"]) put(key);
   for (let i = 0; i < 5000; i++) put(`busy/${i}`);
   const query = { key: textToBytes("quiet/"), rangeEnd: textToBytes("quiet0"), minRevision: 0 };
-  const firstPage = () => scene.store.changes({ ...query, before: NEWEST }, () => true);
+  const firstPage = () => fixture.store.changes({ ...query, before: NEWEST }, () => true);
   assert.deepEqual(firstPage().next(), { done: true, value: undefined });
 
   // With too many keys to merge, a page ends after its share of the records.
   Object.assign(PAGE_WORK, { keys: 1, nanoseconds: 1_000_000 });
-  const rest = scene.file.run(firstPage());
+  const rest = fixture.file.run(firstPage());
   assert.ok(rest !== undefined && rest.main > 4000 && rest.main < 4100, `${rest?.main}`);
 });

@@ -1,4 +1,4 @@
-/** What the stage's cluster holds: a small shop, as its team would keep it. */
+/** What the fixture's cluster holds: a small shop, as its team would keep it. */
 import { kv } from "../../../src/client/core/index.ts";
 import { drain, type Offer, storeTxn } from "../../../src/client/directory/index.ts";
 import type { Client } from "../../../src/client/sdk/index.ts";
@@ -143,12 +143,12 @@ const INSTANCES: readonly Offer[] = [
 const each = <T>(items: readonly T[], work: (item: T) => Promise<unknown>) =>
   Promise.all(items.map(work));
 
-export async function fill(stage: { client: Client; clientOf(name: string): Client }) {
-  const { client } = stage;
+export async function fill(fixture: { client: Client; clientOf(name: string): Client }) {
+  const { client } = fixture;
   await each(KEYS, ([key, value]) => client.put(key, value));
   const authors = new Map<string, Client>();
   for (const [name, key, value] of CHANGES) {
-    const author = authors.get(name) ?? stage.clientOf(name);
+    const author = authors.get(name) ?? fixture.clientOf(name);
     authors.set(name, author);
     await (value === undefined ? author.delete(key) : author.put(key, value));
   }

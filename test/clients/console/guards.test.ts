@@ -9,7 +9,7 @@ import { Problem } from "../../../src/server/http-api/index.ts";
 import { ROUTES as V1 } from "../../../src/server/http-api/routes.ts";
 import { freePort } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
-import { staged } from "../discovery/directory/stage.ts";
+import { startFixture } from "../discovery/directory/fixture.ts";
 import { Caller, codeOf } from "./caller.ts";
 
 const SCRIPT = "console.log(1);".repeat(100);
@@ -19,7 +19,7 @@ const FILES: Readonly<Record<string, string>> = {
 };
 
 async function opened(t: TestContext, changes: Partial<ConsoleOptions> = {}) {
-  const { server, stage } = await staged(t);
+  const { server, fixture } = await startFixture(t);
   const asked: string[] = [];
   const options: ConsoleOptions = {
     connection: { endpoints: server.endpoints },
@@ -34,7 +34,7 @@ async function opened(t: TestContext, changes: Partial<ConsoleOptions> = {}) {
   const running = await openConsole(options);
   t.after(() => running.close());
   const caller = await Caller.of(running.newLink());
-  return { running, caller, stage, options, asked };
+  return { running, caller, fixture, options, asked };
 }
 
 /** Each request of `/v1/` and `/api/`. */
@@ -72,12 +72,12 @@ test("a link opens one session, and nothing but its token gets an answer", async
 });
 
 test("the end of a link's session ends its events, and those of no other", async (t) => {
-  const { running, caller, stage } = await opened(t);
+  const { running, caller, fixture } = await opened(t);
   const other = await Caller.of(running.newLink());
   const follow = (each: Caller) => each.follow("GET /v1/watch?prefix=");
   const [ended, kept] = [await follow(caller), await follow(other)];
   await caller.ask("DELETE /api/session");
-  await stage.client.put("a", "secret");
+  await fixture.client.put("a", "secret");
   await until(() => kept.text.includes("secret") && (ended.isClosed || /secret/.test(ended.text)));
   assert.doesNotMatch(ended.text, /secret/);
   assert.equal(kept.isClosed, false);
@@ -112,8 +112,8 @@ test("a foreign Host, Origin or site is refused even with the token, and gets no
 });
 
 test("with --read-only, every request but GET is refused, and no GET writes", async (t) => {
-  const { caller, stage } = await opened(t, { isReadOnly: true });
-  const { revision } = await stage.client.put("a", "1");
+  const { caller, fixture } = await opened(t, { isReadOnly: true });
+  const { revision } = await fixture.client.put("a", "1");
   for (const line of LINES.filter((each) => !each.startsWith("GET "))) {
     const { status, text } = await caller.ask(line);
     assert.deepEqual([status, text.includes("--read-only")], [403, true], line);
@@ -121,7 +121,7 @@ test("with --read-only, every request but GET is refused, and no GET writes", as
   const headers = { "x-http-method-override": "DELETE" };
   assert.equal((await caller.ask("GET /v1/keys/a", { headers })).text, "1");
   assert.equal(await caller.status("GET /v1/rollback?key=a&to=1"), 200);
-  assert.equal(await stage.revision(), revision);
+  assert.equal(await fixture.revision(), revision);
 });
 
 test("the page has a strict policy, and a stored value cannot run", async (t) => {
@@ -182,10 +182,10 @@ test("a download that fails half way does not look whole", async (t) => {
 });
 
 test("a cluster that gets users asks for --user, and keeps the session", async (t) => {
-  const { caller, stage, options } = await opened(t);
-  await stage.client.users.add("root", "secret");
-  await stage.client.users.grantRole("root", "root");
-  await stage.client.auth.enable();
+  const { caller, fixture, options } = await opened(t);
+  await fixture.client.users.add("root", "secret");
+  await fixture.client.users.grantRole("root", "root");
+  await fixture.client.auth.enable();
   const { status, text } = await caller.ask("GET /v1/keys");
   assert.deepEqual([status, text.includes("--user")], [403, true]);
   const credentials = { username: "root", password: "wrong" };
@@ -201,7 +201,7 @@ test("without TLS, the console listens only on loopback", async (t) => {
 });
 
 test("below an external URL, paths count with and without its own", async (t) => {
-  const { options, stage } = await opened(t);
+  const { options, fixture } = await opened(t);
   const refusals = {
     "http://a.test/": /must begin with https/,
     "a.test": /must begin with https/,
@@ -215,9 +215,9 @@ test("below an external URL, paths count with and without its own", async (t) =>
   for (const [externalUrl, refusal] of Object.entries(refusals)) {
     await assert.rejects(openConsole({ ...options, externalUrl }), refusal);
   }
-  await stage.client.users.add("root", "secret");
-  await stage.client.users.grantRole("root", "root");
-  await stage.client.auth.enable();
+  await fixture.client.users.add("root", "secret");
+  await fixture.client.users.grantRole("root", "root");
+  await fixture.client.auth.enable();
   const listen = { host: "127.0.0.1", port: await freePort() };
   const running = await openConsole({ ...options, listen, externalUrl: "https://a.test/b.c/d" });
   t.after(() => running.close());

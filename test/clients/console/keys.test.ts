@@ -4,11 +4,11 @@ import { test, type TestContext } from "node:test";
 import type { Match, Matches } from "../../../src/apps/console/api/search-types.ts";
 import { openConsole } from "../../../src/apps/console/index.ts";
 import { eventually } from "../../lib/until.ts";
-import { staged } from "../discovery/directory/stage.ts";
+import { startFixture } from "../discovery/directory/fixture.ts";
 import { Caller } from "./caller.ts";
 
 async function opened(t: TestContext) {
-  const { server, stage } = await staged(t, undefined, { timeoutMs: 60_000 });
+  const { server, fixture } = await startFixture(t, undefined, { timeoutMs: 60_000 });
   const running = await openConsole({
     connection: { endpoints: server.endpoints },
     listen: { host: "127.0.0.1", port: 0 },
@@ -17,7 +17,7 @@ async function opened(t: TestContext) {
     log: assert.fail,
   });
   t.after(() => running.close());
-  return { caller: await Caller.of(running.newLink()), client: stage.client };
+  return { caller: await Caller.of(running.newLink()), client: fixture.client };
 }
 
 async function search(caller: Caller, query: string) {

@@ -17,7 +17,7 @@ import { runCommand, say } from "../../lib/cluster/command.ts";
 import { findProgram } from "../../lib/system-programs.ts";
 import { play, type Scenes } from "./scene.ts";
 import { checkSignIns, TOKENS } from "./sign-ins.ts";
-import { Stage } from "./stage.ts";
+import { Fixture } from "./fixture.ts";
 
 const text = { type: "string" } as const;
 const { values } = parseArgs({
@@ -56,19 +56,20 @@ async function playAll(kind: Kind): Promise<string[]> {
   const scenes = await chosenScenes(kind);
   if (scenes.length === 0) return [];
   if (kind === "etcd" && !isHere(kind, peer(kind), "the scenes with etcd")) return [];
-  const stage = await Stage.start(kind);
+  const fixture = await Fixture.start(kind);
   const problems: string[] = [];
   for (const [at, [name, scene]] of scenes.entries()) {
     if (kind === "quord" && values.only === undefined && at === scenes.length >> 1) {
-      await (await stage.killLeader())();
+      await (await fixture.killLeader())();
       say("the leader was killed, and is back");
     }
-    const error = await play(scene, stage, values.screenshots).catch((failure: Error) => failure);
+    const error = await play(scene, fixture, values.screenshots).catch((failure: Error) => failure);
     if (error) problems.push(`${kind}, ${name}\n${error.message}`);
     say(`${error ? "FAILED" : "ok"}  ${kind}, ${name}`);
   }
-  if (/^\s+at /m.test(stage.console.log)) problems.push(`the console's log:\n${stage.console.log}`);
-  await stage.close();
+  if (/^\s+at /m.test(fixture.console.log))
+    problems.push(`the console's log:\n${fixture.console.log}`);
+  await fixture.close();
   return problems;
 }
 
@@ -88,10 +89,10 @@ async function checkSignInsAtEtcd(): Promise<string[]> {
 }
 
 async function keep(kind: Kind): Promise<never> {
-  const stage = await Stage.start(kind);
-  await stage.browser.close();
-  console.log(`quordctl ${stage.flags.join(" ")}\n${await stage.console.link()}`);
-  for await (const _ of createInterface(process.stdin)) console.log(await stage.console.link());
+  const fixture = await Fixture.start(kind);
+  await fixture.browser.close();
+  console.log(`quordctl ${fixture.flags.join(" ")}\n${await fixture.console.link()}`);
+  for await (const _ of createInterface(process.stdin)) console.log(await fixture.console.link());
   return await new Promise(() => {});
 }
 

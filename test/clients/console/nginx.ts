@@ -8,7 +8,7 @@ import type { Pki } from "../../lib/pki.ts";
 import { needProgram } from "../../lib/system-programs.ts";
 import { blocksOf } from "../../packaging/package/readme.ts";
 
-/** The recipe's host. The stage's browser takes it for 127.0.0.1. */
+/** The recipe's host. The fixture's browser takes it for 127.0.0.1. */
 export const PROXY_HOST = "ops.example.com";
 
 /** The recipe of the manual, in which only the two ports are replaced. */

@@ -8,7 +8,7 @@ import type { BrowserContext, Page } from "playwright-core";
 import type { Client } from "../../../src/client/sdk/index.ts";
 import type { Kind } from "../../lib/binaries.ts";
 import type { ConsoleProcess } from "./process.ts";
-import type { Stage } from "./stage.ts";
+import type { Fixture } from "./fixture.ts";
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve("axe-core/axe.min.js"), "utf8");
 const WAIT_MS = Number(process.env["QUORD_SCENE_WAIT_MS"] ?? 45_000);
@@ -33,8 +33,8 @@ export interface Scene extends Tab {
   /** It calls as root. */
   readonly client: Client;
   readonly kind: Kind;
-  readonly stage: Stage;
-  /** Another person's tab: at the stage's console, or one of `stage.consoleOf`. */
+  readonly fixture: Fixture;
+  /** Another person's tab: at the fixture's console, or one of `fixture.consoleOf`. */
   newTab(at?: ConsoleProcess, options?: { readonly isSignedIn: boolean }): Promise<Tab>;
 }
 
@@ -47,13 +47,13 @@ export type Scenes = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
 /** Rejects if the scene does, or if a page has thrown an error or broken its content policy. */
 export async function play(
   scene: Scenes[string],
-  stage: Stage,
+  fixture: Fixture,
   folder: string | undefined,
 ): Promise<void> {
   const contexts: BrowserContext[] = [];
   const errors: string[] = [];
-  const newTab: Scene["newTab"] = async (at = stage.console, options) => {
-    const context = await stage.browser.newContext(CONTEXT);
+  const newTab: Scene["newTab"] = async (at = fixture.console, options) => {
+    const context = await fixture.browser.newContext(CONTEXT);
     contexts.push(context);
     context.setDefaultTimeout(WAIT_MS);
     context.on("weberror", (error) => errors.push(error.error().stack ?? String(error.error())));
@@ -76,12 +76,18 @@ export async function play(
         answered && answered.then((each) => each.finished()),
       ]);
     };
-    const stem = (name: string) => join(folder!, stage.kind === "etcd" ? `etcd-${name}` : name);
+    const stem = (name: string) => join(folder!, fixture.kind === "etcd" ? `etcd-${name}` : name);
     const screenshot = async (name: string) => (folder ? photograph(page, stem(name)) : undefined);
     return { page, goto, screenshot, expectAccessible: () => expectAccessible(page) };
   };
   try {
-    await scene({ ...(await newTab()), client: stage.client, kind: stage.kind, stage, newTab });
+    await scene({
+      ...(await newTab()),
+      client: fixture.client,
+      kind: fixture.kind,
+      fixture,
+      newTab,
+    });
   } catch (error) {
     if (folder) await contexts[0]?.pages()[0]?.screenshot({ path: join(folder, "failed.png") });
     errors.unshift((error as Error).stack ?? String(error));

@@ -6,17 +6,17 @@ import { history, prefixRange, StatusError } from "../../../src/client/core/inde
 import { changesPage, type Source, sourceOf } from "../../../src/client/history/index.ts";
 import { startTestServer } from "../../../src/server/embedded/index.ts";
 import { CODE } from "../../../src/wire/proto/index.ts";
-import { Stage } from "../discovery/directory/stage.ts";
+import { Fixture } from "../discovery/directory/fixture.ts";
 import { writeAtRandom } from "./revisions.ts";
 
 const range = prefixRange(textToBytes("m/"));
 
 test("a replay finds what the member lists, and takes over behind any of its pages", async (t) => {
   const server = await startTestServer();
-  const stage = new Stage({ endpoints: server.endpoints });
-  t.after(() => stage.close().then(() => server.close()));
-  const written = await writeAtRandom(stage.client, 8);
-  const source = sourceOf(stage.rpc, () => ({}));
+  const fixture = new Fixture({ endpoints: server.endpoints });
+  t.after(() => fixture.close().then(() => server.close()));
+  const written = await writeAtRandom(fixture.client, 8);
+  const source = sourceOf(fixture.rpc, () => ({}));
   const older: Source = {
     ...source,
     call: (method, request) =>
@@ -43,7 +43,7 @@ test("a replay finds what the member lists, and takes over behind any of its pag
   const all = await list(1000, Infinity);
   assert.equal(all.length, written.length);
   for (const ownPages of [0, 1, 2, 3]) assert.deepEqual(await list(2, ownPages), all);
-  await stage.client.compact(6);
+  await fixture.client.compact(6);
   const left = await list(1000, Infinity);
   assert.ok(left.length < all.length);
   for (const limit of [1, 1000]) assert.deepEqual((await list(limit, 0)).sort(), left.toSorted());

@@ -8,7 +8,7 @@ import {
   ResourceExhaustedError,
   UnavailableError,
 } from "../../../src/client/sdk/index.ts";
-import { BRIEF, insist, type Scene, type Stage, track } from "./stage.ts";
+import { BRIEF, insist, type Scene, type Fixture, track } from "./fixture.ts";
 
 const EXPECTED = [UnavailableError, LockLostError, ResourceExhaustedError];
 
@@ -17,7 +17,7 @@ type Step = (client: KeySpace, isFinal: boolean) => Promise<void>;
 
 /** Each client repeats the step, and must get on whenever the cluster takes writes. */
 async function* contend(
-  { clients, fault, random, eventually }: Stage,
+  { clients, fault, random, eventually }: Fixture,
   step: Step,
 ): ReturnType<Scene> {
   let isFinal = fault.restore === undefined;
@@ -58,8 +58,8 @@ async function* contend(
 }
 
 export const CONTENTION_SCENES: Record<string, Scene> = {
-  withLock: (stage) =>
-    contend(stage, (client, isFinal) =>
+  withLock: (fixture) =>
+    contend(fixture, (client, isFinal) =>
       client.withLock(
         "x",
         async ({ held, token }) => {
@@ -74,15 +74,15 @@ export const CONTENTION_SCENES: Record<string, Scene> = {
       ),
     ),
 
-  async *update(stage) {
+  async *update(fixture) {
     const acknowledged: string[] = [];
     let count = 0;
-    yield* contend(stage, async (client, isFinal) => {
+    yield* contend(fixture, async (client, isFinal) => {
       const id = `${count++}`;
       await client.update("list", (entry) => `${entry?.text ?? ""} ${id}`);
       if (isFinal) acknowledged.push(id);
     });
-    const ids = (await insist(() => stage.clients[0].get("list")))!.text.split(" ");
+    const ids = (await insist(() => fixture.clients[0].get("list")))!.text.split(" ");
     assert.equal(new Set(ids).size, ids.length, "an update was applied twice");
     assert.ok(
       acknowledged.every((id) => ids.includes(id)),

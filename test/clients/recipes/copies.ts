@@ -12,13 +12,13 @@ import {
 } from "../../../src/client/sdk/index.ts";
 import { startTestServer } from "../../../src/server/embedded/index.ts";
 import { until } from "../../lib/until.ts";
-import { BRIEF, collect, FLAGS, insist, LASTING, type Scene, type Stage } from "./stage.ts";
+import { BRIEF, collect, FLAGS, insist, LASTING, type Scene, type Fixture } from "./fixture.ts";
 
 const ANYTHING = { "~standard": { validate: (value: unknown) => ({ value }) } };
 
 /** Changes the keys below `k/` in each act. The copy must follow without a call of `sync`. */
 async function* converge(
-  { clients: [, writer], fault, random, eventually }: Stage,
+  { clients: [, writer], fault, random, eventually }: Fixture,
   copy: { readonly isStale: boolean },
   contents: () => unknown,
 ): ReturnType<Scene> {
@@ -72,15 +72,17 @@ async function staysThroughOutage(): Promise<boolean> {
 }
 
 export const COPY_SCENES: Record<string, Scene> = {
-  async *"a configuration"(stage) {
-    const config = await insist(() => watchConfig(stage.clients[0], "k/", ANYTHING));
-    yield* converge(stage, config, () => structuredClone(config.value));
+  async *"a configuration"(fixture) {
+    const config = await insist(() => watchConfig(fixture.clients[0], "k/", ANYTHING));
+    yield* converge(fixture, config, () => structuredClone(config.value));
   },
 
-  async *"a cache"(stage) {
-    const cache = await insist(() => watchCache(stage.clients[0].namespace("k/"), { prefix: "" }));
+  async *"a cache"(fixture) {
+    const cache = await insist(() =>
+      watchCache(fixture.clients[0].namespace("k/"), { prefix: "" }),
+    );
     const pairs = (): string[][] => [...cache].map(({ key, text }) => [key, text]);
-    yield* converge(stage, cache, () => Object.fromEntries(pairs()));
+    yield* converge(fixture, cache, () => Object.fromEntries(pairs()));
   },
 
   async *"a service"({ clients: [a, b, c], fault, eventually }) {

@@ -13,9 +13,9 @@ import {
   LASTING,
   type Outcome,
   type Scene,
-  type Stage,
+  type Fixture,
   track,
-} from "./stage.ts";
+} from "./fixture.ts";
 
 const sessionOf = (client: KeySpace) => insist(() => client.session(LASTING));
 
@@ -23,21 +23,21 @@ async function passesFence(client: KeySpace, lock: Lock): Promise<boolean> {
   return (await insist(() => client.txn().if(lock.held).commit())).succeeded;
 }
 
-function queued({ clients: [a], eventually }: Stage, length: number): Promise<void> {
+function queued({ clients: [a], eventually }: Fixture, length: number): Promise<void> {
   return eventually(
     "the waiter is queued",
     async () => (await a.count({ prefix: "x/" })) === length,
   );
 }
 
-async function turnOf<T>({ eventually }: Stage, waiter: Outcome<T>): Promise<T> {
+async function turnOf<T>({ eventually }: Fixture, waiter: Outcome<T>): Promise<T> {
   await eventually("the waiter gets its turn", () => waiter.isSettled);
   assert.ifError(waiter.error);
   return waiter.value!;
 }
 
 /** The holder keeps its lock through each fault, unless a restore has undone the lock. */
-async function checkHolder({ fault, clients, eventually }: Stage, lock: Lock): Promise<void> {
+async function checkHolder({ fault, clients, eventually }: Fixture, lock: Lock): Promise<void> {
   if (fault.restore) {
     await eventually("the holder learns of its loss", () => !lock.isHeld);
     assert.ok(lock.signal.reason instanceof LockLostError);
@@ -45,13 +45,13 @@ async function checkHolder({ fault, clients, eventually }: Stage, lock: Lock): P
 }
 
 export const LOCK_SCENES: Record<string, Scene> = {
-  async *"a queue from before the backup"(stage) {
-    const [a, b, c] = stage.clients;
+  async *"a queue from before the backup"(fixture) {
+    const [a, b, c] = fixture.clients;
     const first = await a.lock("x", LASTING);
     const second = track(b.lock("x", LASTING));
-    await queued(stage, 2);
+    await queued(fixture, 2);
     const third = track((await sessionOf(c)).lock("x"));
-    await queued(stage, 3);
+    await queued(fixture, 3);
     yield "backup";
     yield "fault";
     yield "recovery";
@@ -60,111 +60,114 @@ export const LOCK_SCENES: Record<string, Scene> = {
       assert.ok((await passesFence(a, holder)) && holder.isHeld, "the holder has lost");
       assert.ok(!waiter.isSettled, "two holders");
       await holder.release();
-      const next = await turnOf(stage, waiter);
+      const next = await turnOf(fixture, waiter);
       assert.ok(next.token > holder.token);
       holder = next;
     }
   },
 
-  async *"a queue from after the backup"(stage) {
-    const [a, b, c] = stage.clients;
+  async *"a queue from after the backup"(fixture) {
+    const [a, b, c] = fixture.clients;
     const [one, other] = await Promise.all([sessionOf(a), sessionOf(b)]);
     yield "backup";
     const lock = await one.lock("x");
     const inSession = track(other.lock("x"));
-    await queued(stage, 2);
+    await queued(fixture, 2);
     const alone = track(c.lock("x", LASTING));
-    await queued(stage, 3);
+    await queued(fixture, 3);
     yield "fault";
     yield "recovery";
-    assert.equal(await passesFence(a, lock), !stage.fault.restore);
-    await checkHolder(stage, lock);
+    assert.equal(await passesFence(a, lock), !fixture.fault.restore);
+    await checkHolder(fixture, lock);
     await lock.release();
-    await stage.eventually("the waiter of a session gets an answer", () => inSession.isSettled);
-    if (stage.fault.restore) assert.ok(inSession.error instanceof LeaseLostError);
-    else await (await turnOf(stage, inSession)).release();
-    await turnOf(stage, alone);
+    await fixture.eventually("the waiter of a session gets an answer", () => inSession.isSettled);
+    if (fixture.fault.restore) assert.ok(inSession.error instanceof LeaseLostError);
+    else await (await turnOf(fixture, inSession)).release();
+    await turnOf(fixture, alone);
     assert.ok(one.isAlive && other.isAlive, "a session has ended");
   },
 
-  async *"a lock that passes on after the backup"(stage) {
-    const [a, b, c] = stage.clients;
+  async *"a lock that passes on after the backup"(fixture) {
+    const [a, b, c] = fixture.clients;
     const first = await (await sessionOf(a)).lock("x");
     const waiter = track(b.lock("x", LASTING));
-    await queued(stage, 2);
+    await queued(fixture, 2);
     yield "backup";
     await first.release();
-    const second = await turnOf(stage, waiter);
+    const second = await turnOf(fixture, waiter);
     yield "fault";
     yield "recovery";
     await second.release();
-    await turnOf(stage, track(c.lock("x", LASTING)));
+    await turnOf(fixture, track(c.lock("x", LASTING)));
   },
 
-  async *"a lock whose former holder is in the backup"(stage) {
-    const [a, b] = stage.clients;
+  async *"a lock whose former holder is in the backup"(fixture) {
+    const [a, b] = fixture.clients;
     const first = await a.lock("x", LASTING);
     const waiter = track(b.lock("x", LASTING));
-    await queued(stage, 2);
+    await queued(fixture, 2);
     yield "backup";
     await first.release();
-    const second = await turnOf(stage, waiter);
+    const second = await turnOf(fixture, waiter);
     yield "fault";
     yield "recovery";
-    await checkHolder(stage, second);
+    await checkHolder(fixture, second);
   },
 
-  async *"a lease that is revoked after the backup"(stage) {
-    const [a, b] = stage.clients;
+  async *"a lease that is revoked after the backup"(fixture) {
+    const [a, b] = fixture.clients;
     const lock = await a.lock("x", BRIEF);
     yield "backup";
     await lock.release();
     const session = await sessionOf(a);
     yield "fault";
     yield "recovery";
-    await turnOf(stage, track(b.lock("x", LASTING)));
-    await stage.eventually(
+    await turnOf(fixture, track(b.lock("x", LASTING)));
+    await fixture.eventually(
       "a session ends with its lease only",
-      () => session.isAlive === !stage.fault.restore,
+      () => session.isAlive === !fixture.fault.restore,
     );
   },
 
-  async *"an election with a proclamation"(stage) {
-    const [a, b, c] = stage.clients;
+  async *"an election with a proclamation"(fixture) {
+    const [a, b, c] = fixture.clients;
     const { seen } = collect(c.observe("x"));
     const shows = (text: string) =>
-      stage.eventually(`the observer sees ${text}`, () => seen.at(-1)?.text === text);
+      fixture.eventually(`the observer sees ${text}`, () => seen.at(-1)?.text === text);
     const leader = await a.campaign("x", "a1", LASTING);
     const rival = track(b.campaign("x", "b", LASTING));
-    await queued(stage, 2);
+    await queued(fixture, 2);
     yield "backup";
     await insist(() => leader.proclaim("a2"));
     await shows("a2");
     yield "fault";
-    if (stage.fault.serves === "all") {
+    if (fixture.fault.serves === "all") {
       await insist(() => leader.proclaim("a3"));
-      await stage.eventually("the observer follows the majority", () =>
+      await fixture.eventually("the observer follows the majority", () =>
         seen.some((one) => one?.text === "a3"),
       );
     }
     assert.ok(!rival.isSettled, "two leaders");
     yield "recovery";
-    await checkHolder(stage, leader);
+    await checkHolder(fixture, leader);
     await leader.release();
-    await turnOf(stage, rival);
+    await turnOf(fixture, rival);
     await shows("b");
   },
 
-  async *"an election from after the backup"(stage) {
-    const [a, b] = stage.clients;
+  async *"an election from after the backup"(fixture) {
+    const [a, b] = fixture.clients;
     const { seen } = collect(b.observe("x"));
     yield "backup";
     const leader = await a.campaign("x", "a", LASTING);
-    await stage.eventually("the observer sees the leader", () => seen.at(-1) !== undefined);
+    await fixture.eventually("the observer sees the leader", () => seen.at(-1) !== undefined);
     yield "fault";
     yield "recovery";
-    await checkHolder(stage, leader);
+    await checkHolder(fixture, leader);
     await leader.release();
-    await stage.eventually("the observer sees that nobody leads", () => seen.at(-1) === undefined);
+    await fixture.eventually(
+      "the observer sees that nobody leads",
+      () => seen.at(-1) === undefined,
+    );
   },
 };

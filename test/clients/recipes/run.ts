@@ -7,7 +7,7 @@ import { CONTENTION_SCENES } from "./contention.ts";
 import { COPY_SCENES } from "./copies.ts";
 import { type Fault, FAULT_NAMES, type FaultName, FAULTS, SILENCE_MS } from "./faults.ts";
 import { LOCK_SCENES } from "./locks.ts";
-import { BRIEF, CUES, FLAGS, insist, type Scene, type Stage, track } from "./stage.ts";
+import { BRIEF, CUES, FLAGS, insist, type Scene, type Fixture, track } from "./fixture.ts";
 
 const SCENES = { ...LOCK_SCENES, ...CONTENTION_SCENES, ...COPY_SCENES };
 const USERS = { app: { password: "secret", readWrite: ["app/"] } };
@@ -77,7 +77,7 @@ class Player {
   constructor(
     title: string,
     scene: Scene,
-    { clients, fault, random }: Pick<Stage, "fault" | "random"> & { clients: Client[] },
+    { clients, fault, random }: Pick<Fixture, "fault" | "random"> & { clients: Client[] },
   ) {
     this.title = title;
     const [a, b, c] = rotated(clients, random.below(3)).map((one) =>
@@ -100,7 +100,7 @@ class Player {
     this.#ending.abort();
   }
 
-  readonly #eventually: Stage["eventually"] = async (claim, holds) => {
+  readonly #eventually: Fixture["eventually"] = async (claim, holds) => {
     const { signal } = this.#ending;
     this.awaited = claim;
     while (!(await insist(async () => holds()))) await sleep(10, undefined, { signal });

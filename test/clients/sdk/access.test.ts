@@ -10,7 +10,7 @@ import { Pki } from "../../lib/pki.ts";
 import { freePort } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
-import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
+import { clientOf, Line, oneMember, PROGRAM, take } from "./fixture.ts";
 
 const pki = new Pki();
 pki.issue("server", { hosts: "DNS:localhost,DNS:store.test,IP:127.0.0.1" });

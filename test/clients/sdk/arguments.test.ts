@@ -10,7 +10,7 @@ import {
   watchConfig,
 } from "../../../src/client/sdk/index.ts";
 import { Space } from "../../../src/client/sdk/space.ts";
-import { clientOf, oneMember, take } from "./stage.ts";
+import { clientOf, oneMember, take } from "./fixture.ts";
 
 const member = await oneMember();
 const wrong = (value: unknown) => value as never;

@@ -8,7 +8,7 @@ import { z } from "zod";
 import { op, TimeoutError, watchConfig } from "../../../src/client/sdk/index.ts";
 import { freshDir } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
-import { clientOf, Line, oneMember } from "./stage.ts";
+import { clientOf, Line, oneMember } from "./fixture.ts";
 
 const member = await oneMember();
 const Pool = z

@@ -7,7 +7,7 @@ import { Cluster } from "../../lib/cluster/cluster.ts";
 import { freePort } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
-import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
+import { clientOf, Line, oneMember, PROGRAM, take } from "./fixture.ts";
 
 const member = await oneMember(["--max-concurrent-streams=2"]);
 const PATIENT = { timeoutMs: 60_000 };

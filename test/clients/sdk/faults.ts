@@ -16,7 +16,7 @@ import { Cluster, type ClusterOptions } from "../../lib/cluster/cluster.ts";
 import { hasNamespaces, Network } from "../../lib/cluster/network.ts";
 import { endWithUs } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
-import { clientOf, Line, PROGRAM, take } from "./stage.ts";
+import { clientOf, Line, PROGRAM, take } from "./fixture.ts";
 
 const KILLS = Number(process.env["QUORD_CLIENT_KILLS"] ?? 100);
 const prng = new Prng(Number(process.env["QUORD_CLIENT_SEED"] ?? 1));

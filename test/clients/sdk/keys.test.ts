@@ -23,7 +23,7 @@ import {
 } from "../../../src/client/sdk/index.ts";
 import { Space } from "../../../src/client/sdk/space.ts";
 import { freePort } from "../../lib/processes.ts";
-import { clientOf, Line, oneMember, PROGRAM, take } from "./stage.ts";
+import { clientOf, Line, oneMember, PROGRAM, take } from "./fixture.ts";
 
 const member = await oneMember();
 

@@ -15,7 +15,7 @@ import { ctlProgram, peer } from "../../lib/binaries.ts";
 import { run } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
 import { watchersAt } from "../proxy/app.ts";
-import { clientOf, Line, oneMember } from "./stage.ts";
+import { clientOf, Line, oneMember } from "./fixture.ts";
 
 const member = await oneMember();
 

@@ -9,7 +9,7 @@ import { peer } from "../../lib/binaries.ts";
 import { Client } from "../../lib/grpc.ts";
 import { startProxy } from "../../lib/proxy.ts";
 import { until } from "../../lib/until.ts";
-import { clientOf, Line, oneMember } from "./stage.ts";
+import { clientOf, Line, oneMember } from "./fixture.ts";
 
 const member = await oneMember();
 

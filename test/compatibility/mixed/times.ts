@@ -31,7 +31,7 @@ const WRITES_BETWEEN = args.isQuick ? 10 : 100;
 
 const within = () => ({ deadline: Date.now() + 60_000 });
 
-class Scene {
+class Fixture {
   readonly cluster: Cluster;
   readonly load: Load;
   /** Each time that any member has ever told, by revision. */
@@ -147,9 +147,9 @@ async function restoreBy(program: Program, utl: string, file: string, revision: 
 }
 
 /** The other servers get snapshots with times, as files and from the leader, and send them on. */
-async function visits(scene: Scene): Promise<void> {
-  const [a, b, c] = scene.cluster.seats as [Seat, Seat, Seat];
-  const revision = await scene.put({ through: b, leader: a, isTimed: true });
+async function visits(fixture: Fixture): Promise<void> {
+  const [a, b, c] = fixture.cluster.seats as [Seat, Seat, Seat];
+  const revision = await fixture.put({ through: b, leader: a, isTimed: true });
   const file = join(freshDir(), "snapshot.db");
   const save = ["--endpoints", a.endpoint, "--dial-timeout=60s", "snapshot", "save", file];
   assert.equal((await run(ctlProgram("quord"), save)).code, 0);
@@ -158,29 +158,29 @@ async function visits(scene: Scene): Promise<void> {
     ["etcd", utlProgram("etcd")],
   ] as const) {
     await restoreBy(program, utl, file, revision);
-    await scene.cluster.lead(a);
-    await scene.replace(c, program, { bySnapshot: true });
-    await scene.put({ through: c, leader: a, isTimed: true });
-    await scene.put({ through: a, leader: c, isTimed: true });
-    await scene.put({ through: c, leader: c, isTimed: false });
-    await scene.replace(b, "quord", { bySnapshot: true });
+    await fixture.cluster.lead(a);
+    await fixture.replace(c, program, { bySnapshot: true });
+    await fixture.put({ through: c, leader: a, isTimed: true });
+    await fixture.put({ through: a, leader: c, isTimed: true });
+    await fixture.put({ through: c, leader: c, isTimed: false });
+    await fixture.replace(b, "quord", { bySnapshot: true });
   }
 }
 
 await runCommand("times", async () => {
   say(`seed ${args.seed}`);
-  const scene = new Scene(await Cluster.start({ programs: [OLD, OLD, OLD], flags: FLAGS }));
-  const { cluster, load } = scene;
+  const fixture = new Fixture(await Cluster.start({ programs: [OLD, OLD, OLD], flags: FLAGS }));
+  const { cluster, load } = fixture;
   const [a, b, c] = cluster.seats as [Seat, Seat, Seat];
   load.start();
-  await scene.replace(a, "quord");
-  await scene.put({ through: c, leader: b, isTimed: false });
-  await scene.put({ through: a, leader: b, isTimed: true });
-  await scene.put({ through: c, leader: a, isTimed: true });
-  await scene.replace(b, "quord");
-  await scene.replace(c, "quord");
-  if (!args.isQuick) await visits(scene);
-  for (const seat of [c, b, a]) await scene.replace(seat, OLD);
+  await fixture.replace(a, "quord");
+  await fixture.put({ through: c, leader: b, isTimed: false });
+  await fixture.put({ through: a, leader: b, isTimed: true });
+  await fixture.put({ through: c, leader: a, isTimed: true });
+  await fixture.replace(b, "quord");
+  await fixture.replace(c, "quord");
+  if (!args.isQuick) await visits(fixture);
+  for (const seat of [c, b, a]) await fixture.replace(seat, OLD);
 
   const problems = await judge(cluster, load);
   const { alarms } = await a.client.call(Maintenance.method.alarm, {}, within());

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { ctlProgram } from "../../lib/binaries.ts";
 import { endWithUs } from "../../lib/processes.ts";
 import { as, ctl } from "./probes.ts";
-import { MUTUAL, type Probe, type Scene, showing } from "./stage.ts";
+import { MUTUAL, type Probe, type Scene, showing } from "./fixture.ts";
 
 const AT = "--endpoints=127.0.0.1:#1";
 const SHOWN = "--cert @/client.crt --key @/client.key";
@@ -17,16 +17,16 @@ const put = (flags: string, variables = ""): Probe =>
   );
 
 /** Copies a key to a second server that trusts another authority. */
-const mirror: Probe = async (stage) => {
-  await put(`${AT} ${as("client")}`)(stage);
+const mirror: Probe = async (fixture) => {
+  await put(`${AT} ${as("client")}`)(fixture);
   const copies = (["etcd", "quord"] as const).map(async (kind) => {
     const line = `${AT} ${as("client")} make-mirror --prefix=a --dest-prefix=${kind}
       --dest-cacert=@/ca.crt --dest-cert=@/of-new.crt --dest-key=@/of-new.key 127.0.0.1:#3`;
-    const child = spawn(ctlProgram(kind), stage.fill(line).split(/\s+/), { stdio: "ignore" });
+    const child = spawn(ctlProgram(kind), fixture.fill(line).split(/\s+/), { stdio: "ignore" });
     endWithUs(child);
     const get = `${ctlProgram("etcd")} --endpoints=127.0.0.1:#3 ${as("of-new")} get ${kind}`;
     let copy = "";
-    for (let tries = 0; tries < 500 && copy === ""; tries++) copy = (await stage.run(get)).stdout;
+    for (let tries = 0; tries < 500 && copy === ""; tries++) copy = (await fixture.run(get)).stdout;
     child.kill();
     return copy.trim().replace("\n", "=");
   });

@@ -9,21 +9,21 @@ import { readArguments, runCommand, skip } from "../../lib/cluster/command.ts";
 import type { Kind } from "../../lib/binaries.ts";
 import { CTL } from "./ctl.ts";
 import { SETUPS } from "./setups.ts";
-import { type Case, type Scene, Stage } from "./stage.ts";
+import { type Case, type Scene, Fixture } from "./fixture.ts";
 import { TABLE } from "./table.ts";
 
 /** The outcomes of a scene's cases with one kind of server. */
 async function play(scene: Scene, kind: Kind): Promise<string[]> {
-  const stage = new Stage(kind);
-  const outcomeOf = async ([, probe]: Case) => stage.mark(await probe(stage));
+  const fixture = new Fixture(kind);
+  const outcomeOf = async ([, probe]: Case) => fixture.mark(await probe(fixture));
   try {
-    await stage.start(scene);
+    await fixture.start(scene);
     if (scene.isParallel) return await Promise.all(scene.cases.map(outcomeOf));
     const outcomes: string[] = [];
     for (const one of scene.cases) outcomes.push(await outcomeOf(one));
     return outcomes;
   } finally {
-    await stage.stop();
+    await fixture.stop();
   }
 }
 

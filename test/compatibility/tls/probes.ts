@@ -4,7 +4,7 @@ import { type ConnectionOptions, connect } from "node:tls";
 import { ctlProgram } from "../../lib/binaries.ts";
 import { answers, RANGE, RANGE_FIELDS } from "../../lib/probe.ts";
 import { pki } from "./certificates.ts";
-import type { Probe, Stage } from "./stage.ts";
+import type { Probe, Fixture } from "./fixture.ts";
 
 interface Way extends ConnectionOptions {
   /** The mark of a port, or the path of a socket. Without it `#1`. */
@@ -13,8 +13,8 @@ interface Way extends ConnectionOptions {
 }
 
 /** Opens an HTTP/2 connection that shows the certificate `who`, or none for "". */
-function open(stage: Stage, who: string, way: Way = {}): ClientHttp2Session {
-  const at = stage.fill(way.at ?? "#1");
+function open(fixture: Fixture, who: string, way: Way = {}): ClientHttp2Session {
+  const at = fixture.fill(way.at ?? "#1");
   const socket = connect({
     ...(at.startsWith("/") ? { path: at } : { host: "127.0.0.1", port: Number(at) }),
     ...(who !== "" && { cert: pki.read(`${who}.crt`), key: pki.read(`${who}.key`) }),
@@ -51,30 +51,30 @@ export function call(
 
 /** Reads a key over gRPC. */
 export function grpc(who: string, way: Way = {}): Probe {
-  return async (stage) => {
-    const session = open(stage, who, way);
+  return async (fixture) => {
+    const session = open(fixture, who, way);
     return call(session, way.metadata).finally(() => session.destroy());
   };
 }
 
-export const plainGrpc: Probe = async (stage) =>
-  (await answers(Number(stage.fill("#1")))) ? "served" : "refused";
+export const plainGrpc: Probe = async (fixture) =>
+  (await answers(Number(fixture.fill("#1")))) ? "served" : "refused";
 
 /** Reads a key on a connection that was opened before `between` ran. */
-export function across(between: (stage: Stage, session: ClientHttp2Session) => unknown): Probe {
-  return async (stage) => {
-    const session = open(stage, "client");
+export function across(between: (fixture: Fixture, session: ClientHttp2Session) => unknown): Probe {
+  return async (fixture) => {
+    const session = open(fixture, "client");
     await call(session);
-    await between(stage, session);
+    await between(fixture, session);
     return call(session).finally(() => session.destroy());
   };
 }
 
-/** Runs a probe after `Stage.replace`. */
+/** Runs a probe after `Fixture.replace`. */
 export function replacing(files: Readonly<Record<string, string>>, probe: Probe): Probe {
-  return (stage) => {
-    stage.replace(files);
-    return probe(stage);
+  return (fixture) => {
+    fixture.replace(files);
+    return probe(fixture);
   };
 }
 
@@ -88,30 +88,30 @@ export const JSON_RANGE = '-d {"key":"YQ=="} https://127.0.0.1:#1/v3/kv/range';
 
 /** The version of HTTP and the status, as in "2:200", or "refused". */
 export function curl(who: string, words = HEALTH): Probe {
-  return async (stage) => {
+  return async (fixture) => {
     const quiet = "--noproxy * -s -o /dev/null -w %{http_version}:%{http_code}";
-    const { code, stdout } = await stage.run(`curl ${quiet} ${as(who)} ${words}`);
+    const { code, stdout } = await fixture.run(`curl ${quiet} ${as(who)} ${words}`);
     return code === 0 ? stdout : "refused";
   };
 }
 
 /** The body that curl gets. */
 export function body(who: string, words: string): Probe {
-  return async (stage) => (await stage.run(`curl --noproxy * -s ${as(who)} ${words}`)).stdout;
+  return async (fixture) => (await fixture.run(`curl --noproxy * -s ${as(who)} ${words}`)).stdout;
 }
 
 /** The first group of `pattern` in the report of `openssl s_client`, or "refused". */
 export function sClient(words: string, pattern = /^New, (TLS\S+),/m): Probe {
-  return async (stage) => {
+  return async (fixture) => {
     const files = "-CAfile @/ca.crt -cert @/client.crt -key @/client.key";
-    const ran = await stage.run(`openssl s_client -connect 127.0.0.1:#1 ${files} ${words}`);
+    const ran = await fixture.run(`openssl s_client -connect 127.0.0.1:#1 ${files} ${words}`);
     return pattern.exec(ran.stdout)?.[1] ?? "refused";
   };
 }
 
 /** The error with which the server has refused to start. */
-export const startError: Probe = async (stage) => {
-  const member = stage.members[0]!;
+export const startError: Probe = async (fixture) => {
+  const member = fixture.members[0]!;
   if (member.alive()) return "started";
   // Other goroutines of etcd may log after its fatal line.
   const lines = member.log().split("\n");
@@ -123,12 +123,12 @@ export const startError: Probe = async (stage) => {
  * and the distinct matches of `pattern` in the output. If the programs differ, it has both.
  */
 export function ctl(line: string, pattern = /^OK$/gm): Probe {
-  return async (stage) => {
+  return async (fixture) => {
     const outcomes = (["etcd", "quord"] as const).map(async (kind) => {
-      const ran = await stage.run(
+      const ran = await fixture.run(
         line.replace(/\bCTL\b/, ctlProgram(kind)).replaceAll("KIND", kind),
       );
-      const found = new Set(stage.mark(ran.stdout + ran.stderr).match(pattern));
+      const found = new Set(fixture.mark(ran.stdout + ran.stderr).match(pattern));
       return [ran.code, ...[...found].toSorted()].join(" ");
     });
     return [...new Set(await Promise.all(outcomes))].join(" | quordctl: ");

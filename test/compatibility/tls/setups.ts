@@ -3,7 +3,7 @@
  * addresses and paths. Member n has the ports #n for clients, #n+3 for peers and #n+6 for metrics.
  */
 import { as, body, ctl, curl, grpc, JSON_RANGE, sClient } from "./probes.ts";
-import { type Case, PATIENT, type Scene } from "./stage.ts";
+import { type Case, PATIENT, type Scene } from "./fixture.ts";
 
 const NUMBERS = [1, 2, 3] as const;
 const clientUrl = (n: number): string => `https://127.0.0.1:#${n}`;
@@ -79,7 +79,7 @@ const WEB_SOCKET = `--http1.1 -H Connection:Upgrade -H Upgrade:websocket -H Sec-
 
 /** bitnami's container turns authentication on at its first start. */
 const WITH_USERS: readonly Case[] = [
-  ["auth enable", (stage) => stage.enableAuth(), "Authentication Enabled\n"],
+  ["auth enable", (fixture) => fixture.enableAuth(), "Authentication Enabled\n"],
   ["a password", ctl(`${ALL} --user root:secret put a b`, /^OK$|^Error.*/gm), "0 OK"],
   ["a certificate of root", grpc("root"), "served"],
   ["a certificate of no user", grpc("client"), DENIED],

@@ -10,7 +10,7 @@ import {
   sClient,
   startError,
 } from "./probes.ts";
-import { ALONE, type Case, MUTUAL, type Probe, type Scene, showing } from "./stage.ts";
+import { ALONE, type Case, MUTUAL, type Probe, type Scene, showing } from "./fixture.ts";
 
 const scene = (name: string, flags: string, ...cases: Case[]): Scene => ({
   name,
@@ -241,8 +241,8 @@ client-transport-security:
     ["its key", replacing({ "server.key": "renewed.key" }, shownName), "renewed"],
     [
       "an open connection",
-      across((stage) =>
-        replacing({ "server.crt": "rsa.crt", "server.key": "rsa.key" }, shownName)(stage),
+      across((fixture) =>
+        replacing({ "server.crt": "rsa.crt", "server.key": "rsa.key" }, shownName)(fixture),
       ),
       "served",
     ],

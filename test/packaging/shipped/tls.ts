@@ -26,14 +26,14 @@ export interface Installation {
 /** Declares the tests of an installation. */
 export function testTls(installation: Installation): void {
   void test(`TLS of ${installation.name}`, { concurrency: 2 }, async (all) => {
-    const plain = await new Scene(all, installation).member("http");
+    const plain = await new Fixture(all, installation).member("http");
     const tryKind = async (t: TestContext, kind: Kind): Promise<void> => {
-      const secure = await new Scene(t, installation, kind.env).member("https", kind.listener);
+      const secure = await new Fixture(t, installation, kind.env).member("https", kind.listener);
       for (const use of Object.keys(USES) as Use[]) {
         if (kind.except?.includes(use) || (use === "quord/client" && !installation.library))
           continue;
         await t.test(use, (one) =>
-          USES[use](new Scene(one, installation, kind.env), { ...kind, plain, secure }),
+          USES[use](new Fixture(one, installation, kind.env), { ...kind, plain, secure }),
         );
       }
     };
@@ -44,38 +44,38 @@ export function testTls(installation: Installation): void {
 /** A kind, with the URLs of a member that has no TLS, and of one that has this kind. */
 type Given = Kind & { readonly plain: string; readonly secure: string };
 
-const USES: Readonly<Record<Use, (scene: Scene, given: Given) => Promise<void>>> = {
-  async quordctl(scene, { secure, served, refused }) {
-    await scene.put(secure, served);
-    await scene.isRefused(secure, refused);
+const USES: Readonly<Record<Use, (fixture: Fixture, given: Given) => Promise<void>>> = {
+  async quordctl(fixture, { secure, served, refused }) {
+    await fixture.put(secure, served);
+    await fixture.isRefused(secure, refused);
   },
 
-  async "quord/client"(scene, { secure, served: { cacert, cert, key } }) {
-    const { node, program } = scene.installation.library!;
+  async "quord/client"(fixture, { secure, served: { cacert, cert, key } }) {
+    const { node, program } = fixture.installation.library!;
     const options = { endpoints: [secure], tls: { caFile: cacert, certFile: cert, keyFile: key } };
-    assert.deepEqual(await scene.run(node, program, JSON.stringify(options)), PUT);
+    assert.deepEqual(await fixture.run(node, program, JSON.stringify(options)), PUT);
   },
 
-  async gateway(scene, { secure, served }) {
+  async gateway(fixture, { secure, served }) {
     const flags = { endpoints: secure, "trusted-ca-file": served["cacert"] ?? "" };
-    await scene.put(`https://${await scene.proxy("gateway", flags)}`, served);
+    await fixture.put(`https://${await fixture.proxy("gateway", flags)}`, served);
   },
 
-  async "proxy as client"(scene, { secure, served }) {
-    await scene.put(await scene.proxy("grpc-proxy", { endpoints: secure, ...served }));
+  async "proxy as client"(fixture, { secure, served }) {
+    await fixture.put(await fixture.proxy("grpc-proxy", { endpoints: secure, ...served }));
   },
 
-  async "proxy as server"(scene, { plain, listener, served, refused }) {
+  async "proxy as server"(fixture, { plain, listener, served, refused }) {
     const flags = renamed(listener, /^(?=cipher)/, "listen-");
-    const url = `https://${await scene.proxy("grpc-proxy", { endpoints: plain, ...flags })}`;
-    await scene.put(url, served);
-    await scene.isRefused(url, refused);
+    const url = `https://${await fixture.proxy("grpc-proxy", { endpoints: plain, ...flags })}`;
+    await fixture.put(url, served);
+    await fixture.isRefused(url, refused);
   },
 
-  async peers(scene, { listener }) {
+  async peers(fixture, { listener }) {
     const urls = { a: `https://${await freeAddress()}`, b: `https://${await freeAddress()}` };
     const members = Object.entries(urls).map(([name, url]) =>
-      scene.member("http", {
+      fixture.member("http", {
         ...renamed(listener, /^client-|^(?!tls-|cipher)/, "peer-"),
         name,
         "listen-peer-urls": url,
@@ -87,26 +87,26 @@ const USES: Readonly<Record<Use, (scene: Scene, given: Given) => Promise<void>>>
     await Promise.all(members);
   },
 
-  async traces(scene, { listener, served }) {
+  async traces(fixture, { listener, served }) {
     const read = (flag: string): Buffer => readFileSync(listener[flag]!);
     const ca = "trusted-ca-file" in listener ? read("trusted-ca-file") : null;
     const own = { cert_chain: read("cert-file"), private_key: read("key-file") };
     const collector = await Collector.start(ServerCredentials.createSsl(ca, [own], ca !== null));
-    scene.t.after(() => collector.close());
-    Object.assign(scene.env, {
+    fixture.t.after(() => collector.close());
+    Object.assign(fixture.env, {
       OTEL_BSP_SCHEDULE_DELAY: "10",
       OTEL_EXPORTER_OTLP_COMPRESSION: "gzip",
       OTEL_EXPORTER_OTLP_CERTIFICATE: served["cacert"] ?? "",
       OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE: served["cert"] ?? "",
       OTEL_EXPORTER_OTLP_CLIENT_KEY: served["key"] ?? "",
     });
-    const url = await scene.member("http", {
+    const url = await fixture.member("http", {
       "enable-distributed-tracing": "true",
       "distributed-tracing-address": collector.address,
       "distributed-tracing-sampling-rate": "1000000",
     });
-    await scene.put(url);
-    await scene.until(() => collector.spans.some(({ name }) => name === "put"));
+    await fixture.put(url);
+    await fixture.until(() => collector.spans.some(({ name }) => name === "put"));
   },
 };
 
@@ -114,7 +114,7 @@ const USES: Readonly<Record<Use, (scene: Scene, given: Given) => Promise<void>>>
 const PUT: Ran = { code: 0, stdout: "OK\n", stderr: "" };
 
 /** The processes of one test. They end with the test. */
-class Scene {
+class Fixture {
   readonly t: TestContext;
   readonly installation: Installation;
   readonly env: Record<string, string>;
@@ -157,7 +157,7 @@ class Scene {
 
   /** quordctl tries until its timeout. A timeout that ends before the first refusal is doubled. */
   async isRefused(endpoints: string, flags: Flags, timeoutMs: number = 200): Promise<void> {
-    const bare = new Scene(this.t, this.installation);
+    const bare = new Fixture(this.t, this.installation);
     const { code, stderr } = await bare.#put({ endpoints, ...flags }, timeoutMs);
     assert.notEqual(code, 0, "a client was served that must be refused");
     if (/tls: |EOF|reset by peer|broken pipe/.test(stderr)) return;

@@ -13,81 +13,81 @@ import {
 import { api, decodeMessage, isRequest } from "../../../src/wire/proto/index.ts";
 import { Auth, Cluster } from "../../lib/api.ts";
 import { until } from "../../lib/until.ts";
-import { setUp } from "./stage.ts";
+import { setUp } from "./fixture.ts";
 
 describe("a backup", { concurrency: true }, () => {
   test("begins with a snapshot, named by its content, and a later run goes on", async (t) => {
-    const { stage, put } = await setUp(t);
+    const { fixture, put } = await setUp(t);
     const revision = await put("before");
-    await stage.once();
-    const { uploads } = stage;
-    await stage.once();
-    assert.equal(stage.uploads, uploads, "the second run had nothing to store");
+    await fixture.once();
+    const { uploads } = fixture;
+    await fixture.once();
+    assert.equal(fixture.uploads, uploads, "the second run had nothing to store");
     await put("after");
-    await stage.once();
-    const [timeline, ...others] = await stage.timelines();
+    await fixture.once();
+    const [timeline, ...others] = await fixture.timelines();
     const revisions = timeline!.snapshots.map((snapshot) => snapshot.revision);
     assert.deepEqual([revisions, timeline!.lastRevision], [[revision], revision + 1]);
     assert.deepEqual([others, timeline!.gaps], [[], []]);
-    assert.deepEqual(readdirSync(stage.folder), ["quord-v1"], "no temporary file is left");
+    assert.deepEqual(readdirSync(fixture.folder), ["quord-v1"], "no temporary file is left");
   });
 
   test("goes on when the last entry is a change of members", async (t) => {
-    const { stage, clients, put } = await setUp(t);
+    const { fixture, clients, put } = await setUp(t);
     const { ID, peerURLs } = (await clients[0]!.call(Cluster.method.memberList, {})).members[0]!;
     await clients[0]!.call(Cluster.method.memberUpdate, { ID, peerURLs });
-    for (let runs = 0; runs < 2; runs++) await stage.once();
+    for (let runs = 0; runs < 2; runs++) await fixture.once();
     await put("after");
-    await stage.once();
-    assert.equal((await stage.timelines()).length, 1);
+    await fixture.once();
+    assert.equal((await fixture.timelines()).length, 1);
   });
 
   test("begins a timeline when its member has the last entry, but not the next", async (t) => {
     const flags = ["--snapshot-count=5", "--snapshot-catchup-entries=1"];
-    const { servers, stage, put } = await setUp(t, 3, { flags });
+    const { servers, fixture, put } = await setUp(t, 3, { flags });
     const endpoints = servers.endpoints.slice(0, 1);
-    await stage.once({ endpoints });
+    await fixture.once({ endpoints });
     for (let i = 0; i < 3; i++) await put("before");
     await servers.members[0]!.kill();
     for (let i = 0; i < 30; i++) await put("missed", { at: 1 });
     await servers.members[0]!.restart();
     const revision = await put("after");
-    await stage.once({ endpoints });
-    const timelines = await stage.timelines();
+    await fixture.once({ endpoints });
+    const timelines = await fixture.timelines();
     assert.deepEqual([timelines.length, timelines.at(-1)!.lastRevision], [2, revision]);
   });
 
   test("takes the next snapshot although the last one has a time in the future", async (t) => {
-    const { stage, put } = await setUp(t);
-    await stage.once();
-    const { archive } = stage;
-    const [timeline] = (await stage.timelines()) as [Timeline];
+    const { fixture, put } = await setUp(t);
+    await fixture.once();
+    const { archive } = fixture;
+    const [timeline] = (await fixture.timelines()) as [Timeline];
     const { clusterId } = timeline.snapshots[0]!.run;
     const { file, settings } = await readSnapshot(archive, timeline.snapshots[0]!);
     const facts = { ...timeline.snapshots[0]!, timeMs: 2 * Date.now(), settings };
     const parent = await readTip(archive, timeline);
     await new RunWriter(archive, clusterId, parent).putSnapshot(file, facts);
     const revision = await put("key");
-    await stage.once();
-    assert.equal((await stage.timelines())[0]!.snapshots.at(-1)!.revision, revision);
+    await fixture.once();
+    assert.equal((await fixture.timelines())[0]!.snapshots.at(-1)!.revision, revision);
   });
 
   test("of an idle cluster uploads nothing, not even snapshots, and stays young", async (t) => {
-    const { stage } = await setUp(t);
-    const backup = await stage.start({ snapshotIntervalMs: 1 });
-    await stage.complete(backup);
-    const { uploads } = stage;
-    await stage.complete(backup);
-    assert.deepEqual([stage.uploads, stage.illnessOf(backup)], [uploads, undefined]);
+    const { fixture } = await setUp(t);
+    const backup = await fixture.start({ snapshotIntervalMs: 1 });
+    await fixture.complete(backup);
+    const { uploads } = fixture;
+    await fixture.complete(backup);
+    assert.deepEqual([fixture.uploads, fixture.illnessOf(backup)], [uploads, undefined]);
   });
 
   test("takes snapshots at the interval, and deletes what has expired", async (t) => {
-    const { stage, put } = await setUp(t);
-    await stage.start({ snapshotIntervalMs: 1, retentionMs: 1 });
-    const [first] = (await stage.timelines())[0]!.snapshots;
+    const { fixture, put } = await setUp(t);
+    await fixture.start({ snapshotIntervalMs: 1, retentionMs: 1 });
+    const [first] = (await fixture.timelines())[0]!.snapshots;
     await until(async () => {
       await put("key");
-      const [timeline] = await stage.timelines();
+      const [timeline] = await fixture.timelines();
       return (timeline?.snapshots[0]?.index ?? 0) > first!.index;
     });
   });
@@ -95,14 +95,14 @@ describe("a backup", { concurrency: true }, () => {
   // Litestream's issue 781: nothing was saved until the old position was passed.
   for (const writes of [0, 20]) {
     test(`begins a timeline for a restored cluster with ${writes} new writes`, async (t) => {
-      const { servers, stage, put } = await setUp(t);
+      const { servers, fixture, put } = await setUp(t);
       const snapshot = await servers.snapshot();
       for (let i = 0; i < 10; i++) await put("old");
-      await stage.once();
+      await fixture.once();
       await servers.restore(snapshot);
       for (let i = 0; i < writes; i++) await put("new");
-      await stage.once();
-      const timelines = await stage.timelines();
+      await fixture.once();
+      const timelines = await fixture.timelines();
       assert.deepEqual(
         timelines.map(({ lastRevision }) => lastRevision),
         [11, 1 + writes],
@@ -111,38 +111,38 @@ describe("a backup", { concurrency: true }, () => {
   }
 
   test("stores what it has of a lost cluster before it follows the restored one", async (t) => {
-    const { servers, stage, put } = await setUp(t);
+    const { servers, fixture, put } = await setUp(t);
     const snapshot = await servers.snapshot();
-    const backup = await stage.start();
-    await stage.complete(backup);
-    stage.outage = "unavailable";
+    const backup = await fixture.start();
+    await fixture.complete(backup);
+    fixture.outage = "unavailable";
     const revision = await put("last words");
     await until(() => backup.status.bufferedBytes > 0);
     await servers.restore(snapshot);
     await until(() => backup.status.gaps === 1);
-    stage.outage = undefined;
-    await until(async () => (await stage.timelines()).length === 2);
-    assert.equal((await stage.timelines())[0]!.lastRevision, revision);
+    fixture.outage = undefined;
+    await until(async () => (await fixture.timelines()).length === 2);
+    assert.equal((await fixture.timelines())[0]!.lastRevision, revision);
   });
 
   test("refuses the destination of another cluster", async (t) => {
-    const { servers, stage } = await setUp(t);
-    await stage.once();
+    const { servers, fixture } = await setUp(t);
+    await fixture.once();
     await servers.restore(await servers.snapshot(), { newClusterId: true });
-    await assert.rejects(stage.once(), /each cluster needs a destination of its own/);
+    await assert.rejects(fixture.once(), /each cluster needs a destination of its own/);
   });
 
   for (const fault of ["cut off", "paused", "killed"] as const) {
     test(`goes on in the same timeline when its member is ${fault}`, async (t) => {
-      const { servers, stage, put } = await setUp(t, 3);
-      const backup = await stage.start({ access: { dial, patienceMs: 2000 } });
-      await stage.complete(backup);
+      const { servers, fixture, put } = await setUp(t, 3);
+      const backup = await fixture.start({ access: { dial, patienceMs: 2000 } });
+      await fixture.complete(backup);
       const [member] = servers.members;
       if (fault === "cut off") await servers.partition([member!]);
       else await (fault === "paused" ? member!.pause() : member!.kill());
       const revision = await put("key", { at: 1 });
       await until(() => backup.status.revision! >= revision);
-      const timelines = await stage.timelines();
+      const timelines = await fixture.timelines();
       assert.deepEqual(
         timelines.map(({ gaps }) => gaps),
         [[]],
@@ -151,57 +151,61 @@ describe("a backup", { concurrency: true }, () => {
   }
 
   test("keeps a bounded buffer while the destination is away, and loses nothing", async (t) => {
-    const { stage, put } = await setUp(t);
-    const backup = await stage.start();
-    await stage.complete(backup);
-    stage.outage = "full";
+    const { fixture, put } = await setUp(t);
+    const backup = await fixture.start();
+    await fixture.complete(backup);
+    fixture.outage = "full";
     for (let i = 0; i < 40; i++) await put("big", { bytes: 1 << 20 });
     await until(
       () => backup.status.bufferedBytes >= BUFFER_BYTES_MAX && backup.status.failures > 1,
     );
     assert.ok(backup.status.bufferedBytes < BUFFER_BYTES_MAX + (2 << 20));
     backup.status.completeMs -= 3_600_000;
-    assert.match(stage.illnessOf(backup)!, /^the backup is 1h.* old; the store is full$/);
-    stage.outage = undefined;
-    await until(() => backup.status.revision === 41 && stage.illnessOf(backup) === undefined);
-    const entries = await stage.entries((await stage.timelines())[0]!);
+    assert.match(fixture.illnessOf(backup)!, /^the backup is 1h.* old; the store is full$/);
+    fixture.outage = undefined;
+    await until(() => backup.status.revision === 41 && fixture.illnessOf(backup) === undefined);
+    const entries = await fixture.entries((await fixture.timelines())[0]!);
     assert.equal(entries.filter(({ data }) => data.length > 1 << 20).length, 40);
   });
 
   test("ends if the destination refuses its first upload, but not a later one", async (t) => {
-    const { stage, put } = await setUp(t);
-    stage.outage = "refused";
-    await assert.rejects(stage.make().run(), /the store is refused/);
-    stage.outage = undefined;
-    const backup = await stage.start();
-    stage.outage = "refused";
+    const { fixture, put } = await setUp(t);
+    fixture.outage = "refused";
+    await assert.rejects(fixture.make().run(), /the store is refused/);
+    fixture.outage = undefined;
+    const backup = await fixture.start();
+    fixture.outage = "refused";
     const revision = await put("key");
     await until(() => backup.status.failures > 0);
-    stage.outage = undefined;
+    fixture.outage = undefined;
     await until(() => backup.status.revision === revision);
   });
 
   test("needs root, and has the log-ins but none of their tokens", async (t) => {
     const users = { root: "the-password", guest: { password: "other" } };
-    const { stage, clients } = await setUp(t, 1, { users });
+    const { fixture, clients } = await setUp(t, 1, { users });
     const as = (username: string, password: string) => ({
       access: { dial, patienceMs: 30_000, username, password },
     });
     const logIn = () =>
       clients[0]!.call(Auth.method.authenticate, { name: "root", password: users.root });
-    await assert.rejects(stage.make().run(), /user name is empty.*role root/);
-    await assert.rejects(stage.make(as("guest", "other")).run(), /permission denied.*role root/);
+    await assert.rejects(fixture.make().run(), /user name is empty.*role root/);
+    await assert.rejects(fixture.make(as("guest", "other")).run(), /permission denied.*role root/);
     const tokens = [(await logIn()).token];
-    await stage.once(as("root", users.root));
+    await fixture.once(as("root", users.root));
     tokens.push((await logIn()).token);
-    await stage.once(as("root", users.root));
-    const [{ snapshots, segments }] = (await stage.timelines()) as [Timeline];
+    await fixture.once(as("root", users.root));
+    const [{ snapshots, segments }] = (await fixture.timelines()) as [Timeline];
     const parts: Uint8Array[] = [];
-    for await (const part of (await readSnapshot(stage.archive, snapshots[0]!)).file) {
+    for await (const part of (await readSnapshot(fixture.archive, snapshots[0]!)).file) {
       parts.push(part);
     }
     const logins: api.InternalAuthenticateRequest[] = [];
-    for await (const entries of readEntries(stage.archive, segments, segments[0]!.firstIndex - 1)) {
+    for await (const entries of readEntries(
+      fixture.archive,
+      segments,
+      segments[0]!.firstIndex - 1,
+    )) {
       for (const { data } of entries.filter(isRequest)) {
         parts.push(data);
         const { authenticate } = decodeMessage(api.InternalRaftRequest, data);

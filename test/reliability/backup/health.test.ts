@@ -15,7 +15,7 @@ import {
 import { planRestore } from "../../../src/storage/archive/plans/restore-plan.ts";
 import { freshDir } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
-import { setUp } from "./stage.ts";
+import { setUp } from "./fixture.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -42,86 +42,91 @@ const LOSSES: Record<string, (folder: string, paths: string[], copy: string) => 
 describe("a backup", { concurrency: true }, () => {
   for (const [what, lose] of Object.entries(LOSSES)) {
     test(`of an idle cluster is ill when its folder ${what}, and mends it`, async (t) => {
-      const { stage, put } = await setUp(t);
-      const backup = await stage.start();
-      await stage.complete(backup);
+      const { fixture, put } = await setUp(t);
+      const backup = await fixture.start();
+      await fixture.complete(backup);
       const copy = freshDir();
-      cpSync(stage.folder, copy, { recursive: true });
+      cpSync(fixture.folder, copy, { recursive: true });
       let revision = 0;
       for (let segments = 0; segments < 2; segments++) {
         revision = await put("key");
         await until(() => backup.status.revision === revision);
       }
-      const { names } = await latest(stage.archive);
-      stage.outage = "unavailable";
+      const { names } = await latest(fixture.archive);
+      fixture.outage = "unavailable";
       lose(
-        stage.folder,
-        names.map((name) => join(stage.folder, name)),
+        fixture.folder,
+        names.map((name) => join(fixture.folder, name)),
         copy,
       );
-      stage.skippedMs += LIST_MS.first;
+      fixture.skippedMs += LIST_MS.first;
       await until(() => backup.status.losses === 1);
       assert.match(
-        stage.illnessOf(backup)!,
+        fixture.illnessOf(backup)!,
         /cannot be restored: .*quord-v1.* (is missing|has 100 of)/,
       );
-      stage.outage = undefined;
-      await until(() => stage.illnessOf(backup) === undefined);
-      const mended = await latest(stage.archive);
+      fixture.outage = undefined;
+      await until(() => fixture.illnessOf(backup) === undefined);
+      const mended = await latest(fixture.archive);
       assert.deepEqual([mended.revision, mended.names.length], [revision, 1]);
       assert.ok(!names.includes(mended.names[0]!));
     });
   }
 
   test("that starts on a destination with a hole says so, and mends it", async (t) => {
-    const { stage, put } = await setUp(t);
+    const { fixture, put } = await setUp(t);
     let revision = 0;
     for (let runs = 0; runs < 3; runs++) {
       revision = await put("key");
-      await stage.once();
+      await fixture.once();
     }
-    rmSync(join(stage.folder, (await latest(stage.archive)).names.at(-2)!));
-    const backup = stage.make({ isOnce: true });
+    rmSync(join(fixture.folder, (await latest(fixture.archive)).names.at(-2)!));
+    const backup = fixture.make({ isOnce: true });
     await backup.run();
-    assert.deepEqual([backup.status.losses, (await latest(stage.archive)).revision], [1, revision]);
+    assert.deepEqual(
+      [backup.status.losses, (await latest(fixture.archive)).revision],
+      [1, revision],
+    );
   });
 
   test("with --once fails if its uploads are confirmed, but not there", async (t) => {
-    const { stage } = await setUp(t);
-    stage.archive.store.put = async (_, body) => void (await Array.fromAsync(body));
-    await assert.rejects(stage.once(), /cannot be restored: .*\.snapshot is missing/);
+    const { fixture } = await setUp(t);
+    fixture.archive.store.put = async (_, body) => void (await Array.fromAsync(body));
+    await assert.rejects(fixture.once(), /cannot be restored: .*\.snapshot is missing/);
   });
 
   test("is ill while its checks hang, and can be stopped", async (t) => {
-    const { stage } = await setUp(t);
-    const backup = await stage.start();
-    await stage.complete(backup);
+    const { fixture } = await setUp(t);
+    const backup = await fixture.start();
+    await fixture.complete(backup);
     const { promise } = Promise.withResolvers<never>();
-    stage.archive.store.sizeOf = () => promise;
-    stage.archive.store.list = () => ({ [Symbol.asyncIterator]: () => ({ next: () => promise }) });
+    fixture.archive.store.sizeOf = () => promise;
+    fixture.archive.store.list = () => ({
+      [Symbol.asyncIterator]: () => ({ next: () => promise }),
+    });
     // A check that began earlier may still pass, and then the time begins anew.
     await until(async () => {
-      stage.skippedMs += 4 * PROBE_MS;
-      await stage.complete(backup);
-      return stage.illnessOf(backup)?.includes("has not answered a check");
+      fixture.skippedMs += 4 * PROBE_MS;
+      await fixture.complete(backup);
+      return fixture.illnessOf(backup)?.includes("has not answered a check");
     });
   });
 
   test("follows its key file, and keeps its keys while the file is broken", async (t) => {
-    const { stage, put } = await setUp(t);
+    const { fixture, put } = await setUp(t);
     const [file, old, next] = [join(freshDir(), "keys"), newKey(), newKey()];
-    const archive = withKeys(stage.folder, file, old);
-    const backup = await stage.start({ archive });
+    const archive = withKeys(fixture.folder, file, old);
+    const backup = await fixture.start({ archive });
     writeFileSync(file, "no key");
     await until(() => backup.status.failures > 0);
     const revision = await put("key");
     await until(() => backup.status.revision === revision);
     assert.deepEqual((await latest(archive)).keyIds, [archive.keys[0]!.id]);
-    const changed = withKeys(stage.folder, file, next + old);
+    const changed = withKeys(fixture.folder, file, next + old);
     await until(async () => (await latest(changed)).keyIds.join() === changed.keys[0]!.id);
     const later = await put("key");
     await until(() => backup.status.revision === later);
-    const [timeline, ...others] = await stage.timelines();
+    const [timeline, ...others] = await fixture.timelines();
     const keyIds = neededForLatest(timeline!)!.map(({ run }) => run.keyId);
     assert.deepEqual(
       [others, timeline!.gaps, [...new Set(keyIds)]],
@@ -130,36 +135,36 @@ describe("a backup", { concurrency: true }, () => {
   });
 
   test("that starts with a new first key stores a snapshot under it", async (t) => {
-    const { stage } = await setUp(t);
+    const { fixture } = await setUp(t);
     const [file, old] = [join(freshDir(), "keys"), newKey()];
-    await stage.once({ archive: withKeys(stage.folder, file, old) });
+    await fixture.once({ archive: withKeys(fixture.folder, file, old) });
     await assert.rejects(
-      stage.once({ archive: withKeys(stage.folder, file, newKey()) }),
+      fixture.once({ archive: withKeys(fixture.folder, file, newKey()) }),
       /wrong key/,
     );
-    const archive = withKeys(stage.folder, file, newKey() + old);
-    await stage.once({ archive });
+    const archive = withKeys(fixture.folder, file, newKey() + old);
+    await fixture.once({ archive });
     assert.deepEqual((await latest(archive)).keyIds, [archive.keys[0]!.id]);
   });
 
   test("shortens the remembered retention only when it is told to", async (t) => {
-    const { stage } = await setUp(t);
+    const { fixture } = await setUp(t);
     const after = async (retentionMs: number | undefined, mayShorten = false) => {
-      await stage.once({ retentionMs, mayShorten });
-      return (await readCatalog(stage.archive)).retention!.keepMs / HOUR_MS;
+      await fixture.once({ retentionMs, mayShorten });
+      return (await readCatalog(fixture.archive)).retention!.keepMs / HOUR_MS;
     };
     const hours = [await after(720 * HOUR_MS), await after(undefined), await after(HOUR_MS)];
     assert.deepEqual([...hours, await after(HOUR_MS, true)], [720, 720, 720, 1]);
   });
 
   test("warns when somebody has lengthened its retention", async (t) => {
-    const { stage, put } = await setUp(t);
+    const { fixture, put } = await setUp(t);
     const lines: string[] = [];
     const write = (line: string): void => void lines.push(line);
     const sinks = [{ write, flush: () => {}, onLost: () => {} }];
     const logger = new Logger({ level: "warn", sinks });
-    await stage.start({ retentionMs: HOUR_MS, snapshotIntervalMs: 1, logger });
-    await stage.once({ retentionMs: Infinity });
+    await fixture.start({ retentionMs: HOUR_MS, snapshotIntervalMs: 1, logger });
+    await fixture.once({ retentionMs: Infinity });
     await until(async () => {
       await put("key");
       return lines.some((line) => line.includes("keeps its backups for ever"));
@@ -167,12 +172,12 @@ describe("a backup", { concurrency: true }, () => {
   });
 
   test("writes nothing into the destination of another cluster", async (t) => {
-    const { servers, stage } = await setUp(t);
-    await stage.once({ retentionMs: HOUR_MS });
-    const before = readdirSync(stage.folder, { recursive: true });
+    const { servers, fixture } = await setUp(t);
+    await fixture.once({ retentionMs: HOUR_MS });
+    const before = readdirSync(fixture.folder, { recursive: true });
     await servers.restore(await servers.snapshot(), { newClusterId: true });
-    await assert.rejects(stage.once({ retentionMs: 1, mayShorten: true }), /of its own/);
-    assert.deepEqual(readdirSync(stage.folder, { recursive: true }), before);
+    await assert.rejects(fixture.once({ retentionMs: 1, mayShorten: true }), /of its own/);
+    assert.deepEqual(readdirSync(fixture.folder, { recursive: true }), before);
   });
 });
 

@@ -8,7 +8,7 @@ import { probe } from "../../lib/cluster/probes.ts";
 import type { Line, Proxy } from "../../lib/cluster/proxy.ts";
 import type { Seat } from "../../lib/cluster/seat.ts";
 
-interface Stage {
+interface Fixture {
   readonly cluster: Cluster;
   readonly network: Network | undefined;
   readonly proxies: readonly Proxy[];
@@ -22,7 +22,7 @@ export interface Scene {
   readonly name: string;
   /** Left out of a quick run. */
   readonly isLong?: boolean;
-  run(stage: Stage): Promise<string[]>;
+  run(fixture: Fixture): Promise<string[]>;
 }
 
 /** From which no answer came for so long: nobody leads where somebody should. */
@@ -37,7 +37,7 @@ interface Cast {
   readonly at: Readonly<Record<"leader" | "follower" | "other", number>>;
 }
 
-async function cast({ cluster }: Stage): Promise<Cast> {
+async function cast({ cluster }: Fixture): Promise<Cast> {
   const leader = await cluster.leader();
   const [follower, other] = cluster.seats.filter((seat) => seat !== leader) as [Seat, Seat];
   const place = (seat: Seat) => cluster.seats.indexOf(seat);
@@ -50,7 +50,7 @@ async function termOf(seat: Seat): Promise<bigint> {
 }
 
 /** After a member's return: the same leader in the same term. */
-async function stillLeads({ cluster }: Stage, leader: Seat, term: bigint): Promise<string[]> {
+async function stillLeads({ cluster }: Fixture, leader: Seat, term: bigint): Promise<string[]> {
   await sleep(RETURN_MS);
   const now = await cluster.leader();
   const nowTerm = await termOf(now);
@@ -85,14 +85,14 @@ async function losesLeader(seat: Seat): Promise<boolean> {
 const HEALTHY_MS = 6_000;
 
 /** Asks a member that knows it is alone for everything. */
-async function interview(stage: Stage, seat: Seat): Promise<string[]> {
+async function interview(fixture: Fixture, seat: Seat): Promise<string[]> {
   if (!(await losesLeader(seat))) return [`${seat.name} believes in its leader, all alone`];
-  for (const [request, answer] of await probe(seat)) stage.tell(request, answer);
+  for (const [request, answer] of await probe(seat)) fixture.tell(request, answer);
   return [];
 }
 
 /** Writes go on, or do not, while time passes. */
-async function acknowledged({ load }: Stage, ms: number): Promise<number> {
+async function acknowledged({ load }: Fixture, ms: number): Promise<number> {
   const before = load.acknowledgedAt.length;
   await sleep(ms);
   return load.acknowledgedAt.length - before;
@@ -102,88 +102,88 @@ export const CUTS: readonly Scene[] = [
   // First: etcd keeps its log for as long as a snapshot hangs on a cut line.
   {
     name: "a follower is away until it needs a snapshot",
-    run: async (stage) => {
-      const { leader, at, term } = await cast(stage);
+    run: async (fixture) => {
+      const { leader, at, term } = await cast(fixture);
       const sent = () => metric(leader.endpoint, "etcd_network_snapshot_send_success");
       const before = await sent();
-      stage.network!.isolate(at.follower);
-      const enough = stage.load.acknowledgedAt.length + 1_300;
-      while (stage.load.acknowledgedAt.length < enough) await sleep(50);
-      stage.network!.healAll();
-      const problems = await stillLeads(stage, leader, term);
-      await stage.cluster.serving();
+      fixture.network!.isolate(at.follower);
+      const enough = fixture.load.acknowledgedAt.length + 1_300;
+      while (fixture.load.acknowledgedAt.length < enough) await sleep(50);
+      fixture.network!.healAll();
+      const problems = await stillLeads(fixture, leader, term);
+      await fixture.cluster.serving();
       if ((await sent()) === before) problems.push("no snapshot was sent");
       return problems;
     },
   },
   {
     name: "a follower is cut off and comes back",
-    run: async (stage) => {
+    run: async (fixture) => {
       await sleep(HEALTHY_MS);
-      const { leader, follower, at, term } = await cast(stage);
-      stage.network!.isolate(at.follower);
-      const problems = await interview(stage, follower);
-      if ((await acknowledged(stage, 1_000)) === 0) problems.push("the majority does not write");
-      stage.network!.healAll();
-      return [...problems, ...(await stillLeads(stage, leader, term))];
+      const { leader, follower, at, term } = await cast(fixture);
+      fixture.network!.isolate(at.follower);
+      const problems = await interview(fixture, follower);
+      if ((await acknowledged(fixture, 1_000)) === 0) problems.push("the majority does not write");
+      fixture.network!.healAll();
+      return [...problems, ...(await stillLeads(fixture, leader, term))];
     },
   },
   {
     name: "the leader is cut off and comes back",
-    run: async (stage) => {
+    run: async (fixture) => {
       await sleep(HEALTHY_MS);
-      const { leader, follower, other, at } = await cast(stage);
-      stage.network!.isolate(at.leader);
+      const { leader, follower, other, at } = await cast(fixture);
+      fixture.network!.isolate(at.leader);
       const next = await leaderAmong([follower, other]);
       if (next === undefined) return ["the majority elects nobody"];
-      const problems = await interview(stage, leader);
+      const problems = await interview(fixture, leader);
       const term = await termOf(next);
-      if ((await acknowledged(stage, 1_000)) === 0) problems.push("the majority does not write");
-      stage.network!.healAll();
-      return [...problems, ...(await stillLeads(stage, next, term))];
+      if ((await acknowledged(fixture, 1_000)) === 0) problems.push("the majority does not write");
+      fixture.network!.healAll();
+      return [...problems, ...(await stillLeads(fixture, next, term))];
     },
   },
   {
     name: "a follower is heard by nobody",
-    run: async (stage) => {
-      const { leader, at, term } = await cast(stage);
-      stage.network!.cut(at.follower, at.leader);
-      stage.network!.cut(at.follower, at.other);
+    run: async (fixture) => {
+      const { leader, at, term } = await cast(fixture);
+      fixture.network!.cut(at.follower, at.leader);
+      fixture.network!.cut(at.follower, at.other);
       await sleep(5_000);
-      stage.network!.healAll();
-      return stillLeads(stage, leader, term);
+      fixture.network!.healAll();
+      return stillLeads(fixture, leader, term);
     },
   },
   {
     name: "a follower hears nobody",
     isLong: true,
-    run: async (stage) => {
-      const { leader, at, term } = await cast(stage);
-      stage.network!.cut(at.leader, at.follower);
-      stage.network!.cut(at.other, at.follower);
+    run: async (fixture) => {
+      const { leader, at, term } = await cast(fixture);
+      fixture.network!.cut(at.leader, at.follower);
+      fixture.network!.cut(at.other, at.follower);
       await sleep(5_000);
-      stage.network!.healAll();
-      return stillLeads(stage, leader, term);
+      fixture.network!.healAll();
+      return stillLeads(fixture, leader, term);
     },
   },
   {
     name: "one follower does not hear the leader",
     isLong: true,
-    run: async (stage) => {
-      const { leader, at, term } = await cast(stage);
-      stage.network!.cut(at.leader, at.follower);
-      const problems = (await acknowledged(stage, 5_000)) === 0 ? ["nobody writes"] : [];
-      stage.network!.healAll();
-      return [...problems, ...(await stillLeads(stage, leader, term))];
+    run: async (fixture) => {
+      const { leader, at, term } = await cast(fixture);
+      fixture.network!.cut(at.leader, at.follower);
+      const problems = (await acknowledged(fixture, 5_000)) === 0 ? ["nobody writes"] : [];
+      fixture.network!.healAll();
+      return [...problems, ...(await stillLeads(fixture, leader, term))];
     },
   },
   {
     name: "the leader is heard by nobody",
     isLong: true,
-    run: async (stage) => {
-      const { follower, other, at } = await cast(stage);
-      stage.network!.cut(at.leader, at.follower);
-      stage.network!.cut(at.leader, at.other);
+    run: async (fixture) => {
+      const { follower, other, at } = await cast(fixture);
+      fixture.network!.cut(at.leader, at.follower);
+      fixture.network!.cut(at.leader, at.other);
       const next = await leaderAmong([follower, other]);
       return next === undefined ? ["the others elect nobody"] : [];
     },
@@ -191,10 +191,10 @@ export const CUTS: readonly Scene[] = [
   {
     name: "the leader hears nobody",
     isLong: true,
-    run: async (stage) => {
-      const { leader, follower, other, at } = await cast(stage);
-      stage.network!.cut(at.follower, at.leader);
-      stage.network!.cut(at.other, at.leader);
+    run: async (fixture) => {
+      const { leader, follower, other, at } = await cast(fixture);
+      fixture.network!.cut(at.follower, at.leader);
+      fixture.network!.cut(at.other, at.leader);
       if (!(await losesLeader(leader))) return ["a leader that hears nobody goes on"];
       const next = await leaderAmong([follower, other]);
       return next === undefined ? ["the others elect nobody"] : [];
@@ -203,27 +203,27 @@ export const CUTS: readonly Scene[] = [
   {
     name: "all are cut off from all",
     isLong: true,
-    run: async (stage) => {
-      for (const place of stage.cluster.seats.keys()) stage.network!.isolate(place);
+    run: async (fixture) => {
+      for (const place of fixture.cluster.seats.keys()) fixture.network!.isolate(place);
       await sleep(2_500);
-      const count = await acknowledged(stage, 1_500);
-      stage.network!.healAll();
-      await stage.cluster.leader();
+      const count = await acknowledged(fixture, 1_500);
+      fixture.network!.healAll();
+      await fixture.cluster.leader();
       return count === 0 ? [] : [`${count} writes acknowledged by nobody`];
     },
   },
   {
     name: "a link that comes and goes",
     isLong: true,
-    run: async (stage) => {
-      const { at } = await cast(stage);
+    run: async (fixture) => {
+      const { at } = await cast(fixture);
       for (let turn = 0; turn < 15; turn++) {
-        stage.network!.isolate(turn % 2 === 0 ? at.follower : at.leader);
+        fixture.network!.isolate(turn % 2 === 0 ? at.follower : at.leader);
         await sleep(200 + ((turn * 379) % 700));
-        stage.network!.healAll();
+        fixture.network!.healAll();
         await sleep(200 + ((turn * 211) % 500));
       }
-      return (await acknowledged(stage, 3_000)) === 0 ? ["nobody writes afterwards"] : [];
+      return (await acknowledged(fixture, 3_000)) === 0 ? ["nobody writes afterwards"] : [];
     },
   },
 ];
@@ -233,10 +233,10 @@ function line(name: string, settings: Partial<Line>, isLong = false): Scene {
   return {
     name,
     isLong,
-    run: async (stage) => {
-      for (const proxy of stage.proxies) proxy.set(settings);
-      const count = await acknowledged(stage, stage.isQuick ? 4_000 : 15_000);
-      for (const proxy of stage.proxies) proxy.set({});
+    run: async (fixture) => {
+      for (const proxy of fixture.proxies) proxy.set(settings);
+      const count = await acknowledged(fixture, fixture.isQuick ? 4_000 : 15_000);
+      for (const proxy of fixture.proxies) proxy.set({});
       return count === 0 ? ["nobody writes"] : [];
     },
   };
@@ -249,15 +249,15 @@ export const LINES: readonly Scene[] = [
   {
     name: "connections that break",
     isLong: true,
-    run: async (stage) => {
+    run: async (fixture) => {
       for (let turn = 0; turn < 15; turn++) {
-        const proxy = stage.proxies[turn % stage.proxies.length]!;
+        const proxy = fixture.proxies[turn % fixture.proxies.length]!;
         proxy.set({ isDown: true });
         await sleep(150 + ((turn * 379) % 600));
         proxy.set({});
         await sleep(150 + ((turn * 211) % 400));
       }
-      return (await acknowledged(stage, 3_000)) === 0 ? ["nobody writes afterwards"] : [];
+      return (await acknowledged(fixture, 3_000)) === 0 ? ["nobody writes afterwards"] : [];
     },
   },
 ];

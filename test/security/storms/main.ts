@@ -16,7 +16,7 @@ import { memoryMib, resetPeak } from "../../lib/memory.ts";
 import { endWithUs } from "../../lib/processes.ts";
 import { pki } from "../../compatibility/tls/certificates.ts";
 import { KUBEADM } from "../../compatibility/tls/setups.ts";
-import { Stage } from "../../compatibility/tls/stage.ts";
+import { Fixture } from "../../compatibility/tls/fixture.ts";
 import { type Storm, STORMS } from "./list.ts";
 
 const WARM_UP_MS = 8_000;
@@ -35,11 +35,11 @@ interface Leader {
   readonly metricsEndpoint: string;
 }
 
-async function leaderOf(stage: Stage): Promise<Leader> {
-  for (const [i, { pid }] of stage.members.entries()) {
-    const metricsEndpoint = stage.fill(`127.0.0.1:#${i + 7}`);
+async function leaderOf(fixture: Fixture): Promise<Leader> {
+  for (const [i, { pid }] of fixture.members.entries()) {
+    const metricsEndpoint = fixture.fill(`127.0.0.1:#${i + 7}`);
     if ((await metric(metricsEndpoint, "etcd_server_is_leader")) === 0) continue;
-    return { pid, port: Number(stage.fill(`#${i + 1}`)), metricsEndpoint };
+    return { pid, port: Number(fixture.fill(`#${i + 1}`)), metricsEndpoint };
   }
   throw new Error("no leader");
 }
@@ -126,10 +126,10 @@ function problemsOf(own: Figures, etcd: Figures): string[] {
 }
 
 async function onNewCluster(storm: Storm, kind: Kind): Promise<Figures> {
-  const stage = new Stage(kind);
-  await stage.start(KUBEADM);
-  if (storm.needsUsers) await stage.enableAuth();
-  const leader = await leaderOf(stage);
+  const fixture = new Fixture(kind);
+  await fixture.start(KUBEADM);
+  if (storm.needsUsers) await fixture.enableAuth();
+  const leader = await leaderOf(fixture);
   const load = "--conns=10 --clients=100 put --total=5000000 --val-size=256 --key-space-size=1000";
   const args = [
     `--endpoints=127.0.0.1:${leader.port}`,
@@ -141,7 +141,7 @@ async function onNewCluster(storm: Storm, kind: Kind): Promise<Figures> {
   await sleep(WARM_UP_MS);
   const figures = await weather(storm, leader, kind);
   generator.kill("SIGKILL");
-  await stage.stop();
+  await fixture.stop();
   return figures;
 }
 

@@ -8,18 +8,18 @@ import { writeJwtKeys } from "../../../src/server/credentials/testkit.ts";
 import { api, decodeMessage, encodeMessage } from "../../../src/wire/proto/index.ts";
 import { freshDir } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
-import { BAD_TOKEN, bytes, DENIED, OK, passwordOf, pathOf, Stage } from "./stage.ts";
+import { BAD_TOKEN, bytes, DENIED, OK, passwordOf, pathOf, Fixture } from "./fixture.ts";
 
 const [own, secret, dropBox] = [bytes("own"), bytes("secret"), bytes("drop box")];
 const FOREIGN_LEASE = 7n;
 
-const stage = await Stage.start();
-await stage.permit("WRITE", "drop box");
-await stage.permit("READ", "public");
-await stage.asRoot("LeaseGrant", { ID: FOREIGN_LEASE, TTL: 1000 });
-await stage.asRoot("Put", { key: secret, lease: FOREIGN_LEASE });
-const owner = await stage.logIn("owner");
-after(() => stage.stop());
+const fixture = await Fixture.start();
+await fixture.permit("WRITE", "drop box");
+await fixture.permit("READ", "public");
+await fixture.asRoot("LeaseGrant", { ID: FOREIGN_LEASE, TTL: 1000 });
+await fixture.asRoot("Put", { key: secret, lease: FOREIGN_LEASE });
+const owner = await fixture.logIn("owner");
+after(() => fixture.stop());
 
 /** The answers to an operation at depths 1 to 3 of both branches, alone and beside a write. */
 async function nested(operation: object): Promise<string[]> {
@@ -28,7 +28,7 @@ async function nested(operation: object): Promise<string[]> {
     for (const beside of [[], [{ requestPut: { key: bytes("own too") } }]]) {
       let txn: object = { [branch]: [operation, ...beside] };
       for (let depth = 1; depth <= 3; depth++) {
-        outcomes.add(await stage.ask(owner, "Txn", txn));
+        outcomes.add(await fixture.ask(owner, "Txn", txn));
         txn = { [branch]: [{ requestTxn: txn }] };
       }
     }
@@ -46,27 +46,27 @@ test("nested transactions need the same permissions (CVE-2026-33343)", async () 
 test("the previous value needs the permission to read (CVE-2026-44283)", async () => {
   for (const method of ["Put", "DeleteRange"]) {
     const request = { key: dropBox, prevKv: true };
-    assert.equal(await stage.ask(owner, method, { key: dropBox }), OK);
-    assert.equal(await stage.ask(owner, method, request), DENIED);
+    assert.equal(await fixture.ask(owner, method, { key: dropBox }), OK);
+    assert.equal(await fixture.ask(owner, method, request), DENIED);
     assert.deepEqual(await nested({ [`request${method}`]: request }), [DENIED]);
   }
 });
 
 test("a key cannot be attached to the lease of another user (CVE-2026-44283)", async () => {
   const request = { key: own, lease: FOREIGN_LEASE };
-  assert.equal(await stage.ask(owner, "Put", request), DENIED);
+  assert.equal(await fixture.ask(owner, "Put", request), DENIED);
   assert.deepEqual(await nested({ requestPut: request }), [DENIED]);
 });
 
 test("a foreign lease among other renewals ends their stream, after the answers before it", async () => {
-  await stage.asRoot("LeaseGrant", { ID: 50n, TTL: 500 });
+  await fixture.asRoot("LeaseGrant", { ID: 50n, TTL: 500 });
   const answers: string[] = [];
   const ended = Promise.withResolvers<string>();
   const receive = (message: Uint8Array): void => {
     const { ID, TTL } = decodeMessage(api.LeaseKeepAliveResponse, message);
     answers.push(`${ID}: ${TTL}`);
   };
-  const call = stage.client.duplex(pathOf("LeaseKeepAlive"), receive, {
+  const call = fixture.client.duplex(pathOf("LeaseKeepAlive"), receive, {
     metadata: { token: owner! },
     end: (_, text) => ended.resolve(text),
   });
@@ -80,27 +80,33 @@ test("a foreign lease among other renewals ends their stream, after the answers 
 });
 
 test("a lease does not show the names of foreign keys (CVE-2023-32082)", async () => {
-  const ask = (keys: boolean) => stage.ask(owner, "LeaseTimeToLive", { ID: FOREIGN_LEASE, keys });
+  const ask = (keys: boolean) => fixture.ask(owner, "LeaseTimeToLive", { ID: FOREIGN_LEASE, keys });
   assert.deepEqual([await ask(false), await ask(true)], [OK, DENIED]);
 });
 
 test("the permission for one key does not open the keys after it (CVE-2026-73499)", async () => {
   const key = bytes("public");
   const fromKey = { key, rangeEnd: bytes("\0") };
-  assert.equal(await stage.ask(owner, "Watch/Watch", { createRequest: { key } }), OK);
-  assert.equal(await stage.ask(owner, "Watch/Watch", { createRequest: fromKey }), DENIED);
-  assert.equal(await stage.ask(owner, "Range", fromKey), DENIED);
+  assert.equal(await fixture.ask(owner, "Watch/Watch", { createRequest: { key } }), OK);
+  assert.equal(await fixture.ask(owner, "Watch/Watch", { createRequest: fromKey }), DENIED);
+  assert.equal(await fixture.ask(owner, "Range", fromKey), DENIED);
 });
 
 test("a user without a password cannot log in, and the log says why (GHSA-vjg6)", async () => {
-  await stage.asRoot("UserAdd", { name: "machine", options: { noPassword: true } });
-  assert.match(await stage.ask(undefined, "Authenticate", { name: "machine" }), /no password user/);
-  await until(() => /was requested","user":"machine".*no password user/.test(stage.member.log()));
+  await fixture.asRoot("UserAdd", { name: "machine", options: { noPassword: true } });
+  assert.match(
+    await fixture.ask(undefined, "Authenticate", { name: "machine" }),
+    /no password user/,
+  );
+  await until(() => /was requested","user":"machine".*no password user/.test(fixture.member.log()));
 });
 
 test("no file, log line or page holds a password (GHSA-528j, CVE-2021-28235)", async (t) => {
   const log = join(freshDir(), "log");
-  const loud = await Stage.start(["--warning-apply-duration=1ns", `--log-outputs=${log}`], "debug");
+  const loud = await Fixture.start(
+    ["--warning-apply-duration=1ns", `--log-outputs=${log}`],
+    "debug",
+  );
   t.after(() => loud.stop());
   const page = async (path: string) =>
     (await fetch(`http://${loud.member.endpoint}${path}`)).text();
@@ -122,29 +128,29 @@ test("no file, log line or page holds a password (GHSA-528j, CVE-2021-28235)", a
 });
 
 test("a call that was opened by root is refused once its user is root no more", async () => {
-  await stage.asRoot("UserGrantRole", { user: "guest", role: "root" });
-  const token = await stage.logIn("guest");
-  const opened = ["Snapshot", "Hash"].map((method) => stage.begin(token, method));
-  await stage.asRoot("UserRevokeRole", { name: "guest", role: "root" });
+  await fixture.asRoot("UserGrantRole", { user: "guest", role: "root" });
+  const token = await fixture.logIn("guest");
+  const opened = ["Snapshot", "Hash"].map((method) => fixture.begin(token, method));
+  await fixture.asRoot("UserRevokeRole", { name: "guest", role: "root" });
   for (const send of opened) assert.equal(await send({}), DENIED);
 });
 
 test("a new password ends the tokens of its user, and a token cannot be guessed", async () => {
-  const token = await stage.logIn("guest");
-  assert.equal(await stage.ask(token, "Status", {}), OK);
-  await stage.asRoot("UserChangePassword", { name: "guest", password: "new" });
-  assert.equal(await stage.logIn("guest"), undefined);
+  const token = await fixture.logIn("guest");
+  assert.equal(await fixture.ask(token, "Status", {}), OK);
+  await fixture.asRoot("UserChangePassword", { name: "guest", password: "new" });
+  assert.equal(await fixture.logIn("guest"), undefined);
   for (const bad of [token, owner!.slice(16), `${owner}99999`, ""]) {
-    assert.equal(await stage.ask(bad, "Status", {}), BAD_TOKEN);
+    assert.equal(await fixture.ask(bad, "Status", {}), BAD_TOKEN);
   }
 });
 
 test("odd names neither pass for root nor stop the member", async () => {
   const name = "\ufeffroot";
-  await stage.asRoot("UserAdd", { name, password: passwordOf(name) });
-  assert.equal(await stage.ask(await stage.logIn(name), "Put", { key: secret }), DENIED);
+  await fixture.asRoot("UserAdd", { name, password: passwordOf(name) });
+  assert.equal(await fixture.ask(await fixture.logIn(name), "Put", { key: secret }), DENIED);
   for (const method of ["UserAdd", "RoleAdd"]) {
-    const outcome = await stage.ask(await stage.logIn("root"), method, {
+    const outcome = await fixture.ask(await fixture.logIn("root"), method, {
       name: "n".repeat(40_000),
     });
     assert.match(outcome, /exceeds 32768 bytes/);
@@ -152,15 +158,15 @@ test("odd names neither pass for root nor stop the member", async () => {
 });
 
 test("a lease with keys expires while authentication is on", async () => {
-  await stage.asRoot("LeaseGrant", { ID: 8n, TTL: 2 });
-  await stage.asRoot("Put", { key: own, lease: 8n });
+  await fixture.asRoot("LeaseGrant", { ID: 8n, TTL: 2 });
+  await fixture.asRoot("Put", { key: own, lease: 8n });
   const touch = { key: own, ignoreLease: true };
-  await until(async () => (await stage.ask(owner, "Put", touch)) === "key not found");
+  await until(async () => (await fixture.ask(owner, "Put", touch)) === "key not found");
 });
 
 test("a watch over a WebSocket needs the same permissions", async () => {
   const watch = async (key: string, protocols: string[]): Promise<string> => {
-    const socket = new WebSocket(`ws://${stage.member.endpoint}/v3/watch`, protocols);
+    const socket = new WebSocket(`ws://${fixture.member.endpoint}/v3/watch`, protocols);
     await once(socket, "open");
     socket.send(JSON.stringify({ create_request: { key: btoa(key) } }));
     const [{ data }] = await once(socket, "message");
@@ -173,17 +179,17 @@ test("a watch over a WebSocket needs the same permissions", async () => {
 });
 
 test("the port for members promotes a learner only with root's token", async () => {
-  const url = `http://127.0.0.1:${stage.member.ports.peer}/members/promote/1`;
+  const url = `http://127.0.0.1:${fixture.member.ports.peer}/members/promote/1`;
   const ask = async (authorization = "") =>
     (await fetch(url, { method: "POST", headers: { authorization } })).status;
-  const root = await stage.logIn("root");
+  const root = await fixture.logIn("root");
   assert.deepEqual([await ask(), await ask(owner), await ask(root)], [500, 500, 404]);
 });
 
 test("a new key for JWTs ends the old tokens, and a broken file changes nothing", async (t) => {
   const stem = join(freshDir(), "jwt");
   const { privateKeyFile } = writeJwtKeys(stem, "EdDSA");
-  const signing = await Stage.start([
+  const signing = await Fixture.start([
     `--auth-token=jwt,sign-method=EdDSA,priv-key=${privateKeyFile}`,
   ]);
   t.after(() => signing.stop());
@@ -199,6 +205,6 @@ test("a new key for JWTs ends the old tokens, and a broken file changes nothing"
 });
 
 test("a stranger's refused write of a megabyte leaves a short line in the log", async () => {
-  assert.match(await stage.ask(undefined, "Put", { key: new Uint8Array(1e6) }), /name is empty/);
-  await until(() => /"request":"size:1000\d+".*user name is empty/.test(stage.member.log()));
+  assert.match(await fixture.ask(undefined, "Put", { key: new Uint8Array(1e6) }), /name is empty/);
+  await until(() => /"request":"size:1000\d+".*user name is empty/.test(fixture.member.log()));
 });

@@ -6,7 +6,7 @@ import { after, test } from "node:test";
 import { decodeJwt, type JWTPayload, SignJWT } from "jose";
 import { METHODS } from "../../../src/server/api/index.ts";
 import { freshDir } from "../../lib/processes.ts";
-import { BAD_TOKEN, bytes, DENIED, OK, passwordOf, pathOf, Stage } from "./stage.ts";
+import { BAD_TOKEN, bytes, DENIED, OK, passwordOf, pathOf, Fixture } from "./fixture.ts";
 
 const EMPTY = "user name is empty";
 const OLD = "revision of auth store is old";
@@ -95,9 +95,9 @@ const TABLE: Record<string, [answers: string[], request: object, served?: string
 const SECRET = "the secret";
 const secretFile = join(freshDir(), "secret");
 writeFileSync(secretFile, SECRET);
-const stage = await Stage.start([`--auth-token=jwt,sign-method=HS256,priv-key=${secretFile}`]);
-await stage.asRoot("LeaseGrant", { ID: 1n, TTL: 1000 });
-after(() => stage.stop());
+const fixture = await Fixture.start([`--auth-token=jwt,sign-method=HS256,priv-key=${secretFile}`]);
+await fixture.asRoot("LeaseGrant", { ID: 1n, TTL: 1000 });
+after(() => fixture.stop());
 
 const sign = (claims: JWTPayload, secret = SECRET): Promise<string> =>
   new SignJWT(claims).setProtectedHeader({ alg: "HS256" }).sign(bytes(secret));
@@ -108,7 +108,7 @@ test("the table has every method of the API", () => {
 
 for (const [method, [answers, request, served = OK]] of Object.entries(TABLE)) {
   test(`${method} serves only the callers that may use it`, async () => {
-    const root = await stage.logIn("root");
+    const root = await fixture.logIn("root");
     const claims = decodeJwt<{ revision: number }>(root!);
     const tries = [
       ["nobody", undefined, answers[0]],
@@ -119,12 +119,12 @@ for (const [method, [answers, request, served = OK]] of Object.entries(TABLE)) {
         await sign({ username: "owner", revision: claims.revision - 1 }),
         answers[2],
       ],
-      ["the guest", await stage.logIn("guest"), answers[3]],
-      ["the owner", await stage.logIn("owner"), answers[4]],
+      ["the guest", await fixture.logIn("guest"), answers[3]],
+      ["the owner", await fixture.logIn("owner"), answers[4]],
       ...(answers === ROOT ? [["root", root, OK]] : []),
     ];
     for (const [caller, token, answer] of tries) {
-      const outcome = await stage.ask(token, method, request);
+      const outcome = await fixture.ask(token, method, request);
       assert.equal(`${caller}: ${outcome}`, `${caller}: ${answer === OK ? served : answer}`);
     }
   });

@@ -15,7 +15,7 @@ const SETTINGS = {
   quotaBytes: 0,
 };
 
-export class Scene {
+export class Fixture {
   nowMs = 0;
   /** What the wall clock shows more than the steady one. */
   wallMs = 1e12;
@@ -36,7 +36,7 @@ export class Scene {
   #wakeMs = 0;
   #readMs = Infinity;
 
-  constructor(members: Scene["members"], changes: Partial<Settings> = {}) {
+  constructor(members: Fixture["members"], changes: Partial<Settings> = {}) {
     this.members = members;
     this.write();
     let runs = 0;

@@ -50,7 +50,7 @@ async function record(t: TestContext, dir: string, options: RecorderOptions = {}
   };
 }
 
-async function stage(t: TestContext, options: RecorderOptions = {}) {
+async function setUp(t: TestContext, options: RecorderOptions = {}) {
   const dir = mkdtempSync(join(tmpdir(), "backup-"));
   t.after(() => rmSync(dir, { recursive: true }));
   const recorded = await record(t, dir, options);
@@ -76,7 +76,7 @@ async function stage(t: TestContext, options: RecorderOptions = {}) {
 }
 
 test("a restore has the HashKV of its revision or time, and says which it is", async (t) => {
-  const { restore, restored, hashes, hashKv, target } = await stage(t);
+  const { restore, restored, hashes, hashKv, target } = await setUp(t);
   const wishes = { 1: 1, 5: 5, 7: 7, [at(3.5)]: 4, [at(8)]: 9, latest: 13 };
   for (const [query, revision] of Object.entries(wishes)) {
     const answer = await restored("--at", query, "--bump-revision=0");
@@ -90,7 +90,7 @@ test("a restore has the HashKV of its revision or time, and says which it is", a
 });
 
 test("no time is guessed for entries without stamps, also if they begin a segment", async (t) => {
-  const { restore, restored, refused, original, recorder } = await stage(t);
+  const { restore, restored, refused, original, recorder } = await setUp(t);
   original.addMember(3n, { isLearner: true });
   await recorder.segment();
   original.nowMs = 0;
@@ -111,14 +111,14 @@ test("no time is guessed for entries without stamps, also if they begin a segmen
 });
 
 test("the revision is above the highest known one, and compacted", async (t) => {
-  const { restored, hashKv } = await stage(t);
+  const { restored, hashKv } = await setUp(t);
   assert.equal((await restored("--at=3", "--bump-revision=1")).newRevision, 14);
   assert.equal((await restored("--at=3", "--bump-revision=1000000000")).newRevision, 2_000_000_000);
   assert.match(await hashKv(), /, 2000000000, 2000000000$/);
 });
 
 test("members that were restored to different entries get different cluster ids", async (t) => {
-  const { restored } = await stage(t);
+  const { restored } = await setUp(t);
   const idOf = async (m: number, query: string) =>
     (await restored(...memberFlags(m), `--at=${query}`)).clusterId;
   assert.equal(await idOf(1, "13"), await idOf(2, "latest"));
@@ -126,7 +126,7 @@ test("members that were restored to different entries get different cluster ids"
 });
 
 test("an empty directory is filled, what a killed restore left is removed, data are kept", async (t) => {
-  const { restore, refused, target, dir } = await stage(t);
+  const { restore, refused, target, dir } = await setUp(t);
   mkdirSync(join(target, ".restoring/member/snap/db"), { recursive: true });
   assert.equal((await restore("--wal-dir", join(dir, "log"))).status, 0);
   assert.deepEqual(readdirSync(target), ["member"]);
@@ -136,7 +136,7 @@ test("an empty directory is filled, what a killed restore left is removed, data 
 });
 
 test("a flipped bit or a missing object is named, and leaves no directory", async (t) => {
-  const { refused, run, paths } = await stage(t);
+  const { refused, run, paths } = await setUp(t);
   for (const path of paths.slice(4)) {
     const bytes = readFileSync(path);
     const middle = bytes.length >> 1;
@@ -156,14 +156,14 @@ test("a wrong key, or none, is named, and leaves no directory", async (t) => {
   const keys = mkdtempSync(join(tmpdir(), "keys-"));
   t.after(() => rmSync(keys, { recursive: true }));
   for (const digit of "ab") writeFileSync(join(keys, digit), digit.repeat(64));
-  const { refused, restored } = await stage(t, { keyFile: join(keys, "a") });
+  const { refused, restored } = await setUp(t, { keyFile: join(keys, "a") });
   await refused(/encrypted/);
   await refused(/key/, "--encryption-key-file", join(keys, "b"));
   assert.equal((await restored("--encryption-key-file", join(keys, "a"))).revision, 13);
 });
 
 test("of two clusters, or two timelines for one time, the user must choose", async (t) => {
-  const { refused, restored, dir } = await stage(t);
+  const { refused, restored, dir } = await setUp(t);
   const { timeline } = (await record(t, dir)).recorder.writer.run;
   await refused(new RegExp(`2 timelines have .*${timeline}`, "s"), "--at", at(4));
   await record(t, dir, { clusterId: 0xc2n });
@@ -173,7 +173,7 @@ test("of two clusters, or two timelines for one time, the user must choose", asy
 });
 
 test("verify compares each replay with the next snapshot, and names what differs", async (t) => {
-  const { run, original, recorder } = await stage(t);
+  const { run, original, recorder } = await setUp(t);
   const whole = await run("verify");
   assert.equal(whole.status, 0, whole.err);
   assert.match(whole.out, /revision 7 equals the replay.*entries 9 to 14 replay to revision 13/s);
@@ -191,7 +191,7 @@ test("verify compares each replay with the next snapshot, and names what differs
 });
 
 test("entries that were never shipped are a gap, which is no damage", async (t) => {
-  const { run, refused, original, recorder } = await stage(t);
+  const { run, refused, original, recorder } = await setUp(t);
   for (const value of "12") original.put("a", value);
   original.takeLog();
   original.nowMs += 60_000;
@@ -206,7 +206,7 @@ test("entries that were never shipped are a gap, which is no damage", async (t) 
 });
 
 test("a backup of etcd is restored to the last snapshot before the time", async (t) => {
-  const { restored, refused, run } = await stage(t, { hasLog: false });
+  const { restored, refused, run } = await setUp(t, { hasLog: false });
   assert.equal((await restored("--at", at(5))).revision, 1);
   assert.equal((await restored()).revision, 7);
   assert.equal((await run("verify")).status, 0);
@@ -215,7 +215,7 @@ test("a backup of etcd is restored to the last snapshot before the time", async 
 });
 
 test("get prints keys below the last slash, in a file that holds any bytes", async (t) => {
-  const { run, original, recorder } = await stage(t);
+  const { run, original, recorder } = await setUp(t);
   assert.equal((await run("get", "shop/k1", "--at=5")).out, "k1: v1\n");
   assert.equal((await run("get", "shop/", "--prefix", "--at", at(2))).out, "k1: v1\nk2: v2\n");
   assert.match(
@@ -237,7 +237,7 @@ test("get prints keys below the last slash, in a file that holds any bytes", asy
 const flip = (path: string) => writeFileSync(path, readFileSync(path).with(50, 0).with(51, 255));
 
 test("a damaged snapshot is named, and the one before it serves (gardener#778)", async (t) => {
-  const { restored, refused, run, paths, hashes, hashKv, target } = await stage(t);
+  const { restored, refused, run, paths, hashes, hashKv, target } = await setUp(t);
   flip(paths[3]!);
   const { revision, err } = await restored("--bump-revision=0");
   assert.deepEqual([revision, await hashKv()], [13, `${hashes[13]}, 13, -1`]);
@@ -250,7 +250,7 @@ test("a damaged snapshot is named, and the one before it serves (gardener#778)",
 });
 
 test("a time that a clock has shown twice is refused with its revisions", async (t) => {
-  const { run, original, recorder } = await stage(t);
+  const { run, original, recorder } = await setUp(t);
   const put = (...times: number[]) => {
     for (const seconds of times) {
       original.nowMs = START_MS + 1000 * seconds;
@@ -278,7 +278,7 @@ test("a time that a clock has shown twice is refused with its revisions", async 
 });
 
 test("a second restore begins above the first, also from a copy without its record", async (t) => {
-  const { restored, recorder, dir, target } = await stage(t);
+  const { restored, recorder, dir, target } = await setUp(t);
   const copy = join(dir, "copy");
   cpSync(recorder.folder, copy, { recursive: true });
   t.mock.timers.enable({ apis: ["Date"], now: START_MS + 60_000 });
@@ -291,7 +291,7 @@ test("a second restore begins above the first, also from a copy without its reco
 });
 
 test("members share a revision, and a higher one when they are restored again", async (t) => {
-  const { restored, recorder } = await stage(t);
+  const { restored, recorder } = await setUp(t);
   const member = (m: number, ...args: string[]) => restored(...memberFlags(m), ...args);
   const all = [await member(1), await member(2), await member(2), await member(1)];
   assert.deepEqual(
@@ -307,7 +307,7 @@ test("members share a revision, and a higher one when they are restored again", 
 });
 
 test("members share a revision although another restore came between them", async (t) => {
-  const { restored } = await stage(t);
+  const { restored } = await setUp(t);
   const first = await restored(...memberFlags(1));
   const slip = await restored(...memberFlags(2), "--at=12");
   const second = await restored(...memberFlags(2));
@@ -319,7 +319,7 @@ test("members share a revision although another restore came between them", asyn
 });
 
 test("lost+found is no content, neither of the data directory nor of that of the log", async (t) => {
-  const { restore, target, dir } = await stage(t);
+  const { restore, target, dir } = await setUp(t);
   const log = join(dir, "log");
   for (const path of [target, log]) mkdirSync(join(path, "lost+found"), { recursive: true });
   assert.equal((await restore("--wal-dir", log)).status, 0);
@@ -330,7 +330,7 @@ test("lost+found is no content, neither of the data directory nor of that of the
 });
 
 test("verify fails without the log, the oldest snapshot, or anything at all", async (t) => {
-  const { run, refused, paths, recorder } = await stage(t);
+  const { run, refused, paths, recorder } = await setUp(t);
   const oldest = readFileSync(paths[0]!);
   rmSync(paths[0]!);
   assert.match((await run("verify")).err, /the snapshot before .*start.log is missing/);
@@ -345,7 +345,7 @@ test("verify fails without the log, the oldest snapshot, or anything at all", as
 
 test("verify and get go on when retention deletes what they are about to read", async (t) => {
   for (const [command, ...args] of [["verify"], ["get", "shop/k1"]] as const) {
-    const { run, recorder, original, paths } = await stage(t);
+    const { run, recorder, original, paths } = await setUp(t);
     const stores = Object.getPrototypeOf(recorder.archive.store);
     const get = t.mock.method(stores, "get", async function* (this: unknown, ...call: unknown[]) {
       get.mock.restore();
@@ -368,7 +368,7 @@ test("list tells without any key which moments need which one, and the retention
   const dir = mkdtempSync(join(tmpdir(), "keys-"));
   t.after(() => rmSync(dir, { recursive: true }));
   for (const digit of "ab") writeFileSync(join(dir, digit), digit.repeat(64));
-  const { run, original, recorder } = await stage(t, { keyFile: join(dir, "a") });
+  const { run, original, recorder } = await setUp(t, { keyFile: join(dir, "a") });
   const a = recorder.writer.run.keyId;
   recorder.changeKey(join(dir, "b"));
   const b = recorder.writer.run.keyId;

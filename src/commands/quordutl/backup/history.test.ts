@@ -13,7 +13,7 @@ const at = (revision: number) => new Date(START_MS + 1000 * revision).toISOStrin
 const downFrom = (high: number, low: number) =>
   Array.from({ length: high - low + 1 }, (_, i) => high - i);
 
-async function stage(t: TestContext, options: RecorderOptions = {}, shared?: string) {
+async function setUp(t: TestContext, options: RecorderOptions = {}, shared?: string) {
   const dir = shared ?? mkdtempSync(join(tmpdir(), "history-"));
   const recorder = await Recorder.open(dir, options);
   const { original, folder } = recorder;
@@ -41,8 +41,8 @@ async function stage(t: TestContext, options: RecorderOptions = {}, shared?: str
 
 /** Snapshots at the revisions 1, 5 and 9, of which each was compacted; the log ends with 13. */
 async function threeStretches(t: TestContext) {
-  const staged = await stage(t);
-  const { recorder, puts, compact } = staged;
+  const fixture = await setUp(t);
+  const { recorder, puts, compact } = fixture;
   const snapshots: Piece[] = [];
   const segments: Piece[] = [];
   for (let stretch = 0; stretch < 3; stretch++) {
@@ -53,7 +53,7 @@ async function threeStretches(t: TestContext) {
       segments.push(await recorder.segment());
     }
   }
-  return { ...staged, snapshots, segments };
+  return { ...fixture, snapshots, segments };
 }
 
 test("each change is listed once with the value before, across snapshots and compactions", async (t) => {
@@ -121,7 +121,7 @@ test("a damaged last segment is not called the end of its timeline", async (t) =
 });
 
 test("without a log, snapshots tell what they have kept, and which keys have vanished", async (t) => {
-  const { recorder, puts, remove, compact, history } = await stage(t, { hasLog: false });
+  const { recorder, puts, remove, compact, history } = await setUp(t, { hasLog: false });
   puts(2);
   puts(1, "gone");
   await recorder.snapshot();
@@ -139,7 +139,7 @@ test("without a log, snapshots tell what they have kept, and which keys have van
 });
 
 test("a snapshot that a second one of the same state has replaced is not needed", async (t) => {
-  const { recorder, original, puts, history, pathOf } = await stage(t);
+  const { recorder, original, puts, history, pathOf } = await setUp(t);
   puts(2);
   truncateSync(pathOf(await recorder.snapshot()), 100);
   original.nowMs += 1000;
@@ -149,11 +149,11 @@ test("a snapshot that a second one of the same state has replaced is not needed"
 });
 
 test("all timelines are listed, and a cluster that began anew hides no change", async (t) => {
-  const { dir, recorder, puts, history } = await stage(t);
+  const { dir, recorder, puts, history } = await setUp(t);
   await recorder.snapshot();
   puts(3, "old");
   await recorder.segment();
-  const anew = await stage(t, {}, dir);
+  const anew = await setUp(t, {}, dir);
   anew.original.nowMs = START_MS + 60_000;
   for (let i = 0; i < 4; i++) anew.original.put("new", "v");
   await anew.recorder.snapshot();
@@ -166,7 +166,7 @@ test("all timelines are listed, and a cluster that began anew hides no change", 
 });
 
 test("changes without a time are announced, and are by nobody", async (t) => {
-  const { recorder, original, history } = await stage(t);
+  const { recorder, original, history } = await setUp(t);
   await recorder.snapshot();
   original.nowMs = 0;
   original.put("k", "v");
@@ -178,7 +178,7 @@ test("changes without a time are announced, and are by nobody", async (t) => {
 });
 
 test("changes that wait in a file keep their order and their values", async (t) => {
-  const { recorder, puts, history } = await stage(t);
+  const { recorder, puts, history } = await setUp(t);
   await recorder.snapshot();
   puts(30, "k", "x".repeat(20_000));
   await recorder.segment();

@@ -93,11 +93,11 @@ async function health({ page, goto, client, kind, expectAccessible, screenshot }
   });
 }
 
-async function leaderKilled({ page, goto, stage, kind, screenshot }: Scene) {
+async function leaderKilled({ page, goto, fixture, kind, screenshot }: Scene) {
   await goto("/cluster");
-  const { name } = await stage.leader();
+  const { name } = await fixture.leader();
   await row(page, "Members", "Leader").waitFor();
-  const restart = await stage.killLeader();
+  const restart = await fixture.killLeader();
   try {
     await page.getByRole("heading", { name: `${name} is down` }).waitFor();
     await row(page, "Members", "Down").filter({ hasText: name }).waitFor();
@@ -124,10 +124,10 @@ async function snapshot({ page, goto, expectAccessible, screenshot }: Scene) {
   assert.deepEqual(file.subarray(-32), hash("sha256", file.subarray(0, -32), "buffer"));
 }
 
-async function withoutRoot({ stage, newTab, kind }: Scene) {
+async function withoutRoot({ fixture, newTab, kind }: Scene) {
   const [carol, readOnly] = await Promise.all([
-    stage.consoleOf("carol"),
-    stage.consoleOf("root", "--read-only"),
+    fixture.consoleOf("carol"),
+    fixture.consoleOf("root", "--read-only"),
   ]);
   const { page, goto } = await newTab(carol);
   await goto("/cluster");

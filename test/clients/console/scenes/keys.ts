@@ -174,8 +174,8 @@ export const scenes: Scenes = {
     await client.delete({ prefix: "found/" });
   },
 
-  "a user with few rights is shown the way to their keys": async ({ stage, newTab }) => {
-    const at = await stage.consoleOf("carol");
+  "a user with few rights is shown the way to their keys": async ({ fixture, newTab }) => {
+    const at = await fixture.consoleOf("carol");
     const { page, goto, screenshot, expectAccessible } = await newTab(at);
     await goto("/keys");
     const link = page.getByRole("link", { name: "shop/" });
@@ -189,16 +189,16 @@ export const scenes: Scenes = {
   },
 
   "a lost cluster is told, and the page recovers": async (scene) => {
-    const { page, goto, client, stage, screenshot } = scene;
+    const { page, goto, client, fixture, screenshot } = scene;
     await goto("/keys?prefix=back/");
     await page.getByText("live", { exact: true }).waitFor();
     const banner = page.getByText("The cluster does not answer.");
-    for (const seat of stage.cluster.seats) seat.pause();
+    for (const seat of fixture.cluster.seats) seat.pause();
     try {
       await banner.waitFor();
       await screenshot("keys-lost");
     } finally {
-      for (const seat of stage.cluster.seats) seat.resume();
+      for (const seat of fixture.cluster.seats) seat.resume();
     }
     await eventually(() => client.put("back/again", "1"));
     await banner.waitFor({ state: "detached" });

@@ -50,10 +50,10 @@ export const scenes: Scenes = {
   },
 
   "a lock of etcdctl shows its holder and its queue, and passes on live": async (scene) => {
-    const { page, client, stage, kind } = scene;
+    const { page, client, fixture, kind } = scene;
     const name = `jobs/${HOSTILE}`;
     const patience = ["--dial-timeout=1m", "--command-timeout=1m"];
-    const ctl = spawn(ctlProgram(kind), [...stage.flags, ...patience, "lock", "--ttl=600", name]);
+    const ctl = spawn(ctlProgram(kind), [...fixture.flags, ...patience, "lock", "--ttl=600", name]);
     endWithUs(ctl);
     const held = once(ctl.stdout, "data");
     await scene.goto("/locks");

@@ -32,11 +32,11 @@ async function downloadSnapshot(page: Page): Promise<Buffer> {
 
 export const browserScenes: Scenes = {
   "the manual's recipe works below a path, with TLS at nginx": async (scene) => {
-    const { page, stage, client } = scene;
+    const { page, fixture, client } = scene;
     const ports = { proxy: await freePort(), console: await freePort() };
     const { flags, server } = recipe(ports);
-    const process = await stage.consoleOf(undefined, ...flags);
-    await using _ = await startNginx(stage.pki, ports.proxy, server);
+    const process = await fixture.consoleOf(undefined, ...flags);
+    await using _ = await startNginx(fixture.pki, ports.proxy, server);
     const base = await process.link();
     assert.equal(base, `https://${PROXY_HOST}:${ports.proxy}/quord/`);
     const outside: string[] = [];
@@ -74,23 +74,24 @@ export const browserScenes: Scenes = {
     await page.getByText("The console does not answer.").waitFor();
   },
 
-  "other set-ups of a proxy work, or tell what to set": async ({ page, stage, screenshot }) => {
+  "other set-ups of a proxy work, or tell what to set": async ({ page, fixture, screenshot }) => {
     const [secure, plain, own] = [await freePort(), await freePort(), await freePort()];
     const site = `https://${PROXY_HOST}:${secure}`;
     const tls = ["cert", "key"].map(
-      (kind) => `--listen-${kind}=${stage.pki.path(kind === "cert" ? "server.crt" : "server.key")}`,
+      (kind) =>
+        `--listen-${kind}=${fixture.pki.path(kind === "cert" ? "server.crt" : "server.key")}`,
     );
     const [unaware, aware] = await Promise.all([
-      stage.consoleOf(undefined, ...tls),
-      stage.consoleOf(undefined, `--listen=127.0.0.1:${own}`, `--external-url=${site}/told`),
+      fixture.consoleOf(undefined, ...tls),
+      fixture.consoleOf(undefined, `--listen=127.0.0.1:${own}`, `--external-url=${site}/told`),
     ]);
     const { origin } = unaware;
-    writeFileSync(stage.pki.path("people"), "gate:{PLAIN}open\n");
+    writeFileSync(fixture.pki.path("people"), "gate:{PLAIN}open\n");
     await using _ = await startNginx(
-      stage.pki,
+      fixture.pki,
       secure,
       `server { listen 127.0.0.1:${plain}; location / { proxy_pass ${origin}; }
-         location /own/ { proxy_pass ${stage.console.origin}/; proxy_set_header Origin ""; } }
+         location /own/ { proxy_pass ${fixture.console.origin}/; proxy_set_header Origin ""; } }
        server { listen 127.0.0.1:${secure} ${TLS};
          location /told { proxy_pass http://127.0.0.1:${own}/; }
          location /removed/ { proxy_pass ${origin}/; auth_basic gate; auth_basic_user_file people; }
@@ -115,7 +116,7 @@ export const browserScenes: Scenes = {
       if (at >= 3) await screenshot(`proxy-advice-${at}`);
     }
 
-    const { hash: code } = new URL(await stage.console.link());
+    const { hash: code } = new URL(await fixture.console.link());
     await page.goto(`http://${PROXY_HOST}:${plain}/own/keys?key=shop/workers${code}`);
     await page.getByRole("heading", { name: "shop/workers" }).waitFor();
 

@@ -6,9 +6,9 @@ import { Caller, codeOf } from "../caller.ts";
 import type { Scenes } from "../scene.ts";
 
 export const scenes: Scenes = {
-  "a link works once, and leaves no code or cookie": async ({ stage, kind, newTab }) => {
-    const link = await stage.console.link();
-    const blank = () => newTab(stage.console, { isSignedIn: false });
+  "a link works once, and leaves no code or cookie": async ({ fixture, kind, newTab }) => {
+    const link = await fixture.console.link();
+    const blank = () => newTab(fixture.console, { isSignedIn: false });
     const [first, second] = [await blank(), await blank()];
     await first.page.goto(link);
     await first.page.getByRole("link", { name: "Services" }).waitFor();
@@ -21,15 +21,19 @@ export const scenes: Scenes = {
     await second.page.getByRole("heading", { name: /new link/ }).waitFor();
     await second.expectAccessible();
     await second.screenshot("used-link");
-    await second.page.goto(await stage.console.link());
+    await second.page.goto(await fixture.console.link());
     await second.page.getByRole("link", { name: "Services" }).waitFor();
 
-    const caller = await Caller.of(await stage.console.link());
+    const caller = await Caller.of(await fixture.console.link());
     assert.equal(JSON.parse((await caller.ask("GET /api/session")).text).server, kind);
   },
 
-  "with --read-only the process refuses a write of the page": async ({ stage, newTab, client }) => {
-    const { page, goto } = await newTab(await stage.consoleOf(undefined, "--read-only"));
+  "with --read-only the process refuses a write of the page": async ({
+    fixture,
+    newTab,
+    client,
+  }) => {
+    const { page, goto } = await newTab(await fixture.consoleOf(undefined, "--read-only"));
     await goto("/keys");
     await page
       .getByText(/read.only/i)
@@ -49,7 +53,7 @@ export const scenes: Scenes = {
 };
 
 export const browserScenes: Scenes = {
-  "a new tab gets the sign-in, and another port does not": async ({ page, goto, stage }) => {
+  "a new tab gets the sign-in, and another port does not": async ({ page, goto, fixture }) => {
     await goto("/keys?prefix=shop/");
     const opened = page.context().waitForEvent("page");
     await page.getByRole("treeitem", { name: "workers" }).click({ button: "middle" });
@@ -57,11 +61,11 @@ export const browserScenes: Scenes = {
     await second.getByRole("heading", { name: "shop/workers" }).waitFor();
     await page.close();
     const third = await page.context().newPage();
-    await third.goto(`${stage.console.origin}/services`);
+    await third.goto(`${fixture.console.origin}/services`);
     await third.getByRole("heading", { name: "Services" }).waitFor();
     assert.deepEqual(await page.context().storageState(), { cookies: [], origins: [] });
 
-    const other = await stage.consoleOf(undefined);
+    const other = await fixture.consoleOf(undefined);
     const tokens: unknown[] = [];
     third.on("request", (request) => {
       if (request.url().startsWith(other.origin)) tokens.push(request.headers()["quord-session"]);
@@ -72,12 +76,12 @@ export const browserScenes: Scenes = {
     await other.stop();
   },
 
-  "a page of another origin can neither read nor write": async ({ stage, page, client }) => {
+  "a page of another origin can neither read nor write": async ({ fixture, page, client }) => {
     const server = createServer((_, response) => response.end("<!doctype html><body>"));
     await once(server.listen(0, "127.0.0.1").unref(), "listening");
-    const { origin } = stage.console;
-    const { token } = await Caller.of(await stage.console.link());
-    const unused = await stage.console.link();
+    const { origin } = fixture.console;
+    const { token } = await Caller.of(await fixture.console.link());
+    const unused = await fixture.console.link();
     await page.goto(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
     const attempt = (path: string, init: object): Promise<string> =>
       page.evaluate(`fetch("${origin}${path}", ${JSON.stringify(init)})
@@ -102,10 +106,10 @@ export const browserScenes: Scenes = {
     server.close();
   },
 
-  "no text can become markup or code in the page": async ({ stage }) => {
+  "no text can become markup or code in the page": async ({ fixture }) => {
     // This page breaks the policy on purpose, so it is none of the scene's tabs.
-    const page = await stage.browser.newPage();
-    await page.goto(stage.console.origin);
+    const page = await fixture.browser.newPage();
+    await page.goto(fixture.console.origin);
     await assert.rejects(page.evaluate("document.body.innerHTML = '<b>'"), /TrustedHTML/);
     await assert.rejects(page.evaluate("trustedTypes.createPolicy('default', {})"), /disallowed/);
     await assert.rejects(page.addScriptTag({ content: "window.hasRun = true" }));

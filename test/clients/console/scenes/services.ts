@@ -57,17 +57,17 @@ export const scenes: Scenes = {
   },
 
   "a real agent's check shows live, and its instance is drained and undrained": async (scene) => {
-    const { page, client, stage } = scene;
+    const { page, client, fixture } = scene;
     let status = 200;
     await using server = createServer((_, response) => response.writeHead(status).end());
     await once(server.listen(0, "127.0.0.1"), "listening");
     const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
     const [cacert, cert, key] = ["ca.crt", "root.crt", "root.key"].map((name) =>
-      stage.pki.path(name),
+      fixture.pki.path(name),
     );
     await using agent = new AgentProcess({
       cluster: {
-        endpoints: stage.endpoints,
+        endpoints: fixture.endpoints,
         tls: { cacert, cert, key },
         user: "deploy",
         password: passwordOf("deploy"),

@@ -1,26 +1,26 @@
-/** The stage's certificate names root, so a right that the process lent would be every right. */
+/** The fixture's certificate names root, so a right that the process lent would be every right. */
 import assert from "node:assert/strict";
 import { text } from "node:stream/consumers";
 import { eventually } from "../../../lib/until.ts";
 import { Caller } from "../caller.ts";
 import { passwordOf } from "../data.ts";
 import type { Scenes } from "../scene.ts";
-import type { Stage } from "../stage.ts";
+import type { Fixture } from "../fixture.ts";
 
 const user = (name: string, password = passwordOf(name)) => ({ name, password });
 
-function ownTls({ pki }: Stage): string[] {
+function ownTls({ pki }: Fixture): string[] {
   return [`--listen-cert=${pki.path("server.crt")}`, `--listen-key=${pki.path("server.key")}`];
 }
 
-async function teamOf(stage: Stage) {
-  const process = await stage.consoleOf(undefined, ...ownTls(stage));
-  return { process, stranger: new Caller(process.origin, stage.pki.read("ca.crt")) };
+async function teamOf(fixture: Fixture) {
+  const process = await fixture.consoleOf(undefined, ...ownTls(fixture));
+  return { process, stranger: new Caller(process.origin, fixture.pki.read("ca.crt")) };
 }
 
 export const scenes: Scenes = {
   "a person signs in, writes as that user, and signs out": async (scene) => {
-    const { process, stranger } = await teamOf(scene.stage);
+    const { process, stranger } = await teamOf(scene.fixture);
     const tab = await scene.newTab(process, { isSignedIn: false });
     const { page } = tab;
     await tab.goto("/services");
@@ -46,8 +46,8 @@ export const scenes: Scenes = {
     await process.stop();
   },
 
-  "the process lends no rights, and guessing is slow": async ({ stage, client }) => {
-    const { process, stranger } = await teamOf(stage);
+  "the process lends no rights, and guessing is slow": async ({ fixture, client }) => {
+    const { process, stranger } = await teamOf(fixture);
     assert.equal(await stranger.status("GET /v1/keys/shop/name"), 401);
     assert.equal(await stranger.status("GET /", { headers: { host: "rebound.test" } }), 421);
     for (const form of [user("root", ""), user("", "")]) {
@@ -75,9 +75,9 @@ export const scenes: Scenes = {
     await process.stop();
   },
 
-  "a cluster without users has no team": async ({ stage, client }) => {
-    await assert.rejects(stage.consoleOf("root", ...ownTls(stage)), /takes no --user/);
-    const { process, stranger } = await teamOf(stage);
+  "a cluster without users has no team": async ({ fixture, client }) => {
+    await assert.rejects(fixture.consoleOf("root", ...ownTls(fixture)), /takes no --user/);
+    const { process, stranger } = await teamOf(fixture);
     const carol = await stranger.as(user("carol"));
     const events = text(await carol.open("GET /v1/watch?key=shop/name"));
     await client.auth.disable();
@@ -86,7 +86,7 @@ export const scenes: Scenes = {
       assert.equal(await client.get("forged"), undefined);
       await events;
       assert.equal((await stranger.signIn(user("carol"))).status, 403);
-      await assert.rejects(teamOf(stage), /needs a cluster with users/);
+      await assert.rejects(teamOf(fixture), /needs a cluster with users/);
     } finally {
       await client.auth.enable();
     }

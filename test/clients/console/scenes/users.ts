@@ -18,7 +18,7 @@ async function typePassword(page: Page, password: string): Promise<void> {
 
 export const scenes: Scenes = {
   "a new user may do what the page says, whatever the names": async (scene) => {
-    const { page, goto, stage, client } = scene;
+    const { page, goto, fixture, client } = scene;
     const [user, role] = [`new ${HOSTILE}`, `a&b=+%${HOSTILE}`];
     await goto("/roles");
     await press(page, "New role");
@@ -51,7 +51,7 @@ export const scenes: Scenes = {
     assert.equal(await page.locator("main img").count(), 0);
     await scene.expectAccessible();
     await scene.screenshot("user-hostile");
-    const theirs = stage.clientOf(user, { user: { name: user, password: "second" } });
+    const theirs = fixture.clientOf(user, { user: { name: user, password: "second" } });
     assert.ok(await theirs.get("shop/name"));
     await theirs.delete("shop/flags/none");
     await assert.rejects(theirs.put("shop/name", "x"), /permission denied/);
@@ -102,8 +102,8 @@ export const scenes: Scenes = {
     await scene.screenshot("roles");
   },
 
-  "somebody who is not root sees only their own rights": async ({ stage, newTab }) => {
-    const { page, goto, ...tab } = await newTab(await stage.consoleOf("alice"));
+  "somebody who is not root sees only their own rights": async ({ fixture, newTab }) => {
+    const { page, goto, ...tab } = await newTab(await fixture.consoleOf("alice"));
     await goto("/users");
     await page.getByRole("link", { name: "See your own rights" }).click();
     const row = page.getByRole("row", { name: "shop/" });

@@ -227,10 +227,10 @@ export const scenes: Scenes = {
     await until(async () => (await stored(client, "scratch/a")) === undefined);
   },
 
-  "a user who may read only the open key sees it change": async ({ client, stage, newTab }) => {
+  "a user who may read only the open key sees it change": async ({ client, fixture, newTab }) => {
     await client.roles.grant("shop-reader", "read", "edit/only");
     await client.put("edit/only", "before");
-    const at = await stage.consoleOf("carol");
+    const at = await fixture.consoleOf("carol");
     const { page, goto } = await newTab(at);
     await goto(urlOf("edit/only"));
     await pane(page).getByText("before", { exact: true }).waitFor();

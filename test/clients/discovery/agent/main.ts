@@ -11,7 +11,7 @@ import type { Kind } from "../../../lib/binaries.ts";
 import { readArguments, runCommand, say } from "../../../lib/cluster/command.ts";
 import { Prometheus } from "./prometheus.ts";
 import { startSite } from "./site.ts";
-import { settle, type Stage, STORIES } from "./stories.ts";
+import { settle, type Fixture, STORIES } from "./stories.ts";
 import { Witness } from "./witness.ts";
 
 const given = readArguments(["server", "outage"]);
@@ -28,7 +28,7 @@ async function tell(kind: Kind): Promise<string[]> {
   const prometheus = await Prometheus.start(site.follower.http);
   await settle(site, site.services.keys(), "first");
   const witness = new Witness(nodes, site.services.keys());
-  const time: Stage["time"] = (what, ms, limitMs) => {
+  const time: Fixture["time"] = (what, ms, limitMs) => {
     say(`${kind}: ${what} after ${Math.round(ms)} ms; the limit is ${limitMs} ms`);
     if (ms > limitMs && !given.isQuick) problems.push(`${what} too late`);
   };

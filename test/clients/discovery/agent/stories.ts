@@ -14,7 +14,7 @@ import { portsInDns, type Witness } from "./witness.ts";
 
 const [DIG, CURL] = [needProgram("dig"), needProgram("curl")];
 
-export interface Stage extends Site {
+export interface Fixture extends Site {
   readonly witness: Witness;
   readonly prometheus: Prometheus;
   /** How long to count calls. */
@@ -41,7 +41,7 @@ export async function settle(
   }
 }
 
-async function digAndCurl({ follower, witness }: Stage): Promise<void> {
+async function digAndCurl({ follower, witness }: Fixture): Promise<void> {
   const question = [`@${DNS_HOST}`, `-p${follower.dnsPort}`, "api.service.internal", "SRV"];
   const { stdout } = await run(DIG, [...question, "+short"]);
   const records = [...witness.healthy].map(
@@ -55,7 +55,7 @@ async function digAndCurl({ follower, witness }: Stage): Promise<void> {
   assert.doesNotMatch(stranger.stdout, /first/);
 }
 
-async function proxied({ proxy }: Stage): Promise<void> {
+async function proxied({ proxy }: Fixture): Promise<void> {
   const options = { endpoints: proxy, timeoutMs: 60_000 };
   await using user = connect({ ...options, user: { name: "agent", password: PASSWORD } });
   assert.equal((await user.get("shop/motto"))?.text, "first");
@@ -64,7 +64,7 @@ async function proxied({ proxy }: Stage): Promise<void> {
 }
 
 /** Each message counts as a call, so that the renewals of the lease do. */
-async function idle({ kind, cluster, idleMs }: Stage): Promise<void> {
+async function idle({ kind, cluster, idleMs }: Fixture): Promise<void> {
   const count = async (): Promise<number> => {
     const name = "grpc_server_msg_received_total";
     const counts = await Promise.all(cluster.seats.map(({ endpoint }) => metric(endpoint, name)));
@@ -79,7 +79,7 @@ async function idle({ kind, cluster, idleMs }: Stage): Promise<void> {
 }
 
 /** Kills a service, and returns the time until the other machine's DNS has dropped it. */
-async function killService({ services, witness, follower }: Stage): Promise<number> {
+async function killService({ services, witness, follower }: Fixture): Promise<number> {
   const [port] = witness.healthy;
   witness.healthy.delete(port!);
   const killedAt = performance.now();
@@ -88,16 +88,16 @@ async function killService({ services, witness, follower }: Stage): Promise<numb
   return performance.now() - killedAt;
 }
 
-async function killedService(stage: Stage): Promise<void> {
-  const { root, services, intervalMs } = stage;
-  stage.time("a killed service left DNS", await killService(stage), 2 * intervalMs + 500);
+async function killedService(fixture: Fixture): Promise<void> {
+  const { root, services, intervalMs } = fixture;
+  fixture.time("a killed service left DNS", await killService(fixture), 2 * intervalMs + 500);
   const [port] = services.keys();
   const record = await root.get(`services-down/api/127.0.0.1:${port}`);
   assert.match(record!.text, /"Health":"failing","Reason":".*connection re/);
 }
 
-async function deadMachine(stage: Stage): Promise<void> {
-  const { follower, ttlSeconds } = stage;
+async function deadMachine(fixture: Fixture): Promise<void> {
+  const { follower, ttlSeconds } = fixture;
   const ttl = Math.min(ttlSeconds, 3);
   const access = { ...follower.contents.cluster, "lease-ttl": `${ttl}s` };
   const services = [{ name: "doomed", address: "127.0.0.1:1" }];
@@ -107,7 +107,7 @@ async function deadMachine(stage: Stage): Promise<void> {
   const killedAt = performance.now();
   await node.stop("SIGKILL");
   await until(async () => (await portsInDns(follower, "doomed")) === "ENOTFOUND");
-  stage.time("a dead machine left DNS", performance.now() - killedAt, ttl * 1000 + 1000);
+  fixture.time("a dead machine left DNS", performance.now() - killedAt, ttl * 1000 + 1000);
 }
 
 /** A record that was gone for a moment, or in the other health, would have been created anew. */
@@ -117,31 +117,31 @@ async function recordsOf({ root }: Site): Promise<{ births: string[]; leases: Se
   return { births, leases: new Set(entries.map(({ lease }) => lease!)) };
 }
 
-async function killedAgent(stage: Stage): Promise<void> {
-  const { owner, witness } = stage;
-  const before = await recordsOf(stage);
+async function killedAgent(fixture: Fixture): Promise<void> {
+  const { owner, witness } = fixture;
+  const before = await recordsOf(fixture);
   const [lease] = before.leases;
   await owner.stop("SIGKILL");
   await owner.start();
-  await until(async () => !(await recordsOf(stage)).leases.has(lease!));
-  await stage.ctl("lease", "revoke", lease!.toString(16));
-  await settle(stage, witness.healthy, "restarted");
-  assert.deepEqual((await recordsOf(stage)).births, before.births);
+  await until(async () => !(await recordsOf(fixture)).leases.has(lease!));
+  await fixture.ctl("lease", "revoke", lease!.toString(16));
+  await settle(fixture, witness.healthy, "restarted");
+  assert.deepEqual((await recordsOf(fixture)).births, before.births);
 }
 
-async function reloads(stage: Stage): Promise<void> {
-  const { owner, witness } = stage;
-  const before = await recordsOf(stage);
+async function reloads(fixture: Fixture): Promise<void> {
+  const { owner, witness } = fixture;
+  const before = await recordsOf(fixture);
   assert.match(await owner.agent.reload("dns: {listen: 53}"), /yaml:1: dns.listen: expected host/);
   assert.equal(await owner.status("/health"), 503);
   const { "password-file": _, ...access } = owner.contents.cluster as Record<string, unknown>;
   const contents = { ...owner.contents, cluster: { ...access, password: PASSWORD } };
   assert.match(await owner.agent.reload(contents), /reloaded the file/);
-  await settle(stage, witness.healthy, "reloaded");
-  assert.deepEqual(await recordsOf(stage), before);
+  await settle(fixture, witness.healthy, "reloaded");
+  assert.deepEqual(await recordsOf(fixture), before);
 }
 
-async function scraped({ prometheus, services, witness, follower }: Stage): Promise<void> {
+async function scraped({ prometheus, services, witness, follower }: Fixture): Promise<void> {
   const [dead] = services.keys();
   const values = (value: number) =>
     [...witness.healthy].map((port) => `127.0.0.1:${port}=${value}`);
@@ -151,8 +151,8 @@ async function scraped({ prometheus, services, witness, follower }: Stage): Prom
   await prometheus.daemon.stop("SIGKILL");
 }
 
-async function fullDatabase(stage: Stage): Promise<void> {
-  const { root, owner, witness, ctl } = stage;
+async function fullDatabase(fixture: Fixture): Promise<void> {
+  const { root, owner, witness, ctl } = fixture;
   const fill = async (): Promise<never> => {
     for (;;) await root.put("ballast", Buffer.alloc(QUOTA_BYTES / 16));
   };
@@ -160,38 +160,38 @@ async function fullDatabase(stage: Stage): Promise<void> {
   await until(async () => (await ctl("alarm", "list")).includes("NOSPACE"));
   await owner.stop("SIGKILL");
   await owner.start();
-  await killService(stage);
-  await sleep(stage.lingerMs);
+  await killService(fixture);
+  await sleep(fixture.lingerMs);
   await root.compact((await root.delete("ballast")).revision);
   await ctl("defrag");
   await ctl("alarm", "disarm");
-  await settle(stage, witness.healthy, "emptied");
+  await settle(fixture, witness.healthy, "emptied");
   assert.equal(await root.count({ prefix: "services-down/" }), 2);
 }
 
-async function outage(stage: Stage): Promise<void> {
-  const { cluster, kind, owner, follower, witness } = stage;
+async function outage(fixture: Fixture): Promise<void> {
+  const { cluster, kind, owner, follower, witness } = fixture;
   // The stop writes the follower's last state, which a kill could find some seconds old.
   await follower.stop("SIGTERM");
-  const before = await recordsOf(stage);
+  const before = await recordsOf(fixture);
   await Promise.all(cluster.seats.map((seat) => seat.kill()));
   await until(async () => (await owner.status("/health")) === 503);
   await follower.start();
-  await sleep(stage.outageMs);
+  await sleep(fixture.outageMs);
   for (const node of [owner, follower]) {
     assert.deepEqual(
       [await node.status("/readyz"), await node.status("/v1/prometheus")],
       [200, 200],
     );
-    assert.ok((await metric(node.http, "quord_agent_copy_age_seconds")) >= stage.outageMs / 1000);
+    assert.ok((await metric(node.http, "quord_agent_copy_age_seconds")) >= fixture.outageMs / 1000);
   }
   for (const seat of cluster.seats) seat.start(kind);
-  await settle(stage, witness.healthy, "back");
-  await sleep(stage.lingerMs);
-  assert.deepEqual(await recordsOf(stage), before);
+  await settle(fixture, witness.healthy, "back");
+  await sleep(fixture.lingerMs);
+  assert.deepEqual(await recordsOf(fixture), before);
 }
 
-export const STORIES: Readonly<Record<string, (stage: Stage) => Promise<void>>> = {
+export const STORIES: Readonly<Record<string, (fixture: Fixture) => Promise<void>>> = {
   "dig and curl get answers": digAndCurl,
   "the proxy serves users": proxied,
   "the agents are idle": idle,

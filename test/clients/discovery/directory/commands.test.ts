@@ -8,12 +8,12 @@ import { assertRefused, assertShown, runCtl } from "../../../../src/commands/quo
 import { ctlProgram } from "../../../lib/binaries.ts";
 import { endWithUs } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
-import { staged } from "./stage.ts";
+import { startFixture } from "./fixture.ts";
 
 const hasSpoken = ({ stdout }: ChildProcess): boolean => (stdout as Socket).bytesRead > 0;
 
 async function withCtl(t: TestContext) {
-  const { server, stage } = await staged(t);
+  const { server, fixture } = await startFixture(t);
   const flags = [`--endpoints=${server.endpoints}`, "--command-timeout=1m"];
   const ctl = (line: string) => runCtl([...flags, "service", ...line.split(" ")]);
   const run = (script: string, options: readonly string[] = ["a:1"]) => {
@@ -26,13 +26,13 @@ async function withCtl(t: TestContext) {
       status: once(child, "close").then(([code]) => code),
     };
   };
-  return { server, stage, ctl, run };
+  return { server, fixture, ctl, run };
 }
 
 describe("quordctl service", { concurrency: true }, () => {
   test("lists and shows instances, and a stranger's text stays text", async (t) => {
-    const { stage, ctl } = await withCtl(t);
-    const owner = stage.owner([
+    const { fixture, ctl } = await withCtl(t);
+    const owner = fixture.owner([
       { service: "web", address: "w:1" },
       { service: "api", address: "a:1", tags: ["v2", "eu"], metadata: { zone: "b" } },
       { service: "api", address: "[::1]:2", health: "failing", reason: "\x1b[2J\n500" },
@@ -49,15 +49,15 @@ describe("quordctl service", { concurrency: true }, () => {
       { service: "web", address: "w:1", tags: [], metadata: {}, health: "passing", reason: "" },
     ]);
     assert.match(String((await ctl("show api -w table")).out), /a:1 │ passing │ v2,eu │ +zone=b/);
-    await stage.client.put("services/web/junk", "{}");
+    await fixture.client.put("services/web/junk", "{}");
     const { status, out, err } = await ctl("show web");
     assert.deepEqual([status, String(out)], [0, "w:1  passing\n"]);
     assert.match(err, /^Warning: the key "services\/web\/junk" is ignored: .*"Addr"\n$/);
   });
 
   test("drains, shows a drain that has outlived its instance, and undoes it", async (t) => {
-    const { stage, ctl } = await withCtl(t);
-    const owner = stage.owner([{ service: "api", address: "a:1" }]);
+    const { fixture, ctl } = await withCtl(t);
+    const owner = fixture.owner([{ service: "api", address: "a:1" }]);
     await owner.flush();
     const drained = String((await ctl("drain api a:1 --reason=disk")).out);
     assert.match(drained, /^a:1 {2}drained {2}\(drained at 20[\d:T-]+Z: disk\)\n$/);
@@ -71,7 +71,7 @@ describe("quordctl service", { concurrency: true }, () => {
       ["list", "api: 0 passing, 1 absent\n"],
       ["drain api a:1 --undo", ""],
     ]);
-    assert.deepEqual(await stage.keys(), []);
+    assert.deepEqual(await fixture.keys(), []);
     const absent =
       "the service api has no instance at a:2; --force drains the address all the same";
     await assertRefused(ctl, [
@@ -84,26 +84,26 @@ describe("quordctl service", { concurrency: true }, () => {
   });
 
   test("run keeps a program registered, and passes on input, signals and status", async (t) => {
-    const { stage, ctl, run } = await withCtl(t);
+    const { fixture, ctl, run } = await withCtl(t);
     const script = 'trap "exit 7" TERM; read word; echo "$word"; while :; do sleep 0.1; done';
     const { child, output, status } = run(script, ["a:1", "--tag=v2", "--meta=a=b=c", "--ttl=600"]);
     child.stdin.end("hello\n");
-    await until(async () => (await stage.keys()).length === 1);
+    await until(async () => (await fixture.keys()).length === 1);
     await assertShown(ctl, [["show api", "a:1  passing  [v2]  a=b=c\n"]]);
     await until(() => hasSpoken(child));
     child.kill("SIGTERM");
-    assert.deepEqual([await status, await output, await stage.keys()], [7, "hello\n", []]);
+    assert.deepEqual([await status, await output, await fixture.keys()], [7, "hello\n", []]);
   });
 
   test("run starts its program while the cluster is away, and obeys a drain", async (t) => {
-    const { server, stage, ctl, run } = await withCtl(t);
+    const { server, fixture, ctl, run } = await withCtl(t);
     await ctl("drain api a:1 --force");
     await server.kill();
     const { child, status } = run("echo started; cat");
     await until(() => hasSpoken(child));
     await server.restart();
-    await until(async () => (await stage.keys()).length === 2);
-    assert.deepEqual(await stage.keys(), ["services-down/api/a:1", "services-drained/api/a:1"]);
+    await until(async () => (await fixture.keys()).length === 2);
+    assert.deepEqual(await fixture.keys(), ["services-down/api/a:1", "services-drained/api/a:1"]);
     child.stdin.end();
     assert.equal(await status, 0);
   });

@@ -15,7 +15,7 @@ import {
   storeTxn,
   undrain,
 } from "../../../../src/client/directory/index.ts";
-import { staged } from "./stage.ts";
+import { startFixture } from "./fixture.ts";
 
 const A = { service: "api", address: "a:1" };
 
@@ -38,30 +38,30 @@ test("an address has a host that can do no harm in a file, and a port", () => {
 });
 
 test("one transaction stores an instance unless it is drained", async (t) => {
-  const { stage } = await staged(t);
-  const store = async () => (await stage.rpc.call(kv.txn, storeTxn(A, 0n))).succeeded;
+  const { fixture } = await startFixture(t);
+  const store = async () => (await fixture.rpc.call(kv.txn, storeTxn(A, 0n))).succeeded;
   assert.equal(await store(), true);
-  const record = await stage.client.get(keyOf("up", A));
+  const record = await fixture.client.get(keyOf("up", A));
   assert.equal(record!.text, '{"Op":0,"Addr":"a:1","Metadata":null,"Version":1}');
-  await drain(stage.rpc, { ...A, reason: "", since: "" }, {});
+  await drain(fixture.rpc, { ...A, reason: "", since: "" }, {});
   assert.equal(await store(), false);
-  assert.deepEqual(await stage.keys(), ["services-down/api/a:1", "services-drained/api/a:1"]);
-  await undrain(stage.rpc, A, {});
-  assert.deepEqual(await stage.keys(), ["services/api/a:1"]);
-  await stage.rpc.call(kv.txn, removeTxn(A));
-  assert.deepEqual(await stage.keys(), []);
+  assert.deepEqual(await fixture.keys(), ["services-down/api/a:1", "services-drained/api/a:1"]);
+  await undrain(fixture.rpc, A, {});
+  assert.deepEqual(await fixture.keys(), ["services/api/a:1"]);
+  await fixture.rpc.call(kv.txn, removeTxn(A));
+  assert.deepEqual(await fixture.keys(), []);
 });
 
 test("records of other programs are instances, with their metadata as text", async (t) => {
-  const { stage } = await staged(t);
+  const { fixture } = await startFixture(t);
   const metadata = '{"id":9007199254740993,"n":1,"deep":{"a":[1]},"__proto__":"x"}';
-  await stage.client.put("services/api/7587", `{"Op":0,"Addr":"a:1","Metadata":${metadata}}`);
-  await stage.client.put("services/api/b:1", '{"Addr":"b:1","Metadata":"blue"}');
-  await stage.client.put("services/api/twice", '{"Addr":"b:1"}');
-  await stage.client.put("services/api/junk", "?");
-  await stage.client.put("services/api-admin/c:1", '{"Addr":"c:1"}');
+  await fixture.client.put("services/api/7587", `{"Op":0,"Addr":"a:1","Metadata":${metadata}}`);
+  await fixture.client.put("services/api/b:1", '{"Addr":"b:1","Metadata":"blue"}');
+  await fixture.client.put("services/api/twice", '{"Addr":"b:1"}');
+  await fixture.client.put("services/api/junk", "?");
+  await fixture.client.put("services/api-admin/c:1", '{"Addr":"c:1"}');
   const errors: Error[] = [];
-  const answer = await stage.rpc.call(kv.txn, readTxn("api"));
+  const answer = await fixture.rpc.call(kv.txn, readTxn("api"));
   const { healthy } = listingOf("api", answer, (error) => errors.push(error));
   assert.equal(
     JSON.stringify(healthy.map((instance) => instance.metadata)),

@@ -11,7 +11,7 @@ import { Cluster } from "../../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../../lib/cluster/command.ts";
 import type { Program } from "../../../lib/cluster/seat.ts";
 import { SCENES } from "./scenes.ts";
-import { Stage } from "./stage.ts";
+import { Fixture } from "./fixture.ts";
 
 const QUICK = ["resolver", "election", "outage", "full"];
 
@@ -26,15 +26,15 @@ const outageSeconds = args.number("outage", { full: 300, quick: 7 });
 async function play(program: Program, name: string): Promise<string[]> {
   const size = isQuick && name !== "election" ? 1 : 3;
   const cluster = await Cluster.start({ programs: Array(size).fill(program) });
-  const stage = new Stage({ endpoints: cluster.seats.map(({ endpoint }) => endpoint) });
+  const fixture = new Fixture({ endpoints: cluster.seats.map(({ endpoint }) => endpoint) });
   try {
-    const setting = { cluster, stage, ttlSeconds, outageSeconds, judgesTime: !isQuick };
+    const setting = { cluster, fixture, ttlSeconds, outageSeconds, judgesTime: !isQuick };
     say(`${program}, ${name}: ${await SCENES[name]!(setting)}`);
     return [];
   } catch (error) {
-    return [`${program}, ${name}: ${(error as Error).stack}\n${stage.errors.join("\n")}`];
+    return [`${program}, ${name}: ${(error as Error).stack}\n${fixture.errors.join("\n")}`];
   } finally {
-    await stage.close();
+    await fixture.close();
     await cluster.stop();
   }
 }

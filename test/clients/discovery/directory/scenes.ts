@@ -13,11 +13,11 @@ import type { Cluster } from "../../../lib/cluster/cluster.ts";
 import { metric } from "../../../lib/cluster/metrics.ts";
 import { endWithUs } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
-import { offers, shown, type Stage } from "./stage.ts";
+import { offers, shown, type Fixture } from "./fixture.ts";
 
 interface Setting {
   readonly cluster: Cluster;
-  readonly stage: Stage;
+  readonly fixture: Fixture;
   readonly ttlSeconds: number;
   readonly outageSeconds: number;
   /** False on a machine that may be busy. */
@@ -38,7 +38,7 @@ export const SCENES: Readonly<Record<string, (setting: Setting) => Promise<strin
   full,
 };
 
-async function resolver({ cluster, stage }: Setting): Promise<string> {
+async function resolver({ cluster, fixture }: Setting): Promise<string> {
   const { endpoint } = cluster.seats[0]!;
   const go = (...args: string[]) => talkTo(start(needPeer("resolver"), args));
   const serve = (...target: string[]) => go("serve", endpoint, ...target)();
@@ -49,8 +49,8 @@ async function resolver({ cluster, stage }: Setting): Promise<string> {
     serve("services/api-admin"),
   ]);
   const offer = { service: "api", address: ofAgent, tags: ["v2"], metadata: { zone: "b" } };
-  const owner = stage.owner([offer]);
-  await register(stage.client, "api", ofSdk, { directory: true, metadata: { deep: [{}] } });
+  const owner = fixture.owner([offer]);
+  await register(fixture.client, "api", ofSdk, { directory: true, metadata: { deep: [{}] } });
   const call = go("call", endpoint, "services/api");
   const expectCalls = (...addresses: string[]) => {
     const even = Object.fromEntries(addresses.map((each) => [each, CALLS / addresses.length]));
@@ -63,7 +63,7 @@ async function resolver({ cluster, stage }: Setting): Promise<string> {
   };
   const all = [ofAgent, ofSdk, ofGo];
   await expectCalls(...all);
-  const catalog = await stage.catalog();
+  const catalog = await fixture.catalog();
   assert.equal(catalog.healthy("api").find((i) => i.address === ofGo)?.metadata["weight"], "3");
   for (const address of all) {
     await drain(address);
@@ -77,7 +77,7 @@ async function resolver({ cluster, stage }: Setting): Promise<string> {
 }
 
 async function idle(setting: Setting): Promise<string> {
-  const { cluster, stage } = setting;
+  const { cluster, fixture } = setting;
   await bystanders({ ...setting, ttlSeconds: 10 });
   const received = async () => {
     const each = cluster.seats.map((seat) =>
@@ -87,13 +87,13 @@ async function idle(setting: Setting): Promise<string> {
   };
   await sleep(3_000);
   const [revision, startedAt, before] = [
-    await stage.revision(),
+    await fixture.revision(),
     performance.now(),
     await received(),
   ];
   await sleep(30_000);
   const rate = ((await received()) - before) / secondsSince(startedAt);
-  assert.equal(await stage.revision(), revision, "an idle owner has written");
+  assert.equal(await fixture.revision(), revision, "an idle owner has written");
   assert.ok(rate > 0 && rate < 1, `${rate} calls a second`);
   return `an owner and a catalog make ${rate.toFixed(2)} calls a second, renewals included`;
 }
@@ -142,10 +142,10 @@ async function outage(setting: Setting, how: "kill" | "pause"): Promise<string> 
 }
 
 async function full(setting: Setting): Promise<string> {
-  const { cluster, stage, ttlSeconds } = setting;
+  const { cluster, fixture, ttlSeconds } = setting;
   const { catalog, assertUnharmed } = await bystanders(setting);
   const [well, ill] = offers(2, "web");
-  const first = stage.owner([well!, ill!], ttlSeconds);
+  const first = fixture.owner([well!, ill!], ttlSeconds);
   await until(() => catalog.healthy("web").length === 2);
   const { client } = cluster.seats[0]!;
   const memberID = (await cluster.seats[0]!.status(30_000))!.header!.memberId;
@@ -155,24 +155,24 @@ async function full(setting: Setting): Promise<string> {
   const failing = { ...ill!, health: "failing", reason: "refused" } as const;
   first.set(failing);
   await until(() => shown(catalog, "web") === "host:1 passing");
-  const { createRevision } = (await stage.client.get("services/web/host:1"))!;
+  const { createRevision } = (await fixture.client.get("services/web/host:1"))!;
   await first.close({ withdraw: false });
-  stage.owner([well!, failing], ttlSeconds);
+  fixture.owner([well!, failing], ttlSeconds);
   await sleep((ttlSeconds + 2) * 1_000);
   await alarm(AlarmRequest_AlarmAction.DEACTIVATE);
   await until(() => shown(catalog, "web") === "host:1 passing, host:2 failing: refused");
-  assert.equal((await stage.client.get("services/web/host:1"))!.createRevision, createRevision);
+  assert.equal((await fixture.client.get("services/web/host:1"))!.createRevision, createRevision);
   await assertUnharmed();
   return "a failing instance has left; the healthy ones have stayed, also through a restart";
 }
 
 /** Healthy instances, which no consumer may ever miss, and which need no second write. */
-async function bystanders({ stage, ttlSeconds }: Setting) {
-  await stage.owner(offers(INSTANCES), ttlSeconds).flush();
-  const catalog: Catalog = await stage.catalog();
+async function bystanders({ fixture, ttlSeconds }: Setting) {
+  await fixture.owner(offers(INSTANCES), ttlSeconds).flush();
+  const catalog: Catalog = await fixture.catalog();
   let fewest = catalog.healthy("api").length;
   catalog.subscribe(() => (fewest = Math.min(fewest, catalog.healthy("api").length)));
-  const stored = () => stage.client.range({ prefix: "services/api/" }).toArray();
+  const stored = () => fixture.client.range({ prefix: "services/api/" }).toArray();
   const before = await stored();
   const assertNoneMissed = () => assert.equal(fewest, INSTANCES, "a catalog has missed instances");
   const assertUnharmed = async (): Promise<void> => {

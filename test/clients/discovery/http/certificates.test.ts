@@ -7,7 +7,7 @@ import { text } from "node:stream/consumers";
 import { after, test } from "node:test";
 import { Pki } from "../../../lib/pki.ts";
 import { freePort, startMember } from "../../../lib/processes.ts";
-import { Stage } from "../directory/stage.ts";
+import { Fixture } from "../directory/fixture.ts";
 import { statusOf } from "./contract.ts";
 import { mount } from "./mount.ts";
 import { basic, type Headers } from "./site.ts";
@@ -32,9 +32,9 @@ const member = await startMember("quord", {
     "--bcrypt-cost=4",
   ],
 });
-const stage = new Stage({ endpoints: url, tls: tlsOf("root") });
+const fixture = new Fixture({ endpoints: url, tls: tlsOf("root") });
 after(async () => {
-  await stage.close();
+  await fixture.close();
   await member.kill();
 });
 
@@ -48,7 +48,7 @@ async function ask(name: string, line: string, headers: Headers = {}): Promise<n
 }
 
 async function authorOf(key: string): Promise<string | undefined> {
-  return (await stage.client.history(key).toArray())[0]!.author;
+  return (await fixture.client.history(key).toArray())[0]!.author;
 }
 
 const ANN = basic("ann:pä:ss");
@@ -64,7 +64,7 @@ test("without users, the certificate is the author, over HTTP/1.1 and HTTP/2", a
 });
 
 test("with users, a certificate has the rights of its user", async () => {
-  await enableUsers(stage.rpc);
+  await enableUsers(fixture.rpc);
   assert.equal(await ask("ann", "PUT keys/shop/a"), 200);
   assert.equal(await authorOf("shop/a"), "ann");
   assert.equal(await ask("ann", "GET watch?prefix=shop/"), 200);
@@ -89,7 +89,7 @@ test("a certificate lends no rights to a web page, or to the client of a proxy",
   for (const field of ["forwarded", "via", "x-forwarded-for", "x-real-ip"]) {
     assert.equal(await ask("root", rollback, { [field]: "192.0.2.7" }), 401, field);
   }
-  using agent = await mount(stage.rpc);
+  using agent = await mount(fixture.rpc);
   assert.equal(await statusOf(agent.site.get("keys/one")), 503);
   assert.equal(await ask("root", "GET keys/one", { "sec-fetch-site": "none" }), 200);
 });

@@ -10,7 +10,7 @@ import { HostLines } from "../../../../src/server/http-api/calls/host-lines.ts";
 import { jsonList } from "../../../../src/server/http-api/handlers/json.ts";
 import { metrics } from "../../../lib/cluster/metrics.ts";
 import { until } from "../../../lib/until.ts";
-import { staged } from "../directory/stage.ts";
+import { startFixture } from "../directory/fixture.ts";
 import { mount } from "./mount.ts";
 import { Site, SOCKETS_MEGABYTES } from "./site.ts";
 
@@ -62,7 +62,7 @@ test("a long text becomes JSON in short pieces", () => {
 });
 
 test("a page may end with a long key", async (t) => {
-  const { server } = await staged(t);
+  const { server } = await startFixture(t);
   const site = new Site(server.endpoints[0]!);
   const keys = ["é".repeat(3000), "ü"];
   for (const key of keys) await site.put(`keys/${encodeURIComponent(key)}`);
@@ -70,14 +70,14 @@ test("a page may end with a long key", async (t) => {
 });
 
 test("a transaction of many keys stays encoded while it waits for a reader", async (t) => {
-  const { server, stage } = await staged(t, { flags: ["--max-txn-ops=20000"] });
+  const { server, fixture } = await startFixture(t, { flags: ["--max-txn-ops=20000"] });
   const site = new Site(server.endpoints[0]!);
   const count = 20_000;
   // These keys are long as JSON, so that no socket takes the whole event.
   const success = Array.from({ length: count }, (_, n) => ({
     requestPut: { key: textToBytes(`${n}`.padEnd(60, "\0")) },
   }));
-  const { revision } = (await stage.rpc.call(kv.txn, { success })).header!;
+  const { revision } = (await fixture.rpc.call(kv.txn, { success })).header!;
   await site.get("keys/warm");
   const before = heapBytes();
   using events = await site.events(`since=${revision - 1}`);
@@ -89,9 +89,9 @@ test("a transaction of many keys stays encoded while it waits for a reader", asy
 });
 
 test("a mount gives up the watch of a reader that stops, and resumes it later", async (t) => {
-  const { server, stage } = await staged(t);
+  const { server, fixture } = await startFixture(t);
   const site = new Site(server.endpoints[0]!);
-  using mounted = await mount(stage.rpc);
+  using mounted = await mount(fixture.rpc);
   using events = await mounted.site.events("key=slow");
   await events.until("ready");
   const watchers = async () =>

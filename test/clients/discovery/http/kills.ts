@@ -16,7 +16,7 @@ import { readArguments, say } from "../../../lib/cluster/command.ts";
 import { freePort } from "../../../lib/processes.ts";
 import { needProgram, QUIET_CHROMIUM } from "../../../lib/system-programs.ts";
 import { eventually, until } from "../../../lib/until.ts";
-import { Stage } from "../directory/stage.ts";
+import { Fixture } from "../directory/fixture.ts";
 import { mount } from "./mount.ts";
 import { type Events, Site } from "./site.ts";
 
@@ -111,19 +111,19 @@ const [cluster, browser] = await Promise.all([
 const first = new Site(cluster.seats[0]!.endpoint);
 await checkPages(browser, origins, first);
 
-const stage = new Stage({
+const fixture = new Fixture({
   endpoints: cluster.seats.map(({ endpoint }) => endpoint),
   timeoutMs: 2000,
 });
 const [resuming, mounted]: [Seen, Seen] = [[], []];
-const start = await eventually(() => stage.revision());
+const start = await eventually(() => fixture.revision());
 const inBrowser = await readInBrowser(browser, origins.named, `http://${first.address}`);
 void readAtAnyMember(cluster, resuming);
-void read(await (await mount(stage.rpc)).site.events("prefix=e/"), mounted);
+void read(await (await mount(fixture.rpc)).site.events("prefix=e/"), mounted);
 await until(async () => resuming.length * mounted.length * (await inBrowser.connections()) > 0);
 
 // Only these transactions change the store, so each revision from here on has two changes.
-const write = () => stage.client.txn().do(op.put("e/a", "1"), op.put("e/b", "2")).commit();
+const write = () => fixture.client.txn().do(op.put("e/a", "1"), op.put("e/b", "2")).commit();
 let isWriting = true;
 const writers = Array.from({ length: 3 }, async () => {
   for (;;) {

@@ -15,7 +15,7 @@ import { Pki } from "../../../lib/pki.ts";
 import { endWithUs, freePort, freshDir, run, startMember } from "../../../lib/processes.ts";
 import { needProgram } from "../../../lib/system-programs.ts";
 import { until } from "../../../lib/until.ts";
-import { Stage } from "../directory/stage.ts";
+import { Fixture } from "../directory/fixture.ts";
 import { claim, CONTRACTS, type Place, sizesContract, statusOf } from "./contract.ts";
 import { fuzz } from "./fuzz.ts";
 import { mount } from "./mount.ts";
@@ -117,7 +117,9 @@ for (const kind of ["quord", "etcd"] as const) {
       const member = await startMember(kind, { ports: { client, peer }, flags });
       opened.defer(async () => void (await member.kill()));
       const tls = { ca: pki.read("ca.crt"), cert: pki.read("root.crt"), key: pki.read("root.key") };
-      const { rpc } = opened.adopt(new Stage({ endpoints: url, tls }), (stage) => stage.close());
+      const { rpc } = opened.adopt(new Fixture({ endpoints: url, tls }), (fixture) =>
+        fixture.close(),
+      );
       const tcp = opened.use(await mount(rpc)).site;
       const unix = opened.use(await mount(rpc, { listener: "unix" })).site;
       if (demandsCertificate) {

@@ -10,7 +10,7 @@ import { OPENAPI } from "../../../../src/server/http-api/openapi.ts";
 import { ROUTES } from "../../../../src/server/http-api/routes.ts";
 import { metrics } from "../../../lib/cluster/metrics.ts";
 import { until } from "../../../lib/until.ts";
-import { staged } from "../directory/stage.ts";
+import { startFixture } from "../directory/fixture.ts";
 import { countNewLeases, statusOf } from "./contract.ts";
 import { fuzz } from "./fuzz.ts";
 import { mount } from "./mount.ts";
@@ -60,10 +60,10 @@ test("the flag turns the API off, and follows the gateway unless it is set", asy
 
 test("only named origins and hosts may call", async (t) => {
   const cors = ["https://shop.example:443"];
-  const { server, stage } = await staged(t, {
+  const { server, fixture } = await startFixture(t, {
     flags: [`--cors=${cors}`, "--host-whitelist=127.0.0.1,kv.example"],
   });
-  using mounted = await mount(stage.rpc, { cors, hosts: ["KV.example"] });
+  using mounted = await mount(fixture.rpc, { cors, hosts: ["KV.example"] });
   for (const site of [siteOf(server), mounted.site]) {
     for (const method of ["OPTIONS", "PUT", "POST"]) {
       const { headers } = await site.with({ origin: "https://shop.example" }).ask(method, "keys/a");
@@ -82,8 +82,12 @@ test("only named origins and hosts may call", async (t) => {
 
 test("a Unix socket lends the client's user, but only to callers without their own", async (t) => {
   const users = { root: "secret", ann: { password: "hers", read: ["shop/"] } };
-  const { stage } = await staged(t, { users }, { user: { name: "root", password: "secret" } });
-  using mounted = await mount(stage.rpc, { listener: "unix" });
+  const { fixture } = await startFixture(
+    t,
+    { users },
+    { user: { name: "root", password: "secret" } },
+  );
+  using mounted = await mount(fixture.rpc, { listener: "unix" });
   const { site } = mounted;
   assert.equal(await statusOf(site.with({ host: "any" }).put("keys/a")), 200);
   assert.equal(await statusOf(site.with(basic("ann:hers")).get("keys/a")), 403);
@@ -119,10 +123,10 @@ test("a connection that reads nothing holds up no listing of its host", async ()
 });
 
 test("a connection that reads nothing gets only a few listings", async (t) => {
-  const { server, stage } = await staged(t);
+  const { server, fixture } = await startFixture(t);
   const { address } = siteOf(server);
   const services = Array.from({ length: 400 }, (_, at) => `s${at}`.padEnd(60, "s"));
-  await stage.owner(services.map((service) => ({ service, address: "a:1" }))).flush();
+  await fixture.owner(services.map((service) => ({ service, address: "a:1" }))).flush();
   const session = connect(`http://${address}`, { settings: { initialWindowSize: 0 } });
   const ping = () => new Promise((resolve) => session.ping(resolve));
   await once(session, "connect");
@@ -184,7 +188,7 @@ test("over HTTP/2, many streams hold up no answer, and end with their client", a
 });
 
 test("the member keeps only the position of a reader that stops", async (t) => {
-  const { server, stage } = await staged(t);
+  const { server, fixture } = await startFixture(t);
   const site = siteOf(server);
   using events = await site.events("key=slow");
   await events.until("ready");
@@ -197,15 +201,15 @@ test("the member keeps only the position of a reader that stops", async (t) => {
     for (let n = 0; n < 4; n++) await site.put("keys/slow", "x".repeat(1_000_000));
   }
   for (const value of "ab") revision = (await site.put("keys/slow", value)).json.revision;
-  await stage.rpc.call(kv.compact, { revision });
+  await fixture.rpc.call(kv.compact, { revision });
   assert.deepEqual((await events.until("reset")).at(-1)!.data, { reason: "compacted" });
   assert.equal((await events.next())!.data.keys[0].value, "b");
 });
 
 test("heartbeats keep a key alive with a full database, and their end removes it", async (t) => {
-  const { server, stage } = await staged(t);
+  const { server, fixture } = await startFixture(t);
   const site = siteOf(server);
-  const newLeases = await countNewLeases(stage.rpc);
+  const newLeases = await countNewLeases(fixture.rpc);
   const beat = () => Promise.all([site.put("keys/a?ttl=100"), site.put("services/a/a:1?ttl=100")]);
   const first = (await beat()).map(({ json }) => json);
   await server.fillDatabase();
@@ -230,8 +234,8 @@ test("a TTL below the cluster's minimum has heartbeats, too", async () => {
 });
 
 test("a mount's stream resets after a restore, and ends when the mount closes", async (t) => {
-  const { server, stage } = await staged(t);
-  using mounted = await mount(stage.rpc);
+  const { server, fixture } = await startFixture(t);
+  using mounted = await mount(fixture.rpc);
   await mounted.site.put("keys/a", "saved");
   const backup = await server.snapshot();
   using events = await mounted.site.events("");

@@ -1,6 +1,6 @@
 /** Runs the contracts at one place. */
 import { after, before, describe } from "node:test";
-import { Stage } from "../directory/stage.ts";
+import { Fixture } from "../directory/fixture.ts";
 import { CONTRACTS, type Place } from "./contract.ts";
 import { mount } from "./mount.ts";
 import { Site } from "./site.ts";
@@ -25,8 +25,8 @@ export function describePlace(
         await start(),
         async (cluster) => void (await cluster.close()),
       );
-      const { rpc } = opened.adopt(new Stage({ endpoints, user: ROOT_USER }), (stage) =>
-        stage.close(),
+      const { rpc } = opened.adopt(new Fixture({ endpoints, user: ROOT_USER }), (fixture) =>
+        fixture.close(),
       );
       const site = isMounted ? opened.use(await mount(rpc)).site : new Site(endpoints[0]!);
       place = { site, rpc };

@@ -6,8 +6,8 @@ import { describe, test, type TestContext } from "node:test";
 import { op } from "../../../../src/client/sdk/index.ts";
 import { AgentProcess } from "../../../lib/agent.ts";
 import { until } from "../../../lib/until.ts";
-import { clientOf, oneMember } from "../../sdk/stage.ts";
-import { Stage } from "./stage.ts";
+import { clientOf, oneMember } from "../../sdk/fixture.ts";
+import { Fixture } from "./fixture.ts";
 
 const member = await oneMember();
 const LOAD = ["sh", "-c", "echo $(cat cert.pem key.pem) >> loaded"];
@@ -136,13 +136,13 @@ describe("files with one reload", { concurrency: true }, () => {
 });
 
 test("a check sees the endings of the target", async (t) => {
-  const stage = new Stage(t, member);
-  await stage.keys.put("a", "1");
+  const fixture = new Fixture(t, member);
+  await fixture.keys.put("a", "1");
   for (const name of ["main.tf.json", ".env", "plain"]) {
-    await stage.once({ target: join(stage.dir, name), check: check('basename "$0" >> seen') });
+    await fixture.once({ target: join(fixture.dir, name), check: check('basename "$0" >> seen') });
   }
   assert.equal(
-    stage.read("seen")!.replaceAll(/new-\w+/g, "new"),
+    fixture.read("seen")!.replaceAll(/new-\w+/g, "new"),
     ".main.tf.json.quord-new.tf.json\n..env.quord-new.env\n.plain.quord-new\n",
   );
 });

@@ -14,12 +14,12 @@ import {
 import { pki } from "./certificates.ts";
 
 /** Tries something with the servers, and tells the outcome. */
-export type Probe = (stage: Stage) => Promise<string>;
+export type Probe = (fixture: Fixture) => Promise<string>;
 
 /** etcd's outcome is given only where quord differs on purpose: docs/reference/divergence.md. */
 export type Case = readonly [name: string, probe: Probe, outcome: string, outcomeOfEtcd?: string];
 
-/** In all texts, `@/` stands for the folder of the stage, and `#1` to `#9` for its ports. */
+/** In all texts, `@/` stands for the folder of the fixture, and `#1` to `#9` for its ports. */
 export interface Scene {
   readonly name: string;
   /** For each server its flags and `VARIABLE=value` pairs, divided by white space. */
@@ -36,7 +36,7 @@ const START_MS_MAX = 60_000;
 /** Flags of both command line clients. A login on a full machine takes longer than the usual 2 s. */
 export const PATIENT = "--dial-timeout=25s --command-timeout=25s";
 
-export class Stage {
+export class Fixture {
   readonly kind: Kind;
   readonly members: Member[] = [];
   readonly #folder = freshDir();

@@ -12,7 +12,7 @@ export const LASTING = { ttl: 1_000_000 };
 /** A lease of this TTL expires within a few pushes of the clock, unless a client renews it. */
 export const BRIEF = { ttl: 60 };
 
-export interface Stage {
+export interface Fixture {
   /** Three clients, in the namespace of the scene. */
   readonly clients: readonly [KeySpace, KeySpace, KeySpace];
   readonly fault: Fault;
@@ -25,7 +25,7 @@ export interface Stage {
 export const CUES = ["backup", "fault", "recovery"] as const;
 
 /** Uses a recipe and checks its promises. It yields each cue, and goes on after that event. */
-export type Scene = (stage: Stage) => AsyncGenerator<(typeof CUES)[number], void>;
+export type Scene = (fixture: Fixture) => AsyncGenerator<(typeof CUES)[number], void>;
 
 /** Repeats a call through outages. */
 export async function insist<T>(call: () => Promise<T>): Promise<T> {

@@ -20,12 +20,12 @@ import { Logger } from "../../../../src/common/observe/index.ts";
 import type { Seat } from "../../../lib/cluster/seat.ts";
 import { freshDir } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
-import { clientOf } from "../../sdk/stage.ts";
+import { clientOf } from "../../sdk/fixture.ts";
 
 /** Adds the file `out` to the file `reloads`, unless the file `broken` exists. */
 export const RELOAD = ["sh", "-c", "test ! -e broken && cat out >> reloads"];
 
-export class Stage {
+export class Fixture {
   readonly dir = freshDir();
   readonly target = join(this.dir, "out");
   readonly service = basename(this.dir).toLowerCase();

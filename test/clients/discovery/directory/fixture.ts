@@ -8,7 +8,7 @@ import { startTestServer, type TestOptions } from "../../../../src/server/embedd
 import { until } from "../../../lib/until.ts";
 
 /** Everything that it makes is closed by `close`, the newest first. */
-export class Stage {
+export class Fixture {
   /** The messages of all errors that owners and catalogs have reported. */
   readonly errors: string[] = [];
   /** Those without outages, which any pause of the machine can cause. */
@@ -58,11 +58,15 @@ export class Stage {
 }
 
 /** A member of its own for one test. */
-export async function staged(t: TestContext, options?: TestOptions, more?: Partial<ClientOptions>) {
+export async function startFixture(
+  t: TestContext,
+  options?: TestOptions,
+  more?: Partial<ClientOptions>,
+) {
   const server = await startTestServer(options);
-  const stage = new Stage({ endpoints: server.endpoints, ...more });
-  t.after(() => stage.close().then(() => server.close()));
-  return { server, stage };
+  const fixture = new Fixture({ endpoints: server.endpoints, ...more });
+  t.after(() => fixture.close().then(() => server.close()));
+  return { server, fixture };
 }
 
 /** Such as "a:1 passing, b:1 failing: refused". */

@@ -22,7 +22,7 @@ const FEATURES_OFF = [
   ["AvoidUnnecessaryBeforeUnloadCheckSync", "DestroyProfileOnBrowserClose"],
 ];
 
-export class Stage {
+export class Fixture {
   readonly kind: Kind;
   readonly pki = new Pki();
   /** The members' URLs, which demand a client certificate. */
@@ -40,22 +40,22 @@ export class Stage {
   }
 
   /** Three members of quord, or one of etcd. */
-  static async start(kind: Kind): Promise<Stage> {
-    const stage = new Stage(kind);
+  static async start(kind: Kind): Promise<Fixture> {
+    const fixture = new Fixture(kind);
     const executablePath = needProgram("chromium");
     const args = [...QUIET_CHROMIUM, `--disable-features=${FEATURES_OFF.flat().join(",")}`];
     args.push("--no-proxy-server", `--host-resolver-rules=MAP ${PROXY_HOST} 127.0.0.1`);
     const launched = chromium.launch({ executablePath, args });
-    await stage.#startCluster(kind === "quord" ? 3 : 1);
-    stage.client = stage.clientOf("root");
-    await addUsers(stage.client);
-    [stage.console] = await Promise.all([stage.consoleOf("root"), fill(stage)]);
-    stage.browser = await launched;
-    stage.#closers.push(() => stage.browser.close());
-    return stage;
+    await fixture.#startCluster(kind === "quord" ? 3 : 1);
+    fixture.client = fixture.clientOf("root");
+    await addUsers(fixture.client);
+    [fixture.console] = await Promise.all([fixture.consoleOf("root"), fill(fixture)]);
+    fixture.browser = await launched;
+    fixture.#closers.push(() => fixture.browser.close());
+    return fixture;
   }
 
-  /** A new client of a user. The stage closes it. */
+  /** A new client of a user. The fixture closes it. */
   clientOf(name: string, options: Partial<ClientOptions> = {}): Client {
     const file = (each: string): string => this.pki.path(each);
     const client = connect({
@@ -74,7 +74,7 @@ export class Stage {
     return [`--endpoints=${this.endpoints.join(",")}`, ...this.pki.clientFlags("root")];
   }
 
-  /** Starts another console, for a user or with only the certificate. The stage stops it. */
+  /** Starts another console, for a user or with only the certificate. The fixture stops it. */
   async consoleOf(user: UserName | undefined, ...flags: string[]): Promise<ConsoleProcess> {
     const login = user === undefined ? [] : [`--user=${user}:${passwordOf(user)}`];
     const started = await ConsoleProcess.start([...this.flags, ...login, ...flags]);

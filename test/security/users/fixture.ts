@@ -26,7 +26,7 @@ function encode(path: string, request: object): Uint8Array {
 }
 
 /** The users are `root`, `guest` without a role, and `owner`, with access to all keys `own…`. */
-export class Stage {
+export class Fixture {
   readonly member: Member;
   readonly client: Client;
 
@@ -35,17 +35,18 @@ export class Stage {
     this.client = new Client(member.endpoint);
   }
 
-  static async start(flags: readonly string[] = [], level = "warn"): Promise<Stage> {
+  static async start(flags: readonly string[] = [], level = "warn"): Promise<Fixture> {
     const options = { flags: ["--bcrypt-cost=4", ...flags], env: { ETCD_LOG_LEVEL: level } };
-    const stage = new Stage(await startMember("quord", options));
+    const fixture = new Fixture(await startMember("quord", options));
     for (const name of ["root", "guest", "owner"]) {
-      await stage.asRoot("UserAdd", { name, password: passwordOf(name) });
+      await fixture.asRoot("UserAdd", { name, password: passwordOf(name) });
     }
-    await stage.asRoot("RoleAdd", { name: "owner" });
-    await stage.permit("READWRITE", "own", "owo");
-    for (const user of ["root", "owner"]) await stage.asRoot("UserGrantRole", { user, role: user });
-    await stage.asRoot("AuthEnable", {});
-    return stage;
+    await fixture.asRoot("RoleAdd", { name: "owner" });
+    await fixture.permit("READWRITE", "own", "owo");
+    for (const user of ["root", "owner"])
+      await fixture.asRoot("UserGrantRole", { user, role: user });
+    await fixture.asRoot("AuthEnable", {});
+    return fixture;
   }
 
   /** Gives the owner one more permission. */

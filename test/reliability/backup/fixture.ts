@@ -21,7 +21,7 @@ import { eventually, until } from "../../lib/until.ts";
 export async function setUp(t: TestContext, size = 1, options: TestOptions = {}) {
   const servers = await cluster(size, options);
   const clients = servers.endpoints.map((url) => new Client(new URL(url).host));
-  const stage = new Stage(t, servers.endpoints);
+  const fixture = new Fixture(t, servers.endpoints);
   t.after(async () => {
     for (const client of clients) client.close();
     await servers.close();
@@ -32,10 +32,10 @@ export async function setUp(t: TestContext, size = 1, options: TestOptions = {})
     const call = () => clients[at]!.call(KV.method.put, request, { deadline: Date.now() + 5000 });
     return Number((await eventually(call)).header!.revision);
   };
-  return { servers, clients, stage, put };
+  return { servers, clients, fixture, put };
 }
 
-class Stage {
+class Fixture {
   readonly folder = freshDir();
   readonly archive: Archive = openArchive(this.folder, { flags: {}, env: {} });
   /** While it is set, uploads fail in this way. */
