@@ -1,7 +1,7 @@
 /**
  * The console in Chromium, against three members with mutual TLS and users, and against etcd. Each
- * file of `scenes/` has the scenes of a view. Halfway through, the leader is killed. With etcd,
- * the claims of `sign-ins.ts` follow.
+ * file of `scenarios/` has the scenarios of a view. Halfway through, the leader is killed. With
+ * etcd, the claims of `sign-ins.ts` follow.
  *
  *   npm run suite -- console [--only REGEXP] [--server quord|etcd] [--screenshots DIR] [--keep]
  *
@@ -15,7 +15,7 @@ import { parseArgs } from "node:util";
 import { type Kind, peer } from "../../lib/binaries.ts";
 import { runCommand, say } from "../../lib/cluster/command.ts";
 import { findProgram } from "../../lib/system-programs.ts";
-import { play, type Scenes } from "./scene.ts";
+import { play, type Scenarios } from "./scenario.ts";
 import { checkSignIns, TOKENS } from "./sign-ins.ts";
 import { Fixture } from "./fixture.ts";
 
@@ -38,14 +38,17 @@ function isHere(program: string, path: string | undefined, claim: string): boole
   return path !== undefined;
 }
 
-async function chosenScenes(kind: Kind): Promise<[string, Scenes[string]][]> {
-  const folder = join(import.meta.dirname, "scenes");
-  const all: Record<string, Scenes[string]> = {};
+async function chosenScenarios(kind: Kind): Promise<[string, Scenarios[string]][]> {
+  const folder = join(import.meta.dirname, "scenarios");
+  const all: Record<string, Scenarios[string]> = {};
   for (const file of readdirSync(folder)) {
-    const exported: Partial<Record<string, Scenes>> = await import(join(folder, file));
-    const scenes = { ...exported["scenes"], ...(kind === kinds[0] && exported["browserScenes"]) };
-    for (const [claim, scene] of Object.entries(scenes))
-      all[`${file.slice(0, -3)}: ${claim}`] = scene;
+    const exported: Partial<Record<string, Scenarios>> = await import(join(folder, file));
+    const scenarios = {
+      ...exported["scenarios"],
+      ...(kind === kinds[0] && exported["browserScenarios"]),
+    };
+    for (const [claim, scenario] of Object.entries(scenarios))
+      all[`${file.slice(0, -3)}: ${claim}`] = scenario;
   }
   return Object.entries(all)
     .filter(([name]) => isChosen(name))
@@ -53,17 +56,19 @@ async function chosenScenes(kind: Kind): Promise<[string, Scenes[string]][]> {
 }
 
 async function playAll(kind: Kind): Promise<string[]> {
-  const scenes = await chosenScenes(kind);
-  if (scenes.length === 0) return [];
-  if (kind === "etcd" && !isHere(kind, peer(kind), "the scenes with etcd")) return [];
+  const scenarios = await chosenScenarios(kind);
+  if (scenarios.length === 0) return [];
+  if (kind === "etcd" && !isHere(kind, peer(kind), "the scenarios with etcd")) return [];
   const fixture = await Fixture.start(kind);
   const problems: string[] = [];
-  for (const [at, [name, scene]] of scenes.entries()) {
-    if (kind === "quord" && values.only === undefined && at === scenes.length >> 1) {
+  for (const [at, [name, scenario]] of scenarios.entries()) {
+    if (kind === "quord" && values.only === undefined && at === scenarios.length >> 1) {
       await (await fixture.killLeader())();
       say("the leader was killed, and is back");
     }
-    const error = await play(scene, fixture, values.screenshots).catch((failure: Error) => failure);
+    const error = await play(scenario, fixture, values.screenshots).catch(
+      (failure: Error) => failure,
+    );
     if (error) problems.push(`${kind}, ${name}\n${error.message}`);
     say(`${error ? "FAILED" : "ok"}  ${kind}, ${name}`);
   }
@@ -102,5 +107,5 @@ await runCommand("console", async () => {
   const problems: string[] = [];
   for (const kind of kinds) problems.push(...(await playAll(kind)));
   if (kinds.includes("etcd")) problems.push(...(await checkSignInsAtEtcd()));
-  return chosenCount > 0 ? problems : [`no scene matches ${values.only}`];
+  return chosenCount > 0 ? problems : [`no scenario matches ${values.only}`];
 });

@@ -1,4 +1,6 @@
-/** Scenes in which all clients work on one key without a break, so that faults hit calls midway. */
+/**
+ * Scenarios in which all clients work on one key without a break, so that faults hit calls midway.
+ */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -8,7 +10,7 @@ import {
   ResourceExhaustedError,
   UnavailableError,
 } from "../../../src/client/sdk/index.ts";
-import { BRIEF, insist, type Scene, type Fixture, track } from "./fixture.ts";
+import { BRIEF, insist, type Scenario, type Fixture, track } from "./fixture.ts";
 
 const EXPECTED = [UnavailableError, LockLostError, ResourceExhaustedError];
 
@@ -19,7 +21,7 @@ type Step = (client: KeySpace, isFinal: boolean) => Promise<void>;
 async function* contend(
   { clients, fault, random, eventually }: Fixture,
   step: Step,
-): ReturnType<Scene> {
+): ReturnType<Scenario> {
   let isFinal = fault.restore === undefined;
   let isOver = false;
   const served = new Set<KeySpace>();
@@ -57,7 +59,7 @@ async function* contend(
   assert.ifError(workers.error);
 }
 
-export const CONTENTION_SCENES: Record<string, Scene> = {
+export const CONTENTION_SCENARIOS: Record<string, Scenario> = {
   withLock: (fixture) =>
     contend(fixture, (client, isFinal) =>
       client.withLock(

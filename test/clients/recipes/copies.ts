@@ -1,4 +1,4 @@
-/** Scenes of watches, and of the recipes that keep a copy of keys. */
+/** Scenarios of watches, and of the recipes that keep a copy of keys. */
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import {
@@ -12,7 +12,7 @@ import {
 } from "../../../src/client/sdk/index.ts";
 import { startTestServer } from "../../../src/server/embedded/index.ts";
 import { until } from "../../lib/until.ts";
-import { BRIEF, collect, FLAGS, insist, LASTING, type Scene, type Fixture } from "./fixture.ts";
+import { BRIEF, collect, FLAGS, insist, LASTING, type Scenario, type Fixture } from "./fixture.ts";
 
 const ANYTHING = { "~standard": { validate: (value: unknown) => ({ value }) } };
 
@@ -21,7 +21,7 @@ async function* converge(
   { clients: [, writer], fault, random, eventually }: Fixture,
   copy: { readonly isStale: boolean },
   contents: () => unknown,
-): ReturnType<Scene> {
+): ReturnType<Scenario> {
   const agree = () =>
     eventually("the copy has the keys of the cluster", async () => {
       const stored: Record<string, string> = {};
@@ -71,7 +71,7 @@ async function staysThroughOutage(): Promise<boolean> {
   return (await isStored()) && errors.every((error) => error instanceof UnavailableError);
 }
 
-export const COPY_SCENES: Record<string, Scene> = {
+export const COPY_SCENARIOS: Record<string, Scenario> = {
   async *"a configuration"(fixture) {
     const config = await insist(() => watchConfig(fixture.clients[0], "k/", ANYTHING));
     yield* converge(fixture, config, () => structuredClone(config.value));

@@ -13,7 +13,7 @@ export const LASTING = { ttl: 1_000_000 };
 export const BRIEF = { ttl: 60 };
 
 export interface Fixture {
-  /** Three clients, in the namespace of the scene. */
+  /** Three clients, in the namespace of the scenario. */
   readonly clients: readonly [KeySpace, KeySpace, KeySpace];
   readonly fault: Fault;
   readonly random: Prng;
@@ -25,7 +25,7 @@ export interface Fixture {
 export const CUES = ["backup", "fault", "recovery"] as const;
 
 /** Uses a recipe and checks its promises. It yields each cue, and goes on after that event. */
-export type Scene = (fixture: Fixture) => AsyncGenerator<(typeof CUES)[number], void>;
+export type Scenario = (fixture: Fixture) => AsyncGenerator<(typeof CUES)[number], void>;
 
 /** Repeats a call through outages. */
 export async function insist<T>(call: () => Promise<T>): Promise<T> {

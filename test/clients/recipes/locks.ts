@@ -1,4 +1,4 @@
-/** Scenes of locks, sessions and elections. */
+/** Scenarios of locks, sessions and elections. */
 import assert from "node:assert/strict";
 import {
   type KeySpace,
@@ -12,7 +12,7 @@ import {
   insist,
   LASTING,
   type Outcome,
-  type Scene,
+  type Scenario,
   type Fixture,
   track,
 } from "./fixture.ts";
@@ -44,7 +44,7 @@ async function checkHolder({ fault, clients, eventually }: Fixture, lock: Lock):
   } else assert.ok((await passesFence(clients[0], lock)) && lock.isHeld, "the holder has lost");
 }
 
-export const LOCK_SCENES: Record<string, Scene> = {
+export const LOCK_SCENARIOS: Record<string, Scenario> = {
   async *"a queue from before the backup"(fixture) {
     const [a, b, c] = fixture.clients;
     const first = await a.lock("x", LASTING);

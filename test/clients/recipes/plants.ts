@@ -1,4 +1,4 @@
-/** Each of these bugs takes one of the client's defences out. The scenes must notice that. */
+/** Each of these bugs takes one of the client's defences out. The scenarios must notice that. */
 import type { Plant } from "../../reliability/sim/planted/plant.ts";
 import type { FaultName } from "./faults.ts";
 

@@ -3,13 +3,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Prng } from "../../../src/common/base/index.ts";
 import { type Client, connect } from "../../../src/client/sdk/index.ts";
 import { cluster, type TestCluster } from "../../../src/server/embedded/index.ts";
-import { CONTENTION_SCENES } from "./contention.ts";
-import { COPY_SCENES } from "./copies.ts";
+import { CONTENTION_SCENARIOS } from "./contention.ts";
+import { COPY_SCENARIOS } from "./copies.ts";
 import { type Fault, FAULT_NAMES, type FaultName, FAULTS, SILENCE_MS } from "./faults.ts";
-import { LOCK_SCENES } from "./locks.ts";
-import { BRIEF, CUES, FLAGS, insist, type Scene, type Fixture, track } from "./fixture.ts";
+import { LOCK_SCENARIOS } from "./locks.ts";
+import { BRIEF, CUES, FLAGS, insist, type Scenario, type Fixture, track } from "./fixture.ts";
 
-const SCENES = { ...LOCK_SCENES, ...CONTENTION_SCENES, ...COPY_SCENES };
+const SCENARIOS = { ...LOCK_SCENARIOS, ...CONTENTION_SCENARIOS, ...COPY_SCENARIOS };
 const USERS = { app: { password: "secret", readWrite: ["app/"] } };
 
 /** While an act lasts, the clock is pushed at this interval by a third of a brief TTL. */
@@ -18,7 +18,7 @@ const PUSH_INTERVAL_MS = 100;
 export const PATIENCE = 600;
 
 /**
- * Plays all scenes at once on one cluster, through one fault. The seed chooses the victim, the
+ * Plays all scenarios at once on one cluster, through one fault. The seed chooses the victim, the
  * roles of the clients, the writes, and whether there are users and ports; it does not fix the
  * order of events. Rejects with the promise that was broken.
  */
@@ -33,8 +33,8 @@ export async function run(name: FaultName, seed: number, patience = PATIENCE): P
     const endpoints = rotated(servers.endpoints, i);
     return stack.use(connect({ endpoints, user, silenceMs: SILENCE_MS, timeoutMs: Infinity }));
   });
-  const players = Object.entries(SCENES).map(([title, scene]) =>
-    stack.use(new Player(title, scene, { clients, fault, random: new Prng(random.next()) })),
+  const players = Object.entries(SCENARIOS).map(([title, scenario]) =>
+    stack.use(new Player(title, scenario, { clients, fault, random: new Prng(random.next()) })),
   );
   const cues = CUES.values();
   const act = () => playUntil(cues.next().value, { players, servers, patience });
@@ -66,24 +66,24 @@ async function playUntil(
   throw new Error(`never came true before the ${cue ?? "end"}: ${claims.join("; ")}`);
 }
 
-/** Runs one scene, and knows the claim that the scene waits for. */
+/** Runs one scenario, and knows the claim that the scenario waits for. */
 class Player {
   readonly title: string;
   /** Undefined between the acts. */
   awaited: string | undefined;
-  readonly #acts: ReturnType<Scene>;
+  readonly #acts: ReturnType<Scenario>;
   readonly #ending = new AbortController();
 
   constructor(
     title: string,
-    scene: Scene,
+    scenario: Scenario,
     { clients, fault, random }: Pick<Fixture, "fault" | "random"> & { clients: Client[] },
   ) {
     this.title = title;
     const [a, b, c] = rotated(clients, random.below(3)).map((one) =>
       one.namespace(`app/${title}/`),
     );
-    this.#acts = scene({ clients: [a!, b!, c!], fault, random, eventually: this.#eventually });
+    this.#acts = scenario({ clients: [a!, b!, c!], fault, random, eventually: this.#eventually });
   }
 
   async playUntil(cue: string | undefined): Promise<void> {

@@ -7,7 +7,7 @@
  */
 import { parseArgs } from "node:util";
 import { EXIT_SKIPPED, needPeer } from "../../lib/binaries.ts";
-import { addLink, prepare, SCENES } from "./scenes.ts";
+import { addLink, prepare, SCENARIOS } from "./scenarios.ts";
 import { Side } from "./side.ts";
 import { isWithin, Machine, runWithin } from "../../lib/machine.ts";
 
@@ -21,9 +21,9 @@ async function main(): Promise<number> {
   }
   const machine = new Machine();
   addLink();
-  const scenes = SCENES.filter(({ name }) => new RegExp(values.only).test(name));
+  const scenarios = SCENARIOS.filter(({ name }) => new RegExp(values.only).test(name));
   let wrong = 0;
-  for (const { name, see, quord: expected } of scenes) {
+  for (const { name, see, quord: expected } of scenarios) {
     prepare(machine);
     const etcd = expected ?? (await see(new Side("etcd"), machine));
     const quord = await see(new Side("quord"), machine);
@@ -33,7 +33,7 @@ async function main(): Promise<number> {
       `${name}\n  ${expected === undefined ? "etcd" : "wanted"}: ${etcd}\n  quord: ${quord}`,
     );
   }
-  console.log(`addresses: ${scenes.length} scenes, ${wrong} differ`);
+  console.log(`addresses: ${scenarios.length} scenarios, ${wrong} differ`);
   return wrong === 0 ? 0 : 1;
 }
 

@@ -1,5 +1,5 @@
-/** Scenes of an operator's commands: members, alarms, users and roles, locks and elections. */
-import { FORMS, inAllForms, inReadableForms, type Line, type Scene, stores } from "./side.ts";
+/** Scenarios of an operator's commands: members, alarms, users and roles, locks and elections. */
+import { FORMS, inAllForms, inReadableForms, type Line, type Scenario, stores } from "./side.ts";
 import { CANDIDATE_GIVES_UP, untilShown, waitersFor } from "./waits.ts";
 
 const BAD_URLS = [
@@ -25,7 +25,7 @@ const BAD_URLS = [
   "http://",
 ];
 
-const MEMBERS: Scene = {
+const MEMBERS: Scenario = {
   name: "members",
   servers: ["etcd"],
   lines: [
@@ -80,7 +80,7 @@ const MEMBERS: Scene = {
 };
 
 /** What a quord of one member says to these; one line of each kind. */
-const REFUSED: Scene = {
+const REFUSED: Scenario = {
   name: "alike whatever the server",
   lines: [
     "member promote 1234",
@@ -123,7 +123,7 @@ const REFUSED: Scene = {
   ],
 };
 
-const ALARMS: Scene = {
+const ALARMS: Scenario = {
   name: "alarms",
   flags: ["--quota-backend-bytes", "1000000"],
   lines: [
@@ -166,7 +166,7 @@ const ROLE_RANGES = [
   "revoke-permission r k --prefix --from-key",
 ].map((line) => `role ${line}`);
 
-const AUTH: Scene = {
+const AUTH: Scenario = {
   name: "users and roles",
   lines: [
     ...inAllForms("auth status"),
@@ -297,7 +297,7 @@ const AUTH: Scene = {
 };
 
 /** Runs a command of its own under the lock; quotes are for the shell within. */
-const LOCKS: Scene = {
+const LOCKS: Scenario = {
   name: "locks and elections",
   lines: [
     "lock a echo held",
@@ -355,4 +355,4 @@ const LOCKS: Scene = {
   ],
 };
 
-export const ADMIN_SCENES: readonly Scene[] = [MEMBERS, REFUSED, ALARMS, AUTH, LOCKS];
+export const ADMIN_SCENARIOS: readonly Scenario[] = [MEMBERS, REFUSED, ALARMS, AUTH, LOCKS];

@@ -1,5 +1,5 @@
-/** Scenes of clusters: commands to several endpoints, members that come, go and fail. */
-import { inReadableForms, type Line, NOBODY, type Scene, stores } from "./side.ts";
+/** Scenarios of clusters: commands to several endpoints, members that come, go and fail. */
+import { inReadableForms, type Line, NOBODY, type Scenario, stores } from "./side.ts";
 import { CANDIDATE_GIVES_UP, untilShown, untilWatchers, waitersFor } from "./waits.ts";
 
 /** Answers that come in no order. */
@@ -226,16 +226,20 @@ const MOVING: readonly Line[] = [
 /** An election on one side would change its terms and leaders, and a busy machine causes some. */
 const CALM = ["--election-timeout=5000"];
 
-const scene = (name: string, lines: Scene["lines"], flags: readonly string[] = []): Scene => ({
+const scenario = (
+  name: string,
+  lines: Scenario["lines"],
+  flags: readonly string[] = [],
+): Scenario => ({
   name,
   cluster: true,
   flags,
   lines,
 });
 
-export const CLUSTER_SCENES: readonly Scene[] = [
-  scene("a cluster", [...ASKED, ...FAILING, ...LEADERS, ...OLDER, ...MEETING], CALM),
-  scene("members of a cluster", [...CHANGES, ...DYING]),
-  scene("a cluster on the move", MOVING),
-  scene("a cluster without a majority", ALONE),
+export const CLUSTER_SCENARIOS: readonly Scenario[] = [
+  scenario("a cluster", [...ASKED, ...FAILING, ...LEADERS, ...OLDER, ...MEETING], CALM),
+  scenario("members of a cluster", [...CHANGES, ...DYING]),
+  scenario("a cluster on the move", MOVING),
+  scenario("a cluster without a majority", ALONE),
 ];

@@ -1,7 +1,9 @@
-/** Scenes of keys: the corners of every flag, watches, leases, transactions, variables and help. */
-import { inAllForms, inReadableForms, type Line, type Scene } from "./side.ts";
+/**
+ * Scenarios of keys: the corners of every flag, watches, leases, transactions, variables and help.
+ */
+import { inAllForms, inReadableForms, type Line, type Scenario } from "./side.ts";
 
-const KEYS: Scene = {
+const KEYS: Scenario = {
   name: "keys",
   lines: [
     "put a 1",
@@ -114,7 +116,7 @@ const KEYS: Scene = {
 
 const txn = (input: string, more = ""): Line => ({ line: `txn${more}`, input });
 
-const TXNS: Scene = {
+const TXNS: Scenario = {
   name: "transactions",
   lines: [
     "put k v",
@@ -163,7 +165,7 @@ const TXNS: Scene = {
   ],
 };
 
-const LEASES: Scene = {
+const LEASES: Scenario = {
   name: "leases",
   lines: [
     "lease grant 600",
@@ -205,7 +207,7 @@ const LEASES: Scene = {
   ],
 };
 
-const WATCHES: Scene = {
+const WATCHES: Scenario = {
   name: "watches",
   lines: [
     "put w1 a",
@@ -307,7 +309,7 @@ const SUBCOMMANDS = [
   ["downgrade cancel", "downgrade enable", "downgrade validate"],
 ].flat();
 
-const GLOBALS: Scene = {
+const GLOBALS: Scenario = {
   name: "variables and help",
   lines: [
     "--help",
@@ -377,4 +379,4 @@ const GLOBALS: Scene = {
   ],
 };
 
-export const KEY_SCENES: readonly Scene[] = [KEYS, TXNS, LEASES, WATCHES, GLOBALS];
+export const KEY_SCENARIOS: readonly Scenario[] = [KEYS, TXNS, LEASES, WATCHES, GLOBALS];

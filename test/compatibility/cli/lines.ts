@@ -1,13 +1,13 @@
 /**
- * The command lines that quordctl and etcdctl must answer alike: scenes, each with fresh servers,
- * and in them lines in the order they run.
+ * The command lines that quordctl and etcdctl must answer alike: scenarios, each with fresh
+ * servers, and in them lines in the order they run.
  */
-import { ADMIN_SCENES } from "./admin-lines.ts";
-import { CLUSTER_SCENES } from "./cluster-lines.ts";
-import { KEY_SCENES } from "./keys-lines.ts";
-import { FORMS, inAllForms, inReadableForms, type Line, NOBODY, type Scene } from "./side.ts";
-import { TIME_SCENES } from "./time-lines.ts";
-import { TOOL_SCENES } from "./tools-lines.ts";
+import { ADMIN_SCENARIOS } from "./admin-lines.ts";
+import { CLUSTER_SCENARIOS } from "./cluster-lines.ts";
+import { KEY_SCENARIOS } from "./keys-lines.ts";
+import { FORMS, inAllForms, inReadableForms, type Line, NOBODY, type Scenario } from "./side.ts";
+import { TIME_SCENARIOS } from "./time-lines.ts";
+import { TOOL_SCENARIOS } from "./tools-lines.ts";
 
 const TXN = 'mod("k1") > "0"\n\nput k1 "overwrote k1"\nget k1\ndel none\n\nput k2 failed\n\n';
 
@@ -223,13 +223,13 @@ const ASKING: readonly Line[] = ["get a --user nobody", "get a --user nobody -w 
   (line) => ({ line, input: "secret\n", terminal: true }),
 );
 
-export const SCENES: readonly Scene[] = [
+export const SCENARIOS: readonly Scenario[] = [
   { name: "nothing to show", lines: EMPTY },
   { name: "at a terminal", lines: [...AT_TERMINAL, ...ASKING] },
   { name: "one member", lines: LINES },
-  ...KEY_SCENES,
-  ...ADMIN_SCENES,
-  ...CLUSTER_SCENES,
-  ...TIME_SCENES,
-  ...TOOL_SCENES,
+  ...KEY_SCENARIOS,
+  ...ADMIN_SCENARIOS,
+  ...CLUSTER_SCENARIOS,
+  ...TIME_SCENARIOS,
+  ...TOOL_SCENARIOS,
 ];

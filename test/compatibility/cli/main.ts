@@ -9,9 +9,9 @@
 import { parseArgs } from "node:util";
 import { ctlProgram, type Kind } from "../../lib/binaries.ts";
 import { ADVERTISED, startMember } from "../../lib/processes.ts";
-import { SCENES } from "./lines.ts";
+import { SCENARIOS } from "./lines.ts";
 import { evenOut, startCluster } from "./cluster.ts";
-import { type Line, type Scene, type Served, type Shown, Side } from "./side.ts";
+import { type Line, type Scenario, type Served, type Shown, Side } from "./side.ts";
 import { compareUtl } from "./utl.ts";
 import { tryExamples } from "./help-examples.ts";
 
@@ -20,24 +20,24 @@ interface Tally {
   differing: number;
 }
 
-async function play(scene: Scene, kind: Kind, only: RegExp, tally: Tally): Promise<void> {
-  const [first, second] = await startTwo(scene, kind);
+async function play(scenario: Scenario, kind: Kind, only: RegExp, tally: Tally): Promise<void> {
+  const [first, second] = await startTwo(scenario, kind);
   const theirs = new Side(ctlProgram("etcd"), first);
   const ours = new Side(ctlProgram("quord"), second);
-  for (const entry of scene.lines) {
+  for (const entry of scenario.lines) {
     const line = typeof entry === "string" ? { line: entry } : entry;
     const [a, b] = await Promise.all([ours.run(line), theirs.run(line)]);
     if (!only.test(line.line)) continue;
     tally.compared++;
     if (a.stdout === b.stdout && a.stderr === b.stderr && a.code === b.code) continue;
     tally.differing++;
-    report(`${scene.name}, server ${kind}`, line, a, b);
+    report(`${scenario.name}, server ${kind}`, line, a, b);
   }
   await Promise.all([...first.members, ...second.members].map((member) => member.stop()));
 }
 
 /** A server for each side, in the same state. */
-async function startTwo({ cluster, flags = [] }: Scene, kind: Kind): Promise<[Served, Served]> {
+async function startTwo({ cluster, flags = [] }: Scenario, kind: Kind): Promise<[Served, Served]> {
   if (cluster) {
     const start = () => startCluster(kind, flags);
     const clusters = await Promise.all([start(), start()]);
@@ -83,12 +83,12 @@ async function main(): Promise<number> {
     },
   });
   const tally: Tally = { compared: 0, differing: 0 };
-  const scenes = SCENES.filter(({ name }) => new RegExp(values.scene).test(name));
+  const scenarios = SCENARIOS.filter(({ name }) => new RegExp(values.scene).test(name));
   for (const kind of ["etcd", "quord"] as const) {
     if (values.server !== "" && values.server !== kind) continue;
-    for (const scene of scenes) {
-      if (scene.servers?.includes(kind) === false) continue;
-      await play(scene, kind, new RegExp(values.only), tally);
+    for (const scenario of scenarios) {
+      if (scenario.servers?.includes(kind) === false) continue;
+      await play(scenario, kind, new RegExp(values.only), tally);
     }
   }
   // etcdutl and quordutl need no server.
@@ -99,7 +99,7 @@ async function main(): Promise<number> {
   const examples = /^(examples)?$/.test(values.scene)
     ? await tryExamples(new RegExp(values.only))
     : { tried: 0, failed: 0 };
-  const distinct = scenes.reduce((sum, { lines }) => sum + lines.length, 0);
+  const distinct = scenarios.reduce((sum, { lines }) => sum + lines.length, 0);
   const compared = tally.compared + fileLines;
   const differing = tally.differing + fileDiffering;
   console.log(

@@ -55,7 +55,7 @@ export const stores = (version: string) => ({
 });
 
 /** Command lines that run one after the other against a fresh server. */
-export interface Scene {
+export interface Scenario {
   readonly name: string;
   /** The kinds of server it is for; all of them unless said. */
   readonly servers?: readonly ("etcd" | "quord")[];

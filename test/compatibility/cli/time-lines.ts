@@ -1,5 +1,5 @@
 /** Durations at their ends: nothing, less than that, a moment, and more than a timer of Node's takes. */
-import type { Line, Scene } from "./side.ts";
+import type { Line, Scenario } from "./side.ts";
 
 const FLAGS = ["dial-timeout", "command-timeout", "keepalive-time", "keepalive-timeout"];
 const DURATIONS = ["0s", "-1s", "1ns", "600h", "2562047h", "2562048h", "5", "5y"];
@@ -12,7 +12,7 @@ const LEASES: readonly (string | Line)[] = [60, 8_000_000, 9_000_000_000].flatMa
   { line: "lease keep-alive {lease} --dial-timeout=600h", until: "keepalived" },
 ]);
 
-const TIMES: Scene = {
+const TIMES: Scenario = {
   name: "durations",
   lines: [
     ...FLAGS.flatMap((flag) => DURATIONS.map((duration) => `put k v --${flag}=${duration}`)),
@@ -32,4 +32,4 @@ const TIMES: Scene = {
   ],
 };
 
-export const TIME_SCENES: readonly Scene[] = [TIMES];
+export const TIME_SCENARIOS: readonly Scenario[] = [TIMES];

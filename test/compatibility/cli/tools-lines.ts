@@ -1,7 +1,7 @@
 /** Command lines of the tools within etcdctl: checks, the mirror, completion. */
-import type { Scene } from "./side.ts";
+import type { Scenario } from "./side.ts";
 
-export const TOOL_SCENES: readonly Scene[] = [
+export const TOOL_SCENARIOS: readonly Scenario[] = [
   {
     name: "tools",
     lines: [

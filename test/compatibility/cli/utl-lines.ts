@@ -184,13 +184,13 @@ const CHANGING = [
   crash("hashkv {dir}/locked/member/snap/db --timeout 200ms"),
 ];
 
-export interface UtlScene {
+export interface UtlScenario {
   readonly lines: readonly (string | UtlLine)[];
   /** It shows sizes of files that the program wrote: how full it makes its pages is its affair. */
   readonly ownSizes?: true;
 }
 
-export const UTL_SCENES: readonly UtlScene[] = [
+export const UTL_SCENARIOS: readonly UtlScenario[] = [
   { lines: HELP },
   { lines: READING },
   { lines: RESTORING, ownSizes: true },

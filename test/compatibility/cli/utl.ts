@@ -12,7 +12,7 @@ import { ROOT, utlProgram } from "../../lib/binaries.ts";
 import { endWithUs, freshDir } from "../../lib/processes.ts";
 import { atTerminal, textOfTerminal } from "../../lib/terminal.ts";
 import { comparable, type Shown } from "./side.ts";
-import { UTL_SCENES, type UtlLine } from "./utl-lines.ts";
+import { UTL_SCENARIOS, type UtlLine } from "./utl-lines.ts";
 
 const DATA = join(ROOT, "test/data/etcd-3.7.3");
 const SHA256_BYTES = 32;
@@ -119,7 +119,7 @@ function report(line: string, ours: Shown, theirs: Shown): void {
 export async function compareUtl(only: RegExp): Promise<{ compared: number; differing: number }> {
   let compared = 0;
   let differing = 0;
-  for (const { lines, ownSizes } of UTL_SCENES) {
+  for (const { lines, ownSizes } of UTL_SCENARIOS) {
     const dirs = [makeFiles(), makeFiles()] as const;
     for (const entry of lines) {
       const line: UtlLine = typeof entry === "string" ? { line: entry } : entry;

@@ -27,7 +27,7 @@ const ROOT = { name: "root", password: "secret" };
 /** Without the strict check, a change of members need not wait until all were connected for 5 s. */
 const FLAGS = ["--strict-reconfig-check=false"];
 
-const SCENES: Readonly<Record<string, () => Promise<void>>> = {
+const SCENARIOS: Readonly<Record<string, () => Promise<void>>> = {
   "a running cluster of 3.4 is refused": refuseRunning,
   "founders of 3.4 that start later are refused": refuseLateFounders,
   "a stopped cluster of 3.3 moves": () => moveStopped("etcd-3.3.25"),
@@ -215,7 +215,7 @@ const only = new RegExp(readArguments(["only"]).text("only") ?? "");
 if (pathOf("etcd-3.6") === undefined) skip("etcd 3.6 was not built; run npm run interop");
 
 await runCommand("old", async () => {
-  for (const [name, play] of Object.entries(SCENES)) {
+  for (const [name, play] of Object.entries(SCENARIOS)) {
     if (!only.test(name)) continue;
     say(name);
     await play();

@@ -32,9 +32,9 @@ const CONTENDERS: Readonly<Record<string, Programs>> = {
 };
 
 /** Brings a cluster to where its last members have just been started. */
-type Scene = (programs: Programs) => Promise<Cluster>;
+type Scenario = (programs: Programs) => Promise<Cluster>;
 
-function joins(count: 1 | 2, options: { isLearner?: boolean; pauseMs?: number } = {}): Scene {
+function joins(count: 1 | 2, options: { isLearner?: boolean; pauseMs?: number } = {}): Scenario {
   return async (programs) => {
     const cluster = await Cluster.start({ programs: programs.slice(0, count) });
     if (count > 1) await sleep(CALM_MS);
@@ -45,7 +45,7 @@ function joins(count: 1 | 2, options: { isLearner?: boolean; pauseMs?: number } 
 }
 
 /** The last members of a cluster are killed and start again after a while. */
-function returns(size: 2 | 3, count: number): Scene {
+function returns(size: 2 | 3, count: number): Scenario {
   return async (programs) => {
     const cluster = await Cluster.start({ programs: programs.slice(0, size) });
     const away = cluster.seats.slice(-count);
@@ -56,7 +56,7 @@ function returns(size: 2 | 3, count: number): Scene {
   };
 }
 
-const SCENES: Readonly<Record<string, Scene>> = {
+const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "three found a cluster": (programs) => Cluster.start({ programs }),
   "one becomes two": joins(1),
   "one becomes two, whose second is started late": joins(1, { pauseMs: AWAY_MS }),
@@ -69,8 +69,8 @@ const SCENES: Readonly<Record<string, Scene>> = {
 };
 
 /** Milliseconds from the last start of a member until all of them serve. */
-async function measure(scene: Scene, programs: Programs): Promise<number> {
-  const cluster = await scene(programs);
+async function measure(scenario: Scenario, programs: Programs): Promise<number> {
+  const cluster = await scenario(programs);
   await cluster.serving();
   const took = performance.now() - Math.max(...cluster.seats.map(({ startedAt }) => startedAt));
   await cluster.stop();
@@ -79,12 +79,12 @@ async function measure(scene: Scene, programs: Programs): Promise<number> {
 
 async function main(): Promise<string[]> {
   const problems: string[] = [];
-  for (const [name, scene] of Object.entries(SCENES)) {
+  for (const [name, scenario] of Object.entries(SCENARIOS)) {
     if (!only.test(name)) continue;
     const times = new Map<string, number[]>();
     for (let round = 0; round < rounds; round++) {
       for (const [who, programs] of Object.entries(CONTENDERS)) {
-        const took = await measure(scene, programs);
+        const took = await measure(scenario, programs);
         times.set(who, [...(times.get(who) ?? []), took]);
       }
     }

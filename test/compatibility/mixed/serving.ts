@@ -37,7 +37,7 @@ const WITH_THE_LEADER =
   /^(ok|14 etcdserver: (leader changed|request timed out(, possibly due to previous leader failure)?))$/;
 
 type Tell = (what: string, answer: string) => void;
-type Scene = (cluster: Cluster, tell: Tell) => Promise<void>;
+type Scenario = (cluster: Cluster, tell: Tell) => Promise<void>;
 
 const within = (ms: number) => ({ deadline: Date.now() + ms });
 
@@ -80,7 +80,7 @@ function watch(seat: Seat, metadata: Readonly<Record<string, string>>): Promise<
   });
 }
 
-const SCENES: Readonly<Record<string, Scene>> = {
+const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "requests to a learner": async (cluster, tell) => {
     const learner = await cluster.add(cluster.seats[0]!.program, { name: "l1", isLearner: true });
     for (const [what, answer] of await probe(learner)) tell(what, answer);
@@ -178,13 +178,13 @@ const SCENES: Readonly<Record<string, Scene>> = {
 
 async function play(program: Program): Promise<Map<string, string>> {
   const answers = new Map<string, string>();
-  for (const [name, scene] of Object.entries(SCENES)) {
+  for (const [name, scenario] of Object.entries(SCENARIOS)) {
     if (!only.test(name)) continue;
     const cluster = await Cluster.start({ programs: [program, program, program] });
     await put(await cluster.leader());
     // Changes of members are refused while a cluster is young.
     await sleep(5_500);
-    await scene(cluster, (what, answer) => answers.set(`${name}: ${what}`, answer));
+    await scenario(cluster, (what, answer) => answers.set(`${name}: ${what}`, answer));
     say(`${program}: ${name}`);
     await cluster.stop();
   }

@@ -1,6 +1,6 @@
 /**
  * The proof of compatibility: the same random requests to quord and to a real etcd, every answer
- * and every stream compared field by field, and the stored state by its hash. Then the scenes:
+ * and every stream compared field by field, and the stored state by its hash. Then the scenarios:
  * comparisons that need servers with flags of their own.
  *
  *   npm run suite -- oracle [--seed N] [--requests 100000] [--skip GROUP,...] [--only GROUP,...]
@@ -10,9 +10,9 @@
  * A difference prints the seed, the number of the request, the request and both answers. With
  * `--peer quord` quord is compared with itself, which needs no etcd and proves that it is
  * deterministic; with `--self` etcd is compared with itself, which proves that the comparison is.
- * The scenes `users` and `jwt` send half of `--requests` each; `--skip random` runs scenes only.
- * So do `proxy`, `proxies` and `namespace`, which go through grpc-proxies.
- * With `--members 3` each side is a cluster, and one that does not lead is asked.
+ * The scenarios `users` and `jwt` send half of `--requests` each; `--skip random` runs scenarios
+ * only. So do `proxy`, `proxies` and `namespace`, which go through grpc-proxies. With `--members 3`
+ * each side is a cluster, and one that does not lead is asked.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -24,7 +24,7 @@ import * as corners from "./steps/corners.ts";
 import { gatewayStep, pageStep, socketStep } from "./steps/gateway.ts";
 import * as kv from "./steps/kv.ts";
 import { leaseStep, runOut } from "./steps/leases.ts";
-import { SCENES } from "./scenes.ts";
+import { SCENARIOS } from "./scenarios.ts";
 import { type Maker, single, trios } from "./server.ts";
 import { Session, type Step } from "./session.ts";
 import { Side } from "./side.ts";
@@ -72,7 +72,7 @@ async function overture({ world }: Session, isChosen: Options["isChosen"]): Prom
   await corners.oddAdmin(world);
 }
 
-async function mainScene(session: Session, { requests, isChosen }: Options): Promise<void> {
+async function mainScenario(session: Session, { requests, isChosen }: Options): Promise<void> {
   await overture(session, isChosen);
   const groups = GROUPS.filter(([, name]) => isChosen(name));
   const steps = groups.map(([weight, , step]) => [weight, step] as const);
@@ -81,7 +81,7 @@ async function mainScene(session: Session, { requests, isChosen }: Options): Pro
   await session.thorough();
 }
 
-/** Runs one scene on fresh servers. Returns whether all was equal. */
+/** Runs one scenario on fresh servers. Returns whether all was equal. */
 async function play(
   name: string,
   options: Options,
@@ -111,11 +111,13 @@ async function play(
   return isEqual;
 }
 
-function chosenScenes(text: string, members: string): string[] {
-  const names = Object.keys(SCENES).filter((name) => members === "1" || !SCENES[name]!.isForOne);
+function chosenScenarios(text: string, members: string): string[] {
+  const names = Object.keys(SCENARIOS).filter(
+    (name) => members === "1" || !SCENARIOS[name]!.isForOne,
+  );
   if (text === "all") return names;
   if (text === "none") return [];
-  return text === "" ? names.filter((name) => !SCENES[name]!.isLong) : text.split(",");
+  return text === "" ? names.filter((name) => !SCENARIOS[name]!.isLong) : text.split(",");
 }
 
 async function main(): Promise<number> {
@@ -141,10 +143,10 @@ async function main(): Promise<number> {
   };
   let isEqual = true;
   if (options.requests > 0 && !skip!.includes("random")) {
-    isEqual = await play("random", options, [], (session) => mainScene(session, options));
+    isEqual = await play("random", options, [], (session) => mainScenario(session, options));
   }
-  for (const name of isEqual ? chosenScenes(values.scenes, values.members) : []) {
-    const { flags, run, wrap } = SCENES[name]!;
+  for (const name of isEqual ? chosenScenarios(values.scenes, values.members) : []) {
+    const { flags, run, wrap } = SCENARIOS[name]!;
     const own = { ...options, make: wrap?.(options.make) ?? options.make };
     isEqual =
       (await play(name, own, flags, (session) => run(session, options.requests))) && isEqual;

@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { ctlProgram } from "../../lib/binaries.ts";
 import { endWithUs } from "../../lib/processes.ts";
 import { as, ctl } from "./probes.ts";
-import { MUTUAL, type Probe, type Scene, showing } from "./fixture.ts";
+import { MUTUAL, type Probe, type Scenario, showing } from "./fixture.ts";
 
 const AT = "--endpoints=127.0.0.1:#1";
 const SHOWN = "--cert @/client.crt --key @/client.key";
@@ -41,7 +41,7 @@ const SERVERS = [
     --listen-peer-urls=http://127.0.0.1:#7 --trusted-ca-file=@/new-ca.crt`,
 ];
 
-export const CTL: readonly Scene[] = [
+export const CTL: readonly Scenario[] = [
   {
     name: "ctl",
     servers: SERVERS,

@@ -1,4 +1,6 @@
-/** The servers of one scene of `npm run suite -- tls`, with ports and a copy of the certificates. */
+/**
+ * The servers of one scenario of `npm run suite -- tls`, with ports and a copy of the certificates.
+ */
 import { copyFileSync, cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -20,7 +22,7 @@ export type Probe = (fixture: Fixture) => Promise<string>;
 export type Case = readonly [name: string, probe: Probe, outcome: string, outcomeOfEtcd?: string];
 
 /** In all texts, `@/` stands for the folder of the fixture, and `#1` to `#9` for its ports. */
-export interface Scene {
+export interface Scenario {
   readonly name: string;
   /** For each server its flags and `VARIABLE=value` pairs, divided by white space. */
   readonly servers: readonly string[];
@@ -47,7 +49,7 @@ export class Fixture {
   }
 
   /** Resolves when each server serves clients or has ended. */
-  async start({ servers, configFile = "" }: Scene): Promise<void> {
+  async start({ servers, configFile = "" }: Scenario): Promise<void> {
     cpSync(pki.folder, this.#folder, { recursive: true });
     while (this.#ports.length < 9) this.#ports.push(await freePort());
     writeFileSync(this.fill("@/config.yml"), this.fill(configFile));

@@ -9,18 +9,18 @@ import { readArguments, runCommand, skip } from "../../lib/cluster/command.ts";
 import type { Kind } from "../../lib/binaries.ts";
 import { CTL } from "./ctl.ts";
 import { SETUPS } from "./setups.ts";
-import { type Case, type Scene, Fixture } from "./fixture.ts";
+import { type Case, type Scenario, Fixture } from "./fixture.ts";
 import { TABLE } from "./table.ts";
 
-/** The outcomes of a scene's cases with one kind of server. */
-async function play(scene: Scene, kind: Kind): Promise<string[]> {
+/** The outcomes of a scenario's cases with one kind of server. */
+async function play(scenario: Scenario, kind: Kind): Promise<string[]> {
   const fixture = new Fixture(kind);
   const outcomeOf = async ([, probe]: Case) => fixture.mark(await probe(fixture));
   try {
-    await fixture.start(scene);
-    if (scene.isParallel) return await Promise.all(scene.cases.map(outcomeOf));
+    await fixture.start(scenario);
+    if (scenario.isParallel) return await Promise.all(scenario.cases.map(outcomeOf));
     const outcomes: string[] = [];
-    for (const one of scene.cases) outcomes.push(await outcomeOf(one));
+    for (const one of scenario.cases) outcomes.push(await outcomeOf(one));
     return outcomes;
   } finally {
     await fixture.stop();
@@ -28,10 +28,10 @@ async function play(scene: Scene, kind: Kind): Promise<string[]> {
 }
 
 /** Prints a line for each case, and returns those with an unexpected outcome. */
-async function compare(scene: Scene): Promise<string[]> {
-  const [etcd, quord] = await Promise.all([play(scene, "etcd"), play(scene, "quord")]);
-  return scene.cases.flatMap(([name, , outcome, outcomeOfEtcd = outcome], i) => {
-    const title = `${scene.name}: ${name}`.padEnd(60);
+async function compare(scenario: Scenario): Promise<string[]> {
+  const [etcd, quord] = await Promise.all([play(scenario, "etcd"), play(scenario, "quord")]);
+  return scenario.cases.flatMap(([name, , outcome, outcomeOfEtcd = outcome], i) => {
+    const title = `${scenario.name}: ${name}`.padEnd(60);
     const line = `${title} etcd: ${etcd[i]!.trim().padEnd(10)} quord: ${quord[i]!.trim()}`;
     console.log(line);
     return quord[i] === outcome && etcd[i] === outcomeOfEtcd ? [] : [line];
@@ -41,10 +41,10 @@ async function compare(scene: Scene): Promise<string[]> {
 const only = new RegExp(readArguments(["only"]).text("only") ?? "");
 if (!String(spawnSync("curl", ["-V"]).stdout).includes("HTTP2")) skip("no curl with HTTP/2");
 await runCommand("tls", async () => {
-  const scenes = [...TABLE, ...CTL, ...SETUPS].filter(({ name }) => only.test(name));
+  const scenarios = [...TABLE, ...CTL, ...SETUPS].filter(({ name }) => only.test(name));
   const problems: string[] = [];
-  for (const scene of scenes) problems.push(...(await compare(scene)));
-  const cases = scenes.flatMap((scene) => scene.cases);
+  for (const scenario of scenarios) problems.push(...(await compare(scenario)));
+  const cases = scenarios.flatMap((scenario) => scenario.cases);
   const different = cases.filter((one) => one[3] !== undefined);
   console.log(`${cases.length} cases, of which ${different.length} differ from etcd on purpose`);
   return problems;

@@ -3,7 +3,7 @@
  * addresses and paths. Member n has the ports #n for clients, #n+3 for peers and #n+6 for metrics.
  */
 import { as, body, ctl, curl, grpc, JSON_RANGE, sClient } from "./probes.ts";
-import { type Case, PATIENT, type Scene } from "./fixture.ts";
+import { type Case, PATIENT, type Scenario } from "./fixture.ts";
 
 const NUMBERS = [1, 2, 3] as const;
 const clientUrl = (n: number): string => `https://127.0.0.1:#${n}`;
@@ -96,7 +96,7 @@ const WITH_USERS: readonly Case[] = [
   ],
 ];
 
-export const KUBEADM: Scene = {
+export const KUBEADM: Scenario = {
   name: "kubeadm",
   servers: NUMBERS.map(kubeadm),
   cases: [
@@ -106,7 +106,7 @@ export const KUBEADM: Scene = {
   ],
 };
 
-export const SETUPS: readonly Scene[] = [
+export const SETUPS: readonly Scenario[] = [
   KUBEADM,
   { name: "kubespray", servers: NUMBERS.map(kubespray), cases: EVERYDAY },
   { name: "bitnami", servers: NUMBERS.map(bitnami), cases: [...EVERYDAY, ...WITH_USERS] },

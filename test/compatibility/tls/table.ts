@@ -10,9 +10,9 @@ import {
   sClient,
   startError,
 } from "./probes.ts";
-import { ALONE, type Case, MUTUAL, type Probe, type Scene, showing } from "./fixture.ts";
+import { ALONE, type Case, MUTUAL, type Probe, type Scenario, showing } from "./fixture.ts";
 
-const scene = (name: string, flags: string, ...cases: Case[]): Scene => ({
+const scenario = (name: string, flags: string, ...cases: Case[]): Scenario => ({
   name,
   servers: [flags],
   cases,
@@ -55,8 +55,8 @@ const HTTP = "https://127.0.0.1:#2/version";
 const METRICS = "https://127.0.0.1:#3/metrics";
 const PEER = "--http1.1 https://127.0.0.1:#4/version";
 
-const LISTENERS: readonly Scene[] = [
-  scene(
+const LISTENERS: readonly Scenario[] = [
+  scenario(
     "one port",
     `${MUTUAL} --client-crl-file=@/list.der --host-whitelist=good`,
     ...(["TLSv1.2", "TLSv1.3"] as const).flatMap((maxVersion) =>
@@ -84,7 +84,7 @@ const LISTENERS: readonly Scene[] = [
     ["the authorities are named", sClient("", /CA names\nCN ?= ?(.*)/), "ca"],
     ["frequent pings without calls", pinging, "served"],
   ),
-  scene(
+  scenario(
     "a port each",
     `${MUTUAL} --client-crl-file=@/list.der --listen-client-http-urls=https://127.0.0.1:#2
     --listen-metrics-urls=https://0.0.0.0:#3 --listen-peer-urls=https://0.0.0.0:#4
@@ -115,7 +115,7 @@ const LISTENERS: readonly Scene[] = [
       "refused",
     ],
   ),
-  scene(
+  scenario(
     "http and https on one port",
     `${MUTUAL} --listen-client-urls=http://127.0.0.1:#1,https://127.0.0.1:#1 --host-whitelist=good`,
     ["gRPC with TLS", grpc("client"), "served"],
@@ -124,14 +124,14 @@ const LISTENERS: readonly Scene[] = [
     ["HTTP without TLS, foreign host", curl("", "http://127.0.0.1:#1/health"), "1.1:421"],
     ["no certificate", grpc(""), "refused"],
   ),
-  scene(
+  scenario(
     "unixs",
     `${MUTUAL} --listen-client-urls=unixs://@/socket --client-crl-file=@/list.der`,
     ["gRPC", grpc("server", { at: "@/socket" }), "served"],
     ["HTTP", curl("client", "--unix-socket @/socket https://localhost/health"), "2:200"],
     ["revoked", grpc("revoked", { at: "@/socket" }), "refused"],
   ),
-  scene(
+  scenario(
     "--auto-tls",
     `${ALONE} --auto-tls`,
     ["unverified", grpc("", { rejectUnauthorized: false }), "served"],
@@ -144,8 +144,8 @@ const LISTENERS: readonly Scene[] = [
   ),
 ];
 
-const ALGORITHMS: readonly Scene[] = [
-  scene(
+const ALGORITHMS: readonly Scenario[] = [
+  scenario(
     "RSA in PKCS 1",
     `${showing("rsa")} --key-file=@/pkcs1.key`,
     ["no certificate is needed", grpc(""), "served"],
@@ -160,7 +160,7 @@ const ALGORITHMS: readonly Scene[] = [
     ),
     ["the best suite of TLS 1.2", suite("AESGCM"), "ECDHE-RSA-AES128-GCM-SHA256"],
   ),
-  scene(
+  scenario(
     "listed suites",
     `${showing("rsa")} --tls-max-version=TLS1.2
     --cipher-suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_RSA_WITH_AES_256_GCM_SHA384`,
@@ -168,7 +168,7 @@ const ALGORITHMS: readonly Scene[] = [
     ["not listed", suite("ECDHE-RSA-AES256-GCM-SHA384"), "refused"],
     ["TLS 1.3 above the highest version", sClient("-tls1_3"), "refused"],
   ),
-  scene(
+  scenario(
     "Ed25519",
     `${showing("ed25519")} --tls-min-version=TLS1.3`,
     ["TLS 1.3", grpc(""), "served"],
@@ -176,20 +176,20 @@ const ALGORITHMS: readonly Scene[] = [
   ),
 ];
 
-const TRUST: readonly Scene[] = [
-  scene(
+const TRUST: readonly Scenario[] = [
+  scenario(
     "an intermediate as authority",
     `${showing("below-middle")} --trusted-ca-file=@/middle.crt`,
     ["signed by the intermediate", grpc("without-chain"), "served"],
     ["signed by the root above it", grpc("client"), "refused"],
     ["no certificate, without --client-cert-auth", grpc(""), "refused"],
   ),
-  scene("no authority", `${showing("server")} --client-cert-auth`, [
+  scenario("no authority", `${showing("server")} --client-cert-auth`, [
     "any certificate",
     grpc("client"),
     "refused",
   ]),
-  scene(
+  scenario(
     "allowed hosts",
     `${MUTUAL} --client-cert-allowed-hostname=localhost,one.apps.test`,
     ["by name", grpc("server"), "served"],
@@ -218,7 +218,7 @@ client-transport-security:
       ["metrics, certificate for another address", curl("elsewhere", METRICS), "2:200"],
     ],
   },
-  scene(
+  scenario(
     "files that change",
     `${MUTUAL} --client-crl-file=@/crl`,
     ["the list is missing", grpc("client"), "refused"],
@@ -283,9 +283,9 @@ const BAD_STARTS: readonly (readonly [name: string, flags: string, error: string
   ["a key as authority", `${MUTUAL} --trusted-ca-file=@/ca.key`, "x509: malformed tbs certificate"],
 ];
 
-export const TABLE: readonly Scene[] = [
+export const TABLE: readonly Scenario[] = [
   ...LISTENERS,
   ...ALGORITHMS,
   ...TRUST,
-  ...BAD_STARTS.map(([name, flags, error]) => scene("start", flags, [name, startError, error])),
+  ...BAD_STARTS.map(([name, flags, error]) => scenario("start", flags, [name, startError, error])),
 ];

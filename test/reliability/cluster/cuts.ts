@@ -11,7 +11,7 @@ import { Prng } from "../../../src/common/base/index.ts";
 import { Lease } from "../../lib/api.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { blame, readArguments, runCommand, say, skip } from "../../lib/cluster/command.ts";
-import { CUTS, LINES, type Scene } from "./cuts-scenes.ts";
+import { CUTS, LINES, type Scenario } from "./cuts-scenarios.ts";
 import { Load } from "../../lib/cluster/load.ts";
 import { hasNamespaces, Network } from "../../lib/cluster/network.ts";
 import { PROBE_LEASE } from "../../lib/cluster/probes.ts";
@@ -22,7 +22,9 @@ import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
 /** A member that was away for long must need a snapshot. */
 const FLAGS = ["--snapshot-count", "500", "--snapshot-catchup-entries", "100"];
 
-/** Of each member's log, when a scene went wrong; with ETCD_LOG_LEVEL=info elections are in it. */
+/**
+ * Of each member's log, when a scenario went wrong; with ETCD_LOG_LEVEL=info elections are in it.
+ */
 const LOG_CHARS = 30_000;
 
 const CONTENDERS: Readonly<Record<string, readonly Program[]>> = {
@@ -35,7 +37,7 @@ const args = readArguments(["programs", "only", "rate"]);
 const perSecond = args.number("rate", { full: 200, quick: 300 });
 const only = new RegExp(args.text("only") ?? "");
 
-/** Answers of cut-off members by scene and request, by contender. */
+/** Answers of cut-off members by scenario and request, by contender. */
 const answers = new Map<string, Map<string, string>>();
 
 interface Setting {
@@ -68,28 +70,32 @@ async function behindProxies(programs: readonly Program[]): Promise<Setting> {
   };
 }
 
-/** A cluster goes through its scenes, one after the other, under one load. */
-async function play(name: string, setting: Setting, scenes: readonly Scene[]): Promise<string[]> {
+/** A cluster goes through its scenarios, one after the other, under one load. */
+async function play(
+  name: string,
+  setting: Setting,
+  scenarios: readonly Scenario[],
+): Promise<string[]> {
   const { cluster } = setting;
   const problems: string[] = [];
   const load = new Load({ seats: () => cluster.running(), seed: args.seed, perSecond });
   await cluster.seats[0]!.client.call(Lease.method.leaseGrant, { ID: PROBE_LEASE, TTL: 3_600n });
   load.start();
-  for (const scene of scenes) {
+  for (const scenario of scenarios) {
     const tell = (request: string, answer: string) => {
-      const key = `${scene.name}: ${request}`;
+      const key = `${scenario.name}: ${request}`;
       answers.set(key, (answers.get(key) ?? new Map<string, string>()).set(name, answer));
     };
     await sleep(500);
-    const found = await scene
+    const found = await scenario
       .run({ ...setting, load, tell, isQuick: args.isQuick })
       .catch((error: Error) => [error.message]);
     setting.network?.healAll();
     for (const proxy of setting.proxies) proxy.set({});
     await cluster.serving();
     await equalHashes(cluster).catch((error: Error) => found.push(error.message));
-    problems.push(...found.map((problem) => `${name}, ${scene.name}: ${problem}`));
-    say(`${name}: ${scene.name}: ${found.length === 0 ? "well" : found[0]}`);
+    problems.push(...found.map((problem) => `${name}, ${scenario.name}: ${problem}`));
+    say(`${name}: ${scenario.name}: ${found.length === 0 ? "well" : found[0]}`);
     if (found.length > 0) say(cluster.logs(LOG_CHARS));
   }
   problems.push(...(await judge(cluster, load)).map((problem) => `${name}: ${problem}`));
@@ -118,8 +124,8 @@ function compareAnswers(): string[] {
 async function main(): Promise<string[]> {
   say(`seed ${args.seed}`);
   if (!hasNamespaces()) skip("this process may not make network namespaces");
-  const chosen = (scenes: readonly Scene[]) =>
-    scenes.filter(({ name, isLong }) => only.test(name) && !(args.isQuick && isLong));
+  const chosen = (scenarios: readonly Scenario[]) =>
+    scenarios.filter(({ name, isLong }) => only.test(name) && !(args.isQuick && isLong));
   const names = (args.text("programs") ?? (args.isQuick ? "etcd,quord" : "etcd,quord,both")).split(
     ",",
   );

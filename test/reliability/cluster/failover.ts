@@ -1,7 +1,7 @@
 /**
  * How long does a call through a healthy member wait when the leader is lost? A cluster of etcd and
- * one of quord meet each fault in turn. No write and no renewed lease may be lost. The last scenes
- * have no member to give up on, and count the elections.
+ * one of quord meet each fault in turn. No write and no renewed lease may be lost. The last
+ * scenarios have no member to give up on, and count the elections.
  *
  *   npm run suite -- failover [--trials 10] [--only etcd|quord] [--rate 100] [--seed N] [--quick]
  *       [--faults kill,stop,pause,cut,disk,follower-disk,busy,slow-disks,slower-disks]

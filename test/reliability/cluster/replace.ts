@@ -215,7 +215,7 @@ async function withUsers(program: Program): Promise<string[]> {
 
 const story = (one: Story) => (program: Program) => underLoad(program, one);
 
-const SCENES: Readonly<Record<string, (program: Program) => Promise<string[]>>> = {
+const SCENARIOS: Readonly<Record<string, (program: Program) => Promise<string[]>>> = {
   "three, dead, same URL": story({ size: 3, old: "dead", isSameUrl: true }),
   "one, new URL": story({ size: 1, old: "leader", isSameUrl: false }),
   "two, follower, same URL": story({ size: 2, old: "follower", isSameUrl: true }),
@@ -237,10 +237,10 @@ await runCommand("replace", async () => {
   const wanted = new RegExp(args.text("scenes") ?? (args.isQuick ? "three, dead" : ""));
   const problems: string[] = [];
   for (const program of programs.split(",") as Program[]) {
-    for (const [name, scene] of Object.entries(SCENES)) {
+    for (const [name, scenario] of Object.entries(SCENARIOS)) {
       if (!wanted.test(name)) continue;
       say(`${program}: ${name}`);
-      problems.push(...(await scene(program)));
+      problems.push(...(await scenario(program)));
     }
   }
   return problems;

@@ -28,14 +28,14 @@ const DNS_FAILS_MS = 4_000;
 const NAME_SERVER = "127.0.0.53";
 const HOSTS = ["m1.test", "m2.test", "m3.test"];
 
-interface Scene {
+interface Scenario {
   readonly title: string;
   /** Of padding in each new object. */
   readonly objectBytes: number;
   begin(leader: Seat, dns: DnsServer): Promise<Heal>;
 }
 
-const SCENES: Readonly<Record<string, Scene>> = {
+const SCENARIOS: Readonly<Record<string, Scenario>> = {
   disk: {
     title: "the leader's disk hangs under small objects",
     objectBytes: 0,
@@ -105,8 +105,8 @@ function report(writes: readonly Write[], until: number): void {
 }
 
 async function main(): Promise<string[]> {
-  const names = args.text("faults")?.split(",") ?? Object.keys(SCENES);
-  const unknown = names.find((name) => !(name in SCENES));
+  const names = args.text("faults")?.split(",") ?? Object.keys(SCENARIOS);
+  const unknown = names.find((name) => !(name in SCENARIOS));
   if (unknown !== undefined) return [`there is no fault "${unknown}"`];
   const machine = new Machine();
   machine.hosts = [`127.0.0.1 localhost ${hostname()}`];
@@ -123,7 +123,7 @@ async function main(): Promise<string[]> {
   const kubernetes = new Kubernetes(shell, await freePort(), endpoints);
   await kubernetes.startClients();
   const problems: string[] = [];
-  for (const { title, objectBytes, begin } of names.map((name) => SCENES[name]!)) {
+  for (const { title, objectBytes, begin } of names.map((name) => SCENARIOS[name]!)) {
     kubernetes.paddingBytes = objectBytes;
     await kubernetes.assertNothingLost(members);
     const leader = await cluster.leader();

@@ -4,13 +4,13 @@
  *   npm run suite -- directory [--quick] [--programs quord,etcd] [--scenes outage,pause]
  *                              [--ttl 10] [--outage 300]
  *
- * --quick runs four scenes side by side, most with one member, and only reports times.
+ * --quick runs four scenarios side by side, most with one member, and only reports times.
  */
 import { needPeer } from "../../../lib/binaries.ts";
 import { Cluster } from "../../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../../lib/cluster/command.ts";
 import type { Program } from "../../../lib/cluster/seat.ts";
-import { SCENES } from "./scenes.ts";
+import { SCENARIOS } from "./scenarios.ts";
 import { Fixture } from "./fixture.ts";
 
 const QUICK = ["resolver", "election", "outage", "full"];
@@ -19,7 +19,7 @@ const args = readArguments(["programs", "scenes", "ttl", "outage"]);
 needPeer("resolver");
 const { isQuick } = args;
 const programs = (args.text("programs") ?? "quord,etcd").split(",") as Program[];
-const names = args.text("scenes")?.split(",") ?? (isQuick ? QUICK : Object.keys(SCENES));
+const names = args.text("scenes")?.split(",") ?? (isQuick ? QUICK : Object.keys(SCENARIOS));
 const ttlSeconds = args.number("ttl", { full: 10, quick: 6 });
 const outageSeconds = args.number("outage", { full: 300, quick: 7 });
 
@@ -29,7 +29,7 @@ async function play(program: Program, name: string): Promise<string[]> {
   const fixture = new Fixture({ endpoints: cluster.seats.map(({ endpoint }) => endpoint) });
   try {
     const setting = { cluster, fixture, ttlSeconds, outageSeconds, judgesTime: !isQuick };
-    say(`${program}, ${name}: ${await SCENES[name]!(setting)}`);
+    say(`${program}, ${name}: ${await SCENARIOS[name]!(setting)}`);
     return [];
   } catch (error) {
     return [`${program}, ${name}: ${(error as Error).stack}\n${fixture.errors.join("\n")}`];

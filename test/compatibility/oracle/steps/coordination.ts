@@ -61,12 +61,12 @@ interface Observer {
 }
 
 export async function coordination({ world, draw }: Session): Promise<void> {
-  const scene = new Coordination(world, draw);
+  const scenario = new Coordination(world, draw);
   await ownLeases(world);
   await observedLines(world);
   for (const ID of LEASES) await world.call(Lease.method.leaseGrant, { ID, TTL });
-  for (let step = 0; step < STEPS; step++) await scene.step();
-  await scene.end();
+  for (let step = 0; step < STEPS; step++) await scenario.step();
+  await scenario.end();
 }
 
 class Coordination {

@@ -3,7 +3,7 @@ import { startProxy } from "../../../lib/proxy.ts";
 import { statusStep } from "./admin.ts";
 import * as kv from "./kv.ts";
 import { allKeys, leaseStep } from "./leases.ts";
-import type { Scene } from "../scenes.ts";
+import type { Scenario } from "../scenarios.ts";
 import type { Maker } from "../server.ts";
 import type { Session, Step } from "../session.ts";
 import type { Proxied } from "../world.ts";
@@ -31,7 +31,7 @@ const AS_A_MEMBER: readonly (readonly [number, Step])[] = [
 ];
 
 /** quord's proxy against etcd's proxy, or against etcd without one. It sends half of the requests. */
-export function proxyScene(proxied: Proxied, flags: readonly string[] = []): Scene {
+export function proxyScenario(proxied: Proxied, flags: readonly string[] = []): Scenario {
   const steps = proxied === "both" ? COMMON : [...COMMON, ...AS_A_MEMBER];
   const run = async (session: Session, requests: number): Promise<void> => {
     const { world, draw } = session;

@@ -13,7 +13,7 @@ import { NO_MEMBER, statusStep } from "./admin.ts";
 import type { Draw } from "../draw.ts";
 import * as kv from "./kv.ts";
 import { type Plain, plain } from "../plain.ts";
-import type { Scene } from "../scenes.ts";
+import type { Scenario } from "../scenarios.ts";
 import type { Session } from "../session.ts";
 import type { Side } from "../side.ts";
 import type { World } from "../world.ts";
@@ -29,7 +29,7 @@ const ROOT = { name: "root", password: "root" };
 /** The tokens of one log-in, one for each side. */
 type Tokens = readonly string[];
 
-export function usersScene(tokens: "simple" | "jwt"): Scene {
+export function usersScenario(tokens: "simple" | "jwt"): Scenario {
   let pki: Pki;
   return {
     isLong: false,

@@ -16,14 +16,14 @@ import { coordination } from "./steps/coordination.ts";
 import * as kv from "./steps/kv.ts";
 import type { Session } from "./session.ts";
 import type { Side } from "./side.ts";
-import { usersScene } from "./steps/users.ts";
-import { proxyScene } from "./steps/proxies.ts";
+import { usersScenario } from "./steps/users.ts";
+import { proxyScenario } from "./steps/proxies.ts";
 import type { Maker } from "./server.ts";
 import { Difference } from "./world.ts";
 
-export interface Scene {
+export interface Scenario {
   readonly flags: readonly string[];
-  /** Left out when no scene is asked for by name. */
+  /** Left out when no scenario is asked for by name. */
   readonly isLong: boolean;
   /** Left out where each side is a cluster. */
   readonly isForOne?: boolean;
@@ -60,12 +60,12 @@ const PAD = text("pad/");
 const PAD_END = text("pad0");
 const padKey = (pad: number) => text(`pad/${pad}`);
 
-export const SCENES: Readonly<Record<string, Scene>> = {
-  users: usersScene("simple"),
-  jwt: usersScene("jwt"),
-  proxy: proxyScene("ours"),
-  proxies: proxyScene("both"),
-  namespace: proxyScene("both", ["--namespace=ns/"]),
+export const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  users: usersScenario("simple"),
+  jwt: usersScenario("jwt"),
+  proxy: proxyScenario("ours"),
+  proxies: proxyScenario("both"),
+  namespace: proxyScenario("both", ["--namespace=ns/"]),
   quota: {
     flags: ["--quota-backend-bytes", `${QUOTA_BYTES}`, "--max-request-bytes", `${32 * MIB}`],
     isLong: false,

@@ -9,7 +9,7 @@ import { askAndEnd, isOpen, type Side } from "./side.ts";
 import { type Machine, must } from "../../lib/machine.ts";
 import { writeOverSlowLine } from "./slow-line.ts";
 
-export interface Scene {
+export interface Scenario {
   readonly name: string;
   /** What a user of one side sees, which must be the same on both. */
   readonly see: (side: Side, machine: Machine) => Promise<string>;
@@ -81,7 +81,7 @@ async function commands(side: Side, lines: readonly string[]): Promise<string> {
   return ends.join("\n");
 }
 
-/** An address that the scene gives to this machine. */
+/** An address that the scenario gives to this machine. */
 const OWN = "198.51.100.7";
 
 /** The addresses from which a member calls a peer on loopback: while it joins, and while it runs. */
@@ -106,7 +106,7 @@ async function sourcesOfCalls(side: Side, gates: string): Promise<string> {
   return `${await joining}, ${running}`;
 }
 
-const sockets: Scene[] = [
+const sockets: Scenario[] = [
   ...["SetMemberLocalAddr=true", "SetMemberLocalAddr=false"].map((gates) => ({
     name: `sockets: calls to peers with ${gates}`,
     see: (side: Side) => sourcesOfCalls(side, gates),
@@ -120,7 +120,7 @@ const sockets: Scene[] = [
   },
 ];
 
-const reached: Scene[] = [
+const reached: Scenario[] = [
   {
     name: "the default server by the default endpoint and by localhost",
     see: (side) =>
@@ -174,7 +174,7 @@ const reached: Scene[] = [
   },
 ];
 
-const connections: Scene[] = [
+const connections: Scenario[] = [
   {
     name: "silence of clients and peers is probed",
     see: (side) =>
@@ -214,7 +214,7 @@ const ZONE = {
   "A m.corp.test": ["127.0.0.1"],
 };
 
-const found: Scene[] = [
+const found: Scenario[] = [
   {
     name: "records of DNS by a short name",
     see: async (side, machine) => {
@@ -278,13 +278,13 @@ const found: Scene[] = [
   },
 ];
 
-const slow: Scene = {
+const slow: Scenario = {
   name: "members on a slow line, with addresses that lead nowhere",
   see: (_side, machine) => writeOverSlowLine(machine),
   quord: "ok",
 };
 
-export const SCENES: readonly Scene[] = [
+export const SCENARIOS: readonly Scenario[] = [
   ...sockets,
   ...reached,
   ...listening,
@@ -295,7 +295,7 @@ export const SCENES: readonly Scene[] = [
   slow,
 ];
 
-/** Before each scene. */
+/** Before each scenario. */
 export function prepare(machine: Machine): void {
   machine.hosts = BOTH;
 }

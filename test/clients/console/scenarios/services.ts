@@ -7,12 +7,12 @@ import { storeTxn } from "../../../../src/client/directory/index.ts";
 import { Space } from "../../../../src/client/sdk/space.ts";
 import { AgentProcess } from "../../../lib/agent.ts";
 import { HOSTILE, INVALID_UTF8, passwordOf } from "../data.ts";
-import type { Scenes } from "../scene.ts";
+import type { Scenarios } from "../scenario.ts";
 
-export const scenes: Scenes = {
-  "the failing instance is two clicks away, and its reason stays text": async (scene) => {
-    const { page, client, kind } = scene;
-    await scene.goto("/leases");
+export const scenarios: Scenarios = {
+  "the failing instance is two clicks away, and its reason stays text": async (scenario) => {
+    const { page, client, kind } = scenario;
+    await scenario.goto("/leases");
     await page.getByRole("link", { name: "Services" }).click();
     const names = page.getByRole("table").getByRole("link");
     await names.first().waitFor();
@@ -20,8 +20,8 @@ export const scenes: Scenes = {
     await page
       .getByText('<img src=x onerror="window.hasRun=1"><b>\\x1b[31m\\x07\\u202egnp.exe')
       .waitFor();
-    await scene.expectAccessible();
-    await scene.screenshot("services");
+    await scenario.expectAccessible();
+    await scenario.screenshot("services");
     await names.nth(1).click();
     const first = page.getByRole("list", { name: "Instances" }).getByRole("listitem").first();
     const since = kind === "etcd" ? /revision \d+/ : /for \d+ (s|min)/;
@@ -29,8 +29,8 @@ export const scenes: Scenes = {
       (await first.textContent())!,
       RegExp(`^10.0.2.31:9000failing.*${since.source}.*status 503`),
     );
-    await scene.expectAccessible();
-    await scene.screenshot("service");
+    await scenario.expectAccessible();
+    await scenario.screenshot("service");
 
     const record = {
       Addr: "h:1",
@@ -51,13 +51,15 @@ export const scenes: Scenes = {
     await client.put(`services/checkout/${HOSTILE}`, INVALID_UTF8, { lease });
     await page.getByText("a\ufffd\ufffd").waitFor();
     await page.getByText("1 broken record").click();
-    await scene.screenshot("service-odd");
+    await scenario.screenshot("service-odd");
     assert.equal(await page.locator("main img").count(), 0);
     await lease.revoke();
   },
 
-  "a real agent's check shows live, and its instance is drained and undrained": async (scene) => {
-    const { page, client, fixture } = scene;
+  "a real agent's check shows live, and its instance is drained and undrained": async (
+    scenario,
+  ) => {
+    const { page, client, fixture } = scenario;
     let status = 200;
     await using server = createServer((_, response) => response.writeHead(status).end());
     await once(server.listen(0, "127.0.0.1"), "listening");
@@ -76,20 +78,20 @@ export const scenes: Scenes = {
         { name: "mail", address, check: { http: "/", interval: "100ms", timeout: "30s" } },
       ],
     });
-    await Promise.all([agent.start(), scene.goto("/services?name=mail")]);
+    await Promise.all([agent.start(), scenario.goto("/services?name=mail")]);
     const row = page.getByRole("list", { name: "Instances" });
     await row.getByText("passing").waitFor();
     await row.getByRole("button", { name: `Drain ${address}` }).click();
     await page.getByText("This is the last passing instance").waitFor();
     await page.getByLabel("Reason", { exact: true }).fill("new disk");
-    await scene.expectAccessible();
-    await scene.screenshot("service-drain");
+    await scenario.expectAccessible();
+    await scenario.screenshot("service-drain");
     await page.keyboard.press("Enter");
     await row.getByText("new disk").waitFor();
     assert.equal(await client.get(`services/mail/${address}`), undefined);
     status = 503;
     await row.getByText(/status.*503/).waitFor();
-    await scene.screenshot("service-drained");
+    await scenario.screenshot("service-drained");
     status = 200;
     await row.getByRole("button", { name: "Undrain" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Undrain" }).click();

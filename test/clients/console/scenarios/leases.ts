@@ -7,25 +7,25 @@ import { ctlProgram } from "../../../lib/binaries.ts";
 import { endWithUs } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
 import { HOSTILE, INVALID_UTF8 } from "../data.ts";
-import type { Scenes } from "../scene.ts";
+import type { Scenarios } from "../scenario.ts";
 
-export const scenes: Scenes = {
-  "a lease counts down, and is revoked only with the keys that were named": async (scene) => {
-    const { page, client } = scene;
+export const scenarios: Scenarios = {
+  "a lease counts down, and is revoked only with the keys that were named": async (scenario) => {
+    const { page, client } = scenario;
     const { ID: lease } = await Space.coreOf(client).rpc.call(leaseCalls.grant, { TTL: 600 });
     for (const key of [`tmp/${HOSTILE}`, Buffer.concat([Buffer.from("tmp/"), INVALID_UTF8])])
       await client.put(key, "", { lease });
     await page.clock.install();
-    await scene.goto("/leases");
+    await scenario.goto("/leases");
     const link = page.getByRole("link", { name: lease.toString(16) });
     const left = page.getByRole("row").filter({ has: link }).locator(".time-left");
     const before = await left.textContent();
-    await scene.expectAccessible();
-    await scene.screenshot("leases");
+    await scenario.expectAccessible();
+    await scenario.screenshot("leases");
     await until(async () => (await left.textContent()) !== before);
     await link.click();
     await page.getByRole("link", { name: "tmp/a\\xff\\xfe\\x00\\xc3(z" }).waitFor();
-    await scene.screenshot("lease");
+    await scenario.screenshot("lease");
     await page.getByRole("button", { name: "Revoke" }).click();
     const dialog = page.getByRole("dialog");
     await dialog.getByText("tmp/<img src=x").waitFor();
@@ -33,8 +33,8 @@ export const scenes: Scenes = {
     await dialog.getByRole("button", { name: "Revoke" }).click();
     await dialog.getByText("have changed").waitFor();
     await dialog.getByText("tmp/late").waitFor();
-    await scene.expectAccessible();
-    await scene.screenshot("lease-revoke");
+    await scenario.expectAccessible();
+    await scenario.screenshot("lease-revoke");
     await dialog.getByRole("button", { name: "Revoke" }).click();
     // The report waits for a person who looks away, and leaves after their return.
     await page.waitForURL(/leases$/);
@@ -49,26 +49,26 @@ export const scenes: Scenes = {
     });
   },
 
-  "a lock of etcdctl shows its holder and its queue, and passes on live": async (scene) => {
-    const { page, client, fixture, kind } = scene;
+  "a lock of etcdctl shows its holder and its queue, and passes on live": async (scenario) => {
+    const { page, client, fixture, kind } = scenario;
     const name = `jobs/${HOSTILE}`;
     const patience = ["--dial-timeout=1m", "--command-timeout=1m"];
     const ctl = spawn(ctlProgram(kind), [...fixture.flags, ...patience, "lock", "--ttl=600", name]);
     endWithUs(ctl);
     const held = once(ctl.stdout, "data");
-    await scene.goto("/locks");
+    await scenario.goto("/locks");
     const id = /([\da-f]+)\s*$/.exec(String(await held))![1]!;
     const next = client.campaign(name, "worker-2", { ttl: 600 });
     await page.getByRole("row", { name: /elections\/scheduler scheduler-1/ }).waitFor();
     await page.getByRole("row", { name: RegExp(`jobs/.* ${id} .* 1$`) }).waitFor();
-    await scene.expectAccessible();
-    await scene.screenshot("locks");
+    await scenario.expectAccessible();
+    await scenario.screenshot("locks");
     await page.getByRole("link", { name: "jobs/<img" }).click();
     const holder = page.locator("section", { hasText: "Holder" });
     await holder.getByRole("link", { name: id, exact: true }).waitFor();
     await page.getByRole("table", { name: "Queue" }).getByText("worker-2").waitFor();
-    await scene.expectAccessible();
-    await scene.screenshot("lock");
+    await scenario.expectAccessible();
+    await scenario.screenshot("lock");
     ctl.kill("SIGINT");
     await holder.getByText("worker-2").waitFor();
     await (await next)[Symbol.asyncDispose]();

@@ -1,4 +1,4 @@
-/** What happens to the directory in `main.ts`. A scene resolves to its findings, or throws. */
+/** What happens to the directory in `main.ts`. A scenario resolves to its findings, or throws. */
 import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
@@ -28,7 +28,7 @@ interface Setting {
 const INSTANCES = 150;
 const CALLS = 60;
 
-export const SCENES: Readonly<Record<string, (setting: Setting) => Promise<string>>> = {
+export const SCENARIOS: Readonly<Record<string, (setting: Setting) => Promise<string>>> = {
   resolver,
   idle,
   death: (setting) => death(setting, { killsLeader: false }),

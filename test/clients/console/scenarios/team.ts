@@ -4,7 +4,7 @@ import { text } from "node:stream/consumers";
 import { eventually } from "../../../lib/until.ts";
 import { Caller } from "../caller.ts";
 import { passwordOf } from "../data.ts";
-import type { Scenes } from "../scene.ts";
+import type { Scenarios } from "../scenario.ts";
 import type { Fixture } from "../fixture.ts";
 
 const user = (name: string, password = passwordOf(name)) => ({ name, password });
@@ -18,10 +18,10 @@ async function teamOf(fixture: Fixture) {
   return { process, stranger: new Caller(process.origin, fixture.pki.read("ca.crt")) };
 }
 
-export const scenes: Scenes = {
-  "a person signs in, writes as that user, and signs out": async (scene) => {
-    const { process, stranger } = await teamOf(scene.fixture);
-    const tab = await scene.newTab(process, { isSignedIn: false });
+export const scenarios: Scenarios = {
+  "a person signs in, writes as that user, and signs out": async (scenario) => {
+    const { process, stranger } = await teamOf(scenario.fixture);
+    const tab = await scenario.newTab(process, { isSignedIn: false });
     const { page } = tab;
     await tab.goto("/services");
     await page.getByLabel("User").fill("alice");
@@ -38,8 +38,8 @@ export const scenes: Scenes = {
     stranger.token = await page.evaluate('sessionStorage.getItem("quord.session")');
     assert.equal(await stranger.status("PUT /v1/keys/shop/on-call", { body: "alice" }), 200);
     const changes = await stranger.ask("GET /v1/history?key=shop/on-call");
-    assert.equal(changes.text.includes('"author":"alice"'), scene.kind === "quord");
-    await scene.client.delete("shop/on-call");
+    assert.equal(changes.text.includes('"author":"alice"'), scenario.kind === "quord");
+    await scenario.client.delete("shop/on-call");
     await page.getByRole("button", { name: "Sign out" }).click();
     await page.getByRole("heading", { name: "Sign in" }).waitFor();
     assert.equal(await stranger.status("GET /v1/keys/shop/name"), 401);

@@ -6,7 +6,7 @@ import type { Client } from "../../../../src/client/sdk/index.ts";
 import { Space } from "../../../../src/client/sdk/space.ts";
 import { until } from "../../../lib/until.ts";
 import { HOSTILE, INVALID_UTF8 } from "../data.ts";
-import type { Scenes } from "../scene.ts";
+import type { Scenarios } from "../scenario.ts";
 
 const button = (page: Page, name: string | RegExp) =>
   page.getByRole("button", { name, exact: true });
@@ -39,9 +39,9 @@ async function reviewAndSave(page: Page): Promise<void> {
   await save(page);
 }
 
-export const scenes: Scenes = {
-  "a new key gets a TTL, and keeps it under a new name": async (scene) => {
-    const { page, client, goto, screenshot, expectAccessible } = scene;
+export const scenarios: Scenarios = {
+  "a new key gets a TTL, and keeps it under a new name": async (scenario) => {
+    const { page, client, goto, screenshot, expectAccessible } = scenario;
     await client.put("named/taken", "theirs");
     await goto("/keys?prefix=named/");
     await button(page, "New key").click();
@@ -86,8 +86,8 @@ export const scenes: Scenes = {
     await client.delete({ prefix: "renamed/" });
   },
 
-  "a value is shown in its forms, and follows changes": async (scene) => {
-    const { page, client, kind, goto, screenshot, expectAccessible } = scene;
+  "a value is shown in its forms, and follows changes": async (scenario) => {
+    const { page, client, kind, goto, screenshot, expectAccessible } = scenario;
     const scripts: string[] = [];
     page.on("request", (request) => scripts.push(request.url()));
     await goto(urlOf("shop/checkout.json"));
@@ -112,8 +112,8 @@ export const scenes: Scenes = {
     await pane(page).getByText("now it does").waitFor();
   },
 
-  "a save keeps the lease and every untouched byte": async (scene) => {
-    const { page, client, goto, screenshot, expectAccessible } = scene;
+  "a save keeps the lease and every untouched byte": async (scenario) => {
+    const { page, client, goto, screenshot, expectAccessible } = scenario;
     const odd = Buffer.concat([Buffer.from(HOSTILE), INVALID_UTF8]).toString("latin1");
     const value = `\xef\xbb\xbffirst\r\n${odd}\nlone\rCR\r\n\r\nno final line end`;
     const lease = await client.lease({ ttl: 600 });
@@ -158,8 +158,8 @@ export const scenes: Scenes = {
     await client.delete("edit/large");
   },
 
-  "two people who edit one key lose nothing": async (scene) => {
-    const { page, client, goto, newTab, screenshot, expectAccessible } = scene;
+  "two people who edit one key lose nothing": async (scenario) => {
+    const { page, client, goto, newTab, screenshot, expectAccessible } = scenario;
     await client.put("edit/pool.yaml", "host: db\nport: 5432\nsize: 2\n");
     const other = await newTab();
     await Promise.all([goto(urlOf("edit/pool.yaml")), other.goto(urlOf("edit/pool.yaml"))]);
@@ -193,8 +193,8 @@ export const scenes: Scenes = {
     assert.match(await editor(page).innerText(), /db-11/);
   },
 
-  "creating replaces nothing, and deleting takes only what was seen": async (scene) => {
-    const { page, client, goto, screenshot, expectAccessible } = scene;
+  "creating replaces nothing, and deleting takes only what was seen": async (scenario) => {
+    const { page, client, goto, screenshot, expectAccessible } = scenario;
     await client.put("scratch/a", "old");
     await goto("/keys?prefix=scratch/");
     await button(page, "New key").first().click();
@@ -241,8 +241,8 @@ export const scenes: Scenes = {
     await at.stop();
   },
 
-  "a key that is put all the time can be deleted, and so can its folder": async (scene) => {
-    const { page, client, goto } = scene;
+  "a key that is put all the time can be deleted, and so can its folder": async (scenario) => {
+    const { page, client, goto } = scenario;
     let beats = 0;
     const beat = () => client.put("beating/heart", `${beats++}`);
     await page.route(/(v1\/keys|api\/prefix)\?/, async (route) => {
@@ -265,8 +265,8 @@ export const scenes: Scenes = {
     assert.equal(await stored(client, "beating/heart"), undefined);
   },
 
-  "a write whose answer was lost is not misreported at the retry": async (scene) => {
-    const { page, client, goto } = scene;
+  "a write whose answer was lost is not misreported at the retry": async (scenario) => {
+    const { page, client, goto } = scenario;
     const retry = async (url: RegExp, name: string) => {
       const lose = (route: Route) => route.fetch().then(() => route.abort());
       await button(page, name).waitFor();
@@ -294,8 +294,8 @@ export const scenes: Scenes = {
     assert.deepEqual(await below(client, "lost/"), []);
   },
 
-  "an export is imported as the same bytes, after a preview": async (scene) => {
-    const { page, client, goto, screenshot, expectAccessible } = scene;
+  "an export is imported as the same bytes, after a preview": async (scenario) => {
+    const { page, client, goto, screenshot, expectAccessible } = scenario;
     await goto("/keys?prefix=odd/");
     await button(page, /^Export/).click();
     await page.getByRole("tab", { name: "JSON" }).click();
@@ -355,7 +355,7 @@ export const scenes: Scenes = {
   },
 };
 
-export const browserScenes: Scenes = {
+export const browserScenarios: Scenarios = {
   "a rename keeps the bytes that its field shows as escapes": async ({ page, client, goto }) => {
     await client.put(Buffer.from("escaped/old/\xff\n", "latin1"), "moved");
     await goto("/keys?key=escaped/old/%FF%0A");

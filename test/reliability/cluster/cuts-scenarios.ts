@@ -18,7 +18,7 @@ interface Fixture {
   tell(request: string, answer: string): void;
 }
 
-export interface Scene {
+export interface Scenario {
   readonly name: string;
   /** Left out of a quick run. */
   readonly isLong?: boolean;
@@ -98,7 +98,7 @@ async function acknowledged({ load }: Fixture, ms: number): Promise<number> {
   return load.acknowledgedAt.length - before;
 }
 
-export const CUTS: readonly Scene[] = [
+export const CUTS: readonly Scenario[] = [
   // First: etcd keeps its log for as long as a snapshot hangs on a cut line.
   {
     name: "a follower is away until it needs a snapshot",
@@ -229,7 +229,7 @@ export const CUTS: readonly Scene[] = [
 ];
 
 /** Lines in and out of every member, for a while; writes must go on. */
-function line(name: string, settings: Partial<Line>, isLong = false): Scene {
+function line(name: string, settings: Partial<Line>, isLong = false): Scenario {
   return {
     name,
     isLong,
@@ -242,7 +242,7 @@ function line(name: string, settings: Partial<Line>, isLong = false): Scene {
   };
 }
 
-export const LINES: readonly Scene[] = [
+export const LINES: readonly Scenario[] = [
   line("20 % loss", { loss: 0.2 }),
   line("200 ms delay, 100 ms jitter", { delayMs: 200, jitterMs: 100 }),
   line("little delay, much jitter: reordering", { delayMs: 20, jitterMs: 20 }, true),

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import type { Locator } from "playwright-core";
 import { eventually } from "../../../lib/until.ts";
-import type { Scenes } from "../scene.ts";
+import type { Scenarios } from "../scenario.ts";
 
 const expectMarks = (place: Locator, marks: readonly string[], selector = ".blanks") =>
   eventually(async () => assert.deepEqual(await place.locator(selector).allTextContents(), marks));
 
-export const browserScenes: Scenes = {
+export const browserScenarios: Scenarios = {
   "blanks at the ends of names and lines are marked": async ({
     page,
     goto,

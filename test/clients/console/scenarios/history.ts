@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { op } from "../../../../src/client/sdk/index.ts";
 import { HOSTILE, INVALID_UTF8 } from "../data.ts";
-import type { Scenes } from "../scene.ts";
+import type { Scenarios } from "../scenario.ts";
 
 const entryOf = (page: Page, revision: number) =>
   page.getByRole("article", { name: `Revision ${revision}`, exact: true });
@@ -13,17 +13,17 @@ async function confirm(page: Page, name: string): Promise<void> {
   await page.getByRole("dialog").waitFor({ state: "detached" });
 }
 
-export const scenes: Scenes = {
-  "shows who changed what, and compares two picked points": async (scene) => {
-    const { page, goto, kind, client } = scene;
+export const scenarios: Scenarios = {
+  "shows who changed what, and compares two picked points": async (scenario) => {
+    const { page, goto, kind, client } = scenario;
     await goto("/history?prefix=shop/");
     const hostile = page.getByRole("article").filter({ hasText: "shop/cache/ttl" }).first();
     await hostile.waitFor();
     if (kind === "quord") assert.match(await hostile.innerText(), /<img src=x.*\\x1b.*\\u202e/);
     else await page.getByText("etcd keeps no times and authors").waitFor();
     assert.equal(await page.locator("main img").count(), 0);
-    await scene.expectAccessible();
-    await scene.screenshot("history");
+    await scenario.expectAccessible();
+    await scenario.screenshot("history");
 
     const changes = await client.history("shop/checkout.json").toArray();
     const [from, to] = [changes.at(-1)!.revision, changes.at(-3)!.revision];
@@ -33,7 +33,7 @@ export const scenes: Scenes = {
     await page.locator(".diff-added").filter({ hasText: "paypal" }).waitFor();
     const tree = page.getByRole("region", { name: "From" }).getByRole("link");
     assert.equal(await tree.getAttribute("href"), `./keys?prefix=shop/&rev=${from}`);
-    await scene.screenshot("history-compare");
+    await scenario.screenshot("history-compare");
 
     await goto("/history?prefix=shop/&by=bob");
     if (kind === "etcd") return await page.getByText("etcd cannot answer this").waitFor();
@@ -60,8 +60,10 @@ export const scenes: Scenes = {
     await page.getByText("These are the keys as they were").waitFor();
   },
 
-  "undoes a change and then that rollback, and loses no change made meanwhile": async (scene) => {
-    const { page, goto, client } = scene;
+  "undoes a change and then that rollback, and loses no change made meanwhile": async (
+    scenario,
+  ) => {
+    const { page, goto, client } = scenario;
     const key = Buffer.concat([Buffer.from(`undo/${HOSTILE}`), INVALID_UTF8]);
     const stored = async () => Buffer.from((await client.get(key))!.bytes);
     await client.put(key, INVALID_UTF8);
@@ -74,7 +76,7 @@ export const scenes: Scenes = {
     await page.getByText("nothing was written").waitFor();
     await page.getByText("This also undoes later changes").waitFor();
     assert.equal(String(await stored()), "meanwhile");
-    await scene.expectAccessible();
+    await scenario.expectAccessible();
     await confirm(page, "Undo 1 key");
     assert.deepEqual(await stored(), Buffer.from(INVALID_UTF8));
     await page.getByRole("button", { name: "Undo the rollback" }).click();
@@ -83,8 +85,8 @@ export const scenes: Scenes = {
     await client.delete({ prefix: "undo/" });
   },
 
-  "a preview warns of later changes, and of a lock that would come back": async (scene) => {
-    const { page, goto, client } = scene;
+  "a preview warns of later changes, and of a lock that would come back": async (scenario) => {
+    const { page, goto, client } = scenario;
     const dialog = page.getByRole("dialog");
     await using lease = await client.lease({ ttl: 600 });
     await client.put("later/lock", "first", { lease });
@@ -114,8 +116,8 @@ export const scenes: Scenes = {
     await page.getByRole("dialog").getByText("belong to running programs").waitFor();
   },
 
-  "has a transaction as one item, pages, and rolls a prefix back": async (scene) => {
-    const { page, goto, client, kind } = scene;
+  "has a transaction as one item, pages, and rolls a prefix back": async (scenario) => {
+    const { page, goto, client, kind } = scenario;
     const put = (values: Record<string, string>) =>
       client
         .txn()
@@ -139,17 +141,17 @@ export const scenes: Scenes = {
     await entryOf(page, good.revision).getByRole("button", { name: "Roll back to here" }).click();
     await page.getByText("2 to change, 1 to delete").waitFor();
     await page.getByText("1 key cannot be brought back").waitFor();
-    await scene.screenshot("history-rollback");
+    await scenario.screenshot("history-rollback");
     await confirm(page, "Roll back 3 keys");
     assert.equal((await client.get("stock/supplier"))?.text, "north");
     if (kind === "quord") await page.getByRole("button", { name: "Undo this rollback" }).waitFor();
-    await scene.screenshot("history-rolled-back");
+    await scenario.screenshot("history-rolled-back");
     await client.delete({ prefix: "stock/" });
     await page.getByRole("button", { name: "Show new changes" }).waitFor();
   },
 
-  "reads a time in the browser's zone, and explains a compaction": async (scene) => {
-    const { page, goto, client, kind } = scene;
+  "reads a time in the browser's zone, and explains a compaction": async (scenario) => {
+    const { page, goto, client, kind } = scenario;
     const session = await page.context().newCDPSession(page);
     await session.send("Emulation.setTimezoneOverride", { timezoneId: "Asia/Kolkata" });
     const apply = async (text: string) => {
@@ -163,7 +165,7 @@ export const scenes: Scenes = {
     await page.waitForURL(/from=2020-03-01T04:35:00.000Z/);
     await page.getByText(kind === "quord" ? "before the history" : "etcd cannot answer").waitFor();
 
-    // The other scenes keep their history, and one of them may have compacted already.
+    // The other scenarios keep their history, and one of them may have compacted already.
     await client.compact(4).catch(() => {});
     await apply("2");
     await page.waitForURL(/from=2$/);
@@ -171,6 +173,6 @@ export const scenes: Scenes = {
     await goto("/history?until=6");
     await page.getByText("was compacted").waitFor();
     assert.equal(await entryOf(page, 3).getByRole("button").count(), 0);
-    await scene.screenshot("history-compacted");
+    await scenario.screenshot("history-compacted");
   },
 };

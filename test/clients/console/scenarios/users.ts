@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
 import { HOSTILE } from "../data.ts";
-import type { Scenes } from "../scene.ts";
+import type { Scenarios } from "../scenario.ts";
 
 const press = (page: Page, name: string) => page.getByRole("button", { name }).click();
 
@@ -16,9 +16,9 @@ async function typePassword(page: Page, password: string): Promise<void> {
   }
 }
 
-export const scenes: Scenes = {
-  "a new user may do what the page says, whatever the names": async (scene) => {
-    const { page, goto, fixture, client } = scene;
+export const scenarios: Scenarios = {
+  "a new user may do what the page says, whatever the names": async (scenario) => {
+    const { page, goto, fixture, client } = scenario;
     const [user, role] = [`new ${HOSTILE}`, `a&b=+%${HOSTILE}`];
     await goto("/roles");
     await press(page, "New role");
@@ -27,7 +27,7 @@ export const scenes: Scenes = {
     await press(page, "Add a permission");
     await page.getByLabel("Access").selectOption("readwrite");
     await page.getByLabel("Prefix", { exact: true }).fill("shop/flags/");
-    await scene.screenshot("role-permission");
+    await scenario.screenshot("role-permission");
     await confirm(page, "Add permission");
     await page.getByRole("cell", { name: "shop/flags/" }).waitFor();
 
@@ -49,8 +49,8 @@ export const scenes: Scenes = {
     assert.match(await answer.innerText(), /yes\s+shop-reader\s+no/);
     assert.match(await page.locator("h1").innerText(), /<img src=x.*\\x1b.*\\u202e/);
     assert.equal(await page.locator("main img").count(), 0);
-    await scene.expectAccessible();
-    await scene.screenshot("user-hostile");
+    await scenario.expectAccessible();
+    await scenario.screenshot("user-hostile");
     const theirs = fixture.clientOf(user, { user: { name: user, password: "second" } });
     assert.ok(await theirs.get("shop/name"));
     await theirs.delete("shop/flags/none");
@@ -72,12 +72,12 @@ export const scenes: Scenes = {
     assert.ok(!(await client.roles.list()).includes(role));
   },
 
-  "a step that locks people out waits for a second yes": async (scene) => {
-    const { page, goto, client } = scene;
+  "a step that locks people out waits for a second yes": async (scenario) => {
+    const { page, goto, client } = scenario;
     await goto("/users");
     await page.getByRole("link", { name: "alice" }).waitFor();
-    await scene.expectAccessible();
-    await scene.screenshot("users");
+    await scenario.expectAccessible();
+    await scenario.screenshot("users");
     try {
       for (const state of ["off", "on"]) {
         await press(page, `Turn ${state}`);
@@ -96,10 +96,10 @@ export const scenes: Scenes = {
     await page.getByLabel("I understand").check();
     await press(page, "Revoke role");
     await page.getByText("must stay while authentication is on").waitFor();
-    await scene.screenshot("user-lockout");
+    await scenario.screenshot("user-lockout");
     await goto("/roles");
     await page.getByRole("link", { name: "operator" }).waitFor();
-    await scene.screenshot("roles");
+    await scenario.screenshot("roles");
   },
 
   "somebody who is not root sees only their own rights": async ({ fixture, newTab }) => {

@@ -10,7 +10,7 @@ import { eventually } from "../../../lib/until.ts";
 import { inWaves } from "../../../lib/waves.ts";
 import { HOSTILE } from "../data.ts";
 import { ConsoleProcess } from "../process.ts";
-import type { Scene, Scenes, Tab } from "../scene.ts";
+import type { ScenarioContext, Scenarios, Tab } from "../scenario.ts";
 
 const row = (page: Page, table: string, text: string): Locator =>
   page.getByRole("table", { name: table }).getByRole("row").filter({ hasText: text });
@@ -36,13 +36,17 @@ interface Own extends Tab {
   api(method: string, path: string): Promise<Response>;
 }
 
-/** Plays with a member and a console of its own, whose state no other scene has to bear. */
-async function withOwnMember(scene: Scene, flags: string[], play: (own: Own) => Promise<void>) {
-  const member = await startMember(scene.kind, { flags });
+/** Plays with a member and a console of its own, whose state no other scenario has to bear. */
+async function withOwnMember(
+  scenario: ScenarioContext,
+  flags: string[],
+  play: (own: Own) => Promise<void>,
+) {
+  const member = await startMember(scenario.kind, { flags });
   const client = connect({ endpoints: member.endpoint, timeoutMs: 60_000 });
   const at = await ConsoleProcess.start([`--endpoints=${member.endpoint}`]);
   try {
-    const tab = await scene.newTab(at);
+    const tab = await scenario.newTab(at);
     const api = async (method: string, path: string): Promise<Response> => {
       const token = await tab.page.evaluate<string>('sessionStorage.getItem("quord.session")');
       return fetch(at.origin + path, { method, headers: { authorization: `Bearer ${token}` } });
@@ -63,7 +67,7 @@ async function putMany(client: Client, count: number, keyOf: (i: number) => stri
   });
 }
 
-async function health({ page, goto, client, kind, expectAccessible, screenshot }: Scene) {
+async function health({ page, goto, client, kind, expectAccessible, screenshot }: ScenarioContext) {
   await withTraffic(client, async () => {
     await goto("/cluster");
     await row(page, "Members", "Leader").filter({ hasText: kind }).waitFor();
@@ -93,7 +97,7 @@ async function health({ page, goto, client, kind, expectAccessible, screenshot }
   });
 }
 
-async function leaderKilled({ page, goto, fixture, kind, screenshot }: Scene) {
+async function leaderKilled({ page, goto, fixture, kind, screenshot }: ScenarioContext) {
   await goto("/cluster");
   const { name } = await fixture.leader();
   await row(page, "Members", "Leader").waitFor();
@@ -110,7 +114,7 @@ async function leaderKilled({ page, goto, fixture, kind, screenshot }: Scene) {
   await row(page, "Members", "Down").waitFor({ state: "detached" });
 }
 
-async function snapshot({ page, goto, expectAccessible, screenshot }: Scene) {
+async function snapshot({ page, goto, expectAccessible, screenshot }: ScenarioContext) {
   await goto("/cluster?tab=space");
   await row(page, "Space by folder", "/registry/").waitFor();
   await screenshot("cluster-space");
@@ -124,7 +128,7 @@ async function snapshot({ page, goto, expectAccessible, screenshot }: Scene) {
   assert.deepEqual(file.subarray(-32), hash("sha256", file.subarray(0, -32), "buffer"));
 }
 
-async function withoutRoot({ fixture, newTab, kind }: Scene) {
+async function withoutRoot({ fixture, newTab, kind }: ScenarioContext) {
   const [carol, readOnly] = await Promise.all([
     fixture.consoleOf("carol"),
     fixture.consoleOf("root", "--read-only"),
@@ -192,13 +196,13 @@ async function largeStore({ page, goto, client, member, api, expectAccessible, s
   await assert.rejects(response.arrayBuffer());
 }
 
-export const scenes: Scenes = {
+export const scenarios: Scenarios = {
   "a healthy cluster has no finding, and its charts and busy prefixes show the traffic": health,
   "the view names a leader that was killed, and the next one": leaderKilled,
   "a snapshot arrives whole": snapshot,
   "what needs root, or a console that may write, is explained": withoutRoot,
-  "the findings are those of quordctl doctor": (scene) =>
-    withOwnMember(scene, ["--quota-backend-bytes=8000000"], findings),
-  "space is counted in bounded steps, and a broken snapshot is no file": (scene) =>
-    withOwnMember(scene, [], largeStore),
+  "the findings are those of quordctl doctor": (scenario) =>
+    withOwnMember(scenario, ["--quota-backend-bytes=8000000"], findings),
+  "space is counted in bounded steps, and a broken snapshot is no file": (scenario) =>
+    withOwnMember(scenario, [], largeStore),
 };

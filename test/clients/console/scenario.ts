@@ -1,4 +1,4 @@
-/** What a scene gets, and what makes it fail besides its own assertions. */
+/** What a scenario gets, and what makes it fail besides its own assertions. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -28,8 +28,10 @@ export interface Tab {
   screenshot(name: string): Promise<void>;
 }
 
-/** The tab is signed in as root, and blank until `goto`. Scenes share the cluster and its data. */
-export interface Scene extends Tab {
+/**
+ * The tab is signed in as root, and blank until `goto`. Scenarios share the cluster and its data.
+ */
+export interface ScenarioContext extends Tab {
   /** It calls as root. */
   readonly client: Client;
   readonly kind: Kind;
@@ -39,20 +41,21 @@ export interface Scene extends Tab {
 }
 
 /**
- * Claims, each with its proof. A file of `scenes/` exports them as `scenes`, or as `browserScenes`
- * if the kind of server has no part in them: those are played with one kind only.
+ * Claims, each with its proof. A file of `scenarios/` exports them as `scenarios`, or as
+ * `browserScenarios` if the kind of server has no part in them: those are played with one kind
+ * only.
  */
-export type Scenes = Readonly<Record<string, (scene: Scene) => Promise<void>>>;
+export type Scenarios = Readonly<Record<string, (context: ScenarioContext) => Promise<void>>>;
 
-/** Rejects if the scene does, or if a page has thrown an error or broken its content policy. */
+/** Rejects if the scenario does, or if a page has thrown an error or broken its content policy. */
 export async function play(
-  scene: Scenes[string],
+  scenario: Scenarios[string],
   fixture: Fixture,
   folder: string | undefined,
 ): Promise<void> {
   const contexts: BrowserContext[] = [];
   const errors: string[] = [];
-  const newTab: Scene["newTab"] = async (at = fixture.console, options) => {
+  const newTab: ScenarioContext["newTab"] = async (at = fixture.console, options) => {
     const context = await fixture.browser.newContext(CONTEXT);
     contexts.push(context);
     context.setDefaultTimeout(WAIT_MS);
@@ -81,7 +84,7 @@ export async function play(
     return { page, goto, screenshot, expectAccessible: () => expectAccessible(page) };
   };
   try {
-    await scene({
+    await scenario({
       ...(await newTab()),
       client: fixture.client,
       kind: fixture.kind,

@@ -3,9 +3,9 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Caller, codeOf } from "../caller.ts";
-import type { Scenes } from "../scene.ts";
+import type { Scenarios } from "../scenario.ts";
 
-export const scenes: Scenes = {
+export const scenarios: Scenarios = {
   "a link works once, and leaves no code or cookie": async ({ fixture, kind, newTab }) => {
     const link = await fixture.console.link();
     const blank = () => newTab(fixture.console, { isSignedIn: false });
@@ -52,7 +52,7 @@ export const scenes: Scenes = {
   },
 };
 
-export const browserScenes: Scenes = {
+export const browserScenarios: Scenarios = {
   "a new tab gets the sign-in, and another port does not": async ({ page, goto, fixture }) => {
     await goto("/keys?prefix=shop/");
     const opened = page.context().waitForEvent("page");
@@ -107,7 +107,7 @@ export const browserScenes: Scenes = {
   },
 
   "no text can become markup or code in the page": async ({ fixture }) => {
-    // This page breaks the policy on purpose, so it is none of the scene's tabs.
+    // This page breaks the policy on purpose, so it is none of the scenario's tabs.
     const page = await fixture.browser.newPage();
     await page.goto(fixture.console.origin);
     await assert.rejects(page.evaluate("document.body.innerHTML = '<b>'"), /TrustedHTML/);

@@ -5,7 +5,7 @@ import type { Page } from "playwright-core";
 import { freePort } from "../../../lib/processes.ts";
 import { passwordOf } from "../data.ts";
 import { PROXY_HOST, recipe, startNginx } from "../nginx.ts";
-import type { Scenes } from "../scene.ts";
+import type { Scenarios } from "../scenario.ts";
 
 const VIEWS = ["History", "Services", "Leases", "Locks", "Users", "Roles", "Cluster"];
 const TLS = `ssl; ssl_certificate ${PROXY_HOST}.crt; ssl_certificate_key ${PROXY_HOST}.key`;
@@ -30,9 +30,9 @@ async function downloadSnapshot(page: Page): Promise<Buffer> {
   return file;
 }
 
-export const browserScenes: Scenes = {
-  "the manual's recipe works below a path, with TLS at nginx": async (scene) => {
-    const { page, fixture, client } = scene;
+export const browserScenarios: Scenarios = {
+  "the manual's recipe works below a path, with TLS at nginx": async (scenario) => {
+    const { page, fixture, client } = scenario;
     const ports = { proxy: await freePort(), console: await freePort() };
     const { flags, server } = recipe(ports);
     const process = await fixture.consoleOf(undefined, ...flags);

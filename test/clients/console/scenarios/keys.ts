@@ -3,7 +3,7 @@ import { gzipSync } from "node:zlib";
 import type { Page } from "playwright-core";
 import { type Client, op } from "../../../../src/client/sdk/index.ts";
 import { eventually } from "../../../lib/until.ts";
-import type { Scenes } from "../scene.ts";
+import type { Scenarios } from "../scenario.ts";
 
 const row = (page: Page, name: string | RegExp) =>
   page.getByRole("treeitem", { name, exact: true });
@@ -29,9 +29,9 @@ async function putAll(client: Client, count: number, keyOf: (at: number) => stri
   );
 }
 
-export const scenes: Scenes = {
-  "the keyboard finds a key, and the first load is small": async (scene) => {
-    const { page, goto, screenshot, expectAccessible } = scene;
+export const scenarios: Scenarios = {
+  "the keyboard finds a key, and the first load is small": async (scenario) => {
+    const { page, goto, screenshot, expectAccessible } = scenario;
     const files: Promise<Buffer>[] = [];
     page.on(
       "response",
@@ -97,8 +97,8 @@ export const scenes: Scenes = {
     await client.delete("odd/");
   },
 
-  "a large folder comes in pages, and a burst costs few requests": async (scene) => {
-    const { page, goto, client } = scene;
+  "a large folder comes in pages, and a burst costs few requests": async (scenario) => {
+    const { page, goto, client } = scenario;
     const name = (at: number) => String(at).padStart(4, "0");
     await putAll(client, 6000, (at) => `many/${name(at)}`);
     const lists: string[] = [];
@@ -128,8 +128,8 @@ export const scenes: Scenes = {
     await client.delete({ prefix: "many/" });
   },
 
-  "changes appear by themselves, and the past stays": async (scene) => {
-    const { page, goto, client, screenshot, expectAccessible } = scene;
+  "changes appear by themselves, and the past stays": async (scenario) => {
+    const { page, goto, client, screenshot, expectAccessible } = scenario;
     await goto("/keys?prefix=live/");
     await page.getByText("No keys here").waitFor();
     await expectAccessible();
@@ -140,7 +140,8 @@ export const scenes: Scenes = {
     await client.put("live/c", "1");
     await expectRows(page, ["a", "c"]);
     await page.locator(".feed li", { hasText: "deletedlive/sub/b" }).waitFor();
-    if (scene.kind === "quord") await page.locator(".feed li", { hasText: "live/croot" }).waitFor();
+    if (scenario.kind === "quord")
+      await page.locator(".feed li", { hasText: "live/croot" }).waitFor();
     // A mark lasts some seconds, so the key changes until the mark was seen.
     await eventually(async () => {
       await client.put("live/c", "2");
@@ -156,8 +157,8 @@ export const scenes: Scenes = {
     await client.delete({ prefix: "live/" });
   },
 
-  "a search finds keys by their values": async (scene) => {
-    const { page, goto, client, screenshot, expectAccessible } = scene;
+  "a search finds keys by their values": async (scenario) => {
+    const { page, goto, client, screenshot, expectAccessible } = scenario;
     await client.put("found/db", '{\n  "url": "postgres://shop@Old-Host:5432/shop"\n}');
     await client.put("found/jobs/mail", "smtp://old-host");
     await client.put("found/old-host", "only in the name");
@@ -188,8 +189,8 @@ export const scenes: Scenes = {
     await page.getByText("The console does not answer.").waitFor();
   },
 
-  "a lost cluster is told, and the page recovers": async (scene) => {
-    const { page, goto, client, fixture, screenshot } = scene;
+  "a lost cluster is told, and the page recovers": async (scenario) => {
+    const { page, goto, client, fixture, screenshot } = scenario;
     await goto("/keys?prefix=back/");
     await page.getByText("live", { exact: true }).waitFor();
     const banner = page.getByText("The cluster does not answer.");
