@@ -29,16 +29,16 @@ const NAMES = new Set([
 ]);
 
 /** A load, and the members that it goes to: all, or one. */
-interface Seated extends Load {
-  readonly seat: "all" | "leader" | "follower";
+interface TargetedLoad extends Load {
+  readonly target: "all" | "leader" | "follower";
 }
 
 /** A single connection goes to one member: results differ between the leader and a follower. */
-function bySeat(load: Load): Seated[] {
-  if (load.conns > 1) return [{ ...load, seat: "all" }];
+function byTarget(load: Load): TargetedLoad[] {
+  if (load.conns > 1) return [{ ...load, target: "all" }];
   return [
-    { ...load, seat: "leader", name: `${load.name} of the leader` },
-    { ...load, seat: "follower", name: `${load.name} of a follower` },
+    { ...load, target: "leader", name: `${load.name} of the leader` },
+    { ...load, target: "follower", name: `${load.name} of a follower` },
   ];
 }
 
@@ -53,7 +53,7 @@ export async function runMembers(options: Options): Promise<void> {
   needPeer("benchmark");
   const pattern = new RegExp(options.only);
   const named = LOADS.filter(({ name }) => NAMES.has(name));
-  const loads = named.flatMap(bySeat).filter(({ name }) => pattern.test(name));
+  const loads = named.flatMap(byTarget).filter(({ name }) => pattern.test(name));
   const results = new Map<Kind, Round[]>([
     ["quord", []],
     ["etcd", []],
@@ -71,16 +71,16 @@ export async function runMembers(options: Options): Promise<void> {
   if (isComplete) writeSection("Three members", section(tables, options));
 }
 
-async function round(kind: Kind, loads: readonly Seated[], options: Options): Promise<Round> {
+async function round(kind: Kind, loads: readonly TargetedLoad[], options: Options): Promise<Round> {
   const programs = Array.from({ length: options.members }, () => kind);
   const cluster = await Cluster.start({ programs });
-  const endpoints = cluster.seats.map(({ endpoint }) => endpoint);
-  const pids = cluster.seats.map(({ pid }) => pid);
+  const endpoints = cluster.nodes.map(({ endpoint }) => endpoint);
+  const pids = cluster.nodes.map(({ pid }) => pid);
   const value = "v".repeat(256);
   await run(needPeer("etcdctl"), ["--endpoints", endpoints.join(","), "put", READ_KEY, value]);
   const samples = new Map<string, Sample>();
   for (const load of loads) {
-    const target = { endpoints: await endpointsOf(cluster, load.seat), pids };
+    const target = { endpoints: await endpointsOf(cluster, load.target), pids };
     const sample = await measure(target, load, options.seconds);
     samples.set(load.name, sample);
     console.log(progressLine(kind, load.name, sample));
@@ -90,10 +90,10 @@ async function round(kind: Kind, loads: readonly Seated[], options: Options): Pr
   return { samples, peakMib };
 }
 
-async function endpointsOf(cluster: Cluster, seat: Seated["seat"]): Promise<string[]> {
-  if (seat === "all") return cluster.seats.map(({ endpoint }) => endpoint);
+async function endpointsOf(cluster: Cluster, target: TargetedLoad["target"]): Promise<string[]> {
+  if (target === "all") return cluster.nodes.map(({ endpoint }) => endpoint);
   const leader = await cluster.leader();
-  const one = seat === "leader" ? leader : cluster.seats.find((other) => other !== leader)!;
+  const one = target === "leader" ? leader : cluster.nodes.find((other) => other !== leader)!;
   return [one.endpoint];
 }
 

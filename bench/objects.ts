@@ -70,14 +70,14 @@ async function start(kind: Kind): Promise<{ cluster: Cluster; urls: string[] }> 
   const flags = [`--quota-backend-bytes=${32 * 2 ** 30}`, ...(pki?.serverFlags("server") ?? [])];
   const secure: string[] = [];
   while (pki && secure.length < members) secure.push(`https://127.0.0.1:${await freePort()}`);
-  const cluster = await Cluster.start({ programs, flags, seat: (i) => ({ secureUrl: secure[i] }) });
-  const urls = pki ? secure : cluster.seats.map(({ endpoint }) => `http://${endpoint}`);
+  const cluster = await Cluster.start({ programs, flags, node: (i) => ({ secureUrl: secure[i] }) });
+  const urls = pki ? secure : cluster.nodes.map(({ endpoint }) => `http://${endpoint}`);
   return { cluster, urls };
 }
 
 async function round(kind: Kind): Promise<Round> {
   const { cluster, urls } = await start(kind);
-  const cpu = (): number => cluster.seats.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0);
+  const cpu = (): number => cluster.nodes.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0);
   const flags = [`--endpoints=${urls.join(",")}`, `--size=${size}`, `--count=${count}`];
   flags.push(...(pki?.clientFlags("client") ?? []));
   const samples = new Map<string, Sample>();
@@ -90,7 +90,7 @@ async function round(kind: Kind): Promise<Round> {
     const figures = `${sample.seconds.toFixed(2)} s, CPU ${sample.cpuSeconds.toFixed(2)} s`;
     console.log(`${kind.padEnd(6)} ${load.padEnd(16)} ${figures}`);
   }
-  const peakMib = Math.max(...cluster.seats.map(({ pid }) => memoryMib(pid).peak));
+  const peakMib = Math.max(...cluster.nodes.map(({ pid }) => memoryMib(pid).peak));
   await cluster.stop();
   return { samples, peakMib };
 }

@@ -6,7 +6,7 @@
  */
 import { parseArgs } from "node:util";
 import { Cluster } from "../test/lib/cluster/cluster.ts";
-import type { Program } from "../test/lib/cluster/seat.ts";
+import type { Program } from "../test/lib/cluster/node.ts";
 import { cpuSeconds } from "../test/lib/cpu.ts";
 import { median } from "../test/lib/figures.ts";
 import { clientOf, putSmall, WARM_UP_PUTS } from "./lib/in-turn.ts";
@@ -19,8 +19,8 @@ const LOADS = [
 const { values } = parseArgs({ options: { pairs: { type: "string", default: "6" } } });
 const earlier: Program = "quord-41e0e260";
 
-const cpuSecondsOf = ({ seats }: Cluster): number =>
-  seats.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0);
+const cpuSecondsOf = ({ nodes }: Cluster): number =>
+  nodes.reduce((sum, { pid }) => sum + cpuSeconds(pid), 0);
 
 /** For each load, the microseconds of all members for a put to the leader, by program. */
 async function measurePair(programs: readonly Program[]): Promise<Map<Program, number>[]> {

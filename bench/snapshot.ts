@@ -15,7 +15,7 @@ import { quantile } from "../test/lib/figures.ts";
 import { memoryMib } from "../test/lib/memory.ts";
 import { Cluster } from "../test/lib/cluster/cluster.ts";
 import { metric, metrics } from "../test/lib/cluster/metrics.ts";
-import type { Seat } from "../test/lib/cluster/seat.ts";
+import type { ClusterNode } from "../test/lib/cluster/node.ts";
 import { equalHashes } from "../test/lib/cluster/verdict.ts";
 import { table } from "./lib/report.ts";
 import { writeSection } from "./lib/sections.ts";
@@ -46,7 +46,7 @@ interface Result {
   readonly turns: readonly number[] | undefined;
 }
 
-async function fill(seat: Seat): Promise<void> {
+async function fill(node: ClusterNode): Promise<void> {
   const valueBytes = Number(values.value);
   const count = Math.ceil((Number(values.mb) * 1e6) / valueBytes);
   let next = 0;
@@ -56,21 +56,21 @@ async function fill(seat: Seat): Promise<void> {
       const number = next++;
       for (let at = 0; at + 4 <= valueBytes; at += 4)
         value.writeUInt32LE((number * 2654435761 + at * 40503) >>> 0, at);
-      await seat.client.call(KV.method.put, { key: Buffer.from(`fill/${number}`), value });
+      await node.client.call(KV.method.put, { key: Buffer.from(`fill/${number}`), value });
     }
   };
   await Promise.all(Array.from({ length: WRITERS }, writer));
 }
 
 /** Sends small puts at a fixed rate. Returns their latencies when stopped. */
-function writeOn(seat: Seat): () => Promise<number[]> {
+function writeOn(node: ClusterNode): () => Promise<number[]> {
   const latencies: number[] = [];
   const open = new Set<Promise<void>>();
   let count = 0;
   const timer = setInterval(() => {
     const at = performance.now();
     const request = { key: Buffer.from(`on/${count++ % 100}`), value: Buffer.from("value") };
-    const put = seat.client.call(KV.method.put, request).then(() => {
+    const put = node.client.call(KV.method.put, request).then(() => {
       latencies.push(performance.now() - at);
       open.delete(put);
     });
@@ -83,15 +83,15 @@ function writeOn(seat: Seat): () => Promise<number[]> {
   };
 }
 
-async function arrived(seat: Seat, revision: bigint): Promise<void> {
+async function arrived(node: ClusterNode, revision: bigint): Promise<void> {
   const until = performance.now() + ARRIVE_MS_MAX;
-  while (((await seat.status())?.header?.revision ?? 0n) < revision) {
+  while (((await node.status())?.header?.revision ?? 0n) < revision) {
     if (performance.now() > until) throw new Error("the snapshot does not arrive");
     await sleep(20);
   }
 }
 
-async function turnsOver(leader: Seat): Promise<number[]> {
+async function turnsOver(leader: ClusterNode): Promise<number[]> {
   const all = await metrics(leader.endpoint);
   const total = all.get(`${TURNS}_count`) ?? 0;
   return TURN_BOUNDS.map((le) => total - (all.get(`${TURNS}_bucket{le="${le}"}`) ?? 0));
@@ -99,7 +99,7 @@ async function turnsOver(leader: Seat): Promise<number[]> {
 
 async function measure(kind: Kind): Promise<Result> {
   const cluster = await Cluster.start({ programs: [kind], flags: FLAGS });
-  const leader = cluster.seats[0]!;
+  const leader = cluster.nodes[0]!;
   await fill(leader);
   await sleep(2_000);
   const status = (await leader.status(5_000))!;

@@ -2,59 +2,63 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type TestContext, test } from "node:test";
-import { Seat } from "../../../test/lib/cluster/seat.ts";
+import { ClusterNode } from "../../../test/lib/cluster/node.ts";
 import { until } from "../../../test/lib/until.ts";
 
 const REFUSED_START = /already been bootstrapped.*member replace.*\n--- quord ended: 1\n$/;
 const REFUSED_PEER = /refused a peer.*two data directories.*founded twice.*member replace/;
 
-async function threeSeats(t: TestContext): Promise<[Seat, Seat, Seat]> {
-  const make = (name: string) => Seat.make({ name, flags: [] });
-  const seats: [Seat, Seat, Seat] = [await make("a"), await make("b"), await make("c")];
+async function threeNodes(t: TestContext): Promise<[ClusterNode, ClusterNode, ClusterNode]> {
+  const make = (name: string) => ClusterNode.make({ name, flags: [] });
+  const nodes: [ClusterNode, ClusterNode, ClusterNode] = [
+    await make("a"),
+    await make("b"),
+    await make("c"),
+  ];
   t.after(async () => {
-    await kill(...seats);
-    for (const seat of seats) seat.close();
+    await kill(...nodes);
+    for (const node of nodes) node.close();
   });
-  return seats;
+  return nodes;
 }
 
-const birthOf = (seats: readonly Seat[], state: "new" | "existing" = "new") => ({
-  initialCluster: seats.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(),
+const birthOf = (nodes: readonly ClusterNode[], state: "new" | "existing" = "new") => ({
+  initialCluster: nodes.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(),
   state,
 });
 
-const kill = (...seats: Seat[]) => Promise.all(seats.map((seat) => seat.kill()));
-const fileOf = ({ dir }: Seat): string => join(dir, "member", "wal", "directory-ids");
+const kill = (...nodes: ClusterNode[]) => Promise.all(nodes.map((node) => node.kill()));
+const fileOf = ({ dir }: ClusterNode): string => join(dir, "member", "wal", "directory-ids");
 
-const rememberedBy = (seat: Seat): number =>
-  existsSync(fileOf(seat)) ? readFileSync(fileOf(seat), "utf8").split("=").length - 1 : 0;
+const rememberedBy = (node: ClusterNode): number =>
+  existsSync(fileOf(node)) ? readFileSync(fileOf(node), "utf8").split("=").length - 1 : 0;
 
 /** Starts some of the founders, and resolves when they serve and have stored each other. */
-async function found(all: readonly Seat[], some = all): Promise<void> {
-  for (const seat of some) seat.start("quord", birthOf(all));
-  for (const seat of some) await seat.serving();
-  await until(() => some.every((seat) => rememberedBy(seat) === some.length));
+async function found(all: readonly ClusterNode[], some = all): Promise<void> {
+  for (const node of some) node.start("quord", birthOf(all));
+  for (const node of some) await node.serving();
+  await until(() => some.every((node) => rememberedBy(node) === some.length));
 }
 
-async function assertRefused(seat: Seat): Promise<void> {
-  await until(() => !seat.isRunning);
-  assert.match(seat.log, REFUSED_START);
+async function assertRefused(node: ClusterNode): Promise<void> {
+  await until(() => !node.isRunning);
+  assert.match(node.log, REFUSED_START);
 }
 
 test("an empty directory does not take an id that has served, and the real one returns", async (t) => {
-  const seats = await threeSeats(t);
-  const [a, b, c] = seats;
-  await found(seats);
+  const nodes = await threeNodes(t);
+  const [a, b, c] = nodes;
+  await found(nodes);
   await kill(c);
   const real = c.dir;
   for (const state of ["new", "existing"] as const) {
     c.dir = `${real}-${state}`;
-    c.start("quord", birthOf(seats, state));
+    c.start("quord", birthOf(nodes, state));
     await assertRefused(c);
   }
   // Nobody answers at the start. The member that knows comes later.
   await kill(a, b);
-  c.start("quord", birthOf(seats));
+  c.start("quord", birthOf(nodes));
   await until(() => existsSync(fileOf(c)));
   a.start("quord");
   await assertRefused(c);
@@ -66,12 +70,12 @@ test("an empty directory does not take an id that has served, and the real one r
 });
 
 test("members of two foundings refuse each other, also those that have never met", async (t) => {
-  const seats = await threeSeats(t);
-  const [a, b, c] = seats;
-  await found(seats, [a, b]);
+  const nodes = await threeNodes(t);
+  const [a, b, c] = nodes;
+  await found(nodes, [a, b]);
   await kill(a, b);
   b.forget();
-  await found(seats, [b, c]);
+  await found(nodes, [b, c]);
   await kill(b);
   a.start("quord");
   await until(() => REFUSED_PEER.test(a.log) && REFUSED_PEER.test(c.log));
@@ -83,14 +87,14 @@ test("members of two foundings refuse each other, also those that have never met
 });
 
 test("directories without a readable file are let in, and are guarded from then on", async (t) => {
-  const seats = await threeSeats(t);
-  const [a, b, c] = seats;
-  await found(seats);
+  const nodes = await threeNodes(t);
+  const [a, b, c] = nodes;
+  await found(nodes);
   await kill(a, b, c);
   // etcd and earlier versions of quord write no such file.
-  for (const seat of [a, b]) renameSync(fileOf(seat), join(seat.dir, "elsewhere"));
+  for (const node of [a, b]) renameSync(fileOf(node), join(node.dir, "elsewhere"));
   writeFileSync(fileOf(c), "\0\0\0");
-  await found(seats);
+  await found(nodes);
   assert.match(c.log, /failed to read the ids of data directories.*directory-ids/);
   await kill(a, b, c);
   c.forget();

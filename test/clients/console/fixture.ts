@@ -3,7 +3,7 @@ import { type Browser, chromium } from "playwright-core";
 import { type Client, type ClientOptions, connect } from "../../../src/client/sdk/index.ts";
 import type { Kind } from "../../lib/binaries.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
-import type { Seat } from "../../lib/cluster/seat.ts";
+import type { ClusterNode } from "../../lib/cluster/node.ts";
 import { Pki } from "../../lib/pki.ts";
 import { freePort } from "../../lib/processes.ts";
 import { needProgram, QUIET_CHROMIUM } from "../../lib/system-programs.ts";
@@ -82,26 +82,26 @@ export class Fixture {
     return started;
   }
 
-  /** `Cluster.leader` and `Seat.serving` call without a user, which this cluster refuses. */
-  leader(): Promise<Seat> {
+  /** `Cluster.leader` and `ClusterNode.serving` call without a user, which this cluster refuses. */
+  leader(): Promise<ClusterNode> {
     return eventually(async () => {
       const [{ leaderId }, members] = [
         await this.client.status(),
         await this.client.members.list(),
       ];
       const { name } = members.find(({ id }) => id === leaderId)!;
-      return this.cluster.seats.find((seat) => seat.name === name)!;
+      return this.cluster.nodes.find((node) => node.name === name)!;
     });
   }
 
   /** Kills the leader, and waits for the next. Returns a function that starts the member again. */
   async killLeader(): Promise<() => Promise<void>> {
-    const seat = await this.leader();
-    await seat.kill();
-    if (this.cluster.seats.length > 1) await eventually(() => this.client.get("shop/name"));
+    const node = await this.leader();
+    await node.kill();
+    if (this.cluster.nodes.length > 1) await eventually(() => this.client.get("shop/name"));
     return async () => {
-      seat.start(this.kind);
-      const alone = this.clientOf("root", { endpoints: this.#urlOf(seat) });
+      node.start(this.kind);
+      const alone = this.clientOf("root", { endpoints: this.#urlOf(node) });
       await eventually(() => alone.get("shop/name"));
       await alone.close();
     };
@@ -112,8 +112,8 @@ export class Fixture {
     await this.cluster.stop();
   }
 
-  #urlOf(seat: Seat): string {
-    return this.endpoints[this.cluster.seats.indexOf(seat)]!;
+  #urlOf(node: ClusterNode): string {
+    return this.endpoints[this.cluster.nodes.indexOf(node)]!;
   }
 
   async #startCluster(size: number): Promise<void> {
@@ -123,7 +123,7 @@ export class Fixture {
     const flags = [...this.pki.serverFlags("server"), "--bcrypt-cost=4", "--election-timeout=5000"];
     this.cluster = await Cluster.start({
       programs: this.endpoints.map(() => this.kind),
-      seat: (at) => ({
+      node: (at) => ({
         secureUrl: this.endpoints[at],
         flags: [...flags, `--advertise-client-urls=${this.endpoints[at]}`],
       }),

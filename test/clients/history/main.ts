@@ -14,7 +14,7 @@ import { AgentProcess } from "../../lib/agent.ts";
 import { ctlProgram, needPeer } from "../../lib/binaries.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { readArguments } from "../../lib/cluster/command.ts";
-import type { Program } from "../../lib/cluster/seat.ts";
+import type { Program } from "../../lib/cluster/node.ts";
 import { memoryMib } from "../../lib/memory.ts";
 import { endWithUs, freePort } from "../../lib/processes.ts";
 import { startProxy } from "../../lib/proxy.ts";
@@ -34,7 +34,7 @@ async function startCluster(opened: AsyncDisposableStack, programs: Program[]): 
   const flags = [...SERVER_FLAGS, ...(programs.length > 1 ? ["--election-timeout=5000"] : [])];
   const cluster = await Cluster.start({ programs, flags });
   opened.defer(() => cluster.stop());
-  return cluster.seats.map(({ endpoint }) => endpoint);
+  return cluster.nodes.map(({ endpoint }) => endpoint);
 }
 
 async function startAgent(opened: AsyncDisposableStack, endpoint: string): Promise<Site> {

@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
-import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { KV } from "../../lib/api.ts";
 import type { GrpcError } from "../../lib/grpc.ts";
 import type { Member } from "../../lib/processes.ts";
@@ -57,30 +57,30 @@ class Load {
   }
 }
 
-async function upset(seat: Seat, round: number): Promise<void> {
+async function upset(node: ClusterNode, round: number): Promise<void> {
   if (round % 4 === 3) {
-    seat.pause();
+    node.pause();
     await sleep(6_000);
-    seat.resume();
+    node.resume();
   } else {
-    await seat.kill();
+    await node.kill();
     await sleep(1_000);
-    seat.start(program);
+    node.start(program);
   }
-  await seat.serving();
+  await node.serving();
 }
 
 async function loseAll(cluster: Cluster, proxy: Member, app: App): Promise<void> {
   const strict = new WatchStream(app, { hasleader: "true" });
   await strict.create({ key: bytes("k") });
-  await Promise.all(cluster.seats.slice(1).map((seat) => seat.kill()));
+  await Promise.all(cluster.nodes.slice(1).map((node) => node.kill()));
   await until(() => strict.ended === "etcdserver: no leader");
   assert.equal(await app.get("k", { serializable: true }), "v");
-  await cluster.seats[0]!.kill();
+  await cluster.nodes[0]!.kill();
   await until(() => proxy.log().includes("no member is reachable"));
   await assert.rejects(app.get("k"), /no member is reachable/);
-  for (const seat of cluster.seats) seat.start(program);
-  await Promise.race(cluster.seats.map((seat) => seat.serving()));
+  for (const node of cluster.nodes) node.start(program);
+  await Promise.race(cluster.nodes.map((node) => node.serving()));
   const backAt = performance.now();
   await until(() => app.put("k", "v").catch(() => false));
   say(`a put succeeds ${(performance.now() - backAt).toFixed(0)} ms after the members serve again`);
@@ -91,7 +91,7 @@ await runCommand("proxy", async () => {
   const cluster = await Cluster.start({ programs: [program, program, program] });
   const proxy = await startProxy(
     "grpc-proxy",
-    cluster.seats.map(({ endpoint }) => endpoint),
+    cluster.nodes.map(({ endpoint }) => endpoint),
   );
   const app = new App(proxy.endpoint);
   const first = await app.put("k", "v");
@@ -100,7 +100,7 @@ await runCommand("proxy", async () => {
   for (let round = 0; round < args.number("rounds", { full: 24, quick: 4 }); round++) {
     streams.push(new WatchStream(app));
     await streams.at(-1)!.create({ key: bytes("k"), startRevision: BigInt(first) });
-    await upset(cluster.seats[round % 3]!, round);
+    await upset(cluster.nodes[round % 3]!, round);
   }
   await load.stop();
   say(`${load.calls} calls, ${load.errors} errors, at most ${load.inARowMax} in a row`);
@@ -112,7 +112,7 @@ await runCommand("proxy", async () => {
     assert.deepEqual(stream.revisions.slice(0, expected.length), expected, stream.ended);
   }
   await until(
-    async () => (await Promise.all(cluster.seats.map(watchersAt))).reduce((a, b) => a + b) === 1,
+    async () => (await Promise.all(cluster.nodes.map(watchersAt))).reduce((a, b) => a + b) === 1,
   );
   say(
     `${streams.length} watchers got ${expected.length} events each, once and in order, and share one watch`,

@@ -100,11 +100,11 @@ test("a connection at rest is probed without calls", async (t) => {
 test("a member without a leader is left behind a load balancer", async (t) => {
   const cluster = await Cluster.start({ programs: [PROGRAM, PROGRAM] });
   t.after(() => cluster.stop());
-  const line = await Line.to(t, cluster.seats[0]!);
+  const line = await Line.to(t, cluster.nodes[0]!);
   const client = clientOf(t, line, PATIENT);
   await client.get("none");
-  await cluster.seats[1]!.kill();
-  await until(async () => (await cluster.seats[0]!.status())?.leader === 0n);
+  await cluster.nodes[1]!.kill();
+  await until(async () => (await cluster.nodes[0]!.status())?.leader === 0n);
   const withUser = clientOf(t, line, { user: { name: "a", password: "b" }, ...PATIENT });
   const signedIn = withUser.get("none");
   await until(() => withUser.state === "connected");

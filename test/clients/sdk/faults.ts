@@ -87,7 +87,7 @@ test(`through ${KILLS} kills a watch has every event once, and a lock one holder
   // Each holder counts up, by a read and a write. Some are cut off between the two.
   const holders = new Set<{ isHeld: boolean }>();
   let fenced = 0;
-  const lines = await Promise.all(cluster.seats.map((seat) => Line.to(t, seat)));
+  const lines = await Promise.all(cluster.nodes.map((node) => Line.to(t, node)));
   const contend = (own: Client, line?: Line) =>
     repeat(signal, async () => {
       await using lock = await own.lock("lock", { ttl: 2, signal });
@@ -110,11 +110,11 @@ test(`through ${KILLS} kills a watch has every event once, and a lock one holder
     ...lines.map((line) => contend(clientOf(t, line), line)),
   ]);
   for (let kill = 0; kill < KILLS; kill++) {
-    const seat = kill % 4 === 0 ? await cluster.leader() : cluster.seats[prng.below(3)]!;
-    await seat.kill();
+    const node = kill % 4 === 0 ? await cluster.leader() : cluster.nodes[prng.below(3)]!;
+    await node.kill();
     await sleep(prng.below(300));
-    seat.start(PROGRAM);
-    await seat.serving();
+    node.start(PROGRAM);
+    await node.serving();
     await sleep(prng.below(300));
   }
   await until(() => client.get("count"));
@@ -141,7 +141,7 @@ async function survive(t: TestContext, cluster: Cluster, hit: (leader: number) =
   const watchers = [0, 1, 2].map(() => client.watch("after", { fromRevision }));
   await Promise.all(watchers.map(({ ready }) => ready));
   const { finish } = writeAndWatch(client, AbortSignal.any([stop.signal, t.signal]));
-  const mend = hit(cluster.seats.indexOf(await cluster.leader()));
+  const mend = hit(cluster.nodes.indexOf(await cluster.leader()));
   const reads = [0, 1, 2].map(() => client.get("warm", { timeoutMs: 30_000 }));
   await Promise.all([...reads, sleep(9_500)]);
   await until(() => client.put("after", "1", BRIEF).catch(() => false));
@@ -159,8 +159,8 @@ async function survive(t: TestContext, cluster: Cluster, hit: (leader: number) =
 test("calls, watches and leases leave a leader that is paused", async (t) => {
   const cluster = await three(t);
   await survive(t, cluster, (leader) => {
-    cluster.seats[leader]!.pause();
-    return () => cluster.seats[leader]!.resume();
+    cluster.nodes[leader]!.pause();
+    return () => cluster.nodes[leader]!.resume();
   });
 });
 
@@ -168,7 +168,7 @@ test("they leave a leader that is cut off from its cluster", {
   skip: !hasNamespaces(),
 }, async (t) => {
   const network = Network.make(3);
-  const cluster = await three(t, { seat: (i) => ({ place: network.places[i] }) });
+  const cluster = await three(t, { node: (i) => ({ place: network.places[i] }) });
   await survive(t, cluster, (leader) => {
     network.isolate(leader);
     return () => network.healAll();
@@ -181,7 +181,7 @@ test("a consumer drops a killed instance and keeps a living one, also through an
   await register(clientOf(t, cluster), "api", "living:1", { ttl });
   const sizes: number[] = [];
   const service = await discover(client, "api", { onChange: ({ length }) => sizes.push(length) });
-  const endpoints = cluster.seats.map(({ endpoint }) => endpoint).join();
+  const endpoints = cluster.nodes.map(({ endpoint }) => endpoint).join();
   const delays = KILLS < 100 ? [3_000] : [undefined, 0, 1_000, 2_000, 3_000, 4_000];
   for (const delayMs of delays) {
     const child = spawn(process.execPath, [

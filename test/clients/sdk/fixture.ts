@@ -3,16 +3,16 @@ import { connect as dial, createServer, type Socket } from "node:net";
 import { after, type TestContext } from "node:test";
 import { type Client, type ClientOptions, connect } from "../../../src/client/sdk/index.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
-import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { freePort } from "../../lib/processes.ts";
 
 export const PROGRAM = (process.env["QUORD_CLIENT_PROGRAM"] ?? "quord") as Program;
 
 /** A member for the tests of one file. */
-export async function oneMember(flags: readonly string[] = []): Promise<Seat> {
+export async function oneMember(flags: readonly string[] = []): Promise<ClusterNode> {
   const cluster = await Cluster.start({ programs: [PROGRAM], flags });
   after(() => cluster.stop());
-  return cluster.seats[0]!;
+  return cluster.nodes[0]!;
 }
 
 /** A client that is closed after the test. */
@@ -21,7 +21,7 @@ export function clientOf(
   to: { readonly endpoint: string } | Cluster,
   options: Partial<ClientOptions> = {},
 ): Client {
-  const endpoints = (to instanceof Cluster ? to.seats : [to]).map(({ endpoint }) => endpoint);
+  const endpoints = (to instanceof Cluster ? to.nodes : [to]).map(({ endpoint }) => endpoint);
   const client = connect({ endpoints, ...options });
   t.after(() => client.close());
   return client;
@@ -31,7 +31,7 @@ export function clientOf(
 export class Line {
   endpoint = "";
   /** New connections go to this member. */
-  member: Seat;
+  member: ClusterNode;
   /** Chunks of bytes that have come from the member. */
   answers = 0;
   /** New connections are closed at once. */
@@ -39,13 +39,13 @@ export class Line {
   #isCut = false;
   readonly #sockets = new Set<Socket>();
 
-  private constructor(member: Seat) {
+  private constructor(member: ClusterNode) {
     this.member = member;
   }
 
   static async to(
     t: TestContext,
-    member: Seat,
+    member: ClusterNode,
     at?: { host: string; port: number },
   ): Promise<Line> {
     const line = new Line(member);

@@ -13,7 +13,7 @@ import { parseFlags } from "../../../src/server/config/flags.ts";
 import { inspectDirectory } from "../../../src/server/data-dir/inspect.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say, skip } from "../../lib/cluster/command.ts";
-import { pathOf, type Program, Seat } from "../../lib/cluster/seat.ts";
+import { pathOf, type Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes } from "../../lib/cluster/verdict.ts";
 import { Auth, Cluster as ClusterApi, KV, Lease } from "../../lib/api.ts";
 import { eventually } from "../../lib/until.ts";
@@ -40,13 +40,13 @@ const SCENARIOS: Readonly<Record<string, () => Promise<void>>> = {
 /** quord tries to get in on a member's directory, and as a new learner. */
 async function refuseRunning(): Promise<void> {
   const cluster = await grown("etcd-3.4.23");
-  const seat = cluster.seats[2]!;
-  await seat.stop();
-  const before = digestOf(seat);
-  seat.start("quord");
-  await assert.rejects(seat.serving(), /runs etcd 3.4/);
-  assert.equal(digestOf(seat), before);
-  await restart([seat], "etcd-3.4.23");
+  const node = cluster.nodes[2]!;
+  await node.stop();
+  const before = digestOf(node);
+  node.start("quord");
+  await assert.rejects(node.serving(), /runs etcd 3.4/);
+  assert.equal(digestOf(node), before);
+  await restart([node], "etcd-3.4.23");
   await expectWhole(cluster, "3.4");
   await assert.rejects(cluster.add("quord", { name: "new", isLearner: true }), /runs etcd 3.4/);
   await write(cluster, 1);
@@ -55,22 +55,22 @@ async function refuseRunning(): Promise<void> {
 }
 
 async function refuseLateFounders(): Promise<void> {
-  const seats: Seat[] = [];
-  for (const name of ["a", "b", "c"]) seats.push(await Seat.make({ name, flags: [] }));
-  const [first, ...old] = seats as [Seat, ...Seat[]];
-  const initialCluster = seats.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
+  const nodes: ClusterNode[] = [];
+  for (const name of ["a", "b", "c"]) nodes.push(await ClusterNode.make({ name, flags: [] }));
+  const [first, ...old] = nodes as [ClusterNode, ...ClusterNode[]];
+  const initialCluster = nodes.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
   first.start("quord", { initialCluster, state: "new" });
   await eventually(() => fetch(`${first.peerUrl}/raft/probing`));
-  for (const seat of old) seat.start("etcd-3.4.23", { initialCluster, state: "new" });
+  for (const node of old) node.start("etcd-3.4.23", { initialCluster, state: "new" });
   await assert.rejects(first.serving(), /runs etcd 3.4/);
-  for (const seat of old) await seat.serving();
-  for (const seat of seats) await seat.kill().then(() => seat.close());
+  for (const node of old) await node.serving();
+  for (const node of nodes) await node.kill().then(() => node.close());
 }
 
 async function moveStopped(old: Program): Promise<void> {
   const cluster = await grown(old);
   await equalHashes(cluster);
-  await restart(cluster.seats, "quord");
+  await restart(cluster.nodes, "quord");
   // The old log has the user's password in clear, which a new member could not apply.
   assert.equal(await replaceOldest(cluster, "quord"), "snapshot");
   await expectWhole(cluster, "3.7");
@@ -80,7 +80,7 @@ async function moveStopped(old: Program): Promise<void> {
 
 async function inspectRunning(): Promise<void> {
   const cluster = await grown("etcd-3.5.16", "--snapshot-count=10");
-  const config = makeConfig(parseFlags([`--data-dir=${cluster.seats[0]!.dir}`], {}));
+  const config = makeConfig(parseFlags([`--data-dir=${cluster.nodes[0]!.dir}`], {}));
   const done = new AbortController();
   const writing = (async () => {
     while (!done.signal.aborted) await write(cluster, 10);
@@ -96,7 +96,7 @@ async function inspectRunning(): Promise<void> {
 
 async function thereAndBack(old: Program, version: string): Promise<void> {
   const cluster = await grown(old, `--snapshot-count=${SNAPSHOT_ENTRIES}`);
-  const { seats } = cluster;
+  const { nodes } = cluster;
   const step = async (text: string) => {
     await write(cluster, 1);
     await expectWhole(cluster, version);
@@ -104,31 +104,31 @@ async function thereAndBack(old: Program, version: string): Promise<void> {
   };
   // etcd only warns of this variable.
   process.env["ETCD_MAX_CLUSTER_VERSION"] = version;
-  for (const seat of seats) await restart([seat], "quord");
+  for (const node of nodes) await restart([node], "quord");
   await step("quord has all directories");
   assert.equal(await replaceOldest(cluster, old), "log");
   await step("etcd joined by the log");
-  await cluster.lead(seats[2]!);
+  await cluster.lead(nodes[2]!);
   await write(cluster, SNAPSHOT_ENTRIES);
   assert.equal(await replaceOldest(cluster, "quord"), "snapshot");
   await step("quord joined by a snapshot of etcd");
-  await cluster.lead(seats[2]!);
+  await cluster.lead(nodes[2]!);
   assert.equal(await replaceOldest(cluster, old), "snapshot");
   await step("etcd joined by a snapshot of quord");
-  await restart(seats, "quord");
-  await seats[0]!.client.call(Auth.method.userChangePassword, ROOT);
+  await restart(nodes, "quord");
+  await nodes[0]!.client.call(Auth.method.userChangePassword, ROOT);
   await write(cluster, SNAPSHOT_ENTRIES + 1);
   await replaceOldest(cluster, "quord");
   await step("quord alone made snapshots and changed the members");
   delete process.env["ETCD_MAX_CLUSTER_VERSION"];
-  await restart([seats[0]!], "quord");
-  await cluster.lead(seats[0]!);
+  await restart([nodes[0]!], "quord");
+  await cluster.lead(nodes[0]!);
   await sleep(VERSION_LOOK_MS);
   await step("the version stays under a leader without the flag");
-  await restart(seats, old);
+  await restart(nodes, old);
   await step("etcd has all directories again");
   await expectLogIn(cluster);
-  await restart(seats, "quord");
+  await restart(nodes, "quord");
   await expectWhole(cluster, "3.7");
   await cluster.stop();
 }
@@ -137,10 +137,10 @@ async function thereAndBack(old: Program, version: string): Promise<void> {
 async function grown(program: Program, ...flags: string[]): Promise<Cluster> {
   const programs = program === "etcd-3.3.25" ? [program, program, program] : [program];
   const cluster = await Cluster.start({ programs, flags: [...FLAGS, ...flags] });
-  const { client } = cluster.seats[0]!;
+  const { client } = cluster.nodes[0]!;
   await client.call(Lease.method.leaseGrant, LEASE);
   await client.call(KV.method.put, { key: Buffer.from("leased"), lease: LEASE.ID });
-  while (cluster.seats.length < 3) await join(cluster, program);
+  while (cluster.nodes.length < 3) await join(cluster, program);
   await client.call(Auth.method.userAdd, ROOT);
   await client.call(Auth.method.userGrantRole, { user: "root", role: "root" });
   return cluster;
@@ -150,23 +150,23 @@ let joined = 0;
 
 /** Adds a learner and promotes it. Resolves to the way in which it caught up. */
 async function join(cluster: Cluster, program: Program): Promise<"log" | "snapshot"> {
-  const seat = await cluster.add(program, { name: `joined${++joined}`, isLearner: true });
-  await cluster.promote(seat);
-  const metrics = await (await fetch(`http://${seat.endpoint}/metrics`)).text();
+  const node = await cluster.add(program, { name: `joined${++joined}`, isLearner: true });
+  await cluster.promote(node);
+  const metrics = await (await fetch(`http://${node.endpoint}/metrics`)).text();
   return /^etcd_snap_db_fsync_duration_seconds_count 0$/m.test(metrics) ? "log" : "snapshot";
 }
 
 async function replaceOldest(cluster: Cluster, program: Program): Promise<"log" | "snapshot"> {
   const way = await join(cluster, program);
-  await cluster.remove(cluster.seats[0]!);
+  await cluster.remove(cluster.nodes[0]!);
   return way;
 }
 
-/** Stops all these seats before the first starts again. */
-async function restart(seats: readonly Seat[], program: Program): Promise<void> {
-  for (const seat of seats) await seat.stop();
-  for (const seat of seats) seat.start(program);
-  for (const seat of seats) await seat.serving();
+/** Stops all these nodes before the first starts again. */
+async function restart(nodes: readonly ClusterNode[], program: Program): Promise<void> {
+  for (const node of nodes) await node.stop();
+  for (const node of nodes) node.start(program);
+  for (const node of nodes) await node.serving();
 }
 
 async function write(cluster: Cluster, count: number): Promise<void> {
@@ -175,10 +175,10 @@ async function write(cluster: Cluster, count: number): Promise<void> {
   await Promise.all(Array.from({ length: count }, put));
 }
 
-/** Each member has the version, all seats as voters, the user, the lease, and equal keys. */
+/** Each member has the version, all nodes as voters, the user, the lease, and equal keys. */
 async function expectWhole(cluster: Cluster, version: string): Promise<void> {
-  const voters = cluster.seats.map(({ name, peerUrl }) => [name, peerUrl, false]).sort();
-  for (const { client, endpoint } of cluster.seats) {
+  const voters = cluster.nodes.map(({ name, peerUrl }) => [name, peerUrl, false]).sort();
+  for (const { client, endpoint } of cluster.nodes) {
     await eventually(async () => {
       const page = await (await fetch(`http://${endpoint}/version`)).json();
       const { etcdcluster, storage = etcdcluster } = page as Record<string, string>;
@@ -204,7 +204,7 @@ async function expectLogIn(cluster: Cluster): Promise<void> {
   client.token = undefined;
 }
 
-function digestOf({ dir }: Seat): string {
+function digestOf({ dir }: ClusterNode): string {
   const hash = createHash("sha1");
   for (const path of globSync(`${dir}/member/*/*`).sort())
     hash.update(path).update(readFileSync(path));

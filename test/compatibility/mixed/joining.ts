@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { quantile } from "../../lib/figures.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
-import type { Program } from "../../lib/cluster/seat.ts";
+import type { Program } from "../../lib/cluster/node.ts";
 
 /** Longer than a leader that lost its quorum goes on, and than it takes to notice. */
 const AWAY_MS = 4_000;
@@ -38,8 +38,8 @@ function joins(count: 1 | 2, options: { isLearner?: boolean; pauseMs?: number } 
   return async (programs) => {
     const cluster = await Cluster.start({ programs: programs.slice(0, count) });
     if (count > 1) await sleep(CALM_MS);
-    const seat = await cluster.add(programs[count], { name: "late", ...options });
-    if (options.isLearner === true) await cluster.promote(seat);
+    const node = await cluster.add(programs[count], { name: "late", ...options });
+    if (options.isLearner === true) await cluster.promote(node);
     return cluster;
   };
 }
@@ -48,10 +48,10 @@ function joins(count: 1 | 2, options: { isLearner?: boolean; pauseMs?: number } 
 function returns(size: 2 | 3, count: number): Scenario {
   return async (programs) => {
     const cluster = await Cluster.start({ programs: programs.slice(0, size) });
-    const away = cluster.seats.slice(-count);
-    await Promise.all(away.map((seat) => seat.kill()));
+    const away = cluster.nodes.slice(-count);
+    await Promise.all(away.map((node) => node.kill()));
     await sleep(AWAY_MS);
-    for (const seat of away) seat.start(seat.program);
+    for (const node of away) node.start(node.program);
     return cluster;
   };
 }
@@ -72,7 +72,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
 async function measure(scenario: Scenario, programs: Programs): Promise<number> {
   const cluster = await scenario(programs);
   await cluster.serving();
-  const took = performance.now() - Math.max(...cluster.seats.map(({ startedAt }) => startedAt));
+  const took = performance.now() - Math.max(...cluster.nodes.map(({ startedAt }) => startedAt));
   await cluster.stop();
   return took;
 }

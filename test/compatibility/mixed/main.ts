@@ -17,7 +17,7 @@ import { Load } from "../../lib/cluster/load.ts";
 import { emptyLearners } from "./snapshots.ts";
 import { oddEntries } from "./odd-entries.ts";
 import { olderCluster, olderDirectory } from "./older.ts";
-import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
 
 /** Members that join must now and then need a snapshot. */
@@ -35,22 +35,22 @@ const dwellMs = args.number("dwell", { full: 2_000, quick: 300 });
 
 let replaced = 0;
 
-async function replace(cluster: Cluster, seat: Seat, program: Program, manner: Manner) {
+async function replace(cluster: Cluster, node: ClusterNode, program: Program, manner: Manner) {
   if (manner === "on the same directory") {
-    await seat.stop();
-    seat.start(program);
-    await seat.serving();
+    await node.stop();
+    node.start(program);
+    await node.serving();
     return;
   }
   const name = `r${++replaced}`;
   if (manner === "removed and added") {
-    await cluster.remove(seat);
+    await cluster.remove(node);
     await cluster.add(program, { name });
     return;
   }
   const learner = await cluster.add(program, { name, isLearner: true });
   await cluster.promote(learner);
-  await cluster.remove(seat);
+  await cluster.remove(node);
 }
 
 interface Walked {
@@ -63,18 +63,18 @@ interface Walked {
 /** All members to a program and back, as often as asked for. */
 async function walk(to: Program): Promise<Walked> {
   const cluster = await Cluster.start({ programs: ["etcd", "etcd", "etcd"], flags: FLAGS });
-  const load = new Load({ seats: () => cluster.running(), seed: args.seed, perSecond });
+  const load = new Load({ nodes: () => cluster.running(), seed: args.seed, perSecond });
   load.start();
   for (let number = 0; number < walks; number++) {
     // A short run goes one way only, each member in another manner.
     const programs: readonly Program[] = args.isQuick ? [to] : [to, "etcd"];
     for (const program of programs) {
-      for (const [at, seat] of cluster.seats.slice().entries()) {
+      for (const [at, node] of cluster.nodes.slice().entries()) {
         const manner = MANNERS[(args.isQuick ? at : number) % MANNERS.length]!;
-        await replace(cluster, seat, program, manner);
+        await replace(cluster, node, program, manner);
         await sleep(dwellMs);
         await equalHashes(cluster);
-        say(`walk ${number + 1}: ${seat.name} is ${program}, ${manner}; hashes equal`);
+        say(`walk ${number + 1}: ${node.name} is ${program}, ${manner}; hashes equal`);
       }
     }
   }

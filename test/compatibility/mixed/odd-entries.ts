@@ -4,7 +4,7 @@ import { nestedTxn } from "../../../src/wire/proto/testkit.ts";
 import { Auth, KV } from "../../lib/api.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { say } from "../../lib/cluster/command.ts";
-import type { Seat } from "../../lib/cluster/seat.ts";
+import type { ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes } from "../../lib/cluster/verdict.ts";
 import { pathOf } from "../../lib/grpc.ts";
 
@@ -12,7 +12,7 @@ export async function oddEntries(): Promise<void> {
   for (const program of ["etcd", "etcd-3.6", "etcd-3.5"] as const) {
     const flags = ["--max-txn-ops=100000", "--bcrypt-cost=4"];
     const cluster = await Cluster.start({ programs: [program, "quord"], flags });
-    const [theirs, ours] = cluster.seats as [Seat, Seat];
+    const [theirs, ours] = cluster.nodes as [ClusterNode, ClusterNode];
     // etcd 3.7 decodes 10,000 messages within each other, two for each txn.
     const { text } = await theirs.client.unary(pathOf(KV.method.txn), nestedTxn(4_990));
     assert.equal(text, "");
@@ -22,7 +22,7 @@ export async function oddEntries(): Promise<void> {
     ours.start("quord");
     await ours.serving();
     const [expected, found] = await Promise.all(
-      cluster.seats.map(({ client }) => client.call(Auth.method.authStatus, {})),
+      cluster.nodes.map(({ client }) => client.call(Auth.method.authStatus, {})),
     );
     assert.equal(found!.authRevision, expected!.authRevision);
     await cluster.stop();
@@ -31,7 +31,7 @@ export async function oddEntries(): Promise<void> {
 }
 
 /** Users and roles whose names are single bytes that are not UTF-8. */
-async function strayNames({ client }: Seat): Promise<void> {
+async function strayNames({ client }: ClusterNode): Promise<void> {
   const { roleAdd, userAdd, userGrantRole, roleDelete, userDelete } = Auth.method;
   const calls = [
     [roleAdd, 0xfe],

@@ -4,7 +4,7 @@ import { Maintenance } from "../../lib/api.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { say } from "../../lib/cluster/command.ts";
 import { Load } from "../../lib/cluster/load.ts";
-import { pathOf, type Program, type Seat } from "../../lib/cluster/seat.ts";
+import { pathOf, type Program, type ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
 
 const OLDER: Program = "etcd-3.6";
@@ -22,18 +22,18 @@ export async function olderCluster(to: Program): Promise<string[]> {
   const stories = new Map<Program, string>();
   for (const program of new Set<Program>(["etcd", to])) {
     const cluster = await Cluster.start({ programs: [OLDER, OLDER, OLDER] });
-    const load = new Load({ seats: () => cluster.running(), seed: 2, perSecond: 250 });
+    const load = new Load({ nodes: () => cluster.running(), seed: 2, perSecond: 250 });
     load.start();
     const story: string[] = [];
-    const seat = await cluster.add(program, { name: "visitor", isLearner: true });
-    story.push(await versions(seat));
-    await cluster.promote(seat);
-    await cluster.lead(seat);
+    const node = await cluster.add(program, { name: "visitor", isLearner: true });
+    story.push(await versions(node));
+    await cluster.promote(node);
+    await cluster.lead(node);
     await equalHashes(cluster);
-    story.push(await versions(seat), await versions(cluster.seats[0]!));
-    await cluster.remove(seat);
+    story.push(await versions(node), await versions(cluster.nodes[0]!));
+    await cluster.remove(node);
     await equalHashes(cluster);
-    story.push(await versions(cluster.seats[0]!));
+    story.push(await versions(cluster.nodes[0]!));
     problems.push(...(await judge(cluster, load)));
     await cluster.stop();
     stories.set(program, story.join("; "));
@@ -45,9 +45,9 @@ export async function olderCluster(to: Program): Promise<string[]> {
 }
 
 /** What a member says about versions. */
-async function versions(seat: Seat): Promise<string> {
-  const status = await seat.status(5_000);
-  const page = await fetch(`http://${seat.endpoint}/version`);
+async function versions(node: ClusterNode): Promise<string> {
+  const status = await node.status(5_000);
+  const page = await fetch(`http://${node.endpoint}/version`);
   const { etcdcluster } = (await page.json()) as { etcdcluster: string };
   return `storage ${status?.storageVersion}, cluster ${etcdcluster}`;
 }
@@ -59,16 +59,16 @@ export async function olderDirectory(to: Program): Promise<string[]> {
   const problems: string[] = [];
   for (const program of new Set<Program>(["etcd", to])) {
     const cluster = await Cluster.start({ programs: [OLDER] });
-    const seats = () => cluster.running();
-    const load = new Load({ seats, seed: 3, perSecond: 500, observers: 2 });
+    const nodes = () => cluster.running();
+    const load = new Load({ nodes, seed: 3, perSecond: 500, observers: 2 });
     load.start();
     await new Promise((go) => setTimeout(go, 2_000));
-    const seat = cluster.seats[0]!;
-    await seat.stop();
-    seat.start(program);
-    await seat.serving();
+    const node = cluster.nodes[0]!;
+    await node.stop();
+    node.start(program);
+    await node.serving();
     problems.push(...(await judge(cluster, load)));
-    stories.set(program, `${await settled(seat)}`);
+    stories.set(program, `${await settled(node)}`);
     await cluster.stop();
     say(`${program} opened a 3.6 directory: ${stories.get(program)}`);
   }
@@ -78,8 +78,8 @@ export async function olderDirectory(to: Program): Promise<string[]> {
 }
 
 /** The versions, once the member has had its say about the cluster's. */
-async function settled(seat: Seat): Promise<string> {
-  const client = new Client(seat.endpoint);
+async function settled(node: ClusterNode): Promise<string> {
+  const client = new Client(node.endpoint);
   const until = performance.now() + 10_000;
   for (;;) {
     const status = await client.call(Maintenance.method.status, {});
@@ -87,5 +87,5 @@ async function settled(seat: Seat): Promise<string> {
     await new Promise((go) => setTimeout(go, 100));
   }
   client.close();
-  return versions(seat);
+  return versions(node);
 }

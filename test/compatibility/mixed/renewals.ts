@@ -1,5 +1,5 @@
 /**
- * Renewals through followers while the leader's seat goes from quord to etcd and back: the answers
+ * Renewals through followers while the leader's node goes from quord to etcd and back: the answers
  * are right and in order, and the leader gets batches exactly when it is quord.
  *
  *   npm run suite -- renewals
@@ -11,7 +11,7 @@ import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { Lease } from "../../lib/api.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { runCommand, say } from "../../lib/cluster/command.ts";
-import type { Seat } from "../../lib/cluster/seat.ts";
+import type { ClusterNode } from "../../lib/cluster/node.ts";
 import { pathOf } from "../../lib/grpc.ts";
 
 const IDS = Array.from({ length: 1500 }, (_, i) => BigInt(1 + (i % 10)));
@@ -36,7 +36,7 @@ async function counterBefore(port: number): Promise<number> {
 }
 
 /** Sends all renewals at once. Resolves to the answers as pairs of id and TTL. */
-function renewAt({ client }: Seat): Promise<bigint[][]> {
+function renewAt({ client }: ClusterNode): Promise<bigint[][]> {
   const method = Lease.method.leaseKeepAlive;
   const { promise, resolve } = Promise.withResolvers<bigint[][]>();
   const answers: bigint[][] = [];
@@ -49,7 +49,7 @@ function renewAt({ client }: Seat): Promise<bigint[][]> {
   return promise;
 }
 
-async function problemsAt(follower: Seat, leader: Seat): Promise<string[]> {
+async function problemsAt(follower: ClusterNode, leader: ClusterNode): Promise<string[]> {
   Object.assign(requests, { batches: 0, singles: 0 });
   const answers = await renewAt(follower);
   const { batches, singles } = requests;
@@ -65,9 +65,9 @@ async function problemsAt(follower: Seat, leader: Seat): Promise<string[]> {
 await runCommand("renewals", async () => {
   const cluster = await Cluster.start({
     programs: ["quord", "quord", "etcd"],
-    seat: (number) => (number === 0 ? { advertisedPeerPort: counterBefore } : {}),
+    node: (number) => (number === 0 ? { advertisedPeerPort: counterBefore } : {}),
   });
-  const [leader, ...followers] = cluster.seats as [Seat, ...Seat[]];
+  const [leader, ...followers] = cluster.nodes as [ClusterNode, ...ClusterNode[]];
   for (const ID of new Set(IDS.filter(ttlOf))) {
     await leader.client.call(Lease.method.leaseGrant, { ID, TTL: ttlOf(ID) });
   }

@@ -10,7 +10,7 @@ import { type Client, connect, op } from "../../../src/client/sdk/index.ts";
 import { api } from "../../../src/wire/proto/index.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
-import type { Seat } from "../../lib/cluster/seat.ts";
+import type { ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes } from "../../lib/cluster/verdict.ts";
 import { longestWait } from "../../lib/waits.ts";
 
@@ -40,7 +40,13 @@ async function fill(client: Client, prefix: string, count: number, bytes: number
   return Math.max(...(await Promise.all(txns)).map(({ revision }) => revision));
 }
 
-async function rollBack(cluster: Cluster, at: Seat, client: Client, shape: Shape, to: number) {
+async function rollBack(
+  cluster: Cluster,
+  at: ClusterNode,
+  client: Client,
+  shape: Shape,
+  to: number,
+) {
   const { prefix, deleted, same, valueBytes } = shape;
   const leader = await cluster.leader();
   const term = async () => (await leader.status(60_000))!.raftTerm;
@@ -62,7 +68,7 @@ async function rollBack(cluster: Cluster, at: Seat, client: Client, shape: Shape
 await runCommand("rollback", async () => {
   const flags = isQuick ? ["--election-timeout=5000"] : [];
   const cluster = await Cluster.start({ programs: ["quord", "etcd", "quord"], flags });
-  const [own, etcd] = cluster.seats as [Seat, Seat];
+  const [own, etcd] = cluster.nodes as [ClusterNode, ClusterNode];
   try {
     await using client = connect({ endpoints: [own.endpoint], timeoutMs: 60_000 });
     for (const shape of SHAPES) {
@@ -75,8 +81,8 @@ await runCommand("rollback", async () => {
     }
     if (isQuick) return [];
     await assert.rejects(client.rollback({ prefix: "" }, { to: 1 }), /has more than 50000 keys/);
-    for (const seat of cluster.seats) await seat.kill();
-    for (const seat of cluster.seats) seat.start(seat.program === "etcd" ? "quord" : "etcd");
+    for (const node of cluster.nodes) await node.kill();
+    for (const node of cluster.nodes) node.start(node.program === "etcd" ? "quord" : "etcd");
     await cluster.serving();
     say(`each has read the other's log: ${await equalHashes(cluster)}`);
     return [];

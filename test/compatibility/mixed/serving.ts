@@ -19,7 +19,7 @@ import { Cluster } from "../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { kindOf } from "../../lib/cluster/load.ts";
 import { probe } from "../../lib/cluster/probes.ts";
-import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 
 const args = readArguments(["only"]);
 const only = new RegExp(args.text("only") ?? "");
@@ -54,26 +54,27 @@ function told(call: Promise<unknown>): Promise<string> {
 
 const anyOf = (answer: string) => answer.replace(WITH_THE_LEADER, "ok, or went with the leader");
 
-async function idOf(seat: Seat): Promise<bigint> {
-  return (await seat.status(5_000))!.header!.memberId;
+async function idOf(node: ClusterNode): Promise<bigint> {
+  return (await node.status(5_000))!.header!.memberId;
 }
 
-async function followers(cluster: Cluster): Promise<Seat[]> {
+async function followers(cluster: Cluster): Promise<ClusterNode[]> {
   const leader = await cluster.leader();
-  return cluster.running().filter((seat) => seat !== leader);
+  return cluster.running().filter((node) => node !== leader);
 }
 
-const put = (seat: Seat, ms = 9_000) =>
-  seat.client.call(KV.method.put, { key, value: key }, within(ms));
-const range = (seat: Seat, ms = 9_000) => seat.client.call(KV.method.range, { key }, within(ms));
-const move = (seat: Seat, targetID: bigint) =>
-  seat.client.call(Maintenance.method.moveLeader, { targetID }, within(12_000));
+const put = (node: ClusterNode, ms = 9_000) =>
+  node.client.call(KV.method.put, { key, value: key }, within(ms));
+const range = (node: ClusterNode, ms = 9_000) =>
+  node.client.call(KV.method.range, { key }, within(ms));
+const move = (node: ClusterNode, targetID: bigint) =>
+  node.client.call(Maintenance.method.moveLeader, { targetID }, within(12_000));
 
 /** A watch, and how it ends. */
-function watch(seat: Seat, metadata: Readonly<Record<string, string>>): Promise<string> {
+function watch(node: ClusterNode, metadata: Readonly<Record<string, string>>): Promise<string> {
   return new Promise((resolve) => {
     const end = (code: number, text: string) => resolve(kindOf({ code, text }));
-    const stream = seat.client.duplex(pathOf(Watch.method.watch), () => {}, { metadata, end });
+    const stream = node.client.duplex(pathOf(Watch.method.watch), () => {}, { metadata, end });
     const request = { requestUnion: { case: "createRequest", value: { key } } } as const;
     stream.send(toBinary(WatchRequestSchema, create(WatchRequestSchema, request)));
     setTimeout(() => resolve("still open"), 15_000).unref();
@@ -82,7 +83,7 @@ function watch(seat: Seat, metadata: Readonly<Record<string, string>>): Promise<
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "requests to a learner": async (cluster, tell) => {
-    const learner = await cluster.add(cluster.seats[0]!.program, { name: "l1", isLearner: true });
+    const learner = await cluster.add(cluster.nodes[0]!.program, { name: "l1", isLearner: true });
     for (const [what, answer] of await probe(learner)) tell(what, answer);
     tell("move leader to it", await told(move(await cluster.leader(), await idOf(learner))));
     await cluster.remove(learner);
@@ -121,11 +122,11 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   "leases through followers": async (cluster, tell) => {
     const [first, second] = await followers(cluster);
     const ID = 0x5e54e1n;
-    const call = (seat: Seat) => ({
-      grant: () => seat.client.call(Lease.method.leaseGrant, { ID, TTL: 30n }, within(9_000)),
-      revoke: () => seat.client.call(Lease.method.leaseRevoke, { ID }, within(9_000)),
+    const call = (node: ClusterNode) => ({
+      grant: () => node.client.call(Lease.method.leaseGrant, { ID, TTL: 30n }, within(9_000)),
+      revoke: () => node.client.call(Lease.method.leaseRevoke, { ID }, within(9_000)),
       left: (id = ID) =>
-        seat.client
+        node.client
           .call(Lease.method.leaseTimeToLive, { ID: id, keys: true }, within(9_000))
           .then(({ TTL, grantedTTL, keys }) => `${TTL > 25n} ${TTL < 0n} ${grantedTTL} ${keys}`),
     });
@@ -161,18 +162,18 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
 
   "a member is removed": async (cluster, tell) => {
-    const [seat, other] = await followers(cluster);
-    const ID = await idOf(seat!);
+    const [node, other] = await followers(cluster);
+    const ID = await idOf(node!);
     const remove = () => other!.client.call(ClusterApi.method.memberRemove, { ID }, within(9_000));
-    const held = watch(seat!, {});
+    const held = watch(node!, {});
     tell("remove", await told(remove()));
     const begun = performance.now();
-    while (seat!.isRunning && performance.now() - begun < 15_000) await sleep(20);
-    tell("it ends", String(!seat!.isRunning));
+    while (node!.isRunning && performance.now() - begun < 15_000) await sleep(20);
+    tell("it ends", String(!node!.isRunning));
     tell("its watch", (await held).replace(/^(1|2|14) .*/, "ended"));
     tell("remove again", await told(remove()));
-    tell("why", String(/removed from the cluster/.test(seat!.log)));
-    await cluster.remove(seat!).catch(() => {});
+    tell("why", String(/removed from the cluster/.test(node!.log)));
+    await cluster.remove(node!).catch(() => {});
   },
 };
 

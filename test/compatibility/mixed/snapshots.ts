@@ -3,7 +3,7 @@ import { Cluster } from "../../lib/cluster/cluster.ts";
 import { say } from "../../lib/cluster/command.ts";
 import { Load } from "../../lib/cluster/load.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
-import type { Program } from "../../lib/cluster/seat.ts";
+import type { Program } from "../../lib/cluster/node.ts";
 import { judge } from "../../lib/cluster/verdict.ts";
 
 const FLAGS = ["--snapshot-count", "100", "--snapshot-catchup-entries", "10"];
@@ -12,8 +12,8 @@ const PUTS_MIN = 500;
 /** A learner of each kind behind a leader of the other. */
 export async function emptyLearners(other: Program): Promise<string[]> {
   const cluster = await Cluster.start({ programs: ["etcd", other, "etcd"], flags: FLAGS });
-  const seats = () => cluster.running();
-  const load = new Load({ seats, seed: 1, perSecond: 300 });
+  const nodes = () => cluster.running();
+  const load = new Load({ nodes, seed: 1, perSecond: 300 });
   load.start();
   while (load.acknowledgedAt.length < PUTS_MIN) await new Promise((go) => setTimeout(go, 20));
   const problems: string[] = [];
@@ -21,15 +21,15 @@ export async function emptyLearners(other: Program): Promise<string[]> {
     [0, other],
     [1, "etcd"],
   ] as const) {
-    const sender = cluster.seats[leader]!;
+    const sender = cluster.nodes[leader]!;
     await cluster.lead(sender);
     const before = await snapshotsSent(sender.endpoint);
-    const seat = await cluster.add(learner, { name: `learner${leader}`, isLearner: true });
+    const node = await cluster.add(learner, { name: `learner${leader}`, isLearner: true });
     await cluster.lead(sender);
     const sent = (await snapshotsSent(sender.endpoint)) - before;
     say(`a learner of ${learner} joined ${sender.program}'s cluster with ${sent} snapshots`);
     if (!(sent > 0)) problems.push(`${sender.program} sent no snapshot to ${learner}`);
-    await cluster.promote(seat);
+    await cluster.promote(node);
   }
   problems.push(...(await judge(cluster, load)));
   await cluster.stop();

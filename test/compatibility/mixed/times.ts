@@ -14,7 +14,7 @@ import { Cluster } from "../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { Load } from "../../lib/cluster/load.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
-import { type Program, pathOf, type Seat } from "../../lib/cluster/seat.ts";
+import { type Program, pathOf, type ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
 import { freshDir, run } from "../../lib/processes.ts";
 
@@ -40,7 +40,7 @@ class Fixture {
   constructor(cluster: Cluster) {
     this.cluster = cluster;
     const perSecond = args.isQuick ? 50 : 100;
-    this.load = new Load({ seats: () => cluster.running(), seed: args.seed, perSecond });
+    this.load = new Load({ nodes: () => cluster.running(), seed: args.seed, perSecond });
   }
 
   async writes(count: number): Promise<void> {
@@ -48,21 +48,21 @@ class Fixture {
     while (this.load.revision < until) await new Promise((go) => setTimeout(go, 20));
   }
 
-  /** `bySnapshot`: the seat stays empty for so long that the leader has to send one. */
-  async replace(seat: Seat, program: Program, { bySnapshot = false } = {}): Promise<void> {
+  /** `bySnapshot`: the node stays empty for so long that the leader has to send one. */
+  async replace(node: ClusterNode, program: Program, { bySnapshot = false } = {}): Promise<void> {
     // After a burst of writes the leader may not have cut its log yet.
     for (let tries = 1; ; tries++) {
-      await seat.stop();
+      await node.stop();
       if (bySnapshot) await this.writes(300 * tries);
-      seat.start(program);
-      await seat.serving();
-      if (!bySnapshot || (await metric(seat.endpoint, SNAPSHOTS)) > 0) break;
+      node.start(program);
+      await node.serving();
+      if (!bySnapshot || (await metric(node.endpoint, SNAPSHOTS)) > 0) break;
       assert.ok(tries < 5, "no snapshot comes");
     }
     await this.writes(WRITES_BETWEEN);
     const hash = await equalHashes(this.cluster);
     await this.#compareTimes();
-    say(`${this.cluster.seats.map((one) => one.program).join(", ")}: hash ${hash}`);
+    say(`${this.cluster.nodes.map((one) => one.program).join(", ")}: hash ${hash}`);
   }
 
   async #compareTimes(): Promise<void> {
@@ -70,22 +70,26 @@ class Fixture {
     const revisions = Array.from({ length: Math.min(newest, 10_000) }, (_, i) =>
       BigInt(newest - i),
     );
-    for (const seat of this.cluster.seats.filter(({ program }) => program === "quord")) {
-      for (const [i, timeMs] of (await timesAt(seat, revisions)).entries()) {
+    for (const node of this.cluster.nodes.filter(({ program }) => program === "quord")) {
+      for (const [i, timeMs] of (await timesAt(node, revisions)).entries()) {
         if (timeMs === 0n) continue;
         const revision = revisions[i]!;
-        assert.equal(timeMs, this.#told.get(revision) ?? timeMs, `${seat.name}, ${revision}`);
+        assert.equal(timeMs, this.#told.get(revision) ?? timeMs, `${node.name}, ${revision}`);
         this.#told.set(revision, timeMs);
       }
     }
   }
 
   /** Puts a key through one member while another leads. Resolves to the revision. */
-  async put(options: { through: Seat; leader: Seat; isTimed: boolean }): Promise<bigint> {
+  async put(options: {
+    through: ClusterNode;
+    leader: ClusterNode;
+    isTimed: boolean;
+  }): Promise<bigint> {
     const { through, leader, isTimed } = options;
     const { revision, from, to } = await this.#putInOneTerm(through, leader);
-    for (const seat of this.cluster.seats.filter(({ program }) => program === "quord")) {
-      const [timeMs = 0n] = await timesAt(seat, [revision]);
+    for (const node of this.cluster.nodes.filter(({ program }) => program === "quord")) {
+      const [timeMs = 0n] = await timesAt(node, [revision]);
       // A member's clock may be a few milliseconds from the system's.
       const isRight = isTimed ? from - 100 <= timeMs && timeMs <= to + 100 : timeMs === 0n;
       assert.ok(isRight, `through ${through.program} to ${leader.program}: time ${timeMs}`);
@@ -94,7 +98,7 @@ class Fixture {
   }
 
   /** A busy machine can cause an election, after which the put says nothing about this leader. */
-  async #putInOneTerm(through: Seat, leader: Seat) {
+  async #putInOneTerm(through: ClusterNode, leader: ClusterNode) {
     for (let tries = 1; ; tries++) {
       await this.cluster.lead(leader);
       const before = await leader.status(60_000);
@@ -110,10 +114,10 @@ class Fixture {
   }
 }
 
-async function timesAt(seat: Seat, revisions: bigint[]): Promise<bigint[]> {
+async function timesAt(node: ClusterNode, revisions: bigint[]): Promise<bigint[]> {
   for (let tries = 1; ; tries++) {
     try {
-      return (await seat.client.call(History.method.times, { revisions }, within())).timesMs;
+      return (await node.client.call(History.method.times, { revisions }, within())).timesMs;
     } catch (error) {
       if (tries === 5) throw error;
     }
@@ -123,24 +127,24 @@ async function timesAt(seat: Seat, revisions: bigint[]): Promise<bigint[]> {
 /** The tools of another server restore a snapshot with times, it serves that, and the times stay. */
 async function restoreBy(program: Program, utl: string, file: string, revision: bigint) {
   const cluster = await Cluster.start({ programs: [program] });
-  const seat = cluster.seats[0]!;
-  await seat.kill();
-  seat.forget();
+  const node = cluster.nodes[0]!;
+  await node.kill();
+  node.forget();
   const words = [
-    ["snapshot", "restore", file, "--data-dir", seat.dir, "--name", seat.name],
-    ["--initial-cluster", `${seat.name}=${seat.peerUrl}`],
-    ["--initial-advertise-peer-urls", seat.peerUrl],
+    ["snapshot", "restore", file, "--data-dir", node.dir, "--name", node.name],
+    ["--initial-cluster", `${node.name}=${node.peerUrl}`],
+    ["--initial-advertise-peer-urls", node.peerUrl],
   ];
   const { code, stderr } = await run(utl, words.flat());
   assert.equal(code, 0, stderr);
-  seat.start(program);
-  await seat.serving();
-  const { header } = await seat.client.call(KV.method.put, { key: Buffer.from("k") }, within());
-  await seat.client.call(Maintenance.method.defragment, {}, within());
-  await seat.stop();
-  seat.start("quord");
-  await seat.serving();
-  const times = await timesAt(seat, [revision, header!.revision]);
+  node.start(program);
+  await node.serving();
+  const { header } = await node.client.call(KV.method.put, { key: Buffer.from("k") }, within());
+  await node.client.call(Maintenance.method.defragment, {}, within());
+  await node.stop();
+  node.start("quord");
+  await node.serving();
+  const times = await timesAt(node, [revision, header!.revision]);
   assert.deepEqual(times.map(Boolean), [true, false]);
   await cluster.stop();
   say(`${program} has restored and served a snapshot, whose times are still there`);
@@ -148,7 +152,7 @@ async function restoreBy(program: Program, utl: string, file: string, revision: 
 
 /** The other servers get snapshots with times, as files and from the leader, and send them on. */
 async function visits(fixture: Fixture): Promise<void> {
-  const [a, b, c] = fixture.cluster.seats as [Seat, Seat, Seat];
+  const [a, b, c] = fixture.cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   const revision = await fixture.put({ through: b, leader: a, isTimed: true });
   const file = join(freshDir(), "snapshot.db");
   const save = ["--endpoints", a.endpoint, "--dial-timeout=60s", "snapshot", "save", file];
@@ -171,7 +175,7 @@ await runCommand("times", async () => {
   say(`seed ${args.seed}`);
   const fixture = new Fixture(await Cluster.start({ programs: [OLD, OLD, OLD], flags: FLAGS }));
   const { cluster, load } = fixture;
-  const [a, b, c] = cluster.seats as [Seat, Seat, Seat];
+  const [a, b, c] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   load.start();
   await fixture.replace(a, "quord");
   await fixture.put({ through: c, leader: b, isTimed: false });
@@ -180,7 +184,7 @@ await runCommand("times", async () => {
   await fixture.replace(b, "quord");
   await fixture.replace(c, "quord");
   if (!args.isQuick) await visits(fixture);
-  for (const seat of [c, b, a]) await fixture.replace(seat, OLD);
+  for (const node of [c, b, a]) await fixture.replace(node, OLD);
 
   const problems = await judge(cluster, load);
   const { alarms } = await a.client.call(Maintenance.method.alarm, {}, within());

@@ -15,14 +15,14 @@ import { freshDir, run } from "../../lib/processes.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
-import { type Program, Seat } from "../../lib/cluster/seat.ts";
+import { type Program, ClusterNode } from "../../lib/cluster/node.ts";
 
 const FLAGS = ["--bcrypt-cost=4", "--strict-reconfig-check=false"];
 const ROOT = { name: "root", password: "root" };
 const ALICE = { name: "alice", password: "gr\u00fcn" };
 const [own, foreign] = [Buffer.from("own"), Buffer.from("foreign")];
 
-async function addUsers({ client }: Seat): Promise<void> {
+async function addUsers({ client }: ClusterNode): Promise<void> {
   await client.call(Auth.method.roleAdd, { name: "alice" });
   await client.call(Auth.method.roleGrantPermission, {
     name: "alice",
@@ -36,29 +36,33 @@ async function addUsers({ client }: Seat): Promise<void> {
 }
 
 /** Repeats a call while a member starts or catches up. */
-async function eventually<T>(seat: Seat, call: () => Promise<T>): Promise<T> {
+async function eventually<T>(node: ClusterNode, call: () => Promise<T>): Promise<T> {
   for (let tries = 0; ; tries++) {
     try {
       return await call();
     } catch (cause) {
-      if (tries === 600 || !seat.isRunning)
-        throw new Error(`${cause}\n${seat.log.slice(-3000)}`, { cause });
+      if (tries === 600 || !node.isRunning)
+        throw new Error(`${cause}\n${node.log.slice(-3000)}`, { cause });
       await sleep(50);
     }
   }
 }
 
-/** Logs in at one member, and gives the token to the clients of all `seats`. */
-async function logIn(user: typeof ROOT, at: Seat, seats: readonly Seat[] = [at]): Promise<void> {
+/** Logs in at one member, and gives the token to the clients of all `nodes`. */
+async function logIn(
+  user: typeof ROOT,
+  at: ClusterNode,
+  nodes: readonly ClusterNode[] = [at],
+): Promise<void> {
   const { token } = await eventually(at, () => at.client.call(Auth.method.authenticate, user));
-  for (const { client } of seats) client.token = token;
+  for (const { client } of nodes) client.token = token;
 }
 
 /** Each member gives a token, and each member goes by that token. */
-async function checkPermissions(seats: readonly Seat[]): Promise<void> {
-  for (const at of seats) {
-    await logIn(ALICE, at, seats);
-    for (const { client } of seats) {
+async function checkPermissions(nodes: readonly ClusterNode[]): Promise<void> {
+  for (const at of nodes) {
+    await logIn(ALICE, at, nodes);
+    for (const { client } of nodes) {
       // This read also makes a member of etcd apply the log-in, which a put would not wait for.
       await client.call(KV.method.range, { key: own });
       await client.call(KV.method.put, { key: own });
@@ -73,33 +77,33 @@ async function checkPermissions(seats: readonly Seat[]): Promise<void> {
 async function mixedCluster(leading: Kind, other: Kind): Promise<void> {
   const flags = [...FLAGS, "--snapshot-count=5", "--snapshot-catchup-entries=1"];
   const cluster = await Cluster.start({ programs: [leading, other], flags });
-  const { seats } = cluster;
-  const [leader, follower] = seats as [Seat, Seat];
+  const { nodes } = cluster;
+  const [leader, follower] = nodes as [ClusterNode, ClusterNode];
   await cluster.lead(leader);
   await addUsers(follower);
-  await checkPermissions(seats);
-  await logIn(ROOT, leader, seats);
+  await checkPermissions(nodes);
+  await logIn(ROOT, leader, nodes);
   for (let i = 0; i < 200; i++) await leader.client.call(KV.method.put, { key: foreign });
-  const learner = await Seat.make({ name: "learner", flags });
+  const learner = await ClusterNode.make({ name: "learner", flags });
   const { member } = await leader.client.call(Members.method.memberAdd, {
     peerURLs: [learner.peerUrl],
     isLearner: true,
   });
   await follower.members();
-  seats.push(learner);
-  const initialCluster = seats.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
+  nodes.push(learner);
+  const initialCluster = nodes.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join();
   learner.start(other, { initialCluster, state: "existing" });
   await eventually(learner, () =>
     follower.client.call(Members.method.memberPromote, { ID: member!.ID }),
   );
   await logIn(ROOT, learner);
   assert.ok((await metric(learner.endpoint, "etcd_network_snapshot_receive_success")) > 0);
-  await checkPermissions(seats);
-  await logIn(ROOT, leader, seats);
+  await checkPermissions(nodes);
+  await logIn(ROOT, leader, nodes);
   const hashes = new Set<number>();
-  for (const seat of seats) {
-    await seat.members();
-    hashes.add((await seat.client.call(Maintenance.method.hashKV, {})).hash);
+  for (const node of nodes) {
+    await node.members();
+    hashes.add((await node.client.call(Maintenance.method.hashKV, {})).hash);
   }
   assert.equal(hashes.size, 1);
   await cluster.stop();
@@ -112,24 +116,24 @@ async function handOver(from: Program, to: Kind): Promise<void> {
     programs: [from],
     flags: [...FLAGS, "--backend-batch-interval=10s"],
   });
-  const seat = cluster.seats[0]!;
-  await addUsers(seat);
+  const node = cluster.nodes[0]!;
+  await addUsers(node);
   const [snapshot, restored] = [join(freshDir(), "db"), join(freshDir(), "data")];
   await succeed(
     ctlProgram(to),
-    `--endpoints=${seat.endpoint} --user=root:root snapshot save ${snapshot}`,
+    `--endpoints=${node.endpoint} --user=root:root snapshot save ${snapshot}`,
   );
   const late = { name: "late", password: "late" };
-  await logIn(ROOT, seat);
-  await seat.client.call(Auth.method.userAdd, late);
-  await seat.kill();
-  seat.start(to);
-  await logIn(late, seat);
-  await checkPermissions([seat]);
-  await eventually(seat, async () => assert.equal((await seat.status())?.storageVersion, "3.7.0"));
+  await logIn(ROOT, node);
+  await node.client.call(Auth.method.userAdd, late);
+  await node.kill();
+  node.start(to);
+  await logIn(late, node);
+  await checkPermissions([node]);
+  await eventually(node, async () => assert.equal((await node.status())?.storageVersion, "3.7.0"));
   await cluster.stop();
   await succeed(utlProgram(to), `snapshot restore ${snapshot} --data-dir=${restored}`);
-  const next = await Seat.make({ name: "default", flags: [`--data-dir=${restored}`] });
+  const next = await ClusterNode.make({ name: "default", flags: [`--data-dir=${restored}`] });
   next.start(to, { initialCluster: `default=${next.peerUrl}`, state: "new" });
   await checkPermissions([next]);
   await next.kill();
@@ -145,8 +149,8 @@ async function signedTokens(method: string): Promise<void> {
   const { privateKeyFile, publicKeyFile } = writeJwtKeys(join(freshDir(), "jwt"), method);
   const jwt = `--auth-token=jwt,sign-method=${method},priv-key=${privateKeyFile},pub-key=${publicKeyFile}`;
   const cluster = await Cluster.start({ programs: ["quord", "etcd"], flags: [...FLAGS, jwt] });
-  await addUsers(cluster.seats[0]!);
-  await checkPermissions(cluster.seats);
+  await addUsers(cluster.nodes[0]!);
+  await checkPermissions(cluster.nodes);
   await cluster.stop();
   say(`${method}: each verifies the tokens of the other`);
 }

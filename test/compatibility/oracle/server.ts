@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { Network } from "../../lib/cluster/network.ts";
-import type { Place, Seat } from "../../lib/cluster/seat.ts";
+import type { Place, ClusterNode } from "../../lib/cluster/node.ts";
 import { settleLeader } from "../cli/cluster.ts";
 import type { Kind } from "../../lib/binaries.ts";
 import {
@@ -99,11 +99,11 @@ const TRIES_MAX = 10;
 /** The first leads; the last is asked, so that all that must goes through the leader. */
 class Trio implements Server {
   readonly #cluster: Cluster;
-  readonly #asked: Seat;
+  readonly #asked: ClusterNode;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
-    this.#asked = cluster.seats.at(-1)!;
+    this.#asked = cluster.nodes.at(-1)!;
   }
 
   get endpoint(): string {
@@ -124,7 +124,7 @@ class Trio implements Server {
   }
 
   alive(): boolean {
-    return this.#cluster.seats.every(({ isRunning }) => isRunning);
+    return this.#cluster.nodes.every(({ isRunning }) => isRunning);
   }
 
   log(): string {
@@ -147,11 +147,11 @@ async function startTrio(kind: Kind, flags: readonly string[], place: Place): Pr
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const cluster = await Cluster.start({
       programs: Array.from({ length: SIZE }, () => kind),
-      seat: (number) => ({ place, flags: [...FLAGS[kind], ...trioFlags(number), ...flags] }),
+      node: (number) => ({ place, flags: [...FLAGS[kind], ...trioFlags(number), ...flags] }),
     });
-    const statuses = await Promise.all(cluster.seats.map((seat) => seat.status(5_000)));
+    const statuses = await Promise.all(cluster.nodes.map((node) => node.status(5_000)));
     const ids = statuses.map((status) => status!.header!.memberId);
-    if (await settleLeader(cluster.seats, ids)) return new Trio(cluster);
+    if (await settleLeader(cluster.nodes, ids)) return new Trio(cluster);
     await cluster.stop();
   }
   throw new Error(`${kind}: no cluster with its first leader in its first term`);

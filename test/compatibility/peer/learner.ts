@@ -9,7 +9,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { Cluster } from "../../lib/cluster/cluster.ts";
-import type { Program } from "../../lib/cluster/seat.ts";
+import type { Program } from "../../lib/cluster/node.ts";
 import { Cluster as ClusterApi, KV } from "../../lib/api.ts";
 import type { Client } from "../../lib/grpc.ts";
 import { freePort } from "../../lib/processes.ts";
@@ -99,18 +99,18 @@ async function follow(cluster: Cluster): Promise<void> {
     `${PUTS} puts followed, the last ${lag} ms late; ours and load: ${((user + system) / 1e3) | 0} ms`,
   );
   const ID = learner.inbox.ids.memberId;
-  const others = cluster.seats.slice();
+  const others = cluster.nodes.slice();
   await change(cluster, (client) => client.call(ClusterApi.method.memberPromote, { ID }));
   console.log("promoted");
   // Of N + 1 voters the cluster now needs the scripted one once enough of the others are down.
   const spare = Math.floor(SIDES / 2);
   const stopped = others.filter((_, i) => i < spare);
   const leader = await cluster.leader();
-  for (const seat of stopped.filter((seat) => seat !== leader)) await seat.stop();
+  for (const node of stopped.filter((node) => node !== leader)) await node.stop();
   await put(cluster, 2 * PUTS, 200);
   await caughtUp(cluster, learner);
   console.log("200 puts with its acknowledgements");
-  for (const seat of stopped) if (!seat.isRunning) seat.start(seat.program);
+  for (const node of stopped) if (!node.isRunning) node.start(node.program);
   await cluster.serving();
   await change(cluster, (client) => client.call(ClusterApi.method.memberRemove, { ID }));
   console.log(`told of its removal after ${await msUntil(() => learner.removed)} ms`);

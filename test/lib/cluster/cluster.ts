@@ -1,7 +1,7 @@
 /** Clusters of real processes. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster as ClusterApi, Maintenance } from "../api.ts";
-import { patienceMs, type Program, Seat, type SeatOptions } from "./seat.ts";
+import { patienceMs, type Program, ClusterNode, type NodeOptions } from "./node.ts";
 
 const AGREE_MS_MAX = 60_000;
 /** A removed member ends by itself; etcd takes up to 8 s when it has watches open. */
@@ -13,42 +13,44 @@ const CALL_MS = 8_000;
 export interface ClusterOptions {
   readonly programs: readonly Program[];
   readonly flags?: readonly string[];
-  /** What is special about the seat of a number. */
-  readonly seat?: (number: number) => Partial<SeatOptions>;
+  /** What is special about the node of a number. */
+  readonly node?: (number: number) => Partial<NodeOptions>;
 }
 
 export class Cluster {
-  readonly seats: Seat[];
+  readonly nodes: ClusterNode[];
   readonly #flags: readonly string[];
 
-  private constructor(seats: Seat[], flags: readonly string[]) {
-    this.seats = seats;
+  private constructor(nodes: ClusterNode[], flags: readonly string[]) {
+    this.nodes = nodes;
     this.#flags = flags;
   }
 
   static async start(options: ClusterOptions): Promise<Cluster> {
     const flags = options.flags ?? [];
-    const seats: Seat[] = [];
+    const nodes: ClusterNode[] = [];
     for (const number of options.programs.keys()) {
-      seats.push(await Seat.make({ name: `m${number + 1}`, flags, ...options.seat?.(number) }));
+      nodes.push(
+        await ClusterNode.make({ name: `m${number + 1}`, flags, ...options.node?.(number) }),
+      );
     }
-    const cluster = new Cluster(seats, flags);
-    const birth = { initialCluster: initialCluster(seats), state: "new" } as const;
-    for (const [number, seat] of seats.entries()) seat.start(options.programs[number]!, birth);
+    const cluster = new Cluster(nodes, flags);
+    const birth = { initialCluster: initialCluster(nodes), state: "new" } as const;
+    for (const [number, node] of nodes.entries()) node.start(options.programs[number]!, birth);
     await cluster.serving();
     return cluster;
   }
 
   async serving(): Promise<void> {
-    await Promise.all(this.running().map((seat) => seat.serving()));
+    await Promise.all(this.running().map((node) => node.serving()));
   }
 
-  running(): Seat[] {
-    return this.seats.filter(({ isRunning, isPaused }) => isRunning && !isPaused);
+  running(): ClusterNode[] {
+    return this.nodes.filter(({ isRunning, isPaused }) => isRunning && !isPaused);
   }
 
   /** Who leads, as a majority has it; waits for it. */
-  async leader(timeoutMs = AGREE_MS_MAX): Promise<Seat> {
+  async leader(timeoutMs = AGREE_MS_MAX): Promise<ClusterNode> {
     const begun = performance.now();
     const until = begun + timeoutMs;
     for (;;) {
@@ -59,47 +61,47 @@ export class Cluster {
     }
   }
 
-  async #leaderNow(withinMs: number): Promise<Seat | undefined> {
-    const seats = this.running();
-    const statuses = await Promise.all(seats.map((seat) => seat.status(withinMs)));
+  async #leaderNow(withinMs: number): Promise<ClusterNode | undefined> {
+    const nodes = this.running();
+    const statuses = await Promise.all(nodes.map((node) => node.status(withinMs)));
     const votes = new Map<bigint, number>();
     for (const status of statuses) {
       if (status === undefined || status.leader === 0n) continue;
       votes.set(status.leader, (votes.get(status.leader) ?? 0) + 1);
     }
-    const elected = [...votes].find(([, count]) => count > this.seats.length / 2)?.[0];
-    return seats.find((_, i) => elected !== undefined && statuses[i]?.header?.memberId === elected);
+    const elected = [...votes].find(([, count]) => count > this.nodes.length / 2)?.[0];
+    return nodes.find((_, i) => elected !== undefined && statuses[i]?.header?.memberId === elected);
   }
 
-  async lead(seat: Seat): Promise<void> {
+  async lead(node: ClusterNode): Promise<void> {
     for (let tries = 0; tries < 50; tries++) {
       const leader = await this.leader();
-      if (leader === seat) return;
-      const targetID = await idOf(seat);
+      if (leader === node) return;
+      const targetID = await idOf(node);
       const deadline = Date.now() + CALL_MS;
       await leader.client
         .call(Maintenance.method.moveLeader, { targetID }, { deadline })
         .catch(() => sleep(100));
     }
-    throw new Error(`${seat.name} does not become the leader\n${this.logs()}`);
+    throw new Error(`${node.name} does not become the leader\n${this.logs()}`);
   }
 
-  /** Takes a seat out of the cluster, with its data. */
-  async remove(seat: Seat): Promise<void> {
-    const ID = await idOf(seat);
-    const others = this.seats.filter((other) => other !== seat && other.isRunning);
+  /** Takes a node out of the cluster, with its data. */
+  async remove(node: ClusterNode): Promise<void> {
+    const ID = await idOf(node);
+    const others = this.nodes.filter((other) => other !== node && other.isRunning);
     await this.#change(others, (other) =>
       other.client.call(ClusterApi.method.memberRemove, { ID }, { deadline: Date.now() + CALL_MS }),
     );
-    this.seats.splice(this.seats.indexOf(seat), 1);
+    this.nodes.splice(this.nodes.indexOf(node), 1);
     // Clients that know of it go elsewhere.
-    seat.isServing = false;
+    node.isServing = false;
     const until = performance.now() + REMOVED_MS_MAX;
-    while (seat.isRunning && performance.now() < until) await sleep(50);
-    const goesOn = seat.isRunning;
-    await seat.stop();
-    seat.close();
-    if (goesOn) throw new Error(`${seat.name} goes on, though removed\n${seat.log.slice(-3_000)}`);
+    while (node.isRunning && performance.now() < until) await sleep(50);
+    const goesOn = node.isRunning;
+    await node.stop();
+    node.close();
+    if (goesOn) throw new Error(`${node.name} goes on, though removed\n${node.log.slice(-3_000)}`);
   }
 
   /** Adds an empty member, and starts it at once or after a while. */
@@ -109,24 +111,24 @@ export class Cluster {
       readonly name: string;
       readonly isLearner?: boolean;
       readonly pauseMs?: number;
-    } & Partial<SeatOptions>,
-  ): Promise<Seat> {
-    const seat = await Seat.make({ flags: this.#flags, ...options });
-    const request = { peerURLs: [seat.peerUrl], isLearner: options.isLearner ?? false };
+    } & Partial<NodeOptions>,
+  ): Promise<ClusterNode> {
+    const node = await ClusterNode.make({ flags: this.#flags, ...options });
+    const request = { peerURLs: [node.peerUrl], isLearner: options.isLearner ?? false };
     await this.#change(this.running(), (other) =>
       other.client.call(ClusterApi.method.memberAdd, request, { deadline: Date.now() + CALL_MS }),
     );
-    this.seats.push(seat);
+    this.nodes.push(node);
     if (options.pauseMs !== undefined) await sleep(options.pauseMs);
-    seat.start(program, { initialCluster: initialCluster(this.seats), state: "existing" });
-    await seat.serving();
-    return seat;
+    node.start(program, { initialCluster: initialCluster(this.nodes), state: "existing" });
+    await node.serving();
+    return node;
   }
 
   /** Makes a learner a voter as soon as it is ready. */
-  async promote(seat: Seat): Promise<void> {
-    const ID = await idOf(seat);
-    const others = this.seats.filter((other) => other !== seat);
+  async promote(node: ClusterNode): Promise<void> {
+    const ID = await idOf(node);
+    const others = this.nodes.filter((other) => other !== node);
     await this.#change(others, (other) =>
       other.client.call(
         ClusterApi.method.memberPromote,
@@ -134,15 +136,18 @@ export class Cluster {
         { deadline: Date.now() + CALL_MS },
       ),
     );
-    await seat.serving();
+    await node.serving();
   }
 
   /** A change of members may be refused until the cluster is found healthy. */
-  async #change(seats: readonly Seat[], ask: (seat: Seat) => Promise<unknown>): Promise<void> {
+  async #change(
+    nodes: readonly ClusterNode[],
+    ask: (node: ClusterNode) => Promise<unknown>,
+  ): Promise<void> {
     const until = performance.now() + AGREE_MS_MAX;
     for (let tries = 0; ; tries++) {
       try {
-        await ask(seats[tries % seats.length]!);
+        await ask(nodes[tries % nodes.length]!);
         return;
       } catch (error) {
         // Sent again after all: the change had been made.
@@ -154,24 +159,24 @@ export class Cluster {
   }
 
   logs(chars = 3_000): string {
-    return this.seats
+    return this.nodes
       .map(({ name, program, log }) => `--- ${name} (${program})\n${log.slice(-chars)}`)
       .join("\n");
   }
 
   async stop(): Promise<void> {
-    for (const seat of this.seats) seat.resume();
-    await Promise.all(this.seats.map((seat) => seat.kill()));
-    for (const seat of this.seats) seat.close();
+    for (const node of this.nodes) node.resume();
+    await Promise.all(this.nodes.map((node) => node.kill()));
+    for (const node of this.nodes) node.close();
   }
 }
 
-function initialCluster(seats: readonly Seat[]): string {
-  return seats.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
+function initialCluster(nodes: readonly ClusterNode[]): string {
+  return nodes.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(",");
 }
 
-async function idOf(seat: Seat): Promise<bigint> {
-  const status = await seat.status(5_000);
-  if (status?.header === undefined) throw new Error(`${seat.name} does not tell its id`);
+async function idOf(node: ClusterNode): Promise<bigint> {
+  const status = await node.status(5_000);
+  if (status?.header === undefined) throw new Error(`${node.name} does not tell its id`);
   return status.header.memberId;
 }

@@ -5,7 +5,7 @@ import { KV } from "../api.ts";
 import type { Operation, Request } from "../history/index.ts";
 import { END, type Failure, perform } from "./calls.ts";
 import { Observer } from "./observer.ts";
-import type { Seat } from "./seat.ts";
+import type { ClusterNode } from "./node.ts";
 
 const KEYS = 200;
 const LEASES_MAX = 12;
@@ -20,7 +20,7 @@ const CATCH_UP_MS = 30_000;
 
 export interface LoadOptions {
   /** Who may be asked: looked at for each request. */
-  readonly seats: () => readonly Seat[];
+  readonly nodes: () => readonly ClusterNode[];
   readonly seed: number;
   readonly perSecond: number;
   /** Nothing but puts, for gaps. */
@@ -74,18 +74,18 @@ export class Load {
   /** Each begins with the first revision; the last of them sees a part of the keys. */
   #observe(number: number): void {
     const span = number === 2 ? { key: "k/1", end: "k/2" } : { key: "", end: END };
-    const seats = this.#options.seats;
+    const nodes = this.#options.nodes;
     const observer = new Observer({
       ...span,
       by: `watch ${number + 1}`,
-      seat: () => seats()[number % Math.max(1, seats().length)],
+      node: () => nodes()[number % Math.max(1, nodes().length)],
       from: 2,
-      failed: (failure, seat) => this.#failed(`watch: ${kindOf(failure)}`, seat),
+      failed: (failure, node) => this.#failed(`watch: ${kindOf(failure)}`, node),
     });
     this.#observers.push(observer);
   }
 
-  #failed(kind: string, { program }: Seat): void {
+  #failed(kind: string, { program }: ClusterNode): void {
     this.failures.set(kind, (this.failures.get(kind) ?? 0) + 1);
     this.failedAt.set(kind, (this.failedAt.get(kind) ?? new Set()).add(program));
   }
@@ -101,34 +101,34 @@ export class Load {
   }
 
   async #send(): Promise<void> {
-    const seat = this.#choose();
-    if (seat === undefined) return;
+    const node = this.#choose();
+    if (node === undefined) return;
     const request = this.#options.isPutsOnly === true ? this.#put() : this.#draw();
-    const { answer } = await this.perform(seat, request);
+    const { answer } = await this.perform(node, request);
     // The load revokes its leases, so it keeps only those that it has granted itself.
     if (request.kind === "grant" && answer !== undefined) this.#leases.push(request.lease);
   }
 
   /** Few ask a member that is only just starting: clients go around those that do not answer. */
-  #choose(): Seat | undefined {
-    const seats = this.#options.seats();
+  #choose(): ClusterNode | undefined {
+    const nodes = this.#options.nodes();
     const isAny = this.#prng.oneIn(20);
-    const chosen = isAny ? seats : seats.filter(({ isServing }) => isServing);
+    const chosen = isAny ? nodes : nodes.filter(({ isServing }) => isServing);
     return chosen[this.#prng.below(Math.max(1, chosen.length))];
   }
 
   /** Makes a request that counts as part of the load. Never rejects. */
-  async perform(seat: Seat, request: Request): Promise<Operation> {
-    const operation: Operation = { by: seat.name, calledAt: performance.now(), request };
+  async perform(node: ClusterNode, request: Request): Promise<Operation> {
+    const operation: Operation = { by: node.name, calledAt: performance.now(), request };
     this.operations.push(operation);
     this.#count++;
     this.#open++;
-    const outcome = await perform(seat.client, request);
+    const outcome = await perform(node.client, request);
     this.#open--;
     operation.endedAt = performance.now();
     if ("failure" in outcome) {
       operation.failure = kindOf(outcome.failure);
-      this.#failed(operation.failure, seat);
+      this.#failed(operation.failure, node);
       operation.isVoid = isVoid(outcome.failure);
       if (/lease not found/.test(outcome.failure.text)) this.#forgetLease(request);
       return operation;
@@ -209,10 +209,10 @@ export class Load {
   async #compact(): Promise<void> {
     const reached = Math.min(...this.#observers.map((observer) => observer.reached));
     const revision = Math.min(this.revision - HISTORY_KEPT, reached);
-    const seat = this.#options.seats()[0];
-    if (revision < 2 || seat === undefined) return;
+    const node = this.#options.nodes()[0];
+    if (revision < 2 || node === undefined) return;
     const options = { deadline: Date.now() + TURN_MS * 1_000 };
-    await seat.client
+    await node.client
       .call(KV.method.compact, { revision: BigInt(revision) }, options)
       .catch(() => undefined);
   }
@@ -221,9 +221,9 @@ export class Load {
   async stop(): Promise<void> {
     for (const timer of this.#timers) clearInterval(timer);
     while (this.#open > 0) await new Promise((resolve) => setTimeout(resolve, TURN_MS));
-    const seat = this.#options.seats()[0]!;
+    const node = this.#options.nodes()[0]!;
     const { path, message } = newest;
-    const { body, code, text } = await seat.client.unary(path, message, {
+    const { body, code, text } = await node.client.unary(path, message, {
       deadline: Date.now() + CATCH_UP_MS,
     });
     if (code !== 0) throw new Error(`no answer at the end: ${text}`);

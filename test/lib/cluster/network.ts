@@ -1,6 +1,6 @@
 /** Members in network namespaces of their own, whose links can be cut in either direction. */
 import { spawnSync } from "node:child_process";
-import type { Place } from "./seat.ts";
+import type { Place } from "./node.ts";
 
 /** Nobody has this hardware address: what is sent to it is lost without a word. */
 const NOBODY = "02:00:00:00:00:01";

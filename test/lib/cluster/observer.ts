@@ -4,7 +4,7 @@ import { Event_EventType, Watch, type WatchResponse } from "../api.ts";
 import { type Duplex, pathOf } from "../grpc.ts";
 import type { Change, Span, Told, Watched } from "../history/index.ts";
 import { bytesOf, END, type Failure, pairOf, textOf } from "./calls.ts";
-import type { Seat } from "./seat.ts";
+import type { ClusterNode } from "./node.ts";
 
 const RECONNECT_MS = 50;
 /** How often it asks how far it is. */
@@ -13,10 +13,10 @@ const PROGRESS_MS = 1_000;
 export interface ObserverOptions extends Span {
   readonly by: string;
   /** Whom it asks: looked up at each connection. */
-  readonly seat: () => Seat | undefined;
+  readonly node: () => ClusterNode | undefined;
   readonly from: number;
   /** How a stream that failed was ended. */
-  readonly failed: (failure: Failure, seat: Seat) => void;
+  readonly failed: (failure: Failure, node: ClusterNode) => void;
 }
 
 export class Observer {
@@ -25,7 +25,7 @@ export class Observer {
   readonly #options: ObserverOptions;
   readonly #ticker: NodeJS.Timeout;
   #stream: Duplex | undefined;
-  #seat: Seat | undefined;
+  #node: ClusterNode | undefined;
   #next: number;
   #closed = false;
   /** Everything up to here has been told. */
@@ -53,18 +53,18 @@ export class Observer {
 
   #connect(): void {
     if (this.#closed) return;
-    const seat = this.#options.seat();
-    if (seat === undefined) return this.#connectLater();
-    this.#seat = seat;
+    const node = this.#options.node();
+    if (node === undefined) return this.#connectLater();
+    this.#node = node;
     const receive = (bytes: Uint8Array) => {
       if (this.#stream === stream) this.#receive(bytes);
     };
-    const stream = seat.client.duplex(pathOf(Watch.method.watch), receive, {
+    const stream = node.client.duplex(pathOf(Watch.method.watch), receive, {
       metadata: { hasleader: "true" },
       end: (code, text) => {
         if (this.#stream !== stream) return;
         this.#stream = undefined;
-        if (code !== 1) this.#options.failed({ code, text }, seat);
+        if (code !== 1) this.#options.failed({ code, text }, node);
         this.#connectLater();
       },
     });
@@ -126,7 +126,7 @@ export class Observer {
       this.#next = compacted;
       this.#begin(compacted);
     } else {
-      this.#options.failed({ code: -1, text: answer.cancelReason }, this.#seat!);
+      this.#options.failed({ code: -1, text: answer.cancelReason }, this.#node!);
     }
     this.#stream?.cancel();
   }

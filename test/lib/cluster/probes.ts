@@ -4,7 +4,7 @@ import type { DescMessage, DescMethod, MessageInitShape, MessageShape } from "@b
 import { Cluster, Election, KV, Lease, Lock, Maintenance, Watch } from "../api.ts";
 import { pathOf } from "../grpc.ts";
 import { kindOf } from "./load.ts";
-import type { Seat } from "./seat.ts";
+import type { ClusterNode } from "./node.ts";
 
 /** Longer than any wait of a member. */
 const CALL_MS = 9_000;
@@ -15,7 +15,7 @@ export const PROBE_LEASE = 0x7ea5en;
 const key = Buffer.from("probe");
 const HAS_LEADER = { metadata: { hasleader: "true" } };
 
-type Probe = (seat: Seat) => Promise<string>;
+type Probe = (node: ClusterNode) => Promise<string>;
 
 /** A unary call; of an answer only what does not differ from cluster to cluster is told. */
 function unary<I extends DescMessage, O extends DescMessage>(
@@ -26,12 +26,12 @@ function unary<I extends DescMessage, O extends DescMessage>(
     readonly metadata?: Record<string, string>;
   } = {},
 ): Probe {
-  return async (seat) => {
+  return async (node) => {
     const bytes = toBinary(method.input, create(method.input, request));
     const { metadata = {} } = options;
     const deadline = Date.now() + CALL_MS;
     const settings = { deadline, metadata };
-    const { code, text, body } = await seat.client.unary(pathOf(method), bytes, settings);
+    const { code, text, body } = await node.client.unary(pathOf(method), bytes, settings);
     // A server whose clock is first resets the stream.
     if (code === 1 && Date.now() >= deadline - CLOCKS_APART_MS) return "4 deadline exceeded";
     if (code !== 0) return kindOf({ code, text });
@@ -48,7 +48,7 @@ function stream<I extends DescMessage, O extends DescMessage>(
     readonly metadata?: Record<string, string>;
   },
 ): Probe {
-  return (seat) =>
+  return (node) =>
     new Promise((resolve) => {
       const heard = new Set<string>();
       const { metadata = {} } = options;
@@ -56,7 +56,7 @@ function stream<I extends DescMessage, O extends DescMessage>(
         clearTimeout(timer);
         resolve([...heard, how].join(", "));
       };
-      const call = seat.client.duplex(
+      const call = node.client.duplex(
         pathOf(method),
         (message) => heard.add(options.tell(fromBinary(method.output, message))),
         { metadata, end: (code, text) => done(`ended ${kindOf({ code, text })}`) },
@@ -70,9 +70,9 @@ function stream<I extends DescMessage, O extends DescMessage>(
 }
 
 function page(path: string): Probe {
-  return async (seat) => {
+  return async (node) => {
     const signal = AbortSignal.timeout(CALL_MS);
-    const answer = await fetch(`http://${seat.endpoint}${path}`, { signal });
+    const answer = await fetch(`http://${node.endpoint}${path}`, { signal });
     // Go's maps are walked in no order.
     const lines = (await answer.text()).trim().split("\n").toSorted();
     return `${answer.status} ${lines.join("\n")}`;
@@ -164,10 +164,10 @@ export const PROBES: Readonly<Record<string, Probe>> = {
 };
 
 /** Everything at once, as nothing may have to wait for anything else. */
-export async function probe(seat: Seat): Promise<Map<string, string>> {
+export async function probe(node: ClusterNode): Promise<Map<string, string>> {
   const names = Object.keys(PROBES);
   const answers = await Promise.all(
-    names.map((name) => PROBES[name]!(seat).catch((error: Error) => `broken: ${error.message}`)),
+    names.map((name) => PROBES[name]!(node).catch((error: Error) => `broken: ${error.message}`)),
   );
   return new Map(names.map((name, i) => [name, answers[i]!]));
 }

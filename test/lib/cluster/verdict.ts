@@ -4,7 +4,7 @@ import { Maintenance } from "../api.ts";
 import { checkHistory } from "../history/index.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Load } from "./load.ts";
-import type { Seat } from "./seat.ts";
+import type { ClusterNode } from "./node.ts";
 
 const EQUAL_MS_MAX = 30_000;
 /** For one member's answer, which takes seconds on a full machine. */
@@ -16,15 +16,15 @@ export async function equalHashes(cluster: Cluster): Promise<string> {
   for (;;) {
     const status = await (await cluster.leader()).status(ANSWER_MS_MAX);
     const revision = status?.header?.revision;
-    const seats = cluster.running();
+    const nodes = cluster.running();
     const hashes =
       revision === undefined
         ? []
-        : await Promise.all(seats.map((seat) => hashAt(seat, revision).catch(() => undefined)));
+        : await Promise.all(nodes.map((node) => hashAt(node, revision).catch(() => undefined)));
     const isComplete = hashes.length > 0 && hashes.every((hash) => hash !== undefined);
     if (isComplete && new Set(hashes).size === 1) return hashes[0]!;
     if (performance.now() > until) {
-      const list = seats.map(({ name, program }, i) => `${name} (${program}) ${hashes[i]}`);
+      const list = nodes.map(({ name, program }, i) => `${name} (${program}) ${hashes[i]}`);
       throw new Error(`hashes differ at ${revision}: ${list.join(", ")}\n${cluster.logs()}`);
     }
     await sleep(200);
@@ -32,16 +32,16 @@ export async function equalHashes(cluster: Cluster): Promise<string> {
 }
 
 /** Members are compacted at different moments: that is part of what is compared. */
-async function hashAt(seat: Seat, revision: bigint): Promise<string> {
+async function hashAt(node: ClusterNode, revision: bigint): Promise<string> {
   const deadline = Date.now() + ANSWER_MS_MAX;
   for (;;) {
-    const status = await seat.status(ANSWER_MS_MAX);
+    const status = await node.status(ANSWER_MS_MAX);
     if (status === undefined) throw new Error("no answer");
     if (status.header!.revision >= revision) break;
     if (Date.now() > deadline) throw new Error("too far behind");
     await sleep(20);
   }
-  const answer = await seat.client.call(Maintenance.method.hashKV, { revision }, { deadline });
+  const answer = await node.client.call(Maintenance.method.hashKV, { revision }, { deadline });
   // Before 3.6, the answer does not repeat the revision.
   return `${answer.hash}@${answer.hashRevision || revision}/${answer.compactRevision}`;
 }

@@ -103,7 +103,7 @@ export class Load {
   }
 
   #client(): Client {
-    const seats = this.#cluster.seats.filter(({ isServing }) => isServing);
-    return (seats[this.#random.below(seats.length)] ?? this.#cluster.seats[0]!).client;
+    const nodes = this.#cluster.nodes.filter(({ isServing }) => isServing);
+    return (nodes[this.#random.below(nodes.length)] ?? this.#cluster.nodes[0]!).client;
   }
 }

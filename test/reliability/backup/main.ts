@@ -51,7 +51,7 @@ function pointLinkAt(target: string): void {
 }
 
 function startBackup(): Daemon {
-  const endpoints = cluster.seats.map(({ endpoint }) => endpoint).join();
+  const endpoints = cluster.nodes.map(({ endpoint }) => endpoint).join();
   const flags = [`--to=${link}`, `--endpoints=${endpoints}`, "--snapshot-interval=15s"];
   return new Daemon(serverProgram("quord"), ["backup", ...flags]);
 }
@@ -76,11 +76,11 @@ async function kill(victim: keyof typeof kills): Promise<void> {
     backup = startBackup();
     return;
   }
-  const seat = victim === "leader" ? await cluster.leader() : cluster.seats[random.below(3)]!;
-  await seat.kill();
+  const node = victim === "leader" ? await cluster.leader() : cluster.nodes[random.below(3)]!;
+  await node.kill();
   await sleep(random.below(1_000));
-  seat.start("quord");
-  await seat.serving();
+  node.start("quord");
+  await node.serving();
 }
 
 async function killEach(rounds: number): Promise<void> {
@@ -94,7 +94,7 @@ async function killEach(rounds: number): Promise<void> {
 async function loseAll(): Promise<number> {
   await sleep(1_000 + random.below(1_000));
   const lostMs = Date.now();
-  await Promise.all([backup.stop("SIGKILL"), ...cluster.seats.map((seat) => seat.kill())]);
+  await Promise.all([backup.stop("SIGKILL"), ...cluster.nodes.map((node) => node.kill())]);
   await load.stop();
   const { revision } = await restore([]);
   const missing = [...load.acknowledged].filter(([each]) => each > revision);
@@ -127,7 +127,7 @@ async function momentOf(revision: number, live: Client): Promise<[string, number
 }
 
 async function check(wanted: number, { isByTime }: { isByTime: boolean }): Promise<void> {
-  const live = cluster.seats[0]!.client;
+  const live = cluster.nodes[0]!.client;
   const [at, revision] = isByTime ? await momentOf(wanted, live) : [String(wanted), wanted];
   const window = load.windows.find(({ first, last }) => first <= revision && revision <= last);
   // The last revision of that millisecond lies beyond the notes.
@@ -171,7 +171,7 @@ await caughtUp();
 await killEach(values.quick ? 0 : 4);
 const lostMs = await loseAll();
 
-for (const seat of cluster.seats) seat.start("quord");
+for (const node of cluster.nodes) node.start("quord");
 await cluster.serving();
 const all = await timelines();
 const spans = all.flatMap((timeline) => timeline.spans);

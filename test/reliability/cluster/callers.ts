@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Lease } from "../../lib/api.ts";
 import { CALL_MS } from "../../lib/cluster/calls.ts";
 import { kindOf, type Load } from "../../lib/cluster/load.ts";
-import type { Seat } from "../../lib/cluster/seat.ts";
+import type { ClusterNode } from "../../lib/cluster/node.ts";
 import type { GrpcError } from "../../lib/grpc.ts";
 import type { Answer, Request } from "../../lib/history/index.ts";
 import { eventually } from "../../lib/until.ts";
@@ -19,7 +19,7 @@ const RETRY_MS = 20;
 /** Times are values of `performance.now()`. */
 export interface Call {
   readonly kind: CallKind;
-  readonly through: Seat;
+  readonly through: ClusterNode;
   readonly calledAt: number;
   /** Until the answer or the error. */
   readonly tookMs: number;
@@ -42,7 +42,7 @@ export class Callers {
   readonly #loops: Promise<void>[] = [];
   /** When each caller made its last call that succeeded. */
   readonly #servedAt: number[] = [];
-  readonly #leases = new Map<Seat, { readonly busy: string; readonly held: string }>();
+  readonly #leases = new Map<ClusterNode, { readonly busy: string; readonly held: string }>();
 
   private constructor(load: Load, ttlSeconds: number) {
     this.#load = load;
@@ -53,19 +53,23 @@ export class Callers {
    * Grants two leases through each member. Both are renewed after each third of their time, as
    * etcd's client does it, and the caller of renewals renews one of them all the time.
    */
-  static async open(load: Load, seats: readonly Seat[], ttlSeconds: number): Promise<Callers> {
+  static async open(
+    load: Load,
+    nodes: readonly ClusterNode[],
+    ttlSeconds: number,
+  ): Promise<Callers> {
     const callers = new Callers(load, ttlSeconds);
-    for (const seat of seats) {
-      const leases = { busy: await callers.#grant(seat), held: await callers.#grant(seat) };
-      callers.#leases.set(seat, leases);
+    for (const node of nodes) {
+      const leases = { busy: await callers.#grant(node), held: await callers.#grant(node) };
+      callers.#leases.set(node, leases);
     }
     return callers;
   }
 
   /** Starts a caller of each of these kinds at each member. */
   start(kinds: readonly CallKind[]): void {
-    for (const [seat, { busy }] of this.#leases) {
-      for (const kind of kinds) this.#loops.push(this.#keepCalling(seat, kind, busy));
+    for (const [node, { busy }] of this.#leases) {
+      for (const kind of kinds) this.#loops.push(this.#keepCalling(node, kind, busy));
     }
   }
 
@@ -83,39 +87,39 @@ export class Callers {
   }
 
   async #lostLeases(): Promise<number> {
-    const looks = [...this.#leases].flatMap(([seat, { busy, held }]) =>
-      [busy, held].map((lease) => this.#must(seat, () => ({ kind: "range", key: `l/${lease}` }))),
+    const looks = [...this.#leases].flatMap(([node, { busy, held }]) =>
+      [busy, held].map((lease) => this.#must(node, () => ({ kind: "range", key: `l/${lease}` }))),
     );
     return (await Promise.all(looks)).filter(({ pairs }) => pairs!.length === 0).length;
   }
 
-  async #grant(seat: Seat): Promise<string> {
+  async #grant(node: ClusterNode): Promise<string> {
     let lease = "";
-    await this.#must(seat, () => {
+    await this.#must(node, () => {
       lease = (0x2000_0000 + count++).toString(16);
       return { kind: "grant", lease, ttlSeconds: this.#ttlSeconds };
     });
-    this.#loops.push(this.#hold(seat, lease));
-    await this.#must(seat, () => ({ kind: "put", key: `l/${lease}`, value: `c${count++}`, lease }));
+    this.#loops.push(this.#hold(node, lease));
+    await this.#must(node, () => ({ kind: "put", key: `l/${lease}`, value: `c${count++}`, lease }));
     return lease;
   }
 
-  #must(seat: Seat, request: () => Request): Promise<Answer> {
+  #must(node: ClusterNode, request: () => Request): Promise<Answer> {
     return eventually(async () => {
-      const { answer, failure } = await this.#load.perform(seat, request());
-      if (answer === undefined) throw new Error(`${seat.name}: ${failure}`);
+      const { answer, failure } = await this.#load.perform(node, request());
+      if (answer === undefined) throw new Error(`${node.name}: ${failure}`);
       return answer;
     });
   }
 
-  async #hold(seat: Seat, lease: string): Promise<void> {
+  async #hold(node: ClusterNode, lease: string): Promise<void> {
     while (!this.#stop.signal.aborted) {
-      const { answer } = await this.#load.perform(seat, { kind: "renew", lease });
+      const { answer } = await this.#load.perform(node, { kind: "renew", lease });
       await this.#pause(answer === undefined ? RETRY_MS : (this.#ttlSeconds * 1_000) / 3);
     }
   }
 
-  async #keepCalling(through: Seat, kind: CallKind, lease: string): Promise<void> {
+  async #keepCalling(through: ClusterNode, kind: CallKind, lease: string): Promise<void> {
     const caller = this.#servedAt.push(0) - 1;
     let unservedSince: number | undefined;
     while (!this.#stop.signal.aborted) {
@@ -135,9 +139,9 @@ export class Callers {
   }
 
   /** Resolves with the error of the call, if it had one. */
-  async #call(seat: Seat, kind: CallKind, lease: string): Promise<string | undefined> {
-    if (kind === "time-to-live") return timeToLive(seat, lease);
-    return (await this.#load.perform(seat, requestOf(kind, lease))).failure;
+  async #call(node: ClusterNode, kind: CallKind, lease: string): Promise<string | undefined> {
+    if (kind === "time-to-live") return timeToLive(node, lease);
+    return (await this.#load.perform(node, requestOf(kind, lease))).failure;
   }
 
   #pause(ms: number): Promise<void> {
@@ -158,7 +162,7 @@ function requestOf(kind: Exclude<CallKind, "time-to-live">, lease: string): Requ
   }
 }
 
-function timeToLive({ client }: Seat, lease: string): Promise<string | undefined> {
+function timeToLive({ client }: ClusterNode, lease: string): Promise<string | undefined> {
   const options = { deadline: Date.now() + CALL_MS };
   return client.call(Lease.method.leaseTimeToLive, { ID: BigInt(`0x${lease}`) }, options).then(
     () => undefined,

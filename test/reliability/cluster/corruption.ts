@@ -11,7 +11,7 @@ import { KV, Maintenance } from "../../lib/api.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { blame, readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { Load } from "../../lib/cluster/load.ts";
-import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { judge } from "../../lib/cluster/verdict.ts";
 
 const VALUE = "the value as it was written";
@@ -22,8 +22,8 @@ const CALM_ROUNDS = 12;
 const args = readArguments(["programs"]);
 
 /** Another byte in a value: no checksum of the file covers it. */
-function change(seat: Seat): void {
-  const path = join(seat.dir, "member", "snap", "db");
+function change(node: ClusterNode): void {
+  const path = join(node.dir, "member", "snap", "db");
   const bytes = readFileSync(path);
   const fd = openSync(path, "r+");
   let count = 0;
@@ -34,31 +34,31 @@ function change(seat: Seat): void {
   if (count === 0) throw new Error(`the value is not in ${path}`);
 }
 
-async function write(seat: Seat): Promise<bigint> {
+async function write(node: ClusterNode): Promise<bigint> {
   const value = Buffer.from(VALUE);
   for (let i = 0; i < 20; i++) {
-    await seat.client.call(KV.method.put, { key: Buffer.from(`key/${i}`), value });
+    await node.client.call(KV.method.put, { key: Buffer.from(`key/${i}`), value });
   }
-  const last = await seat.client.call(KV.method.put, { key: Buffer.from("key/0"), value });
+  const last = await node.client.call(KV.method.put, { key: Buffer.from("key/0"), value });
   // Everything is in the page files.
   await sleep(500);
   return last.header!.revision;
 }
 
 /** Members with a CORRUPT alarm, when there are any; rejects when none comes. */
-async function alarmed(seat: Seat): Promise<bigint[]> {
+async function alarmed(node: ClusterNode): Promise<bigint[]> {
   const until = performance.now() + FOUND_MS_MAX;
   for (;;) {
     // With its defaults the request asks for all alarms.
-    const { alarms } = await seat.client.call(Maintenance.method.alarm, {});
+    const { alarms } = await node.client.call(Maintenance.method.alarm, {});
     if (alarms.length > 0) return alarms.map(({ memberID }) => memberID);
     if (performance.now() > until) throw new Error("there is no alarm");
     await sleep(200);
   }
 }
 
-async function idOf(seat: Seat): Promise<bigint> {
-  return (await seat.status(5_000))!.header!.memberId;
+async function idOf(node: ClusterNode): Promise<bigint> {
+  return (await node.status(5_000))!.header!.memberId;
 }
 
 type Way = "at the start" | "every so often" | "by compactions";
@@ -71,7 +71,7 @@ const FLAGS: Readonly<Record<Way, readonly string[]>> = {
 
 async function findOut(way: Way, programs: readonly Program[]): Promise<string[]> {
   const cluster = await Cluster.start({ programs, flags: FLAGS[way] });
-  const [leader, , damaged] = cluster.seats as [Seat, Seat, Seat];
+  const [leader, , damaged] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   try {
     await cluster.lead(leader);
     const id = await idOf(damaged);
@@ -100,10 +100,10 @@ async function accuseNobody(programs: readonly Program[]): Promise<string[]> {
     programs,
     flags: [...flags, "--corrupt-check-time", "1s"],
   });
-  const [leader] = cluster.seats as [Seat];
+  const [leader] = cluster.nodes as [ClusterNode];
   try {
     await cluster.lead(leader);
-    const load = new Load({ seats: () => cluster.running(), seed: 1, perSecond: 400 });
+    const load = new Load({ nodes: () => cluster.running(), seed: 1, perSecond: 400 });
     load.start();
     for (let left = CALM_ROUNDS; left > 0; left--) {
       await sleep(1_000);
@@ -119,13 +119,13 @@ async function accuseNobody(programs: readonly Program[]): Promise<string[]> {
   }
 }
 
-async function refuses(seat: Seat): Promise<string[]> {
+async function refuses(node: ClusterNode): Promise<string[]> {
   const until = performance.now() + FOUND_MS_MAX;
-  while (seat.isRunning && performance.now() < until) await sleep(50);
-  if (seat.isRunning) return ["at the start: it serves"];
+  while (node.isRunning && performance.now() < until) await sleep(50);
+  if (node.isRunning) return ["at the start: it serves"];
   const wanted = ["found different hash values from remote peer", "found data inconsistency"];
   return wanted
-    .filter((text) => !seat.log.includes(text))
+    .filter((text) => !node.log.includes(text))
     .map((text) => `it does not say: ${text}`);
 }
 

@@ -6,7 +6,7 @@ import { metric } from "../../lib/cluster/metrics.ts";
 import type { Network } from "../../lib/cluster/network.ts";
 import { probe } from "../../lib/cluster/probes.ts";
 import type { Line, Proxy } from "../../lib/cluster/proxy.ts";
-import type { Seat } from "../../lib/cluster/seat.ts";
+import type { ClusterNode } from "../../lib/cluster/node.ts";
 
 interface Fixture {
   readonly cluster: Cluster;
@@ -30,27 +30,34 @@ const LEADER_MS_MAX = 5_000;
 const RETURN_MS = 3_000;
 
 interface Cast {
-  readonly leader: Seat;
-  readonly follower: Seat;
-  readonly other: Seat;
+  readonly leader: ClusterNode;
+  readonly follower: ClusterNode;
+  readonly other: ClusterNode;
   readonly term: bigint;
   readonly at: Readonly<Record<"leader" | "follower" | "other", number>>;
 }
 
 async function cast({ cluster }: Fixture): Promise<Cast> {
   const leader = await cluster.leader();
-  const [follower, other] = cluster.seats.filter((seat) => seat !== leader) as [Seat, Seat];
-  const place = (seat: Seat) => cluster.seats.indexOf(seat);
+  const [follower, other] = cluster.nodes.filter((node) => node !== leader) as [
+    ClusterNode,
+    ClusterNode,
+  ];
+  const place = (node: ClusterNode) => cluster.nodes.indexOf(node);
   const at = { leader: place(leader), follower: place(follower), other: place(other) };
   return { leader, follower, other, term: await termOf(leader), at };
 }
 
-async function termOf(seat: Seat): Promise<bigint> {
-  return (await seat.status(5_000))?.raftTerm ?? -1n;
+async function termOf(node: ClusterNode): Promise<bigint> {
+  return (await node.status(5_000))?.raftTerm ?? -1n;
 }
 
 /** After a member's return: the same leader in the same term. */
-async function stillLeads({ cluster }: Fixture, leader: Seat, term: bigint): Promise<string[]> {
+async function stillLeads(
+  { cluster }: Fixture,
+  leader: ClusterNode,
+  term: bigint,
+): Promise<string[]> {
   await sleep(RETURN_MS);
   const now = await cluster.leader();
   const nowTerm = await termOf(now);
@@ -59,23 +66,23 @@ async function stillLeads({ cluster }: Fixture, leader: Seat, term: bigint): Pro
 }
 
 /** The members of one side agree on a leader among them. */
-async function leaderAmong(seats: readonly Seat[]): Promise<Seat | undefined> {
+async function leaderAmong(nodes: readonly ClusterNode[]): Promise<ClusterNode | undefined> {
   const until = performance.now() + LEADER_MS_MAX;
   while (performance.now() < until) {
-    const statuses = await Promise.all(seats.map((seat) => seat.status()));
+    const statuses = await Promise.all(nodes.map((node) => node.status()));
     const leaders = new Set(statuses.map((status) => status?.leader));
     const [id] = leaders;
-    const found = seats.find((_, i) => statuses[i]?.header?.memberId === id);
+    const found = nodes.find((_, i) => statuses[i]?.header?.memberId === id);
     if (leaders.size === 1 && found !== undefined) return found;
     await sleep(50);
   }
   return undefined;
 }
 
-async function losesLeader(seat: Seat): Promise<boolean> {
+async function losesLeader(node: ClusterNode): Promise<boolean> {
   const until = performance.now() + LEADER_MS_MAX;
   while (performance.now() < until) {
-    if ((await seat.status())?.leader === 0n) return true;
+    if ((await node.status())?.leader === 0n) return true;
     await sleep(50);
   }
   return false;
@@ -85,9 +92,9 @@ async function losesLeader(seat: Seat): Promise<boolean> {
 const HEALTHY_MS = 6_000;
 
 /** Asks a member that knows it is alone for everything. */
-async function interview(fixture: Fixture, seat: Seat): Promise<string[]> {
-  if (!(await losesLeader(seat))) return [`${seat.name} believes in its leader, all alone`];
-  for (const [request, answer] of await probe(seat)) fixture.tell(request, answer);
+async function interview(fixture: Fixture, node: ClusterNode): Promise<string[]> {
+  if (!(await losesLeader(node))) return [`${node.name} believes in its leader, all alone`];
+  for (const [request, answer] of await probe(node)) fixture.tell(request, answer);
   return [];
 }
 
@@ -204,7 +211,7 @@ export const CUTS: readonly Scenario[] = [
     name: "all are cut off from all",
     isLong: true,
     run: async (fixture) => {
-      for (const place of fixture.cluster.seats.keys()) fixture.network!.isolate(place);
+      for (const place of fixture.cluster.nodes.keys()) fixture.network!.isolate(place);
       await sleep(2_500);
       const count = await acknowledged(fixture, 1_500);
       fixture.network!.healAll();

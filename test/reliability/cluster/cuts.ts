@@ -16,7 +16,7 @@ import { Load } from "../../lib/cluster/load.ts";
 import { hasNamespaces, Network } from "../../lib/cluster/network.ts";
 import { PROBE_LEASE } from "../../lib/cluster/probes.ts";
 import { Proxy } from "../../lib/cluster/proxy.ts";
-import type { Program } from "../../lib/cluster/seat.ts";
+import type { Program } from "../../lib/cluster/node.ts";
 import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
 
 /** A member that was away for long must need a snapshot. */
@@ -49,17 +49,17 @@ interface Setting {
 
 async function inNamespaces(programs: readonly Program[]): Promise<Setting> {
   const network = Network.make(programs.length);
-  const seat = (number: number) => ({ place: network.places[number] });
-  const cluster = await Cluster.start({ programs, flags: FLAGS, seat });
+  const node = (number: number) => ({ place: network.places[number] });
+  const cluster = await Cluster.start({ programs, flags: FLAGS, node });
   return { cluster, network, proxies: [], close: () => network.close() };
 }
 
 async function behindProxies(programs: readonly Program[]): Promise<Setting> {
   const proxies = programs.map((_, i) => new Proxy(new Prng(args.seed + i)));
-  const seat = (number: number) => ({
+  const node = (number: number) => ({
     advertisedPeerPort: (real: number) => proxies[number]!.before(real),
   });
-  const cluster = await Cluster.start({ programs, flags: FLAGS, seat });
+  const cluster = await Cluster.start({ programs, flags: FLAGS, node });
   return {
     cluster,
     network: undefined,
@@ -78,8 +78,8 @@ async function play(
 ): Promise<string[]> {
   const { cluster } = setting;
   const problems: string[] = [];
-  const load = new Load({ seats: () => cluster.running(), seed: args.seed, perSecond });
-  await cluster.seats[0]!.client.call(Lease.method.leaseGrant, { ID: PROBE_LEASE, TTL: 3_600n });
+  const load = new Load({ nodes: () => cluster.running(), seed: args.seed, perSecond });
+  await cluster.nodes[0]!.client.call(Lease.method.leaseGrant, { ID: PROBE_LEASE, TTL: 3_600n });
   load.start();
   for (const scenario of scenarios) {
     const tell = (request: string, answer: string) => {

@@ -13,7 +13,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { blame, readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { slowDisk } from "../../lib/cluster/disk-faults.ts";
-import type { Program } from "../../lib/cluster/seat.ts";
+import type { Program } from "../../lib/cluster/node.ts";
 import { median, quantile } from "../../lib/figures.ts";
 import { CALL_KINDS, type Call, Callers } from "./callers.ts";
 import { FAULTS, type Fault, needFaults, type Outcome, Trials } from "./trials.ts";
@@ -95,7 +95,7 @@ async function series(fault: Fault, programs: readonly Program[]): Promise<strin
 
 async function trial(trials: Trials, fault: Fault, number: number): Promise<Outcome> {
   const leader = await trials.cluster.leader();
-  const follower = trials.cluster.seats.find((seat) => seat !== leader)!;
+  const follower = trials.cluster.nodes.find((node) => node !== leader)!;
   const plan = { fault, number, ...(args.isQuick ? COUNTED : TIMED) };
   return trials.run(fault === "follower-disk" ? follower : leader, plan);
 }
@@ -155,13 +155,13 @@ async function endure(strain: Strain, program: Program): Promise<string[]> {
   const trials = await Trials.start([program, program, program], options);
   const { cluster, load } = trials;
   const term = await trials.term();
-  const callers = await Callers.open(load, cluster.seats, TIMED.leaseTtlSeconds);
+  const callers = await Callers.open(load, cluster.nodes, TIMED.leaseTtlSeconds);
   callers.isRushing = diskMs === undefined;
   for (let i = 0; i < (callers.isRushing ? BUSY_CALLERS : 1); i++) callers.start(CALL_KINDS);
   const heals =
     diskMs === undefined
       ? []
-      : await Promise.all(cluster.seats.map(({ pid }) => slowDisk(pid, diskMs)));
+      : await Promise.all(cluster.nodes.map(({ pid }) => slowDisk(pid, diskMs)));
   await sleep(seconds * 500);
   const before = load.acknowledgedAt.length;
   await sleep(seconds * 500);

@@ -6,7 +6,7 @@ import { ctlProgram, peer } from "../../lib/binaries.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { type Heal, hangDisk } from "../../lib/cluster/disk-faults.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
-import type { Seat } from "../../lib/cluster/seat.ts";
+import type { ClusterNode } from "../../lib/cluster/node.ts";
 import { findProgram } from "../../lib/system-programs.ts";
 import { until } from "../../lib/until.ts";
 
@@ -18,11 +18,11 @@ const LOCKS = { key: btoa("l/"), range_end: btoa("l0"), count_only: true };
 const FILE = /\/member\/(wal\/\S|snap\/db)/;
 const STALLED = /disk is stalled: \w+ \S+ has not returned/;
 
-const post = (seat: Seat, path: string, body: object): Promise<Response> =>
-  fetch(`http://${seat.endpoint}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
+const post = (node: ClusterNode, path: string, body: object): Promise<Response> =>
+  fetch(`http://${node.endpoint}/v3/${path}`, { method: "POST", body: JSON.stringify(body) });
 
-const page = (seat: Seat, path: string): Promise<Response> =>
-  fetch(`http://${seat.endpoint}${path}`);
+const page = (node: ClusterNode, path: string): Promise<Response> =>
+  fetch(`http://${node.endpoint}${path}`);
 
 function run(program: string, args: readonly string[]): Promise<{ code: unknown; said: string }> {
   return new Promise((resolve) => {
@@ -36,7 +36,7 @@ describe("the leader's disk hangs under a small write", {
   skip: !canHang && "needs strace",
 }, () => {
   let cluster: Cluster;
-  let sick: Seat;
+  let sick: ClusterNode;
   let heal: Heal = async () => {};
   let watch: Response;
   let waitingLock: Promise<Response>;
@@ -45,7 +45,7 @@ describe("the leader's disk hangs under a small write", {
   test.before(async () => {
     cluster = await Cluster.start({ programs: ["quord", "quord", "quord"] });
     sick = await cluster.leader();
-    const others = cluster.seats.filter((seat) => seat !== sick);
+    const others = cluster.nodes.filter((node) => node !== sick);
     const endpoints = [sick, ...others].map(({ endpoint }) => endpoint);
     flags = ["--endpoints", endpoints.join(), "--dial-timeout=60s", "--command-timeout=60s"];
     watch = await post(sick, "watch", { create_request: { key: PUT.key } });

@@ -7,7 +7,7 @@
  *       [--faults kill,stop,pause,cut,disk,follower-disk]
  */
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
-import { type Program, pathOf } from "../../lib/cluster/seat.ts";
+import { type Program, pathOf } from "../../lib/cluster/node.ts";
 import { equalHashes } from "../../lib/cluster/verdict.ts";
 import { FAULTS, type Fault, needFaults, Trials } from "./trials.ts";
 
@@ -27,8 +27,8 @@ async function mix(other: Program): Promise<string[]> {
   for (let number = 0; number < args.number("trials", { full: 2, quick: 1 }); number++) {
     for (const fault of faults) {
       for (const at of [0, 1]) {
-        const victim = cluster.seats[at]!;
-        await cluster.lead(fault === "follower-disk" ? cluster.seats[1 - at]! : victim);
+        const victim = cluster.nodes[at]!;
+        await cluster.lead(fault === "follower-disk" ? cluster.nodes[1 - at]! : victim);
         const { calls, lostLeases } = await trials.run(victim, { fault, number, ...PLAN });
         const title = `with ${other}, ${FAULTS[fault]} (${victim.program})`;
         const failed = calls.filter(({ failure }) => failure !== undefined).length;

@@ -12,7 +12,7 @@ import { ctlProgram, type Kind, utlProgram } from "../../lib/binaries.ts";
 import { dropDir, freshDir } from "../../lib/processes.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
-import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes } from "../../lib/cluster/verdict.ts";
 
 const KEYS = 200;
@@ -23,24 +23,24 @@ const args = readArguments(["programs"]);
 const nameOf = (i: number): string => `key/${String(i).padStart(4, "0")}`;
 
 /** Answers the last revision. */
-async function write(seat: Seat, mark: string): Promise<number> {
+async function write(node: ClusterNode, mark: string): Promise<number> {
   let revision = 0n;
   for (let i = 0; i < KEYS; i++) {
     const request = { key: Buffer.from(nameOf(i)), value: Buffer.from(`${mark} ${i}`) };
-    const { header } = await seat.client.call(KV.method.put, request);
+    const { header } = await node.client.call(KV.method.put, request);
     revision = header!.revision;
   }
   return Number(revision);
 }
 
 /** What of the keys a member does not have. */
-async function missing(seat: Seat, mark: string): Promise<string[]> {
+async function missing(node: ClusterNode, mark: string): Promise<string[]> {
   const [key, rangeEnd] = [Buffer.from("key/"), Buffer.from("key0")];
-  const { kvs } = await seat.client.call(KV.method.range, { key, rangeEnd });
+  const { kvs } = await node.client.call(KV.method.range, { key, rangeEnd });
   const found = new Map(kvs.map((pair) => [text(pair.key), text(pair.value)]));
   return Array.from({ length: KEYS }, (_, i) => i)
     .filter((i) => found.get(nameOf(i)) !== `${mark} ${i}`)
-    .map((i) => `${seat.name} has lost ${nameOf(i)}`);
+    .map((i) => `${node.name} has lost ${nameOf(i)}`);
 }
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
@@ -48,13 +48,13 @@ const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 /** Two of three members are gone for good: the third goes on alone, and gets new fellows. */
 async function fromOneMember(programs: readonly Program[]): Promise<string[]> {
   const flags: string[] = [];
-  const seat = (number: number) => (number === 0 ? { flags } : {});
-  const cluster = await Cluster.start({ programs, seat });
-  const [survivor, ...others] = cluster.seats as [Seat, Seat, Seat];
+  const node = (number: number) => (number === 0 ? { flags } : {});
+  const cluster = await Cluster.start({ programs, node });
+  const [survivor, ...others] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   await write(survivor, "one");
   for (const other of others) await other.kill();
   await survivor.kill();
-  cluster.seats.splice(1);
+  cluster.nodes.splice(1);
   for (const other of others) other.close();
 
   flags.push("--force-new-cluster");
@@ -73,8 +73,8 @@ async function fromOneMember(programs: readonly Program[]): Promise<string[]> {
     await cluster.promote(added);
   }
   await write(survivor, "two");
-  for (const each of cluster.seats) problems.push(...(await missing(each, "two")));
-  say(`from one member back to ${cluster.seats.length}, hash ${await equalHashes(cluster)}`);
+  for (const each of cluster.nodes) problems.push(...(await missing(each, "two")));
+  say(`from one member back to ${cluster.nodes.length}, hash ${await equalHashes(cluster)}`);
   await cluster.stop();
   return problems;
 }
@@ -84,27 +84,27 @@ async function fromSnapshot(programs: readonly Program[], tools: Kind): Promise<
   const dir = freshDir();
   const snapshot = join(dir, "snapshot.db");
   const cluster = await Cluster.start({ programs: ["quord", "quord", "quord"] });
-  const first = cluster.seats[0]!;
+  const first = cluster.nodes[0]!;
   const revision = await write(first, "kept");
   run(ctlProgram(tools), ["--endpoints", first.endpoint, "snapshot", "save", snapshot]);
   await write(first, "lost");
-  for (const seat of cluster.seats) await seat.kill();
-  for (const seat of cluster.seats) seat.forget();
+  for (const node of cluster.nodes) await node.kill();
+  for (const node of cluster.nodes) node.forget();
 
-  const initialCluster = cluster.seats.map((seat) => `${seat.name}=${seat.peerUrl}`).join(",");
-  for (const seat of cluster.seats) {
-    const target = ["--data-dir", seat.dir, "--name", seat.name];
-    target.push("--initial-advertise-peer-urls", seat.peerUrl);
+  const initialCluster = cluster.nodes.map((node) => `${node.name}=${node.peerUrl}`).join(",");
+  for (const node of cluster.nodes) {
+    const target = ["--data-dir", node.dir, "--name", node.name];
+    target.push("--initial-advertise-peer-urls", node.peerUrl);
     target.push("--initial-cluster", initialCluster, "--initial-cluster-token", "test");
     const bump = ["--bump-revision", String(BUMP), "--mark-compacted"];
     run(utlProgram(tools), ["snapshot", "restore", snapshot, ...target, ...bump]);
   }
-  for (const [at, seat] of cluster.seats.entries()) {
-    seat.start(programs[at]!, { initialCluster, state: "new" });
+  for (const [at, node] of cluster.nodes.entries()) {
+    node.start(programs[at]!, { initialCluster, state: "new" });
   }
   await cluster.serving();
   const problems: string[] = [];
-  for (const seat of cluster.seats) problems.push(...(await missing(seat, "kept")));
+  for (const node of cluster.nodes) problems.push(...(await missing(node, "kept")));
   const now = Number((await first.status(5_000))!.header!.revision);
   if (now < revision + BUMP) problems.push(`the revision is ${now}: it went back`);
   problems.push(...(await readAt(first, revision)));
@@ -116,9 +116,9 @@ async function fromSnapshot(programs: readonly Program[], tools: Kind): Promise<
 }
 
 /** A client that read at a revision before must be told to read everything anew. */
-async function readAt(seat: Seat, revision: number): Promise<string[]> {
+async function readAt(node: ClusterNode, revision: number): Promise<string[]> {
   const request = { key: Buffer.from("k"), revision: BigInt(revision) };
-  const refused = await seat.client.call(KV.method.range, request).then(
+  const refused = await node.client.call(KV.method.range, request).then(
     () => "answered",
     (error: unknown) => String(error),
   );

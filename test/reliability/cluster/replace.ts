@@ -14,7 +14,7 @@ import { endWithUs, freePort, type Ran, run } from "../../lib/processes.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { blame, readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { Load } from "../../lib/cluster/load.ts";
-import { type Program, Seat } from "../../lib/cluster/seat.ts";
+import { type Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { judge } from "../../lib/cluster/verdict.ts";
 import { until } from "../../lib/until.ts";
 
@@ -29,22 +29,22 @@ const args = readArguments(["programs", "scenes"]);
 const ctl = (words: readonly string[]): Promise<Ran> =>
   run(ctlProgram("quord"), [...PATIENT, ...words], { timeoutMs: 180_000 });
 
-const replaceAt = (seat: Seat, ...words: string[]): Promise<Ran> =>
-  ctl([`--endpoints=${seat.endpoint}`, "member", "replace", ...words]);
+const replaceAt = (node: ClusterNode, ...words: string[]): Promise<Ran> =>
+  ctl([`--endpoints=${node.endpoint}`, "member", "replace", ...words]);
 
-const idOf = async (seat: Seat): Promise<string> =>
-  (await seat.status(30_000))!.header!.memberId.toString(16);
+const idOf = async (node: ClusterNode): Promise<string> =>
+  (await node.status(30_000))!.header!.memberId.toString(16);
 
-const listAt = async (seat: Seat): Promise<string> =>
-  (await ctl([`--endpoints=${seat.endpoint}`, "member", "list"])).stdout;
+const listAt = async (node: ClusterNode): Promise<string> =>
+  (await ctl([`--endpoints=${node.endpoint}`, "member", "list"])).stdout;
 
 /** Starts the new member by the printed variables, as a user would. */
-async function follow(output: string, seat: Seat, program: Program): Promise<void> {
+async function follow(output: string, node: ClusterNode, program: Program): Promise<void> {
   const initialCluster = /ETCD_INITIAL_CLUSTER=(\S+)\n/.exec(output)![1]!;
   // A removed member ends by itself, and frees its ports.
-  await until(() => !seat.isRunning);
-  seat.forget();
-  seat.start(program, { initialCluster, state: "existing" });
+  await until(() => !node.isRunning);
+  node.forget();
+  node.start(program, { initialCluster, state: "existing" });
 }
 
 /** Runs the command, and kills it at the first line that matches. Resolves with its output. */
@@ -64,7 +64,7 @@ async function runUntil(words: readonly string[], last: RegExp): Promise<string>
 
 interface Replacement {
   readonly program: Program;
-  readonly fresh: Seat;
+  readonly fresh: ClusterNode;
   /** The arguments of a run, by its number. */
   readonly words: (run: number) => readonly string[];
 }
@@ -96,16 +96,16 @@ interface Story {
 async function underLoad(program: Program, story: Story): Promise<string[]> {
   const { size, isSameUrl } = story;
   const cluster = await Cluster.start({ programs: Array(size).fill(program), flags: [CALM] });
-  const seats = () => cluster.running();
-  const load = new Load({ seats, seed: args.seed, perSecond: 100 });
+  const nodes = () => cluster.running();
+  const load = new Load({ nodes, seed: args.seed, perSecond: 100 });
   load.start();
   const leader = await cluster.leader();
-  const [follower, second] = cluster.seats.filter((seat) => seat !== leader);
+  const [follower, second] = cluster.nodes.filter((node) => node !== leader);
   const old = story.old === "leader" ? leader : follower!;
   const oldId = await idOf(old);
   if (story.old === "dead") await old.kill();
   if (story.hasSecondDown === true) await second!.kill();
-  const fresh = isSameUrl ? old : await Seat.make({ name: old.name, flags: [CALM] });
+  const fresh = isSameUrl ? old : await ClusterNode.make({ name: old.name, flags: [CALM] });
   const byName = [old.name, `--peer-urls=${fresh.peerUrl}`];
   const needsId = isSameUrl && story.old !== "dead";
   const wish = needsId ? [oldId, `--name=${old.name}`, byName[1]!] : byName;
@@ -114,13 +114,13 @@ async function underLoad(program: Program, story: Story): Promise<string[]> {
   const before = await listAt(leader);
   assert.match((await replaceAt(leader, ...wish, "--dry-run")).stdout, /^Would promote /m);
   assert.equal(await listAt(leader), before);
-  const stayers = seats().filter((seat) => seat !== old);
+  const stayers = nodes().filter((node) => node !== old);
   const endpoint = (number: number) =>
     stayers[number % stayers.length]?.endpoint ?? `${old.endpoint},${fresh.endpoint}`;
   const words = (at: number) => [`--endpoints=${endpoint(at)}`, "member", "replace", ...wish];
   await replaceWithKills({ program, fresh, words });
 
-  cluster.seats[cluster.seats.indexOf(old)] = fresh;
+  cluster.nodes[cluster.nodes.indexOf(old)] = fresh;
   if (story.hasSecondDown === true) second!.start(program);
   await cluster.serving();
   const after = await listAt(fresh);
@@ -146,7 +146,7 @@ function assertFails({ code, stderr }: Ran, why: RegExp): void {
 async function refusals(program: Program): Promise<string[]> {
   const flags = ["--strict-reconfig-check=false", CALM];
   const cluster = await Cluster.start({ programs: [program, program, program], flags });
-  const [first, second, third] = cluster.seats as [Seat, Seat, Seat];
+  const [first, second, third] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
   await cluster.lead(first);
   const [before, secondId] = [await listAt(first), await idOf(second)];
   const url = `--peer-urls=http://127.0.0.1:${await freePort()}`;
@@ -187,13 +187,13 @@ async function withUsers(program: Program): Promise<string[]> {
   const flags = [...pki.serverFlags("server"), "--bcrypt-cost=4", CALM];
   const cluster = await Cluster.start({
     programs: [program, program, program],
-    seat: (at) => ({
+    node: (at) => ({
       secureUrl: urls[at],
       flags: [...flags, `--advertise-client-urls=${urls[at]}`],
     }),
   });
   const as = (name: string) => [`--endpoints=${urls[0]}`, ...pki.clientFlags(name)];
-  await cluster.lead(cluster.seats[1]!);
+  await cluster.lead(cluster.nodes[1]!);
   for (const line of [
     "user add root:pw",
     "user add nobody:pw",
@@ -202,7 +202,7 @@ async function withUsers(program: Program): Promise<string[]> {
   ]) {
     assert.equal((await ctl([...as("root"), ...line.split(" ")])).code, 0, line);
   }
-  const fresh = cluster.seats[2]!;
+  const fresh = cluster.nodes[2]!;
   for (const access of [[...as("nobody"), "--user=root:pw"], as("root")]) {
     await fresh.kill();
     const wish = ["member", "replace", "m3", `--peer-urls=${fresh.peerUrl}`];

@@ -14,7 +14,7 @@ import { Cluster } from "../../lib/cluster/cluster.ts";
 import { blame, readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { Load } from "../../lib/cluster/load.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
-import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { judge } from "../../lib/cluster/verdict.ts";
 
 const FLAGS = ["--snapshot-count", "100", "--snapshot-catchup-entries", "10"];
@@ -29,7 +29,7 @@ const KILL_MS_MAX = 1_500;
 const args = readArguments(["programs", "rounds"]);
 
 /** A part of the history like all else. */
-async function fill(seat: Seat, load: Load): Promise<void> {
+async function fill(node: ClusterNode, load: Load): Promise<void> {
   for (let i = 0; i < (FILL_MB * 1024) / 64; i++) {
     const request = {
       kind: "put",
@@ -37,23 +37,23 @@ async function fill(seat: Seat, load: Load): Promise<void> {
       value: `${i}`.padEnd(64 * 1024, "x"),
     } as const;
     const operation: Operation = { by: "fill", calledAt: performance.now(), request };
-    const outcome = await perform(seat.client, request);
+    const outcome = await perform(node.client, request);
     operation.endedAt = performance.now();
     if ("answer" in outcome) operation.answer = outcome.answer;
     load.operations.push(operation);
   }
 }
 
-async function snapshotsSent(seats: readonly Seat[]): Promise<number> {
-  const counts = seats.map((seat) => metric(seat.endpoint, "etcd_network_snapshot_send_success"));
+async function snapshotsSent(nodes: readonly ClusterNode[]): Promise<number> {
+  const counts = nodes.map((node) => metric(node.endpoint, "etcd_network_snapshot_send_success"));
   return (await Promise.all(counts)).reduce((sum, count) => sum + count, 0);
 }
 
 async function walk(programs: readonly Program[], rounds: number): Promise<string[]> {
   const random = new Prng(args.seed);
   const cluster = await Cluster.start({ programs, flags: FLAGS });
-  const [first, second, killed] = cluster.seats as [Seat, Seat, Seat];
-  const load = new Load({ seats: () => cluster.running(), seed: args.seed, perSecond: PER_SECOND });
+  const [first, second, killed] = cluster.nodes as [ClusterNode, ClusterNode, ClusterNode];
+  const load = new Load({ nodes: () => cluster.running(), seed: args.seed, perSecond: PER_SECOND });
   await fill(first, load);
   load.start();
   let kills = 0;

@@ -18,7 +18,7 @@ import { memoryMib } from "../../lib/memory.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import { Load } from "../../lib/cluster/load.ts";
-import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
 
 const args = readArguments(["minutes", "every", "rate", "program", "plant"]);
@@ -43,45 +43,45 @@ function residentMib(pid: number): number | undefined {
 }
 
 class Memory {
-  readonly #samples = new Map<Seat, { readonly at: number; readonly mib: number }[]>();
+  readonly #samples = new Map<ClusterNode, { readonly at: number; readonly mib: number }[]>();
   readonly #startedAt = performance.now();
 
-  take(seats: readonly Seat[]): void {
-    for (const seat of seats) {
-      const mib = seat.isServing ? residentMib(seat.pid) : undefined;
+  take(nodes: readonly ClusterNode[]): void {
+    for (const node of nodes) {
+      const mib = node.isServing ? residentMib(node.pid) : undefined;
       if (mib === undefined) continue;
-      const samples = this.#samples.get(seat) ?? [];
+      const samples = this.#samples.get(node) ?? [];
       samples.push({ at: performance.now() - this.#startedAt, mib });
-      this.#samples.set(seat, samples);
+      this.#samples.set(node, samples);
     }
   }
 
-  median(seat: Seat, from: number, until: number): number {
-    const samples = this.#samples.get(seat) ?? [];
+  median(node: ClusterNode, from: number, until: number): number {
+    const samples = this.#samples.get(node) ?? [];
     const mibs = samples.flatMap(({ at, mib }) => (at >= from && at < until ? [mib] : []));
     return quantile(mibs, 0.5);
   }
 
   /** The median of every minute, for each member. */
-  lines(seats: readonly Seat[]): string[] {
+  lines(nodes: readonly ClusterNode[]): string[] {
     const count = Math.ceil((performance.now() - this.#startedAt) / MINUTE);
-    return seats.map((seat) => {
+    return nodes.map((node) => {
       const each = Array.from({ length: count }, (_, i) =>
-        this.median(seat, i * MINUTE, (i + 1) * MINUTE).toFixed(0),
+        this.median(node, i * MINUTE, (i + 1) * MINUTE).toFixed(0),
       );
-      return `${seat.name}, MiB by minute: ${each.join(" ")}`;
+      return `${node.name}, MiB by minute: ${each.join(" ")}`;
     });
   }
 
-  problems(seats: readonly Seat[]): string[] {
+  problems(nodes: readonly ClusterNode[]): string[] {
     if (minutes < 20) return [];
-    return seats.flatMap((seat) => {
-      const early = this.median(seat, 5 * MINUTE, 10 * MINUTE);
-      const late = this.median(seat, (minutes - 10) * MINUTE, minutes * MINUTE);
+    return nodes.flatMap((node) => {
+      const early = this.median(node, 5 * MINUTE, 10 * MINUTE);
+      const late = this.median(node, (minutes - 10) * MINUTE, minutes * MINUTE);
       say(
-        `${seat.name}: ${early.toFixed(0)} MiB in minutes 5 to 10, ${late.toFixed(0)} in the last 10`,
+        `${node.name}: ${early.toFixed(0)} MiB in minutes 5 to 10, ${late.toFixed(0)} in the last 10`,
       );
-      return late <= early * GROWTH_MAX ? [] : [`${seat.name} grew from ${early} to ${late} MiB`];
+      return late <= early * GROWTH_MAX ? [] : [`${node.name} grew from ${early} to ${late} MiB`];
     });
   }
 }
@@ -95,22 +95,22 @@ class Rollback {
   }
 
   async keep(): Promise<void> {
-    await this.#still((seat) => cpSync(seat.dir, `${seat.dir}.kept`, { recursive: true }));
+    await this.#still((node) => cpSync(node.dir, `${node.dir}.kept`, { recursive: true }));
   }
 
   async back(): Promise<void> {
-    await this.#still((seat) => {
-      rmSync(seat.dir, { recursive: true });
-      cpSync(`${seat.dir}.kept`, seat.dir, { recursive: true });
+    await this.#still((node) => {
+      rmSync(node.dir, { recursive: true });
+      cpSync(`${node.dir}.kept`, node.dir, { recursive: true });
     });
     say("planted: all members are what they were before");
   }
 
-  async #still(run: (seat: Seat) => void): Promise<void> {
-    const { seats } = this.#cluster;
-    await Promise.all(seats.map((seat) => seat.kill()));
-    seats.forEach(run);
-    for (const seat of seats) seat.start(program);
+  async #still(run: (node: ClusterNode) => void): Promise<void> {
+    const { nodes } = this.#cluster;
+    await Promise.all(nodes.map((node) => node.kill()));
+    nodes.forEach(run);
+    for (const node of nodes) node.start(program);
     await this.#cluster.serving();
   }
 }
@@ -119,20 +119,20 @@ async function main(): Promise<string[]> {
   say(`seed ${args.seed}`);
   const prng = new Prng(args.seed);
   const cluster = await Cluster.start({ programs: [program, program, program] });
-  const load = new Load({ seats: () => cluster.running(), seed: args.seed, perSecond });
+  const load = new Load({ nodes: () => cluster.running(), seed: args.seed, perSecond });
   load.start();
   const memory = new Memory();
-  const sampler = setInterval(() => memory.take(cluster.seats), SAMPLE_MS);
+  const sampler = setInterval(() => memory.take(cluster.nodes), SAMPLE_MS);
   const until = performance.now() + minutes * MINUTE;
   let kills = 0;
   const rollback = args.text("plant") === "rollback" ? new Rollback(cluster) : undefined;
   while (performance.now() < until) {
     await sleep(everyMs - DOWN_MS);
-    const seat = cluster.seats[prng.below(cluster.seats.length)]!;
-    await seat.kill();
+    const node = cluster.nodes[prng.below(cluster.nodes.length)]!;
+    await node.kill();
     await sleep(DOWN_MS);
-    seat.start(program);
-    await seat.serving();
+    node.start(program);
+    await node.serving();
     kills++;
     if (kills === 1) await rollback?.keep();
     if (kills === 3) await rollback?.back();
@@ -140,8 +140,8 @@ async function main(): Promise<string[]> {
   }
   clearInterval(sampler);
   await equalHashes(cluster);
-  for (const line of memory.lines(cluster.seats)) say(line);
-  const problems = memory.problems(cluster.seats);
+  for (const line of memory.lines(cluster.nodes)) say(line);
+  const problems = memory.problems(cluster.nodes);
   const rate = load.perSecond.toFixed(0);
   problems.push(...(await judge(cluster, load)));
   say(`${program}: ${kills} kills, ${load.count} requests at ${rate}/s`);

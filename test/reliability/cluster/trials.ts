@@ -8,7 +8,7 @@ import { say, skip } from "../../lib/cluster/command.ts";
 import { hangDisk, type Heal } from "../../lib/cluster/disk-faults.ts";
 import { Load } from "../../lib/cluster/load.ts";
 import { hasNamespaces, Network } from "../../lib/cluster/network.ts";
-import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { judge } from "../../lib/cluster/verdict.ts";
 import { needProgram } from "../../lib/system-programs.ts";
 import { CALL_KINDS, type Call, Callers, type CallKind } from "./callers.ts";
@@ -74,16 +74,16 @@ export class Trials {
     options: { readonly seed: number; readonly perSecond: number; readonly mayCut: boolean },
   ): Promise<Trials> {
     const network = options.mayCut ? Network.make(programs.length) : undefined;
-    const seat = (number: number) => ({ place: network?.places[number] });
-    const cluster = await Cluster.start({ programs, seat });
-    const load = new Load({ ...options, seats: () => cluster.running() });
+    const node = (number: number) => ({ place: network?.places[number] });
+    const cluster = await Cluster.start({ programs, node });
+    const load = new Load({ ...options, nodes: () => cluster.running() });
     load.start();
     return new Trials(cluster, load, network);
   }
 
   /** Resolves when all members serve again. */
-  async run(victim: Seat, plan: Plan): Promise<Outcome> {
-    const healthy = this.cluster.seats.filter((seat) => seat !== victim);
+  async run(victim: ClusterNode, plan: Plan): Promise<Outcome> {
+    const healthy = this.cluster.nodes.filter((node) => node !== victim);
     const callers = await Callers.open(this.load, healthy, plan.leaseTtlSeconds);
     // A server may write small entries in another way than large ones, so each hangs first in turn.
     const later: CallKind[] = plan.number % 2 === 1 ? ["large put"] : [];
@@ -104,14 +104,14 @@ export class Trials {
     if (!isEnded) await sleep(Math.max(0, plan.faultMsMin - lastsMs()));
     await heal();
     // The cluster's own waits and checks leave out a member that has crashed.
-    await Promise.all(this.cluster.seats.map((seat) => seat.serving()));
+    await Promise.all(this.cluster.nodes.map((node) => node.serving()));
     await sleep(CALM_MS);
     const lostLeases = await callers.stop();
     const calls = callers.calls.filter(({ calledAt, tookMs }) => calledAt + tookMs > faultAt);
     return { faultAt, calls, isServed, lostLeases };
   }
 
-  async #begin(fault: Fault, victim: Seat): Promise<Heal> {
+  async #begin(fault: Fault, victim: ClusterNode): Promise<Heal> {
     switch (fault) {
       case "kill":
       case "stop": {
@@ -123,7 +123,7 @@ export class Trials {
         victim.pause();
         return async () => victim.resume();
       case "cut":
-        this.#network!.isolate(this.cluster.seats.indexOf(victim));
+        this.#network!.isolate(this.cluster.nodes.indexOf(victim));
         return async () => this.#network!.healAll();
       case "disk":
       case "follower-disk":
@@ -133,7 +133,7 @@ export class Trials {
 
   /** The highest term of a member. */
   async term(): Promise<number> {
-    const statuses = await Promise.all(this.cluster.seats.map((seat) => seat.status(20_000)));
+    const statuses = await Promise.all(this.cluster.nodes.map((node) => node.status(20_000)));
     return Math.max(...statuses.map((status) => Number(status?.raftTerm ?? 0)));
   }
 

@@ -16,7 +16,7 @@ import { Shell } from "../../compatibility/moving/shell.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { blame, readArguments, runCommand, say, skip } from "../../lib/cluster/command.ts";
 import { hangDisk, type Heal } from "../../lib/cluster/disk-faults.ts";
-import type { Program, Seat } from "../../lib/cluster/seat.ts";
+import type { Program, ClusterNode } from "../../lib/cluster/node.ts";
 import { equalHashes } from "../../lib/cluster/verdict.ts";
 import { type DnsServer, serveDns } from "../../lib/dns.ts";
 import { isWithin, Machine, runWithin } from "../../lib/machine.ts";
@@ -32,7 +32,7 @@ interface Scenario {
   readonly title: string;
   /** Of padding in each new object. */
   readonly objectBytes: number;
-  begin(leader: Seat, dns: DnsServer): Promise<Heal>;
+  begin(leader: ClusterNode, dns: DnsServer): Promise<Heal>;
 }
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
@@ -75,7 +75,7 @@ function startCluster({ dir }: Shell, ports: readonly number[]): Promise<Cluster
       "--client-cert-auth=true",
       "--watch-progress-notify-interval=5s",
     ],
-    seat: (number) => ({ host: HOSTS[number], secureUrl: `https://127.0.0.1:${ports[number]}` }),
+    node: (number) => ({ host: HOSTS[number], secureUrl: `https://127.0.0.1:${ports[number]}` }),
   });
 }
 

@@ -194,12 +194,12 @@ export const scenarios: Scenarios = {
     await goto("/keys?prefix=back/");
     await page.getByText("live", { exact: true }).waitFor();
     const banner = page.getByText("The cluster does not answer.");
-    for (const seat of fixture.cluster.seats) seat.pause();
+    for (const node of fixture.cluster.nodes) node.pause();
     try {
       await banner.waitFor();
       await screenshot("keys-lost");
     } finally {
-      for (const seat of fixture.cluster.seats) seat.resume();
+      for (const node of fixture.cluster.nodes) node.resume();
     }
     await eventually(() => client.put("back/again", "1"));
     await banner.waitFor({ state: "detached" });

@@ -103,9 +103,9 @@ export async function startSite(plan: Plan): Promise<Site> {
       `--quota-backend-bytes=${QUOTA_BYTES}`,
       "--bcrypt-cost=4",
     ],
-    seat: (number) => ({ secureUrl: endpoints[number] }),
+    node: (number) => ({ secureUrl: endpoints[number] }),
   });
-  const plain = cluster.seats.map(({ endpoint }) => endpoint).join();
+  const plain = cluster.nodes.map(({ endpoint }) => endpoint).join();
   const user = { name: "root", password: "root" };
   const root = connect({ endpoints: plain, user, timeoutMs: 60_000 });
   await addUsers(root);

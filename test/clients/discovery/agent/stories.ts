@@ -67,7 +67,7 @@ async function proxied({ proxy }: Fixture): Promise<void> {
 async function idle({ kind, cluster, idleMs }: Fixture): Promise<void> {
   const count = async (): Promise<number> => {
     const name = "grpc_server_msg_received_total";
-    const counts = await Promise.all(cluster.seats.map(({ endpoint }) => metric(endpoint, name)));
+    const counts = await Promise.all(cluster.nodes.map(({ endpoint }) => metric(endpoint, name)));
     return counts.reduce((sum, one) => sum + one);
   };
   const startedAt = performance.now();
@@ -174,7 +174,7 @@ async function outage(fixture: Fixture): Promise<void> {
   // The stop writes the follower's last state, which a kill could find some seconds old.
   await follower.stop("SIGTERM");
   const before = await recordsOf(fixture);
-  await Promise.all(cluster.seats.map((seat) => seat.kill()));
+  await Promise.all(cluster.nodes.map((node) => node.kill()));
   await until(async () => (await owner.status("/health")) === 503);
   await follower.start();
   await sleep(fixture.outageMs);
@@ -185,7 +185,7 @@ async function outage(fixture: Fixture): Promise<void> {
     );
     assert.ok((await metric(node.http, "quord_agent_copy_age_seconds")) >= fixture.outageMs / 1000);
   }
-  for (const seat of cluster.seats) seat.start(kind);
+  for (const node of cluster.nodes) node.start(kind);
   await settle(fixture, witness.healthy, "back");
   await sleep(fixture.lingerMs);
   assert.deepEqual(await recordsOf(fixture), before);

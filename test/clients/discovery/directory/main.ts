@@ -9,7 +9,7 @@
 import { needPeer } from "../../../lib/binaries.ts";
 import { Cluster } from "../../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../../lib/cluster/command.ts";
-import type { Program } from "../../../lib/cluster/seat.ts";
+import type { Program } from "../../../lib/cluster/node.ts";
 import { SCENARIOS } from "./scenarios.ts";
 import { Fixture } from "./fixture.ts";
 
@@ -26,7 +26,7 @@ const outageSeconds = args.number("outage", { full: 300, quick: 7 });
 async function play(program: Program, name: string): Promise<string[]> {
   const size = isQuick && name !== "election" ? 1 : 3;
   const cluster = await Cluster.start({ programs: Array(size).fill(program) });
-  const fixture = new Fixture({ endpoints: cluster.seats.map(({ endpoint }) => endpoint) });
+  const fixture = new Fixture({ endpoints: cluster.nodes.map(({ endpoint }) => endpoint) });
   try {
     const setting = { cluster, fixture, ttlSeconds, outageSeconds, judgesTime: !isQuick };
     say(`${program}, ${name}: ${await SCENARIOS[name]!(setting)}`);

@@ -39,7 +39,7 @@ export const SCENARIOS: Readonly<Record<string, (setting: Setting) => Promise<st
 };
 
 async function resolver({ cluster, fixture }: Setting): Promise<string> {
-  const { endpoint } = cluster.seats[0]!;
+  const { endpoint } = cluster.nodes[0]!;
   const go = (...args: string[]) => talkTo(start(needPeer("resolver"), args));
   const serve = (...target: string[]) => go("serve", endpoint, ...target)();
   const [ofAgent, ofSdk, ofGo] = await Promise.all([
@@ -80,8 +80,8 @@ async function idle(setting: Setting): Promise<string> {
   const { cluster, fixture } = setting;
   await bystanders({ ...setting, ttlSeconds: 10 });
   const received = async () => {
-    const each = cluster.seats.map((seat) =>
-      metric(seat.endpoint, "grpc_server_msg_received_total"),
+    const each = cluster.nodes.map((node) =>
+      metric(node.endpoint, "grpc_server_msg_received_total"),
     );
     return (await Promise.all(each)).reduce((sum, count) => sum + count);
   };
@@ -101,7 +101,7 @@ async function idle(setting: Setting): Promise<string> {
 async function death(setting: Setting, { killsLeader }: { killsLeader: boolean }): Promise<string> {
   const { cluster, ttlSeconds } = setting;
   const { catalog, assertUnharmed } = await bystanders(setting);
-  const endpoints = `--endpoints=${cluster.seats.map(({ endpoint }) => endpoint)}`;
+  const endpoints = `--endpoints=${cluster.nodes.map(({ endpoint }) => endpoint)}`;
   const args = [endpoints, "service", "run", "doomed", "a:1", `--ttl=${ttlSeconds}`, "--", "cat"];
   const owner = start(ctlProgram("quord"), args);
   // The lease is fresh now, so the instance stays as long as it ever can.
@@ -124,12 +124,12 @@ async function death(setting: Setting, { killsLeader }: { killsLeader: boolean }
 async function outage(setting: Setting, how: "kill" | "pause"): Promise<string> {
   const { cluster, ttlSeconds, outageSeconds } = setting;
   const { catalog, assertUnharmed, assertNoneMissed } = await bystanders(setting);
-  await Promise.all(cluster.seats.map(async (seat) => seat[how]()));
+  await Promise.all(cluster.nodes.map(async (node) => node[how]()));
   await sleep(outageSeconds * 1_000);
   await until(() => catalog.isStale);
-  for (const seat of cluster.seats) {
-    if (how === "kill") seat.start(seat.program);
-    else seat.resume();
+  for (const node of cluster.nodes) {
+    if (how === "kill") node.start(node.program);
+    else node.resume();
   }
   await cluster.leader();
   // A lease that nobody has taken up again expires by then.
@@ -147,8 +147,8 @@ async function full(setting: Setting): Promise<string> {
   const [well, ill] = offers(2, "web");
   const first = fixture.owner([well!, ill!], ttlSeconds);
   await until(() => catalog.healthy("web").length === 2);
-  const { client } = cluster.seats[0]!;
-  const memberID = (await cluster.seats[0]!.status(30_000))!.header!.memberId;
+  const { client } = cluster.nodes[0]!;
+  const memberID = (await cluster.nodes[0]!.status(30_000))!.header!.memberId;
   const alarm = (action: AlarmRequest_AlarmAction) =>
     client.call(Maintenance.method.alarm, { action, memberID, alarm: AlarmType.NOSPACE });
   await alarm(AlarmRequest_AlarmAction.ACTIVATE);

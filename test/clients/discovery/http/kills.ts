@@ -46,7 +46,7 @@ async function read(events: Events, seen: Seen, onId = (_id: string): void => {}
 async function readAtAnyMember(cluster: Cluster, seen: Seen): Promise<never> {
   let lastId = "";
   for (let turn = 0; ; turn++, await sleep(20)) {
-    const site = new Site(cluster.seats[turn % 3]!.endpoint, { "last-event-id": lastId });
+    const site = new Site(cluster.nodes[turn % 3]!.endpoint, { "last-event-id": lastId });
     await site
       .events("prefix=e/")
       .then((events) => read(events, seen, (id) => (lastId = id)))
@@ -108,11 +108,11 @@ const [cluster, browser] = await Promise.all([
   Cluster.start({ programs: ["quord", "quord", "quord"], flags }),
   chromium.launch({ executablePath, args: [...QUIET_CHROMIUM] }),
 ]);
-const first = new Site(cluster.seats[0]!.endpoint);
+const first = new Site(cluster.nodes[0]!.endpoint);
 await checkPages(browser, origins, first);
 
 const fixture = new Fixture({
-  endpoints: cluster.seats.map(({ endpoint }) => endpoint),
+  endpoints: cluster.nodes.map(({ endpoint }) => endpoint),
   timeoutMs: 2000,
 });
 const [resuming, mounted]: [Seen, Seen] = [[], []];
@@ -133,11 +133,11 @@ const writers = Array.from({ length: 3 }, async () => {
   }
 });
 for (let kill = 0; kill < kills; kill++) {
-  const seat = kill % 2 === 0 ? cluster.seats[(kill / 2) % 3]! : await cluster.leader();
-  await seat.kill();
+  const node = kill % 2 === 0 ? cluster.nodes[(kill / 2) % 3]! : await cluster.leader();
+  await node.kill();
   await eventually(write);
-  seat.start("quord");
-  await seat.serving();
+  node.start("quord");
+  await node.serving();
 }
 isWriting = false;
 await Promise.all(writers);

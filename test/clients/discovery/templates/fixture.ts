@@ -17,7 +17,7 @@ import { Catalog } from "../../../../src/client/directory/index.ts";
 import type { KeySpace } from "../../../../src/client/sdk/index.ts";
 import { Space } from "../../../../src/client/sdk/space.ts";
 import { Logger } from "../../../../src/common/observe/index.ts";
-import type { Seat } from "../../../lib/cluster/seat.ts";
+import type { ClusterNode } from "../../../lib/cluster/node.ts";
 import { freshDir } from "../../../lib/processes.ts";
 import { until } from "../../../lib/until.ts";
 import { clientOf } from "../../sdk/fixture.ts";
@@ -39,7 +39,7 @@ export class Fixture {
   readonly #client: Client;
 
   /** The template is `{{ keys.a }}` and a line end, until `source` is written anew. */
-  constructor(t: TestContext, member: Seat) {
+  constructor(t: TestContext, member: ClusterNode) {
     this.#t = t;
     this.store = clientOf(t, member);
     this.keys = this.store.namespace(this.prefix);

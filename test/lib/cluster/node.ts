@@ -9,7 +9,7 @@ import { Client } from "../grpc.ts";
 import { dropDir, endWithUs, freePort, freshDir } from "../processes.ts";
 import { Cluster as ClusterApi, KV, Maintenance, type StatusResponse } from "../api.ts";
 
-/** A program that can have a seat. */
+/** A program that can have a node. */
 export type Program =
   | "quord"
   | "quord-349ef9c"
@@ -30,7 +30,7 @@ const STOP_MS_MAX = 20_000;
 const SERVE_MS_MAX = 60_000;
 const LOG_TAIL_CHARS = 64_000;
 
-export interface SeatOptions {
+export interface NodeOptions {
   readonly name: string;
   readonly flags: readonly string[];
   /** A second URL for clients, with TLS. `flags` name the certificates. */
@@ -72,7 +72,7 @@ export function patienceMs(begun: number): number {
   return Math.max(1_000, Math.round((performance.now() - begun) / 3));
 }
 
-export class Seat {
+export class ClusterNode {
   readonly name: string;
   readonly address: string;
   readonly clientPort: number;
@@ -81,7 +81,7 @@ export class Seat {
   readonly client: Client;
   dir: string;
   program: Program = "etcd";
-  readonly #options: SeatOptions;
+  readonly #options: NodeOptions;
   #child: ChildProcess | undefined;
   #exited: Promise<unknown> = Promise.resolve();
   #log = "";
@@ -93,7 +93,7 @@ export class Seat {
   /** Stopped by SIGSTOP. */
   isPaused = false;
 
-  private constructor(options: SeatOptions, ports: readonly [number, number, number]) {
+  private constructor(options: NodeOptions, ports: readonly [number, number, number]) {
     this.#options = options;
     this.name = options.name;
     this.address = options.place?.address ?? "127.0.0.1";
@@ -102,10 +102,10 @@ export class Seat {
     this.client = new Client(this.endpoint);
   }
 
-  static async make(options: SeatOptions): Promise<Seat> {
+  static async make(options: NodeOptions): Promise<ClusterNode> {
     const peerPort = await freePort();
     const advertised = (await options.advertisedPeerPort?.(peerPort)) ?? peerPort;
-    return new Seat(options, [await freePort(), peerPort, advertised]);
+    return new ClusterNode(options, [await freePort(), peerPort, advertised]);
   }
 
   get endpoint(): string {
@@ -129,7 +129,7 @@ export class Seat {
     return this.#log;
   }
 
-  /** Starts a program in the seat: again when no birth is given. */
+  /** Starts a program in the node: again when no birth is given. */
   start(program: Program, birth: Birth | undefined = this.#birth): void {
     this.program = program;
     this.#birth = birth;
