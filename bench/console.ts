@@ -42,7 +42,7 @@ const nameOf = (at: number): Uint8Array =>
 const member = await startMember((text("server") ?? "quord") as Kind);
 const wire = await Wire.connect(member.endpoint);
 await fill(wire, shuffled(KEYS), { keyOf: nameOf, value: textToBytes("on") });
-const site = await ConsoleProcess.start([`--endpoints=${member.endpoint}`]);
+const consoleProcess = await ConsoleProcess.start([`--endpoints=${member.endpoint}`]);
 const browser = await chromium.launch({
   executablePath: needProgram("chromium"),
   args: [...QUIET_CHROMIUM],
@@ -59,7 +59,7 @@ const SHOWN = `(name) => new Promise(function look(resolve) {
 async function open() {
   const tab = await browser.newPage();
   await tab.addInitScript(`window.shown = ${SHOWN}; window.first = shown("sessions/")`);
-  await tab.goto(await site.link());
+  await tab.goto(await consoleProcess.link());
   return { tab, ms: await tab.evaluate<number>("first") };
 }
 
@@ -163,7 +163,7 @@ async function lists(): Promise<Figure[]> {
     const offer = { service: `service-${at % 100}`, address, tags: ["v1"], metadata: { at } };
     return encodeMessage(api.TxnRequest, storeTxn(offer, BigInt(at + 1)));
   });
-  const caller = await Caller.of(await site.link());
+  const caller = await Caller.of(await consoleProcess.link());
   const get = async (path: string) => {
     const start = performance.now();
     const { status, text: json } = await caller.ask(`GET ${path}`);
@@ -205,5 +205,5 @@ console.log(
   ),
 );
 await browser.close();
-await site.stop();
+await consoleProcess.stop();
 process.exit(figures.every(([, value, goal = Infinity]) => value <= goal) ? 0 : 1);

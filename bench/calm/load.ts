@@ -90,29 +90,29 @@ export async function calm(kind: Kind, dir: string, sizes: Sizes): Promise<CalmS
   let member = await startMember(kind, { dir, flags });
   await sleep(REST_MS);
   const first = await figures(kind, member);
-  const site = await Site.open(member);
-  const oldRevision = await site.fill(sizes);
+  const fixture = await Fixture.open(member);
+  const oldRevision = await fixture.fill(sizes);
   say(kind, `filled; settles for ${sizes.settleMs / 1000} s`);
   await sleep(sizes.settleMs);
   const loaded = memoryMib(member.pid);
-  const costs = await site.costs(oldRevision);
+  const costs = await fixture.costs(oldRevision);
   say(kind, costs);
   resetPeak(member.pid);
-  const listMs = await repeat(LISTS, () => site.list());
+  const listMs = await repeat(LISTS, () => fixture.list());
   const listsPeakMib = memoryMib(member.pid).peak;
-  const streamMs = await repeat(STREAMS, () => site.stream());
+  const streamMs = await repeat(STREAMS, () => fixture.stream());
   say(kind, { loaded, listsPeakMib, listMs, streamMs });
-  const idle = await site.idle();
+  const idle = await fixture.idle();
   const works = new Map<Work, Puts[]>();
   for (let round = 0; round < sizes.rounds; round++) {
     for (const work of WORKS) {
-      const puts = await site.under(work);
+      const puts = await fixture.under(work);
       works.set(work, [...(works.get(work) ?? []), puts]);
       say(kind, { work, idle, puts });
     }
   }
   const last = await figures(kind, member);
-  site.close();
+  fixture.close();
   await member.stop();
   const restartMs: number[] = [];
   for (let i = 0; i < RESTARTS; i++) {
@@ -150,7 +150,7 @@ async function repeat(times: number, measure: () => Promise<number>): Promise<nu
 type RangeFields = Init<MessageOf<typeof api.RangeRequest>>;
 
 /** A server and a connection to it. */
-class Site {
+class Fixture {
   readonly #member: Member;
   readonly #wire: Wire;
 
@@ -159,8 +159,8 @@ class Site {
     this.#wire = wire;
   }
 
-  static async open(member: Member): Promise<Site> {
-    return new Site(member, await Wire.connect(member.endpoint));
+  static async open(member: Member): Promise<Fixture> {
+    return new Fixture(member, await Wire.connect(member.endpoint));
   }
 
   close(): void {

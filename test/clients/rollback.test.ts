@@ -15,7 +15,7 @@ import { atTerminal } from "../lib/terminal.ts";
 import { until } from "../lib/until.ts";
 import { Fixture } from "./discovery/directory/fixture.ts";
 import { mount } from "./discovery/http/mount.ts";
-import { Site } from "./discovery/http/site.ts";
+import { ApiClient } from "./discovery/http/api-client.ts";
 
 const FLAGS = ["--bcrypt-cost=4", "--max-txn-ops=12", "--max-request-bytes=100000"];
 
@@ -212,18 +212,18 @@ async function checkHttp(kind: Kind): Promise<void> {
   const fixture = new Fixture({ endpoints: [servers[0]!.endpoint] });
   await using opened = new AsyncDisposableStack();
   opened.defer(() => fixture.close());
-  const sites = [opened.use(await mount(fixture.rpc)).site];
-  if (kind === "quord") sites.push(new Site(servers[0]!.endpoint));
-  for (const [i, site] of sites.entries()) {
+  const apis = [opened.use(await mount(fixture.rpc)).api];
+  if (kind === "quord") apis.push(new ApiClient(servers[0]!.endpoint));
+  for (const [i, api] of apis.entries()) {
     const to = await mistake(`web${i}/`);
     const path = `rollback?prefix=web${i}/&to=${to}`;
     const counts = { to, added: 1, changed: 1, deleted: 1, skipped: [] };
-    assert.deepEqual((await site.get(path)).json, { ...counts, seen: to + 4 });
-    assert.equal((await site.with({ origin: "http://a.test" }).ask("POST", path)).status, 403);
-    assert.equal((await site.ask("POST", `${path}&seen=${to + 3}`)).status, 409);
+    assert.deepEqual((await api.get(path)).json, { ...counts, seen: to + 4 });
+    assert.equal((await api.with({ origin: "http://a.test" }).ask("POST", path)).status, 403);
+    assert.equal((await api.ask("POST", `${path}&seen=${to + 3}`)).status, 409);
     for (const query of [`to=${to}`, `prefix=&to=${to}`, "prefix=web", "key=a&to=999999"])
-      assert.equal((await site.ask("POST", `rollback?${query}`)).status, 400, query);
-    const done = await site.ask("POST", `${path}&seen=${to + 4}`);
+      assert.equal((await api.ask("POST", `rollback?${query}`)).status, 400, query);
+    const done = await api.ask("POST", `${path}&seen=${to + 4}`);
     assert.deepEqual(done.json, { ...counts, revision: to + 5 });
     assert.deepEqual(await contents(`web${i}/`), GOOD);
   }
@@ -351,7 +351,7 @@ test("a time that a clock has shown twice is read with a warning, but no rollbac
   await assert.rejects(client.rollback("k", { to }), refusal);
   await assert.rejects(client.previewRollback("k", { to }), refusal);
   assert.match(await said(`rollback k --to=${to} --yes`), /^1 Error: .* a clock went back/);
-  const site = new Site(servers[0]!.endpoint);
-  assert.equal((await site.ask("POST", `rollback?key=k&to=${to}`)).status, 422);
+  const api = new ApiClient(servers[0]!.endpoint);
+  assert.equal((await api.ask("POST", `rollback?key=k&to=${to}`)).status, 422);
   assert.equal((await client.get("k"))!.text, "newest");
 });

@@ -1,5 +1,5 @@
 import { startMember } from "../../lib/processes.ts";
-import { Site } from "../discovery/http/site.ts";
+import { ApiClient } from "../discovery/http/api-client.ts";
 import { describePlace, SERVER_FLAGS } from "./place.ts";
 import { compactionClaims, listClaims, userClaims } from "./revisions.ts";
 import { timeClaims } from "./times.ts";
@@ -9,7 +9,7 @@ describePlace(
   async (opened) => {
     const member = await startMember("quord", { flags: SERVER_FLAGS });
     opened.defer(async () => void (await member.kill()));
-    return { endpoint: member.endpoint, site: new Site(member.endpoint), hasTimes: true };
+    return { endpoint: member.endpoint, api: new ApiClient(member.endpoint), hasTimes: true };
   },
   [listClaims, timeClaims, compactionClaims, userClaims],
 );

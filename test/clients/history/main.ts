@@ -18,7 +18,7 @@ import type { Program } from "../../lib/cluster/node.ts";
 import { memoryMib } from "../../lib/memory.ts";
 import { endWithUs, freePort } from "../../lib/processes.ts";
 import { startProxy } from "../../lib/proxy.ts";
-import { Site } from "../discovery/http/site.ts";
+import { ApiClient } from "../discovery/http/api-client.ts";
 import { type Claims, describePlace, PATIENT, Place, SERVER_FLAGS } from "./place.ts";
 import { compactionClaims, listClaims, userClaims, writeAtRandom } from "./revisions.ts";
 import { noTimeClaims, timeClaims } from "./times.ts";
@@ -37,11 +37,11 @@ async function startCluster(opened: AsyncDisposableStack, programs: Program[]): 
   return cluster.nodes.map(({ endpoint }) => endpoint);
 }
 
-async function startAgent(opened: AsyncDisposableStack, endpoint: string): Promise<Site> {
+async function startAgent(opened: AsyncDisposableStack, endpoint: string): Promise<ApiClient> {
   const listen = `127.0.0.1:${await freePort()}`;
   const file = { cluster: { endpoints: [endpoint] }, http: { listen } };
   await opened.use(new AgentProcess(file)).start();
-  return new Site(listen);
+  return new ApiClient(listen);
 }
 
 /** `/v1/` is an agent's. With `isProxied`, quordctl and the library call a grpc-proxy. */
@@ -51,8 +51,8 @@ function describeServer(program: Program, { isProxied = false, more = [] as Clai
     const [member] = await startCluster(opened, [program]);
     const proxy = isProxied ? await startProxy("grpc-proxy", [member!]) : undefined;
     opened.defer(async () => void (await proxy?.kill()));
-    const site = await startAgent(opened, member!);
-    return { endpoint: proxy?.endpoint ?? member!, site, hasTimes };
+    const api = await startAgent(opened, member!);
+    return { endpoint: proxy?.endpoint ?? member!, api, hasTimes };
   };
   const claims = [listClaims, hasTimes ? timeClaims : noTimeClaims, ...more, compactionClaims];
   describePlace(program + (isProxied ? " behind a proxy" : ""), open, [...claims, userClaims]);
@@ -105,14 +105,14 @@ if (!isQuick) {
 test("in a mixed cluster, a list goes on at whichever member gets the next page", async () => {
   await using opened = new AsyncDisposableStack();
   const [quord, etcd] = await startCluster(opened, ["quord", "etcd"]);
-  const sites = [new Site(quord!), await startAgent(opened, etcd!)];
-  const { client } = new Place({ endpoint: quord!, site: sites[0]!, hasTimes: true }, opened);
+  const apis = [new ApiClient(quord!), await startAgent(opened, etcd!)];
+  const { client } = new Place({ endpoint: quord!, api: apis[0]!, hasTimes: true }, opened);
   const lines = await writeAtRandom(client, 6);
   await client.txn().do(op.put("m/z", "1"), op.put("m/a", "1"), op.put("m/x", "1")).commit();
   const keys: string[] = [];
   let next: string | undefined = "/v1/history?prefix=m/&limit=2";
   for (let page = 0; next !== undefined; page++) {
-    const { json }: { json: any } = await sites[page % 2]!.get(next.slice("/v1/".length));
+    const { json }: { json: any } = await apis[page % 2]!.get(next.slice("/v1/".length));
     assert.equal(json.hasTimes, page === 0);
     keys.push(...json.changes.map(({ key }: { key: string }) => key));
     next = json.next;

@@ -4,7 +4,7 @@ import { after, before, describe } from "node:test";
 import { type Client, connect } from "../../../src/client/sdk/index.ts";
 import { runCtl } from "../../../src/commands/quordctl/testkit.ts";
 import { until } from "../../lib/until.ts";
-import { basic, type Site } from "../discovery/http/site.ts";
+import { basic, type ApiClient } from "../discovery/http/api-client.ts";
 
 // quordctl runs within this process, and prints times in its zone.
 process.env["TZ"] = "UTC";
@@ -14,13 +14,13 @@ export const PATIENT = ["--dial-timeout=1m", "--command-timeout=1m"];
 
 export interface Doors {
   readonly endpoint: string;
-  readonly site: Site;
+  readonly api: ApiClient;
   readonly hasTimes: boolean;
 }
 
 export class Place {
   readonly client: Client;
-  readonly site: Site;
+  readonly api: ApiClient;
   readonly hasTimes: boolean;
   readonly endpoint: string;
   readonly #doors: Doors;
@@ -31,7 +31,7 @@ export class Place {
   constructor(doors: Doors, opened: AsyncDisposableStack, username?: string) {
     const user = username === undefined ? undefined : { name: username, password: "pw" };
     this.client = opened.use(connect({ endpoints: [doors.endpoint], timeoutMs: 60_000, user }));
-    this.site = user ? doors.site.with(basic(`${username}:pw`)) : doors.site;
+    this.api = user ? doors.api.with(basic(`${username}:pw`)) : doors.api;
     this.hasTimes = doors.hasTimes;
     this.endpoint = doors.endpoint;
     this.#doors = doors;
@@ -57,7 +57,7 @@ export class Place {
   async changes(path: string): Promise<any[]> {
     const changes = [];
     for (let next: string | undefined = path; next !== undefined; ) {
-      const { status, text, json } = await this.site.get(next);
+      const { status, text, json } = await this.api.get(next);
       assert.equal(status, 200, text);
       changes.push(...json.changes);
       next = json.next?.slice("/v1/".length);

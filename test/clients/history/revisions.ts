@@ -126,7 +126,7 @@ export const listClaims: Claims = (place) => {
 
 export const compactionClaims: Claims = (place) => {
   test("behind a compaction come the values that it has left, and a note", async () => {
-    const { client, site } = place();
+    const { client, api } = place();
     await client.put("c/a", "1");
     const { revision: kept } = await client.put("c/a", "2");
     await client.put("c/gone", "1");
@@ -146,12 +146,12 @@ export const compactionClaims: Claims = (place) => {
     assert.ok(err.includes(`Up to revision ${compacted}, a compaction has left`), err);
     assert.doesNotMatch((await place().ctl(`history c/a --since ${compacted}`)).err, /compaction/);
     await assert.rejects(client.history("c/a", { until: kept }).toArray(), CompactedError);
-    assert.equal((await site.get(`history?until=${kept}`)).status, 410);
-    assert.equal((await site.get(`diff?from=${kept}`)).status, 410);
+    assert.equal((await api.get(`history?until=${kept}`)).status, 410);
+    assert.equal((await api.get(`diff?from=${kept}`)).status, 410);
   });
 
   test("a revision that does not exist yet is refused with a hint, wherever one is taken", async () => {
-    const { client, site } = place();
+    const { client, api } = place();
     const { revision: latest } = await client.put("f", "1");
     const asTime = /is a future revision.*never a Unix time.* 2026-03-01T10:05:00Z/;
     for (const [n, hint] of [
@@ -168,7 +168,7 @@ export const compactionClaims: Claims = (place) => {
         ...paths.map((one) => ["GET", one]),
         ...posts.map((one) => ["POST", one]),
       ]) {
-        const { status, text } = await site.ask(method!, path!.replaceAll("N", `${n}`));
+        const { status, text } = await api.ask(method!, path!.replaceAll("N", `${n}`));
         assert.ok(status === 400 && hint.test(text), `${path}: ${text}`);
       }
       const lines = ["history --since=N", "history --until=N", "diff N..", `diff ${latest}..N`];
@@ -216,21 +216,21 @@ export const userClaims: Claims = (place) => {
       seen.map(({ key, author }) => `${key} ${author}`),
       hasTimes ? ["shop/a root", "shop/a alice"] : ["shop/a undefined", "shop/a undefined"],
     );
-    const { next } = (await root.site.get("history?limit=1")).json;
+    const { next } = (await root.api.get("history?limit=1")).json;
     const cursor = new URLSearchParams(next.split("?")[1]).get("cursor");
     for (const prefix of ["vault/", "shop", ""]) {
       await assert.rejects(alice.client.history({ prefix }).toArray(), PermissionDeniedError);
       const { status, out, err } = await alice.ctl("history --prefix", prefix);
       assert.deepEqual([status, out, err], [1, "", "Error: etcdserver: permission denied\n"]);
       for (const path of ["history?", `history?cursor=${cursor}&`, `diff?from=${revision}&`]) {
-        assert.equal((await alice.site.get(`${path}prefix=${prefix}`)).status, 403, path);
+        assert.equal((await alice.api.get(`${path}prefix=${prefix}`)).status, 403, path);
       }
     }
     assert.equal((await alice.client.revisionAt(revision)).revision, revision);
     await assert.rejects(alice.client.revisionAt(1_772_359_500), /never a Unix time/);
     const wider = alice.client.history({ from: "shop/", to: "w" });
     await assert.rejects(wider.toArray(), PermissionDeniedError);
-    assert.equal((await place().site.get("history?prefix=shop/")).status, 401);
+    assert.equal((await place().api.get("history?prefix=shop/")).status, 401);
     if (!hasTimes) return;
     const { out } = await alice.ctl("history shop/ --prefix --by alice --keys-only");
     assert.match(out, new RegExp(`^revision ${revision}  .*  by alice\n  added   shop/a\n$`));

@@ -17,7 +17,7 @@ export const timeClaims: Claims = (place) => {
   let revision: number;
 
   test("all three read the keys of a time, and name its revision", async () => {
-    const { client, site } = place();
+    const { client, api } = place();
     await client.put("t/a", "first");
     before = await mark();
     ({ revision } = await client.put("t/b", "old"));
@@ -31,11 +31,11 @@ export const timeClaims: Claims = (place) => {
     assert.ok(moment.revision === revision && time! > before && time! < at, JSON.stringify(moment));
     assert.deepEqual((await client.revisionAt(revision)).time, time);
     const text = at.toISOString();
-    const value = await site.get(`keys/t/b?at=${text.replace("Z", "+00:00")}`);
+    const value = await api.get(`keys/t/b?at=${text.replace("Z", "+00:00")}`);
     assert.deepEqual([value.text, value.headers["quord-revision"]], ["old", String(revision)]);
-    assert.equal((await site.pages(`prefix=t/&limit=1&at=${text}`)).names.join(), "t/a,t/b");
+    assert.equal((await api.pages(`prefix=t/&limit=1&at=${text}`)).names.join(), "t/a,t/b");
     const found = { at: text, revision, time: time!.toISOString(), clockWentBack: false };
-    assert.deepEqual((await site.get(`revision?at=${text}`)).json, found);
+    assert.deepEqual((await api.get(`revision?at=${text}`)).json, found);
     const { out, err } = await place().ctl(`get t/ --prefix --at ${text}`);
     assert.equal(out, "t/a\nfirst\nt/b\nold\n");
     assert.match(err, new RegExp(`^\\S+ \\S+ \\+00:00 \\(UTC\\) is revision ${revision}, written`));
@@ -55,7 +55,7 @@ export const timeClaims: Claims = (place) => {
     assert.equal(keysOf(await client.history(all, { since: from, until: at }).toArray()), "t/b");
     assert.equal(keysOf(await place().changes(`diff?from=${from}&to=${to}`)), "t/b");
     assert.equal(keysOf(await place().changes(`history?since=${to}&limit=1`)), "t/b,t/a");
-    const { next } = (await place().site.get("history?since=1h+ago&until=now&limit=1")).json;
+    const { next } = (await place().api.get("history?since=1h+ago&until=now&limit=1")).json;
     assert.match(next, /since=\d{4}-[^&]*Z&until=\d+&/);
   });
 
@@ -83,10 +83,10 @@ export const timeClaims: Claims = (place) => {
   });
 
   test("a time that is unclear, or before a compacted history, is refused", async () => {
-    const { client, site } = place();
+    const { client, api } = place();
     await client.compact(revision);
     await assert.rejects(client.get("t/a", { at: before }), CompactedError);
-    assert.equal((await site.get(`keys/t/a?at=${before.toISOString()}`)).status, 410);
+    assert.equal((await api.get(`keys/t/a?at=${before.toISOString()}`)).status, 410);
     const early = await place().ctl("get t/a --at", "2 days ago");
     assert.match(early.err, /^Error: cannot find the revision of .*: the history begins later/);
     const twice = "2025-10-26 02:30 Europe/Berlin";
@@ -96,21 +96,21 @@ export const timeClaims: Claims = (place) => {
     const unclear = await place().ctl("get t/a --at", twice);
     assert.deepEqual([unclear.status, /showed that time twice/.test(unclear.err)], [128, true]);
     assert.match((await place().ctl("get t/a --at now --rev 2")).err, /choose one/);
-    assert.match((await site.get("keys/t/a?at=00:00")).json.detail, /end it with Z for UTC/);
-    assert.equal((await site.get("keys/t/a?at=now&rev=2")).status, 400);
+    assert.match((await api.get("keys/t/a?at=00:00")).json.detail, /end it with Z for UTC/);
+    assert.equal((await api.get("keys/t/a?at=now&rev=2")).status, 400);
   });
 };
 
 export const noTimeClaims: Claims = (place) => {
   test("whatever needs a time or an author says that they are unknown", async () => {
-    const { client, site } = place();
+    const { client, api } = place();
     for (const line of ["get a --at 5m", "diff 5m..", "history --since 5m", "history --by root"]) {
       const { status, out, err } = await place().ctl(line);
       assert.deepEqual([status, out], [1, ""], line);
       assert.match(err, /times and authors are unknown: the server is etcd.*only revisions work/);
     }
     for (const path of ["keys/a?at=5m", "revision?at=5m", "diff?from=5m", "history?by=root"]) {
-      assert.equal((await site.get(path)).status, 422, path);
+      assert.equal((await api.get(path)).status, 422, path);
     }
     await assert.rejects(client.get("a", { at: "5m ago" }), TimeUnknownError);
     await assert.rejects(client.history("a", { since: new Date() }).toArray(), TimeUnknownError);

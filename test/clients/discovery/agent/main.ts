@@ -10,7 +10,7 @@
 import type { Kind } from "../../../lib/binaries.ts";
 import { readArguments, runCommand, say } from "../../../lib/cluster/command.ts";
 import { Prometheus } from "./prometheus.ts";
-import { startSite } from "./site.ts";
+import { startDeployment } from "./deployment.ts";
 import { settle, type Fixture, STORIES } from "./stories.ts";
 import { Witness } from "./witness.ts";
 
@@ -23,11 +23,11 @@ const OUTAGE_MS = given.number("outage", { full: 300, quick: 1 }) * 1000;
 
 async function tell(kind: Kind): Promise<string[]> {
   const problems: string[] = [];
-  const site = await startSite({ kind, ...SIZE });
-  const nodes = [site.owner, site.follower];
-  const prometheus = await Prometheus.start(site.follower.http);
-  await settle(site, site.services.keys(), "first");
-  const witness = new Witness(nodes, site.services.keys());
+  const deployment = await startDeployment({ kind, ...SIZE });
+  const nodes = [deployment.owner, deployment.follower];
+  const prometheus = await Prometheus.start(deployment.follower.http);
+  await settle(deployment, deployment.services.keys(), "first");
+  const witness = new Witness(nodes, deployment.services.keys());
   const time: Fixture["time"] = (what, ms, limitMs) => {
     say(`${kind}: ${what} after ${Math.round(ms)} ms; the limit is ${limitMs} ms`);
     if (ms > limitMs && !given.isQuick) problems.push(`${what} too late`);
@@ -35,7 +35,7 @@ async function tell(kind: Kind): Promise<string[]> {
   try {
     for (const [name, story] of Object.entries(STORIES)) {
       witness.story = name;
-      await story({ ...site, ...SIZE, outageMs: OUTAGE_MS, witness, prometheus, time });
+      await story({ ...deployment, ...SIZE, outageMs: OUTAGE_MS, witness, prometheus, time });
       say(`${kind}: ${name}`);
     }
   } catch (error) {

@@ -1,4 +1,7 @@
-/** What happens to a site, in order. A witness looks for gaps in DNS and in the files throughout. */
+/**
+ * What happens to a deployment, in order. A witness looks for gaps in DNS and in the files
+ * throughout.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,12 +12,12 @@ import { freePort, run } from "../../../lib/processes.ts";
 import { needProgram } from "../../../lib/system-programs.ts";
 import { eventually, until } from "../../../lib/until.ts";
 import type { Prometheus } from "./prometheus.ts";
-import { DNS_HOST, Node, PASSWORD, QUOTA_BYTES, type Site } from "./site.ts";
+import { DNS_HOST, Node, PASSWORD, QUOTA_BYTES, type Deployment } from "./deployment.ts";
 import { portsInDns, type Witness } from "./witness.ts";
 
 const [DIG, CURL] = [needProgram("dig"), needProgram("curl")];
 
-export interface Fixture extends Site {
+export interface Fixture extends Deployment {
   readonly witness: Witness;
   readonly prometheus: Prometheus;
   /** How long to count calls. */
@@ -28,7 +31,7 @@ export interface Fixture extends Site {
 
 /** Waits until a new key is in both files, and they and DNS have just the healthy instances. */
 export async function settle(
-  { root, owner, follower }: Site,
+  { root, owner, follower }: Deployment,
   healthy: Iterable<number>,
   motto: string,
 ): Promise<void> {
@@ -111,7 +114,7 @@ async function deadMachine(fixture: Fixture): Promise<void> {
 }
 
 /** A record that was gone for a moment, or in the other health, would have been created anew. */
-async function recordsOf({ root }: Site): Promise<{ births: string[]; leases: Set<bigint> }> {
+async function recordsOf({ root }: Deployment): Promise<{ births: string[]; leases: Set<bigint> }> {
   const entries = await root.range({ prefix: "services" }).toArray();
   const births = entries.map(({ key, createRevision }) => `${key} ${createRevision}`);
   return { births, leases: new Set(entries.map(({ lease }) => lease!)) };

@@ -1,6 +1,6 @@
 import { Resolver } from "node:dns/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { DNS_HOST, type Node } from "./site.ts";
+import { DNS_HOST, type Node } from "./deployment.ts";
 
 const LOOK_MS = 50;
 

@@ -13,13 +13,13 @@ import { serveDns } from "../../../lib/dns.ts";
 import { isWithin, Machine, runWithin } from "../../../lib/machine.ts";
 import { until } from "../../../lib/until.ts";
 import { dig, getent, HaProxy, startDnsmasq, UPSTREAM } from "./programs.ts";
-import { API, MANY, Site } from "./site.ts";
+import { API, MANY, Fixture } from "./fixture.ts";
 
 const { values } = parseArgs({ options: { server: { type: "string", default: "quord" } } });
 if (!isWithin()) process.exit(runWithin() ?? skip("this user can make no networks"));
 
 const machine = new Machine();
-const site = new Site(values.server as Kind);
+const fixture = new Fixture(values.server as Kind);
 const hostsOf = (addresses: readonly string[]) => addresses.map((one) => one.split(":")[0]!).sort();
 
 /** Waits until each program has these instances of `api`. */
@@ -31,10 +31,10 @@ async function allSee(haProxy: HaProxy, addresses: readonly string[]): Promise<v
 }
 
 async function beforeTheFirstRead(): Promise<void> {
-  await site.agent.start();
+  await fixture.agent.start();
   assert.equal((await dig("api.service.internal")).status, "SERVFAIL");
-  await site.startCluster();
-  await site.fill();
+  await fixture.startCluster();
+  await fixture.fill();
   await until(async () => (await dig("api.service.internal")).answers.length === API.length);
   await until(async () => (await dig("many.service.internal")).answers.length === MANY.length);
 }
@@ -86,7 +86,7 @@ async function withHostNames(): Promise<void> {
     ["short", ["short:1"], ["10.0.5.1", "2001:db8::5"]],
     ["alias", ["six.service.internal:1"], ["2001:db8::7"]],
   ] as const) {
-    await site.store(name, instances);
+    await fixture.store(name, instances);
     const full = `${name}.service.internal`;
     await until(async () => String(await getent("ahosts", full)) === String(expected));
     const dug = [...(await dig(`${full} A +tcp`)).answers, ...(await dig(`${full} AAAA`)).answers];
@@ -94,7 +94,7 @@ async function withHostNames(): Promise<void> {
     assert.equal((await dig(`${full} SRV`)).answers.length, instances.length);
   }
   assert.match((await dig("one.service.internal SRV")).text, /^a\.example\.\s.*198\.18\.0\.1$/m);
-  await site.store("lost", ["lost:1"]);
+  await fixture.store("lost", ["lost:1"]);
   await until(async () => String((await dig("lost.service.internal")).answers) === "lost.");
   zone["A a.example"] = ["198.18.0.9"];
   await until(async () => String(await getent("ahosts", "one.service.internal")) === "198.18.0.9");
@@ -104,30 +104,30 @@ async function withHostNames(): Promise<void> {
 async function withChanges(haProxy: HaProxy): Promise<void> {
   await allSee(haProxy, API);
   assert.deepEqual(await haProxy.reached(), API);
-  site.closeBackend(API[0]!);
+  fixture.closeBackend(API[0]!);
   await allSee(haProxy, API.slice(1));
   assert.deepEqual(await haProxy.reached(), API.slice(1));
-  await site.openBackend(API[0]!);
+  await fixture.openBackend(API[0]!);
   // These do not fit into a datagram, and share a host.
   const more = Array.from({ length: 60 }, (_, i) => `127.0.1.1:${9000 + i}`);
-  await site.store("api", more);
+  await fixture.store("api", more);
   await until(async () => String(await haProxy.servers()) === String([...API, ...more].sort()));
-  await site.remove("api", more);
+  await fixture.remove("api", more);
   await allSee(haProxy, API);
 }
 
 async function withoutTheCluster(haProxy: HaProxy): Promise<void> {
-  await site.killCluster();
+  await fixture.killCluster();
   await allSee(haProxy, API);
-  await site.agent.stop();
+  await fixture.agent.stop();
   assert.deepEqual(await haProxy.reached(), API);
-  await site.agent.start();
+  await fixture.agent.start();
   await until(async () => (await dig("many.service.internal")).status !== "SERVFAIL");
   assert.deepEqual((await dig("many.service.internal")).answers, hostsOf(MANY));
   await allSee(haProxy, API);
   assert.deepEqual(await haProxy.reached(), API);
-  await site.startCluster();
-  site.closeBackend(API[2]!);
+  await fixture.startCluster();
+  fixture.closeBackend(API[2]!);
   await allSee(haProxy, API.slice(0, 2));
 }
 

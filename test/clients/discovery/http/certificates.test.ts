@@ -10,7 +10,7 @@ import { freePort, startMember } from "../../../lib/processes.ts";
 import { Fixture } from "../directory/fixture.ts";
 import { statusOf } from "./contract.ts";
 import { mount } from "./mount.ts";
-import { basic, type Headers } from "./site.ts";
+import { basic, type Headers } from "./api-client.ts";
 import { enableUsers } from "./users-contract.ts";
 
 const pki = new Pki();
@@ -90,6 +90,6 @@ test("a certificate lends no rights to a web page, or to the client of a proxy",
     assert.equal(await ask("root", rollback, { [field]: "192.0.2.7" }), 401, field);
   }
   using agent = await mount(fixture.rpc);
-  assert.equal(await statusOf(agent.site.get("keys/one")), 503);
+  assert.equal(await statusOf(agent.api.get("keys/one")), 503);
   assert.equal(await ask("root", "GET keys/one", { "sec-fetch-site": "none" }), 200);
 });

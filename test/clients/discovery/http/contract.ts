@@ -5,11 +5,11 @@ import { textToBytes } from "../../../../src/common/base/index.ts";
 import { type Client, kv, lease } from "../../../../src/client/core/index.ts";
 import { drain, undrain } from "../../../../src/client/directory/index.ts";
 import { until } from "../../../lib/until.ts";
-import type { Answer, Site } from "./site.ts";
+import type { Answer, ApiClient } from "./api-client.ts";
 
 /** A cluster without users, and the API in front of it. */
 export interface Place {
-  readonly site: Site;
+  readonly api: ApiClient;
   readonly rpc: Client;
 }
 
@@ -47,61 +47,57 @@ const numbered = (count: number, name: (n: string) => string): string[] =>
   Array.from({ length: count }, (_, n) => name(String(n).padStart(4, "0")));
 
 function keysContract(place: () => Place): void {
-  claim(
-    place,
-    "a value comes back byte for byte, and is never read as a form",
-    async ({ site }) => {
-      const form = site.with({ "content-type": "application/x-www-form-urlencoded" });
-      for (const [value, type] of [
-        [Buffer.from("a=1&b=%20+é\r\n"), "text/plain; charset=utf-8"],
-        [Buffer.from("<script>alert(1)</script>\r\nSet-Cookie: a=b"), "text/plain; charset=utf-8"],
-        [Buffer.alloc(0), "text/plain; charset=utf-8"],
-        [Buffer.alloc(1_000_000, 0xff), "application/octet-stream"],
-      ] as const) {
-        const stored = await form.put("keys/raw/page.html", value);
-        const { bytes, headers } = await site.get("keys/raw/page.html");
-        assert.ok(bytes.equals(value));
-        assert.deepEqual(
-          [headers["content-type"], headers.etag],
-          [type, `"${stored.json.revision}"`],
-        );
-      }
-      const { headers, text } = await site.ask("HEAD", "keys/raw/page.html");
-      assert.deepEqual([headers["content-length"], text], ["1000000", ""]);
-      assert.equal(await statusOf(site.delete("keys/raw/page.html")), 200);
-      assert.equal(await statusOf(site.get("keys/raw/page.html")), 404);
-      assert.equal(await statusOf(site.delete("keys/raw/page.html")), 404);
-    },
-  );
+  claim(place, "a value comes back byte for byte, and is never read as a form", async ({ api }) => {
+    const form = api.with({ "content-type": "application/x-www-form-urlencoded" });
+    for (const [value, type] of [
+      [Buffer.from("a=1&b=%20+é\r\n"), "text/plain; charset=utf-8"],
+      [Buffer.from("<script>alert(1)</script>\r\nSet-Cookie: a=b"), "text/plain; charset=utf-8"],
+      [Buffer.alloc(0), "text/plain; charset=utf-8"],
+      [Buffer.alloc(1_000_000, 0xff), "application/octet-stream"],
+    ] as const) {
+      const stored = await form.put("keys/raw/page.html", value);
+      const { bytes, headers } = await api.get("keys/raw/page.html");
+      assert.ok(bytes.equals(value));
+      assert.deepEqual(
+        [headers["content-type"], headers.etag],
+        [type, `"${stored.json.revision}"`],
+      );
+    }
+    const { headers, text } = await api.ask("HEAD", "keys/raw/page.html");
+    assert.deepEqual([headers["content-length"], text], ["1000000", ""]);
+    assert.equal(await statusOf(api.delete("keys/raw/page.html")), 200);
+    assert.equal(await statusOf(api.get("keys/raw/page.html")), 404);
+    assert.equal(await statusOf(api.delete("keys/raw/page.html")), 404);
+  });
 
-  claim(place, "any bytes are a key, in the path or in the query", async ({ site }) => {
-    await site.put("keys//odd//../a+b%20%ff%00", "1");
-    assert.equal((await site.get("keys?key=/odd//../a%2Bb+%FF%00")).text, "1");
-    await site.put("keys?key=/odd/%1b%c2%9b", Uint8Array.of(0x80));
-    const { json, text } = await site.get("keys?prefix=/odd/");
+  claim(place, "any bytes are a key, in the path or in the query", async ({ api }) => {
+    await api.put("keys//odd//../a+b%20%ff%00", "1");
+    assert.equal((await api.get("keys?key=/odd//../a%2Bb+%FF%00")).text, "1");
+    await api.put("keys?key=/odd/%1b%c2%9b", Uint8Array.of(0x80));
+    const { json, text } = await api.get("keys?prefix=/odd/");
     assert.equal(json.keys[0].valueBase64, "gA==");
     assert.equal(atob(json.keys[1].keyBase64), "/odd//../a+b \xff\0");
     assert.match(text, /^[ -~]*\n$/);
-    assert.equal((await site.pages("prefix=/odd/&limit=1")).pages.length, 2);
+    assert.equal((await api.pages("prefix=/odd/&limit=1")).pages.length, 2);
   });
 
-  claim(place, "a tag counts as a compressing proxy has changed it", async ({ site }) => {
+  claim(place, "a tag counts as a compressing proxy has changed it", async ({ api }) => {
     for (const form of ['W/"N"', "W/N", '"N-gzip"', '"N-br"', 'W/"N-zstd"']) {
-      const { revision } = (await site.put("keys/zipped")).json;
+      const { revision } = (await api.put("keys/zipped")).json;
       const tag = form.replace("N", revision);
-      assert.equal(await statusOf(site.with({ "if-none-match": tag }).get("keys/zipped")), 304);
-      const matching = site.with({ "if-match": tag });
+      assert.equal(await statusOf(api.with({ "if-none-match": tag }).get("keys/zipped")), 304);
+      const matching = api.with({ "if-match": tag });
       assert.equal(await statusOf(matching.put("keys/zipped")), 200, tag);
       assert.equal(await statusOf(matching.put("keys/zipped")), 412, tag);
     }
   });
 
-  claim(place, "conditions decide a write in one transaction", async ({ site }) => {
-    const create = site.with({ "if-none-match": "*" });
+  claim(place, "conditions decide a write in one transaction", async ({ api }) => {
+    const create = api.with({ "if-none-match": "*" });
     const racers = await Promise.all(numbered(8, String).map((n) => create.put("keys/cas", n)));
     assert.deepEqual(racers.map(({ status }) => status).sort(), [200, ...Array(7).fill(412)]);
     const etag = racers[0]!.headers.etag!;
-    const matching = (tags: string) => site.with({ "if-match": tags });
+    const matching = (tags: string) => api.with({ "if-match": tags });
     for (const tags of ['"1"', 'W/"1"', '"1-gzip"', '"0"', '"other"', '"1", "999999"']) {
       assert.equal(await statusOf(matching(tags).put("keys/cas", "lost")), 412, tags);
       assert.equal(await statusOf(matching(tags).delete("keys/cas")), 412, tags);
@@ -110,58 +106,58 @@ function keysContract(place: () => Place): void {
     for (const tags of ["*", '"0"']) {
       assert.equal(await statusOf(matching(tags).put("keys/cas-missing", "lost")), 412);
     }
-    const cached = await site.with({ "if-none-match": `"1", W/${etag}` }).get("keys/cas");
+    const cached = await api.with({ "if-none-match": `"1", W/${etag}` }).get("keys/cas");
     assert.deepEqual([cached.status, cached.headers["content-length"]], [304, undefined]);
-    assert.equal(await statusOf(site.with({ "if-none-match": etag }).put("keys/cas")), 412);
+    assert.equal(await statusOf(api.with({ "if-none-match": etag }).put("keys/cas")), 412);
     const { json } = await matching(`"1", ${etag}`).put("keys/cas", "won");
     assert.equal(await statusOf(matching(String(json.revision)).delete("keys/cas")), 200);
   });
 
-  claim(place, "the past can be read until it is compacted", async ({ site, rpc }) => {
-    const old = (await site.put("keys/past", "old")).json.revision;
-    const { revision } = (await site.put("keys/past", "new")).json;
-    assert.equal((await site.get(`keys/past?rev=${old}`)).text, "old");
-    assert.equal((await site.get(`keys?prefix=past&rev=${old}`)).json.keys[0].value, "old");
-    assert.equal(await statusOf(site.get(`keys/past?rev=${revision + 1000}`)), 400);
+  claim(place, "the past can be read until it is compacted", async ({ api, rpc }) => {
+    const old = (await api.put("keys/past", "old")).json.revision;
+    const { revision } = (await api.put("keys/past", "new")).json;
+    assert.equal((await api.get(`keys/past?rev=${old}`)).text, "old");
+    assert.equal((await api.get(`keys?prefix=past&rev=${old}`)).json.keys[0].value, "old");
+    assert.equal(await statusOf(api.get(`keys/past?rev=${revision + 1000}`)), 400);
     await rpc.call(kv.compact, { revision });
-    assert.equal(await statusOf(site.get(`keys/past?rev=${old}`)), 410);
+    assert.equal(await statusOf(api.get(`keys/past?rev=${old}`)), 410);
   });
 
-  claim(place, "a request that might mean something else changes nothing", async ({ site }) => {
-    await site.put("keys/safe/a", "1");
+  claim(place, "a request that might mean something else changes nothing", async ({ api }) => {
+    await api.put("keys/safe/a", "1");
     for (const [status, detail, answer] of [
-      [400, /unknown parameter "tll"/, site.put("keys/safe/a?tll=5")],
-      [400, /ttl must be a whole number/, site.put("keys/safe/a?ttl=30s")],
-      [400, /twice/, site.put("keys/safe/a?ttl=1&ttl=2")],
-      [400, /not empty/, site.delete("keys")],
-      [400, /not empty/, site.delete("keys?prefix=")],
-      [400, /name a key/, site.delete("keys/")],
-      [400, /unknown parameter "prefix"/, site.delete("keys?key=x&prefix=safe/")],
-      [400, /unknown parameter "delimiter"/, site.delete("keys?prefix=safe/&delimiter=/")],
-      [400, /single key/, site.with({ "if-match": '"1"' }).delete("keys?prefix=safe/")],
-      [400, /If-Match must be/, site.with({ "if-match": "" }).put("keys/safe/a")],
-      [404, /lists a directory/, site.delete("keys/safe/")],
-      [405, /GET, PUT, DELETE, HEAD/, site.ask("POST", "keys/safe/a")],
-      [413, /too large|larger than max/, site.put("keys/safe/a", Buffer.alloc(3_000_000))],
-      [415, /Content-Encoding/, site.with({ "content-encoding": "gzip" }).put("keys/safe/a")],
+      [400, /unknown parameter "tll"/, api.put("keys/safe/a?tll=5")],
+      [400, /ttl must be a whole number/, api.put("keys/safe/a?ttl=30s")],
+      [400, /twice/, api.put("keys/safe/a?ttl=1&ttl=2")],
+      [400, /not empty/, api.delete("keys")],
+      [400, /not empty/, api.delete("keys?prefix=")],
+      [400, /name a key/, api.delete("keys/")],
+      [400, /unknown parameter "prefix"/, api.delete("keys?key=x&prefix=safe/")],
+      [400, /unknown parameter "delimiter"/, api.delete("keys?prefix=safe/&delimiter=/")],
+      [400, /single key/, api.with({ "if-match": '"1"' }).delete("keys?prefix=safe/")],
+      [400, /If-Match must be/, api.with({ "if-match": "" }).put("keys/safe/a")],
+      [404, /lists a directory/, api.delete("keys/safe/")],
+      [405, /GET, PUT, DELETE, HEAD/, api.ask("POST", "keys/safe/a")],
+      [413, /too large|larger than max/, api.put("keys/safe/a", Buffer.alloc(3_000_000))],
+      [415, /Content-Encoding/, api.with({ "content-encoding": "gzip" }).put("keys/safe/a")],
     ] as const) {
       const { json } = await answer;
       assert.equal(json.status, status, json.detail);
       assert.match(json.detail, detail);
     }
-    assert.equal((await site.get("keys/safe/a")).text, "1");
-    await site.put("keys/safe0", "beside");
-    assert.equal((await site.delete("keys?prefix=safe/")).json.deleted, 1);
+    assert.equal((await api.get("keys/safe/a")).text, "1");
+    await api.put("keys/safe0", "beside");
+    assert.equal((await api.delete("keys?prefix=safe/")).json.deleted, 1);
   });
 }
 
 function listingContract(place: () => Place): void {
-  claim(place, "all pages show one revision", async ({ site, rpc }) => {
+  claim(place, "all pages show one revision", async ({ api, rpc }) => {
     const keys = numbered(250, (n) => `pages/${n}`);
     await fill(rpc, keys);
-    const { json: first } = await site.get("keys?prefix=pages/&limit=100&values=false");
-    await site.delete("keys?prefix=pages/02");
-    const rest = await site.pages(first.next.split("?")[1]);
+    const { json: first } = await api.get("keys?prefix=pages/&limit=100&values=false");
+    await api.delete("keys?prefix=pages/02");
+    const rest = await api.pages(first.next.split("?")[1]);
     assert.deepEqual(rest.names, keys.slice(100));
     assert.deepEqual(
       rest.pages.map(({ revision }) => revision),
@@ -173,12 +169,12 @@ function listingContract(place: () => Place): void {
   claim(
     place,
     "each directory is listed once, whatever the size of a page",
-    async ({ site, rpc }) => {
+    async ({ api, rpc }) => {
       const plain = ["tree/", "tree/a", "tree/a.", "tree/a0", "tree/z"];
       await fill(rpc, [...plain, ...numbered(300, (n) => `tree/a/${n}`), "tree//", "tree/zz/y/x"]);
       const expected = [...plain, "tree/a/", "tree//", "tree/zz/"].sort();
       for (const limit of [1, 2, 3, 1000]) {
-        const { names } = await site.pages(`prefix=tree/&delimiter=/&limit=${limit}`);
+        const { names } = await api.pages(`prefix=tree/&delimiter=/&limit=${limit}`);
         assert.deepEqual(names, expected);
       }
     },
@@ -186,52 +182,43 @@ function listingContract(place: () => Place): void {
 }
 
 function ttlContract(place: () => Place): void {
-  claim(
-    place,
-    "a repeated put renews its one lease, and changes nothing",
-    async ({ site, rpc }) => {
-      const newLeases = await countNewLeases(rpc);
-      const first = await site.put("keys/beat?ttl=600", "up");
-      const ID = await leaseOf(rpc, "beat");
-      await until(async () => (await rpc.call(lease.timeToLive, { ID })).TTL < 599);
-      const sentAt = performance.now();
-      assert.deepEqual((await site.put("keys/beat?ttl=600", "up")).json, first.json);
-      const { TTL } = await rpc.call(lease.timeToLive, { ID });
-      assert.ok(TTL >= Math.floor(600 - (performance.now() - sentAt) / 1000));
-      await site.put("keys/beat?ttl=600", "busy");
-      await site.put("keys/beat?ttl=keep", "idle");
-      assert.deepEqual(
-        [await leaseOf(rpc, "beat"), (await site.get("keys/beat")).text],
-        [ID, "idle"],
-      );
-      assert.equal(await statusOf(site.put("keys/no-beat?ttl=keep")), 404);
-      await site.delete("keys/beat");
-      assert.equal(await newLeases(), 0);
-    },
-  );
-
-  claim(place, "leases do not pile up in races, or after a 412", async ({ site, rpc }) => {
+  claim(place, "a repeated put renews its one lease, and changes nothing", async ({ api, rpc }) => {
     const newLeases = await countNewLeases(rpc);
-    const puts = numbered(20, String).map((n, at) =>
-      site.put(`keys/race?ttl=${600 + (at % 3)}`, n),
-    );
-    for (const put of puts) assert.equal(await statusOf(put), 200);
-    const create = site.with({ "if-none-match": "*" });
-    await Promise.all(numbered(10, String).map((n) => create.put("keys/race-once?ttl=600", n)));
-    assert.equal(await newLeases(), 2);
-    assert.equal((await site.get("keys?prefix=race")).json.keys.length, 2);
+    const first = await api.put("keys/beat?ttl=600", "up");
+    const ID = await leaseOf(rpc, "beat");
+    await until(async () => (await rpc.call(lease.timeToLive, { ID })).TTL < 599);
+    const sentAt = performance.now();
+    assert.deepEqual((await api.put("keys/beat?ttl=600", "up")).json, first.json);
+    const { TTL } = await rpc.call(lease.timeToLive, { ID });
+    assert.ok(TTL >= Math.floor(600 - (performance.now() - sentAt) / 1000));
+    await api.put("keys/beat?ttl=600", "busy");
+    await api.put("keys/beat?ttl=keep", "idle");
+    assert.deepEqual([await leaseOf(rpc, "beat"), (await api.get("keys/beat")).text], [ID, "idle"]);
+    assert.equal(await statusOf(api.put("keys/no-beat?ttl=keep")), 404);
+    await api.delete("keys/beat");
+    assert.equal(await newLeases(), 0);
   });
 
-  claim(place, "a lease of others is neither renewed nor revoked", async ({ site, rpc }) => {
+  claim(place, "leases do not pile up in races, or after a 412", async ({ api, rpc }) => {
+    const newLeases = await countNewLeases(rpc);
+    const puts = numbered(20, String).map((n, at) => api.put(`keys/race?ttl=${600 + (at % 3)}`, n));
+    for (const put of puts) assert.equal(await statusOf(put), 200);
+    const create = api.with({ "if-none-match": "*" });
+    await Promise.all(numbered(10, String).map((n) => create.put("keys/race-once?ttl=600", n)));
+    assert.equal(await newLeases(), 2);
+    assert.equal((await api.get("keys?prefix=race")).json.keys.length, 2);
+  });
+
+  claim(place, "a lease of others is neither renewed nor revoked", async ({ api, rpc }) => {
     const { ID: foreign } = await rpc.call(lease.grant, { TTL: 600 });
     await rpc.call(kv.put, { key: textToBytes("theirs"), lease: foreign });
-    await site.put("keys/theirs?ttl=600");
+    await api.put("keys/theirs?ttl=600");
     const ours = await leaseOf(rpc, "theirs");
     assert.notEqual(ours, foreign);
     await rpc.call(kv.put, { key: textToBytes("guest"), lease: ours });
-    await site.put("keys/theirs?ttl=600");
+    await api.put("keys/theirs?ttl=600");
     assert.notEqual(await leaseOf(rpc, "theirs"), ours);
-    await site.put("keys/guest?ttl=600");
+    await api.put("keys/guest?ttl=600");
     assert.notEqual(await leaseOf(rpc, "guest"), ours);
     for (const ID of [foreign, ours]) assert.ok((await rpc.call(lease.timeToLive, { ID })).TTL > 0);
   });
@@ -239,19 +226,19 @@ function ttlContract(place: () => Place): void {
 
 function watchContract(place: () => Place): void {
   claim(place, "a stream has the present keys, then one event for each revision", async (at) => {
-    const { site, rpc } = at;
+    const { api, rpc } = at;
     await fill(
       rpc,
       numbered(50, (n) => `seen/${n}`),
     );
-    using events = await site.events("prefix=seen/");
+    using events = await api.events("prefix=seen/");
     const start = await events.until("ready");
     assert.deepEqual(start[0], { event: "reset", data: { reason: "start" }, id: "reset" });
     assert.equal(start.flatMap(({ data }) => data.keys ?? []).length, 50);
     assert.ok(start.slice(1, -1).every(({ id }) => id === undefined));
     const forged = "a\r\n\nevent: reset\ndata: {}\u2028";
     await fill(rpc, ["seen/a", "seen/b"], forged);
-    const { revision } = (await site.delete("keys?prefix=seen/")).json;
+    const { revision } = (await api.delete("keys?prefix=seen/")).json;
     const [put, deleted] = [(await events.next())!, (await events.next())!];
     assert.deepEqual(
       put.data.changes.map(({ value }: any) => value),
@@ -261,11 +248,11 @@ function watchContract(place: () => Place): void {
     assert.deepEqual(deleted.data.changes.at(-1), { type: "delete", key: "seen/b" });
   });
 
-  claim(place, "a stream resumes, or resets if its history is lost", async ({ site, rpc }) => {
+  claim(place, "a stream resumes, or resets if its history is lost", async ({ api, rpc }) => {
     const ids: number[] = [];
-    for (const value of "abc") ids.push((await site.put("keys/resumed", value)).json.revision);
+    for (const value of "abc") ids.push((await api.put("keys/resumed", value)).json.revision);
     const from = (id: number) =>
-      site.with({ "last-event-id": `${id}` }).events("key=resumed&since=0");
+      api.with({ "last-event-id": `${id}` }).events("key=resumed&since=0");
     using resumed = await from(ids[0]!);
     const seen = [await resumed.next(), await resumed.next(), await resumed.next()];
     assert.deepEqual(
@@ -285,20 +272,20 @@ function watchContract(place: () => Place): void {
 
   claim(place, "with once, a stream ends after the keys, or after the next change", async (at) => {
     const namesIn = async (query: string): Promise<string[]> => {
-      const { text } = await at.site.get(`watch?key=once&once=true${query}`);
+      const { text } = await at.api.get(`watch?key=once&once=true${query}`);
       return text.match(/(?<=^event: )(?!progress)\w+/gm)!;
     };
-    const { revision } = (await at.site.put("keys/once")).json;
+    const { revision } = (await at.api.put("keys/once")).json;
     assert.deepEqual(await namesIn(""), ["reset", "keys", "ready"]);
     const waiting = namesIn(`&since=${revision}`);
-    await at.site.put("keys/once");
+    await at.api.put("keys/once");
     assert.deepEqual(await waiting, ["ready", "change"]);
   });
 
   claim(place, "a stream that was lost before ready begins anew, whatever its URL", async (at) => {
-    const { revision } = (await at.site.put("keys/anew")).json;
+    const { revision } = (await at.api.put("keys/anew")).json;
     const from = (id: string) =>
-      at.site.with({ "last-event-id": id }).events(`key=anew&since=${revision}`);
+      at.api.with({ "last-event-id": id }).events(`key=anew&since=${revision}`);
     using lost = await from(String(revision + 1000));
     using again = await from((await lost.next())!.id!);
     assert.equal((await again.next())!.event, "reset");
@@ -306,52 +293,52 @@ function watchContract(place: () => Place): void {
 }
 
 function servicesContract(place: () => Place): void {
-  const found = async (site: Site, path: string): Promise<string[]> =>
-    (await site.get(`services/${path}`)).json.instances.map((i: any) => `${i.address} ${i.health}`);
+  const found = async (api: ApiClient, path: string): Promise<string[]> =>
+    (await api.get(`services/${path}`)).json.instances.map((i: any) => `${i.address} ${i.health}`);
 
-  claim(place, "an instance is registered, found and removed", async ({ site, rpc }) => {
+  claim(place, "an instance is registered, found and removed", async ({ api, rpc }) => {
     const newLeases = await countNewLeases(rpc);
     const body = '\ufeff{"tags":["v2"],"metadata":{"zone":"a"}}';
-    const first = await site.put("services/api/10.0.0.7:80?ttl=600", body);
-    const again = site.put("services/api/10.0.0.7:80?ttl=600", Buffer.from(body, "utf16le"));
+    const first = await api.put("services/api/10.0.0.7:80?ttl=600", body);
+    const again = api.put("services/api/10.0.0.7:80?ttl=600", Buffer.from(body, "utf16le"));
     assert.deepEqual((await again).json, first.json);
-    await site.put("services/api/[::1]:80");
-    await site.put("services/api/db:80?ttl=600", '{"health":"failing","reason":"cold"}');
-    await site.put("keys/services/api/broken:1", "{");
-    assert.deepEqual(await found(site, "api"), ["10.0.0.7:80 passing", "[::1]:80 passing"]);
-    assert.deepEqual(await found(site, "api?tag=v2"), ["10.0.0.7:80 passing"]);
-    assert.equal((await found(site, "api?health=any")).at(-1), "db:80 failing");
-    assert.deepEqual((await site.get("services")).json.services, [
+    await api.put("services/api/[::1]:80");
+    await api.put("services/api/db:80?ttl=600", '{"health":"failing","reason":"cold"}');
+    await api.put("keys/services/api/broken:1", "{");
+    assert.deepEqual(await found(api, "api"), ["10.0.0.7:80 passing", "[::1]:80 passing"]);
+    assert.deepEqual(await found(api, "api?tag=v2"), ["10.0.0.7:80 passing"]);
+    assert.equal((await found(api, "api?health=any")).at(-1), "db:80 failing");
+    assert.deepEqual((await api.get("services")).json.services, [
       { service: "api", passing: 2, failing: 1, drained: 0 },
     ]);
-    assert.equal(JSON.parse((await site.get("keys/services/api/[::1]:80")).text).Addr, "[::1]:80");
-    await site.put("services/api/db:80?ttl=600");
+    assert.equal(JSON.parse((await api.get("keys/services/api/[::1]:80")).text).Addr, "[::1]:80");
+    await api.put("services/api/db:80?ttl=600");
     for (const address of ["10.0.0.7:80", "[::1]:80", "db:80"]) {
-      assert.equal(await statusOf(site.delete(`services/api/${address}`)), 200);
+      assert.equal(await statusOf(api.delete(`services/api/${address}`)), 200);
     }
-    assert.equal(await statusOf(site.delete("services/api/db:80")), 404);
-    assert.deepEqual([await found(site, "api?health=any"), await newLeases()], [[], 0]);
+    assert.equal(await statusOf(api.delete("services/api/db:80")), 404);
+    assert.deepEqual([await found(api, "api?health=any"), await newLeases()], [[], 0]);
   });
 
   claim(
     place,
     "a drain holds through heartbeats, changes and a new start",
-    async ({ site, rpc }) => {
+    async ({ api, rpc }) => {
       const [path, named] = ["services/web/web1:80", { service: "web", address: "web1:80" }];
-      await site.put(`${path}?ttl=600`);
+      await api.put(`${path}?ttl=600`);
       await drain(rpc, { ...named, reason: "kernel", since: "" }, {});
-      const { json } = await site.put(`${path}?ttl=600`);
-      assert.deepEqual((await site.put(`${path}?ttl=600`)).json, { ...json, health: "drained" });
-      await site.put(`${path}?ttl=600`, '{"tags":["new"]}');
-      await site.delete(path);
-      assert.equal((await site.put(`${path}?ttl=600`)).json.health, "drained");
-      assert.deepEqual((await site.pages("prefix=services/web/")).names, []);
+      const { json } = await api.put(`${path}?ttl=600`);
+      assert.deepEqual((await api.put(`${path}?ttl=600`)).json, { ...json, health: "drained" });
+      await api.put(`${path}?ttl=600`, '{"tags":["new"]}');
+      await api.delete(path);
+      assert.equal((await api.put(`${path}?ttl=600`)).json.health, "drained");
+      assert.deepEqual((await api.pages("prefix=services/web/")).names, []);
       await undrain(rpc, named, {});
-      assert.deepEqual(await found(site, "web"), ["web1:80 passing"]);
+      assert.deepEqual(await found(api, "web"), ["web1:80 passing"]);
     },
   );
 
-  claim(place, "a wrong registration is refused with its cause", async ({ site }) => {
+  claim(place, "a wrong registration is refused with its cause", async ({ api }) => {
     for (const [path, body, detail] of [
       ["API/a:1", "", /lower-case/],
       ["api/a", "", /host:port/],
@@ -363,47 +350,47 @@ function servicesContract(place: () => Place): void {
       ["api/a:1", '{"metadata":{"a":{}}}', /object of texts/],
       ["api/a:1", '{"health":"drained"}', /"passing" or "failing"/],
     ] as const) {
-      assert.match((await site.put(`services/${path}`, body)).json.detail, detail);
+      assert.match((await api.put(`services/${path}`, body)).json.detail, detail);
     }
   });
 }
 
 function guardContract(place: () => Place): void {
-  claim(place, "a foreign page can neither write nor read", async ({ site }) => {
-    const own = `http://${site.address}`;
+  claim(place, "a foreign page can neither write nor read", async ({ api }) => {
+    const own = `http://${api.address}`;
     for (const origin of ["https://shop.example", "null", "*", own]) {
       for (const method of ["OPTIONS", "GET", "PUT", "POST", "DELETE"]) {
-        const { status, headers } = await site.with({ origin }).ask(method, "keys/guarded");
+        const { status, headers } = await api.with({ origin }).ask(method, "keys/guarded");
         assert.deepEqual([status, headers["access-control-allow-origin"]], [403, undefined]);
       }
     }
-    assert.equal(await statusOf(site.with({ "sec-fetch-site": "cross-site" }).get("keys")), 403);
-    assert.equal(await statusOf(site.with({ "sec-fetch-site": "none" }).get("keys/guarded")), 404);
+    assert.equal(await statusOf(api.with({ "sec-fetch-site": "cross-site" }).get("keys")), 403);
+    assert.equal(await statusOf(api.with({ "sec-fetch-site": "none" }).get("keys/guarded")), 404);
   });
 }
 
 /** Moves many megabytes, so only the suite runs it. */
 export function sizesContract(place: () => Place): void {
-  claim(place, "a page ends early for its bytes, and for its reads", async ({ site, rpc }) => {
+  claim(place, "a page ends early for its bytes, and for its reads", async ({ api, rpc }) => {
     const big = numbered(7, (n) => `big/${n}`);
     for (const key of big) await fill(rpc, [key], "x".repeat(1_000_000));
-    const byBytes = await site.pages("prefix=big/");
+    const byBytes = await api.pages("prefix=big/");
     assert.deepEqual([byBytes.names, byBytes.pages.length], [big, 2]);
     const directories = numbered(110, (n) => `wide/${n}/`);
     await fill(
       rpc,
       directories.flatMap((directory) => numbered(9, (n) => directory + n)),
     );
-    const byReads = await site.pages("prefix=wide/&delimiter=/");
+    const byReads = await api.pages("prefix=wide/&delimiter=/");
     assert.deepEqual([byReads.names, byReads.pages.length], [directories, 2]);
   });
 
-  claim(place, "a reader that pauses misses nothing", async ({ site }) => {
-    using events = await site.events("key=slow");
+  claim(place, "a reader that pauses misses nothing", async ({ api }) => {
+    using events = await api.events("key=slow");
     await events.until("ready");
     const ids: string[] = [];
     for (let n = 0; n < 60; n++) {
-      ids.push(String((await site.put("keys/slow", "x".repeat(200_000))).json.revision));
+      ids.push(String((await api.put("keys/slow", "x".repeat(200_000))).json.revision));
     }
     for (const id of ids) assert.equal((await events.next())!.id, id);
   });

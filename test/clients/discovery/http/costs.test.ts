@@ -12,7 +12,7 @@ import { metrics } from "../../../lib/cluster/metrics.ts";
 import { until } from "../../../lib/until.ts";
 import { startFixture } from "../directory/fixture.ts";
 import { mount } from "./mount.ts";
-import { Site, SOCKETS_MEGABYTES } from "./site.ts";
+import { ApiClient, SOCKETS_MEGABYTES } from "./api-client.ts";
 
 function heapBytes(): number {
   setFlagsFromString("--expose-gc");
@@ -63,24 +63,24 @@ test("a long text becomes JSON in short pieces", () => {
 
 test("a page may end with a long key", async (t) => {
   const { server } = await startFixture(t);
-  const site = new Site(server.endpoints[0]!);
+  const api = new ApiClient(server.endpoints[0]!);
   const keys = ["é".repeat(3000), "ü"];
-  for (const key of keys) await site.put(`keys/${encodeURIComponent(key)}`);
-  assert.deepEqual((await site.pages("limit=1")).names, keys);
+  for (const key of keys) await api.put(`keys/${encodeURIComponent(key)}`);
+  assert.deepEqual((await api.pages("limit=1")).names, keys);
 });
 
 test("a transaction of many keys stays encoded while it waits for a reader", async (t) => {
   const { server, fixture } = await startFixture(t, { flags: ["--max-txn-ops=20000"] });
-  const site = new Site(server.endpoints[0]!);
+  const api = new ApiClient(server.endpoints[0]!);
   const count = 20_000;
   // These keys are long as JSON, so that no socket takes the whole event.
   const success = Array.from({ length: count }, (_, n) => ({
     requestPut: { key: textToBytes(`${n}`.padEnd(60, "\0")) },
   }));
   const { revision } = (await fixture.rpc.call(kv.txn, { success })).header!;
-  await site.get("keys/warm");
+  await api.get("keys/warm");
   const before = heapBytes();
-  using events = await site.events(`since=${revision - 1}`);
+  using events = await api.events(`since=${revision - 1}`);
   await events.until("ready");
   await until(() => events.hasUnread);
   const held = heapBytes() - before;
@@ -90,17 +90,17 @@ test("a transaction of many keys stays encoded while it waits for a reader", asy
 
 test("a mount gives up the watch of a reader that stops, and resumes it later", async (t) => {
   const { server, fixture } = await startFixture(t);
-  const site = new Site(server.endpoints[0]!);
+  const api = new ApiClient(server.endpoints[0]!);
   using mounted = await mount(fixture.rpc);
-  using events = await mounted.site.events("key=slow");
+  using events = await mounted.api.events("key=slow");
   await events.until("ready");
   const watchers = async () =>
-    (await metrics(site.address)).get("etcd_debugging_mvcc_watcher_total");
+    (await metrics(api.address)).get("etcd_debugging_mvcc_watcher_total");
   const ids: string[] = [];
   while (ids.length < SOCKETS_MEGABYTES) {
-    ids.push(String((await site.put("keys/slow", "x".repeat(1_000_000))).json.revision));
+    ids.push(String((await api.put("keys/slow", "x".repeat(1_000_000))).json.revision));
   }
   await until(async () => (await watchers()) === 0);
-  ids.push(String((await site.put("keys/slow", "last")).json.revision));
+  ids.push(String((await api.put("keys/slow", "last")).json.revision));
   for (const id of ids) assert.equal((await events.next())!.id, id);
 });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { connect } from "node:net";
 import { text } from "node:stream/consumers";
 import { Prng } from "../../../../src/common/base/index.ts";
-import type { Site } from "./site.ts";
+import type { ApiClient } from "./api-client.ts";
 
 const METHODS = ["GET", "PUT", "DELETE", "HEAD", "POST", "OPTIONS"];
 const NUMBERS = [
@@ -65,8 +65,12 @@ const FIELDS_SENT = new Set(
   ).split(" "),
 );
 
-/** Resolves with how often each status came. `Site` checks each response against OpenAPI. */
-export async function fuzz(site: Site, seed: number, count: number): Promise<Map<number, number>> {
+/** Resolves with how often each status came. `ApiClient` checks each response against OpenAPI. */
+export async function fuzz(
+  api: ApiClient,
+  seed: number,
+  count: number,
+): Promise<Map<number, number>> {
   const random = new Prng(seed);
   const statuses = new Map<number, number>();
   for (let n = 0; n < count; n++) {
@@ -74,8 +78,8 @@ export async function fuzz(site: Site, seed: number, count: number): Promise<Map
     const { method, path, headers } = request;
     try {
       const status = await (random.oneIn(10)
-        ? sendDamaged(site, request, random)
-        : send(site, request));
+        ? sendDamaged(api, request, random)
+        : send(api, request));
       assert.ok(status < 500 || status === 501 || status === 505, `status ${status}`);
       statuses.set(status, (statuses.get(status) ?? 0) + 1);
     } catch (cause) {
@@ -83,7 +87,7 @@ export async function fuzz(site: Site, seed: number, count: number): Promise<Map
       throw new Error(`request ${n} of the seed ${seed}: ${shown}`, { cause });
     }
   }
-  assert.equal((await site.put("keys/after", "1")).status, 200);
+  assert.equal((await api.put("keys/after", "1")).status, 200);
   return statuses;
 }
 
@@ -108,13 +112,13 @@ function randomRequest(random: Prng) {
   return { method: random.oneIn(8) ? pick(METHODS) : usual!, path, headers, body: pick(BODIES) };
 }
 
-async function send(site: Site, { method, path, headers, body }: Request): Promise<number> {
+async function send(api: ApiClient, { method, path, headers, body }: Request): Promise<number> {
   if (method === "GET" && path.startsWith("watch?")) {
-    const response = await site.with(headers).open(method, path);
+    const response = await api.with(headers).open(method, path);
     response.destroy();
     return response.statusCode!;
   }
-  const answer = await site.with(headers).ask(method, path, body);
+  const answer = await api.with(headers).ask(method, path, body);
   for (const name of Object.keys(answer.headers)) assert.ok(FIELDS_SENT.has(name), name);
   const isJson = answer.json !== undefined;
   if (isJson) assert.doesNotMatch(answer.text.slice(0, -1), /[\p{Cc}\u2028\u2029]/u);
@@ -122,14 +126,14 @@ async function send(site: Site, { method, path, headers, body }: Request): Promi
 }
 
 /** Changes some bytes, and ends its half. Resolves with 0 if the server only closes. */
-async function sendDamaged(site: Site, { method, path, body }: Request, random: Prng) {
+async function sendDamaged(api: ApiClient, { method, path, body }: Request, random: Prng) {
   const head = `${method} /v1/${path} HTTP/1.1\r\nHost: localhost\r\n`;
   const length = `Content-Length: ${Buffer.byteLength(body)}\r\n\r\n`;
   const bytes = Buffer.concat([Buffer.from(head + length), Buffer.from(body)]);
   for (let n = random.below(3); n >= 0; n--) {
     bytes[random.below(head.length + length.length)] = random.oneIn(3) ? 0x25 : random.below(256);
   }
-  const [host, port] = site.address.split(":");
+  const [host, port] = api.address.split(":");
   const answer = await text(connect(Number(port), host).end(bytes)).catch(() => "");
   return Number(/^HTTP\/1\.[01] (\d+)/.exec(answer)?.[1] ?? 0);
 }

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { EXIT_SKIPPED } from "../../../lib/binaries.ts";
 import { freshDir, startMember } from "../../../lib/processes.ts";
 import { needProgram } from "../../../lib/system-programs.ts";
-import { Site } from "./site.ts";
+import { ApiClient } from "./api-client.ts";
 
 const REQUIREMENTS = join(import.meta.dirname, "generator-requirements.txt");
 const IS_FIT = "import pip, sys; assert sys.version_info >= (3, 11)";
@@ -40,13 +40,13 @@ runPython(
 );
 const member = await startMember("quord");
 try {
-  const site = new Site(member.endpoint);
-  writeFileSync(join(folder, "openapi.json"), (await site.get("openapi.json")).text);
+  const api = new ApiClient(member.endpoint);
+  writeFileSync(join(folder, "openapi.json"), (await api.get("openapi.json")).text);
   // The default hooks only format the code.
   writeFileSync(join(folder, "config.json"), '{"post_hooks":[]}');
   const flags = ["--path=openapi.json", "--config=config.json", "--meta=none", "--fail-on-warning"];
   runPython("-m", "openapi_python_client", "generate", ...flags);
-  runPython(join(import.meta.dirname, "generated.py"), `http://${site.address}`);
+  runPython(join(import.meta.dirname, "generated.py"), `http://${api.address}`);
 } finally {
   await member.kill();
 }

@@ -18,7 +18,7 @@ import { needProgram, QUIET_CHROMIUM } from "../../../lib/system-programs.ts";
 import { eventually, until } from "../../../lib/until.ts";
 import { Fixture } from "../directory/fixture.ts";
 import { mount } from "./mount.ts";
-import { type Events, Site } from "./site.ts";
+import { type Events, ApiClient } from "./api-client.ts";
 
 const kills = readArguments(["kills"]).number("kills", { full: 50, quick: 3 });
 const executablePath = needProgram("chromium");
@@ -46,8 +46,8 @@ async function read(events: Events, seen: Seen, onId = (_id: string): void => {}
 async function readAtAnyMember(cluster: Cluster, seen: Seen): Promise<never> {
   let lastId = "";
   for (let turn = 0; ; turn++, await sleep(20)) {
-    const site = new Site(cluster.nodes[turn % 3]!.endpoint, { "last-event-id": lastId });
-    await site
+    const api = new ApiClient(cluster.nodes[turn % 3]!.endpoint, { "last-event-id": lastId });
+    await api
       .events("prefix=e/")
       .then((events) => read(events, seen, (id) => (lastId = id)))
       .catch(() => {});
@@ -75,9 +75,9 @@ async function readInBrowser(browser: Browser, origin: string, url: string) {
 async function checkPages(
   browser: Browser,
   origins: Record<"named" | "foreign", string>,
-  site: Site,
+  api: ApiClient,
 ) {
-  const url = `http://${site.address}/v1/keys/page.html`;
+  const url = `http://${api.address}/v1/keys/page.html`;
   const script = "<!doctype html><script>window.hasRun = true</script>";
   const page = await browser.newPage();
   const put = (body: string) =>
@@ -92,9 +92,9 @@ async function checkPages(
   await assert.rejects(page.evaluate(post), /Failed to fetch/);
   const forged = JSON.stringify({ key: btoa("forged") });
   const blind = `{ method: "POST", mode: "no-cors", body: '${forged}' }`;
-  await page.evaluate(`fetch("http://${site.address}/v3/kv/put", ${blind}).then(() => {})`);
-  await eventually(async () => assert.equal((await site.get("keys/forged")).status, 404));
-  await until(async () => (await site.put("keys/page.js", "window.hasRun = true")).status === 200);
+  await page.evaluate(`fetch("http://${api.address}/v3/kv/put", ${blind}).then(() => {})`);
+  await eventually(async () => assert.equal((await api.get("keys/forged")).status, 404));
+  await until(async () => (await api.put("keys/page.js", "window.hasRun = true")).status === 200);
   await assert.rejects(page.addScriptTag({ url: url.replace(".html", ".js") }));
   await page.goto(url);
   assert.equal(await page.textContent("body"), script);
@@ -108,7 +108,7 @@ const [cluster, browser] = await Promise.all([
   Cluster.start({ programs: ["quord", "quord", "quord"], flags }),
   chromium.launch({ executablePath, args: [...QUIET_CHROMIUM] }),
 ]);
-const first = new Site(cluster.nodes[0]!.endpoint);
+const first = new ApiClient(cluster.nodes[0]!.endpoint);
 await checkPages(browser, origins, first);
 
 const fixture = new Fixture({
@@ -119,7 +119,7 @@ const [resuming, mounted]: [Seen, Seen] = [[], []];
 const start = await eventually(() => fixture.revision());
 const inBrowser = await readInBrowser(browser, origins.named, `http://${first.address}`);
 void readAtAnyMember(cluster, resuming);
-void read(await (await mount(fixture.rpc)).site.events("prefix=e/"), mounted);
+void read(await (await mount(fixture.rpc)).api.events("prefix=e/"), mounted);
 await until(async () => resuming.length * mounted.length * (await inBrowser.connections()) > 0);
 
 // Only these transactions change the store, so each revision from here on has two changes.

@@ -20,7 +20,7 @@ import { claim, CONTRACTS, type Place, sizesContract, statusOf } from "./contrac
 import { fuzz } from "./fuzz.ts";
 import { mount } from "./mount.ts";
 import { describePlace } from "./places.ts";
-import { basic } from "./site.ts";
+import { basic } from "./api-client.ts";
 import { enableUsers } from "./users-contract.ts";
 
 const args = readArguments(["requests"]);
@@ -39,18 +39,18 @@ async function start(kind: Kind, ...flags: string[]) {
 
 function fuzzContract(place: () => Place): void {
   test(`${requests} random requests of the seed ${seed} get described answers`, async (t) => {
-    t.diagnostic(JSON.stringify(Object.fromEntries(await fuzz(place().site, seed, requests))));
+    t.diagnostic(JSON.stringify(Object.fromEntries(await fuzz(place().api, seed, requests))));
   });
 }
 
 /** Takes 15 s. */
 function idleContract(place: () => Place): void {
-  claim(place, "an idle stream gets comments, and the revision of other keys", async ({ site }) => {
-    const response = await site.open("GET", "watch?key=idle");
+  claim(place, "an idle stream gets comments, and the revision of other keys", async ({ api }) => {
+    const response = await api.open("GET", "watch?key=idle");
     let events = "";
     response.on("data", (chunk) => (events += chunk));
     await until(() => events.includes("event: ready"));
-    const { revision } = (await site.put("keys/busy")).json;
+    const { revision } = (await api.put("keys/busy")).json;
     const progress = `\n:\n\nevent: progress\ndata: {"revision":${revision}}\nid: ${revision}\n\n`;
     await until(() => events.includes(progress));
     response.destroy();
@@ -58,16 +58,16 @@ function idleContract(place: () => Place): void {
 }
 
 function curlContract(place: () => Place): void {
-  claim(place, "curl writes, reads and follows keys over HTTP/1.1 and HTTP/2", async ({ site }) => {
+  claim(place, "curl writes, reads and follows keys over HTTP/1.1 and HTTP/2", async ({ api }) => {
     const file = join(folder, "upload");
     writeFileSync(file, Buffer.alloc(1_200_000, "a\r\n\0\xff", "latin1"));
     for (const version of ["--http1.1", "--http2-prior-knowledge"]) {
-      const url = `${site.address}/v1/keys/curl/${version}`;
+      const url = `${api.address}/v1/keys/curl/${version}`;
       const ask = async (...more: string[]) => (await run(curl, ["-sS", version, ...more])).stdout;
       const follower = spawn(curl, [
         "-sN",
         version,
-        `${site.address}/v1/watch?prefix=curl/${version}`,
+        `${api.address}/v1/watch?prefix=curl/${version}`,
       ]);
       endWithUs(follower);
       let events = "";
@@ -120,8 +120,8 @@ for (const kind of ["quord", "etcd"] as const) {
       const { rpc } = opened.adopt(new Fixture({ endpoints: url, tls }), (fixture) =>
         fixture.close(),
       );
-      const tcp = opened.use(await mount(rpc)).site;
-      const unix = opened.use(await mount(rpc, { listener: "unix" })).site;
+      const tcp = opened.use(await mount(rpc)).api;
+      const unix = opened.use(await mount(rpc, { listener: "unix" })).api;
       if (demandsCertificate) {
         assert.match((await tcp.with(basic("a:b")).get("keys")).json.detail, /Unix socket/);
         await enableUsers(rpc);

@@ -14,13 +14,13 @@ import { startFixture } from "../directory/fixture.ts";
 import { countNewLeases, statusOf } from "./contract.ts";
 import { fuzz } from "./fuzz.ts";
 import { mount } from "./mount.ts";
-import { basic, Site, SOCKETS_MEGABYTES } from "./site.ts";
+import { basic, ApiClient, SOCKETS_MEGABYTES } from "./api-client.ts";
 
-const siteOf = ({ endpoints }: { endpoints: string[] }): Site => new Site(endpoints[0]!);
+const apiOf = ({ endpoints }: { endpoints: string[] }): ApiClient => new ApiClient(endpoints[0]!);
 
 test("the description has the operations and parameters of the handlers, and no others", async () => {
   await using server = await startTestServer();
-  const { paths } = (await siteOf(server).get("openapi.json")).json as typeof OPENAPI;
+  const { paths } = (await apiOf(server).get("openapi.json")).json as typeof OPENAPI;
   const described = Object.entries(paths).flatMap(([path, operations]) =>
     Object.entries<any>(operations)
       .filter(([method]) => method !== "parameters")
@@ -43,7 +43,7 @@ test("the description has the operations and parameters of the handlers, and no 
 
 test("random requests get answers that the description allows", async () => {
   await using server = await startTestServer();
-  const statuses = await fuzz(siteOf(server), 1, 300);
+  const statuses = await fuzz(apiOf(server), 1, 300);
   for (const status of [200, 400, 404, 405, 412]) assert.ok(statuses.has(status), String(status));
 });
 
@@ -54,7 +54,7 @@ test("the flag turns the API off, and follows the gateway unless it is set", asy
     [200, "--enable-grpc-gateway=false", "--enable-http-api"],
   ] as const) {
     await using server = await startTestServer({ flags });
-    assert.equal((await siteOf(server).open("GET", "keys")).resume().statusCode, status);
+    assert.equal((await apiOf(server).open("GET", "keys")).resume().statusCode, status);
   }
 });
 
@@ -64,19 +64,19 @@ test("only named origins and hosts may call", async (t) => {
     flags: [`--cors=${cors}`, "--host-whitelist=127.0.0.1,kv.example"],
   });
   using mounted = await mount(fixture.rpc, { cors, hosts: ["KV.example"] });
-  for (const site of [siteOf(server), mounted.site]) {
+  for (const api of [apiOf(server), mounted.api]) {
     for (const method of ["OPTIONS", "PUT", "POST"]) {
-      const { headers } = await site.with({ origin: "https://shop.example" }).ask(method, "keys/a");
+      const { headers } = await api.with({ origin: "https://shop.example" }).ask(method, "keys/a");
       assert.equal(headers["access-control-allow-origin"], "https://shop.example");
     }
-    assert.equal(await statusOf(site.with({ origin: "http://shop.example" }).put("keys/a")), 403);
-    assert.equal(await statusOf(site.with({ host: "kv.example:80" }).get("keys/a")), 200);
+    assert.equal(await statusOf(api.with({ origin: "http://shop.example" }).put("keys/a")), 403);
+    assert.equal(await statusOf(api.with({ host: "kv.example:80" }).get("keys/a")), 200);
     for (const host of ["rebound.example", "localhost.example:80", "127.0.0.1.example"]) {
-      assert.equal(await statusOf(site.with({ host }).get("keys/a")), 421);
+      assert.equal(await statusOf(api.with({ host }).get("keys/a")), 421);
     }
   }
   for (const host of ["localhost:9", "[::1]", "[::1]:9"]) {
-    assert.equal(await statusOf(mounted.site.with({ host }).get("keys/a")), 200);
+    assert.equal(await statusOf(mounted.api.with({ host }).get("keys/a")), 200);
   }
 });
 
@@ -88,17 +88,17 @@ test("a Unix socket lends the client's user, but only to callers without their o
     { user: { name: "root", password: "secret" } },
   );
   using mounted = await mount(fixture.rpc, { listener: "unix" });
-  const { site } = mounted;
-  assert.equal(await statusOf(site.with({ host: "any" }).put("keys/a")), 200);
-  assert.equal(await statusOf(site.with(basic("ann:hers")).get("keys/a")), 403);
-  assert.equal(await statusOf(site.with(basic("ann:wrong")).get("keys/a")), 401);
+  const { api } = mounted;
+  assert.equal(await statusOf(api.with({ host: "any" }).put("keys/a")), 200);
+  assert.equal(await statusOf(api.with(basic("ann:hers")).get("keys/a")), 403);
+  assert.equal(await statusOf(api.with(basic("ann:wrong")).get("keys/a")), 401);
 });
 
 test("over HTTP/2, each line of a repeated field counts", async () => {
   await using server = await startTestServer();
   // Node's types know this option only for servers.
   const lenient: object = { strictSingleValueFields: false };
-  const session = connect(`http://${siteOf(server).address}`, lenient);
+  const session = connect(`http://${apiOf(server).address}`, lenient);
   const put = (fields: object) =>
     text(session.request({ ":method": "PUT", ":path": "/v1/keys/a", ...fields }).end("1"));
   await put({});
@@ -109,22 +109,22 @@ test("over HTTP/2, each line of a repeated field counts", async () => {
 
 test("a connection that reads nothing holds up no listing of its host", async () => {
   await using server = await startTestServer();
-  const site = siteOf(server);
-  await site.put("keys/a", "v".repeat(100_000));
-  const session = connect(`http://${site.address}`, { settings: { initialWindowSize: 0 } });
+  const api = apiOf(server);
+  await api.put("keys/a", "v".repeat(100_000));
+  const session = connect(`http://${api.address}`, { settings: { initialWindowSize: 0 } });
   const ask = (path: string) => session.request({ ":path": `/v1/${path}` }).end();
   await Promise.all(Array.from({ length: 8 }, () => once(ask("keys/a"), "response")));
   ask("services");
   await new Promise((resolve) => session.ping(resolve));
   const signal = AbortSignal.timeout(20_000);
-  const listing = fetch(`http://${site.address}/v1/services`, { signal });
+  const listing = fetch(`http://${api.address}/v1/services`, { signal });
   const { status } = await listing.finally(() => session.destroy());
   assert.equal(status, 200);
 });
 
 test("a connection that reads nothing gets only a few listings", async (t) => {
   const { server, fixture } = await startFixture(t);
-  const { address } = siteOf(server);
+  const { address } = apiOf(server);
   const services = Array.from({ length: 400 }, (_, at) => `s${at}`.padEnd(60, "s"));
   await fixture.owner(services.map((service) => ({ service, address: "a:1" }))).flush();
   const session = connect(`http://${address}`, { settings: { initialWindowSize: 0 } });
@@ -146,7 +146,7 @@ test("a connection that reads nothing gets only a few listings", async (t) => {
 
 test("at the bound for all long bodies, the uploads that have stalled get 429", async () => {
   await using server = await startTestServer();
-  const session = connect(`http://${siteOf(server).address}`, { maxSessionMemory: 1000 });
+  const session = connect(`http://${apiOf(server).address}`, { maxSessionMemory: 1000 });
   const blanks = Buffer.alloc(1024 * 1024, " ");
   const targets = [
     { ":method": "PUT", ":path": "/v1/services/a/b:1" },
@@ -170,7 +170,7 @@ test("at the bound for all long bodies, the uploads that have stalled get 429", 
 
 test("over HTTP/2, many streams hold up no answer, and end with their client", async () => {
   await using server = await startTestServer();
-  const { address } = siteOf(server);
+  const { address } = apiOf(server);
   const watchers = async () => (await metrics(address)).get("etcd_debugging_mvcc_watcher_total");
   const session = connect(`http://${address}`);
   const ask = (method: string, path: string, body?: string) =>
@@ -180,7 +180,7 @@ test("over HTTP/2, many streams hold up no answer, and end with their client", a
   assert.equal(await text(ask("PUT", "keys/a", "1")), '{"revision":2}\n');
   assert.deepEqual([await text(ask("GET", "keys/a")), await text(ask("HEAD", "keys"))], ["1", ""]);
   assert.match(await text(ask("GET", "keys/%zz")), /"status":400/);
-  const events = await siteOf(server).events("key=a");
+  const events = await apiOf(server).events("key=a");
   await until(async () => (await watchers()) === 21);
   events[Symbol.dispose]();
   session.destroy();
@@ -189,18 +189,18 @@ test("over HTTP/2, many streams hold up no answer, and end with their client", a
 
 test("the member keeps only the position of a reader that stops", async (t) => {
   const { server, fixture } = await startFixture(t);
-  const site = siteOf(server);
-  using events = await site.events("key=slow");
+  const api = apiOf(server);
+  using events = await api.events("key=slow");
   await events.until("ready");
   const slow = async () =>
-    (await metrics(site.address)).get("etcd_debugging_mvcc_slow_watcher_total");
+    (await metrics(api.address)).get("etcd_debugging_mvcc_slow_watcher_total");
   let revision = 0;
   // A watcher is also slow for the moment in which a long value becomes JSON.
   for (let megabytes = 0; megabytes < SOCKETS_MEGABYTES || (await slow()) === 0; megabytes += 4) {
     assert.ok(megabytes < 100);
-    for (let n = 0; n < 4; n++) await site.put("keys/slow", "x".repeat(1_000_000));
+    for (let n = 0; n < 4; n++) await api.put("keys/slow", "x".repeat(1_000_000));
   }
-  for (const value of "ab") revision = (await site.put("keys/slow", value)).json.revision;
+  for (const value of "ab") revision = (await api.put("keys/slow", value)).json.revision;
   await fixture.rpc.call(kv.compact, { revision });
   assert.deepEqual((await events.until("reset")).at(-1)!.data, { reason: "compacted" });
   assert.equal((await events.next())!.data.keys[0].value, "b");
@@ -208,12 +208,12 @@ test("the member keeps only the position of a reader that stops", async (t) => {
 
 test("heartbeats keep a key alive with a full database, and their end removes it", async (t) => {
   const { server, fixture } = await startFixture(t);
-  const site = siteOf(server);
+  const api = apiOf(server);
   const newLeases = await countNewLeases(fixture.rpc);
-  const beat = () => Promise.all([site.put("keys/a?ttl=100"), site.put("services/a/a:1?ttl=100")]);
+  const beat = () => Promise.all([api.put("keys/a?ttl=100"), api.put("services/a/a:1?ttl=100")]);
   const first = (await beat()).map(({ json }) => json);
   await server.fillDatabase();
-  assert.equal(await statusOf(site.put("keys/b")), 507);
+  assert.equal(await statusOf(api.put("keys/b")), 507);
   for (let round = 0; round < 3; round++) {
     await server.clock.advance(60_000);
     assert.deepEqual(
@@ -223,24 +223,24 @@ test("heartbeats keep a key alive with a full database, and their end removes it
   }
   await server.clock.advance(101_000);
   await until(async () => (await newLeases()) === 0);
-  assert.equal(await statusOf(site.get("keys/a")), 404);
+  assert.equal(await statusOf(api.get("keys/a")), 404);
 });
 
 test("a TTL below the cluster's minimum has heartbeats, too", async () => {
   await using server = await startTestServer({ flags: ["--election-timeout=40000"] });
-  const { json } = await siteOf(server).put("keys/a?ttl=1");
+  const { json } = await apiOf(server).put("keys/a?ttl=1");
   assert.equal(json.ttl, 60);
-  assert.deepEqual((await siteOf(server).put("keys/a?ttl=1")).json, json);
+  assert.deepEqual((await apiOf(server).put("keys/a?ttl=1")).json, json);
 });
 
 test("a mount's stream resets after a restore, and ends when the mount closes", async (t) => {
   const { server, fixture } = await startFixture(t);
   using mounted = await mount(fixture.rpc);
-  await mounted.site.put("keys/a", "saved");
+  await mounted.api.put("keys/a", "saved");
   const backup = await server.snapshot();
-  using events = await mounted.site.events("");
+  using events = await mounted.api.events("");
   await events.until("ready");
-  await mounted.site.put("keys/a", "lost");
+  await mounted.api.put("keys/a", "lost");
   await events.until("change");
   await server.restore(backup);
   const [reset, keys] = await events.until("ready");
@@ -253,15 +253,15 @@ test("a mount's stream resets after a restore, and ends when the mount closes", 
 test("a member that is cut off says what may have happened, and ends its streams", async () => {
   await using members = await cluster(3);
   const leader = await members.leader();
-  const site = new Site(leader.endpoint);
-  using events = await site.events("");
+  const api = new ApiClient(leader.endpoint);
+  using events = await api.events("");
   await events.until("ready");
   await members.partition([leader]);
   const answers = Promise.all([
-    statusOf(site.put("keys/a")),
-    statusOf(site.get("keys/a")),
-    statusOf(site.get("watch")),
-    site
+    statusOf(api.put("keys/a")),
+    statusOf(api.get("keys/a")),
+    statusOf(api.get("watch")),
+    api
       .with({ accept: "text/event-stream" })
       .events("")
       .then((each) => each.next()),

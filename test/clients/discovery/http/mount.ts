@@ -7,7 +7,7 @@ import type { Client } from "../../../../src/client/core/index.ts";
 import { Http1Server, Intake, Web } from "../../../../src/server/grpc-and-json/index.ts";
 import { type ClientMount, httpApiOfClient } from "../../../../src/server/http-api/index.ts";
 import { freshDir } from "../../../lib/processes.ts";
-import { Site } from "./site.ts";
+import { ApiClient } from "./api-client.ts";
 
 export async function mount(client: Client, options: Partial<ClientMount> = {}) {
   const onError = assert.ifError;
@@ -26,6 +26,6 @@ export async function mount(client: Client, options: Partial<ClientMount> = {}) 
     for (const each of [server, http, httpApi]) each.close();
     for (const socket of sockets) socket.destroy();
   };
-  const site = new Site(path ?? `127.0.0.1:${(server.address() as AddressInfo).port}`);
-  return { site, httpApi, [Symbol.dispose]: close };
+  const api = new ApiClient(path ?? `127.0.0.1:${(server.address() as AddressInfo).port}`);
+  return { api, httpApi, [Symbol.dispose]: close };
 }

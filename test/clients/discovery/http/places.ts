@@ -3,7 +3,7 @@ import { after, before, describe } from "node:test";
 import { Fixture } from "../directory/fixture.ts";
 import { CONTRACTS, type Place } from "./contract.ts";
 import { mount } from "./mount.ts";
-import { Site } from "./site.ts";
+import { ApiClient } from "./api-client.ts";
 import { ROOT_USER, usersContract } from "./users-contract.ts";
 
 export interface Cluster {
@@ -28,8 +28,8 @@ export function describePlace(
       const { rpc } = opened.adopt(new Fixture({ endpoints, user: ROOT_USER }), (fixture) =>
         fixture.close(),
       );
-      const site = isMounted ? opened.use(await mount(rpc)).site : new Site(endpoints[0]!);
-      place = { site, rpc };
+      const api = isMounted ? opened.use(await mount(rpc)).api : new ApiClient(endpoints[0]!);
+      place = { api, rpc };
     });
     after(() => opened.disposeAsync());
     for (const contract of [...contracts, usersContract]) contract(() => place);

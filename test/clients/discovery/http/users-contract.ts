@@ -9,15 +9,15 @@ import {
   maintenance,
   prefixEnd,
 } from "../../../../src/client/core/index.ts";
-import { api } from "../../../../src/wire/proto/index.ts";
+import { api as messages } from "../../../../src/wire/proto/index.ts";
 import { claim, countNewLeases, type Place, statusOf } from "./contract.ts";
-import { basic } from "./site.ts";
+import { basic } from "./api-client.ts";
 
 export const ROOT_USER = { name: "root", password: "root's" };
 
 /** Adds root, and users with rights to `shop/`. Each password is `pä:ss`. */
 export async function enableUsers(rpc: Client): Promise<void> {
-  const { READ, WRITE, READWRITE } = api.PERMISSION_TYPE;
+  const { READ, WRITE, READWRITE } = messages.PERMISSION_TYPE;
   const key = textToBytes("shop/");
   for (const [name, permType] of Object.entries({ ann: READWRITE, rob: READ, wes: WRITE })) {
     await rpc.call(auth.userAdd, { name, password: "pä:ss" });
@@ -35,8 +35,8 @@ export async function enableUsers(rpc: Client): Promise<void> {
 
 /** The client of the place is root's. */
 export function usersContract(place: () => Place): void {
-  claim(place, "credentials that were not needed begin to count", async ({ site, rpc }) => {
-    const [ann, nobody] = [site.with(basic("ann:pä:ss")), site.with(basic("ann:wrong"))];
+  claim(place, "credentials that were not needed begin to count", async ({ api, rpc }) => {
+    const [ann, nobody] = [api.with(basic("ann:pä:ss")), api.with(basic("ann:wrong"))];
     for (const caller of [ann, nobody])
       assert.equal(await statusOf(caller.put("keys/shop/a")), 200);
     await enableUsers(rpc);
@@ -44,7 +44,7 @@ export function usersContract(place: () => Place): void {
     assert.equal(await statusOf(nobody.put("keys/shop/a", "2")), 401);
   });
 
-  claim(place, "a caller without valid credentials gets nothing", async ({ site }) => {
+  claim(place, "a caller without valid credentials gets nothing", async ({ api }) => {
     const fields = [
       "Bearer wrong.1",
       "Bearer",
@@ -52,7 +52,7 @@ export function usersContract(place: () => Place): void {
       "Digest a",
       basic("root:")["authorization"]!,
     ];
-    for (const caller of [site, ...fields.map((authorization) => site.with({ authorization }))]) {
+    for (const caller of [api, ...fields.map((authorization) => api.with({ authorization }))]) {
       for (const path of [
         "keys/shop/a",
         "keys",
@@ -70,11 +70,11 @@ export function usersContract(place: () => Place): void {
     }
   });
 
-  claim(place, "a user has its own rights, by password or by token", async ({ site, rpc }) => {
+  claim(place, "a user has its own rights, by password or by token", async ({ api, rpc }) => {
     const { token } = await rpc.call(AUTHENTICATE, { name: "ann", password: "pä:ss" });
     for (const ann of [
-      site.with(basic("ann:pä:ss")),
-      site.with({ authorization: `Bearer ${token}` }),
+      api.with(basic("ann:pä:ss")),
+      api.with({ authorization: `Bearer ${token}` }),
     ]) {
       const first = await ann.put("keys/shop/beat?ttl=600");
       assert.deepEqual((await ann.put("keys/shop/beat?ttl=600")).json, first.json);
@@ -86,23 +86,23 @@ export function usersContract(place: () => Place): void {
       assert.equal(await statusOf(ann.get(`watch?prefix=&since=${first.json.revision}`)), 403);
     }
     const newLeases = await countNewLeases(rpc);
-    assert.equal(await statusOf(site.with(basic("rob:pä:ss")).put("keys/shop/b?ttl=600")), 403);
+    assert.equal(await statusOf(api.with(basic("rob:pä:ss")).put("keys/shop/b?ttl=600")), 403);
     assert.equal(await newLeases(), 0);
-    const wes = site.with(basic("wes:pä:ss"));
+    const wes = api.with(basic("wes:pä:ss"));
     assert.equal(await statusOf(wes.put("keys/shop/b")), 200);
     assert.equal(await statusOf(wes.get("keys/shop/b")), 403);
     assert.equal(await statusOf(wes.delete("keys/shop/b")), 200);
   });
 
   claim(place, "a password is checked once, and stops working when it changes", async (at) => {
-    const { site, rpc } = at;
+    const { api, rpc } = at;
     const entries = async () => (await rpc.call(maintenance.status, {})).raftIndex;
     // The end of a lease from an earlier claim would be an entry, too. It may have ended just now.
     const { leases } = await rpc.call(lease.leases, {});
     await Promise.allSettled(leases.map(({ ID }) => rpc.call(lease.revoke, { ID })));
     await rpc.call(auth.userChangePassword, { name: "ann", password: "second" });
     const before = await entries();
-    const ann = site.with(basic("ann:second"));
+    const ann = api.with(basic("ann:second"));
     for (let round = 0; round < 2; round++) {
       const reads = Array.from({ length: 10 }, () => statusOf(ann.get("keys/shop/a")));
       assert.deepEqual(await Promise.all(reads), Array(10).fill(200));
@@ -112,6 +112,6 @@ export function usersContract(place: () => Place): void {
     await rpc.call(auth.userChangePassword, { name: "ann", password: "third" });
     assert.equal(await statusOf(ann.put("keys/shop/beat?ttl=600")), 401);
     assert.equal(await statusOf(ann.get("keys/shop/a")), 401);
-    assert.equal(await statusOf(site.with(basic("ann:third")).get("keys/shop/a")), 200);
+    assert.equal(await statusOf(api.with(basic("ann:third")).get("keys/shop/a")), 200);
   });
 }

@@ -4,7 +4,7 @@
  */
 import { newRevisionOf } from "../../../../src/commands/quordutl/backup/new-revision.ts";
 import { readCatalog, writeRecord } from "../../../../src/storage/archive/index.ts";
-import type { Site } from "./process.ts";
+import type { Environment } from "./process.ts";
 import type { Restorer } from "./restorer.ts";
 import { Violation } from "./world.ts";
 
@@ -19,7 +19,7 @@ interface Drill {
 }
 
 export class Drills {
-  readonly #site: Site;
+  readonly #env: Environment;
   readonly #restorer: Restorer;
   readonly #past: Drill[] = [];
   /** Where the last restore began, as far as the destination can know. */
@@ -27,14 +27,14 @@ export class Drills {
   /** Unset between two drills. `revision` is that of the members so far. */
   #running: { revision?: number } | undefined;
 
-  constructor(site: Site, restorer: Restorer) {
-    this.#site = site;
+  constructor(env: Environment, restorer: Restorer) {
+    this.#env = env;
     this.#restorer = restorer;
   }
 
   /** Half of them repeat an earlier one, with the same state and the same members. */
   begin(): void {
-    const { world, cluster } = this.#site;
+    const { world, cluster } = this.#env;
     if (this.#running !== undefined) return;
     const drill = (world.random.oneIn(2) ? world.pick(this.#past) : undefined) ?? {
       founding: BigInt(world.nowMs),
@@ -59,7 +59,7 @@ export class Drills {
   }
 
   async #restore({ founding, members, revision: restored }: Drill, member: bigint): Promise<void> {
-    const [{ world }, { archive }] = [this.#site, this.#restorer];
+    const [{ world }, { archive }] = [this.#env, this.#restorer];
     const catalog = await readCatalog(archive);
     const isAlone = members === 1;
     const nowMs = isAlone && world.random.oneIn(2) ? world.clock("writer") : undefined;

@@ -42,22 +42,22 @@ export const FAULTS = {
   hide: (run: Run) => setMood(run, "hiding"),
   confirm: (run: Run) => setMood(run, "confirming"),
   forget: (run: Run) => setMood(run, "forgetting"),
-  delay({ site, world }: Run) {
-    site.delayMs = world.between(1000, DELAY_MS_MAX);
-    later(world, () => (site.delayMs = 50));
+  delay({ env, world }: Run) {
+    env.delayMs = world.between(1000, DELAY_MS_MAX);
+    later(world, () => (env.delayMs = 50));
   },
-  hang({ site, world }: Run) {
-    site.hangsUntilMs = world.nowMs + world.between(10_000, 2 * MINUTE_MS);
+  hang({ env, world }: Run) {
+    env.hangsUntilMs = world.nowMs + world.between(10_000, 2 * MINUTE_MS);
   },
-  kill({ site, world }: Run) {
-    site.killOneIn = world.between(3, 30);
-    later(world, () => (site.killOneIn = 0));
+  kill({ env, world }: Run) {
+    env.killOneIn = world.between(3, 30);
+    later(world, () => (env.killOneIn = 0));
   },
   stop: ({ service }: Run) => service.step({ kind: "stop" }),
   "by-hand": (run: Run) => run.byHand(),
-  key({ site, judge, service, world }: Run) {
-    const keys = [numberedKey(site.archive.keys.length), ...site.archive.keys];
-    site.archive = { ...site.archive, keys };
+  key({ env, judge, service, world }: Run) {
+    const keys = [numberedKey(env.archive.keys.length), ...env.archive.keys];
+    env.archive = { ...env.archive, keys };
     judge.keyChangedMs = world.nowMs;
     if (world.random.oneIn(3)) service.end("killed");
     else service.changeKeys(keys);

@@ -15,7 +15,7 @@ import {
 } from "../../../../src/storage/archive/index.ts";
 import { lastMsOf, piecesOf } from "../../../../src/storage/archive/timeline.ts";
 import type { Moment } from "./cluster.ts";
-import { type Process, type Site, UPLOAD_INTERVAL_MS } from "./process.ts";
+import { type Process, type Environment, UPLOAD_INTERVAL_MS } from "./process.ts";
 import type { Restorer } from "./restorer.ts";
 import { Verifier } from "./verifier.ts";
 import { Violation } from "./world.ts";
@@ -32,7 +32,7 @@ export class Judge {
   mayAsk = false;
   wasClockWrong = false;
   keyChangedMs = 0;
-  readonly #site: Site;
+  readonly #env: Environment;
   readonly #restorer: Restorer;
   readonly #verifier: Verifier;
   /** The last harm to the store, and when the checks must have noticed all harm. */
@@ -41,15 +41,15 @@ export class Judge {
   #askingSinceMs: number | undefined;
   #greenSinceMs = Infinity;
 
-  constructor(site: Site, restorer: Restorer) {
-    this.#site = site;
+  constructor(env: Environment, restorer: Restorer) {
+    this.#env = env;
     this.#restorer = restorer;
-    this.#verifier = new Verifier(site, restorer);
+    this.#verifier = new Verifier(env, restorer);
   }
 
   /** An emptied destination is noticed within a minute, and one lost object by the next list. */
   harmed(what: "all" | "some"): void {
-    const { nowMs } = this.#site.world;
+    const { nowMs } = this.#env.world;
     const names = [...this.#restorer.store.objects.keys()];
     const runs = new Set(names.map((name) => name.split("/")[3])).size;
     const checkMs = what === "all" ? MINUTE_MS : MINUTE_MS + LIST_MS.each * (runs - 1);
@@ -58,7 +58,7 @@ export class Judge {
   }
 
   async look(service: Process): Promise<void> {
-    const { world } = this.#site;
+    const { world } = this.#env;
     const isGreen = service.isAlive && service.status.healthProblemAt(world.nowMs) === undefined;
     this.#greenSinceMs = isGreen ? Math.min(this.#greenSinceMs, world.nowMs) : Infinity;
     if (!isGreen) this.#askingSinceMs = undefined;
@@ -77,7 +77,7 @@ export class Judge {
   }
 
   async watchPruning(prune: () => Promise<Event>): Promise<Event> {
-    const { world, retentionMs } = this.#site;
+    const { world, retentionMs } = this.#env;
     const listed = await readCatalog(this.#restorer.archive);
     const before = await this.#allReachable(listed);
     const event = await prune();
@@ -110,7 +110,7 @@ export class Judge {
       .map(lastMsOf)
       .toSorted((a, b) => a - b);
     const pauseMs = Math.max(0, ...times.slice(1).map((ms, at) => ms - times[at]!));
-    const startMs = times.at(-1)! - this.#site.retentionMs - pauseMs - MINUTE_MS;
+    const startMs = times.at(-1)! - this.#env.retentionMs - pauseMs - MINUTE_MS;
     for (const { snapshots } of timelines) {
       const [oldest, ...later] = snapshots.filter(({ storedMs }) => storedMs! < startMs);
       // A snapshot that was cut to nothing cannot take the place of an older one.
@@ -126,7 +126,7 @@ export class Judge {
   }
 
   async #checkLatest(catalog: Catalog, service: Process): Promise<void> {
-    const { world, cluster } = this.#site;
+    const { world, cluster } = this.#env;
     const own = catalog.timelines.find(({ id }) => id === service.timeline);
     const timeline = own ?? catalog.timelines.at(-1);
     let moment = await this.#attempt(() => this.#restorer.restore(catalog, { kind: "latest" }));
@@ -151,14 +151,14 @@ export class Judge {
       throw new Violation(`health is green, but ${what}`);
     }
     if (world.nowMs - Math.max(this.keyChangedMs, this.#greenSinceMs) > 3 * MINUTE_MS) {
-      const keyId = this.#site.archive.keys[0]?.id;
+      const keyId = this.#env.archive.keys[0]?.id;
       const old = neededForLatest(timeline!)?.find(({ run }) => run.keyId !== keyId);
       if (old !== undefined) throw new Violation(`the latest state needs the key of ${old.name}`);
     }
   }
 
   #ageMsMax({ status }: Process): number {
-    const { snapshotIntervalMs } = this.#site;
+    const { snapshotIntervalMs } = this.#env;
     return status.mode === "snapshots"
       ? snapshotIntervalMs + 30 * MINUTE_MS
       : UPLOAD_INTERVAL_MS + MINUTE_MS;
@@ -176,7 +176,7 @@ export class Judge {
 
   /** A cluster that has lost its disk must not pass for the latest state without a question. */
   async #checkNotEmpty({ life }: Moment, { timelines }: Catalog): Promise<void> {
-    const { lives } = this.#site.cluster;
+    const { lives } = this.#env.cluster;
     if (life.origin !== "lost-disk" || timelines.length < 2) return;
     const [before, newest] = timelines.slice(-2) as [Timeline, Timeline];
     const [earlier] = await this.#restorer.reachable(before);
@@ -191,7 +191,7 @@ export class Judge {
     span: Span,
     reachable: ReadonlySet<Moment>,
   ): Promise<void> {
-    const revision = this.#site.world.between(span.first.revision, span.lastRevision);
+    const revision = this.#env.world.between(span.first.revision, span.lastRevision);
     const target = { kind: "revision", revision } as const;
     const moment = await this.#attempt(() => this.#restorer.restore(catalog, target, timeline.id));
     if (moment instanceof Error) {
@@ -205,7 +205,7 @@ export class Judge {
 
   /** A time may be refused if a clock was wrong, but an answer must be the only right one. */
   async #checkTime(catalog: Catalog, timeline: Timeline, span: Span): Promise<void> {
-    const { world } = this.#site;
+    const { world } = this.#env;
     const segment = world.pick(
       timeline.segments.filter((one) => one.firstIndex > span.first.index),
     );

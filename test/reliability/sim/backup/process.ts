@@ -26,7 +26,7 @@ const SETTINGS = {
 };
 
 /** What the processes of one run share. Faults change the fields. */
-export interface Site {
+export interface Environment {
   readonly world: World;
   readonly cluster: Cluster;
   archive: Archive;
@@ -57,16 +57,16 @@ export class Process {
   timeline: string | undefined;
   /** It has looked for harm from before this time: at its start, or in a list that found none. */
   lookedMs: number;
-  readonly #site: Site;
+  readonly #env: Environment;
   readonly #options: ProcessOptions;
   readonly #backup: Backup;
   readonly #destination: Destination;
   #link: { readonly member: Member; readonly starts: number; nextIndex: number } | undefined;
   #wakeMs = Infinity;
 
-  constructor(site: Site, options: ProcessOptions) {
-    const { world, archive, snapshotIntervalMs } = site;
-    [this.#site, this.#options, this.beganMs] = [site, options, world.nowMs];
+  constructor(env: Environment, options: ProcessOptions) {
+    const { world, archive, snapshotIntervalMs } = env;
+    [this.#env, this.#options, this.beganMs] = [env, options, world.nowMs];
     this.lookedMs = world.nowMs;
     const log = (message: string, fields?: object): void =>
       world.note(`${options.name}: ${message} ${Object.values(fields ?? {}).join(", ")}`);
@@ -99,12 +99,12 @@ export class Process {
   end(how: Parameters<ProcessOptions["onEnd"]>[0]): void {
     if (!this.isAlive) return;
     this.isAlive = false;
-    this.#site.world.note(`${this.#options.name} ends: ${how}`);
+    this.#env.world.note(`${this.#options.name} ends: ${how}`);
     this.#options.onEnd(how);
   }
 
   step(event: Event): void {
-    const { world, killOneIn } = this.#site;
+    const { world, killOneIn } = this.#env;
     if (!this.isAlive) return;
     const { effects, wakeMs } = this.#backup.step(event, this.#clocks);
     for (const effect of effects) this.#perform(effect);
@@ -119,12 +119,12 @@ export class Process {
   }
 
   get #clocks(): Clocks {
-    const { world } = this.#site;
+    const { world } = this.#env;
     return { nowMs: world.nowMs, wallMs: world.clock("writer") };
   }
 
   #perform(effect: Effect): void {
-    const { cluster } = this.#site;
+    const { cluster } = this.#env;
     switch (effect.kind) {
       case "connect": {
         const member = cluster.members[Number(effect.endpoint)]!;
@@ -153,7 +153,7 @@ export class Process {
   }
 
   #read(ms: number): void {
-    const [link, { cluster }] = [this.#link!, this.#site];
+    const [link, { cluster }] = [this.#link!, this.#env];
     const left = (kind: Failure["kind"]): Event => ({
       kind: "left",
       failure: { kind, text: kind },
@@ -175,7 +175,7 @@ export class Process {
   }
 
   #fetch(): void {
-    const { world, cluster } = this.#site;
+    const { world, cluster } = this.#env;
     const { index, revision, sum } = cluster.latest;
     const file = {
       index,
@@ -199,24 +199,24 @@ export class Process {
 
   /** A request that is on its way may take effect after its process was killed. */
   #askStore(effect: StoreEffect): void {
-    const site = this.#site;
-    const { world } = site;
+    const env = this.#env;
+    const { world } = env;
     const perform = (): Promise<Event> => this.#destination.perform(effect);
     const askedMs = world.nowMs;
-    const waitMs = Math.max(0, site.hangsUntilMs - world.nowMs) + world.between(1, site.delayMs);
+    const waitMs = Math.max(0, env.hangsUntilMs - world.nowMs) + world.between(1, env.delayMs);
     world.after(waitMs, async () => {
       if (!this.isAlive && (!effect.kind.startsWith("put-") || world.random.oneIn(2))) return;
-      const event = await (effect.kind === "prune" ? site.watchPruning(perform) : perform());
+      const event = await (effect.kind === "prune" ? env.watchPruning(perform) : perform());
       if (event.kind === "stored") this.timeline = event.piece.run.timeline;
       // An upload that was falsely confirmed may still be unknown to a list that begins soon after.
       if (event.kind === "listed" && event.listing.losses.length === 0) {
         this.lookedMs = Math.max(this.beganMs, askedMs - DELAY_MS_MAX);
       }
-      this.#answer(world.between(1, site.delayMs), () => event);
+      this.#answer(world.between(1, env.delayMs), () => event);
     });
   }
 
   #answer(ms: number, event: () => Event): void {
-    this.#site.world.after(ms, () => this.isAlive && this.step(event()));
+    this.#env.world.after(ms, () => this.isAlive && this.step(event()));
   }
 }

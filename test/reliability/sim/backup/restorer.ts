@@ -16,26 +16,26 @@ import {
 } from "../../../../src/storage/archive/index.ts";
 import type { Entry } from "../../../../src/wire/proto/index.ts";
 import { applied, type Cluster, type Moment, type State } from "./cluster.ts";
-import type { Site } from "./process.ts";
+import type { Environment } from "./process.ts";
 import { Store, type Stored } from "./store.ts";
 import { Violation } from "./world.ts";
 
 export class Restorer {
   readonly store: Store;
-  readonly #site: Site;
+  readonly #env: Environment;
   readonly #cluster: Cluster;
   /** Each object is decoded once. */
   readonly #states = new WeakMap<Stored, State>();
   readonly #entries = new WeakMap<Stored, readonly Entry[]>();
 
-  constructor(site: Site, { objects }: Store) {
-    this.#site = site;
-    this.#cluster = site.cluster;
-    this.store = new Store(site.world, objects);
+  constructor(env: Environment, { objects }: Store) {
+    this.#env = env;
+    this.#cluster = env.cluster;
+    this.store = new Store(env.world, objects);
   }
 
   get archive(): Archive {
-    return { store: this.store, keys: this.#site.archive.keys };
+    return { store: this.store, keys: this.#env.archive.keys };
   }
 
   /** Undefined if the stamps within a segment are ambiguous. Rejects as a restore does. */

@@ -2,7 +2,7 @@ import { Cluster } from "./cluster.ts";
 import { Drills } from "./drills.ts";
 import { type Fault, FAULTS, numberedKey } from "./faults.ts";
 import { Judge } from "./judge.ts";
-import { Process, type Site } from "./process.ts";
+import { Process, type Environment } from "./process.ts";
 import { Restorer } from "./restorer.ts";
 import { Store } from "./store.ts";
 import { Violation, World } from "./world.ts";
@@ -35,7 +35,7 @@ export class Run {
   readonly world: World;
   readonly cluster: Cluster;
   readonly store: Store;
-  readonly site: Site;
+  readonly env: Environment;
   readonly judge: Judge;
   readonly drills: Drills;
   readonly faults: readonly Fault[];
@@ -49,7 +49,7 @@ export class Run {
     this.wrongClocks = world.pick(CLOCKS)!;
     this.cluster = new Cluster(world);
     this.store = new Store(world);
-    this.site = {
+    this.env = {
       world,
       cluster: this.cluster,
       archive: { store: this.store, keys: this.faults.includes("key") ? [numberedKey(0)] : [] },
@@ -60,9 +60,9 @@ export class Run {
       killOneIn: 0,
       watchPruning: (prune) => this.judge.watchPruning(prune),
     };
-    const restorer = new Restorer(this.site, this.store);
-    this.judge = new Judge(this.site, restorer);
-    this.drills = new Drills(this.site, restorer);
+    const restorer = new Restorer(this.env, this.store);
+    this.judge = new Judge(this.env, restorer);
+    this.drills = new Drills(this.env, restorer);
     this.store.onFalseConfirmation = () => this.judge.harmed("some");
     this.service = this.#start();
   }
@@ -84,18 +84,18 @@ export class Run {
     if (!names.some((name) => name.includes("/retention-"))) return;
     const retentionMs = this.world.pick([undefined, 10_000]);
     const onEnd = (): void => {};
-    const hand = new Process(this.site, { name: "by hand", isOnce: true, retentionMs, onEnd });
+    const hand = new Process(this.env, { name: "by hand", isOnce: true, retentionMs, onEnd });
     this.judge.mayAsk ||= hand.isAlive && this.faults.some((fault) => fault !== "by-hand");
   }
 
   #start(): Process {
-    const { world, site } = this;
+    const { world, env } = this;
     const onEnd = (how: unknown): void => {
       if (how instanceof Error) throw new Violation(`the service has ended: ${how.message}`);
       world.after(world.between(100, 5000), () => (this.service = this.#start()));
     };
-    const { retentionMs } = site;
-    return new Process(site, { name: "service", isOnce: false, retentionMs, onEnd });
+    const { retentionMs } = env;
+    return new Process(env, { name: "service", isOnce: false, retentionMs, onEnd });
   }
 
   /** The cluster is idle for minutes at times. */

@@ -9,7 +9,7 @@ import {
   type Timeline,
 } from "../../../../src/storage/archive/index.ts";
 import type { Moment } from "./cluster.ts";
-import type { Site } from "./process.ts";
+import type { Environment } from "./process.ts";
 import type { Restorer } from "./restorer.ts";
 import { Violation } from "./world.ts";
 
@@ -17,13 +17,13 @@ import { Violation } from "./world.ts";
 const SLACK_MS = 5_000;
 
 export class Verifier {
-  readonly #site: Site;
+  readonly #env: Environment;
   readonly #restorer: Restorer;
   /** The moments that each timeline has ever had. */
   readonly #stored = new Map<string, Set<Moment>>();
 
-  constructor(site: Site, restorer: Restorer) {
-    this.#site = site;
+  constructor(env: Environment, restorer: Restorer) {
+    this.#env = env;
     this.#restorer = restorer;
   }
 
@@ -51,7 +51,7 @@ export class Verifier {
   }
 
   async #lossOf(catalog: Catalog, timeline: Timeline): Promise<string | undefined> {
-    const nowMs = this.#site.world.clock("writer");
+    const nowMs = this.#env.world.clock("writer");
     for (const { text, isLoss, ifLogOf } of absencesOf(catalog, timeline, nowMs)) {
       if (isLoss && (ifLogOf === undefined || (await hasLog(this.#restorer.archive, ifLogOf))))
         return text;
@@ -60,7 +60,7 @@ export class Verifier {
   }
 
   #checkGaps({ id, gaps }: Timeline, stored: ReadonlySet<Moment>): void {
-    const { world, retentionMs } = this.#site;
+    const { world, retentionMs } = this.#env;
     for (const { after, until } of gaps) {
       const lost = [...stored].find(({ index, trueMs }) => {
         const isWithin = index > after.lastIndex && index < (until?.index ?? Infinity);

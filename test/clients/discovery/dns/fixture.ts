@@ -28,7 +28,7 @@ function agentFile(): object {
   };
 }
 
-export class Site {
+export class Fixture {
   readonly agent = new AgentProcess(agentFile());
   readonly #kind: Kind;
   readonly #dir = freshDir();

@@ -77,7 +77,7 @@ export class Node {
   }
 }
 
-export interface Site extends Plan {
+export interface Deployment extends Plan {
   readonly cluster: Cluster;
   readonly root: Client;
   /** By their ports, which are in the order of their addresses. */
@@ -90,7 +90,7 @@ export interface Site extends Plan {
   ctl(...args: readonly string[]): Promise<string>;
 }
 
-export async function startSite(plan: Plan): Promise<Site> {
+export async function startDeployment(plan: Plan): Promise<Deployment> {
   const pki = new Pki();
   pki.issue("member");
   // Without a common name, a certificate opens the port and names no user.

@@ -30,7 +30,7 @@ export const basic = (user: string): Headers => ({
   authorization: `Basic ${Buffer.from(user).toString("base64")}`,
 });
 
-export class Site {
+export class ApiClient {
   /** `host:port`, or the path of a Unix socket. */
   readonly address: string;
   readonly #headers: Headers;
@@ -40,9 +40,9 @@ export class Site {
     this.#headers = headers;
   }
 
-  /** The same site for a caller that sends these fields, too. */
-  with(headers: Headers): Site {
-    return new Site(this.address, { ...this.#headers, ...headers });
+  /** The same client for a caller that sends these fields, too. */
+  with(headers: Headers): ApiClient {
+    return new ApiClient(this.address, { ...this.#headers, ...headers });
   }
 
   get = (path: string) => this.ask("GET", path);
