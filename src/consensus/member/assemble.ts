@@ -1,7 +1,7 @@
 import type { Failure } from "../../wire/proto/index.ts";
 import { AppliedLog } from "./storage/applied-log.ts";
 import { Applier } from "./writes/applier.ts";
-import { ClusterLines } from "./membership/cluster-lines.ts";
+import { ClusterLogger } from "./membership/cluster-logger.ts";
 import { Compactor } from "./storage/compactor.ts";
 import { CorruptionChecker } from "./checks/corruption-checker.ts";
 import { DiskMonitor } from "./storage/disk-monitor.ts";
@@ -37,7 +37,7 @@ import { RequestLog } from "./checks/request-log.ts";
 import { SentSnapshots } from "./storage/sent-snapshots.ts";
 import { Slicer } from "./work/slices.ts";
 import { QuotaAlarm } from "./storage/quota-alarm.ts";
-import { StorageLines } from "./storage/storage-lines.ts";
+import { StorageLogger } from "./storage/storage-logger.ts";
 import { Tasks } from "./work/tasks.ts";
 import { requestTimeoutMs } from "./timeouts.ts";
 import { VersionMonitor } from "./membership/version-monitor.ts";
@@ -92,7 +92,7 @@ interface StorageParts {
   readonly sentSnapshots: SentSnapshots;
   readonly receivedSnapshots: ReceivedSnapshots;
   readonly maintenance: Maintenance;
-  readonly storageLines: StorageLines;
+  readonly storageLogger: StorageLogger;
 }
 
 /** Parts for the members and the version of the cluster. */
@@ -101,7 +101,7 @@ interface ClusterParts {
   readonly peerCheck: PeerCheck;
   readonly membership: Membership;
   readonly versions: VersionMonitor;
-  readonly clusterLines: ClusterLines;
+  readonly clusterLogger: ClusterLogger;
 }
 
 interface LeaseParts {
@@ -238,13 +238,13 @@ function newReads(base: Base, { loop, proposals }: WriteParts): LinearizableRead
 function newStorageParts(base: Base, { applier }: WriteParts): StorageParts {
   const { node, state, ownSlicer: slicer } = base;
   const pages = new PageCommitter({ ...base, slicer });
-  const storageLines = new StorageLines(base);
+  const storageLogger = new StorageLogger(base);
   const compactor = new Compactor({
     ...base,
     store: state.store,
     slicer,
     wake: () => applier.wake(),
-    onDone: (result, tookMs) => storageLines.compacted(result, tookMs),
+    onDone: (result, tookMs) => storageLogger.compacted(result, tookMs),
   });
   const sentSnapshots = new SentSnapshots({
     ...base,
@@ -257,9 +257,9 @@ function newStorageParts(base: Base, { applier }: WriteParts): StorageParts {
     compactor,
     logSnapshotter,
     sentSnapshots,
-    storageLines,
+    storageLogger,
     appliedLog: new AppliedLog(base),
-    maintenance: new Maintenance({ ...base, pages, compactor, storageLines, applier }),
+    maintenance: new Maintenance({ ...base, pages, compactor, storageLogger, applier }),
     receivedSnapshots: new ReceivedSnapshots({
       ...base,
       pages,
@@ -275,11 +275,11 @@ function newClusterParts(
   { applier, loop }: WriteParts,
   { logSnapshotter }: StorageParts,
 ): ClusterParts {
-  const { ids, state, lines, ownSlicer } = base;
+  const { ids, state, logger, ownSlicer } = base;
   return {
     peers: new Peers(base),
     peerCheck: new PeerCheck(base),
-    clusterLines: new ClusterLines({ ids, members: state.members, lines }),
+    clusterLogger: new ClusterLogger({ ids, members: state.members, logger }),
     membership: new Membership({
       ...base,
       change: (change, waiter) => loop.changeMembers(change, waiter),

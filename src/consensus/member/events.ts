@@ -95,9 +95,9 @@ export class Events implements LoopEvents, ApplierEvents {
   }
 
   membersChanged(change: MemberChange): void {
-    const { context, clusterLines, changes, peers, elections } = this.#parts();
+    const { context, clusterLogger, changes, peers, elections } = this.#parts();
     const { id, error, set, removed } = change;
-    clusterLines.changed(change);
+    clusterLogger.changed(change);
     changes.settle(id, error);
     if (set !== undefined) peers.set(set);
     if (removed === undefined) return;
@@ -110,9 +110,9 @@ export class Events implements LoopEvents, ApplierEvents {
   }
 
   applied(): void {
-    const { clusterLines, versions, reads, leaseExpiry, appliedLog, lost } = this.#parts();
+    const { clusterLogger, versions, reads, leaseExpiry, appliedLog, lost } = this.#parts();
     appliedLog.applied();
-    clusterLines.applied();
+    clusterLogger.applied();
     versions.applied();
     reads.release();
     leaseExpiry.settle();
@@ -129,8 +129,8 @@ export class Events implements LoopEvents, ApplierEvents {
 
   /** A snapshot of the leader has replaced the state. */
   snapshotInstalled(): void {
-    const { context, clusterLines, peers, lost } = this.#parts();
-    clusterLines.recovered();
+    const { context, clusterLogger, peers, lost } = this.#parts();
+    clusterLogger.recovered();
     lost.snapshotInstalled();
     peers.follow();
     context.onRestored?.();

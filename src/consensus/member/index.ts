@@ -32,7 +32,7 @@ export { type ChangeOutcome, isRefused } from "./membership/membership.ts";
 export type { MemberConfig, MemberOptions } from "./options.ts";
 export type {
   HashPort,
-  LogLines,
+  BasicLogger,
   LogPort,
   NetworkPort,
   PageFilePort,

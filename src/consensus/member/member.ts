@@ -28,7 +28,7 @@ import type { RequestLog } from "./checks/request-log.ts";
 import { startSchedule } from "./schedule.ts";
 import type { Slicer } from "./work/slices.ts";
 import type { QuotaAlarm } from "./storage/quota-alarm.ts";
-import type { StorageLines } from "./storage/storage-lines.ts";
+import type { StorageLogger } from "./storage/storage-logger.ts";
 import type { VersionMonitor } from "./membership/version-monitor.ts";
 
 /** After this time, publishing the attributes of this member is tried again. */
@@ -46,7 +46,7 @@ export class Member {
   readonly slicer: Slicer;
   readonly metrics: MemberMetrics;
   readonly requestLog: RequestLog;
-  readonly storageLines: StorageLines;
+  readonly storageLogger: StorageLogger;
   readonly appliedLog: AppliedLog;
   readonly leadership: Leadership;
   readonly disk: DiskMonitor;
@@ -68,7 +68,7 @@ export class Member {
     this.slicer = context.slicer;
     this.metrics = context.metrics;
     this.requestLog = context.requestLog;
-    this.storageLines = parts.storageLines;
+    this.storageLogger = parts.storageLogger;
     this.appliedLog = parts.appliedLog;
     this.leadership = parts.leadership;
     this.disk = parts.diskMonitor;
@@ -209,8 +209,8 @@ export class Member {
 
   /** Starts the raft loop, and everything that is done at intervals. */
   start(): void {
-    const { clusterLines, peers, loop } = this.#parts;
-    clusterLines.recovered();
+    const { clusterLogger, peers, loop } = this.#parts;
+    clusterLogger.recovered();
     peers.follow();
     startSchedule(this.#parts);
     loop.start();
@@ -218,7 +218,7 @@ export class Member {
 
   /** Tells the cluster the name and client URLs of this member. Resolves when that was applied. */
   async publish(attributes: { name: string; clientUrls: readonly string[] }): Promise<void> {
-    const { context, clusterLines, loop, peerCheck } = this.#parts;
+    const { context, clusterLogger, loop, peerCheck } = this.#parts;
     const request = encodeMessage(api.ClusterMemberAttrSetRequest, {
       memberID: context.memberId,
       memberAttributes: attributes,
@@ -230,7 +230,7 @@ export class Member {
       if (this.isStopped) return;
       // While a long log is applied after the start, requests are refused as too many.
       const isPassing = failure === fail("tooManyRequests") || failure === fail("diskStalled");
-      if (!isPassing) clusterLines.published(published, failure);
+      if (!isPassing) clusterLogger.published(published, failure);
       if (failure === undefined) return;
       await context.time.sleep(PROPOSE_AGAIN_MS);
     }

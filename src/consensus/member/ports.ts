@@ -273,16 +273,16 @@ export interface TimePort {
   sleep(ms: number): Promise<void>;
 }
 
-export interface LogLines {
+export interface BasicLogger {
   info(message: string, fields?: object): void;
   warn(message: string, fields?: object): void;
 }
 
-export interface ErrorLines extends LogLines {
+export interface ErrorLogger extends BasicLogger {
   error(message: string, fields?: object): void;
 }
 
-export interface AllLines extends ErrorLines {
+export interface FullLogger extends ErrorLogger {
   debug(message: string, fields?: object): void;
   /** Whether lines of a level are written. Saves building fields for nothing. */
   isOn(level: "debug"): boolean;
@@ -312,7 +312,7 @@ export interface Ports {
   readonly time: TimePort;
   /** Milliseconds since 1970. This clock can jump, so it only stamps entries. */
   readonly wallMs: () => number;
-  readonly lines: AllLines;
+  readonly logger: FullLogger;
   readonly text: TextPort;
   readonly sha256: () => HashPort;
   /** The id for a new member. */

@@ -52,7 +52,7 @@ function startAutoCompactor({ context, leadership }: Parts): void {
     },
     compact: (revision) =>
       proposeOnce(REQUEST.compaction, encodeMessage(api.CompactionRequest, { revision })),
-    lines: context.lines,
+    logger: context.logger,
     text: context.text,
   });
   context.spawn(compactor.run());
@@ -60,9 +60,9 @@ function startAutoCompactor({ context, leadership }: Parts): void {
 
 function startCorruptionChecks(parts: Parts): void {
   const { context, corruption } = parts;
-  const { corruptCheckMs, compactHashCheckMs, checksCompactHashes, lines, text, spawn } = context;
+  const { corruptCheckMs, compactHashCheckMs, checksCompactHashes, logger, text, spawn } = context;
   if (corruptCheckMs > 0) {
-    lines.info("enabled corruption checking", {
+    logger.info("enabled corruption checking", {
       "local-member-id": idToHex(context.memberId),
       interval: text.duration(corruptCheckMs),
     });

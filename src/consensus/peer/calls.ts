@@ -173,13 +173,13 @@ function count(found: unknown = 0): number {
 }
 
 /** Logs each URL that was not reached when asking for a member's version (etcd: `getVersion`). */
-export function notReachedLines(
-  lines: { warn(message: string, fields: object): void },
+export function logNotReached(
+  logger: { warn(message: string, fields: object): void },
   member: bigint,
 ): NonNullable<Way["failed"]> {
   return (address, error) => {
     const fields = { address, "remote-member-id": hex(member), error };
-    lines.warn("failed to reach the peer URL", fields);
+    logger.warn("failed to reach the peer URL", fields);
   };
 }
 

@@ -46,12 +46,12 @@ export function refusalOf(
     const which = age < 0 ? "remote" : "local";
     const at = `remote[${said["remote-peer-server-name"]}]=${version}, local=${local.version}`;
     const error = `${which} version is too low: ${at}`;
-    local.lines.warn("failed version compatibility check", { ...said, error });
+    local.logger.warn("failed version compatibility check", { ...said, error });
     return INCOMPATIBLE;
   }
   const cluster = field("x-etcd-cluster-id");
   if (cluster === hex(local.clusterId)) return undefined;
   const fields = { ...said, "remote-peer-cluster-id": cluster ?? "" };
-  local.lines.warn("request cluster ID mismatch", fields);
+  local.logger.warn("request cluster ID mismatch", fields);
   return WRONG_CLUSTER;
 }

@@ -64,7 +64,7 @@ export async function promote(
     const body = `${reply.value.trimEnd()}\n`;
     return respond(response, 200, { "Content-Type": JSON_TYPE }, body);
   }
-  local.lines.warn("failed to promote a member", { "member-id": hex(id), error: textOf(reply) });
+  local.logger.warn("failed to promote a member", { "member-id": hex(id), error: textOf(reply) });
   const failure = reply.kind === "refused" ? reply.failure : undefined;
   if (failure === fail("memberNotFound")) return refuse(response, 404, "membership: ID not found");
   if (failure === fail("memberNotLearner")) {
@@ -172,7 +172,7 @@ export const hashKv: Handler = async ({ local }, request, response) => {
   const reply = await local.inbox.hashKv(revision);
   if (reply.kind !== "value") {
     const facts = { "requested-revision": revision, error: textOf(reply) };
-    local.lines.warn("failed to get hashKV", facts);
+    local.logger.warn("failed to get hashKV", facts);
     return refuse(response, 400, textOf(reply));
   }
   const { hash, compactRevision, hashRevision, revision: current } = reply.value;

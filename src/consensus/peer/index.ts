@@ -7,11 +7,11 @@ export {
   type FetchedMembers,
   fetchDowngradeEnabled,
   fetchMembers,
-  notReachedLines,
+  logNotReached,
   version as fetchVersion,
   type Way,
 } from "./calls.ts";
-export { type Guard, type Lines, REMOVED, type TransportOptions } from "./local.ts";
+export { type Guard, type PeerLogger, REMOVED, type TransportOptions } from "./local.ts";
 export { type PeerCounter, type PeerHistogram, PeerMetrics } from "./metrics.ts";
 export { createPeerServer } from "./server.ts";
 export { Transport } from "./transport.ts";

@@ -5,7 +5,7 @@ import type { Identity } from "./dial.ts";
 import type { PeerMetrics } from "./metrics.ts";
 
 /** The log of the links, in etcd's words. */
-export interface Lines {
+export interface PeerLogger {
   info(message: string, fields?: object): void;
   warn(message: string, fields?: object): void;
   error(message: string, fields?: object): void;
@@ -40,7 +40,7 @@ export interface TransportOptions {
   readonly writeTimeoutMs: number;
   readonly identity?: Identity | undefined;
   readonly guard?: Guard;
-  readonly lines: Lines;
+  readonly logger: PeerLogger;
   /** Called when a peer reports that this member was removed. The member must stop. */
   readonly onRemoved: (reason: string) => void;
 }

@@ -55,7 +55,7 @@ export class Peer {
     receive: (m: Message) => void,
   ) {
     const { id } = peer;
-    local.lines.info("starting remote peer", { "remote-peer-id": hex(id) });
+    local.logger.info("starting remote peer", { "remote-peer-id": hex(id) });
     this.#local = local;
     this.#status = new PeerStatus(local, id);
     this.#remote = { id, urls: new UrlPicker(peer.urls) };
@@ -70,7 +70,7 @@ export class Peer {
     for (const reader of this.#readers) reader.start();
     this.#ticker = every(TICK_MS, () => this.#tick()).unref();
     this.#probe();
-    local.lines.info("started remote peer", { "remote-peer-id": hex(id) });
+    local.logger.info("started remote peer", { "remote-peer-id": hex(id) });
   }
 
   get activeSince(): number | undefined {
@@ -99,7 +99,7 @@ export class Peer {
     const { id } = this.#remote;
     this.#local.inbox.reportUnreachable(id);
     this.#local.metrics.sendFailures.add(id);
-    this.#local.lines.warn("dropped internal Raft message since sending buffer is full", {
+    this.#local.logger.warn("dropped internal Raft message since sending buffer is full", {
       "message-type": messageName(m.type),
       "local-member-id": hex(this.#local.memberId),
       from: hex(m.from),
@@ -142,7 +142,7 @@ export class Peer {
 
   stop(): void {
     const id = { "remote-peer-id": hex(this.#remote.id) };
-    this.#local.lines.info("stopping remote peer", id);
+    this.#local.logger.info("stopping remote peer", id);
     this.#ticker.stop();
     for (const kind of KINDS) this.#writers[kind]?.close();
     for (const reader of this.#readers) reader.stop();
@@ -150,7 +150,7 @@ export class Peer {
     this.#pipeline.stop();
     this.#snapshots.stop();
     this.#agent?.destroy();
-    this.#local.lines.info("stopped remote peer", id);
+    this.#local.logger.info("stopped remote peer", id);
   }
 
   #newReader(kind: StreamKind): StreamReader {
@@ -248,7 +248,7 @@ export class Peer {
   }
 
   #log(level: "info" | "warn", message: string, kind: StreamKind, more: object = {}): void {
-    this.#local.lines[level](message, {
+    this.#local.logger[level](message, {
       "stream-writer-type": STREAM_NAMES[kind],
       "local-member-id": hex(this.#local.memberId),
       "remote-peer-id": hex(this.#remote.id),

@@ -99,7 +99,7 @@ export class Pipeline {
   }
 
   #log(message: string): void {
-    this.#local.lines.info(message, {
+    this.#local.logger.info(message, {
       "local-member-id": hex(this.#local.memberId),
       "remote-peer-id": hex(this.#remote.id),
     });

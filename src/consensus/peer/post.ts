@@ -16,9 +16,9 @@ export function checkPosted(local: Local, remote: Remote, reply: Reply): string 
   if (reply.status !== 412) return `unexpected http status ${reply.statusText} while posting`;
   const text = bytesToText(reply.body).replace(/\n$/, "");
   const peer = { "remote-peer-id": hex(remote.id) };
-  if (text === INCOMPATIBLE) local.lines.error("request sent was ignored by peer", peer);
+  if (text === INCOMPATIBLE) local.logger.error("request sent was ignored by peer", peer);
   else if (text === WRONG_CLUSTER) {
-    local.lines.error("request sent was ignored due to cluster ID mismatch", {
+    local.logger.error("request sent was ignored due to cluster ID mismatch", {
       ...peer,
       "remote-peer-cluster-id": reply.field("x-etcd-cluster-id") ?? "",
       "local-member-cluster-id": hex(local.clusterId),

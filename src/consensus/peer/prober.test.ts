@@ -3,13 +3,13 @@ import { test } from "node:test";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Local } from "./local.ts";
 import { Prober } from "./prober.ts";
-import { KeptLines, transportOptions } from "./testkit.ts";
+import { RecordingLogger, transportOptions } from "./testkit.ts";
 
 test("a peer that is not reached is in the log with Go's times and reasons", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout", "setInterval"] });
-  const lines = new KeptLines();
+  const logger = new RecordingLogger();
   const metrics = { roundTripSeconds: { observe: () => {} } };
-  const local = { ...transportOptions([], { lines }), metrics, memberId: 1n, clusterId: 2n };
+  const local = { ...transportOptions([], { logger }), metrics, memberId: 1n, clusterId: 2n };
   const peer = { id: 0xabn, urls: ["http://127.0.0.1:1"] };
   const prober = new Prober(local as unknown as Local, peer, "ROUND_TRIPPER_SNAPSHOT");
   t.mock.timers.tick(4000);
@@ -21,10 +21,10 @@ test("a peer that is not reached is in the log with Go's times and reasons", asy
   };
   const wanted = `prober detected unhealthy status ${JSON.stringify(facts)}`;
   // The connection is refused in a later turn. Before that, there is no reason in the log.
-  for (let turn = 0; turn < 10_000 && !lines.kept.includes(wanted); turn++) {
+  for (let turn = 0; turn < 10_000 && !logger.kept.includes(wanted); turn++) {
     await nextTurn();
     t.mock.timers.tick(turn % 100 === 99 ? 5000 : 0);
   }
   prober.stop();
-  assert.ok(lines.kept.includes(wanted), lines.kept.join("\n"));
+  assert.ok(logger.kept.includes(wanted), logger.kept.join("\n"));
 });

@@ -111,17 +111,17 @@ export class Prober {
   }
 
   #look(): void {
-    const { lines, metrics } = this.#local;
+    const { logger, metrics } = this.#local;
     const facts = {
       "round-tripper-name": this.#name,
       "remote-peer-id": hex(this.#id),
       rtt: formatDuration(this.#roundTripMs),
       ...(this.#error === undefined ? {} : { error: this.#error }),
     };
-    if (!this.#isHealthy) lines.warn("prober detected unhealthy status", facts);
+    if (!this.#isHealthy) logger.warn("prober detected unhealthy status", facts);
     if (this.#clockDifferenceMs > CLOCK_DRIFT_MAX_MS) {
       const drift = { "clock-drift": formatDuration(this.#clockDifferenceMs) };
-      lines.warn("prober found high clock drift", { ...facts, ...drift });
+      logger.warn("prober found high clock drift", { ...facts, ...drift });
     }
     metrics.roundTripSeconds.observe(this.#id, this.#roundTripMs / 1000);
     this.#monitor = this.#lookLater(this.#isHealthy ? HEALTHY_INTERVAL_MS : UNHEALTHY_INTERVAL_MS);

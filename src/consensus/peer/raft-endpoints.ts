@@ -74,12 +74,12 @@ function isCompatible(
 /** `POST /raft`: one message. */
 export const pipeline: Handler = async (transport, request, response) => {
   if (request.method !== "POST") return notAllowed(response, "POST");
-  const { metrics, lines } = transport.local;
+  const { metrics, logger } = transport.local;
   response.setHeader("X-Etcd-Cluster-Id", hex(transport.local.clusterId));
   if (!isCompatible(transport, request, response)) return;
   meetSender(transport, request);
   const fail = (text: string, error: unknown): void => {
-    lines.warn(`failed to ${text.replace(/^error (\w+)ing raft/, "$1 Raft")}`, {
+    logger.warn(`failed to ${text.replace(/^error (\w+)ing raft/, "$1 Raft")}`, {
       "local-member-id": hex(transport.local.memberId),
       error: reasonOf(error),
     });
@@ -103,7 +103,7 @@ export const pipeline: Handler = async (transport, request, response) => {
   metrics.receivedBytes.add(m.from, body.length);
   const refusal = transport.deliver(m);
   if (refusal === undefined) return respond(response, 204, {});
-  lines.warn("failed to process Raft message", {
+  logger.warn("failed to process Raft message", {
     "local-member-id": hex(transport.local.memberId),
     error: refusal,
   });
@@ -132,20 +132,24 @@ export const stream = (
     "remote-peer-id-from": hex(from),
   };
   if (local.inbox.isRemoved(from)) {
-    local.lines.warn("rejected stream from remote peer because it was removed", facts);
+    local.logger.warn("rejected stream from remote peer because it was removed", facts);
     return refuse(response, 410, "removed member");
   }
   const cluster = { "cluster-id": hex(local.clusterId) };
   if (!transport.isPeer(from)) {
     const urls = request.headers["x-peerurls"]?.toString();
     if (urls) transport.meet(from, urls.split(","));
-    local.lines.warn("failed to find remote peer in cluster", { ...facts, ...cluster });
+    local.logger.warn("failed to find remote peer in cluster", { ...facts, ...cluster });
     return refuse(response, 404, "error sender not found");
   }
   const to = request.headers["x-raft-to"]?.toString() ?? "";
   if (to !== hex(local.memberId)) {
     const header = { "remote-peer-id-header": to };
-    local.lines.warn("ignored streaming request; ID mismatch", { ...facts, ...header, ...cluster });
+    local.logger.warn("ignored streaming request; ID mismatch", {
+      ...facts,
+      ...header,
+      ...cluster,
+    });
     return refuse(response, 412, "to field mismatch");
   }
   open(transport, request, response, { from, kind });
@@ -205,7 +209,7 @@ function failDecoding(
   response: ServerResponse,
   error: string,
 ): void {
-  local.lines.warn("failed to decode Raft message", {
+  local.logger.warn("failed to decode Raft message", {
     "local-member-id": hex(local.memberId),
     error,
   });
@@ -235,7 +239,7 @@ async function receive(
   body: Body,
   { m, bytes: messageBytes }: Extract<Head, { m: Message }>,
 ): Promise<string | undefined> {
-  const { lines, memberId } = transport.local;
+  const { logger, memberId } = transport.local;
   const facts = {
     "local-member-id": hex(memberId),
     "remote-snapshot-sender-id": hex(m.from),
@@ -243,7 +247,7 @@ async function receive(
   };
   const notOurs = transport.refusalOf(m);
   if (notOurs !== undefined) return `failed to process raft message (${notOurs})`;
-  lines.info("receiving database snapshot", {
+  logger.info("receiving database snapshot", {
     ...facts,
     "incoming-snapshot-message-size-bytes": messageBytes,
     "incoming-snapshot-message-size": formatBytes(messageBytes),
@@ -263,11 +267,11 @@ async function receive(
   } catch (error) {
     await sink?.abort().catch(() => {});
     const reason = reasonOf(error);
-    lines.warn("failed to save incoming database snapshot", { ...facts, error: reason });
+    logger.warn("failed to save incoming database snapshot", { ...facts, error: reason });
     return `failed to save KV snapshot (${reason})`;
   }
   transport.metrics.receivedBytes.add(m.from, size);
-  lines.info("received and saved database snapshot", {
+  logger.info("received and saved database snapshot", {
     ...facts,
     "incoming-snapshot-size-bytes": size,
     "incoming-snapshot-size": formatBytes(size),

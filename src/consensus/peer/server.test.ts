@@ -4,7 +4,7 @@ import type { IncomingMessage } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { test } from "node:test";
 import { createPeerServer } from "./server.ts";
-import { FakeInbox, KeptLines, transportOptions } from "./testkit.ts";
+import { FakeInbox, RecordingLogger, transportOptions } from "./testkit.ts";
 import { Transport } from "./transport.ts";
 
 test("a peer that gave up before this member served gets no stream", async (t) => {
@@ -12,9 +12,9 @@ test("a peer that gave up before this member served gets no stream", async (t) =
   const server = createPeerServer(ready.promise).listen(0, "127.0.0.1");
   await once(server, "listening");
   const nowhere = "http://127.0.0.1:1";
-  const lines = new KeptLines();
+  const logger = new RecordingLogger();
   const transport = new Transport(
-    transportOptions([nowhere], { lines }),
+    transportOptions([nowhere], { logger }),
     new FakeInbox({ memberId: 1n, clusterId: 2n }),
   );
   t.after(async () => {
@@ -37,7 +37,7 @@ test("a peer that gave up before this member served gets no stream", async (t) =
   const { peer } = await askForStream(4n);
   ready.resolve(transport);
   await once(peer, "data");
-  const opened = lines.kept.filter((line) => line.startsWith("established TCP"));
+  const opened = logger.kept.filter((line) => line.startsWith("established TCP"));
   assert.equal(opened.length, 1);
   assert.match(opened[0]!, /"remote-peer-id":"4"/);
 });

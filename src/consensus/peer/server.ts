@@ -85,7 +85,7 @@ async function serve(
   } catch (error) {
     // etcd's handler panics here, which closes the connection without an answer.
     const fields = { path: request.url, error: reasonOf(error) };
-    transport.local.lines.warn("closed the connection of a peer's request", fields);
+    transport.local.logger.warn("closed the connection of a peer's request", fields);
     request.socket.destroy();
   }
   if (!request.complete) drain(request);

@@ -30,7 +30,7 @@ export class SnapshotSender {
 
   /** Sends a snapshot. Reports the result to the inbox once, and closes the image. */
   async send(m: Message, image: SnapshotImage): Promise<void> {
-    const { lines, metrics, inbox } = this.#local;
+    const { logger, metrics, inbox } = this.#local;
     const { id, urls } = this.#remote;
     const facts = {
       "snapshot-index": m.snapshot!.meta.index,
@@ -38,7 +38,7 @@ export class SnapshotSender {
       bytes: image.sizeBytes,
       size: formatBytes(image.sizeBytes),
     };
-    lines.info("sending database snapshot", facts);
+    logger.info("sending database snapshot", facts);
     metrics.snapshotsSending.add(id);
     const begun = performance.now();
     const url = urls.pick();
@@ -47,13 +47,13 @@ export class SnapshotSender {
     metrics.snapshotsSending.add(id, -1);
     if (failure === undefined) {
       inbox.reportSnapshot(id, true);
-      lines.info("sent database snapshot", facts);
+      logger.info("sent database snapshot", facts);
       metrics.sentBytes.add(id, image.sizeBytes);
       metrics.snapshotsSent.add(id);
       metrics.snapshotSendSeconds.observe(id, (performance.now() - begun) / 1000);
       return;
     }
-    lines.warn("failed to send database snapshot", { ...facts, error: failure });
+    logger.warn("failed to send database snapshot", { ...facts, error: failure });
     urls.failed(url);
     inbox.reportUnreachable(id);
     inbox.reportSnapshot(id, false);

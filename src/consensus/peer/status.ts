@@ -26,7 +26,7 @@ export class PeerStatus {
   opened(): void {
     if (++this.#streams > 1) return;
     this.#activeSince = performance.now();
-    this.#local.lines.info("peer became active", { "peer-id": hex(this.#id) });
+    this.#local.logger.info("peer became active", { "peer-id": hex(this.#id) });
     this.#local.metrics.activePeers.add(this.#id, 1);
   }
 
@@ -34,10 +34,10 @@ export class PeerStatus {
   ended(kind: StreamKind, failure: string | undefined): void {
     if (--this.#streams > 0) return;
     this.#activeSince = undefined;
-    const { lines, metrics } = this.#local;
+    const { logger, metrics } = this.#local;
     metrics.activePeers.add(this.#id, -1);
     if (failure === undefined) return;
-    lines.warn("peer became inactive (message send to peer failed)", {
+    logger.warn("peer became inactive (message send to peer failed)", {
       "peer-id": hex(this.#id),
       error: `failed to read ${hex(this.#id)} on ${STREAM_NAMES[kind]} (${failure})`,
     });

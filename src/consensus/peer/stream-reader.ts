@@ -170,7 +170,7 @@ export class StreamReader {
   }
 
   #log(level: "info" | "warn", message: string, more: object = {}): void {
-    this.#local.lines[level](message, {
+    this.#local.logger[level](message, {
       "stream-reader-type": STREAM_NAMES[this.#kind],
       "local-member-id": hex(this.#local.memberId),
       "remote-peer-id": hex(this.#remote.id),

@@ -8,7 +8,7 @@ import type {
   PeerVersion,
   SnapshotSink,
 } from "../member/index.ts";
-import type { Lines, TransportOptions } from "./local.ts";
+import type { PeerLogger, TransportOptions } from "./local.ts";
 
 /** Makes a message. Missing fields are zero. */
 export function messageOf(fields: Partial<Message> & Pick<Message, "type">): Message {
@@ -16,7 +16,7 @@ export function messageOf(fields: Partial<Message> & Pick<Message, "type">): Mes
 }
 
 /** A log that keeps its lines. */
-export class KeptLines implements Lines {
+export class RecordingLogger implements PeerLogger {
   readonly kept: string[] = [];
   info = (message: string, fields: object = {}): void => this.#keep(message, fields);
   warn = (message: string, fields: object = {}): void => this.#keep(message, fields);
@@ -39,7 +39,7 @@ export function transportOptions(
     requestTimeoutMs: 7000,
     readTimeoutMs: 5000,
     writeTimeoutMs: 5000,
-    lines: new KeptLines(),
+    logger: new RecordingLogger(),
     onRemoved: () => {},
     ...more,
   };

@@ -10,7 +10,7 @@ import { BATCH_BYTES_MAX, BATCH_PATH } from "./lease-batch.ts";
 import type { Guard, TransportOptions } from "./local.ts";
 import { createPeerServer } from "./server.ts";
 import { STREAM_BYTES_MAX } from "./stream-writer.ts";
-import { FakeInbox, KeptLines, messageOf, transportOptions } from "./testkit.ts";
+import { FakeInbox, RecordingLogger, messageOf, transportOptions } from "./testkit.ts";
 import { Transport } from "./transport.ts";
 
 const CLUSTER = 0xc1n;
@@ -18,7 +18,7 @@ const CLUSTER = 0xc1n;
 interface Node {
   readonly id: bigint;
   readonly inbox: FakeInbox;
-  readonly lines: KeptLines;
+  readonly logger: RecordingLogger;
   /** One entry for each report that this member was removed. */
   readonly removals: string[];
   readonly transport: Transport;
@@ -42,12 +42,12 @@ async function start(
   await once(server, "listening");
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const inbox = new FakeInbox({ memberId: id, clusterId });
-  const lines = new KeptLines();
+  const logger = new RecordingLogger();
   const removals: string[] = [];
   const onRemoved = (reason: string) => removals.push(reason);
-  const transport = new Transport(transportOptions([url], { lines, onRemoved, ...times }), inbox);
+  const transport = new Transport(transportOptions([url], { logger, onRemoved, ...times }), inbox);
   ready.resolve(transport);
-  const node = { id, inbox, lines, removals, transport, server, url };
+  const node = { id, inbox, logger, removals, transport, server, url };
   nodes.push(node);
   return node;
 }
@@ -99,7 +99,7 @@ test("messages reach a peer before there are streams, and over streams after", a
 
 /** Resolves when both streams to the peer are open. */
 async function linked(from: Node, to: Node): Promise<void> {
-  await until(() => from.lines.kept.filter((line) => OPENED.test(line)).length >= 2);
+  await until(() => from.logger.kept.filter((line) => OPENED.test(line)).length >= 2);
   await until(() => readersOf(from) >= 2 && readersOf(to) >= 2);
 }
 
@@ -133,8 +133,8 @@ function hold({ server }: Node, path: RegExp): ServerResponse[] {
   return held;
 }
 
-const readersOf = ({ lines }: Node): number =>
-  lines.kept.filter((line) => /^established .*stream-reader-type/.test(line)).length;
+const readersOf = ({ logger }: Node): number =>
+  logger.kept.filter((line) => /^established .*stream-reader-type/.test(line)).length;
 
 const IMAGE = { sizeBytes: 0, read: () => Promise.resolve(), close: () => {} };
 
@@ -215,7 +215,7 @@ test("members of another cluster hear nothing of each other", async () => {
   b.transport.setPeer(a.id, [a.url]);
   a.transport.send([app(a, b, 1)]);
   await a.inbox.until(() => a.inbox.unreachable.length > 0);
-  await until(() => a.lines.kept.some((line) => line.includes("due to cluster ID mismatch")));
+  await until(() => a.logger.kept.some((line) => line.includes("due to cluster ID mismatch")));
   assert.deepEqual(b.inbox.received, []);
   assert.equal(a.transport.activeSince(b.id), undefined);
 });
@@ -253,7 +253,9 @@ test("a peer that the guard refuses loses its open streams, and gets no message 
   guard.text = "bad";
   a.transport.announce();
   await until(() => (a.transport.activeSince(b.id) ?? b.transport.activeSince(a.id)) === undefined);
-  await until(() => a.lines.kept.filter((line) => /^closed TCP.*-writer-/.test(line)).length === 2);
+  await until(
+    () => a.logger.kept.filter((line) => /^closed TCP.*-writer-/.test(line)).length === 2,
+  );
   const before = a.inbox.unreachable.length;
   a.transport.send([app(a, b, 1)]);
   await a.inbox.until(() => a.inbox.unreachable.length > before);
@@ -282,11 +284,11 @@ test("a peer that is silent, or does not read, is given up", async () => {
   silent.listen(0, "127.0.0.1");
   await once(silent, "listening");
   a.transport.setPeer(0xbn, [`http://127.0.0.1:${(silent.address() as AddressInfo).port}`]);
-  await until(() => a.lines.kept.some((line) => /^lost TCP .*i\/o timeout/.test(line)));
+  await until(() => a.logger.kept.some((line) => /^lost TCP .*i\/o timeout/.test(line)));
   const socket = connectTo(a);
   socket.write(`POST /raft HTTP/1.1\r\n${FIELDS.join("\r\n")}\r\nContent-Length: 9\r\n\r\nhalf`);
   await once(socket, "data");
-  assert.ok(a.lines.kept.some((line) => /^failed to read Raft message.*i\/o timeout/.test(line)));
+  assert.ok(a.logger.kept.some((line) => /^failed to read Raft message.*i\/o timeout/.test(line)));
   // If the peer were reachable again after a silence, it would have to open its streams again.
   a.transport.setPeer(0xbn, ["http://127.0.0.1:1"]);
   const reader = connectTo(a);
@@ -294,7 +296,7 @@ test("a peer that is silent, or does not read, is given up", async () => {
   await once(reader, "readable");
   const entries = [{ ...ENTRY, data: new Uint8Array(8 * 1024 * 1024) }];
   a.transport.send([messageOf({ type: MESSAGE_TYPE.app, from: a.id, to: 0xbn, entries })]);
-  await until(() => a.lines.kept.some((line) => /^lost TCP .*stream-writer/.test(line)));
+  await until(() => a.logger.kept.some((line) => /^lost TCP .*stream-writer/.test(line)));
   for (const end of [socket, reader]) end.destroy();
   silent.close();
 });
@@ -357,9 +359,9 @@ test("a peer that was silent is made to open its streams anew as soon as it is r
   await linked(b, a);
   toA.freeze();
   toB.freeze();
-  const opened = () => a.lines.kept.filter((line) => OPENED.test(line)).length;
+  const opened = () => a.logger.kept.filter((line) => OPENED.test(line)).length;
   await until(() => opened() === 4);
-  const reset = a.lines.kept.filter((line) => /^closed TCP .*stream-writer-type/.test(line));
+  const reset = a.logger.kept.filter((line) => /^closed TCP .*stream-writer-type/.test(line));
   assert.equal(reset.length, 2, "each of the old ones once");
   a.transport.send([app(a, b, 1)]);
   await b.inbox.has(1);
@@ -392,7 +394,7 @@ test("messages for a peer that does not read are dropped and reported at the bou
   }
   assert.ok(sent < 200, "there is no bound");
   assert.ok(sent >= STREAM_BYTES_MAX / data.length, `dropped after ${sent}`);
-  assert.ok(a.lines.kept.some((line) => line.startsWith("dropped internal Raft message")));
+  assert.ok(a.logger.kept.some((line) => line.startsWith("dropped internal Raft message")));
   socket.destroy();
 });
 
@@ -461,8 +463,8 @@ test("a snapshot that is refused, or cannot be kept, is told to have failed", as
   const sink = sinkOf([], () => Promise.reject(new Error("no space left")));
   assert.equal(await sendSnapshot(a, b, sink, file), false);
   assert.ok(
-    b.lines.kept.some((line) => line.includes("no space left")),
-    b.lines.kept.join("\n") + a.lines.kept.join("\n"),
+    b.logger.kept.some((line) => line.includes("no space left")),
+    b.logger.kept.join("\n") + a.logger.kept.join("\n"),
   );
   const missing = { ...snapshotFor(a, b), to: 0xddn };
   let isClosed = false;
@@ -559,7 +561,7 @@ test("a question that nobody answers is told to be that", async () => {
     "remote-member-id": b.id.toString(16),
     error: reason,
   };
-  const { kept } = a.transport.local.lines as KeptLines;
+  const { kept } = a.transport.local.logger as RecordingLogger;
   assert.ok(kept.includes(`failed to reach the peer URL ${JSON.stringify(line)}`));
   assert.equal((await a.transport.version(0xddn)).kind, "unreached");
 });

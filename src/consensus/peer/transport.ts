@@ -144,12 +144,12 @@ export class Transport implements NetworkPort {
 
   /** Why a message is refused: it is for another member, or its sender was removed. */
   refusalOf(m: Message): string | undefined {
-    const { inbox, memberId, lines } = this.local;
+    const { inbox, memberId, logger } = this.local;
     const isRemoved = inbox.isRemoved(m.from);
     if (!isRemoved && m.to === memberId) return undefined;
     const what = isRemoved ? "from removed member" : "to mismatch member";
     const facts = { "local-member-id": hex(memberId), from: hex(m.from), to: hex(m.to) };
-    lines.warn(`rejected Raft message ${what}`, facts);
+    logger.warn(`rejected Raft message ${what}`, facts);
     return `cannot process message ${what}`;
   }
 
@@ -186,7 +186,7 @@ export class Transport implements NetworkPort {
   }
 
   version(peer: bigint): Promise<PeerReply<PeerVersion>> {
-    const failed = calls.notReachedLines(this.local.lines, peer);
+    const failed = calls.logNotReached(this.local.logger, peer);
     return calls.version({ ...this.#way(peer), failed });
   }
 
@@ -220,6 +220,6 @@ export class Transport implements NetworkPort {
   }
 
   #log(message: string, facts: object): void {
-    this.local.lines.info(message, { "local-member-id": hex(this.local.memberId), ...facts });
+    this.local.logger.info(message, { "local-member-id": hex(this.local.memberId), ...facts });
   }
 }

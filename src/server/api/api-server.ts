@@ -1,7 +1,7 @@
 import type { CallHandler } from "../../wire/grpc/index.ts";
 import { type Failure, fail } from "../../wire/proto/index.ts";
 import { type ChangeList, WatchHub } from "../../storage/mvcc/index.ts";
-import type { LogLines, Member } from "../../consensus/member/index.ts";
+import type { BasicLogger, Member } from "../../consensus/member/index.ts";
 import { Authorizer } from "./access/authorizer.ts";
 import { Logins } from "./access/logins.ts";
 import type { CredentialsPort } from "./access/ports.ts";
@@ -18,7 +18,7 @@ export interface ApiServerOptions {
   readonly limits: Limits;
   readonly memory: MemoryPort;
   readonly credentials: CredentialsPort;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   /** Milliseconds since 1970 as RFC 3339, in UTC. */
   readonly timeText: (ms: number) => string;
   /** A random number in [0, 1). */
@@ -53,8 +53,8 @@ export class ApiServer {
   readonly #context: HandlerContext;
 
   constructor(options: ApiServerOptions) {
-    const { member, memory, credentials, lines, electionMs } = options;
-    const authorizer = new Authorizer(member, credentials, lines);
+    const { member, memory, credentials, logger, electionMs } = options;
+    const authorizer = new Authorizer(member, credentials, logger);
     this.hub = new WatchHub(member.state.store, () => member.runSoon(() => this.hub.catchUp()));
     this.hub.newcomers.gather = () => member.spawn(gatherNewcomers(this.hub, member));
     const watches = new WatchService({
@@ -74,7 +74,7 @@ export class ApiServer {
     this.#context = new HandlerContext({
       ...options,
       authorizer,
-      logins: new Logins(member, credentials, lines),
+      logins: new Logins(member, credentials, logger),
       watches,
       activity,
       serviceNames: SERVICE_NAMES,

@@ -2,7 +2,7 @@ import { Arena, type SliceResult, type Slices } from "../../common/base/index.ts
 import type { Caller } from "../../wire/grpc/index.ts";
 import { encodeMessage, fail, type Init, type Schema } from "../../wire/proto/index.ts";
 import { PermissionCheck, Replies, type State } from "../../state/apply/index.ts";
-import type { LogLines, Member, Slicer } from "../../consensus/member/index.ts";
+import type { BasicLogger, Member, Slicer } from "../../consensus/member/index.ts";
 import type { Authorizer } from "./access/authorizer.ts";
 import type { Logins } from "./access/logins.ts";
 import { RecipeCalls } from "./concurrency/recipe-calls.ts";
@@ -44,7 +44,7 @@ export interface ContextOptions {
   readonly activity: Activity;
   readonly limits: Limits;
   readonly memory: MemoryPort;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly timeText: (ms: number) => string;
   /** Names of all gRPC services, for reflection. */
   readonly serviceNames: readonly string[];
@@ -61,7 +61,7 @@ export class HandlerContext {
   readonly limits: Limits;
   readonly watches: WatchService;
   readonly memory: MemoryPort;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly timeText: (ms: number) => string;
   readonly health: Health;
   readonly activity: Activity;
@@ -85,9 +85,9 @@ export class HandlerContext {
     this.watches = options.watches;
     this.activity = options.activity;
     this.memory = options.memory;
-    this.lines = options.lines;
+    this.logger = options.logger;
     this.timeText = options.timeText;
-    this.health = new Health(options.lines);
+    this.health = new Health(options.logger);
     this.serviceNames = options.serviceNames;
   }
 

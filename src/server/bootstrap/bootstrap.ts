@@ -9,7 +9,7 @@ import {
   urlsMapText,
 } from "../../state/cluster/index.ts";
 import { clusterId, memberId } from "../../state/member-ids/index.ts";
-import type { LogLines } from "../../consensus/member/index.ts";
+import type { BasicLogger } from "../../consensus/member/index.ts";
 import type { RawNode } from "../../consensus/raft/index.ts";
 import { type Config, startError } from "../config/index.ts";
 import { checkFounding, checkJoining, readNames } from "./initial-cluster.ts";
@@ -31,32 +31,32 @@ export interface Bootstrap {
  */
 export async function bootstrap(
   settings: Config,
-  lines: LogLines,
+  logger: BasicLogger,
   begun = (): void => {},
 ): Promise<Bootstrap> {
   begun();
-  const config = await withInitialCluster(settings, lines);
+  const config = await withInitialCluster(settings, logger);
   const names = readNames(config.initialCluster);
   if (config.initialClusterState === "existing") {
     checkJoining(config, names);
     const { join } = await import("./join.ts");
-    return join(names, { config, lines });
+    return join(names, { config, logger });
   }
-  await checkFounding(config, names, lines);
+  await checkFounding(config, names, logger);
   const named = found(config, names);
   const founding =
-    config.discovery.token === "" ? named : await discoverMembers(named, config, lines);
+    config.discovery.token === "" ? named : await discoverMembers(named, config, logger);
   if (founding.members.length === 1) return founding;
   const { askFounders } = await import("./join.ts");
   return { ...founding, ...(await askFounders(founding, config)) };
 }
 
 /** The settings with `initialCluster` from DNS, if they name a domain. */
-async function withInitialCluster(config: Config, lines: LogLines): Promise<Config> {
+async function withInitialCluster(config: Config, logger: BasicLogger): Promise<Config> {
   const { discoverySrv, name } = config;
   if (discoverySrv.domain === "") return config;
   const { discoverBySrv } = await import("./discovery-srv.ts");
-  const initialCluster = await discoverBySrv({ config, lines }).catch((error: unknown) => {
+  const initialCluster = await discoverBySrv({ config, logger }).catch((error: unknown) => {
     throw startError(`error setting up initial cluster: ${(error as Error).message}`);
   });
   if (!readNames(initialCluster).has(name)) {
@@ -70,15 +70,15 @@ async function withInitialCluster(config: Config, lines: LogLines): Promise<Conf
 async function discoverMembers(
   alone: Bootstrap,
   config: Config,
-  lines: LogLines,
+  logger: BasicLogger,
 ): Promise<Bootstrap> {
   const { discover } = await import("./discovery.ts");
-  lines.info("Bootstrapping cluster using v3 discovery.");
+  logger.info("Bootstrapping cluster using v3 discovery.");
   const initialCluster = await discover({
     discovery: config.discovery,
     memberId: idToHex(alone.ids.memberId),
     self: urlsMapText(readNames(config.initialCluster)),
-    lines,
+    logger,
   });
   const names = readNames(initialCluster);
   if (hasDuplicateUrl(names)) {

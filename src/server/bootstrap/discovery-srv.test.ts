@@ -16,7 +16,7 @@ function discover(records: Records, ...flags: string[]): Promise<string> {
   const config = makeConfig(parseFlags(["--name=m", "--discovery-srv=example.com", ...flags], {}));
   return discoverBySrv({
     config,
-    lines: { info: () => {}, warn: () => {} },
+    logger: { info: () => {}, warn: () => {} },
     lookUp: async (host) => [{ address: ADDRESSES[host] ?? host, family: 4 }],
     lookUpSrv: async (name) => {
       const found = records[name];

@@ -7,12 +7,12 @@ import {
   type SrvRecord,
   systemLookUp,
 } from "../../wire/sockets/index.ts";
-import type { LogLines } from "../../consensus/member/index.ts";
+import type { BasicLogger } from "../../consensus/member/index.ts";
 import type { Config } from "../config/index.ts";
 
 export interface SrvOptions {
   readonly config: Config;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly lookUp?: LookUp;
   readonly lookUpSrv?: (name: string) => Promise<SrvRecord[]>;
 }
@@ -23,7 +23,7 @@ export interface SrvOptions {
  * its name, the others are numbered. Rejects without records (etcd: `GetDNSClusterNames`).
  */
 export async function discoverBySrv(options: SrvOptions): Promise<string> {
-  const { config, lines } = options;
+  const { config, logger } = options;
   const { domain, name } = config.discoverySrv;
   const found: string[] = [];
   const failures: string[] = [];
@@ -39,7 +39,7 @@ export async function discoverBySrv(options: SrvOptions): Promise<string> {
       error = (thrown as Error).message;
       failures.push(error);
     }
-    lines.info(`get cluster for ${kind} SRV`, {
+    logger.info(`get cluster for ${kind} SRV`, {
       "service-scheme": scheme,
       "service-name": service,
       "server-name": config.name,
@@ -50,10 +50,10 @@ export async function discoverBySrv(options: SrvOptions): Promise<string> {
     });
   }
   if (failures.length > 0) {
-    lines.warn("failed to resolve during SRV discovery", { error: failures.join("\n") });
+    logger.warn("failed to resolve during SRV discovery", { error: failures.join("\n") });
   }
   if (found.length === 0) throw new Error(failures.join("\n"));
-  for (const node of found) lines.info("got bootstrap from DNS for etcd-server", { node });
+  for (const node of found) logger.info("got bootstrap from DNS for etcd-server", { node });
   return found.join(",");
 }
 

@@ -76,9 +76,9 @@ async function meet(endpoint: string, ...flags: readonly string[]): Promise<stri
     if (error !== undefined) why = error;
   };
   const sleep = (): Promise<void> => Promise.reject(new Error("once is enough"));
-  const lines = { info: () => {}, warn };
+  const logger = { info: () => {}, warn };
   try {
-    return await discover({ discovery, memberId: "1", self: SELF, lines, sleep });
+    return await discover({ discovery, memberId: "1", self: SELF, logger, sleep });
   } catch (error) {
     return error instanceof FlagError ? error.message : why;
   }

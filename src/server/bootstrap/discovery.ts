@@ -14,7 +14,7 @@ import {
 } from "../../client/core/index.ts";
 import { WatchClient } from "../../client/recipes/index.ts";
 import { parseSize, Registry, registryKeys } from "../../state/cluster/index.ts";
-import type { LogLines } from "../../consensus/member/index.ts";
+import type { BasicLogger } from "../../consensus/member/index.ts";
 import { type Discovery, type DiscoverySecurity, FlagError, startError } from "../config/index.ts";
 
 /** Pauses between attempts double up to this: 256 s (etcd: `maxExponentialRetries`). */
@@ -27,7 +27,7 @@ export interface DiscoveryOptions {
   readonly memberId: string;
   /** This member in the form of `--initial-cluster`. */
   readonly self: string;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly sleep?: (ms: number) => Promise<void>;
 }
 
@@ -39,15 +39,15 @@ export interface DiscoveryOptions {
  */
 export async function discover(options: DiscoveryOptions): Promise<string> {
   const client = await begin(options);
-  const { lines } = options;
+  const { logger } = options;
   const fields = client.fields;
   try {
     const cluster = await client.join();
-    lines.info("discovery joined cluster successfully", { ...fields, cluster });
+    logger.info("discovery joined cluster successfully", { ...fields, cluster });
     return cluster;
   } catch (error) {
     if (!(error instanceof FlagError)) throw error;
-    lines.warn("discovery failed to join cluster", {
+    logger.warn("discovery failed to join cluster", {
       ...fields,
       cluster: "",
       error: error.message,
@@ -171,13 +171,13 @@ class DiscoveryClient {
   }
 
   async #register(): Promise<void> {
-    const { memberId, self, lines } = this.#options;
+    const { memberId, self, logger } = this.#options;
     const key = this.#keys.member(memberId);
     const request = { key: textToBytes(key), value: textToBytes(self) };
     await this.#persist("register member itself", () =>
       this.#client.call(kv.put, request, { deadline: this.#deadline() }),
     );
-    lines.info("register member itself successfully", {
+    logger.info("register member itself successfully", {
       ...this.fields,
       memberKey: key,
       memberInfo: self,
@@ -185,9 +185,9 @@ class DiscoveryClient {
   }
 
   async #wait({ registry, size, revision }: Seen): Promise<void> {
-    const { lines } = this.#options;
+    const { logger } = this.#options;
     const counts = () => ({ ...this.fields, clusterSize: size, "found-peers": registry.size });
-    lines.info("waiting for peers from discovery service", counts());
+    logger.info("waiting for peers from discovery service", counts());
     const watcher = new WatchClient(this.#client);
     const key = textToBytes(this.#keys.members);
     const from = { key, rangeEnd: prefixEnd(key), startRevision: revision + 1 };
@@ -197,16 +197,16 @@ class DiscoveryClient {
       if (registry.size >= size) break;
     }
     watcher.close();
-    lines.info("found all needed peers from discovery service", counts());
+    logger.info("found all needed peers from discovery service", counts());
   }
 
   #add(registry: Registry, { key, value, createRevision }: api.KeyValue): void {
-    const { lines } = this.#options;
+    const { logger } = this.#options;
     const [name, urls] = [bytesToText(key).trim(), bytesToText(value).trim()];
     const problem = registry.add({ key: name, urls, createRevision });
     const fields = { ...this.fields, memberKey: name, memberInfo: urls };
-    if (problem !== undefined) lines.warn(problem, fields);
-    else lines.info("found peer from discovery service", fields);
+    if (problem !== undefined) logger.warn(problem, fields);
+    else logger.info("found peer from discovery service", fields);
   }
 
   #range(key: string, isPrefix = false): Promise<api.RangeResponse> {
@@ -221,7 +221,7 @@ class DiscoveryClient {
 
   /** Repeats `work` with growing pauses until it succeeds. */
   async #persist<T>(reason: string, work: () => Promise<T>): Promise<T> {
-    const { lines } = this.#options;
+    const { logger } = this.#options;
     for (;;) {
       try {
         const result = await work();
@@ -231,8 +231,8 @@ class DiscoveryClient {
         this.#retries++;
         const seconds = 2 ** Math.min(this.#retries, DOUBLINGS_MAX);
         const why = { ...this.fields, error: (error as Error).message };
-        lines.warn("failed to reach the discovery service", why);
-        lines.warn("retry connecting to discovery service", {
+        logger.warn("failed to reach the discovery service", why);
+        logger.warn("retry connecting to discovery service", {
           ...this.fields,
           reason,
           backoff: `${seconds}s`,

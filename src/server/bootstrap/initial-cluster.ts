@@ -7,7 +7,7 @@ import {
   type UrlsMap,
   urlsMapText,
 } from "../../state/cluster/index.ts";
-import type { LogLines } from "../../consensus/member/index.ts";
+import type { BasicLogger } from "../../consensus/member/index.ts";
 import { type Config, startError } from "../config/index.ts";
 
 /** Parses the members in a text such as `--initial-cluster`. Throws FlagError. */
@@ -27,7 +27,7 @@ export function readNames(text: string): UrlsMap {
 export async function checkFounding(
   config: Config,
   names: UrlsMap,
-  lines: LogLines,
+  logger: BasicLogger,
 ): Promise<void> {
   if (config.hasV2Discovery) {
     throw startError(
@@ -36,7 +36,7 @@ export async function checkFounding(
     );
   }
   checkLocalName(config, names);
-  await checkOwnUrls(config, names.get(config.name)!, lines);
+  await checkOwnUrls(config, names.get(config.name)!, logger);
   checkUnique(names);
 }
 
@@ -57,9 +57,9 @@ function checkLocalName({ name }: Config, names: UrlsMap): void {
 async function checkOwnUrls(
   { name, advertisePeerUrls: said }: Config,
   own: readonly string[],
-  lines: LogLines,
+  logger: BasicLogger,
 ): Promise<void> {
-  const why = await whyUrlsDiffer(said.toSorted(), own, { lines });
+  const why = await whyUrlsDiffer(said.toSorted(), own, { lines: logger });
   if (why === undefined) return;
   const named = (urls: readonly string[]) => urls.map((url) => `${name}=${url}`).join(",");
   const sorted = said.toSorted().join(",");

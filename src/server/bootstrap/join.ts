@@ -12,12 +12,12 @@ import {
   type UrlsMap,
 } from "../../state/cluster/index.ts";
 import { clusterId, memberId } from "../../state/member-ids/index.ts";
-import type { LogLines } from "../../consensus/member/index.ts";
+import type { BasicLogger } from "../../consensus/member/index.ts";
 import {
   fetchDowngradeEnabled,
   fetchMembers,
   fetchVersion,
-  notReachedLines,
+  logNotReached,
 } from "../../consensus/peer/index.ts";
 import { type Config, startError } from "../config/index.ts";
 import type { Bootstrap } from "./bootstrap.ts";
@@ -39,7 +39,7 @@ interface Running {
 
 export interface JoinOptions {
   readonly config: Config;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly lookUp?: LookUp;
 }
 
@@ -96,7 +96,7 @@ function otherUrls(members: readonly ClusterMember[], name: string): string[] {
 
 async function askForMembers(
   urls: readonly string[],
-  { config, lines }: JoinOptions,
+  { config, logger }: JoinOptions,
 ): Promise<Running | string> {
   // All are asked at once, so that members that are down share one timeout.
   const asked = urls.map((url) => fetchMembers({ ...wayTo([url], config), timeoutMs: MEMBERS_MS }));
@@ -104,7 +104,7 @@ async function askForMembers(
     const reply = await asked[i]!;
     if (reply.kind !== "value") {
       const error = reply.kind === "unreached" ? reply.reason : reply.failure.message;
-      lines.warn("failed to get cluster response", { address: `${url}/members`, error });
+      logger.warn("failed to get cluster response", { address: `${url}/members`, error });
       continue;
     }
     const members = membersFromJson(reply.value.json);
@@ -129,7 +129,9 @@ async function matchMembers(
   };
   if (running.members.length !== given.length) throw fail("member count is unequal");
   const urlsOf = (all: readonly ClusterMember[]) => all.map(({ peerUrls }) => peerUrls);
-  const { pairs, why } = await pairUrls(urlsOf(running.members), urlsOf(given), options);
+  const { pairs, why } = await pairUrls(urlsOf(running.members), urlsOf(given), {
+    lines: options.logger,
+  });
   const isSame = (a: readonly string[], b: readonly string[]) => pairs.get(a) === b;
   const members = assignIds(running.members, given, isSame);
   if ("unmatched" in members) throw fail(unmatchedText(members.unmatched, why));
@@ -140,15 +142,15 @@ async function matchMembers(
 async function isCompatible(
   members: readonly ClusterMember[],
   self: bigint,
-  { config, lines }: JoinOptions,
+  { config, logger }: JoinOptions,
 ): Promise<boolean> {
   const others = members.filter(({ id }) => id !== self);
   const asked = others.map(async ({ id, peerUrls }) => {
-    const failed = notReachedLines(lines, id);
+    const failed = logNotReached(logger, id);
     const reply = await fetchVersion({ ...wayTo(peerUrls, config), failed });
     if (reply.kind === "value") return [{ id, url: peerUrls.join(), ...reply.value }];
     const error = reply.kind === "unreached" ? reply.reason : reply.failure.message;
-    lines.warn("failed to get version", { "remote-member-id": idToHex(id), error });
+    logger.warn("failed to get version", { "remote-member-id": idToHex(id), error });
     return [];
   });
   const peers = (await Promise.all(asked)).flat();
@@ -157,12 +159,12 @@ async function isCompatible(
   // The answer needs a quorum without this member, which does not serve yet. etcd asks in any case,
   // and takes 7 s of silence for a no.
   const isDowngrading =
-    areQuorumWithout(members, self) && (await isDowngradeEnabled(others, { config, lines }));
+    areQuorumWithout(members, self) && (await isDowngradeEnabled(others, { config, logger }));
   const misfit = findVersionMismatch(versions, { isDowngrading });
   if (misfit === undefined) return true;
   if (misfit.kind === "unknown") return false;
   const which = misfit.kind === "too low" ? "minimum" : "maximum";
-  lines.warn(`cluster version of remote member is not compatible; ${misfit.kind}`, {
+  logger.warn(`cluster version of remote member is not compatible; ${misfit.kind}`, {
     "remote-member-id": idToHex(misfit.id),
     "remote-member-cluster-version": versions.get(misfit.id),
     [`${which}-cluster-version-supported`]: misfit.bound,
@@ -173,17 +175,17 @@ async function isCompatible(
 /** The first answer suffices: the log tells every member the same. */
 async function isDowngradeEnabled(
   others: readonly ClusterMember[],
-  { config, lines }: JoinOptions,
+  { config, logger }: JoinOptions,
 ): Promise<boolean> {
   const asked = others.map(({ id, peerUrls }) =>
-    fetchDowngradeEnabled({ ...wayTo(peerUrls, config), failed: notReachedLines(lines, id) }),
+    fetchDowngradeEnabled({ ...wayTo(peerUrls, config), failed: logNotReached(logger, id) }),
   );
   for (const [i, { id }] of others.entries()) {
     const reply = await asked[i]!;
     if (reply.kind === "value") return reply.value;
     const error = reply.kind === "unreached" ? reply.reason : reply.failure.message;
     const fields = { "remote-member-id": idToHex(id), error };
-    lines.warn("failed to get downgrade enabled status", fields);
+    logger.warn("failed to get downgrade enabled status", fields);
   }
   return false;
 }

@@ -34,7 +34,7 @@ import {
   logStart,
   logStore,
   logSync,
-} from "./log-lines.ts";
+} from "./log-messages.ts";
 import { type Examined, type ExamineOptions, examine } from "./examine.ts";
 import { newNode, restoreLog } from "./raft-node.ts";
 import { LeaderSnapshots } from "./leader-snapshots.ts";
@@ -186,7 +186,7 @@ function portsOf(
     connect: connect ?? (() => NO_NETWORK),
     time,
     wallMs,
-    lines: logger,
+    logger,
     text: {
       duration: formatDuration,
       bytes: formatBytes,

@@ -10,7 +10,7 @@ import {
 import type { OpenedWal } from "../../storage/disk/index.ts";
 import type { State } from "../../state/apply/index.ts";
 import { idToHex, memberToJson } from "../../state/cluster/index.ts";
-import type { LogLines } from "../../consensus/member/index.ts";
+import type { BasicLogger } from "../../consensus/member/index.ts";
 import type { MemoryStorage } from "../../consensus/raft/index.ts";
 
 /** etcd assumes this URL for a member that its own log does not name. */
@@ -31,7 +31,7 @@ const NO_STATE: HardState = { term: 0, vote: 0n, commit: 0 };
 export async function forceNewCluster(
   opened: OpenedWal,
   storage: MemoryStorage,
-  { state, lines }: { readonly state: State; readonly lines: LogLines },
+  { state, logger }: { readonly state: State; readonly logger: BasicLogger },
 ): Promise<void> {
   const { metadata, hardState: before = NO_STATE, wal } = opened;
   const members = new Set(state.members.allKnown().map(({ id }) => id));
@@ -45,7 +45,7 @@ export async function forceNewCluster(
   await wal.append({ hardState, entries: forced, mustSync: true });
   storage.append(forced);
   storage.setHardState(hardState);
-  lines.info("forcing restart member", {
+  logger.info("forcing restart member", {
     "cluster-id": idToHex(metadata.clusterId),
     "local-member-id": idToHex(metadata.nodeId),
     "wal-commit-index": before.commit,

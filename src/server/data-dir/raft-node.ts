@@ -35,7 +35,7 @@ export async function restoreLog(
   if (opened.hardState === undefined && index === 0) return { storage, snapshotIndex: 0 };
   if (config.forceNewCluster) {
     const { forceNewCluster } = await import("./force-new-cluster.ts");
-    await forceNewCluster(opened, storage, { state, lines: logger });
+    await forceNewCluster(opened, storage, { state, logger });
     return { storage, snapshotIndex: index };
   }
   if (opened.hardState !== undefined) storage.setHardState(opened.hardState);

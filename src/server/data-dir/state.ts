@@ -27,7 +27,7 @@ export function newState(db: Db, { config, logger, ids, time, onRevision }: Stat
     checkpointSeconds: leaseCheckpoint ? LEASE_CHECKPOINT_SECONDS : undefined,
     compactionBatch: config.compactionBatch,
     tokenTtlMs: config.auth.tokenTtlMs,
-    lines: logger,
+    logger,
     ids,
     clock: () => time.now(),
     onRevision,

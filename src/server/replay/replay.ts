@@ -90,7 +90,7 @@ export class Replay {
       clock: () => 0,
       tokenTtlMs: 0,
       compactionBatch: 0,
-      lines: { info: () => {} },
+      logger: { info: () => {} },
       onRevision: (changes) => {
         if (this.#follower) this.#heard = [...changesWithin(changes, this.#follower.range)];
       },

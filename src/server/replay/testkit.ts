@@ -53,7 +53,7 @@ export class Original {
       tokenTtlMs: 1000,
       compactionBatch: 0,
       clock: () => 0,
-      lines: { info: () => {} },
+      logger: { info: () => {} },
       onRevision: () => {},
     });
     toEnd(readState(this.state, db));

@@ -25,7 +25,7 @@ export interface Founding {
  * Makes the members of a new cluster, after the checks that a starting server makes. Throws `Exit`.
  */
 export async function foundCluster(
-  lines: RestoreLog,
+  logger: RestoreLog,
   options: BootstrapOptions,
 ): Promise<Founding> {
   const advertised = checkUrls(options.advertisedPeerUrls);
@@ -37,7 +37,7 @@ export async function foundCluster(
     const name = quoteText(options.name);
     refuse(`couldn't find local name ${name} in the initial cluster configuration`);
   }
-  await checkAdvertised(lines, options.name, advertised, own);
+  await checkAdvertised(logger, options.name, advertised, own);
   const all = [...byName.values()].flat();
   if (new Set(all).size < all.length) {
     refuse(`initial cluster ${clusterText(byName)} has duplicate url`);
@@ -71,14 +71,14 @@ function checkUrls(urls: readonly string[]): string[] {
 
 /** The advertised URLs must be the listed ones, or lead to the same addresses. Throws `Exit`. */
 async function checkAdvertised(
-  lines: RestoreLog,
+  logger: RestoreLog,
   name: string,
   advertised: readonly string[],
   listed: readonly string[],
 ): Promise<void> {
   const resolver = {
-    info: (text: string, fields: object) => lines.log(`${RESOLVER}:112`, text, { ...fields }),
-    warn: (text: string, fields: object) => lines.warn(`${RESOLVER}:121`, text, { ...fields }),
+    info: (text: string, fields: object) => logger.log(`${RESOLVER}:112`, text, { ...fields }),
+    warn: (text: string, fields: object) => logger.warn(`${RESOLVER}:121`, text, { ...fields }),
   };
   const difference = await whyUrlsDiffer(advertised, listed, { lines: resolver });
   if (difference === undefined) return;

@@ -27,19 +27,19 @@ const FIRST_TERM = 1;
 
 /** Replaces the members in the database by those of the new cluster. */
 export async function rewriteDatabase(
-  lines: RestoreLog,
+  logger: RestoreLog,
   { file, db }: { readonly file: PageFile; readonly db: Db },
   founding: Founding,
   revisionBump: number,
 ): Promise<void> {
-  lines.log("schema/membership.go:125", "Trimming membership information from the backend...");
+  logger.log("schema/membership.go:125", "Trimming membership information from the backend...");
   await withPages(file, () => {
     removeAll(db.bucket("members"));
     removeAll(db.bucket("members_removed"));
   });
-  if (revisionBump > 0) await withPages(file, () => bump(lines, db, revisionBump));
+  if (revisionBump > 0) await withPages(file, () => bump(logger, db, revisionBump));
   await withPages(file, () => {
-    storeMembers(lines, db, founding);
+    storeMembers(logger, db, founding);
     storePosition(db.bucket("meta"), founding.members.length);
   });
   await commitTo(file, db);
@@ -66,26 +66,26 @@ function keysOf(bucket: Bucket): Uint8Array[] {
  * Raises the latest revision, so that clients never see it go back, and marks all below as
  * compacted.
  */
-function bump(lines: RestoreLog, db: Db, amount: number): void {
+function bump(logger: RestoreLog, db: Db, amount: number): void {
   const keys = db.bucket("key", { fillPercent: 0.9 });
   const latest = latestRevision(keys);
   const revision = latest + amount;
-  lines.log("snapshot/v3_snapshot.go:397", "bumping latest revision", {
+  logger.log("snapshot/v3_snapshot.go:397", "bumping latest revision", {
     "latest-revision": latest,
     "bump-amount": amount,
     "new-latest-revision": revision,
   });
   keys.put(revisionKey(revision, 0), new Uint8Array(0));
-  lines.log("snapshot/v3_snapshot.go:414", "marking revision compacted", { revision });
+  logger.log("snapshot/v3_snapshot.go:414", "marking revision compacted", { revision });
   db.bucket("meta").put(textToBytes("scheduledCompactRev"), revisionKey(revision, 0));
 }
 
-function storeMembers(lines: RestoreLog, db: Db, founding: Founding): void {
+function storeMembers(logger: RestoreLog, db: Db, founding: Founding): void {
   const bucket = db.bucket("members");
   for (const member of founding.members) {
     const id = idToHex(member.id);
     bucket.put(textToBytes(id), textToBytes(memberToJson(member, { withId: true })));
-    lines.log("membership/cluster.go:408", "added member", {
+    logger.log("membership/cluster.go:408", "added member", {
       "cluster-id": idToHex(founding.clusterId),
       "local-member-id": "0",
       "added-peer-id": id,

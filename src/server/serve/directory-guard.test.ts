@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { freshDir } from "../../../test/lib/processes.ts";
-import { KeptLines } from "../../consensus/peer/testkit.ts";
+import { RecordingLogger } from "../../consensus/peer/testkit.ts";
 import { DirectoryGuard } from "./directory-guard.ts";
 
 const SEGMENT = "0000000000000000-0000000000000000.wal";
@@ -14,9 +14,9 @@ const PEER = { isPeer: true };
 async function start(
   walDir: string,
   term: number,
-  lines = new KeptLines(),
+  logger = new RecordingLogger(),
 ): Promise<DirectoryGuard> {
-  const guard = new DirectoryGuard(lines);
+  const guard = new DirectoryGuard(logger);
   await guard.read(walDir);
   writeFileSync(join(walDir, SEGMENT), "");
   await guard.begin(1n, term);
@@ -36,7 +36,7 @@ test("a new log does not inherit the id of a deleted one, even if its first star
   const dir = freshDir();
   const { text } = await start(dir, 1);
   rmSync(join(dir, SEGMENT));
-  await new DirectoryGuard(new KeptLines()).read(dir);
+  await new DirectoryGuard(new RecordingLogger()).read(dir);
   writeFileSync(join(dir, SEGMENT), "");
   assert.notEqual((await start(dir, 1)).text, text);
 });
@@ -63,10 +63,10 @@ test("a peer that knows another directory ends a start, but not a member that se
 });
 
 test("a file that cannot be written gives a warning, and the member goes on", async () => {
-  const [dir, lines] = [freshDir(), new KeptLines()];
-  const guard = await start(dir, 1, lines);
+  const [dir, logger] = [freshDir(), new RecordingLogger()];
+  const guard = await start(dir, 1, logger);
   rmSync(dir, { recursive: true });
   guard.noteServing();
   await guard.saved();
-  assert.match(lines.kept.join(), /^failed to write the ids.*no such file/);
+  assert.match(logger.kept.join(), /^failed to write the ids.*no such file/);
 });

@@ -15,7 +15,7 @@ import {
   type Witness,
   withServed,
 } from "../../state/cluster/index.ts";
-import type { Guard, Lines } from "../../consensus/peer/index.ts";
+import type { Guard, PeerLogger } from "../../consensus/peer/index.ts";
 import { startError } from "../config/index.ts";
 
 /** The file lies beside the log, so that it is copied, moved and deleted with the votes. */
@@ -34,7 +34,7 @@ const LOG_MS = 5000;
  * a member that knows less refuses less.
  */
 export class DirectoryGuard implements Guard {
-  readonly #lines: Lines;
+  readonly #logger: PeerLogger;
   readonly #refusal = Promise.withResolvers<never>();
   #walDir = "";
   #stored: Directories | undefined;
@@ -42,8 +42,8 @@ export class DirectoryGuard implements Guard {
   #saved: Promise<void> = Promise.resolve();
   #loggedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(lines: Lines) {
-    this.#lines = lines;
+  constructor(logger: PeerLogger) {
+    this.#logger = logger;
     this.#refusal.promise.catch(() => {});
   }
 
@@ -100,7 +100,7 @@ export class DirectoryGuard implements Guard {
     if (performance.now() - this.#loggedAt >= LOG_MS) {
       this.#loggedAt = performance.now();
       const ids = { "local-member-id": idToHex(this.#known.id), "remote-peer-id": idToHex(id) };
-      this.#lines.error("refused a peer whose data has another origin", { ...ids, error });
+      this.#logger.error("refused a peer whose data has another origin", { ...ids, error });
     }
     return error;
   }
@@ -134,6 +134,6 @@ export class DirectoryGuard implements Guard {
 
   #warn(doing: "read" | "write", error: unknown): void {
     const fields = { path: join(this.#walDir, FILE), error: systemErrorText(error as Error) };
-    this.#lines.warn(`failed to ${doing} the ids of data directories`, fields);
+    this.#logger.warn(`failed to ${doing} the ids of data directories`, fields);
   }
 }

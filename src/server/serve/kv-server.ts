@@ -109,7 +109,7 @@ function newApi(member: Member, options: KvServerOptions, host: Host): ApiServer
     limits: { txnOpsMax, requestBytesMax, quotaBytes, stopsOnDefragment },
     memory,
     credentials,
-    lines: logger,
+    logger,
     random: () => host.random(FRACTIONS) / FRACTIONS,
     electionMs: config.electionMs,
     progressIntervalMs: config.watchProgressMs,

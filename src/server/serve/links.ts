@@ -84,7 +84,7 @@ export class Links {
       ...peerTimes,
       identity: { client: () => this.#identity.client(), localAddress },
       guard: this.guard,
-      lines: this.#logger,
+      logger: this.#logger,
       onRemoved: this.remove,
     };
     this.#transport = new Transport(options, inbox);

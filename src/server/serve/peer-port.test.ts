@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { after, test } from "node:test";
 import { freePort } from "../../../test/lib/processes.ts";
 import { Logger, metricsPage } from "../../common/observe/index.ts";
-import { type Lines, Transport } from "../../consensus/peer/index.ts";
+import { type PeerLogger, Transport } from "../../consensus/peer/index.ts";
 import { FakeInbox, transportOptions } from "../../consensus/peer/testkit.ts";
 import { peerFamilies } from "../monitoring/metrics/peers.ts";
 import { PeerPort } from "./peer-port.ts";
@@ -24,9 +24,9 @@ async function open(port: number): Promise<PeerPort> {
   return opened;
 }
 
-function newTransport(lines: Lines = QUIET): Transport {
+function newTransport(logger: PeerLogger = QUIET): Transport {
   const inbox = new FakeInbox({ memberId: 0xan, clusterId: 0xcn });
-  const transport = new Transport(transportOptions(["http://127.0.0.1:1"], { lines }), inbox);
+  const transport = new Transport(transportOptions(["http://127.0.0.1:1"], { logger }), inbox);
   transports.push(transport);
   return transport;
 }

@@ -15,7 +15,7 @@ const THROTTLE_MS_MAX = 60_000;
 const BACKOFF_FACTOR = 1.5;
 const BACKOFF_MS_MAX = 30_000;
 
-export type Lines = Pick<Logger, "info" | "warn">;
+export type ExportLogger = Pick<Logger, "info" | "warn">;
 
 /**
  * Sends ended spans to a collector, one batch at a time. No call of a client waits for that: when
@@ -24,7 +24,7 @@ export type Lines = Pick<Logger, "info" | "warn">;
 export class Exporter {
   readonly #address: string;
   readonly #settings: ExportSettings;
-  readonly #lines: Lines;
+  readonly #logger: ExportLogger;
   readonly #timer: Timer;
   /** A batch stays at the front until the collector has answered. */
   readonly #queue: RecordedSpan[] = [];
@@ -42,10 +42,10 @@ export class Exporter {
   #isClosed = false;
   #dropped = 0;
 
-  constructor(address: string, settings: ExportSettings, lines: Lines) {
+  constructor(address: string, settings: ExportSettings, logger: ExportLogger) {
     this.#address = address;
     this.#settings = settings;
-    this.#lines = lines;
+    this.#logger = logger;
     this.#link = new CollectorLink(address, settings);
     this.#timer = every(settings.delayMs, () => {
       this.#reportDropped();
@@ -117,26 +117,26 @@ export class Exporter {
 
   #succeed({ rejected, message }: PartialSuccess): void {
     const address = this.#address;
-    if (this.#isFailing) this.#lines.info("exporting traces again", { address });
+    if (this.#isFailing) this.#logger.info("exporting traces again", { address });
     this.#isFailing = false;
     this.#dropped += rejected;
     const warning = rejected === 0 && message === "" ? undefined : message;
     if (warning !== undefined && warning !== this.#warning) {
       const error = `OTLP partial success: ${message || "empty message"} (${rejected} spans rejected)`;
-      this.#lines.warn("the collector objects to spans", { address, error });
+      this.#logger.warn("the collector objects to spans", { address, error });
     }
     this.#warning = warning;
   }
 
   #fail(error: string): void {
     if (!this.#isFailing && !this.#isClosed) {
-      this.#lines.warn("failed to export traces", { address: this.#address, error });
+      this.#logger.warn("failed to export traces", { address: this.#address, error });
     }
     this.#isFailing = true;
   }
 
   #reportDropped(): void {
-    if (this.#dropped > 0) this.#lines.warn("dropped spans", { spans: this.#dropped });
+    if (this.#dropped > 0) this.#logger.warn("dropped spans", { spans: this.#dropped });
     this.#dropped = 0;
   }
 }

@@ -1,7 +1,7 @@
 import type { Attributes, CallHandler, ServerCall, Span } from "../../wire/grpc/index.ts";
 import { splitHostPort } from "../../wire/sockets/index.ts";
 import { type Environment, readEnvironment } from "./environment.ts";
-import { Exporter, type Lines } from "./exporter.ts";
+import { Exporter, type ExportLogger } from "./exporter.ts";
 import { RecordedSpan } from "./span.ts";
 import { sample } from "./trace-context.ts";
 
@@ -21,10 +21,10 @@ export class Tracer {
   readonly #exporter: Exporter;
 
   /** Never throws: a bad setting costs a warning, and at worst the traces. */
-  constructor(settings: TracingSettings, env: Environment, lines: Lines) {
+  constructor(settings: TracingSettings, env: Environment, logger: ExportLogger) {
     const { address, serviceName, instanceId, samplesPerMillion } = settings;
     const given = readEnvironment(env, (variable, error) =>
-      lines.warn("ignored invalid environment variable", { "variable-name": variable, error }),
+      logger.warn("ignored invalid environment variable", { "variable-name": variable, error }),
     );
     const resource = {
       ...given.resource,
@@ -32,7 +32,7 @@ export class Tracer {
       "service.name": serviceName,
     };
     this.#ratio = samplesPerMillion / 1e6;
-    this.#exporter = new Exporter(address, { ...given, resource }, lines);
+    this.#exporter = new Exporter(address, { ...given, resource }, logger);
   }
 
   /** A handler that gives each sampled call its span, and passes all calls to `serve`. */

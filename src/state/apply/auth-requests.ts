@@ -8,7 +8,7 @@ import {
   type Writer,
   withAnyText,
 } from "../../wire/proto/index.ts";
-import { AuthChanges, type AuthStore, type ChangeLines } from "../auth/index.ts";
+import { AuthChanges, type AuthStore, type ChangeLogger } from "../auth/index.ts";
 import { type Applied, NOTHING, refuse } from "./applied.ts";
 import { clearPasswordIn, refuseClearPassword } from "./unsupported.ts";
 
@@ -29,9 +29,9 @@ export class AuthRequests {
   readonly #store: AuthStore;
   readonly #changes: AuthChanges;
 
-  constructor(store: AuthStore, lines: ChangeLines) {
+  constructor(store: AuthStore, logger: ChangeLogger) {
     this.#store = store;
-    this.#changes = new AuthChanges(store, lines);
+    this.#changes = new AuthChanges(store, logger);
   }
 
   /** `index` is the index of the entry. Returns undefined for a request of any other kind. */

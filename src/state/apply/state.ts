@@ -21,7 +21,7 @@ import {
 } from "../../wire/proto/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
 import { type ChangeList, type Store, type WriteTxn } from "../../storage/mvcc/index.ts";
-import type { AuthStore, ChangeLines } from "../auth/index.ts";
+import type { AuthStore, ChangeLogger } from "../auth/index.ts";
 import { type Members, versionOf } from "../cluster/index.ts";
 import type { Lessor } from "../lease/index.ts";
 import { Times, TIMES_BUCKET } from "../times/index.ts";
@@ -54,7 +54,7 @@ export interface StateOptions {
   readonly lessor: Lessor;
   readonly members: Members;
   readonly auth: AuthStore;
-  readonly lines: ChangeLines;
+  readonly logger: ChangeLogger;
   readonly ids: { readonly clusterId: bigint; readonly memberId: bigint };
   readonly clock: Clock;
   /**
@@ -123,7 +123,7 @@ export class State {
     this.lessor = options.lessor;
     this.members = options.members;
     this.auth = options.auth;
-    this.#authRequests = new AuthRequests(options.auth, options.lines);
+    this.#authRequests = new AuthRequests(options.auth, options.logger);
     this.alarms = new Alarms(options.db.bucket("alarm"));
     this.quota = new Quota(options.db, options.quotaBytes);
     this.times = new Times(options.db.bucket(TIMES_BUCKET), options.store);

@@ -32,7 +32,7 @@ export class Bench {
       store: new Store({ key: db.bucket("key"), meta: db.bucket("meta") }),
       lessor,
       auth: new AuthStore(db, { tokenTtlMs: 1000, clock: () => 0 }),
-      lines: { info: () => {} },
+      logger: { info: () => {} },
       members: new Members({ db }),
       ids: { clusterId: 1n, memberId: 2n },
       clock: () => 0,

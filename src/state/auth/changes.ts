@@ -19,7 +19,7 @@ import type { AuthStore } from "./store.ts";
 export const NAME_BYTES_MAX = KEY_BYTES_MAX;
 
 /** Gets a line for each change, with etcd's message and fields. */
-export interface ChangeLines {
+export interface ChangeLogger {
   info(message: string, fields?: object): void;
 }
 
@@ -33,11 +33,11 @@ type Change = Slices<ErrorName | undefined>;
  */
 export class AuthChanges {
   readonly #store: AuthStore;
-  readonly #lines: ChangeLines;
+  readonly #logger: ChangeLogger;
 
-  constructor(store: AuthStore, lines: ChangeLines) {
+  constructor(store: AuthStore, logger: ChangeLogger) {
     this.#store = store;
-    this.#lines = lines;
+    this.#logger = logger;
   }
 
   *enable(): Change {
@@ -46,7 +46,7 @@ export class AuthChanges {
     if (root === undefined) return "rootUserNotExist";
     if (!root.roles.includes(ROOT)) return "rootRoleNotExist";
     yield* this.#store.setEnabled(true);
-    this.#lines.info("enabled authentication");
+    this.#logger.info("enabled authentication");
     return undefined;
   }
 
@@ -165,7 +165,7 @@ export class AuthChanges {
 
   *#changed(message: string, fields: object): Change {
     yield* this.#store.changed();
-    this.#lines.info(message, fields);
+    this.#logger.info(message, fields);
     return undefined;
   }
 }

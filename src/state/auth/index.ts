@@ -11,7 +11,7 @@
  * This module neither hashes passwords nor checks signatures: `credentials` does both.
  * Source: etcd `server/auth`.
  */
-export { AuthChanges, type ChangeLines, NAME_BYTES_MAX } from "./changes.ts";
+export { AuthChanges, type ChangeLogger, NAME_BYTES_MAX } from "./changes.ts";
 export { isValidRange, KeyRanges } from "./key-ranges.ts";
 export { EVERYTHING, Rights, ROOT } from "./rights.ts";
 export { AuthStore, NOBODY } from "./store.ts";

@@ -5,7 +5,11 @@ import type { Server } from "node:http";
 import { memberFromJson, SERVER_VERSION } from "../../../src/state/cluster/index.ts";
 import type { SnapshotSink } from "../../../src/consensus/member/index.ts";
 import { createPeerServer, Transport } from "../../../src/consensus/peer/index.ts";
-import { FakeInbox, KeptLines, transportOptions } from "../../../src/consensus/peer/testkit.ts";
+import {
+  FakeInbox,
+  RecordingLogger,
+  transportOptions,
+} from "../../../src/consensus/peer/testkit.ts";
 import type { Message } from "../../../src/wire/proto/index.ts";
 import {
   CONF_CHANGE_TYPE,
@@ -55,7 +59,7 @@ export class ScriptedMember {
   readonly storage = new MemoryStorage();
   readonly inbox: Inbox;
   readonly transport: Transport;
-  readonly lines = new KeptLines();
+  readonly logger = new RecordingLogger();
   readonly server: Server;
   applied = 0;
   entries = 0;
@@ -83,7 +87,7 @@ export class ScriptedMember {
     this.inbox = new Inbox(this, { memberId, clusterId });
     const options = transportOptions([`http://127.0.0.1:${port}`], {
       version: SERVER_VERSION,
-      lines: this.lines,
+      logger: this.logger,
       onRemoved: () => (this.removed = true),
     });
     this.transport = new Transport(options, this.inbox);

@@ -55,7 +55,7 @@ class World {
       store,
       slicer: { run: async (slices: Generator) => toEnd(slices) } as unknown as Slicer,
       network: network as NetworkPort,
-      lines: { info: say, warn: say, error: say },
+      logger: { info: say, warn: say, error: say },
       text: { duration: (ms) => `${ms}ms`, bytes: String, timeAgo: String },
       requestTimeoutMs: 7000,
       members: { list: () => [SELF, ...ids].map(member) },

@@ -1,7 +1,7 @@
 import { api, encodeMessage, type Failure, fail, REQUEST } from "../../../wire/proto/index.ts";
 import type { KvHash, Store } from "../../../storage/mvcc/index.ts";
 import { idToHex, type Members } from "../../../state/cluster/index.ts";
-import type { ErrorLines, NetworkPort, PeerHash, PeerReply, TextPort } from "../ports.ts";
+import type { ErrorLogger, NetworkPort, PeerHash, PeerReply, TextPort } from "../ports.ts";
 import type { ProposalWaiter } from "../writes/proposals.ts";
 import type { Slicer } from "../work/slices.ts";
 
@@ -16,7 +16,7 @@ export interface CorruptionCheckerOptions {
   readonly store: Store;
   readonly slicer: Slicer;
   readonly network: NetworkPort;
-  readonly lines: ErrorLines;
+  readonly logger: ErrorLogger;
   readonly text: TextPort;
   readonly requestTimeoutMs: number;
   readonly members: Pick<Members, "list">;
@@ -56,9 +56,9 @@ export class CorruptionChecker {
 
   /** Returns why this member must not start to serve, or undefined. */
   async checkInitially(): Promise<string | undefined> {
-    const { memberId, lines, text, requestTimeoutMs } = this.#options;
+    const { memberId, logger, text, requestTimeoutMs } = this.#options;
     const local = { "local-member-id": idToHex(memberId) };
-    lines.info("starting initial corruption check", {
+    logger.info("starting initial corruption check", {
       ...local,
       timeout: text.duration(requestTimeoutMs),
     });
@@ -66,12 +66,12 @@ export class CorruptionChecker {
     const answers = await this.#ask(own.hashRevision);
     const differing = answers.filter((answer) => this.#differsInitially(own, answer));
     if (differing.length > 0) return `${idToHex(memberId)} found data inconsistency with peers`;
-    lines.info("initial corruption checking passed; no corruption", local);
+    logger.info("initial corruption checking passed; no corruption", local);
     return undefined;
   }
 
   #differsInitially(own: KvHash, { id, urls, reply }: Answer): boolean {
-    const { memberId, lines } = this.#options;
+    const { memberId, logger } = this.#options;
     const facts = {
       "local-member-id": idToHex(memberId),
       ...hashFields("local-member", own, own.hashRevision),
@@ -80,17 +80,17 @@ export class CorruptionChecker {
     };
     if (reply.kind !== "value") {
       const message = initialRefusal(reply);
-      if (message !== undefined) lines.warn(message, facts);
+      if (message !== undefined) logger.warn(message, facts);
       return false;
     }
     const { value } = reply;
     if (value.hash === own.hash) return false;
     const fields = { ...facts, ...hashFields("remote-peer", value, value.revision) };
     if (value.compactRevision === own.compactRevision) {
-      lines.warn("found different hash values from remote peer", fields);
+      logger.warn("found different hash values from remote peer", fields);
       return true;
     }
-    lines.warn("found different compact revision values from remote peer", fields);
+    logger.warn("found different compact revision values from remote peer", fields);
     return false;
   }
 
@@ -98,19 +98,19 @@ export class CorruptionChecker {
    * On the leader: no member may be ahead of the leader, or have another hash at the same revision.
    */
   async checkNow(): Promise<void> {
-    const { memberId, lines, store } = this.#options;
+    const { memberId, logger, store } = this.#options;
     const before = await this.#hash();
     const answers = await this.#ask(before.hashRevision);
     const failure = await this.#options.caughtUp();
     if (failure !== undefined) {
-      lines.warn("failed to check hash KV", { error: failure.message });
+      logger.warn("failed to check hash KV", { error: failure.message });
       return;
     }
     const now = await this.#hash();
     const revision = store.currentRevision;
     const differing: bigint[] = [];
     if (differsFromItself(before, now)) {
-      lines.warn("found hash mismatch", {
+      logger.warn("found hash mismatch", {
         ...numbered(before, 1),
         ...numbered(now, 2),
       });
@@ -123,7 +123,7 @@ export class CorruptionChecker {
       if (this.#differs(id, reply.value, { before, now, revision })) differing.push(id);
     }
     if (differing[0] !== undefined) this.#raise(differing[0]);
-    lines.info("finished peer corruption check", { "number-of-peers-checked": checked });
+    logger.info("finished peer corruption check", { "number-of-peers-checked": checked });
   }
 
   #differs(
@@ -131,12 +131,12 @@ export class CorruptionChecker {
     peer: PeerHash,
     { before, now, revision }: { before: KvHash; now: KvHash; revision: number },
   ): boolean {
-    const { lines } = this.#options;
+    const { logger } = this.#options;
     const follower = { "follower-peer-id": idToHex(id) };
     let differs = false;
     if (peer.revision > revision) {
       differs = true;
-      lines.warn("revision from follower must be less than or equal to leader's", {
+      logger.warn("revision from follower must be less than or equal to leader's", {
         "leader-revision": revision,
         "follower-revision": peer.revision,
         ...follower,
@@ -149,13 +149,13 @@ export class CorruptionChecker {
     if (peer.compactRevision > now.compactRevision) {
       differs = true;
       const message = "compact revision from follower must be less than or equal to leader's";
-      lines.warn(message, { ...compactRevisions, ...follower });
+      logger.warn(message, { ...compactRevisions, ...follower });
     }
     if (peer.compactRevision === before.compactRevision && peer.hash !== before.hash) {
       differs = true;
       const hashes = { "leader-hash": before.hash, "follower-hash": peer.hash };
       const message = "same compact revision then hashes must match";
-      lines.warn(message, { ...compactRevisions, ...hashes, ...follower });
+      logger.warn(message, { ...compactRevisions, ...hashes, ...follower });
     }
     return differs;
   }
@@ -166,8 +166,8 @@ export class CorruptionChecker {
    * difference was found.
    */
   async checkCompactions(): Promise<void> {
-    const { memberId, lines, text, requestTimeoutMs, store } = this.#options;
-    lines.info("starting compact hash check", {
+    const { memberId, logger, text, requestTimeoutMs, store } = this.#options;
+    logger.info("starting compact hash check", {
       "local-member-id": idToHex(memberId),
       timeout: text.duration(requestTimeoutMs),
     });
@@ -181,7 +181,7 @@ export class CorruptionChecker {
       const answers = await this.#ask(hash.hashRevision);
       if (answers.length > 0 && this.#compare(hash, answers)) break;
     }
-    lines.info("finished compaction hash check", { "number-of-hashes-checked": count });
+    logger.info("finished compaction hash check", { "number-of-hashes-checked": count });
   }
 
   /** Returns whether older revisions need not be compared. */
@@ -191,7 +191,7 @@ export class CorruptionChecker {
     for (const { id, reply } of answers) {
       const found = comparable(own, reply);
       if (typeof found === "string") {
-        this.#options.lines.warn("Skipped peer's hash", {
+        this.#options.logger.warn("Skipped peer's hash", {
           "number-of-peers": answers.length,
           "leader-id": idToHex(this.#options.memberId),
           "peer-id": idToHex(id),
@@ -208,16 +208,16 @@ export class CorruptionChecker {
   }
 
   #areAlike(own: KvHash, count: { readonly checked: number; readonly peers: number }): boolean {
-    const { lines } = this.#options;
+    const { logger } = this.#options;
     const revisions = { revision: own.hashRevision, compactRevision: own.compactRevision };
     const checked = { "number-of-peers-checked": count.checked };
     if (count.checked === count.peers) {
-      lines.info("successfully checked hash on whole cluster", { ...checked, ...revisions });
+      logger.info("successfully checked hash on whole cluster", { ...checked, ...revisions });
       this.#checkedRevision = Math.max(this.#checkedRevision, own.hashRevision);
       return true;
     }
     const message = "skipped revision in compaction hash check; was not able to check all peers";
-    lines.warn(message, { ...checked, "number-of-peers": count.peers, ...revisions });
+    logger.warn(message, { ...checked, "number-of-peers": count.peers, ...revisions });
     return false;
   }
 
@@ -227,7 +227,7 @@ export class CorruptionChecker {
     membersOf: ReadonlyMap<number, readonly bigint[]>,
     count: number,
   ): void {
-    const { lines, memberId } = this.#options;
+    const { logger, memberId } = this.#options;
     const leader = {
       "leader-id": idToHex(memberId),
       ...hashFields("leader", own, own.hashRevision),
@@ -237,13 +237,13 @@ export class CorruptionChecker {
       const message =
         "Detected compaction hash mismatch but cannot identify the corrupted members, " +
         "so intentionally set the memberID as 0";
-      lines.error(message, leader);
+      logger.error(message, leader);
       this.#raise(UNKNOWN_MEMBER);
     }
     for (const [hash, ids] of membersOf) {
       if (hash === right) continue;
       if (right !== undefined) for (const id of ids) this.#raise(id);
-      lines.error("Detected compaction hash mismatch", {
+      logger.error("Detected compaction hash mismatch", {
         ...leader,
         "peer-hash": hash,
         "peer-ids": ids.map(idToHex).join(","),
@@ -261,7 +261,7 @@ export class CorruptionChecker {
 
   /** Asks all other members for their hash, at the same time. */
   #ask(revision: number): Promise<Answer[]> {
-    const { memberId, network, members, lines } = this.#options;
+    const { memberId, network, members, logger } = this.#options;
     const others = members
       .list()
       .filter(({ id, peerUrls }) => id !== memberId && peerUrls.length > 0);
@@ -269,7 +269,7 @@ export class CorruptionChecker {
       others.map(async ({ id, peerUrls: urls }) => {
         const reply = await network.hashKv(id, revision);
         if (reply.kind !== "value") {
-          lines.warn("failed hash kv request", {
+          logger.warn("failed hash kv request", {
             "local-member-id": idToHex(memberId),
             "requested-revision": revision,
             "remote-peer-endpoint": urls.join(","),

@@ -23,7 +23,7 @@ function listen({ isTalkative = false } = {}) {
     void lines.push([level, text, fields && JSON.parse(JSON.stringify(fields))]);
   const metrics = new MemberMetrics();
   const log = new RequestLog({
-    lines: {
+    logger: {
       debug: write("debug"),
       info: write("info"),
       warn: write("warn"),

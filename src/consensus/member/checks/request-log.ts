@@ -9,13 +9,13 @@ import {
 } from "../../../wire/proto/index.ts";
 import type { Applied } from "../../../state/apply/index.ts";
 import type { MemberMetrics } from "./metrics.ts";
-import type { AllLines, TextPort, TimePort } from "../ports.ts";
+import type { FullLogger, TextPort, TimePort } from "../ports.ts";
 
 /** Requests that take longer are traced (etcd: `traceThreshold`). */
 const TRACE_MS = 100;
 
 export interface RequestLogOptions {
-  readonly lines: AllLines;
+  readonly logger: FullLogger;
   readonly text: TextPort;
   readonly time: Pick<TimePort, "now">;
   readonly metrics: MemberMetrics;
@@ -76,18 +76,18 @@ export class RequestLog {
   #traces = 0;
 
   constructor(options: RequestLogOptions) {
-    const { lines, warningApplyMs, warningUnaryMs } = options;
+    const { logger, warningApplyMs, warningUnaryMs } = options;
     this.#options = options;
     this.#entries = new Sample(options.time);
     this.#calls = new Sample(options.time);
-    this.#logsAll = lines.isOn("debug");
+    this.#logsAll = logger.isOn("debug");
     this.#slowMs = Math.min(TRACE_MS, warningApplyMs, warningUnaryMs);
     this.limitMs = this.#logsAll ? -1 : this.#slowMs;
   }
 
   /** An entry was applied. `applied` has a reply only on the member whose client waits for it. */
   applied(data: Uint8Array, applied: Applied, ms: number): void {
-    const { lines, text } = this.#options;
+    const { logger, text } = this.#options;
     const { message } = applied;
     const error = applied.error && errorText(applied.error);
     const isSlow = this.#count(ms);
@@ -99,7 +99,7 @@ export class RequestLog {
     if (isSlow) this.#tookTooLong({ prefix: "", request, response, error, ms });
     if (!isRefused) return;
     const fields = { took: text.duration(ms), request, response, error };
-    lines.warn("failed to apply request", fields);
+    logger.warn("failed to apply request", fields);
   }
 
   /** Whether to write a line about a call that took so long. */
@@ -135,9 +135,9 @@ export class RequestLog {
     readonly error: string | undefined;
     readonly ms: number;
   }): void {
-    const { lines, text, warningApplyMs } = this.#options;
+    const { logger, text, warningApplyMs } = this.#options;
     const { ms, ...about } = request;
-    lines.warn("apply request took too long", {
+    logger.warn("apply request took too long", {
       took: text.duration(ms),
       "expected-duration": text.duration(warningApplyMs),
       ...about,
@@ -149,7 +149,7 @@ export class RequestLog {
    */
   answered(call: CallStats): void {
     const { path, remote, ms, request, response } = call;
-    const { lines, text, warningUnaryMs } = this.#options;
+    const { logger, text, warningUnaryMs } = this.#options;
     if (ms > this.#slowMs) this.#keep(call);
     if (!this.#logsAll && ms <= warningUnaryMs) return;
     const fields = {
@@ -163,8 +163,8 @@ export class RequestLog {
       "response size": response.bytes,
       "request content": request.text,
     };
-    if (this.#logsAll) lines.debug("request stats", fields);
-    else lines.warn("request stats", fields);
+    if (this.#logsAll) logger.debug("request stats", fields);
+    else logger.warn("request stats", fields);
   }
 
   #keep({ path, remote, ms, request }: CallStats): void {
@@ -183,10 +183,10 @@ export class RequestLog {
   /** Writes a trace. Steps that took only a small part of the time are left out. */
   trace({ operation, ms, details, steps }: Trace): void {
     if (ms <= TRACE_MS) return;
-    const { lines, text } = this.#options;
+    const { logger, text } = this.#options;
     const long = steps.filter(([, took]) => took > TRACE_MS / (steps.length + 1));
     const detail = Object.entries(details).map(([name, value]) => `${name}:${value}; `);
-    lines.info("trace", {
+    logger.info("trace", {
       trace_id: ++this.#traces,
       operation,
       detail: `{${detail.join("")}}`,

@@ -1,6 +1,6 @@
 import { idToHex } from "../../../state/cluster/index.ts";
 import { NONE, type RawNode } from "../../raft/index.ts";
-import type { LogLines, TextPort, TimePort } from "../ports.ts";
+import type { BasicLogger, TextPort, TimePort } from "../ports.ts";
 import type { Leadership } from "./leadership.ts";
 import { connected, type VoterOptions } from "./voters.ts";
 
@@ -22,7 +22,7 @@ export interface ElectionsOptions extends VoterOptions {
   readonly leadership: Leadership;
   readonly node: RawNode;
   readonly time: TimePort;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly text: TextPort;
   readonly tickMs: number;
   readonly electionMs: number;
@@ -93,7 +93,7 @@ export class Elections {
    * hears of one within that time. Once it is connected to two peers, two ticks are enough.
    */
   async advance(): Promise<void> {
-    const { state, node, time, lines, text, wake, isStopped } = this.#options;
+    const { state, node, time, logger, text, wake, isStopped } = this.#options;
     const { memberId, electionTickAdvance, electionMs, tickMs } = this.#options;
     if (!electionTickAdvance) return;
     const until = time.now() + PEERS_LOOK_MS;
@@ -104,7 +104,7 @@ export class Elections {
       await time.sleep(PEERS_LOOK_EVERY_MS);
     }
     const ticks = Math.floor(electionMs / tickMs) - 2;
-    lines.info("initialized peer connections; fast-forwarding election ticks", {
+    logger.info("initialized peer connections; fast-forwarding election ticks", {
       "local-member-id": idToHex(memberId),
       "forward-ticks": ticks,
       "forward-duration": text.duration(ticks * tickMs),
@@ -126,12 +126,12 @@ export class Elections {
   }
 
   #leaderLost(leader: bigint, why: string, pauseMs: number): void {
-    const { leadership, memberId, node, wake, lines, electionMs, preVote } = this.#options;
+    const { leadership, memberId, node, wake, logger, electionMs, preVote } = this.#options;
     const rank = this.#rank(leader);
     if (leader === NONE || leadership.isOwn || !preVote || rank < 0) return;
     node.forgetLeader();
     wake();
-    lines.info(`${why}; asking for an election`, {
+    logger.info(`${why}; asking for an election`, {
       "local-member-id": idToHex(memberId),
       "lost-leader-member-id": idToHex(leader),
     });

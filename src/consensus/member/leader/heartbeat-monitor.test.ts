@@ -10,7 +10,7 @@ function newWorld() {
   const watch = new HeartbeatMonitor({
     tickMs: 100,
     time: { now: () => now },
-    lines: { info: () => {}, warn: (_: string, fields?: object) => warned.push(fields!) },
+    logger: { info: () => {}, warn: (_: string, fields?: object) => warned.push(fields!) },
     text: { duration: (ms) => `${ms}ms`, bytes: String, timeAgo: String },
     metrics,
   });

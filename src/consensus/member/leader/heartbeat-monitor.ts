@@ -1,6 +1,6 @@
 import { idToHex } from "../../../state/cluster/index.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
-import type { LogLines, TextPort, TimePort } from "../ports.ts";
+import type { BasicLogger, TextPort, TimePort } from "../ports.ts";
 
 /** A heartbeat is late after this many intervals (etcd: 2). */
 const LATE_HEARTBEATS = 2;
@@ -8,7 +8,7 @@ const LATE_HEARTBEATS = 2;
 export interface HeartbeatMonitorOptions {
   readonly tickMs: number;
   readonly time: Pick<TimePort, "now">;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly text: TextPort;
   readonly metrics: MemberMetrics;
 }
@@ -32,13 +32,13 @@ export class HeartbeatMonitor {
 
   /** A heartbeat is being sent to a member. */
   sent(to: bigint): void {
-    const { tickMs, time, lines, text, metrics } = this.#options;
+    const { tickMs, time, logger, text, metrics } = this.#options;
     const now = time.now();
     const expectedMs = LATE_HEARTBEATS * tickMs;
     const exceededMs = now - (this.#sentAt.get(to) ?? now) - expectedMs;
     this.#sentAt.set(to, now);
     if (exceededMs <= 0) return;
-    lines.warn(
+    logger.warn(
       "leader failed to send out heartbeat on time; took too long, leader is overloaded likely from slow disk",
       {
         to: idToHex(to),

@@ -1,7 +1,7 @@
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 import { idToHex } from "../../../state/cluster/index.ts";
 import type { RawNode } from "../../raft/index.ts";
-import type { LogLines, TextPort, TimePort } from "../ports.ts";
+import type { BasicLogger, TextPort, TimePort } from "../ports.ts";
 import type { Leadership } from "./leadership.ts";
 import { connected, otherVoters, type VoterOptions } from "./voters.ts";
 
@@ -12,7 +12,7 @@ export interface LeaderTransferOptions extends VoterOptions {
   readonly leadership: Leadership;
   readonly node: RawNode;
   readonly time: TimePort;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly text: TextPort;
   readonly tickMs: number;
   readonly electionMs: number;
@@ -35,13 +35,13 @@ export class LeaderTransfer {
     to: bigint,
     timeoutMs = this.#options.requestTimeoutMs,
   ): Promise<Failure | undefined> {
-    const { leadership, state, node, time, lines, text, memberId, tickMs } = this.#options;
+    const { leadership, state, node, time, logger, text, memberId, tickMs } = this.#options;
     const member = state.members.get(to);
     if (member === undefined || member.isLearner) return fail("badLeaderTransferee");
     const begun = time.now();
     const self = { "local-member-id": idToHex(memberId) };
     const before = idToHex(leadership.leader);
-    lines.info("leadership transfer starting", {
+    logger.info("leadership transfer starting", {
       ...self,
       "current-leader-member-id": before,
       "transferee-member-id": idToHex(to),
@@ -53,7 +53,7 @@ export class LeaderTransfer {
       if (this.#options.isStopped()) return fail("stopped");
       await time.sleep(tickMs / 10);
     }
-    lines.info("leadership transfer finished", {
+    logger.info("leadership transfer finished", {
       ...self,
       "old-leader-member-id": before,
       "new-leader-member-id": idToHex(to),
@@ -67,17 +67,17 @@ export class LeaderTransfer {
    * gives a transfer up after an election timeout, so there is no need to wait much longer.
    */
   async beforeStop(): Promise<void> {
-    const { leadership, lines, memberId, requestTimeoutMs, electionMs } = this.#options;
+    const { leadership, logger, memberId, requestTimeoutMs, electionMs } = this.#options;
     const ids = {
       "local-member-id": idToHex(memberId),
       "current-leader-member-id": idToHex(leadership.leader),
     };
     if (!leadership.isOwn) {
-      lines.info("skipped leadership transfer; local server is not leader", ids);
+      logger.info("skipped leadership transfer; local server is not leader", ids);
       return;
     }
     if (otherVoters(this.#options).length === 0) {
-      lines.info("skipped leadership transfer for single voting member cluster", ids);
+      logger.info("skipped leadership transfer for single voting member cluster", ids);
       return;
     }
     const [successor] = this.#successors();
@@ -85,7 +85,7 @@ export class LeaderTransfer {
     const failure =
       successor === undefined ? fail("unhealthy") : await this.moveTo(successor, timeoutMs);
     if (failure === undefined) return;
-    lines.warn("leadership transfer failed", {
+    logger.warn("leadership transfer failed", {
       "local-member-id": idToHex(memberId),
       error: failure.message,
     });

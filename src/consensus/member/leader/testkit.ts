@@ -42,7 +42,7 @@ export function newWorld(
     },
     network: { activeSince: (id: bigint) => (matches[`${id}`] === undefined ? undefined : 0) },
     time,
-    lines: { info: (line: string) => lines.push(line), warn: (line: string) => lines.push(line) },
+    logger: { info: (line: string) => lines.push(line), warn: (line: string) => lines.push(line) },
     text: { duration: (ms: number) => `${ms}ms` },
     tickMs: 100,
     electionMs: ELECTION_MS,

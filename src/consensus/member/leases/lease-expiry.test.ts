@@ -22,7 +22,7 @@ function leases(options: { count: number; ttlSeconds: number; checkpointSeconds?
   const expiry = new LeaseExpiry({
     lessor,
     time: { now: () => clock.now },
-    lines: log.writer,
+    logger: log.writer,
     propose: log.propose,
     requestTimeoutMs: 7000,
   });

@@ -1,7 +1,7 @@
 import { deferred } from "../../../common/base/index.ts";
 import { api, encodeMessage, type Failure, REQUEST } from "../../../wire/proto/index.ts";
 import type { Lease, Lessor } from "../../../state/lease/index.ts";
-import type { LogLines, TimePort } from "../ports.ts";
+import type { BasicLogger, TimePort } from "../ports.ts";
 import type { ProposalWaiter } from "../writes/proposals.ts";
 
 /**
@@ -16,7 +16,7 @@ const CHECKPOINTS_MAX = 1000;
 export interface LeaseExpiryOptions {
   readonly lessor: Lessor;
   readonly time: Pick<TimePort, "now">;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly propose: (field: number, request: Uint8Array, waiter: ProposalWaiter) => void;
   /** A revoke without a result is proposed again after this time. */
   readonly requestTimeoutMs: number;
@@ -106,7 +106,7 @@ export class LeaseExpiry {
 
   #warn(id: bigint, { message }: Failure): void {
     const hex = BigInt.asUintN(64, id).toString(16).padStart(16, "0");
-    this.#options.lines.warn("failed to revoke lease", { "lease-id": hex, error: message });
+    this.#options.logger.warn("failed to revoke lease", { "lease-id": hex, error: message });
   }
 
   #proposeCheckpoints(): void {

@@ -74,7 +74,7 @@ function world({ checksReconfiguration = true, isStarted = true } = {}): World {
       },
     },
     time,
-    lines: {
+    logger: {
       info: () => {},
       warn: (message: string, fields: object) => made.lines.push(["warn", message, fields]),
       error: (message: string, fields: object) => made.lines.push(["error", message, fields]),

@@ -31,7 +31,7 @@ import { confChangeName, type RawNode } from "../../raft/index.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { ChangeWaiter } from "../writes/member-changes.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
-import type { ErrorLines, NetworkPort, PeerReply, TimePort } from "../ports.ts";
+import type { ErrorLogger, NetworkPort, PeerReply, TimePort } from "../ports.ts";
 
 /** How long the leader waits for its applied index before it checks a learner. */
 const APPLY_MS_MAX = 1000;
@@ -44,7 +44,7 @@ export interface MembershipOptions {
   readonly leadership: Leadership;
   readonly network: NetworkPort;
   readonly time: TimePort;
-  readonly lines: ErrorLines;
+  readonly logger: ErrorLogger;
   readonly metrics: MemberMetrics;
   /** Whether changes are refused that could cost the cluster its quorum. */
   readonly checksReconfiguration: boolean;
@@ -178,7 +178,7 @@ export class Membership {
   }
 
   #refusalToPromote(id: bigint): ErrorName | undefined {
-    const { memberId, node, lines, checksReconfiguration } = this.#options;
+    const { memberId, node, logger, checksReconfiguration } = this.#options;
     const { softState, progress } = node.status();
     const matches =
       softState.role === "leader"
@@ -186,7 +186,7 @@ export class Membership {
         : undefined;
     const learner = refusalOfLearner(matches, { learner: id, leader: memberId });
     if (learner === "learnerNotReady") {
-      lines.error("rejecting promote learner: learner is not ready", {
+      logger.error("rejecting promote learner: learner is not ready", {
         "learner-ready-percent": matches!.get(id)! / matches!.get(memberId)!,
         "ready-percent-threshold": LEARNER_READY_SHARE,
       });
@@ -236,10 +236,10 @@ export class Membership {
     why: ErrorName,
     { outlook, fields }: { readonly outlook: VoterCount; readonly fields: object },
   ): Failure {
-    const { lines, memberId, clusterId } = this.#options;
+    const { logger, memberId, clusterId } = this.#options;
     const failure = fail(why);
     if (why === "memberNotEnoughStarted") {
-      lines.warn(`rejecting member ${what}; started member will be less than quorum`, {
+      logger.warn(`rejecting member ${what}; started member will be less than quorum`, {
         "number-of-started-member": outlook.started,
         quorum: outlook.quorum,
         "cluster-id": idToHex(clusterId),
@@ -247,7 +247,7 @@ export class Membership {
       });
     }
     const reason = (why === "unhealthy" && BREAKS_QUORUM[what]) || NOT_ENOUGH;
-    lines.warn(`rejecting member ${what} request; ${reason}`, {
+    logger.warn(`rejecting member ${what} request; ${reason}`, {
       "local-member-id": idToHex(memberId),
       ...fields,
       error: failure.message,
@@ -258,10 +258,10 @@ export class Membership {
   /** Resolves to the members right after the change. */
   #change(change: Omit<ConfChange, "id">): Promise<ChangeOutcome> {
     const { promise, resolve } = deferred<ChangeOutcome>();
-    const { state, lines, memberId } = this.#options;
+    const { state, logger, memberId } = this.#options;
     this.#options.change(change, {
       settle: (error) => {
-        lines.info("applied a configuration change through raft", {
+        logger.info("applied a configuration change through raft", {
           "local-member-id": idToHex(memberId),
           "raft-conf-change": confChangeName(change.type),
           "raft-conf-change-node-id": idToHex(change.nodeId),

@@ -1,7 +1,7 @@
 import { type Message, messageName } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import { idToHex } from "../../../state/cluster/index.ts";
-import type { LogLines, NetworkPort } from "../ports.ts";
+import type { BasicLogger, NetworkPort } from "../ports.ts";
 
 interface Reachable {
   readonly id: bigint;
@@ -13,19 +13,19 @@ export class Peers {
   readonly #memberId: bigint;
   readonly #state: State;
   readonly #network: NetworkPort;
-  readonly #lines: LogLines;
+  readonly #logger: BasicLogger;
   readonly #known = new Set<bigint>();
 
   constructor(options: {
     readonly memberId: bigint;
     readonly state: State;
     readonly network: NetworkPort;
-    readonly lines: LogLines;
+    readonly logger: BasicLogger;
   }) {
     this.#memberId = options.memberId;
     this.#state = options.state;
     this.#network = options.network;
-    this.#lines = options.lines;
+    this.#logger = options.logger;
   }
 
   /** Takes the members from the state. */
@@ -47,7 +47,7 @@ export class Peers {
   dropped({ type, from }: Message): void {
     const isActive = this.#network.activeSince(from) !== undefined;
     const what = isActive ? "internal Raft message" : "Raft message";
-    this.#lines.warn(`dropped ${what} since receiving buffer is full (overloaded network)`, {
+    this.#logger.warn(`dropped ${what} since receiving buffer is full (overloaded network)`, {
       "message-type": messageName(type),
       "local-member-id": idToHex(this.#memberId),
       from: idToHex(from),

@@ -61,7 +61,7 @@ function world({ isOwn = true } = {}): World {
       },
     },
     time: { nextTurn: async () => {} },
-    lines: {
+    logger: {
       info: () => {},
       warn: (text: string) => said!.push(text),
       error: (text: string) => said!.push(text),

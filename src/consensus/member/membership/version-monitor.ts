@@ -17,7 +17,7 @@ import {
 } from "../../../state/cluster/index.ts";
 import type { MemoryStorage } from "../../raft/index.ts";
 import type { Leadership } from "../leader/leadership.ts";
-import type { ErrorLines, NetworkPort, TimePort } from "../ports.ts";
+import type { ErrorLogger, NetworkPort, TimePort } from "../ports.ts";
 
 /** How often the leader compares versions (etcd: `monitorVersionInterval`). */
 const LOOK_MS = 4000;
@@ -32,7 +32,7 @@ export interface VersionMonitorOptions {
   readonly leadership: Leadership;
   readonly network: NetworkPort;
   readonly time: TimePort;
-  readonly lines: ErrorLines;
+  readonly logger: ErrorLogger;
   /** How often the leader checks whether a downgrade is complete; 0: never. */
   readonly downgradeCheckMs: number;
   readonly maxClusterVersion?: string;
@@ -97,7 +97,7 @@ export class VersionMonitor {
   // ---- on the leader
 
   async #setClusterVersion(): Promise<void> {
-    const { state, leadership, lines } = this.#options;
+    const { state, leadership, logger } = this.#options;
     if (!leadership.isOwn) return;
     this.#isLooking = true;
     try {
@@ -107,40 +107,40 @@ export class VersionMonitor {
       const decision = decideClusterVersion({ cluster, servers, downgrade: target });
       if (decision.kind === "set") await this.#propose(cluster, decision.version);
       if (decision.kind !== "impossible") return;
-      lines.error(`Cannot downgrade from ${decision.of} to downgrade-target`, {
+      logger.error(`Cannot downgrade from ${decision.of} to downgrade-target`, {
         "downgrade-target": target,
         [decision.of]: decision.from,
       });
       const error = "invalid downgrade target";
-      lines.error("Failed to monitor cluster version", { error });
+      logger.error("Failed to monitor cluster version", { error });
     } finally {
       this.#isLooking = false;
     }
   }
 
   async #propose(from: string, to: string): Promise<void> {
-    const { lines, propose } = this.#options;
+    const { logger, propose } = this.#options;
     const version = { "cluster-version": shortVersion(to) };
-    if (from === "") lines.info("setting up initial cluster version using v3 API", version);
+    if (from === "") logger.info("setting up initial cluster version using v3 API", version);
     else {
       const change = { from: shortVersion(from), to: shortVersion(to) };
-      lines.info("updating cluster version using v3 API", change);
+      logger.info("updating cluster version using v3 API", change);
     }
     const request = encodeMessage(api.ClusterVersionSetRequest, { ver: to });
     const failure = await propose(REQUEST.clusterVersionSet, request);
-    if (failure === undefined) lines.info("cluster version is updated", version);
-    else lines.warn("failed to update cluster version", { error: failure.message });
+    if (failure === undefined) logger.info("cluster version is updated", version);
+    else logger.warn("failed to update cluster version", { error: failure.message });
   }
 
   /** The server version of each member; undefined if a member does not answer. */
   #servers(): Promise<(string | undefined)[]> {
-    const { state, memberId, network, lines, maxClusterVersion } = this.#options;
+    const { state, memberId, network, logger, maxClusterVersion } = this.#options;
     const asked = state.members.list().map(async ({ id }) => {
       if (id === memberId) return versionForPeers(maxClusterVersion);
       const reply = await network.version(id);
       if (reply.kind === "value") {
         if (isBelow(SERVER_VERSION, reply.value.server)) {
-          lines.warn("leader found higher-versioned member", {
+          logger.warn("leader found higher-versioned member", {
             "local-member-version": SERVER_VERSION,
             "remote-member-id": idToHex(id),
             "remote-member-version": reply.value.server,
@@ -149,23 +149,23 @@ export class VersionMonitor {
         return reply.value.server;
       }
       const error = reply.kind === "unreached" ? reply.reason : reply.failure.message;
-      lines.warn("failed to get version", { "remote-member-id": idToHex(id), error });
+      logger.warn("failed to get version", { "remote-member-id": idToHex(id), error });
       return undefined;
     });
     return Promise.all(asked);
   }
 
   async #endDowngrade(): Promise<void> {
-    const { state, leadership, lines, propose } = this.#options;
+    const { state, leadership, logger, propose } = this.#options;
     const { downgrade } = state.members;
     if (this.#isEnding || !leadership.isOwn || !downgrade.enabled) return;
     this.#isEnding = true;
     try {
       if (!isDowngraded(downgrade.target, await this.#servers())) return;
-      lines.info("the cluster has been downgraded", { "cluster-version": downgrade.target });
+      logger.info("the cluster has been downgraded", { "cluster-version": downgrade.target });
       const failure = await propose(REQUEST.downgradeInfoSet, NO_DOWNGRADE);
       if (failure !== undefined) {
-        lines.warn("failed to cancel downgrade", { error: failure.message });
+        logger.warn("failed to cancel downgrade", { error: failure.message });
       }
     } finally {
       this.#isEnding = false;
@@ -178,13 +178,13 @@ export class VersionMonitor {
    * Changes the storage to the cluster version, unless the log has entries that need a newer one.
    */
   async #moveStorage(): Promise<void> {
-    const { state, lines, change } = this.#options;
+    const { state, logger, change } = this.#options;
     const { members } = state;
     if (this.#isMoving || members.storageVersionDue === undefined) return;
     this.#isMoving = true;
     try {
       const [target, stored] = [members.storageVersionDue, members.storageVersion];
-      lines.info("cluster version differs from storage version.", {
+      logger.info("cluster version differs from storage version.", {
         "cluster-version": target,
         "storage-version": stored,
       });
@@ -194,7 +194,7 @@ export class VersionMonitor {
           "cannot downgrade storage, WAL contains newer entries, as the target version " +
           `(${target}) is lower than the version (${textOfVersion(needed)}) detected from WAL logs`;
         const fields = { "cluster-version": target, error };
-        lines.error("failed to update storage version", fields);
+        logger.error("failed to update storage version", fields);
         return;
       }
       await change(() => {
@@ -202,9 +202,9 @@ export class VersionMonitor {
         if (members.storageVersionDue === target) members.setStorageVersion(target);
       });
       if (members.storageVersion !== target) return;
-      lines.info("updated storage version", { "new-storage-version": target });
+      logger.info("updated storage version", { "new-storage-version": target });
       if (members.downgrade.enabled) {
-        lines.info("The server is ready to downgrade", {
+        logger.info("The server is ready to downgrade", {
           "target-version": members.downgrade.target,
           "server-version": SERVER_VERSION,
         });
@@ -247,24 +247,25 @@ export class VersionMonitor {
   }
 
   async enableDowngrade(text: string): Promise<Failure | undefined> {
-    const { lines, propose } = this.#options;
+    const { logger, propose } = this.#options;
     const refusal = await this.refusalToDowngrade(text);
     const ver = downgradeTarget(text) ?? "";
     const request = encodeMessage(api.DowngradeInfoSetRequest, { enabled: true, ver });
     const failure = refusal ?? (await propose(REQUEST.downgradeInfoSet, request));
-    if (failure !== undefined) lines.warn("reject downgrade request", { error: failure.message });
+    if (failure !== undefined) logger.warn("reject downgrade request", { error: failure.message });
     return failure;
   }
 
   /** Does not report a failure to the client, as in etcd. */
   async cancelDowngrade(): Promise<void> {
-    const { state, lines, propose, caughtUp } = this.#options;
+    const { state, logger, propose, caughtUp } = this.#options;
     let failure = await caughtUp();
     if (failure === undefined && !state.members.downgrade.enabled) {
       failure = fail("noInflightDowngrade");
     }
     failure ??= await propose(REQUEST.downgradeInfoSet, NO_DOWNGRADE);
-    if (failure !== undefined) lines.warn("failed to cancel downgrade", { error: failure.message });
+    if (failure !== undefined)
+      logger.warn("failed to cancel downgrade", { error: failure.message });
   }
 }
 

@@ -21,7 +21,7 @@ function world() {
     leadership: { isEstablished: true, isOwn: true },
     diskMonitor: {},
     time: { now: () => is.now, soon: (work: () => void) => soon.push(work) },
-    lines: { info: at("info"), warn: at("warn") },
+    logger: { info: at("info"), warn: at("warn") },
     text: { duration: (ms: number) => `${ms}ms` },
     metrics: new MemberMetrics(),
     requestTimeoutMs: 1200,

@@ -4,7 +4,7 @@ import type { State } from "../../../state/apply/index.ts";
 import { message, type RawNode, type ReadState } from "../../raft/index.ts";
 import type { Leadership } from "../leader/leadership.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
-import type { LogLines, TextPort, TimePort } from "../ports.ts";
+import type { BasicLogger, TextPort, TimePort } from "../ports.ts";
 import type { DiskMonitor } from "../storage/disk-monitor.ts";
 import { ReadQueue, type ReadWaiter } from "./read-queue.ts";
 
@@ -18,7 +18,7 @@ export interface LinearizableReadsOptions {
   readonly leadership: Leadership;
   readonly diskMonitor: Pick<DiskMonitor, "refusal">;
   readonly time: TimePort;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly text: TextPort;
   readonly metrics: MemberMetrics;
   readonly requestTimeoutMs: number;
@@ -103,7 +103,7 @@ export class LinearizableReads {
   /** The first entry of this leader's term is applied, so raft can answer now. */
   termBegan(): void {
     if (!this.#reads.isAsking || this.#options.isStopped()) return;
-    this.#options.lines.info("first commit in current term: resending ReadIndex request");
+    this.#options.logger.info("first commit in current term: resending ReadIndex request");
     this.askAgain();
   }
 
@@ -146,9 +146,9 @@ export class LinearizableReads {
 
   /** The answer came too late: the reads have timed out, or an earlier answer released them. */
   #ignored(context: bigint): void {
-    const { lines, metrics } = this.#options;
+    const { logger, metrics } = this.#options;
     metrics.slowReadIndexes++;
-    lines.warn(
+    logger.warn(
       "ignored out-of-date read index response; local node read indexes queueing up and waiting " +
         "to be in sync with leader",
       { "received-request-id": jsonNumber(context) },
@@ -161,20 +161,20 @@ export class LinearizableReads {
   }
 
   tick(): void {
-    const { time, metrics, lines, text, requestTimeoutMs: timeoutMs } = this.#options;
+    const { time, metrics, logger, text, requestTimeoutMs: timeoutMs } = this.#options;
     const now = time.now();
     const wasAsking = this.#reads.isAsking;
     metrics.readIndexesFailed += this.#reads.expire(now, timeoutMs);
     if (wasAsking && !this.#reads.isAsking)
-      lines.warn(TIMED_OUT, { timeout: text.duration(timeoutMs) });
+      logger.warn(TIMED_OUT, { timeout: text.duration(timeoutMs) });
     if (now - this.#askedAt >= RETRY_MS) this.#retry();
     this.#begin();
   }
 
   #retry(): void {
-    const { lines, text, isStopped } = this.#options;
+    const { logger, text, isStopped } = this.#options;
     if (!this.#reads.isAsking || isStopped()) return;
-    lines.warn("waiting for ReadIndex response took too long, retrying", {
+    logger.warn("waiting for ReadIndex response took too long, retrying", {
       "sent-request-id": jsonNumber(this.#context),
       "retry-timeout": text.duration(RETRY_MS),
     });

@@ -37,7 +37,7 @@ class Play {
         this.compacted.push({ minute: this.now / MINUTE_MS, revision });
         return this.refusal;
       },
-      lines: { info: write, warn: write },
+      logger: { info: write, warn: write },
       text: { duration: (ms) => `${ms}ms`, bytes: String, timeAgo: String },
     }).run();
   }

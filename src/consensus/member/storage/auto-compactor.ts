@@ -1,5 +1,5 @@
 import { fail, type Failure } from "../../../wire/proto/index.ts";
-import type { LogLines, TextPort } from "../ports.ts";
+import type { BasicLogger, TextPort } from "../ports.ts";
 
 export type AutoCompactionMode = "periodic" | "revision";
 
@@ -14,7 +14,7 @@ export interface AutoCompactorOptions {
   readonly state: () => "leading" | "following" | "stopped";
   /** Resolves to undefined, or to the error. */
   readonly compact: (revision: number) => Promise<Failure | undefined>;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly text: TextPort;
 }
 
@@ -86,20 +86,20 @@ export class AutoCompactor {
 
   /** Returns whether the history is compacted to the revision, by this call or before it. */
   async #compact(revision: number, retryMs: number): Promise<boolean> {
-    const { mode, retention, now, lines, text, compact } = this.#options;
+    const { mode, retention, now, logger, text, compact } = this.#options;
     const fields =
       mode === "periodic"
         ? { revision, "compact-period": text.duration(retention) }
         : { revision, "revision-compaction-retention": retention };
-    lines.info(`starting auto ${mode} compaction`, fields);
+    logger.info(`starting auto ${mode} compaction`, fields);
     const startedAt = now();
     const failure = await compact(revision);
     if (failure === undefined || failure === fail("compacted")) {
       const took = text.duration(now() - startedAt);
-      lines.info(`completed auto ${mode} compaction`, { ...fields, took });
+      logger.info(`completed auto ${mode} compaction`, { ...fields, took });
       return true;
     }
-    lines.warn(`failed auto ${mode} compaction`, {
+    logger.warn(`failed auto ${mode} compaction`, {
       ...fields,
       "retry-interval": text.duration(retryMs),
       error: failure.message,

@@ -18,7 +18,7 @@ function newMember({ isAlone = false, pageCommitMs = 0 } = {}) {
     node: { status: () => raft },
     oldestWrite: () => disk.write,
     pageCommitMs: () => pageCommitMs,
-    lines: { info: () => {}, error: () => {} },
+    logger: { info: () => {}, error: () => {} },
     text: { duration: (ms: number) => `${ms}ms` },
     tickMs: 100,
     electionMs: 1000,

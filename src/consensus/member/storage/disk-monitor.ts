@@ -1,7 +1,7 @@
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
 import type { RawNode } from "../../raft/index.ts";
-import type { DiskCall, DiskPort, ErrorLines, TextPort } from "../ports.ts";
+import type { DiskCall, DiskPort, ErrorLogger, TextPort } from "../ports.ts";
 import { CommitLatency } from "./commit-latency.ts";
 
 /** A disk works again when no call was overdue for so many election timeouts. */
@@ -12,7 +12,7 @@ export interface DiskMonitorOptions {
   readonly disk: DiskPort;
   readonly node: Pick<RawNode, "status">;
   readonly state: Pick<State, "appliedIndex" | "members">;
-  readonly lines: ErrorLines;
+  readonly logger: ErrorLogger;
   readonly text: Pick<TextPort, "duration">;
   readonly tickMs: number;
   readonly electionMs: number;
@@ -143,16 +143,16 @@ export class DiskMonitor {
   }
 
   #enter(after: Condition): void {
-    const { state, memberId, lines, text, events } = this.#options;
+    const { state, memberId, logger, text, events } = this.#options;
     const before = this.#condition;
     this.#condition = after;
     if (before.kind === "working" && after.kind !== "working") {
       this.stalls++;
       const { doing: call, path } = after.call;
       const waited = text.duration(this.oldestCallMs);
-      lines.error("disk is stalled; a file call has not returned", { call, path, waited });
+      logger.error("disk is stalled; a file call has not returned", { call, path, waited });
     } else if (before.kind !== "working" && after.kind === "working") {
-      lines.info("disk works again", { path: before.call.path });
+      logger.info("disk works again", { path: before.call.path });
     }
     const isUnfit = after.kind === "blocking" || after.kind === "recovering";
     const refuses = isUnfit && state.members.hasVoterBesides(memberId);

@@ -5,7 +5,7 @@ import type { MemoryStorage } from "../../raft/index.ts";
 import type { LogSize } from "./log-size.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { PageCommitter } from "./page-committer.ts";
-import type { AllLines, LogPort, TimePort } from "../ports.ts";
+import type { FullLogger, LogPort, TimePort } from "../ports.ts";
 import type { SentSnapshots } from "./sent-snapshots.ts";
 
 /** The content of a `.snap` file: the members and the version, in the format of etcd's v2 store. */
@@ -26,7 +26,7 @@ export interface LogSnapshotterOptions {
   readonly storage: MemoryStorage;
   readonly log: LogPort;
   readonly memberId: bigint;
-  readonly lines: AllLines;
+  readonly logger: FullLogger;
   readonly time: TimePort;
   readonly metrics: MemberMetrics;
   readonly logSize: LogSize;
@@ -90,7 +90,7 @@ export class LogSnapshotter {
       appliedIndex - this.#snapshotIndex > snapshotEntries ||
       this.#logged.bytesAfter(this.#snapshotIndex) > snapshotBytes;
     if (!isDue) return;
-    this.#options.lines.info("triggering snapshot", {
+    this.#options.logger.info("triggering snapshot", {
       "local-member-id": idToHex(this.#options.memberId),
       "local-member-applied-index": appliedIndex,
       "local-member-snapshot-index": this.#snapshotIndex,
@@ -112,7 +112,7 @@ export class LogSnapshotter {
    * first.
    */
   async #save(index: number, term: number): Promise<void> {
-    const { storage, log, lines, time, metrics, state } = this.#options;
+    const { storage, log, logger, time, metrics, state } = this.#options;
     const { members } = state;
     const confState = confStateOf(members.allKnown());
     const marshalling = time.now();
@@ -139,11 +139,11 @@ export class LogSnapshotter {
     await log.release(index);
     const from = this.#catchUpFrom(index);
     storage.compact(Math.max(1, from));
-    lines.debug("compacted Raft logs", { "compact-index": Math.max(1, from) });
+    logger.debug("compacted Raft logs", { "compact-index": Math.max(1, from) });
     this.#snapshotIndex = index;
     this.#logged.release(from);
     this.#saving = undefined;
-    lines.info("saved snapshot to disk", { "snapshot-index": index });
+    logger.info("saved snapshot to disk", { "snapshot-index": index });
   }
 
   /** The first index that stays in memory. */

@@ -6,7 +6,7 @@ import { HashedImage, PinnedImage } from "./image.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { PageCommitter } from "./page-committer.ts";
 import type { HashPort, PageFilePort, TimePort } from "../ports.ts";
-import type { StorageLines } from "./storage-lines.ts";
+import type { StorageLogger } from "./storage-logger.ts";
 
 export interface MaintenanceOptions {
   readonly state: State;
@@ -15,7 +15,7 @@ export interface MaintenanceOptions {
   readonly pages: Pick<PageCommitter, "durable" | "isCutDue" | "requestCommit" | "written">;
   readonly compactor: Pick<Compactor, "finished">;
   readonly applier: Pick<Applier, "wake">;
-  readonly storageLines: StorageLines;
+  readonly storageLogger: StorageLogger;
   readonly metrics: MemberMetrics;
   readonly time: TimePort;
   readonly sha256: () => HashPort;
@@ -56,10 +56,10 @@ export class Maintenance {
 
   /** Gives free pages of the file back to the file system, until moving pages gains no more. */
   async defragment(): Promise<void> {
-    const { db, pages, time, metrics, storageLines } = this.#options;
+    const { db, pages, time, metrics, storageLogger } = this.#options;
     await this.committed();
     const begun = time.now();
-    const finished = storageLines.defragmenting();
+    const finished = storageLogger.defragmenting();
     metrics.storage.defragmenting++;
     db.defragment();
     await this.#commitUntil(() => !db.isDefragmenting);

@@ -18,7 +18,7 @@ function space(disarms: boolean) {
   const alarm = new QuotaAlarm({
     memberId: OURS,
     state: { alarms, quota: new Quota(size, 1000) } as unknown as State,
-    lines: log.writer,
+    logger: log.writer,
     text: { duration: String, bytes: String, timeAgo: String },
     propose: log.propose,
     autoDisarmNoSpace: disarms,

@@ -1,7 +1,7 @@
 import { deferred } from "../../../common/base/index.ts";
 import { api, encodeMessage, REQUEST } from "../../../wire/proto/index.ts";
 import type { State } from "../../../state/apply/index.ts";
-import type { LogLines, TextPort } from "../ports.ts";
+import type { BasicLogger, TextPort } from "../ports.ts";
 import type { ProposalWaiter } from "../writes/proposals.ts";
 
 /** The alarm can be cleared when less than this share of the quota is used. */
@@ -13,7 +13,7 @@ const { ACTIVATE, DEACTIVATE } = api.ALARM_ACTION;
 export interface QuotaAlarmOptions {
   readonly memberId: bigint;
   readonly state: State;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly text: TextPort;
   readonly propose: (field: number, request: Uint8Array, waiter: ProposalWaiter) => void;
   /** Whether this member clears its own alarm automatically. */
@@ -45,9 +45,9 @@ export class QuotaAlarm {
 
   /** The same, after an entry was applied for which there was no space. */
   raiseFor(error: string): Promise<void> {
-    const { lines, text, state } = this.#options;
+    const { logger, text, state } = this.#options;
     if (this.#raising === undefined) {
-      lines.warn("message exceeded backend quota; raising alarm", {
+      logger.warn("message exceeded backend quota; raising alarm", {
         "quota-size-bytes": state.quota.bytesMax,
         "quota-size": text.bytes(state.quota.bytesMax),
         error,
@@ -58,11 +58,11 @@ export class QuotaAlarm {
 
   /** Clears the alarm if there is space again. To be called about every second. */
   check(): void {
-    const { autoDisarmNoSpace, lines, state } = this.#options;
+    const { autoDisarmNoSpace, logger, state } = this.#options;
     const { usedBytes, bytesMax } = state.quota;
     if (!autoDisarmNoSpace || this.#isDisarming || !this.#isRaised) return;
     if (usedBytes >= BACK_SHARE * bytesMax) return;
-    lines.info("space is back; clearing the NOSPACE alarm", {
+    logger.info("space is back; clearing the NOSPACE alarm", {
       "db-size-bytes": usedBytes,
       "quota-size-bytes": bytesMax,
     });

@@ -54,7 +54,7 @@ function newWorld({ wants = true, storedIndex = INDEX } = {}) {
     log: { installSnapshot: noteLater("the log says so") },
     pageFile: { open: () => ({ close: note("the old file is closed") }) },
     time: { sleep: async () => {}, now: () => is.now },
-    lines: { info: () => {} },
+    logger: { info: () => {} },
     metrics,
     state: { appliedIndex: 5, replaceWith: () => (done.push("the state is it"), () => false) },
     db: { replaceWith: () => {} },

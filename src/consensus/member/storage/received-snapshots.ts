@@ -16,7 +16,7 @@ import type { LogSnapshotter } from "./log-snapshotter.ts";
 import type { MemberMetrics } from "../checks/metrics.ts";
 import type { PageCommitter } from "./page-committer.ts";
 import type {
-  LogLines,
+  BasicLogger,
   LogPort,
   PageFilePort,
   ReceivedFile,
@@ -34,7 +34,7 @@ export interface ReceivedSnapshotsOptions {
   readonly log: LogPort;
   readonly pageFile: PageFilePort;
   readonly time: TimePort;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly metrics: MemberMetrics;
   readonly state: State;
   readonly db: Db;
@@ -153,7 +153,7 @@ export class ReceivedSnapshots {
 
   /** A Ready contains the snapshot: makes it durable, and then the state of this member. */
   async install(snapshot: Snapshot, hardState: HardState): Promise<void> {
-    const { applier, lines, logSnapshotter, metrics, state } = this.#options;
+    const { applier, logger, logSnapshotter, metrics, state } = this.#options;
     const { meta } = snapshot;
     const accepted = this.#accepted;
     assert(accepted?.index === meta.index, "raft asks for the snapshot that it was given");
@@ -163,12 +163,12 @@ export class ReceivedSnapshots {
       "incoming-leader-snapshot-index": meta.index,
       "incoming-leader-snapshot-term": meta.term,
     });
-    lines.info("applying snapshot", facts());
+    logger.info("applying snapshot", facts());
     metrics.storage.snapshotsApplying++;
     await applier.alone(() => this.#install(snapshot, hardState, accepted.restored));
     metrics.storage.snapshotsApplying--;
     this.#accepted = undefined;
-    lines.info("applied snapshot", facts());
+    logger.info("applied snapshot", facts());
   }
 
   async #install(snapshot: Snapshot, hardState: HardState, restored: ReceivedState): Promise<void> {

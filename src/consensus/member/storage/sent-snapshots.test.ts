@@ -51,7 +51,7 @@ function sending(ids: readonly bigint[] = [SELF, OTHER, LEARNER]) {
       sendSnapshot: (message: Message, image: SnapshotImage) => sent.push({ message, image }),
     } as unknown as NetworkPort,
     time: { sleep: () => new Promise<void>((wake) => sleeping.push(wake)) } as unknown as TimePort,
-    lines: { info: () => {}, warn: () => {} },
+    logger: { info: () => {}, warn: () => {} },
     snapshotData: (members, version) => Uint8Array.of(members.length, version.length),
     committed: async () => {},
     durable: () => world.position,

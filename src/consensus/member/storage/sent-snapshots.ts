@@ -4,7 +4,7 @@ import { confStateOf } from "../../../state/cluster/index.ts";
 import { PinnedImage } from "./image.ts";
 import type { SnapshotData } from "./log-snapshotter.ts";
 import type { Position } from "./page-committer.ts";
-import type { LogLines, NetworkPort, PageFilePort, TimePort } from "../ports.ts";
+import type { BasicLogger, NetworkPort, PageFilePort, TimePort } from "../ports.ts";
 
 /**
  * How long entries are kept for a member after it has received its snapshot (etcd:
@@ -17,7 +17,7 @@ export interface SentSnapshotsOptions {
   readonly pageFile: PageFilePort;
   readonly network: NetworkPort;
   readonly time: TimePort;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly snapshotData: SnapshotData;
   /** Resolves when everything applied before the call is in the durable page file. */
   readonly committed: () => Promise<void>;

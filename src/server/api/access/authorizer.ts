@@ -1,7 +1,7 @@
 import type { Caller } from "../../../wire/grpc/index.ts";
 import type { ErrorName, Failure, Identity, RangeRequest } from "../../../wire/proto/index.ts";
 import { type AuthStore, NOBODY, Rights } from "../../../state/auth/index.ts";
-import type { LogLines, Member } from "../../../consensus/member/index.ts";
+import type { BasicLogger, Member } from "../../../consensus/member/index.ts";
 import { FairQueue, type Requester } from "../load/fair-queue.ts";
 import type { CredentialsPort } from "./ports.ts";
 import { VerifiedTokens } from "./verified-tokens.ts";
@@ -28,14 +28,14 @@ const BAD_TOKEN = new Rights([], { admin: "invalidAuthToken", keys: "invalidAuth
 export class Authorizer {
   readonly #member: Member;
   readonly #auth: AuthStore;
-  readonly #lines: LogLines;
+  readonly #logger: BasicLogger;
   /** Undefined if tokens are simple. */
   readonly #signed: VerifiedTokens | undefined;
 
-  constructor(member: Member, { tokens }: CredentialsPort, lines: LogLines) {
+  constructor(member: Member, { tokens }: CredentialsPort, logger: BasicLogger) {
     this.#member = member;
     this.#auth = member.state.auth;
-    this.#lines = lines;
+    this.#logger = logger;
     if (tokens.kind === "signed") this.#signed = new VerifiedTokens(tokens, new FairQueue(member));
   }
 
@@ -112,7 +112,7 @@ export class Authorizer {
     }
     if (failure !== undefined) return failure;
     if (this.identify(call.caller) !== undefined) return this.prepare(call, need);
-    this.#lines.warn("invalid auth token", { remote: call.caller.address });
+    this.#logger.warn("invalid auth token", { remote: call.caller.address });
     return undefined;
   }
 

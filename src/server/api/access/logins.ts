@@ -8,7 +8,7 @@ import {
   fail,
   REQUEST,
 } from "../../../wire/proto/index.ts";
-import { errorText, type LogLines, type Member } from "../../../consensus/member/index.ts";
+import { errorText, type BasicLogger, type Member } from "../../../consensus/member/index.ts";
 import { FairQueue, type Requester } from "../load/fair-queue.ts";
 import type { CredentialsPort } from "./ports.ts";
 
@@ -22,15 +22,15 @@ const LOGGED_NAME_MAX = 256;
 export class Logins {
   readonly #member: Member;
   readonly #credentials: CredentialsPort;
-  readonly #lines: LogLines;
+  readonly #logger: BasicLogger;
   readonly #hashing: FairQueue;
   /** Signatures use the threads that also write the log, so only one is made at a time. */
   readonly #signing: FairQueue;
 
-  constructor(member: Member, credentials: CredentialsPort, lines: LogLines) {
+  constructor(member: Member, credentials: CredentialsPort, logger: BasicLogger) {
     this.#member = member;
     this.#credentials = credentials;
-    this.#lines = lines;
+    this.#logger = logger;
     this.#hashing = new FairQueue(member);
     this.#signing = new FairQueue(member);
   }
@@ -80,7 +80,7 @@ export class Logins {
   }
 
   #refuse(name: string, error: ErrorName, { caller }: Requester): Failure {
-    this.#lines.warn("invalid authentication was requested", {
+    this.#logger.warn("invalid authentication was requested", {
       user: name.slice(0, LOGGED_NAME_MAX),
       error: errorText(error),
       remote: caller.address,

@@ -6,7 +6,7 @@ import {
   encodeMessage,
   type Failure,
 } from "../../../wire/proto/index.ts";
-import type { LogLines } from "../../../consensus/member/index.ts";
+import type { BasicLogger } from "../../../consensus/member/index.ts";
 import type { UnaryCall } from "../unary-call.ts";
 import type { HandlerContext } from "../context.ts";
 
@@ -17,13 +17,13 @@ const UNKNOWN_SERVICE = { code: CODE.notFound, message: "unknown service" };
  * Whether the server is serving. Clients ask with an empty service name; other names are unknown.
  */
 export class Health {
-  readonly #lines: LogLines;
+  readonly #logger: BasicLogger;
   readonly #watchers = new Set<() => void>();
   #reason: string | undefined;
   #diskRefusal: Failure | undefined;
 
-  constructor(lines: LogLines) {
-    this.#lines = lines;
+  constructor(logger: BasicLogger) {
+    this.#logger = logger;
   }
 
   get status(): number {
@@ -56,8 +56,8 @@ export class Health {
     this.#reason = own;
     const reason = own ?? this.#diskRefusal?.message;
     const fields = { service: "", status: reason === undefined ? "SERVING" : "NOT_SERVING" };
-    if (reason === undefined) this.#lines.info("grpc service status changed", fields);
-    else this.#lines.warn("grpc service status changed", { ...fields, reason });
+    if (reason === undefined) this.#logger.info("grpc service status changed", fields);
+    else this.#logger.warn("grpc service status changed", { ...fields, reason });
     for (const tell of this.#watchers) tell();
   }
 }

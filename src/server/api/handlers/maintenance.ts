@@ -105,13 +105,13 @@ function alarmText({ memberID, alarm }: api.AlarmMember): string {
 /** Returns free pages of the page file to the file system. Other requests are served meanwhile. */
 export function defragment(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   decodeMessage(api.DefragmentRequest, bytes);
-  const { member, lines, health, limits } = context;
+  const { member, logger, health, limits } = context;
   const run = async () => {
-    lines.info("starting defragment");
+    logger.info("starting defragment");
     if (limits.stopsOnDefragment) health.stopServing("defrag is active");
     await member.defragment();
     health.startServing();
-    lines.info("finished defragment");
+    logger.info("finished defragment");
     context.reply(call, api.DefragmentResponse, {});
   };
   member.spawn(run());
@@ -175,7 +175,7 @@ async function sendSnapshot(context: HandlerContext, call: ServerCall): Promise<
   const version = context.state.members.storageVersion;
   const image = await context.member.openSnapshot();
   const begun = context.member.now();
-  const sending = context.member.storageLines.sending(image.sizeBytes, version);
+  const sending = context.member.storageLogger.sending(image.sizeBytes, version);
   try {
     let remainingBytes = image.sizeBytes;
     for await (const block of image.blocks(BLOCK_BYTES)) {

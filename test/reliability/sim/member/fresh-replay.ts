@@ -21,7 +21,7 @@ export class FreshReplay {
       store: new Store({ key: db.bucket("key"), meta: db.bucket("meta") }),
       lessor: new Lessor({ bucket: db.bucket("lease"), ttlSecondsMin: TTL_SECONDS_MIN }),
       auth: new AuthStore(db, { tokenTtlMs: 1000, clock: () => 0 }),
-      lines: { info: () => {} },
+      logger: { info: () => {} },
       members: new Members({ db }),
       ids: IDS,
       clock: () => 0,

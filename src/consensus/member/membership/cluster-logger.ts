@@ -11,28 +11,28 @@ import {
   textOfVoid,
   UNNAMED_STORAGE_VERSION,
 } from "../../../state/cluster/index.ts";
-import type { ErrorLines } from "../ports.ts";
+import type { ErrorLogger } from "../ports.ts";
 
-export interface ClusterLinesOptions {
+export interface ClusterLoggerOptions {
   readonly ids: { readonly clusterId: bigint; readonly memberId: bigint };
   readonly members: Members;
-  readonly lines: ErrorLines;
+  readonly logger: ErrorLogger;
 }
 
 /**
  * Log lines about the members and the version of the cluster. Their texts are those of etcd's
  * `RaftCluster`.
  */
-export class ClusterLines {
+export class ClusterLogger {
   readonly #members: Members;
-  readonly #lines: ErrorLines;
+  readonly #logger: ErrorLogger;
   readonly #ids: { readonly "cluster-id": string; readonly "local-member-id": string };
   #version = "";
   #storageVersion = "";
 
-  constructor({ ids, members, lines }: ClusterLinesOptions) {
+  constructor({ ids, members, logger }: ClusterLoggerOptions) {
     this.#members = members;
-    this.#lines = lines;
+    this.#logger = logger;
     const [clusterId, memberId] = [idToHex(ids.clusterId), idToHex(ids.memberId)];
     this.#ids = { "cluster-id": clusterId, "local-member-id": memberId };
   }
@@ -42,14 +42,14 @@ export class ClusterLines {
     const { version, storageVersion } = this.#members;
     if (version !== "") this.#enabled(version);
     for (const member of this.#members.allKnown()) {
-      this.#lines.info("recovered/added member from store", {
+      this.#logger.info("recovered/added member from store", {
         ...this.#ids,
         ...about("recovered-remote-peer", member),
       });
     }
     if (version !== "") {
       const fields = { "cluster-version": shortVersion(version) };
-      this.#lines.info("set cluster version from store", fields);
+      this.#logger.info("set cluster version from store", fields);
     }
     this.#version = version;
     this.#storageVersion = storageVersion;
@@ -61,16 +61,16 @@ export class ClusterLines {
     else if (error !== undefined) {
       const isRemoved = this.#members.isRemoved(change.id);
       const fields = { shouldApplyV3: true, error: textOfVoid(error, { isRemoved }) };
-      this.#lines.error("Validation on configuration change failed", fields);
+      this.#logger.error("Validation on configuration change failed", fields);
     } else if (removed !== undefined) {
       const fields = about("removed-remote-peer", removed);
-      this.#lines.info("removed member", { ...this.#ids, ...fields });
+      this.#logger.info("removed member", { ...this.#ids, ...fields });
     } else if (change.kind === "promote") {
       const fields = { "promoted-member-id": idToHex(change.id) };
-      this.#lines.info("promote member", { ...this.#ids, ...fields });
+      this.#logger.info("promote member", { ...this.#ids, ...fields });
     } else {
-      const [message, prefix] = TOLD[change.kind === "add" ? "add" : "update"];
-      this.#lines.info(message, { ...this.#ids, ...about(prefix, set!) });
+      const [message, prefix] = CHANGE_MESSAGES[change.kind === "add" ? "add" : "update"];
+      this.#logger.info(message, { ...this.#ids, ...about(prefix, set!) });
     }
   }
 
@@ -93,7 +93,7 @@ export class ClusterLines {
       }
     })();
     const more = isGone ? { "should-apply-v3": false } : {};
-    this.#lines.info(message, { ...this.#ids, ...fields, ...more });
+    this.#logger.info(message, { ...this.#ids, ...fields, ...more });
   }
 
   /** Entries were applied, and may have set a version. */
@@ -108,8 +108,8 @@ export class ClusterLines {
     const { version } = this.#members;
     const [from, to] = [this.#version, version].map(shortVersion);
     if (this.#version === "") {
-      this.#lines.info("set initial cluster version", { ...this.#ids, "cluster-version": to });
-    } else this.#lines.info("updated cluster version", { ...this.#ids, from, to });
+      this.#logger.info("set initial cluster version", { ...this.#ids, "cluster-version": to });
+    } else this.#logger.info("updated cluster version", { ...this.#ids, from, to });
     this.#enabled(version);
     this.#storageFollowed();
   }
@@ -120,12 +120,12 @@ export class ClusterLines {
     const before = this.#storageVersion || UNNAMED_STORAGE_VERSION;
     const steps = stepsUp(before, storageVersion);
     if (steps.length === 0) return;
-    this.#lines.info("cluster version differs from storage version.", {
+    this.#logger.info("cluster version differs from storage version.", {
       "cluster-version": version,
       "storage-version": before,
     });
     for (const step of steps) {
-      this.#lines.info("updated storage version", { "new-storage-version": step });
+      this.#logger.info("updated storage version", { "new-storage-version": step });
     }
   }
 
@@ -145,21 +145,21 @@ export class ClusterLines {
     if (failure === undefined) {
       const cluster = { "cluster-id": this.#ids["cluster-id"] };
       const fields = { ...who, ...cluster, ...timeout };
-      this.#lines.info("published local member to cluster through raft", fields);
+      this.#logger.info("published local member to cluster through raft", fields);
     } else {
       const fields = { ...who, ...timeout, error: failure.message };
-      this.#lines.warn("failed to publish local member to cluster through raft", fields);
+      this.#logger.warn("failed to publish local member to cluster through raft", fields);
     }
   }
 
   #enabled(version: string): void {
     const fields = { "cluster-version": shortVersion(version) };
-    this.#lines.info("enabled capabilities for version", fields);
+    this.#logger.info("enabled capabilities for version", fields);
   }
 }
 
 /** The message, and the beginning of the names of its fields. */
-const TOLD = {
+const CHANGE_MESSAGES = {
   add: ["added member", "added-peer"],
   update: ["updated member", "updated-remote-peer"],
 } as const;

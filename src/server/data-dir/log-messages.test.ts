@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { deferred } from "../../common/base/index.ts";
-import { logHangsDuring } from "./log-lines.ts";
+import { logHangsDuring } from "./log-messages.ts";
 
 test("a file call that holds up the start is named, and calls that come and go are not", async () => {
   const hanging = { doing: "sync", path: "/data/member/snap/db" };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Db } from "../../../storage/bolt/index.ts";
 import type { TimePort } from "../ports.ts";
-import { StorageLines } from "./storage-lines.ts";
+import { StorageLogger } from "./storage-logger.ts";
 
 /** Lines about a page file of 10 pages, and a clock that goes on when `pass` is called. */
 function listen() {
@@ -12,10 +12,10 @@ function listen() {
   const db = { sizeInPages: 10, pageSize: 100, freePages: 4 };
   let now = 0;
   let wake = () => {};
-  const told = new StorageLines({
+  const told = new StorageLogger({
     db: db as Db,
     pageFile: { path: "/data/db" },
-    lines: { info: write, warn: write },
+    logger: { info: write, warn: write },
     text: { duration: (ms) => `${ms}ms`, bytes: (count) => `${count} B`, timeAgo: String },
     time: {
       now: () => now,

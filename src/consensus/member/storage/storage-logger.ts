@@ -1,6 +1,6 @@
 import type { Db } from "../../../storage/bolt/index.ts";
 import type { CompactionResult } from "../../../storage/mvcc/index.ts";
-import type { LogLines, PageFilePort, TextPort, TimePort } from "../ports.ts";
+import type { BasicLogger, PageFilePort, TextPort, TimePort } from "../ports.ts";
 
 /**
  * Sending a snapshot to a client is slow if it takes longer than this, and is slower than this
@@ -9,10 +9,10 @@ import type { LogLines, PageFilePort, TextPort, TimePort } from "../ports.ts";
 const SENDING_MS = 30_000;
 const SENDING_BYTES_PER_MS = (100 * 1024 * 1024) / 1000;
 
-export interface StorageLinesOptions {
+export interface StorageLoggerOptions {
   readonly db: Db;
   readonly pageFile: Pick<PageFilePort, "path">;
-  readonly lines: LogLines;
+  readonly logger: BasicLogger;
   readonly text: TextPort;
   readonly time: TimePort;
 }
@@ -26,16 +26,16 @@ export interface Sending {
 }
 
 /** Log lines about work on the page file. Their texts are etcd's. */
-export class StorageLines {
-  readonly #options: StorageLinesOptions;
+export class StorageLogger {
+  readonly #options: StorageLoggerOptions;
 
-  constructor(options: StorageLinesOptions) {
+  constructor(options: StorageLoggerOptions) {
     this.#options = options;
   }
 
   compacted({ revision, deleted, hash }: CompactionResult, tookMs: number): void {
-    const { lines, text } = this.#options;
-    lines.info("finished scheduled compaction", {
+    const { logger, text } = this.#options;
+    logger.info("finished scheduled compaction", {
       "compact-revision": revision,
       took: text.duration(tookMs),
       "number-of-keys-compacted": deleted,
@@ -43,11 +43,11 @@ export class StorageLines {
       ...this.#sizes(),
     });
     if (hash === undefined) {
-      lines.info("previous compaction was interrupted, skip storing compaction hash value");
+      logger.info("previous compaction was interrupted, skip storing compaction hash value");
       return;
     }
     const { hashRevision, compactRevision } = hash;
-    lines.info("storing new hash", {
+    logger.info("storing new hash", {
       hash: hash.hash,
       revision: hashRevision,
       "compact-revision": compactRevision,
@@ -56,30 +56,30 @@ export class StorageLines {
 
   /** Returns a function to call at the end, with the milliseconds that it took. */
   defragmenting(): (tookMs: number) => void {
-    const { db, lines, text } = this.#options;
+    const { db, logger, text } = this.#options;
     const { path } = this.#options.pageFile;
     const before = sizesOf(db);
-    lines.info("defragmenting", { path, ...this.#sizes() });
+    logger.info("defragmenting", { path, ...this.#sizes() });
     return (tookMs) => {
       const took = text.duration(tookMs);
-      lines.info("finished defragmenting directory", { path, ...this.#sizes(before), took });
+      logger.info("finished defragmenting directory", { path, ...this.#sizes(before), took });
     };
   }
 
   /** A client begins to receive the page file. `version`: that of the storage. */
   sending(bytes: number, version: string): Sending {
-    const { lines, text, time } = this.#options;
+    const { logger, text, time } = this.#options;
     const about = { "total-bytes": bytes, size: text.bytes(bytes) };
     const storage = { "storage-version": version };
     const begun = time.now();
     let isOver = false;
-    lines.info("sending database snapshot to client", { ...about, ...storage });
+    logger.info("sending database snapshot to client", { ...about, ...storage });
     void this.#warnOfSending(bytes, begun, () => isOver);
     return {
       sent: () => {
         const took = text.duration(time.now() - begun);
         const message = "successfully sent database snapshot to client";
-        lines.info(message, { ...about, took, ...storage });
+        logger.info(message, { ...about, took, ...storage });
       },
       over: () => {
         isOver = true;
@@ -89,11 +89,11 @@ export class StorageLines {
 
   /** A client that does not read keeps pages in use that could be reused. */
   async #warnOfSending(bytes: number, begun: number, isOver: () => boolean): Promise<void> {
-    const { lines, text, time } = this.#options;
+    const { logger, text, time } = this.#options;
     for (;;) {
       await time.sleep(Math.max(SENDING_MS, bytes / SENDING_BYTES_PER_MS));
       if (isOver()) return;
-      lines.warn("snapshotting taking too long to transfer", {
+      logger.warn("snapshotting taking too long to transfer", {
         taking: text.duration(time.now() - begun),
         bytes,
         size: text.bytes(bytes),

@@ -4,7 +4,7 @@ import { fail } from "../../../wire/proto/index.ts";
 import { Db } from "../../../storage/bolt/index.ts";
 import type { MemberChange } from "../../../state/apply/index.ts";
 import { type Change, Members } from "../../../state/cluster/index.ts";
-import { ClusterLines } from "./cluster-lines.ts";
+import { ClusterLogger } from "./cluster-logger.ts";
 
 const learner = {
   id: 0xabn,
@@ -21,9 +21,9 @@ function world() {
   const told: (readonly [level: string, message: string, fields: object])[] = [];
   const at = (level: string) => (message: string, fields: object) =>
     told.push([level, message, fields]);
-  const lines = { info: at("info"), warn: at("warn"), error: at("error") };
+  const logger = { info: at("info"), warn: at("warn"), error: at("error") };
   const ids = { clusterId: 0xc1n, memberId: 1n };
-  const cluster = new ClusterLines({ ids, members, lines } as never);
+  const cluster = new ClusterLogger({ ids, members, logger } as never);
   const changed = (change: Change, more: Partial<MemberChange> = {}) => {
     const nothing = { error: undefined, set: undefined, removed: undefined };
     cluster.changed({ id: 7n, change, isReplayed: false, ...nothing, ...more });
