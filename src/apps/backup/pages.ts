@@ -2,7 +2,7 @@ import { type Logger, metricsPage } from "../../common/observe/index.ts";
 import { type HostPort, Listener } from "../../wire/sockets/index.ts";
 import { Http1Server, Intake, type PageMaker, Web } from "../../server/grpc-and-json/index.ts";
 import { healthPage, processFamilies, readProcess } from "../../server/monitoring/index.ts";
-import { clientTurns } from "../../server/serve/index.ts";
+import { clientTurnBudget } from "../../server/serve/index.ts";
 import type { Status } from "./steps/status.ts";
 
 const CONNECTIONS_MAX = 256;
@@ -25,7 +25,7 @@ export async function servePages(place: HostPort, status: Status, logger: Logger
   ]);
   const onError = (error: unknown): void => logger.error("serving HTTP failed", { error });
   const web = new Web({ pages: { folders: [], find: (path) => makers.get(path) }, onError });
-  const intake = new Intake(clientTurns({ pendingProposals: 0 }));
+  const intake = new Intake(clientTurnBudget({ pendingProposals: 0 }));
   const http1 = new Http1Server({ web, intake, onError });
   const listener = new Listener({
     connectionsMax: CONNECTIONS_MAX,

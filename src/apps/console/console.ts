@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { hostname } from "node:os";
 import { Http1Server, Intake } from "../../server/grpc-and-json/index.ts";
-import { clientTurns } from "../../server/serve/index.ts";
+import { clientTurnBudget } from "../../server/serve/index.ts";
 import { type HostPort, joinHostPort, Listener } from "../../wire/sockets/index.ts";
 import type { Connection } from "./access/connection.ts";
 import { LinkAuthenticator } from "./access/link-authenticator.ts";
@@ -66,7 +66,7 @@ export async function openConsole(options: ConsoleOptions): Promise<RunningConso
   });
   const http1 = new Http1Server({
     web: { serve: (exchange) => site.serve(exchange), upgrade: () => undefined, serveSocket() {} },
-    intake: new Intake(clientTurns({ pendingProposals: 0 })),
+    intake: new Intake(clientTurnBudget({ pendingProposals: 0 })),
     onError,
   });
   const listener = new Listener({

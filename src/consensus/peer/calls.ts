@@ -9,7 +9,7 @@ import { BATCH_BYTES_MAX, BATCH_PATH, decodeTtls, encodeIds } from "./lease-batc
 import { hex, idOf, reasonOf } from "./local.ts";
 
 /** How to reach another member. */
-export interface Way {
+export interface PeerRoute {
   /** The URLs, which are tried in order. */
   readonly urls: readonly string[];
   readonly agent?: Agent | undefined;
@@ -27,15 +27,17 @@ type Question = Pick<Call, "method" | "path" | "fields" | "body" | "bytesMax">;
 type Read<T> = (reply: Reply) => PeerReply<T> | undefined;
 
 /** Sends the request to each URL until there is a valid answer. */
-async function ask<T>(way: Way, question: Question, read: Read<T>): Promise<PeerReply<T>> {
-  const until = performance.now() + way.timeoutMs;
+async function ask<T>(route: PeerRoute, question: Question, read: Read<T>): Promise<PeerReply<T>> {
+  const until = performance.now() + route.timeoutMs;
   let reason = "the peer is unknown";
-  for (const url of way.urls) {
+  for (const url of route.urls) {
     try {
       const timeoutMs = Math.max(1, until - performance.now());
-      const reply = await call({ ...way, ...question, url, timeoutMs }).catch((error: unknown) => {
-        throw notReached(way, question, { url, error });
-      });
+      const reply = await call({ ...route, ...question, url, timeoutMs }).catch(
+        (error: unknown) => {
+          throw notReached(route, question, { url, error });
+        },
+      );
       const answer = read(reply);
       if (answer !== undefined) return answer;
       reason = `unknown error(${bytesToText(reply.body).trim()})`;
@@ -49,7 +51,7 @@ async function ask<T>(way: Way, question: Question, read: Read<T>): Promise<Peer
 
 /** Reports a request without an answer in the words of Go's `net/http`. */
 function notReached(
-  { failed }: Way,
+  { failed }: PeerRoute,
   { method, path }: Question,
   { url, error }: { readonly url: string; readonly error: unknown },
 ): Error {
@@ -70,9 +72,9 @@ function value<T>(found: T): PeerReply<T> {
 
 const LEASE_BYTES_MAX = 100 * 1024 * 1024;
 
-export function renewLease(way: Way, lease: bigint): Promise<PeerReply<number>> {
+export function renewLease(route: PeerRoute, lease: bigint): Promise<PeerReply<number>> {
   const body = encodeMessage(api.LeaseKeepAliveRequest, { ID: lease });
-  return ask(way, leaseQuestion("/leases", body), ({ status, body: bytes }) => {
+  return ask(route, leaseQuestion("/leases", body), ({ status, body: bytes }) => {
     if (status === 404) return refused("leaseNotFound");
     if (status !== 200) return undefined;
     const { ID, TTL } = decodeMessage(api.LeaseKeepAliveResponse, bytes);
@@ -81,10 +83,13 @@ export function renewLease(way: Way, lease: bigint): Promise<PeerReply<number>> 
 }
 
 /** The value is empty if the other member knows no batches. */
-export function renewLeases(way: Way, leases: readonly bigint[]): Promise<PeerReply<PeerTtls>> {
+export function renewLeases(
+  route: PeerRoute,
+  leases: readonly bigint[],
+): Promise<PeerReply<PeerTtls>> {
   const body = encodeIds(leases);
   const question: Question = { method: "POST", path: BATCH_PATH, body, bytesMax: BATCH_BYTES_MAX };
-  return ask<PeerTtls>(way, question, ({ status, body: bytes }) => {
+  return ask<PeerTtls>(route, question, ({ status, body: bytes }) => {
     if (status === 404) return value([]);
     const ttls = status === 200 ? decodeTtls(bytes) : undefined;
     return ttls?.length === leases.length ? value(ttls) : undefined;
@@ -92,12 +97,12 @@ export function renewLeases(way: Way, leases: readonly bigint[]): Promise<PeerRe
 }
 
 export function timeToLive(
-  way: Way,
+  route: PeerRoute,
   { lease, keys }: { readonly lease: bigint; readonly keys: boolean },
 ): Promise<PeerReply<PeerLease>> {
   const request = { LeaseTimeToLiveRequest: { ID: lease, keys } };
   const body = encodeMessage(api.LeaseInternalRequest, request);
-  return ask(way, leaseQuestion("/leases/internal", body), ({ status, body: bytes }) => {
+  return ask(route, leaseQuestion("/leases/internal", body), ({ status, body: bytes }) => {
     if (status === 404) return refused("leaseNotFound");
     if (status !== 200) return undefined;
     const found = decodeMessage(api.LeaseInternalResponse, bytes).LeaseTimeToLiveResponse;
@@ -111,14 +116,18 @@ function leaseQuestion(path: string, body: Uint8Array): Question {
   return { method: "POST", path, fields, body, bytesMax: LEASE_BYTES_MAX };
 }
 
-export function promote(way: Way, learner: bigint, token?: string): Promise<PeerReply<string>> {
+export function promote(
+  route: PeerRoute,
+  learner: bigint,
+  token?: string,
+): Promise<PeerReply<string>> {
   const question: Question = {
     method: "POST",
     path: `/members/promote/${learner}`,
     fields: token === undefined ? {} : { Authorization: token },
     body: new Uint8Array(0),
   };
-  return ask(way, question, ({ status, body }) => {
+  return ask(route, question, ({ status, body }) => {
     const text = bytesToText(body);
     if (status === 200) return value(text);
     if (status === 408) return refused("timeout");
@@ -134,16 +143,16 @@ export function promote(way: Way, learner: bigint, token?: string): Promise<Peer
 }
 
 export function hashKv(
-  way: Way & { readonly clusterId: bigint },
+  route: PeerRoute & { readonly clusterId: bigint },
   revision: number,
 ): Promise<PeerReply<PeerHash>> {
   const question: Question = {
     method: "GET",
     path: "/members/hashkv",
-    fields: { "Content-Type": "application/json", "X-Etcd-Cluster-ID": hex(way.clusterId) },
+    fields: { "Content-Type": "application/json", "X-Etcd-Cluster-ID": hex(route.clusterId) },
     body: textToBytes(JSON.stringify({ revision })),
   };
-  return ask(way, question, ({ status, body }) => {
+  return ask(route, question, ({ status, body }) => {
     const text = bytesToText(body);
     if (status === 200) return value(parseHash(text));
     if (status === 412 && text.includes(WRONG_CLUSTER)) return refused("clusterIdMismatch");
@@ -176,15 +185,15 @@ function count(found: unknown = 0): number {
 export function logNotReached(
   logger: { warn(message: string, fields: object): void },
   member: bigint,
-): NonNullable<Way["failed"]> {
+): NonNullable<PeerRoute["failed"]> {
   return (address, error) => {
     const fields = { address, "remote-member-id": hex(member), error };
     logger.warn("failed to reach the peer URL", fields);
   };
 }
 
-export function version(way: Way): Promise<PeerReply<PeerVersion>> {
-  return ask(way, { method: "GET", path: "/version" }, ({ status, body }) => {
+export function version(route: PeerRoute): Promise<PeerReply<PeerVersion>> {
+  return ask(route, { method: "GET", path: "/version" }, ({ status, body }) => {
     if (status !== 200) return undefined;
     const found = JSON.parse(bytesToText(body)) as Record<string, unknown>;
     return value({
@@ -207,8 +216,8 @@ export interface FetchedMembers {
 }
 
 /** Fetches the member list of a cluster from one of its members. */
-export function fetchMembers(way: Way): Promise<PeerReply<FetchedMembers>> {
-  return ask(way, { method: "GET", path: "/members" }, (reply) => {
+export function fetchMembers(route: PeerRoute): Promise<PeerReply<FetchedMembers>> {
+  return ask(route, { method: "GET", path: "/members" }, (reply) => {
     const clusterId = idOf(reply.field("x-etcd-cluster-id") ?? "");
     const json = bytesToText(reply.body);
     const members: unknown = JSON.parse(json);
@@ -218,8 +227,8 @@ export function fetchMembers(way: Way): Promise<PeerReply<FetchedMembers>> {
 }
 
 /** Asks a member whether a downgrade is in progress. */
-export function fetchDowngradeEnabled(way: Way): Promise<PeerReply<boolean>> {
-  return ask(way, { method: "GET", path: "/downgrade/enabled" }, ({ body }) => {
+export function fetchDowngradeEnabled(route: PeerRoute): Promise<PeerReply<boolean>> {
+  return ask(route, { method: "GET", path: "/downgrade/enabled" }, ({ body }) => {
     const found = bytesToText(body);
     return found === "true" || found === "false" ? value(found === "true") : undefined;
   });

@@ -3,13 +3,13 @@ import { after, type Timer } from "../../common/timers/index.ts";
 /** Calls a function once when nothing was received for a time. */
 export class IdleTimer {
   readonly #ms: number;
-  readonly #tell: () => void;
+  readonly #onIdle: () => void;
   #heardAt = performance.now();
   #timer: Timer;
 
-  constructor(ms: number, tell: () => void) {
+  constructor(ms: number, onIdle: () => void) {
     this.#ms = ms;
-    this.#tell = tell;
+    this.#onIdle = onIdle;
     this.#timer = this.#lookAfter(ms);
   }
 
@@ -32,7 +32,7 @@ export class IdleTimer {
   #look(): void {
     const restMs = this.#heardAt + this.#ms - performance.now();
     // A timer may be early by a fraction of a millisecond.
-    if (restMs < 1) this.#tell();
+    if (restMs < 1) this.#onIdle();
     else this.#timer = this.#lookAfter(restMs);
   }
 }

@@ -9,7 +9,7 @@ export {
   fetchMembers,
   logNotReached,
   version as fetchVersion,
-  type Way,
+  type PeerRoute,
 } from "./calls.ts";
 export { type Guard, type PeerLogger, REMOVED, type TransportOptions } from "./local.ts";
 export { type PeerCounter, type PeerHistogram, PeerMetrics } from "./metrics.ts";

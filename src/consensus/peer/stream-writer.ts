@@ -79,7 +79,7 @@ export class StreamWriter {
   /** Adds a message to the chunk. Returns false if there is no room: the message is not sent. */
   write(m: Message): boolean {
     if (this.#isClosed || this.#isFull()) return false;
-    this.#makeRoomFor(m);
+    this.#makeSpaceFor(m);
     this.#encoder.encode(this.#out, m);
     this.#messages++;
     if (this.#out.length >= CHUNK_BYTES) this.flush();
@@ -142,7 +142,7 @@ export class StreamWriter {
     return this.#messages >= STREAM_MESSAGES_MAX || queued >= STREAM_BYTES_MAX;
   }
 
-  #makeRoomFor({ entries }: Message): void {
+  #makeSpaceFor({ entries }: Message): void {
     const out = this.#out;
     let needed = out.length + FIELDS_BYTES;
     for (const { data } of entries) needed += FIELDS_BYTES + data.length;

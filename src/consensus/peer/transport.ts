@@ -154,15 +154,15 @@ export class Transport implements NetworkPort {
   }
 
   hashKv(peer: bigint, revision: number): Promise<PeerReply<PeerHash>> {
-    return calls.hashKv(this.#way(peer), revision);
+    return calls.hashKv(this.#route(peer), revision);
   }
 
   promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>> {
-    return calls.promote(this.#way(peer), learner, token);
+    return calls.promote(this.#route(peer), learner, token);
   }
 
   renewLease(peer: bigint, lease: bigint, timeoutMs: number): Promise<PeerReply<number>> {
-    return calls.renewLease({ ...this.#way(peer), timeoutMs }, lease);
+    return calls.renewLease({ ...this.#route(peer), timeoutMs }, lease);
   }
 
   async renewLeases(
@@ -172,7 +172,7 @@ export class Transport implements NetworkPort {
   ): Promise<PeerReply<PeerTtls>> {
     const peer = this.#peers.get(id);
     if (peer?.mayKnowBatches !== true) return { kind: "value", value: [] };
-    const reply = await calls.renewLeases({ ...this.#way(id), timeoutMs }, leases);
+    const reply = await calls.renewLeases({ ...this.#route(id), timeoutMs }, leases);
     if (reply.kind === "value" && reply.value.length < leases.length) peer.mayKnowBatches = false;
     return reply;
   }
@@ -182,12 +182,12 @@ export class Transport implements NetworkPort {
     query: { readonly lease: bigint; readonly keys: boolean },
     timeoutMs: number,
   ): Promise<PeerReply<PeerLease>> {
-    return calls.timeToLive({ ...this.#way(peer), timeoutMs }, query);
+    return calls.timeToLive({ ...this.#route(peer), timeoutMs }, query);
   }
 
   version(peer: bigint): Promise<PeerReply<PeerVersion>> {
     const failed = calls.logNotReached(this.local.logger, peer);
-    return calls.version({ ...this.#way(peer), failed });
+    return calls.version({ ...this.#route(peer), failed });
   }
 
   async stop(): Promise<void> {
@@ -202,7 +202,7 @@ export class Transport implements NetworkPort {
     this.#agent.destroy();
   }
 
-  #way(id: bigint) {
+  #route(id: bigint) {
     const { dialTimeoutMs, requestTimeoutMs, clusterId, identity } = this.local;
     return {
       identity,

@@ -118,7 +118,7 @@ export class HandlerContext {
    * refusal after the alarm is raised, so that it finds the alarm when it looks.
    */
   refuseForQuota(cost: number, call: UnaryCall): boolean {
-    if (this.state.quota.hasRoom(cost)) return false;
+    if (this.state.quota.hasSpace(cost)) return false;
     const { quotaAlarm } = this.member;
     this.member.spawn(quotaAlarm.raise().then(() => call.fail(fail("noSpace"))));
     return true;
@@ -145,9 +145,9 @@ export class HandlerContext {
   }
 
   /** Runs `read` once all writes that were acknowledged before this call are applied here. */
-  linearizable(call: Pick<UnaryCall, "fail" | "whenRoom">, read: () => void): void {
+  linearizable(call: Pick<UnaryCall, "fail" | "whenCapacity">, read: () => void): void {
     this.member.linearizable({
-      ready: () => call.whenRoom(read),
+      ready: () => call.whenCapacity(read),
       fail: (failure) => call.fail(failure),
     });
   }

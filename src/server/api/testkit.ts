@@ -42,7 +42,7 @@ export class FakeCall implements ServerCall {
     return this.#over.promise;
   }
 
-  whenRoom(work: () => void): void {
+  whenCapacity(work: () => void): void {
     if (this.isOpen) work();
   }
 

@@ -19,7 +19,7 @@ export interface UnaryCall extends ProposalWaiter {
   /**
    * Runs `work`, which makes the reply, once the client has room; never if the call ends before.
    */
-  whenRoom(work: () => void): void;
+  whenCapacity(work: () => void): void;
   /**
    * `ownership`: "copy" if the handler will reuse the bytes, "owned" if not. Without it, a message
    * in one piece is copied and a message in parts is not.
@@ -52,9 +52,9 @@ export class RemoteCall implements UnaryCall {
     return this.#call.isOpen;
   }
 
-  whenRoom(work: () => void): void {
-    if (this.#call.whenRoom === undefined) work();
-    else this.#call.whenRoom(work);
+  whenCapacity(work: () => void): void {
+    if (this.#call.whenCapacity === undefined) work();
+    else this.#call.whenCapacity(work);
   }
 
   reply(message: Message, ownership?: Ownership): void {

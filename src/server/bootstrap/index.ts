@@ -2,4 +2,4 @@
 export { bootstrap, type Bootstrap, foundByConfig, writeFounders } from "./bootstrap.ts";
 export { checkFounding, checkJoining, readNames } from "./initial-cluster.ts";
 export { askVersions, checkVersions } from "./peer-versions.ts";
-export { wayTo } from "./way.ts";
+export { routeTo } from "./route.ts";

@@ -12,7 +12,7 @@ async function refusal(args: readonly string[]): Promise<string | undefined> {
     (error: unknown) => error,
   );
   if (why instanceof FlagError) {
-    assert.equal(why.manner, "start");
+    assert.equal(why.reportStyle, "start");
     return why.message;
   }
   assert.ok(!(why instanceof Error), String(why));

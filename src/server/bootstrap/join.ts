@@ -22,7 +22,7 @@ import {
 import { type Config, startError } from "../config/index.ts";
 import type { Bootstrap } from "./bootstrap.ts";
 import { askVersions, checkVersions } from "./peer-versions.ts";
-import { wayTo } from "./way.ts";
+import { routeTo } from "./route.ts";
 
 /** Timeout for asking one URL for the member list (etcd: `GetClusterFromRemotePeers`). */
 const MEMBERS_MS = 10_000;
@@ -73,7 +73,7 @@ export async function askFounders(
   config: Config,
 ): Promise<Pick<Bootstrap, "hasServed">> {
   const asked = otherUrls(members, config.name).map(async (url) => {
-    const reply = await fetchMembers({ ...wayTo([url], config), timeoutMs: FOUNDED_MS });
+    const reply = await fetchMembers({ ...routeTo([url], config), timeoutMs: FOUNDED_MS });
     return reply.kind === "value" ? [{ peerUrls: [url], json: reply.value.json }] : [];
   });
   const running = (await Promise.all(asked)).flat();
@@ -99,7 +99,9 @@ async function askForMembers(
   { config, logger }: JoinOptions,
 ): Promise<Running | string> {
   // All are asked at once, so that members that are down share one timeout.
-  const asked = urls.map((url) => fetchMembers({ ...wayTo([url], config), timeoutMs: MEMBERS_MS }));
+  const asked = urls.map((url) =>
+    fetchMembers({ ...routeTo([url], config), timeoutMs: MEMBERS_MS }),
+  );
   for (const [i, url] of urls.entries()) {
     const reply = await asked[i]!;
     if (reply.kind !== "value") {
@@ -147,7 +149,7 @@ async function isCompatible(
   const others = members.filter(({ id }) => id !== self);
   const asked = others.map(async ({ id, peerUrls }) => {
     const failed = logNotReached(logger, id);
-    const reply = await fetchVersion({ ...wayTo(peerUrls, config), failed });
+    const reply = await fetchVersion({ ...routeTo(peerUrls, config), failed });
     if (reply.kind === "value") return [{ id, url: peerUrls.join(), ...reply.value }];
     const error = reply.kind === "unreached" ? reply.reason : reply.failure.message;
     logger.warn("failed to get version", { "remote-member-id": idToHex(id), error });
@@ -178,7 +180,7 @@ async function isDowngradeEnabled(
   { config, logger }: JoinOptions,
 ): Promise<boolean> {
   const asked = others.map(({ id, peerUrls }) =>
-    fetchDowngradeEnabled({ ...wayTo(peerUrls, config), failed: logNotReached(logger, id) }),
+    fetchDowngradeEnabled({ ...routeTo(peerUrls, config), failed: logNotReached(logger, id) }),
   );
   for (const [i, { id }] of others.entries()) {
     const reply = await asked[i]!;

@@ -6,7 +6,7 @@ import {
 } from "../../state/cluster/index.ts";
 import { fetchVersion } from "../../consensus/peer/index.ts";
 import { type Config, startError } from "../config/index.ts";
-import { wayTo } from "./way.ts";
+import { routeTo } from "./route.ts";
 
 /** Members that start together do not answer each other yet, and all wait for this time. */
 const VERSION_MS = 2000;
@@ -17,7 +17,7 @@ export async function askVersions(
   config: Config,
 ): Promise<PeerVersions[]> {
   const asked = members.map(async ({ peerUrls }) => {
-    const reply = await fetchVersion({ ...wayTo(peerUrls, config), timeoutMs: VERSION_MS });
+    const reply = await fetchVersion({ ...routeTo(peerUrls, config), timeoutMs: VERSION_MS });
     return reply.kind === "value" ? [{ url: peerUrls.join(), ...reply.value }] : [];
   });
   return (await Promise.all(asked)).flat();

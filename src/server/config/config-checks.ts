@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import { quoteText, formatDuration } from "../../common/base/index.ts";
 import type { Features } from "./features.ts";
 import { FLAGS, type Flag, type FlagName } from "./flag-table.ts";
-import { FlagError, type Note, type ParsedFlags, type Say } from "./flags.ts";
+import { FlagError, type Note, type ParsedFlags, type OnNote } from "./flags.ts";
 import { Settings } from "./settings.ts";
 
 const ELECTION_MS_MAX = 50_000;
@@ -13,7 +13,7 @@ export const UNADVERTISED =
   "--advertise-client-urls is required when --listen-client-urls is set explicitly";
 
 /** Throws FlagError; `say` hears of settings that are allowed but not advised. */
-export function checkSettings(settings: Settings, gates: Features, say: Say): void {
+export function checkSettings(settings: Settings, gates: Features, say: OnNote): void {
   checkUrls(settings, say);
   checkBootstrapChoice(settings);
   checkTimes(settings);
@@ -55,7 +55,7 @@ function checkHold(settings: Settings): void {
   throw new FlagError(`--max-cluster-version must be 3.5, 3.6 or 3.7 (set to ${version})`);
 }
 
-function checkUrls(settings: Settings, say: Say): void {
+function checkUrls(settings: Settings, say: OnNote): void {
   checkBound(settings.urls("listen-peer-urls"));
   checkBound(settings.urls("listen-client-urls"));
   const httpUrls = settings.urls("listen-client-http-urls");
@@ -189,7 +189,7 @@ function checkAutoTls(settings: Settings, side: "client" | "peer"): void {
   );
 }
 
-function checkGates(gates: Features, say: Say): void {
+function checkGates(gates: Features, say: OnNote): void {
   const [isOn, isKept] = [gates.get("LeaseCheckpoint"), gates.get("LeaseCheckpointPersist")];
   if (isOn && !isKept) {
     const message =

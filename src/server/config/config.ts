@@ -4,7 +4,7 @@ import type { TracingSettings } from "../tracing/index.ts";
 import { checkSettings } from "./config-checks.ts";
 import { type Features, type GateName, givenGates, parseFeatures } from "./features.ts";
 import { FLAGS } from "./flag-table.ts";
-import type { ParsedFlags, Say } from "./flags.ts";
+import type { ParsedFlags, OnNote } from "./flags.ts";
 import { autoCompaction, intervals, peerTimes } from "./intervals.ts";
 import { localAddressIn } from "./local-address.ts";
 import { Settings } from "./settings.ts";
@@ -145,7 +145,7 @@ const BATCH_OPERATIONS_DEFAULT = 10_000;
 const NAME_DEFAULT = FLAGS.name.default;
 
 export interface ConfigOptions {
-  readonly say?: Say;
+  readonly say?: OnNote;
   /** The address by which other machines reach this one, if the system can tell. */
   readonly defaultHost?: () => string | undefined;
 }
@@ -160,8 +160,8 @@ export function makeConfig(
   const times = peerTimes(settings, say);
   checkSettings(settings, featureGates, say);
   const name = settings.text("name");
-  const tell = { say, defaultHost };
-  const advertisePeerUrls = advertised(settings, PEER_URLS, tell);
+  const advertising = { say, defaultHost };
+  const advertisePeerUrls = advertised(settings, PEER_URLS, advertising);
   return {
     name,
     dataDir: settings.text("data-dir") || `${name}.etcd`,
@@ -182,7 +182,7 @@ export function makeConfig(
       years: settings.number("self-signed-cert-validity"),
     },
     peerTimes: times,
-    advertiseClientUrls: advertised(settings, CLIENT_URLS, tell),
+    advertiseClientUrls: advertised(settings, CLIENT_URLS, advertising),
     advertisePeerUrls,
     initialCluster: initialCluster(settings, name, advertisePeerUrls),
     initialClusterToken: settings.text("discovery-token") || settings.text("initial-cluster-token"),

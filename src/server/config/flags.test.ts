@@ -21,7 +21,7 @@ function refusal(args: readonly string[], env: Environment = {}): string | undef
   } catch (error) {
     if (error instanceof HelpRequest) return "help";
     assert.ok(error instanceof FlagError, String(error));
-    return `${error.exitCode} ${error.manner} ${error.message}`;
+    return `${error.exitCode} ${error.reportStyle} ${error.message}`;
   }
 }
 

@@ -19,21 +19,21 @@ import { type Given, type Leftover, OLD_FLAGS, translate } from "./old-flags.ts"
  *   start      in the log, as "discovery failed"
  *   discovery  in the log, with warnings about the discovery token
  */
-type Manner = "usage" | "panic" | "text" | "verify" | "fatal" | "start" | "discovery";
+type ReportStyle = "usage" | "panic" | "text" | "verify" | "fatal" | "start" | "discovery";
 
 /** The member cannot start with these settings. */
 export class FlagError extends Error {
-  readonly manner: Manner;
+  readonly reportStyle: ReportStyle;
   readonly fields: object;
 
-  constructor(message: string, manner: Manner = "verify", fields: object = {}) {
+  constructor(message: string, reportStyle: ReportStyle = "verify", fields: object = {}) {
     super(message);
-    this.manner = manner;
+    this.reportStyle = reportStyle;
     this.fields = fields;
   }
 
   get exitCode(): number {
-    return this.manner === "usage" || this.manner === "panic" ? 2 : 1;
+    return this.reportStyle === "usage" || this.reportStyle === "panic" ? 2 : 1;
   }
 }
 
@@ -92,15 +92,15 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export class HelpRequest extends Error {}
 
 /** Called for settings that are allowed but deserve a line in the log. */
-export type Say = (note: Note) => void;
+export type OnNote = (note: Note) => void;
 
-const sayNothing: Say = () => {};
+const sayNothing: OnNote = () => {};
 
 /** Reads the command line and the environment. Throws FlagError or HelpRequest. */
 export function parseFlags(
   argv: readonly string[],
   env: Environment,
-  say: Say = sayNothing,
+  say: OnNote = sayNothing,
 ): ParsedFlags {
   const values = parseArguments(argv);
   const isRun = !parseBool(values.get("version") ?? "false");
@@ -110,9 +110,9 @@ export function parseFlags(
     const current = new Map([...values].filter(([name]) => !OLD_FLAGS.has(name)));
     return accept({ values: current, originOf: () => "line" }, "flags");
   }
-  const inLine = new Set(values.keys());
+  const onCommandLine = new Set(values.keys());
   addEnvironment(values, env, say);
-  const originOf = (name: string) => (inLine.has(name) ? "line" : "variable");
+  const originOf = (name: string) => (onCommandLine.has(name) ? "line" : "variable");
   return accept({ values, originOf }, "flags");
 }
 
@@ -184,7 +184,7 @@ function store(values: Values, name: string, value: string): void {
 }
 
 /** Adds variables such as `ETCD_DATA_DIR` for flags that the command line does not set. */
-function addEnvironment(values: Values, env: Environment, say: Say): void {
+function addEnvironment(values: Values, env: Environment, say: OnNote): void {
   const given = new Set([...values.keys()].map(variableOf));
   const used = new Set<string>();
   if (env["ETCD_VERSION"]) {
@@ -210,7 +210,7 @@ function readVariable(
   values: Values,
   name: string,
   value: string,
-  say: Say,
+  say: OnNote,
 ): FlagError | undefined {
   const variable = variableOf(name);
   const problem = valueProblem(syntaxOf(name)!, value);
@@ -229,7 +229,7 @@ function readVariable(
 function checkVariables(
   env: Environment,
   { given, used }: { given: ReadonlySet<string>; used: ReadonlySet<string> },
-  say: Say,
+  say: OnNote,
 ): void {
   for (const [variable, value] of Object.entries(env)) {
     if (used.has(variable) || value === undefined || !variable.startsWith("ETCD_")) continue;

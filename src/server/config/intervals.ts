@@ -2,7 +2,7 @@
 import { formatDuration } from "../../common/base/index.ts";
 import { GoTextError, parseDurationMs, parseInt64 } from "../../common/command-line/index.ts";
 import { FLAGS, type FlagName } from "./flag-table.ts";
-import { FlagError, type Say } from "./flags.ts";
+import { FlagError, type OnNote } from "./flags.ts";
 import type { Settings } from "./settings.ts";
 
 const BATCH_MS_DEFAULT = 100;
@@ -17,7 +17,7 @@ const GRPC = {
   intervalMsMin: 1000,
 };
 
-export function intervals(settings: Settings, say: Say) {
+export function intervals(settings: Settings, say: OnNote) {
   return {
     batchIntervalMs: settings.ms("backend-batch-interval") || BATCH_MS_DEFAULT,
     compactionPauseMs: settings.ms("compaction-sleep-interval") || COMPACTION_PAUSE_MS_DEFAULT,
@@ -32,7 +32,7 @@ export function intervals(settings: Settings, say: Say) {
 }
 
 /** Peers send signs of life often enough for the minimum, so shorter timeouts are raised to it. */
-export function peerTimes(settings: Settings, say: Say) {
+export function peerTimes(settings: Settings, say: OnNote) {
   const atLeast = (name: "raft-read-timeout" | "raft-write-timeout"): number => {
     const least = FLAGS[name].default;
     const [ms, msMin] = [settings.ms(name), parseDurationMs(least)];
@@ -59,7 +59,7 @@ function crash(text: string, name: FlagName, must: string, ms: number): FlagErro
 }
 
 /** 0 stands for the default, not for "never". */
-function watchProgressMs(settings: Settings, say: Say): number {
+function watchProgressMs(settings: Settings, say: OnNote): number {
   const name = "watch-progress-notify-interval";
   const ms = settings.ms(name);
   if (ms <= 0) return parseDurationMs(FLAGS[name].default);

@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { parseAddress, plainAddress, shortAddress } from "../../wire/sockets/index.ts";
-import type { Say } from "./flags.ts";
+import type { OnNote } from "./flags.ts";
 
 const LOOPBACK_OR_ANY = /^(127\..*|0\.0\.0\.0|::1?)$/;
 
@@ -8,7 +8,7 @@ const LOOPBACK_OR_ANY = /^(127\..*|0\.0\.0\.0|::1?)$/;
  * The source address for connections to peers, with the feature gate `SetMemberLocalAddr`: the
  * first advertised IP address that other machines can reach. Undefined if the URLs have none.
  */
-export function localAddressIn(peerUrls: readonly string[], say: Say): string | undefined {
+export function localAddressIn(peerUrls: readonly string[], say: OnNote): string | undefined {
   const fields = { "advertise-peer-urls": peerUrls };
   const searching = "searching for a suitable member local address in AdvertisePeerURLs";
   say({ level: "info", message: searching, fields });

@@ -165,10 +165,13 @@ export function translate({ values: given, originOf }: Given): Translation {
     else old.set(name, meaning);
   }
   for (const [name, meaning] of old) {
-    const [isLine, isVariable] = [originOf(name) === "line", originOf(name) === "variable"];
+    const [isOnCommandLine, isVariable] = [
+      originOf(name) === "line",
+      originOf(name) === "variable",
+    ];
     const setting = `${isVariable ? variableOf(name) : `--${name}`}=${given.get(name)}`;
     const refuse = (what: string, advice: string): void => {
-      if (isLine) result.problems.push(`${setting} ${what}: ${advice}`);
+      if (isOnCommandLine) result.problems.push(`${setting} ${what}: ${advice}`);
       else result.warnings.push(`${setting} ${what} and is ignored: ${advice}`);
     };
     if (meaning.is === "needless") {
@@ -183,7 +186,7 @@ export function translate({ values: given, originOf }: Given): Translation {
       }
       const variable = isVariable ? ` (${variableOf(flag)})` : "";
       result.warnings.push(`${setting} is deprecated; use --${flag}=${value}${variable}`);
-      if (!isLine) result.leftovers.push({ name, setting, successor: flag });
+      if (!isOnCommandLine) result.leftovers.push({ name, setting, successor: flag });
     }
   }
   return result;

@@ -5,7 +5,7 @@ import type { Member } from "../../consensus/member/index.ts";
 import { checkNone, refuse } from "./arguments.ts";
 import { settle } from "./clock.ts";
 import type { Instance } from "./instance.ts";
-import { type Action, LocalMember, type Surroundings } from "./member.ts";
+import { type Action, LocalMember, type MemberContext } from "./member.ts";
 import { Operator } from "./operator.ts";
 import { Settings } from "./settings.ts";
 import { checkRestoreOptions, pagesOf, restoreDisk, takeSnapshot } from "./snapshots.ts";
@@ -41,7 +41,7 @@ export class LocalCluster implements TestCluster {
   private constructor(settings: Settings, users: readonly User[]) {
     this.#settings = settings;
     this.#users = users;
-    const around: Surroundings = {
+    const around: MemberContext = {
       settings,
       network: new Map(),
       act: (action, member, given) => this.#act(action, () => [member], given),

@@ -9,7 +9,7 @@ import type { TestMember } from "./types.ts";
 export type Action = "kill" | "restart" | "pause" | "resume";
 
 /** The things that a member needs of its cluster. */
-export interface Surroundings {
+export interface MemberContext {
   readonly settings: Settings;
   readonly network: Network;
   /** `given`: the arguments of the call, which are refused. */
@@ -26,12 +26,12 @@ export class LocalMember implements TestMember {
   /** The side of a partition that the member is on. */
   side = 0;
   readonly port = new ReservedPort();
-  readonly #around: Surroundings;
+  readonly #around: MemberContext;
   #revisionAtStop = 0;
   #disk: MemoryDisk | undefined;
   #instance: Instance | undefined;
 
-  constructor(name: string, around: Surroundings) {
+  constructor(name: string, around: MemberContext) {
     this.name = name;
     this.#around = around;
   }

@@ -9,16 +9,16 @@ class PipeEnd extends Duplex {
   /** Holds the input back. The other end waits with its next write meanwhile. */
   readonly gate = new Gate();
   /** Completes the write of the other end, which waits while this end has too much unread. */
-  #onRoom: (() => void) | undefined;
+  #onCapacity: (() => void) | undefined;
 
   setKeepAlive(): this {
     return this;
   }
 
   override _read(): void {
-    const onRoom = this.#onRoom;
-    this.#onRoom = undefined;
-    onRoom?.();
+    const onCapacity = this.#onCapacity;
+    this.#onCapacity = undefined;
+    onCapacity?.();
   }
 
   override _writev(chunks: { chunk: Buffer }[], done: () => void): void {
@@ -26,7 +26,7 @@ class PipeEnd extends Duplex {
     const bytes = Buffer.concat(chunks.map(({ chunk }) => chunk));
     const deliver = (): void => {
       if (this.other.push(bytes)) done();
-      else this.other.#onRoom = done;
+      else this.other.#onCapacity = done;
     };
     setImmediate(() => this.other.gate.pass(deliver));
   }

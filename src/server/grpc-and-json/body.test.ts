@@ -26,7 +26,7 @@ function overHttp1(bytes: Uint8Array): Upload {
   let isTaken = false;
   const connection = new Http1Connection({
     onRequest: (request) => {
-      exchange = new Http1Exchange(request, { peer: "", whenRoom: ignore });
+      exchange = new Http1Exchange(request, { peer: "", whenCapacity: ignore });
       exchange.readBody(LONG.length, (body) => (isTaken = typeof body !== "string"));
     },
     wantsFlush: ignore,
@@ -39,10 +39,10 @@ function overHttp1(bytes: Uint8Array): Upload {
   return { exchange, isTaken, leave: () => connection.abort() };
 }
 
-function plainCall(whenRoom: PlainCall["whenRoom"] = (work) => work()): PlainCall {
+function plainCall(whenCapacity: PlainCall["whenCapacity"] = (work) => work()): PlainCall {
   const head = { method: "POST", path: "/", remote: "@", fields: [], isOpen: true };
-  const ignored = { releaseRoom: ignore, respond: ignore, write: ignore, end: ignore };
-  return { ...head, ...ignored, whenRoom } as unknown as PlainCall;
+  const ignored = { releaseCapacity: ignore, respond: ignore, write: ignore, end: ignore };
+  return { ...head, ...ignored, whenCapacity } as unknown as PlainCall;
 }
 
 function overHttp2(bytes: Uint8Array): Upload {
@@ -93,7 +93,7 @@ describe("with room for one more long body", () => {
   });
   after(() => others.release());
 
-  function hasRoom(): boolean {
+  function hasCapacity(): boolean {
     const upload = overHttp1(PADDED);
     upload.leave();
     return upload.isTaken;
@@ -113,10 +113,10 @@ describe("with room for one more long body", () => {
     const exchange = new Http2Exchange(call);
     t.after(() => call.onCancel());
     let served: unknown;
-    exchange.readBody(LONG.length, (body) => exchange.whenRoom(() => (served = body)));
+    exchange.readBody(LONG.length, (body) => exchange.whenCapacity(() => (served = body)));
     call.onData(PADDED);
     call.onEnd();
-    assert.ok(hasRoom());
+    assert.ok(hasCapacity());
     // A request that has had its turn must not wait for a second one: it holds a place already.
     waiting.shift()!();
     assert.deepEqual([served, waiting], [TOO_MANY_BODIES, []]);
@@ -127,14 +127,14 @@ describe("with room for one more long body", () => {
       const call = plainCall();
       t.after(() => call.onCancel());
       await callOf(new Http2Exchange(call), path, () => (call.onData(PADDED), call.onEnd()));
-      assert.ok(hasRoom());
+      assert.ok(hasCapacity());
     });
   }
 
   test("only a call that may wait for ever gives back its place among the answers", async (t) => {
     const released: string[] = [];
     for (const path of ["/v3/kv/range", "/v3/lock/lock", "/v3/kv/put"]) {
-      const call = Object.assign(plainCall(), { releaseRoom: () => released.push(path) });
+      const call = Object.assign(plainCall(), { releaseCapacity: () => released.push(path) });
       t.after(() => call.onCancel());
       await callOf(new Http2Exchange(call), path, () => (call.onData(PADDED), call.onEnd()));
       call.onCancel();
@@ -145,7 +145,7 @@ describe("with room for one more long body", () => {
   test("a stream over HTTP/1.1 that has no answer yet holds no room", async (t) => {
     const head = { method: "POST", target: "/", fields: [] };
     const request = { head, read: ignore, bufferedBytes: 0 } as unknown as Http1Request;
-    const exchange = new Http1Exchange(request, { peer: "", whenRoom: ignore });
+    const exchange = new Http1Exchange(request, { peer: "", whenCapacity: ignore });
     t.after(() => request.onGone());
     const call = await callOf(
       exchange,
@@ -153,7 +153,7 @@ describe("with room for one more long body", () => {
       () => (request.onData(PADDED), request.onEnd(undefined)),
     );
     await new Promise((resolve) => (call.onHalfClose = resolve));
-    assert.ok(hasRoom());
+    assert.ok(hasCapacity());
   });
 
   test("the first message of a WebSocket holds its room until the answer begins", async (t) => {
@@ -171,9 +171,9 @@ describe("with room for one more long body", () => {
     const intake = new Intake({ turnIsSpent: () => false, soon: setImmediate });
     exchange.start(Buffer.concat([Buffer.from(frameHead), PADDED]), intake);
     await nextTurn();
-    assert.ok(!hasRoom());
+    assert.ok(!hasCapacity());
     exchange.begin(200, {});
-    assert.ok(hasRoom());
+    assert.ok(hasCapacity());
   });
 });
 
@@ -181,7 +181,7 @@ test("reads of a request over HTTP/2 that wait together take one place, and all 
   const waiting: (() => void)[] = [];
   const exchange = new Http2Exchange(plainCall((work) => waiting.push(work)));
   const ran: string[] = [];
-  for (const name of ["a", "b"]) exchange.whenRoom(() => ran.push(name));
+  for (const name of ["a", "b"]) exchange.whenCapacity(() => ran.push(name));
   waiting.pop()!();
   assert.deepEqual([ran, waiting], [["a", "b"], []]);
 });

@@ -58,12 +58,12 @@ export class Body {
     heldBytes += this.#length - this.#held;
     this.#held = this.#length;
     arriving.delete(this);
-    const hasRoom = (): boolean => heldBytes <= Math.max(HELD_BYTES_MAX, this.#bytesMax);
+    const hasCapacity = (): boolean => heldBytes <= Math.max(HELD_BYTES_MAX, this.#bytesMax);
     for (const other of arriving) {
-      if (hasRoom()) break;
+      if (hasCapacity()) break;
       other.release();
     }
     arriving.add(this);
-    return hasRoom();
+    return hasCapacity();
   }
 }

@@ -55,9 +55,9 @@ export interface Exchange extends RequestHead {
    * For a request that was read, and whose response may take any time. Its body ceases to count
    * against the bound for all, and it gives back its place among the answers of its connection.
    */
-  releaseRoom(): void;
+  releaseCapacity(): void;
   /** See `ServerCall`. Several pieces of work may wait at once. */
-  whenRoom(work: () => void): void;
+  whenCapacity(work: () => void): void;
   /** The whole response. */
   respond(status: number, fields: Fields, body: string | Uint8Array): void;
   /**
@@ -148,13 +148,13 @@ export class Http1Exchange extends Http1Head implements Exchange {
   onHalfClosed = (): void => {};
 
   readonly tls: TlsClient | undefined;
-  readonly whenRoom: Exchange["whenRoom"];
+  readonly whenCapacity: Exchange["whenCapacity"];
   #body: Body | undefined;
 
-  constructor(request: Http1Request, options: Pick<Exchange, "peer" | "tls" | "whenRoom">) {
+  constructor(request: Http1Request, options: Pick<Exchange, "peer" | "tls" | "whenCapacity">) {
     super(request, options.peer);
     this.tls = options.tls;
-    this.whenRoom = options.whenRoom;
+    this.whenCapacity = options.whenCapacity;
     request.onGone = () => {
       this.#body?.release();
       this.onGone();
@@ -186,7 +186,7 @@ export class Http1Exchange extends Http1Head implements Exchange {
     });
   }
 
-  releaseRoom(): void {
+  releaseCapacity(): void {
     this.#body?.release();
   }
 
@@ -220,8 +220,8 @@ export class Http2Exchange implements Exchange {
   readonly tls: TlsClient | undefined;
   readonly #call: PlainCall;
   #body: Body | undefined;
-  /** The request has its place among the answers in the making, until its end or `releaseRoom`. */
-  #hasRoom = false;
+  /** The request has its place among the answers in the making, until its end or `releaseCapacity`. */
+  #hasCapacity = false;
   /** Work that waits for that place. */
   readonly #waiting: (() => void)[] = [];
 
@@ -265,7 +265,7 @@ export class Http2Exchange implements Exchange {
     this.#call.onData = (bytes) => body.add(bytes);
     const take = (): void => done(body.whole());
     // A client that reads no answers never has room. Until it is taken, its body can give way.
-    this.#call.onEnd = () => (body.isLong ? this.whenRoom(take) : take());
+    this.#call.onEnd = () => (body.isLong ? this.whenCapacity(take) : take());
   }
 
   readStream(
@@ -277,19 +277,19 @@ export class Http2Exchange implements Exchange {
     this.#call.onEnd = () => end();
   }
 
-  releaseRoom(): void {
+  releaseCapacity(): void {
     this.#body?.release();
-    if (!this.#hasRoom) return;
-    this.#hasRoom = false;
-    this.#call.releaseRoom();
+    if (!this.#hasCapacity) return;
+    this.#hasCapacity = false;
+    this.#call.releaseCapacity();
   }
 
-  whenRoom(work: () => void): void {
+  whenCapacity(work: () => void): void {
     if (!this.#call.isOpen) return;
-    if (this.#hasRoom) return work();
+    if (this.#hasCapacity) return work();
     if (this.#waiting.push(work) > 1) return;
-    this.#call.whenRoom(() => {
-      this.#hasRoom = true;
+    this.#call.whenCapacity(() => {
+      this.#hasCapacity = true;
       for (const each of this.#waiting.splice(0)) each();
     });
   }

@@ -99,8 +99,8 @@ export class GatewayCall implements ServerCall {
     this.onMessage(message, this);
   }
 
-  whenRoom(work: () => void): void {
-    if (this.#isOpen) this.#reply.exchange.whenRoom(work);
+  whenCapacity(work: () => void): void {
+    if (this.#isOpen) this.#reply.exchange.whenCapacity(work);
   }
 
   /** Sends the answer of a unary call. */
@@ -127,7 +127,7 @@ export class GatewayCall implements ServerCall {
     if (this.#writer.isIdle && message instanceof Uint8Array && message.length <= AT_ONCE_BYTES) {
       this.#reply.exchange.write(`{"result":${whole(jsonParts(response, message))}}\n`);
     } else this.#writer.write(line(jsonParts(response, kept(message, ownership))));
-    return this.#writer.hasRoom;
+    return this.#writer.hasCapacity;
   }
 
   /**

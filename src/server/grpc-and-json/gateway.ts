@@ -65,7 +65,7 @@ export class Gateway {
       exchange.onGone = () => (isGone = true);
       const goOn = () => !isGone && slices.next().done !== true;
       const serve = () => this.#reading.wake({ goOn, pause: () => {} });
-      if (body.length > AT_ONCE_BYTES) exchange.whenRoom(serve);
+      if (body.length > AT_ONCE_BYTES) exchange.whenCapacity(serve);
       else serve();
     });
   }
@@ -82,7 +82,7 @@ export class Gateway {
     const call = this.#begin(route, exchange, reply, timeoutMs);
     // Such a call waits for other clients. From here on it holds no more than one over gRPC.
     if (route.type !== "unary" || METHODS.get(route.method)?.kind === "waiting")
-      exchange.releaseRoom();
+      exchange.releaseCapacity();
     const message = read.kind === "message" ? read.message : EMPTY_BYTES;
     if (call.isOpen) this.#receive(call, message);
     if (call.isOpen) call.onHalfClose(call);
@@ -120,7 +120,7 @@ export class Gateway {
       unreadBytes: () => call.bufferedBytes,
       message: (message) => this.#receive(call, message),
       end: () => {
-        exchange.releaseRoom();
+        exchange.releaseCapacity();
         call.onHalfClose(call);
       },
       overflow: () => call.end(fail("tooManyRequests")),

@@ -323,7 +323,7 @@ test("nothing gets lost of what comes while a connection waits for its turn", as
     (call) => {
       call.onMessage = (message) => {
         const kept = message.slice();
-        call.whenRoom!(() => call.reply(kept));
+        call.whenCapacity!(() => call.reply(kept));
       };
     },
     { intake },

@@ -6,10 +6,10 @@ import { setImmediate } from "node:timers/promises";
 import { deferred } from "../../common/base/index.ts";
 import type { Exchange } from "./exchange.ts";
 import { Http1Server } from "./http1-server.ts";
-import { Intake, type Turns } from "./intake.ts";
+import { Intake, type TurnBudget } from "./intake.ts";
 import type { Web } from "./web.ts";
 
-async function clientOf(t: TestContext, web: Web, turns: Turns): Promise<Socket> {
+async function clientOf(t: TestContext, web: Web, turns: TurnBudget): Promise<Socket> {
   const http = new Http1Server({ web, intake: new Intake(turns), onError: assert.ifError });
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.once("data", (head: Buffer) => http.accept(socket, head, () => {}));
@@ -48,8 +48,8 @@ test("all reads of a request that wait together get their turn", async (t) => {
   const web = {
     upgrade: () => undefined,
     serve: (exchange: Exchange) => {
-      for (const name of ["a", "b"]) exchange.whenRoom(() => ran.push(name));
-      exchange.whenRoom(() => exchange.respond(200, {}, ran.join()));
+      for (const name of ["a", "b"]) exchange.whenCapacity(() => ran.push(name));
+      exchange.whenCapacity(() => exchange.respond(200, {}, ran.join()));
     },
   } as unknown as Web;
   const client = await clientOf(t, web, { turnIsSpent: () => true, soon: globalThis.setImmediate });

@@ -155,7 +155,7 @@ class SocketConnection implements Worker {
     this.#http.abort();
   };
 
-  readonly #whenRoom = (work: () => void): void => {
+  readonly #whenCapacity = (work: () => void): void => {
     const { intake } = this.#server.options;
     if (intake.hasTime) return work();
     this.#work.push(work);
@@ -203,7 +203,7 @@ class SocketConnection implements Worker {
     const exchange = new Http1Exchange(request, {
       peer: plainAddress(this.#socket.remoteAddress ?? ""),
       tls: tlsClientOf(this.#socket),
-      whenRoom: this.#whenRoom,
+      whenCapacity: this.#whenCapacity,
     });
     const handshake = web.upgrade(exchange);
     if (handshake === undefined) return web.serve(exchange);

@@ -13,7 +13,7 @@ export { kept } from "./gateway-call.ts";
 export { callType, ROUTES } from "./gateway-routes.ts";
 export { GrpcServer, type GrpcServerOptions } from "./grpc-server.ts";
 export { Http1Server } from "./http1-server.ts";
-export { Intake, type Turns } from "./intake.ts";
+export { Intake, type TurnBudget } from "./intake.ts";
 export { type EncodedField, encodedFields, inParts } from "./json-parts.ts";
 export { type Parts, PartWriter } from "./part-writer.ts";
 export {

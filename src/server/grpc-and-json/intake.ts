@@ -15,8 +15,8 @@ export interface Worker {
   pause(): void;
 }
 
-/** Tells `Intake` when to end a turn of the event loop: see `serve/client-turns.ts`. */
-export interface Turns {
+/** Tells `Intake` when to end a turn of the event loop: see `serve/turn-budget.ts`. */
+export interface TurnBudget {
   /** Whether this turn should end. */
   turnIsSpent(): boolean;
   /** Calls `work` in the next turn. */
@@ -27,20 +27,20 @@ export interface Turns {
  * Divides each turn of the event loop fairly among the connections. Requests are served at once
  * while the turn has time. The rest waits in a queue, from which each connection gets one piece of
  * work at a time. So a client that sends much waits for itself, and other clients do not wait for
- * it. `member/work/turns.ts` divides the turns among long jobs, such as big ranges.
+ * it. `member/work/job-scheduler.ts` divides the turns among long jobs, such as big ranges.
  */
 export class Intake {
-  readonly #turns: Turns;
-  readonly #line = new Set<Worker>();
+  readonly #budget: TurnBudget;
+  readonly #queue = new Set<Worker>();
   #isScheduled = false;
 
-  constructor(turns: Turns) {
-    this.#turns = turns;
+  constructor(budget: TurnBudget) {
+    this.#budget = budget;
   }
 
   /** Whether this turn has time for work that can wait. */
   get hasTime(): boolean {
-    return !this.#turns.turnIsSpent();
+    return !this.#budget.turnIsSpent();
   }
 
   /**
@@ -51,7 +51,7 @@ export class Intake {
   wake(worker: Worker, bytes = 0): void {
     const mustWait = bytes > SHORT_BYTES && !this.hasTime;
     if (mustWait) this.wait(worker);
-    if (this.#line.has(worker)) return worker.pause();
+    if (this.#queue.has(worker)) return worker.pause();
     while (worker.goOn()) {
       if (this.hasTime) continue;
       this.wait(worker);
@@ -83,25 +83,25 @@ export class Intake {
 
   /** Queues a connection for a later turn. */
   wait(worker: Worker): void {
-    this.#line.add(worker);
+    this.#queue.add(worker);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    this.#turns.soon(() => this.#serveLine());
+    this.#budget.soon(() => this.#serveQueue());
   }
 
   /** Does one piece of work for each waiting connection, until the time is spent. */
-  #serveLine(): void {
+  #serveQueue(): void {
     this.#isScheduled = false;
     const served = new Set<Worker>();
     // A connection that is queued again during the loop comes last.
-    for (const worker of this.#line) {
-      this.#line.delete(worker);
+    for (const worker of this.#queue) {
+      this.#queue.delete(worker);
       served.add(worker);
-      if (worker.goOn()) this.#line.add(worker);
+      if (worker.goOn()) this.#queue.add(worker);
       if (!this.hasTime) break;
     }
     for (const worker of served) worker.pause();
-    const [first] = this.#line;
+    const [first] = this.#queue;
     if (first !== undefined) this.wait(first);
   }
 }

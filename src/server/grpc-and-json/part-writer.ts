@@ -29,7 +29,7 @@ export class PartWriter {
   }
 
   /** Whether there is room for more. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#waiting.length === 0 && this.#exchange.bufferedBytes < BUFFERED_BYTES_MAX;
   }
 

@@ -171,23 +171,23 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
     this.#onMessageEnd = () => feed(Uint8Array.of(NEWLINE));
   }
 
-  releaseRoom(): void {
+  releaseCapacity(): void {
     this.#body?.release();
   }
 
   /** `goOn` already stops reading while the client does not read, so the work need not wait. */
-  whenRoom(work: () => void): void {
+  whenCapacity(work: () => void): void {
     work();
   }
 
   respond(_status: number, _fields: Fields, body: string): void {
-    this.releaseRoom();
+    this.releaseCapacity();
     this.write(`${body}\n`);
     this.end();
   }
 
   begin(): void {
-    this.releaseRoom();
+    this.releaseCapacity();
   }
 
   write(part: string | Uint8Array): void {
@@ -227,7 +227,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   }
 
   #gone(): void {
-    this.releaseRoom();
+    this.releaseCapacity();
     this.#isOver = true;
     this.onGone();
   }

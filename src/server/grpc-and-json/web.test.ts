@@ -115,7 +115,7 @@ function outcomeOf(path: string, fields: Record<string, string> = {}, cors: stri
     ...head(fields),
     path,
     readBody: (_, done) => done(""),
-    whenRoom: (work) => work(),
+    whenCapacity: (work) => work(),
     respond: (status, _, body) => (outcome = `${status} ${body}`),
   };
   if (web.upgrade(exchange as Exchange) !== undefined) return "upgraded";
@@ -258,7 +258,7 @@ test("parts are made no faster than the client reads them", async () => {
   for (let reads = 0; reads < 3; reads++) {
     for (let turns = 0; turns < 20; turns++) await turn();
     assert.equal(made, 4 * reads + 3);
-    assert.ok(!isDone && !writer.hasRoom);
+    assert.ok(!isDone && !writer.hasCapacity);
     client.read();
   }
   for (let turns = 0; turns < 20 && !isDone; turns++) await turn();

@@ -89,7 +89,7 @@ export class Web {
     if (elsewhere !== undefined) this.#answer(exchange, redirect(exchange, elsewhere), fields);
     else if (gateway === undefined || !path.startsWith("/v3/")) {
       exchange.readBody(NO_BODY_BYTES, () =>
-        exchange.whenRoom(() => this.#servePage(exchange, path, fields)),
+        exchange.whenCapacity(() => this.#servePage(exchange, path, fields)),
       );
     } else if (isWebSocket(exchange)) {
       // A valid handshake was already handled by `upgrade`, so this one has failed.
@@ -137,7 +137,7 @@ export class Web {
       send(exchange, errorPage(405, NOT_ALLOWED), { ...fields, Allow: "GET" });
     } else {
       // Many clients may get the same page at once, so that each answer waits for its turn.
-      const answer = (made: Page) => exchange.whenRoom(() => send(exchange, made, fields));
+      const answer = (made: Page) => exchange.whenCapacity(() => send(exchange, made, fields));
       page.make(exchange).then(answer, this.#options.onError);
     }
   }

@@ -63,9 +63,9 @@ export class HttpApi {
     if (body === TOO_MANY_BODIES) throw new Problem(429, body);
     if (typeof body === "string") throw new Problem(body.includes("too large") ? 413 : 400, body);
     if (head.method !== "GET") refuseIgnored(head, operation);
-    if (operation.isStream) head.releaseRoom();
-    if (operation.holdsLine) await new Promise<void>((resolve) => head.whenRoom(resolve));
-    const waitsForRoom = !operation.isStream && !operation.holdsLine;
+    if (operation.isStream) head.releaseCapacity();
+    if (operation.blocksQueue) await new Promise<void>((resolve) => head.whenCapacity(resolve));
+    const waitsForCapacity = !operation.isStream && !operation.blocksQueue;
     const session = new Session({
       backend: this.#options.backend,
       tokens: this.#tokens,
@@ -74,7 +74,7 @@ export class HttpApi {
       commonName: certifiedName(head),
       signal: reply.signal,
       // HTTP/2 makes few answers of a connection at a time, and a stream would never give way.
-      whenRoom: waitsForRoom ? (work) => head.whenRoom(work) : undefined,
+      whenCapacity: waitsForCapacity ? (work) => head.whenCapacity(work) : undefined,
     });
     await operation.handler({ head, parts, query, body, session, reply, catalog });
   }

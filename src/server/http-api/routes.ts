@@ -19,7 +19,7 @@ export interface Operation {
   /** Its response may never end. */
   readonly isStream?: true;
   /** Other connections wait for its calls, so it waits for its own client to read before them. */
-  readonly holdsLine?: true;
+  readonly blocksQueue?: true;
 }
 
 type Operations = Readonly<Record<string, Operation>>;
@@ -81,7 +81,7 @@ export const ROUTES: Readonly<Record<string, Operations>> = {
     GET: { handler: showRollback, parameters: ["prefix", "key", "to"] },
     POST: { handler: makeRollback, parameters: ["prefix", "key", "to", "seen"] },
   },
-  "/v1/services": { GET: { handler: listServices, parameters: [], holdsLine: true } },
+  "/v1/services": { GET: { handler: listServices, parameters: [], blocksQueue: true } },
   "/v1/services/{name}": { GET: { handler: findService, parameters: ["health", "tag"] } },
   "/v1/services/{name}/{address}": {
     PUT: { handler: register, parameters: ["ttl"] },

@@ -102,7 +102,7 @@ export class MemoryGauge implements MemoryPort {
   admits(bytes: number, hasBegun = false): boolean {
     // The measurement shows what the earlier slices of a read really took, which is usually far
     // less than they were promised.
-    if (hasBegun && this.#promised > 0 && !this.#hasRoom(bytes, LIGHT_SHARE)) this.#measure(0);
+    if (hasBegun && this.#promised > 0 && !this.#hasCapacity(bytes, LIGHT_SHARE)) this.#measure(0);
     const share = hasBegun || bytes <= LIGHT_BYTES ? LIGHT_SHARE : HEAVY_SHARE;
     return this.#fits(bytes, share) || this.#refuse();
   }
@@ -132,13 +132,13 @@ export class MemoryGauge implements MemoryPort {
   #fits(bytes: number, share: number): boolean {
     if (this.limitBytes === Number.POSITIVE_INFINITY) return true;
     this.#measure(SAMPLE_MS);
-    if (!this.#hasRoom(bytes, share)) this.#measure(SAMPLE_AGAIN_MS);
-    if (!this.#hasRoom(bytes, share)) return false;
+    if (!this.#hasCapacity(bytes, share)) this.#measure(SAMPLE_AGAIN_MS);
+    if (!this.#hasCapacity(bytes, share)) return false;
     this.#promised += bytes;
     return true;
   }
 
-  #hasRoom(bytes: number, share: number): boolean {
+  #hasCapacity(bytes: number, share: number): boolean {
     return this.#used + this.#promised + bytes <= share * this.limitBytes;
   }
 

@@ -9,12 +9,12 @@ import type { Logger } from "../../common/observe/index.ts";
  */
 export function notifySystemd(env: NodeJS.ProcessEnv, logger: Logger): void {
   logger.info("notifying init daemon");
-  const told = (error: Error | null) => {
+  const onSent = (error: Error | null) => {
     if (error === null) logger.info("successfully notified init daemon");
     else logger.error("failed to notify systemd for readiness", { error });
   };
   const [pid, fd] = (env["QUORD_NOTIFY_FD"] ?? "").split(":").map(Number);
-  if (!env["NOTIFY_SOCKET"]) told(null);
-  else if (pid === process.pid) write(fd!, "READY=1", told);
-  else execFile("systemd-notify", [`--pid=${process.pid}`, "--ready"], told);
+  if (!env["NOTIFY_SOCKET"]) onSent(null);
+  else if (pid === process.pid) write(fd!, "READY=1", onSent);
+  else execFile("systemd-notify", [`--pid=${process.pid}`, "--ready"], onSent);
 }

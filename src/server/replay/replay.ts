@@ -146,7 +146,7 @@ export class Replay {
         throw new ReplayError(`entry ${entry.index} cannot be applied: ${error.message}`);
       }
       this.#noteStamp();
-      if (this.#heard.length > 0) await this.#tellFollower();
+      if (this.#heard.length > 0) await this.#notifyFollower();
       this.#bytesToCompaction -= entry.data.length;
       if (this.#isCommitDue) await this.#commit();
       if (this.#bytesToCompaction < 0 && this.#isCompactionPending) await this.#compact();
@@ -236,7 +236,7 @@ export class Replay {
   }
 
   /** The pairs before the changes must be read now, since the next entry may be a compaction. */
-  async #tellFollower(): Promise<void> {
+  async #notifyFollower(): Promise<void> {
     for (const past of this.#heard.splice(0)) {
       await this.#follower!.take(await this.#run(retry(() => described(this.#state, past))));
     }

@@ -85,11 +85,11 @@ export class DirectoryGuard implements Guard {
     text: string,
     { isPeer }: { readonly isPeer: boolean },
   ): string | undefined {
-    const told = directoriesFromText(text);
-    if (told === undefined) return undefined;
-    const twice = findTakenTwice(this.#known, { id, ...told });
+    const reported = directoriesFromText(text);
+    if (reported === undefined) return undefined;
+    const twice = findTakenTwice(this.#known, { id, ...reported });
     if (twice === undefined) {
-      if (isPeer && told.served.has(id)) this.#remember(id, told.own);
+      if (isPeer && reported.served.has(id)) this.#remember(id, reported.own);
       return undefined;
     }
     // A member that serves has a quorum behind it, which one returning member must not stop.

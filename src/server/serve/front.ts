@@ -6,7 +6,7 @@ import { type Config, GRPC_OVERHEAD_BYTES } from "../config/index.ts";
 import type { Sources } from "../monitoring/index.ts";
 import { callType, GrpcServer, Intake } from "../grpc-and-json/index.ts";
 import { ClientPorts, type PortsOptions } from "./client-ports.ts";
-import { clientTurns } from "./client-turns.ts";
+import { clientTurnBudget } from "./turn-budget.ts";
 import type { KvServer } from "./kv-server.ts";
 import { newWebs } from "./web.ts";
 
@@ -46,7 +46,7 @@ export function newFront({ member, api }: KvServer, options: FrontOptions): Fron
 function grpcOptions(config: Config, member: Member) {
   const { requestBytesMax, concurrentStreamsMax, keepAlive } = config;
   return {
-    intake: new Intake(clientTurns(member)),
+    intake: new Intake(clientTurnBudget(member)),
     methods: new Set(METHODS.keys()),
     messageBytesMax: requestBytesMax + GRPC_OVERHEAD_BYTES,
     streamsMax: concurrentStreamsMax,

@@ -4,7 +4,7 @@
  */
 export { selfSigned } from "./auto-tls.ts";
 export { isSecure, prepareClientTls } from "./client-tls.ts";
-export { clientTurns } from "./client-turns.ts";
+export { clientTurnBudget } from "./turn-budget.ts";
 export { openCredentials } from "./credentials.ts";
 export { type Front, newFront } from "./front.ts";
 export { KvServer } from "./kv-server.ts";

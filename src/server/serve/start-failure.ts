@@ -16,14 +16,14 @@ export function reportFailure(error: unknown, logger: Logger, argv: readonly str
     logger.fatal(NOT_STARTED, { error: isOfSystem ? systemErrorText(error as Error) : error });
     return 1;
   }
-  const { manner, message, fields } = error;
+  const { reportStyle, message, fields } = error;
   const say = (text: string) => new Descriptor(2).write(`${text}\n`);
-  if (manner === "usage") say(`${message}\n${hint(ownName()).trimEnd()}`);
-  else if (manner === "panic") say(`panic: ${message}`);
-  else if (manner === "text") say(message);
-  else if (manner === "fatal") logger.fatal(message, fields);
-  else if (manner === "start") logger.fatal(NOT_STARTED, { error: message });
-  else if (manner === "discovery") {
+  if (reportStyle === "usage") say(`${message}\n${hint(ownName()).trimEnd()}`);
+  else if (reportStyle === "panic") say(`panic: ${message}`);
+  else if (reportStyle === "text") say(message);
+  else if (reportStyle === "fatal") logger.fatal(message, fields);
+  else if (reportStyle === "start") logger.fatal(NOT_STARTED, { error: message });
+  else if (reportStyle === "discovery") {
     logger.warn("failed to bootstrap; discovery token was already used", {
       ...fields,
       error: message,

@@ -17,12 +17,12 @@ export const NO_SPACE: Applied = { error: "noSpace", message: undefined };
 /**
  * The answer to a request that exceeded the quota. A request with another error keeps that error.
  */
-export function outOfRoom(applied: Applied): Applied {
+export function outOfSpace(applied: Applied): Applied {
   return applied.error === undefined ? NO_SPACE : applied;
 }
 
-export function* outOfRoomLater(applying: Slices<Applied>): Slices<Applied> {
-  return outOfRoom(yield* applying);
+export function* outOfSpaceLater(applying: Slices<Applied>): Slices<Applied> {
+  return outOfSpace(yield* applying);
 }
 
 export function refuse(error: ErrorName): Applied {

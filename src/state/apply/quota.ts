@@ -33,7 +33,7 @@ export class Quota {
   }
 
   /** Whether a request of this cost fits. A request of cost 0 always fits. */
-  hasRoom(cost: number): boolean {
+  hasSpace(cost: number): boolean {
     return cost === 0 || this.usedBytes + cost < this.bytesMax;
   }
 }

@@ -26,7 +26,7 @@ import { type Members, versionOf } from "../cluster/index.ts";
 import type { Lessor } from "../lease/index.ts";
 import { Times, TIMES_BUCKET } from "../times/index.ts";
 import { Alarms } from "./alarms.ts";
-import { type Applied, NO_SPACE, NOTHING, outOfRoom, outOfRoomLater, refuse } from "./applied.ts";
+import { type Applied, NO_SPACE, NOTHING, outOfSpace, outOfSpaceLater, refuse } from "./applied.ts";
 import { AuthRequests } from "./auth-requests.ts";
 import { applyClusterRequest } from "./cluster-requests.ts";
 import { changeMembers, type MemberChange } from "./member-change.ts";
@@ -231,16 +231,16 @@ export class State {
     switch (field) {
       case REQUEST.put: {
         const put = decodePutRequest(body);
-        return charged(this, costOfPut(put), () => this.#put(put, term));
+        return withQuotaCheck(this, costOfPut(put), () => this.#put(put, term));
       }
       case REQUEST.deleteRange:
         return this.#deleteRange(decodeDeleteRangeRequest(body), term);
       case REQUEST.txn:
-        return this.#chargedTxn(body, term, waiting);
+        return this.#txnWithinQuota(body, term, waiting);
       case REQUEST.compaction:
         return this.#compact(body, term);
       case REQUEST.leaseGrant:
-        return charged(this, LEASE_COST, () => this.#leaseGrant(body, term));
+        return withQuotaCheck(this, LEASE_COST, () => this.#leaseGrant(body, term));
       case REQUEST.leaseRevoke:
         return this.#leaseRevoke(body, term);
       case REQUEST.leaseCheckpoint:
@@ -308,9 +308,11 @@ export class State {
     });
   }
 
-  *#chargedTxn(body: Reader, term: number, waiting: WaitingClients): Slices<Applied> {
+  *#txnWithinQuota(body: Reader, term: number, waiting: WaitingClients): Slices<Applied> {
     const txn = yield* decodeLoggedTxn(body);
-    const applied = charged(this, yield* costOfTxn(txn), () => this.#txn(txn, term, waiting));
+    const applied = withQuotaCheck(this, yield* costOfTxn(txn), () =>
+      this.#txn(txn, term, waiting),
+    );
     return "next" in applied ? yield* applied : applied;
   }
 
@@ -444,14 +446,14 @@ export class State {
  * applied, as on all other members. When that exceeds this member's own quota, the client still
  * gets the error, and the member that answers the client raises the alarm.
  */
-function charged(
+function withQuotaCheck(
   { alarms, quota }: State,
   cost: number,
   carryOut: () => Applied | Slices<Applied>,
 ): Applied | Slices<Applied> {
   if (alarms.hasNoSpace && cost > 0) return NO_SPACE;
-  const hasRoom = quota.hasRoom(cost);
+  const hasSpace = quota.hasSpace(cost);
   const applied = carryOut();
-  if (hasRoom) return applied;
-  return "next" in applied ? outOfRoomLater(applied) : outOfRoom(applied);
+  if (hasSpace) return applied;
+  return "next" in applied ? outOfSpaceLater(applied) : outOfSpace(applied);
 }

@@ -2,7 +2,7 @@ import { Writer } from "../../wire/proto/index.ts";
 import type { Applied } from "./applied.ts";
 
 /** More than the longest ResponseHeader. */
-const HEADER_ROOM_BYTES = 64;
+const HEADER_SPACE_BYTES = 64;
 /** A reply may be so much longer than the page file. Only a txn that repeats pairs gets there. */
 const EXCESS_BYTES_MAX = 128 * 1024 * 1024;
 /** The longest message of gRPC. */
@@ -24,7 +24,7 @@ export class TxnReply {
     this.#isWanted = isWanted;
     if (!isWanted()) return;
     this.#fields = new Writer(512);
-    this.#fields.length = HEADER_ROOM_BYTES;
+    this.#fields.length = HEADER_SPACE_BYTES;
   }
 
   /** Takes the fields after the header. Undefined once the reply is dropped. */
@@ -40,7 +40,7 @@ export class TxnReply {
 
   /** Undefined if the reply was dropped. */
   finish(header: Uint8Array): Applied | undefined {
-    const message = this.#fields?.view().subarray(HEADER_ROOM_BYTES - header.length);
+    const message = this.#fields?.view().subarray(HEADER_SPACE_BYTES - header.length);
     message?.set(header);
     return message && { error: undefined, message, isOwned: true };
   }

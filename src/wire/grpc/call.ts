@@ -47,7 +47,7 @@ export interface ServerCall {
    * the turn has time. Does not call it if the call ends before. Calls without this function always
    * have room.
    */
-  whenRoom?(work: () => void): void;
+  whenCapacity?(work: () => void): void;
   /** Answers a unary call with one message and the status OK. */
   reply(message: Message, ownership?: Ownership): void;
   /** Sends a message of a stream. If it returns false, wait for `onDrain` before the next one. */
@@ -77,12 +77,12 @@ export interface PlainCall {
   onDrain: () => void;
 
   /** See `ServerCall`. */
-  whenRoom(work: () => void): void;
+  whenCapacity(work: () => void): void;
   /**
-   * Gives back the place that `whenRoom` gave, for a call whose answer may take any time. Later
+   * Gives back the place that `whenCapacity` gave, for a call whose answer may take any time. Later
    * work still waits for its turn, but keeps no place.
    */
-  releaseRoom(): void;
+  releaseCapacity(): void;
   /** Sends the head of the answer. With `last` the answer has no body. */
   respond(
     status: number,

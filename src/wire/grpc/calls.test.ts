@@ -436,7 +436,7 @@ test("a plain request that is refused for a full queue is canceled", () => {
   let canceled = 0;
   const plain = (call: PlainCall): void => {
     call.onCancel = () => canceled++;
-    call.onEnd = () => call.whenRoom(() => assert.fail("served"));
+    call.onEnd = () => call.whenCapacity(() => assert.fail("served"));
   };
   const isFull = mock.getter(AnswerQueue.prototype, "isFull", () => true);
   const request = literalRequest({ "content-type": "text/plain", ":path": "/x" }, [[0, text("a")]]);

@@ -116,7 +116,7 @@ export class GrpcCall extends Expiring implements ServerCall, StreamHandler, Mes
     return this.#http.queuedBytes;
   }
 
-  whenRoom(work: () => void): void {
+  whenCapacity(work: () => void): void {
     if (!this.#open) return;
     const { answers } = this.#connection;
     if (answers.isFull) this.end(fail("tooManyRequests"));

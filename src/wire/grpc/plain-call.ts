@@ -54,7 +54,7 @@ export class PlainStream implements PlainCall, StreamHandler {
     return this.#stream.queuedBytes;
   }
 
-  whenRoom(work: () => void): void {
+  whenCapacity(work: () => void): void {
     if (!this.isOpen) return;
     const { answers } = this.#connection;
     if (!answers.isFull) return answers.add(this, work);
@@ -63,7 +63,7 @@ export class PlainStream implements PlainCall, StreamHandler {
     this.reset();
   }
 
-  releaseRoom(): void {
+  releaseCapacity(): void {
     this.hasReleasedRoom = true;
     this.#connection.answers.forget(this);
   }

@@ -60,7 +60,7 @@ class Pair {
   }
 
   #serve(call: ServerCall): void {
-    call.whenRoom!(() => {
+    call.whenCapacity!(() => {
       this.made++;
       if (this.slow !== undefined) return this.slow.push(call);
       return call.reply(new Uint8Array(ANSWER_BYTES), "owned");

@@ -2,7 +2,7 @@ import { type Address, Listener, placeOf, type Secure } from "../../../wire/sock
 import { TlsIdentity, tlsServer, type TlsSettings } from "../../../wire/tls/index.ts";
 import { hasKnownHost, Http1Server, Intake, Web } from "../../../server/grpc-and-json/index.ts";
 import { httpApiOfClient } from "../../../server/http-api/index.ts";
-import { clientTurns } from "../../../server/serve/index.ts";
+import { clientTurnBudget } from "../../../server/serve/index.ts";
 import type { Running, AgentContext } from "../part.ts";
 import { agentPages } from "./pages.ts";
 
@@ -24,7 +24,7 @@ export class HttpServer implements Running {
   readonly #agent: AgentContext;
   readonly #options: HttpOptions;
   readonly #secure: Secure | undefined;
-  readonly #intake = new Intake(clientTurns({ pendingProposals: 0 }));
+  readonly #intake = new Intake(clientTurnBudget({ pendingProposals: 0 }));
   readonly #open: { close(): void }[] = [];
 
   private constructor(options: HttpOptions, agent: AgentContext) {

@@ -3,7 +3,7 @@ import type { CallHandler, MethodStats, PlainCall } from "../../../wire/grpc/ind
 import { Listener, type Port, type Secure } from "../../../wire/sockets/index.ts";
 import { tlsClientOf } from "../../../wire/tls/index.ts";
 import { keepAlive } from "../../../server/config/index.ts";
-import { clientTurns } from "../../../server/serve/index.ts";
+import { clientTurnBudget } from "../../../server/serve/index.ts";
 import {
   GrpcServer,
   Http1Server,
@@ -41,7 +41,7 @@ export class ProxyPorts {
     const pings = keepAlive((name) => flags[name]);
     this.#onError = (error) => logger.error("serving a client failed", { error });
     this.#grpc = new GrpcServer({
-      intake: new Intake(clientTurns({ pendingProposals: 0 })),
+      intake: new Intake(clientTurnBudget({ pendingProposals: 0 })),
       methods: new Set(stats.keys()),
       stats,
       onCall,

@@ -12,7 +12,7 @@ import {
   checkJoining,
   checkVersions,
   readNames,
-  wayTo,
+  routeTo,
 } from "../../../server/bootstrap/index.ts";
 import type { Config } from "../../../server/config/index.ts";
 import type { Inspection } from "../../../server/data-dir/index.ts";
@@ -70,7 +70,7 @@ async function namedPeers(config: Config): Promise<Peer[]> {
 
 async function ask(peer: Peer, config: Config): Promise<Answer> {
   const peerTls = { ...config.peerTls, trustsAnybody: signsItself("peer", config) };
-  const reply = await fetchVersion(wayTo(peer.peerUrls, { ...config, peerTls }));
+  const reply = await fetchVersion(routeTo(peer.peerUrls, { ...config, peerTls }));
   const url = peer.peerUrls.join();
   const member = `${peer.isLearner ? "learner" : "member"} ${peer.name || "without a name"} at ${url}`;
   if (reply.kind === "value") {

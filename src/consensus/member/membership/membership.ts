@@ -75,11 +75,11 @@ export class Membership {
     const id = this.#options.newMemberId(peerUrls);
     const member: ClusterMember = { id, peerUrls, isLearner, name: "", clientUrls: [] };
     const { checksReconfiguration } = this.#options;
-    const standing = this.#standing();
-    const refusal = checksReconfiguration ? refusalToAdd(standing, member) : undefined;
+    const view = this.#clusterView();
+    const refusal = checksReconfiguration ? refusalToAdd(view, member) : undefined;
     if (refusal !== undefined) {
       const fields = { "requested-member-add": memberText(member) };
-      return this.#refuse("add", refusal, { outlook: votersAfter(standing, "add"), fields });
+      return this.#refuse("add", refusal, { outlook: votersAfter(view, "add"), fields });
     }
     const members = await this.#change({
       type: isLearner ? CONF_CHANGE_TYPE.addLearner : CONF_CHANGE_TYPE.addNode,
@@ -91,14 +91,14 @@ export class Membership {
 
   async remove(id: bigint): Promise<ChangeOutcome> {
     const { checksReconfiguration } = this.#options;
-    const standing = this.#standing();
-    const refusal = checksReconfiguration ? refusalToRemove(standing, id) : undefined;
+    const view = this.#clusterView();
+    const refusal = checksReconfiguration ? refusalToRemove(view, id) : undefined;
     if (refusal !== undefined) {
       const fields =
         refusal === "unhealthy"
-          ? { "requested-member-remove": idToHex(id), "active-peers": countConnected(standing) }
+          ? { "requested-member-remove": idToHex(id), "active-peers": countConnected(view) }
           : { "requested-member-remove-id": idToHex(id) };
-      const outlook = votersAfter(standing, { remove: id });
+      const outlook = votersAfter(view, { remove: id });
       return this.#refuse("remove", refusal, { outlook, fields });
     }
     const context = new Uint8Array(0);
@@ -192,12 +192,12 @@ export class Membership {
       });
     }
     if (learner !== undefined || !checksReconfiguration) return learner;
-    const standing = this.#standing();
-    const quorum = refusalToPromote(standing);
+    const view = this.#clusterView();
+    const quorum = refusalToPromote(view);
     if (quorum !== undefined) {
       // etcd gives the field this name for promotions, too.
       const fields = { "requested-member-remove-id": idToHex(id) };
-      this.#refuse("promote", quorum, { outlook: votersAfter(standing, "promote"), fields });
+      this.#refuse("promote", quorum, { outlook: votersAfter(view, "promote"), fields });
     }
     return quorum;
   }
@@ -216,11 +216,11 @@ export class Membership {
 
   /** The ids of the other members from which this one reads a stream now. */
   connectedPeers(): bigint[] {
-    const { members, self, isActive } = this.#standing();
+    const { members, self, isActive } = this.#clusterView();
     return members.map(({ id }) => id).filter((id) => id !== self && isActive(id));
   }
 
-  #standing(): ClusterView {
+  #clusterView(): ClusterView {
     const { memberId: self, state, network, time } = this.#options;
     const since = time.now() - HEALTH_MS;
     return {

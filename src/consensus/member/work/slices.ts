@@ -1,6 +1,6 @@
 import { PageMiss, retry, type SliceResult, type Slices } from "../../../common/base/index.ts";
 import type { PageFilePort, TimePort } from "../ports.ts";
-import { type Job, OwnTurns, SharedTurns } from "./turns.ts";
+import { type Job, DedicatedScheduler, SharedScheduler } from "./job-scheduler.ts";
 
 interface SlicerPorts {
   readonly time: TimePort;
@@ -14,22 +14,22 @@ interface SlicerPorts {
 export class Slicer {
   readonly #time: TimePort;
   readonly #pageFile: Pick<PageFilePort, "load">;
-  readonly #turns: { begin(): Job };
+  readonly #scheduler: { begin(): Job };
 
-  private constructor({ time, pageFile }: SlicerPorts, turns: { begin(): Job }) {
+  private constructor({ time, pageFile }: SlicerPorts, scheduler: { begin(): Job }) {
     this.#time = time;
     this.#pageFile = pageFile;
-    this.#turns = turns;
+    this.#scheduler = scheduler;
   }
 
   /** For work that must not wait for the work of requests. */
   static alone(ports: SlicerPorts): Slicer {
-    return new Slicer(ports, new OwnTurns(ports.time));
+    return new Slicer(ports, new DedicatedScheduler(ports.time));
   }
 
-  /** For the work of requests, see `SharedTurns`. */
+  /** For the work of requests, see `SharedScheduler`. */
   static shared(ports: SlicerPorts): Slicer {
-    return new Slicer(ports, new SharedTurns(ports.time));
+    return new Slicer(ports, new SharedScheduler(ports.time));
   }
 
   async run<T>(slices: Slices<T>): Promise<T> {
@@ -38,7 +38,7 @@ export class Slicer {
 
   /** Continues work whose last slice returned `step`. `pausing` is called before each pause. */
   async resume<T>(slices: Slices<T>, step: SliceResult<T>, pausing?: () => void): Promise<T> {
-    const job = this.#turns.begin();
+    const job = this.#scheduler.begin();
     try {
       while (!step.done) {
         const miss = step.value;

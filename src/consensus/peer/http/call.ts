@@ -32,7 +32,7 @@ export interface Reply {
 const REPLY_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Options that `begin` passes to the agent, besides Node's. */
-interface Way extends OpenOptions {
+interface DialOptions extends OpenOptions {
   readonly target: Target;
 }
 
@@ -40,8 +40,8 @@ interface Way extends OpenOptions {
 export function newAgent({ keepsThem }: { readonly keepsThem: boolean }): Agent {
   const { Agent } = process.getBuiltinModule("node:http");
   return Object.assign(new Agent({ keepAlive: keepsThem }), {
-    createConnection: ({ way }: { way: Way }, created: Created): void => {
-      open(way.target, way).then((socket) => created(null, socket), created);
+    createConnection: ({ dialOptions }: { dialOptions: DialOptions }, created: Created): void => {
+      open(dialOptions.target, dialOptions).then((socket) => created(null, socket), created);
     },
     keepSocketAlive(this: Agent, socket: Socket): void {
       const isKept = Agent.prototype.keepSocketAlive.call(this, socket);
@@ -101,11 +101,11 @@ export function begin(options: Omit<Call, "timeoutMs">): ClientRequest {
   const target = targetOf(options.url);
   const { place } = target;
   const { identity, dialTimeoutMs: timeoutMs } = options;
-  const way: Way = { target, identity, timeoutMs };
+  const dialOptions: DialOptions = { target, identity, timeoutMs };
   const request = {
     // The agent compares these to find connections to the same address.
     ...("path" in place ? { socketPath: place.path } : { host: place.host, port: place.port }),
-    way,
+    dialOptions,
     agent: options.agent ?? newAgent({ keepsThem: false }),
     method: options.method,
     path: options.path,

@@ -61,13 +61,13 @@ export class LocalClient {
   readonly #call: ServerCall;
   readonly #context: HandlerContext;
   #resume = () => {};
-  #hasRoom = true;
+  #hasCapacity = true;
 
   constructor(context: HandlerContext, call: ServerCall) {
     this.#context = context;
     this.#call = call;
     call.onDrain = () => {
-      this.#hasRoom = true;
+      this.#hasCapacity = true;
       this.#resume();
     };
   }
@@ -88,7 +88,7 @@ export class LocalClient {
 
   /** Sends one of many messages. The watch pauses while the caller does not read. */
   send<T>(schema: Schema<T>, message: Init<T>): void {
-    this.#hasRoom = this.#call.send(encodeMessage(schema, message));
+    this.#hasCapacity = this.#call.send(encodeMessage(schema, message));
   }
 
   /** Returns the lease that the caller named; grants one if the caller named none. */
@@ -138,7 +138,7 @@ export class LocalClient {
           stream.close();
           break;
         }
-        return this.#hasRoom;
+        return this.#hasCapacity;
       },
       compacted: () => {
         reject(refused(fail("compacted").message));
@@ -179,7 +179,7 @@ export class LocalClient {
       span: this.#call.span,
       // Clean-up goes on after the caller has gone.
       isOpen: true,
-      whenRoom: (work) => work(),
+      whenCapacity: (work) => work(),
       reply: (reply) => resolve(copyBytes(whole(reply))),
       fail: (failure) => reject(refusalFor(failure)),
       settle: (applied) => settle(call, applied),

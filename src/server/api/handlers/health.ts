@@ -47,9 +47,9 @@ export class Health {
   }
 
   /** Calls `tell` at each change. The returned function ends that. */
-  watch(tell: () => void): () => void {
-    this.#watchers.add(tell);
-    return () => this.#watchers.delete(tell);
+  watch(notify: () => void): () => void {
+    this.#watchers.add(notify);
+    return () => this.#watchers.delete(notify);
   }
 
   #change(own: string | undefined): void {
@@ -58,7 +58,7 @@ export class Health {
     const fields = { service: "", status: reason === undefined ? "SERVING" : "NOT_SERVING" };
     if (reason === undefined) this.#logger.info("grpc service status changed", fields);
     else this.#logger.warn("grpc service status changed", { ...fields, reason });
-    for (const tell of this.#watchers) tell();
+    for (const notify of this.#watchers) notify();
   }
 }
 
@@ -79,10 +79,10 @@ export function list(context: HandlerContext, bytes: Uint8Array, call: UnaryCall
 /** Sends the state now and at each change. The stream stays open until the client ends it. */
 export function watch(context: HandlerContext, bytes: Uint8Array, call: ServerCall): void {
   const { service: name } = decodeMessage(api.HealthCheckRequest, bytes);
-  const tell = () => {
+  const notify = () => {
     const status = name === "" ? context.health.status : SERVICE_UNKNOWN;
     call.send(encodeMessage(api.HealthCheckResponse, { status }));
   };
-  call.onClose = context.health.watch(tell);
-  tell();
+  call.onClose = context.health.watch(notify);
+  notify();
 }

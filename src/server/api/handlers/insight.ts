@@ -26,7 +26,7 @@ export function activity(context: HandlerContext, bytes: Uint8Array, call: Serve
 
 /** Every user may ask: the answer names no key, and the header of any reply shows the revision. */
 export function revisionAges(context: HandlerContext, _: Uint8Array, call: UnaryCall): void {
-  call.whenRoom(() => {
+  call.whenCapacity(() => {
     const { times, store } = context.state;
     const header = context.header();
     context.run(call, agesAt(times, store, context.member.wallMs()), (spans) => {

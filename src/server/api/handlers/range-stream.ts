@@ -50,7 +50,7 @@ export function rangeStream(context: HandlerContext, bytes: Uint8Array, call: Se
   if (request.serializable) send();
   else {
     const fail = (failure: Failure) => call.end(failure);
-    context.linearizable({ fail, whenRoom: (work) => work() }, send);
+    context.linearizable({ fail, whenCapacity: (work) => work() }, send);
   }
 }
 

@@ -29,7 +29,7 @@ export function range(context: HandlerContext, bytes: Uint8Array, call: UnaryCal
   request.key = context.arena.copy(request.key);
   if (request.rangeEnd.length > 0) request.rangeEnd = context.arena.copy(request.rangeEnd);
   const read = new RangeRead(context, request, call);
-  if (request.serializable) call.whenRoom(() => read.run());
+  if (request.serializable) call.whenCapacity(() => read.run());
   else context.member.linearizable(read);
 }
 
@@ -55,7 +55,7 @@ class RangeRead {
   ready(): void {
     const { member } = this.#context;
     const readyAt = member.now();
-    this.#call.whenRoom(() => {
+    this.#call.whenCapacity(() => {
       this.#begun = member.now();
       // Time in which the client did not fetch earlier replies does not count as slowness.
       this.#arrived += this.#begun - readyAt;

@@ -88,7 +88,7 @@ function route(
   const arrived = context.member.now();
   const read = () =>
     context.member.spawn(readTxn(context, decoded, { bytes: request, arrived }, call));
-  if (isSerializable(decoded)) call.whenRoom(read);
+  if (isSerializable(decoded)) call.whenCapacity(read);
   else context.linearizable(call, read);
 }
 

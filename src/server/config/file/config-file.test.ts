@@ -23,7 +23,7 @@ async function refusal(text: string): Promise<string | undefined> {
     return undefined;
   } catch (error) {
     assert.ok(error instanceof FlagError, String(error));
-    return `${error.exitCode} ${error.manner} ${error.message}`;
+    return `${error.exitCode} ${error.reportStyle} ${error.message}`;
   }
 }
 

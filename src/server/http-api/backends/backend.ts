@@ -20,7 +20,7 @@ export interface Requester {
   /** Aborts when the client has gone, which cancels the call. */
   readonly signal: AbortSignal;
   /** See `ServerCall`. */
-  readonly whenRoom: Exchange["whenRoom"] | undefined;
+  readonly whenCapacity: Exchange["whenCapacity"] | undefined;
 }
 
 /** The way to the cluster: calls of etcd's API with encoded messages. They reject with `StatusError`. */

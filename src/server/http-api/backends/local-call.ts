@@ -96,11 +96,11 @@ export class LocalCall implements ServerCall {
     return this.#status === undefined;
   }
 
-  whenRoom(work: () => void): void {
+  whenCapacity(work: () => void): void {
     if (!this.isOpen) return;
-    const { whenRoom } = this.#requester;
-    if (whenRoom === undefined) work();
-    else whenRoom(work);
+    const { whenCapacity } = this.#requester;
+    if (whenCapacity === undefined) work();
+    else whenCapacity(work);
   }
 
   reply(message: Message, ownership?: Ownership): void {

@@ -11,7 +11,7 @@ import { api, decodeMessage, encodeMessage, type Init } from "../../../wire/prot
 import type { Backend, Requester, StreamMethod } from "../backends/backend.ts";
 import type { Credentials, Tokens, User } from "./credentials.ts";
 import { problemOf } from "./problem.ts";
-import { decodeInTurns, eachInSharedTurns, SLICE_BYTES } from "./turns.ts";
+import { decodeInSlices, eachInSharedSlices, SLICE_BYTES } from "./slices.ts";
 import { decodeWatchAnswer, type WatchAnswer } from "./watch-answer.ts";
 
 /** A new token can be stale at once only if users or roles change at that moment. */
@@ -85,7 +85,7 @@ export class Session {
       const answer = await stream.next();
       if (answer === undefined) return undefined;
       const events: api.Event[] = [];
-      await eachInSharedTurns(
+      await eachInSharedSlices(
         answer.allEvents(),
         () => EVENT_BYTES,
         (event) => events.push(event),
@@ -100,7 +100,7 @@ export class Session {
     const answer = await this.#options.backend.unary(method, bytes, this.#requester(token));
     return answer instanceof Uint8Array && answer.length <= SLICE_BYTES
       ? decodeMessage(method.response, answer)
-      : await decodeInTurns(method.response, answer);
+      : await decodeInSlices(method.response, answer);
   }
 
   /** The token is empty while the cluster has no users. */
@@ -124,7 +124,7 @@ export class Session {
   }
 
   #requester(token: string | undefined): Requester {
-    const { peer, commonName, signal, whenRoom } = this.#options;
-    return { peer, token, commonName, signal, whenRoom };
+    const { peer, commonName, signal, whenCapacity } = this.#options;
+    return { peer, token, commonName, signal, whenCapacity };
   }
 }

@@ -1,7 +1,7 @@
 import { EMPTY_BYTES } from "../../../common/base/index.ts";
 import type { Message } from "../../../wire/grpc/index.ts";
 import { api, decodeMessage } from "../../../wire/proto/index.ts";
-import { fieldsOf, visitInTurns } from "./turns.ts";
+import { fieldsOf, visitInSlices } from "./slices.ts";
 
 const EVENTS_FIELD = 11;
 
@@ -18,7 +18,7 @@ export interface WatchAnswer extends api.WatchResponse {
 export async function decodeWatchAnswer(message: Message): Promise<WatchAnswer> {
   const answer = decodeMessage(api.WatchResponse, EMPTY_BYTES);
   let last: Uint8Array = EMPTY_BYTES;
-  await visitInTurns(message, ({ number, field }) => {
+  await visitInSlices(message, ({ number, field }) => {
     if (number === EVENTS_FIELD) last = field;
     else decodeMessage(api.WatchResponse, field, answer);
   });

@@ -90,7 +90,7 @@ export async function listDifferences(request: ApiRequest): Promise<void> {
   const to =
     (await revisionIn(request, "to")) ??
     (await read({ key: range.key, countOnly: true })).header!.revision;
-  const comparison = { read, range: behind(range, query.bytes("after")), from, to };
+  const comparison = { read, range: rangeAfter(range, query.bytes("after")), from, to };
   const found = await compareSome(comparison, limit);
   const { changes, last } = hasValue ? await readValues(comparison, found) : found;
   const style = { hasValue };
@@ -118,7 +118,7 @@ async function compareSome(comparison: Comparison, limit: number): Promise<Diffe
   const changes: KeyChange[] = [];
   let last: Uint8Array | undefined;
   for (let step = 0; step < COMPARED.steps && changes.length < limit; step++) {
-    const range = behind(comparison.range, last);
+    const range = rangeAfter(comparison.range, last);
     const page = await comparePage({ ...comparison, range }, COMPARED.keys);
     changes.push(...page.changes);
     if ((last = page.last) === undefined) break;
@@ -141,7 +141,7 @@ const cut = (changes: KeyChange[]): Differences => ({ changes, last: keyOf(chang
 
 const keyOf = ({ before, after }: KeyChange): Uint8Array => (after ?? before)!.key;
 
-function behind(range: KeyRange, key: Uint8Array | undefined): KeyRange {
+function rangeAfter(range: KeyRange, key: Uint8Array | undefined): KeyRange {
   if (key === undefined || compareBytes(key, range.key) < 0) return range;
   if (range.rangeEnd === undefined) throw new Problem(400, "after is only for a prefix");
   return { ...range, key: keyAfter(key) };

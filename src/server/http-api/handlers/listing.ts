@@ -34,7 +34,7 @@ class Tree {
   }
 
   /** The lowest key behind an entry; undefined if there is none. */
-  behind(entry: Uint8Array): Uint8Array | undefined {
+  keyAfter(entry: Uint8Array): Uint8Array | undefined {
     const directory = this.directoryOf(entry);
     return directory === undefined ? keyAfter(entry) : endOfPrefix(directory);
   }
@@ -58,7 +58,7 @@ export async function listKeys(request: ApiRequest): Promise<void> {
   if (!equalBytes(after.subarray(0, tree.prefix.length), tree.prefix)) {
     throw new Problem(400, "after must begin with the prefix");
   }
-  if (query.names.includes("after")) scan.skipTo(tree.behind(after));
+  if (query.names.includes("after")) scan.skipTo(tree.keyAfter(after));
   // An empty page needs its revision, and the check of the caller's rights, too.
   const page = scan.isDone ? await scan.next().then(() => EMPTY) : await read(scan, tree, limit);
   await reply.jsonInParts(pageJson(page, { query, revision: scan.revision, hasValue }));
@@ -83,7 +83,7 @@ async function read(scan: Scan, tree: Tree, limit: number): Promise<Page> {
       // A directory is a view of the pair, and keeps its bytes in memory, too.
       bytes += bytesOf(pair);
     }
-    if (last !== undefined) scan.skipTo(tree.behind(last));
+    if (last !== undefined) scan.skipTo(tree.keyAfter(last));
   }
   return { pairs, directories, last: scan.isDone ? undefined : last };
 }

@@ -1,6 +1,6 @@
 import { type Exchange, type Fields, inParts, PartWriter } from "../../grpc-and-json/index.ts";
 import type { Problem } from "../calls/problem.ts";
-import { inTurn } from "../calls/turns.ts";
+import { whenTime } from "../calls/slices.ts";
 import { jsonText } from "./json.ts";
 
 const JSON_TYPE: Fields = { "Content-Type": "application/json" };
@@ -41,8 +41,8 @@ export class Reply {
   }
 
   /** Whether the client keeps up with the parts. */
-  get hasRoom(): boolean {
-    return this.#writer?.hasRoom ?? true;
+  get hasCapacity(): boolean {
+    return this.#writer?.hasCapacity ?? true;
   }
 
   /** Adds fields to the response, whatever its status will be. */
@@ -83,7 +83,7 @@ export class Reply {
   /** Resolves when the texts are written, or the client has gone. Await each call. */
   async write(texts: Iterable<string>): Promise<void> {
     const writer = this.#writer!;
-    await inTurn(() => this.signal.aborted || writer.write(inParts(texts)));
+    await whenTime(() => this.signal.aborted || writer.write(inParts(texts)));
     if (writer.isIdle) return;
     await new Promise<void>((resolve) => writer.finish((this.#wake = resolve)));
   }

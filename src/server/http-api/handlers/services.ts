@@ -25,7 +25,7 @@ import { type Granted, KeyLease } from "../calls/key-lease.ts";
 import { Problem, shown } from "../calls/problem.ts";
 import { bytesOf, Scan } from "../calls/scan.ts";
 import type { Session } from "../calls/session.ts";
-import { eachInSharedTurns } from "../calls/turns.ts";
+import { eachInSharedSlices } from "../calls/slices.ts";
 import { listed } from "./json.ts";
 import { type ApiRequest, TTL_SECONDS_MAX } from "./request.ts";
 
@@ -50,7 +50,7 @@ async function countServices(session: Session): Promise<{ revision: number; summ
   const scan = new Scan(session, DIRECTORY);
   while (!scan.isDone) await fill(table, await scan.next());
   const summaries: object[] = [];
-  await eachInSharedTurns(
+  await eachInSharedSlices(
     instancesByService(table),
     ({ instances }) => instances.length * INSTANCE_BYTES,
     ({ service, instances }) => {
@@ -157,7 +157,7 @@ function pairsIn({ responses }: api.TxnResponse): api.KeyValue[] {
 }
 
 function fill(table: Table, pairs: readonly api.KeyValue[]): Promise<void> {
-  return eachInSharedTurns(pairs, bytesOf, (pair) => table.put(pair));
+  return eachInSharedSlices(pairs, bytesOf, (pair) => table.put(pair));
 }
 
 /** One broken record must not hide the other instances. `quordctl service` and the agent report it. */

@@ -101,7 +101,7 @@ class EventStream {
   }
 
   keepAlive(): void {
-    if (!this.#reply.hasBegun || !this.#reply.hasRoom) return;
+    if (!this.#reply.hasBegun || !this.#reply.hasCapacity) return;
     this.#reply.interject(":\n\n");
     this.#watch?.requestProgress();
   }

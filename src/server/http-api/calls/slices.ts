@@ -9,15 +9,15 @@ const TURN_MS = 2;
 /** Decoding so many bytes of the smallest keys takes about a millisecond. */
 export const SLICE_BYTES = 16 * 1024;
 
-const line = new Intake({
+const queue = new Intake({
   turnIsSpent: () => loopTime.turnHasLasted(TURN_MS),
   soon: (work) => loopTime.soon(work),
 });
 
 /** Runs `work` now if the turn has time, or else after the work of others that waits already. */
-export function inTurn<T>(work: () => T): Promise<T> {
+export function whenTime<T>(work: () => T): Promise<T> {
   return new Promise((resolve, reject) => {
-    line.whenTime(() => {
+    queue.whenTime(() => {
       try {
         resolve(work());
       } catch (error) {
@@ -28,7 +28,7 @@ export function inTurn<T>(work: () => T): Promise<T> {
 }
 
 /** Visits any number of items in slices. All requests share the time of a turn for theirs. */
-export async function eachInSharedTurns<T>(
+export async function eachInSharedSlices<T>(
   items: Iterable<T>,
   bytesOf: (item: T) => number,
   visit: (item: T) => void,
@@ -43,20 +43,23 @@ export async function eachInSharedTurns<T>(
     }
     return true;
   };
-  while (await inTurn(visitSlice));
+  while (await whenTime(visitSlice));
 }
 
 export function fieldsOf(message: Message): Iterable<EncodedField> {
   return encodedFields(message instanceof Uint8Array ? [message] : message);
 }
 
-export function visitInTurns(message: Message, visit: (each: EncodedField) => void): Promise<void> {
-  return eachInSharedTurns(fieldsOf(message), ({ field }) => field.length, visit);
+export function visitInSlices(
+  message: Message,
+  visit: (each: EncodedField) => void,
+): Promise<void> {
+  return eachInSharedSlices(fieldsOf(message), ({ field }) => field.length, visit);
 }
 
 /** Decodes a message of any length without holding the event loop. */
-export async function decodeInTurns<T>(schema: Schema<T>, message: Message): Promise<T> {
+export async function decodeInSlices<T>(schema: Schema<T>, message: Message): Promise<T> {
   const decoded = decodeMessage(schema, EMPTY_BYTES);
-  await visitInTurns(message, ({ field }) => decodeMessage(schema, field, decoded));
+  await visitInSlices(message, ({ field }) => decodeMessage(schema, field, decoded));
   return decoded;
 }

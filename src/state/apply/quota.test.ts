@@ -72,9 +72,9 @@ for (const { given, bound, why } of quotas) {
   test(`quota: ${why}`, () => {
     const quota = new Quota({ sizeInPages: 2, pageSize: 100 }, given);
     assert.equal(quota.bytesMax, bound);
-    assert.equal(quota.hasRoom(799), true);
-    assert.equal(quota.hasRoom(800), bound > 1000);
-    assert.ok(quota.hasRoom(0));
+    assert.equal(quota.hasSpace(799), true);
+    assert.equal(quota.hasSpace(800), bound > 1000);
+    assert.ok(quota.hasSpace(0));
   });
 }
 

@@ -19,12 +19,12 @@ const LONG_AT_ONCE = 4;
  * continues, alternately a short and a long one. Of the long jobs only the oldest few progress:
  * with more at a time, none would end sooner, and all would hold their memory.
  */
-export class SharedTurns {
+export class SharedScheduler {
   readonly #time: TimePort;
   readonly #short: SharedJob[] = [];
   /** Running and waiting jobs, in the order in which they became long. */
   readonly #long: SharedJob[] = [];
-  #isTurning = false;
+  #isScheduled = false;
   #shortIsNext = true;
 
   constructor(time: TimePort) {
@@ -41,23 +41,23 @@ export class SharedTurns {
     job.turns++;
     if (job.turns <= SHORT_TURNS_MAX) this.#short.push(job);
     else if (job.turns === SHORT_TURNS_MAX + 1) this.#long.push(job);
-    this.#turn();
+    this.#schedule();
   }
 
   ends(job: SharedJob): void {
     assert(!job.isWaiting, "work that waits for its turn is not over");
     if (job.turns <= SHORT_TURNS_MAX) return;
     this.#long.splice(this.#long.indexOf(job), 1);
-    this.#turn();
+    this.#schedule();
   }
 
-  #turn(): void {
-    if (this.#isTurning || this.#choose() === undefined) return;
-    this.#isTurning = true;
+  #schedule(): void {
+    if (this.#isScheduled || this.#choose() === undefined) return;
+    this.#isScheduled = true;
     void this.#time.nextTurn().then(() => {
-      this.#isTurning = false;
+      this.#isScheduled = false;
       this.#take()?.goOn();
-      this.#turn();
+      this.#schedule();
     });
   }
 
@@ -87,12 +87,12 @@ export class SharedTurns {
 }
 
 class SharedJob implements Job {
-  readonly #turns: SharedTurns;
+  readonly #scheduler: SharedScheduler;
   #resume: (() => void) | undefined;
   turns = 0;
 
-  constructor(turns: SharedTurns) {
-    this.#turns = turns;
+  constructor(scheduler: SharedScheduler) {
+    this.#scheduler = scheduler;
   }
 
   get isWaiting(): boolean {
@@ -102,7 +102,7 @@ class SharedJob implements Job {
   next(): Promise<void> {
     return new Promise((resume) => {
       this.#resume = resume;
-      this.#turns.waits(this);
+      this.#scheduler.waits(this);
     });
   }
 
@@ -113,12 +113,12 @@ class SharedJob implements Job {
   }
 
   end(): void {
-    this.#turns.ends(this);
+    this.#scheduler.ends(this);
   }
 }
 
 /** A turn for every job: for work that must not wait for the jobs of requests. */
-export class OwnTurns {
+export class DedicatedScheduler {
   readonly #job: Job;
 
   constructor(time: TimePort) {

@@ -1,7 +1,7 @@
 import { after } from "../../common/timers/index.ts";
 import type { Member } from "../../consensus/member/index.ts";
 import { loopTime } from "../process/index.ts";
-import type { Turns } from "../grpc-and-json/index.ts";
+import type { TurnBudget } from "../grpc-and-json/index.ts";
 
 /** When more proposals wait, requests of busy clients are read only every `BEHIND_MS`. */
 const PROPOSALS_AHEAD_MAX = 1000;
@@ -27,7 +27,10 @@ const CLOCK: Clock = {
  * `grpc-and-json` divides this time among the connections. Proposals that wait come first: the more
  * there are, the less time is left for new requests.
  */
-export function clientTurns(member: Pick<Member, "pendingProposals">, clock = CLOCK): Turns {
+export function clientTurnBudget(
+  member: Pick<Member, "pendingProposals">,
+  clock = CLOCK,
+): TurnBudget {
   const isBehind = () => member.pendingProposals > PROPOSALS_AHEAD_MAX;
   const turnMs = () => (member.pendingProposals > 0 ? TURN_MS_BESIDE_WRITES : TURN_MS);
   return {

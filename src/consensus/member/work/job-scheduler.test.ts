@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { TimePort } from "../ports.ts";
-import { SharedTurns } from "./turns.ts";
+import { SharedScheduler } from "./job-scheduler.ts";
 
 /** Turns that pass when the test says so. */
 class Turns {
   #next: (() => void)[] = [];
-  readonly shared = new SharedTurns({
+  readonly shared = new SharedScheduler({
     nextTurn: () => new Promise<void>((resume) => this.#next.push(resume)),
   } as unknown as TimePort);
   readonly log: string[] = [];

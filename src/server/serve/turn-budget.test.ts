@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { clientTurns } from "./client-turns.ts";
+import { clientTurnBudget } from "./turn-budget.ts";
 
 test("clients that send much wait for the proposals before theirs", () => {
   const member = { pendingProposals: 0 };
   const asked: (string | number)[] = [];
-  const turns = clientTurns(member, {
+  const turns = clientTurnBudget(member, {
     turnHasLasted: (ms) => {
       asked.push(ms);
       return false;
