@@ -33,7 +33,7 @@ export function ownCertificate(
       checksAddresses: false,
       isHttp1Only: true,
       // Each browser that doubts the certificate fails a handshake, and so does each scanner.
-      lines: SILENT,
+      logger: SILENT,
     }),
     firstName: /(?:^|, )(?:DNS|IP Address):([\w.-]+)(?:,|$)/.exec(
       certificate.subjectAltName ?? "",

@@ -4,7 +4,7 @@
  * too long, so `prepare` makes its node in slices, and the node before it answers meanwhile.
  */
 import { type CatalogView, hostPortOf, type Instance } from "../../client/directory/index.ts";
-import { eachInTurns } from "../../common/timers/index.ts";
+import { eachInSlices } from "../../common/timers/index.ts";
 import { type Octets, type ResourceRecord, srvRecord } from "../../wire/dns/index.ts";
 import { hostOf } from "./hosts.ts";
 import { NamedHost } from "./named-host.ts";
@@ -74,7 +74,7 @@ export class Services {
   async #prepareLarge(name: string): Promise<void> {
     this.#unprepared.delete(name);
     const builder = new NodeBuilder();
-    await eachInTurns(this.#catalog.instances(name), (instance) => this.#add(builder, instance));
+    await eachInSlices(this.#catalog.instances(name), (instance) => this.#add(builder, instance));
     if (this.#isLarge(name)) this.#prepared.set(name, builder.build());
   }
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { bytesToAnyText } from "../../common/base/index.ts";
-import { eachInTurns } from "../../common/timers/index.ts";
+import { eachInSlices } from "../../common/timers/index.ts";
 import { api } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, Deadline, kv, pagesOf } from "../core/index.ts";
 import { RangeFollower } from "../recipes/index.ts";
@@ -115,7 +115,7 @@ export class Catalog implements CatalogView {
   async #loadCache(): Promise<void> {
     const cached = await this.#file?.load();
     if (cached === undefined) return;
-    await eachInTurns(cached.pairs, (pair) => this.#table.put(pair));
+    await eachInSlices(cached.pairs, (pair) => this.#table.put(pair));
     await this.#publish({ revision: cached.revision, staleSince: cached.savedAt });
   }
 
@@ -161,7 +161,7 @@ export class Catalog implements CatalogView {
       if (this.#grace !== grace || signal.aborted) return;
       this.#grace = undefined;
       if (this.isStale) return;
-      await eachInTurns(grace.missing, (key) => this.#table.delete(key));
+      await eachInSlices(grace.missing, (key) => this.#table.delete(key));
       await this.#publish();
     });
   }
@@ -177,10 +177,10 @@ export class Catalog implements CatalogView {
       return page;
     });
     const gone = new Set<string>();
-    await eachInTurns(this.#table.keys(), (key) => gone.add(key));
+    await eachInSlices(this.#table.keys(), (key) => gone.add(key));
     for await (const pairs of pages)
-      await eachInTurns(pairs, (pair) => gone.delete(this.#editor.put(pair)));
-    await eachInTurns(gone, (key) => this.#editor.delete(key));
+      await eachInSlices(pairs, (pair) => gone.delete(this.#editor.put(pair)));
+    await eachInSlices(gone, (key) => this.#editor.delete(key));
     this.#failures.end();
     await this.#publish({ revision, staleSince: undefined });
     if (grace !== undefined) void this.#endLater(grace);
@@ -188,7 +188,7 @@ export class Catalog implements CatalogView {
   }
 
   async #apply(events: readonly api.Event[]): Promise<void> {
-    await eachInTurns(events, ({ type, kv: pair }) => {
+    await eachInSlices(events, ({ type, kv: pair }) => {
       if (type === api.EVENT_TYPE.DELETE) this.#editor.delete(bytesToAnyText(pair!.key));
       else this.#editor.put(pair!);
     });
@@ -198,7 +198,7 @@ export class Catalog implements CatalogView {
   /** Prepares the new listings in slices, and shows them all at once, with a new `state`. */
   async #publish(state?: Pick<Catalog, "revision" | "staleSince">): Promise<void> {
     const fresh = new Map<string, Listing>();
-    await eachInTurns(this.#table.changed, (service) => {
+    await eachInSlices(this.#table.changed, (service) => {
       const [old, now] = [this.#listings.get(service) ?? NOTHING, this.#table.listing(service)];
       if (isDeepStrictEqual(old.instances, now.instances)) return;
       const isSameHealthy = isDeepStrictEqual(old.healthy, now.healthy);

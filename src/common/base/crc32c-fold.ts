@@ -30,7 +30,7 @@ const STEP_BYTES = 16;
 
 type Kernel = (target: number, source: number, end: number) => void;
 
-export class Folder {
+export class CrcFolder {
   readonly #memory: Uint8Array;
   readonly #words: DataView;
   readonly #kernel: Kernel;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
 import { crc32c, Prng, textToBytes } from "./index.ts";
-import { FOLD_BYTES_MAX, Folder } from "./crc32c-fold.ts";
+import { FOLD_BYTES_MAX, CrcFolder } from "./crc32c-fold.ts";
 
 /** The definition, bit by bit. Returns the checksum of each prefix. */
 function prefixSums(previous: number, bytes: Uint8Array): number[] {
@@ -22,7 +22,7 @@ test("crc32c gives the check values of the standard (RFC 3720 B.4)", () => {
 });
 
 test("crc32c agrees with the definition around each length at which its way changes", () => {
-  assert.ok(new Folder(), "this Node.js folds");
+  assert.ok(new CrcFolder(), "this Node.js folds");
   const random = new Prng(1);
   const bytes = Uint8Array.from({ length: 2 * FOLD_BYTES_MAX + 1000 }, () => random.below(256));
   for (const [previous, start] of [

@@ -3,7 +3,7 @@
  * Eight table lookups process eight bytes at a time; long inputs are folded first.
  */
 import { viewBytes } from "./bytes.ts";
-import { FOLD_BYTES_MAX, Folder, REST_BYTES } from "./crc32c-fold.ts";
+import { FOLD_BYTES_MAX, CrcFolder, REST_BYTES } from "./crc32c-fold.ts";
 
 /** Tables are as fast for shorter inputs. */
 const FOLD_BYTES_MIN = 640;
@@ -15,7 +15,7 @@ const FOLD_BYTES_MIN = 640;
 let madeTables: Int32Array | undefined;
 
 /** Made for the first long input; false where it cannot be made. */
-let folder: Folder | false | undefined;
+let folder: CrcFolder | false | undefined;
 
 /**
  * Continues `previous` (a finished checksum, 0 to begin) over `bytes[start, end)`.
@@ -33,9 +33,9 @@ export function crc32c(previous: number, bytes: Uint8Array, start = 0, end = byt
   return ~byTables(register, bytes, at, end) >>> 0;
 }
 
-function newFolder(): Folder | false {
+function newFolder(): CrcFolder | false {
   try {
-    return new Folder();
+    return new CrcFolder();
   } catch {
     return false;
   }

@@ -31,7 +31,7 @@ export class IdMap<V> {
 
   /** The id must be new. Each higher id in the map costs a step. */
   add(id: number, value: V): void {
-    if (this.#end === this.#ids.length) this.#makeRoom();
+    if (this.#end === this.#ids.length) this.#makeSpace();
     let at = this.#end++;
     for (; at > this.#first && this.#ids[at - 1]! > id; at--) {
       this.#ids[at] = this.#ids[at - 1]!;
@@ -82,7 +82,7 @@ export class IdMap<V> {
   }
 
   /** Removes the gaps, and doubles the places when there were few gaps. */
-  #makeRoom(): void {
+  #makeSpace(): void {
     let end = 0;
     for (let at = this.#first; at < this.#end; at++) {
       const value = this.#values[at];

@@ -54,7 +54,7 @@ test("the pieces of a loan do not overlap, and the next loan gets their memory",
   assert.ok(pieces.some((piece) => piece.buffer === buffer));
 });
 
-test("buffers of an earlier load make room for those of the next", () => {
+test("buffers of an earlier load make space for those of the next", () => {
   const memory = new SpareMemory();
   memory.bytesMax = 128 * KIB;
   for (const bytes of [memory.take(64 * KIB), memory.take(64 * KIB)]) memory.give(bytes);

@@ -39,13 +39,13 @@ export class SpareMemory {
     if (!this.#taken.delete(buffer)) return;
     const size = buffer.byteLength;
     if (this.spoils) new Uint8Array(buffer).fill(0xdb);
-    if (!this.#makeRoom(size)) return;
+    if (!this.#makeSpace(size)) return;
     this.#bytes += size;
     if (this.#spare.get(size)?.push(buffer) === undefined) this.#spare.set(size, [buffer]);
   }
 
   /** Drops buffers of other sizes: those of an earlier load would keep out those of the next. */
-  #makeRoom(size: number): boolean {
+  #makeSpace(size: number): boolean {
     const fits = (): boolean => this.#bytes + size <= this.bytesMax;
     if (fits()) return true;
     for (const [other, buffers] of this.#spare) {

@@ -6,7 +6,7 @@ import type { Sink } from "./sinks.ts";
 import { Waiting } from "./waiting.ts";
 
 /** The file that the next lines go to. */
-export interface Room {
+export interface WriteTarget {
   readonly fd: number;
   /** How many bytes of the lines fit. They end with a line. */
   readonly bytes: number;
@@ -18,7 +18,7 @@ export interface LogFile {
   /** The descriptor for the last lines of a process. Throws the system's error. */
   lastFd(): number;
   /** Makes room for one line or more, in the thread pool. Rejects with the system's error. */
-  makeRoom(lines: Buffer): Promise<Room>;
+  makeSpace(lines: Buffer): Promise<WriteTarget>;
 }
 
 /** A file without rotation, open for appending. */
@@ -35,7 +35,7 @@ export class PlainFile implements LogFile {
     return this.#fd;
   }
 
-  async makeRoom(lines: Buffer): Promise<Room> {
+  async makeSpace(lines: Buffer): Promise<WriteTarget> {
     return { fd: this.#fd, bytes: lines.length };
   }
 }
@@ -141,7 +141,7 @@ export class FileSink implements Sink {
     this.#step = { kind: "preparing", lines };
     this.#takenAt = performance.now();
     try {
-      const { fd, bytes } = await this.#file.makeRoom(lines);
+      const { fd, bytes } = await this.#file.makeSpace(lines);
       const stats = await statOpenFile(fd);
       // `flush` has written these lines meanwhile.
       if (this.#step === undefined) return;

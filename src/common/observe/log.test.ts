@@ -137,25 +137,25 @@ test("a file gets all lines, /dev/null silences, and what cannot be opened is to
   }
 });
 
-/** A disk with room for a number of bytes. When it is full, the test can give it more. */
+/** A disk with space for a number of bytes. When it is full, the test can give it more. */
 class SmallDisk implements LogFile {
   readonly path = join(dir, "small.log");
   readonly #fd = openSync(this.path, "a");
   readonly #full = openSync("/dev/full", "a");
-  room: number;
+  space: number;
 
-  constructor(room: number) {
-    this.room = room;
+  constructor(space: number) {
+    this.space = space;
   }
 
   lastFd(): number {
-    return this.room > 0 ? this.#fd : this.#full;
+    return this.space > 0 ? this.#fd : this.#full;
   }
 
-  async makeRoom(lines: Buffer) {
+  async makeSpace(lines: Buffer) {
     const fd = this.lastFd();
-    const bytes = Math.min(lines.length, this.room || lines.length);
-    this.room -= Math.min(bytes, this.room);
+    const bytes = Math.min(lines.length, this.space || lines.length);
+    this.space -= Math.min(bytes, this.space);
     return { fd, bytes };
   }
 }
@@ -168,10 +168,10 @@ test("a log on a full disk loses lines, says so elsewhere, and tells how many wh
   const lost = new Promise((resolve) => (sink.onLost = resolve));
   for (const line of ["whole\n", "torn in two\n", "lost\n"]) sink.write(line);
   while (said.length === 0) await sleep(1);
-  const { mock: writes } = t.mock.method(disk, "makeRoom");
+  const { mock: writes } = t.mock.method(disk, "makeSpace");
   sink.write("lost, too\n");
   await until(() => writes.calls.some(({ arguments: [lines] }) => lines.includes("too")));
-  disk.room = 1000;
+  disk.space = 1000;
   sink.write("again\n");
   assert.equal(await lost, 3);
   assert.equal(readFileSync(disk.path, "utf8"), "whole\ntorn\nagain\n");
@@ -226,7 +226,7 @@ test("what a slow reader missed is counted", async () => {
 /** Writes lines as a sink does, and ends when all is on disk. */
 async function writeAll(file: RotatingFile, lines: Buffer): Promise<void> {
   for (let rest = lines; rest.length > 0; ) {
-    const { fd, bytes } = await file.makeRoom(rest);
+    const { fd, bytes } = await file.makeSpace(rest);
     writeSync(fd, rest, 0, bytes);
     rest = rest.subarray(bytes);
   }

@@ -23,7 +23,7 @@ export interface LoggerOptions {
 }
 
 /** The sinks of a log and of all named logs made from it. */
-interface Outlet {
+interface Destination {
   readonly least: number;
   readonly toLine: (entry: LogEntry) => string;
   readonly sampler: Sampler;
@@ -37,23 +37,23 @@ interface Outlet {
  */
 export class Logger {
   readonly #options: LoggerOptions;
-  readonly #outlet: Outlet;
+  readonly #destination: Destination;
 
-  constructor(options: LoggerOptions, outlet?: Outlet) {
+  constructor(options: LoggerOptions, destination?: Destination) {
     const { level, format = "json", sinks } = options;
     this.#options = options;
-    this.#outlet = outlet ?? {
+    this.#destination = destination ?? {
       least: LOG_LEVELS.indexOf(level),
       toLine: format === "json" ? jsonLine : consoleLine,
       sampler: new Sampler(),
       sinks: undefined,
     };
-    if (outlet === undefined && sinks !== undefined) this.#use(sinks);
+    if (destination === undefined && sinks !== undefined) this.#use(sinks);
   }
 
   /** The same log with another name for a part of the program (zap: `Named`). */
   named(name: string): Logger {
-    return new Logger({ ...this.#options, name }, this.#outlet);
+    return new Logger({ ...this.#options, name }, this.#destination);
   }
 
   debug(message: string, fields?: object): void {
@@ -81,7 +81,7 @@ export class Logger {
    * Whether lines of a level are written. Callers ask this before they compute expensive fields.
    */
   isOn(level: LogLevel): boolean {
-    return LOG_LEVELS.indexOf(level) >= this.#outlet.least;
+    return LOG_LEVELS.indexOf(level) >= this.#destination.least;
   }
 
   /**
@@ -89,20 +89,20 @@ export class Logger {
    * end.
    */
   flush(): void {
-    for (const sink of this.#outlet.sinks ?? []) sink.flush();
+    for (const sink of this.#destination.sinks ?? []) sink.flush();
   }
 
   #use(sinks: readonly Sink[]): readonly Sink[] {
     for (const sink of sinks) {
       sink.onLost = (lines) => this.warn("lines of the log were lost", { lines });
     }
-    this.#outlet.sinks = sinks;
+    this.#destination.sinks = sinks;
     return sinks;
   }
 
   #write(level: Written, message: string, fields: object = {}): void {
     const place = takePlace();
-    const { sampler, toLine, sinks } = this.#outlet;
+    const { sampler, toLine, sinks } = this.#destination;
     if (!this.isOn(level) || !sampler.admits(level, message)) return;
     const isGrave = level === "error" || level === "fatal";
     const from = Logger.prototype[level];

@@ -4,7 +4,7 @@ import { basename, dirname, extname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
 import { makeDirectories, makeDirectoriesInPool } from "../files/index.ts";
-import { type LogFile, type Room, statOpenFile } from "./file-sink.ts";
+import { type LogFile, type WriteTarget, statOpenFile } from "./file-sink.ts";
 
 /** When a log file is full, and what happens to full files. The names are lumberjack's. */
 export interface Rotation {
@@ -61,7 +61,7 @@ export class RotatingFile implements LogFile {
     return openSync(this.path, "a", FIRST_MODE);
   }
 
-  async makeRoom(lines: Buffer): Promise<Room> {
+  async makeSpace(lines: Buffer): Promise<WriteTarget> {
     if (this.#fd === undefined) await this.#open(FIRST_MODE);
     // A line that is longer than the limit gets a file of its own.
     if (this.#bytes > 0 && this.#bytes + endOfLine(lines, 0) > this.#bytesMax) await this.#rotate();

@@ -4,4 +4,4 @@
  * through `TimePort`.
  */
 export { after, every, sleep, type Timer } from "./timers.ts";
-export { eachInTurns } from "./turns.ts";
+export { eachInSlices } from "./each-in-slices.ts";

@@ -8,7 +8,7 @@ import type { CredentialsPort } from "./access/ports.ts";
 import { HandlerContext, type Limits, type MemoryPort } from "./context.ts";
 import { Dispatcher } from "./dispatcher.ts";
 import type { Health } from "./handlers/health.ts";
-import { gatherNewcomers, WatchService } from "./handlers/watch.ts";
+import { gatherPendingWatchers, WatchService } from "./handlers/watch.ts";
 import { Activity } from "./insight/activity.ts";
 import { METHODS } from "./methods.ts";
 import type { ClientRequests } from "./stats/client-requests.ts";
@@ -56,7 +56,7 @@ export class ApiServer {
     const { member, memory, credentials, logger, electionMs } = options;
     const authorizer = new Authorizer(member, credentials, logger);
     this.hub = new WatchHub(member.state.store, () => member.runSoon(() => this.hub.catchUp()));
-    this.hub.newcomers.gather = () => member.spawn(gatherNewcomers(this.hub, member));
+    this.hub.pendingWatchers.gather = () => member.spawn(gatherPendingWatchers(this.hub, member));
     const watches = new WatchService({
       hub: this.hub,
       ...member.ids,

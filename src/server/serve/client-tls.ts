@@ -33,7 +33,7 @@ export function prepareClientTls(config: Config, logger: Logger): PortsTls {
   }
   if (hasCertificate) logger.info("starting with client TLS", tlsFields(settings));
   if (hasSecureMetrics || urls.some(isSecure)) checkAtStart(() => identity.check());
-  const common = { identity, endpoint: "client", lines: logger } as const;
+  const common = { identity, endpoint: "client", logger } as const;
   return {
     clients: tlsServer({ ...common, checksAddresses: false }),
     metrics: tlsServer({ ...common, checksAddresses: !settings.skipsClientHosts }),

@@ -101,7 +101,7 @@ export class PeerPort {
       identity: this.#identity,
       endpoint: "peer",
       checksAddresses: !this.#identity.settings.skipsClientHosts,
-      lines: this.#logger,
+      logger: this.#logger,
       timeoutMs: this.#readTimeoutMs,
     });
   }

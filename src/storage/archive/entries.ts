@@ -64,14 +64,14 @@ export async function readTip(archive: Archive, timeline: Timeline): Promise<Tip
   const span = timeline.spans.at(-1);
   if (span === undefined || span.lastIndex < timeline.lastIndex) return undefined;
   const segments = advancing(timeline.segments, span.first.index - 1);
-  const behind: Entry[][] = [];
+  const tail: Entry[][] = [];
   let end = (segments.at(-1)?.lastIndex ?? 0) + 1;
   for (const segment of segments.toReversed()) {
     if (segment.lastIndex + 1 < end) return undefined;
     const entries = (await readSegment(archive, segment)).filter(({ index }) => index < end);
     const last = entries.findLastIndex(isRequest);
-    behind.unshift(entries.slice(Math.max(0, last)));
-    if (last >= 0) return { run: segments.at(-1)!.run, entries: behind.flat() };
+    tail.unshift(entries.slice(Math.max(0, last)));
+    if (last >= 0) return { run: segments.at(-1)!.run, entries: tail.flat() };
     end = Math.min(end, segment.firstIndex);
   }
   return undefined;

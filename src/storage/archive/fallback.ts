@@ -10,7 +10,7 @@ import { planRestore, type RestorePlan, type Target } from "./plans/restore-plan
 const ATTEMPTS_MAX = 32;
 const JUST_DELETED = "it was there when this command began, so retention may just have deleted it";
 
-export interface RestoreWish {
+export interface RestoreRequest {
   readonly target: Target;
   readonly timeline: string | undefined;
 }
@@ -23,7 +23,7 @@ export interface RestoreWish {
 export async function withFallback<T>(
   archive: Archive,
   listed: Catalog,
-  { target, timeline }: RestoreWish,
+  { target, timeline }: RestoreRequest,
   attempt: (plan: RestorePlan) => Promise<T>,
   onSkip: (error: Error) => void = () => {},
 ): Promise<T> {

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { StoreError } from "../object-store/index.ts";
 import { readCatalog } from "./catalog.ts";
 import { absencesOf } from "./plans/losses.ts";
-import type { RetentionWish } from "./plans/retention-record.ts";
+import type { RetentionOptions } from "./plans/retention-record.ts";
 import { Retention } from "./pruning.ts";
 import { writeRecord } from "./records.ts";
 import { RunWriter } from "./run-writer.ts";
@@ -43,9 +43,9 @@ function setUp() {
     },
     /** The hours of the snapshots that are left. */
     left: () => [...hourOf].filter(([name]) => archive.store.objects.has(name)).map(([, h]) => h),
-    process(hours: number | undefined, wish: Partial<RetentionWish> = {}) {
+    process(hours: number | undefined, options: Partial<RetentionOptions> = {}) {
       const keepMs = hours && hours * HOUR_MS;
-      const retention = new Retention({ keepMs, mayShorten: false, isOnce: true, ...wish });
+      const retention = new Retention({ keepMs, mayShorten: false, isOnce: true, ...options });
       const now = (hour: number, steady = hour) => {
         return { wallMs: hour * HOUR_MS, steadyMs: steady * HOUR_MS };
       };
@@ -244,7 +244,7 @@ test("of the records of restores, the hundred with the highest revisions stay", 
   );
 });
 
-test("a full destination without a record gets it when there is room again", async () => {
+test("a full destination without a record gets it when there is space again", async () => {
   const { archive, write, process, left, catalog } = setUp();
   await write(range(1, 6));
   const { store } = archive;

@@ -4,7 +4,11 @@ import type { Catalog } from "./catalog.ts";
 import { type Piece, PREFIX } from "./names.ts";
 import { recordName, type RetentionRecord, rulingRetention, writeRecord } from "./records.ts";
 import { planRetention } from "./plans/retention.ts";
-import { type RetentionWish, type Settled, settleRetention } from "./plans/retention-record.ts";
+import {
+  type RetentionOptions,
+  type EffectiveRetention,
+  settleRetention,
+} from "./plans/retention-record.ts";
 
 /** One instant on the machine's clock, and on one that does not jump (`performance.now()`). */
 export interface Now {
@@ -12,7 +16,7 @@ export interface Now {
   readonly steadyMs: number;
 }
 
-export interface Pruned extends Settled {
+export interface Pruned extends EffectiveRetention {
   /** With a refusal, some of them are still there. */
   readonly deleted: readonly Piece[];
   /** The first deletion that the store refused, as Object Lock does. The others were made. */
@@ -27,18 +31,18 @@ const RESTORE_RECORDS_MAX = 100;
 
 /** The retention of one process. Its calls fail with a `StoreError`, and may be repeated. */
 export class Retention {
-  #wish: RetentionWish;
+  #options: RetentionOptions;
   /** The last record that counted. A destination that loses it gets it again. */
   #record: RetentionRecord | undefined;
   /** Two readings of the clocks. `older` is the first of all, or at least one retention old. */
   #readings: { readonly older: Now; readonly newer: Now } | undefined;
 
-  constructor(wish: RetentionWish) {
-    this.#wish = wish;
+  constructor(options: RetentionOptions) {
+    this.#options = options;
   }
 
   /** Makes sure that the destination has the record. Call it before the first upload, too. */
-  async remember(archive: Archive, catalog: Catalog, now: Now): Promise<Settled> {
+  async remember(archive: Archive, catalog: Catalog, now: Now): Promise<EffectiveRetention> {
     const settled = this.#settle(catalog, now);
     const { record } = settled;
     const isStored = record?.serial === catalog.retention?.serial;
@@ -47,7 +51,7 @@ export class Retention {
     }
     this.#record = record;
     // A flag that stays in a service's command line must not undo what others lengthen later.
-    this.#wish = { ...this.#wish, mayShorten: false };
+    this.#options = { ...this.#options, mayShorten: false };
     return settled;
   }
 
@@ -81,11 +85,11 @@ export class Retention {
     return { ...settled, deleted, refusal };
   }
 
-  #settle(catalog: Catalog, now: Now): Settled {
+  #settle(catalog: Catalog, now: Now): EffectiveRetention {
     this.#readings ??= { older: now, newer: now };
     const known = this.#record && [{ ...this.#record, sinceMs: now.wallMs }];
     const retention = rulingRetention([...catalog.records, ...(known ?? [])]);
-    return settleRetention({ ...catalog, retention }, this.#wish, now.wallMs);
+    return settleRetention({ ...catalog, retention }, this.#options, now.wallMs);
   }
 
   /** The time, less what the clock has jumped ahead during the last `keepMs` or a little more. */

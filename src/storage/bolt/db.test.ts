@@ -13,7 +13,7 @@ import {
 } from "../../common/base/index.ts";
 import { withSliceOf } from "../../common/base/testkit.ts";
 import { type Commit, Db, isLeafPage, MemoryFile, type PageSource, readMeta } from "./index.ts";
-import { FlakySource, finish, pagesInUse, patiently } from "./testkit.ts";
+import { FlakySource, finish, pagesInUse, retryingMisses } from "./testkit.ts";
 
 const PAGE_BYTES = 1024;
 const BUCKETS = ["key", "lease", "meta"] as const;
@@ -92,19 +92,19 @@ class Pair {
   }
 
   #change(action: Extract<Action, { count: number }>): void {
-    const bucket = patiently(this.#source, () => this.#db.bucket(action.bucket));
+    const bucket = retryingMisses(this.#source, () => this.#db.bucket(action.bucket));
     const content = this.#content.get(action.bucket)!;
     for (let i = 0; i < action.count; i++) {
       const number = action.from + i * action.step;
       const key = keyOf(number);
       if (action.kind === "delete") {
-        const deleted = patiently(this.#source, () => bucket.delete(key));
+        const deleted = retryingMisses(this.#source, () => bucket.delete(key));
         assert.equal(deleted, content.delete(bytesToHex(key)));
         continue;
       }
       const value = valueOf(number, i % 50 === 0 ? action.bytes * 5 : action.bytes);
       content.set(bytesToHex(key), bytesToHex(value));
-      patiently(this.#source, () => bucket.put(key, value));
+      retryingMisses(this.#source, () => bucket.put(key, value));
     }
   }
 
@@ -164,12 +164,12 @@ class Pair {
     for (const name of BUCKETS) {
       const content = this.#content.get(name)!;
       if (content.size === 0) continue;
-      const bucket = patiently(this.#source, () => this.#db.bucket(name));
+      const bucket = retryingMisses(this.#source, () => this.#db.bucket(name));
       const cursor = bucket.cursor();
       const keys = [...content.keys()].toSorted();
       let at = 0;
-      let found = patiently(this.#source, () => cursor.first());
-      for (; found; found = patiently(this.#source, () => cursor.next())) {
+      let found = retryingMisses(this.#source, () => cursor.first());
+      for (; found; found = retryingMisses(this.#source, () => cursor.next())) {
         assert.equal(bytesToHex(cursor.key), keys[at]);
         assert.equal(bytesToHex(cursor.value), content.get(keys[at]!));
         at++;
@@ -183,15 +183,15 @@ class Pair {
     const bucket = this.#db.bucket(name);
     const cursor = bucket.cursor();
     const key = keys[keys.length >>> 1]!;
-    const value = patiently(this.#source, () => bucket.get(hexToBytes(key)));
+    const value = retryingMisses(this.#source, () => bucket.get(hexToBytes(key)));
     insist(value !== undefined, "a key in the middle is found");
     assert.equal(bytesToHex(value), this.#content.get(name)!.get(key));
-    const sought = patiently(this.#source, () => cursor.seek(hexToBytes(`${key}00`)));
+    const sought = retryingMisses(this.#source, () => cursor.seek(hexToBytes(`${key}00`)));
     assert.equal(sought ? bytesToHex(cursor.key) : undefined, keys[(keys.length >>> 1) + 1]);
-    assert.ok(patiently(this.#source, () => cursor.seek(hexToBytes(key))));
-    const back = patiently(this.#source, () => cursor.previous());
+    assert.ok(retryingMisses(this.#source, () => cursor.seek(hexToBytes(key))));
+    const back = retryingMisses(this.#source, () => cursor.previous());
     assert.equal(back ? bytesToHex(cursor.key) : undefined, keys[(keys.length >>> 1) - 1]);
-    assert.ok(patiently(this.#source, () => cursor.last()));
+    assert.ok(retryingMisses(this.#source, () => cursor.last()));
     assert.equal(bytesToHex(cursor.key), keys.at(-1));
   }
 

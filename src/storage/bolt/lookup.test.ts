@@ -5,7 +5,7 @@ import { equalBytes } from "../../common/base/index.ts";
 import { Lookup } from "./lookup.ts";
 import { MemoryFile } from "./memory-file.ts";
 import type { PageSource } from "./pager.ts";
-import { finish, FlakySource, patiently } from "./testkit.ts";
+import { finish, FlakySource, retryingMisses } from "./testkit.ts";
 
 const PAGE_BYTES = 1024;
 
@@ -47,7 +47,7 @@ test("a lookup finds what a get finds, between changes and beside other lookups"
       const whole: PageSource = new ForgetfulSource(file);
       const source = misses ? new FlakySource(file) : whole;
       const db = file.open(source);
-      const bucket = patiently(source, () => db.bucket("b"));
+      const bucket = retryingMisses(source, () => db.bucket("b"));
       for (let n = 0; n < 300; n++) {
         bucket.put(new TextEncoder().encode(String(n * 2)), new Uint8Array(n % 40).fill(n));
       }
@@ -59,14 +59,14 @@ test("a lookup finds what a get finds, between changes and beside other lookups"
           file.write(commit);
           db.committed(commit.txid);
         } else if ("put" in step) {
-          patiently(source, () =>
+          retryingMisses(source, () =>
             bucket.put(step.put, new Uint8Array(step.bytes).fill(step.bytes)),
           );
         } else if ("remove" in step) {
-          patiently(source, () => bucket.delete(step.remove));
+          retryingMisses(source, () => bucket.delete(step.remove));
         } else {
-          const found = patiently(source, () => lookups[step.by]!.get(step.look)?.slice());
-          const value = patiently(source, () => bucket.get(step.look));
+          const found = retryingMisses(source, () => lookups[step.by]!.get(step.look)?.slice());
+          const value = retryingMisses(source, () => bucket.get(step.look));
           assert.equal(found === undefined, value === undefined);
           assert.ok(value === undefined || equalBytes(found!, value));
         }

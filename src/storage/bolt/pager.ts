@@ -58,9 +58,9 @@ export class Pager {
   sources: Uint8Array[] = [];
   /** Pages that the open transaction replaces, as pairs: first page, length. */
   #freed: number[] = [];
-  /** The result of `takeRoom`: the index of the source, and the position in it. */
-  roomSource = 0;
-  roomStart = 0;
+  /** The result of `reserve`: the index of the source, and the position in it. */
+  reservedSource = 0;
+  reservedStart = 0;
 
   /** Memory for the pages of a commit, until the commit is durable. */
   readonly pageMemory = new Loan(SLAB_BYTES);
@@ -70,8 +70,8 @@ export class Pager {
   /** Counts brief reads. Each one invalidates the results of those before. */
   briefReads = 0;
 
-  /** The memory that `takeRoom` has taken in this transaction, and the chunk that it fills. */
-  #rooms: Uint8Array[] = [];
+  /** The memory that `reserve` has taken in this transaction, and the chunk that it fills. */
+  #borrowed: Uint8Array[] = [];
   #chunk: Uint8Array = EMPTY_BYTES;
   #used = 0;
   /** The index of the chunk in `sources`. */
@@ -157,21 +157,21 @@ export class Pager {
   }
 
   /**
-   * Reserves `length` bytes for a key and its value. The place is in `roomSource` and `roomStart`.
+   * Reserves `length` bytes for a key and its value. The place is in `reservedSource` and `reservedStart`.
    */
-  takeRoom(length: number): void {
+  reserve(length: number): void {
     if (length > LARGE_BYTES) {
-      this.roomSource = this.#addRoom(length);
-      this.roomStart = 0;
+      this.reservedSource = this.#addBuffer(length);
+      this.reservedStart = 0;
       return;
     }
     if (this.#used + length > this.#chunk.length) {
-      this.#chunkSource = this.#addRoom(CHUNK_BYTES);
+      this.#chunkSource = this.#addBuffer(CHUNK_BYTES);
       this.#chunk = this.sources[this.#chunkSource]!;
       this.#used = 0;
     }
-    this.roomSource = this.#chunkSource;
-    this.roomStart = this.#used;
+    this.reservedSource = this.#chunkSource;
+    this.reservedStart = this.#used;
     this.#used += length;
   }
 
@@ -182,10 +182,10 @@ export class Pager {
     return copy;
   }
 
-  #addRoom(length: number): number {
-    const room = spareMemory.take(length);
-    this.#rooms.push(room);
-    return this.addSource(room);
+  #addBuffer(length: number): number {
+    const buffer = spareMemory.take(length);
+    this.#borrowed.push(buffer);
+    return this.addSource(buffer);
   }
 
   /** Ends the transaction, whose changes are pages now. Returns the pages that it replaced. */
@@ -196,8 +196,8 @@ export class Pager {
     this.sources = [];
     this.sourceBytes = 0;
     this.operations = 0;
-    for (const room of this.#rooms) spareMemory.give(room);
-    this.#rooms = [];
+    for (const buffer of this.#borrowed) spareMemory.give(buffer);
+    this.#borrowed = [];
     this.#pagesKept.end();
     this.#chunk = EMPTY_BYTES;
     return freed;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../common/base/index.ts";
 import { type Commit, type Db, MemoryFile, type PageSource } from "./index.ts";
-import { FlakySource, finish, patiently } from "./testkit.ts";
+import { FlakySource, finish, retryingMisses } from "./testkit.ts";
 
 const PAGES_MAX = 64;
 
@@ -27,13 +27,13 @@ class Store {
 
   put(number: number, bytes: number): void {
     const bucket = this.db.bucket("key", { fillPercent: 0.9 });
-    patiently(this.source, () => bucket.put(keyOf(number), Buffer.alloc(bytes, number)));
+    retryingMisses(this.source, () => bucket.put(keyOf(number), Buffer.alloc(bytes, number)));
     this.content.set(number, bytes);
   }
 
   deleteAll(isDoomed: (number: number) => boolean): void {
     for (const number of [...this.content.keys()].filter(isDoomed)) {
-      patiently(this.source, () => this.db.bucket("key").delete(keyOf(number)));
+      retryingMisses(this.source, () => this.db.bucket("key").delete(keyOf(number)));
       this.content.delete(number);
     }
   }

@@ -31,7 +31,7 @@ export class FlakySource implements PageSource {
 }
 
 /** Calls an operation until it misses no page. */
-export function patiently<T>(source: PageSource, operation: () => T): T {
+export function retryingMisses<T>(source: PageSource, operation: () => T): T {
   return finish(source, retry(operation));
 }
 

@@ -70,22 +70,22 @@ export class Tree {
     const { pager } = this;
     const last = options?.isBucket ? valueBytes + BUCKET_BIT : valueBytes;
     if (this.#isBeyondTail(key)) {
-      pager.takeRoom(key.length + valueBytes);
-      this.#tail!.rows.push(pager.roomSource, pager.roomStart, key.length, last);
+      pager.reserve(key.length + valueBytes);
+      this.#tail!.rows.push(pager.reservedSource, pager.reservedStart, key.length, last);
     } else {
       const found = this.#descend(key);
       const leaf = this.#openPath();
-      pager.takeRoom(key.length + valueBytes);
+      pager.reserve(key.length + valueBytes);
       if (found < 0) this.#insert(leaf, ~found, key.length, last);
-      else leaf.rows.set(found, pager.roomSource, pager.roomStart, key.length, last);
+      else leaf.rows.set(found, pager.reservedSource, pager.reservedStart, key.length, last);
     }
     this.changed = true;
     this.version++;
     pager.operations++;
-    const room = pager.sources[pager.roomSource]!;
-    room.set(key, pager.roomStart);
-    const start = pager.roomStart + key.length;
-    return room.subarray(start, start + valueBytes);
+    const buffer = pager.sources[pager.reservedSource]!;
+    buffer.set(key, pager.reservedStart);
+    const start = pager.reservedStart + key.length;
+    return buffer.subarray(start, start + valueBytes);
   }
 
   /** Removes a key. Returns whether it was there. */
@@ -170,8 +170,8 @@ export class Tree {
   }
 
   #insert(leaf: Node, row: number, keyBytes: number, last: number): void {
-    const { roomSource, roomStart } = this.pager;
-    leaf.rows.insert(row, roomSource, roomStart, keyBytes, last);
+    const { reservedSource, reservedStart } = this.pager;
+    leaf.rows.insert(row, reservedSource, reservedStart, keyBytes, last);
     if (leaf.rows.count > LEAF_ROWS_MAX) this.#split(leaf, row);
   }
 

@@ -42,7 +42,7 @@ export class PageCache {
     return this.glance(id);
   }
 
-  /** A page. The bytes are valid until the next call of `makeRoom`. */
+  /** A page. The bytes are valid until the next call of `makeSpace`. */
   glance(id: number): Uint8Array | undefined {
     const entry = this.#entries.get(id);
     if (entry === undefined) return undefined;
@@ -51,7 +51,7 @@ export class PageCache {
   }
 
   /** Evicts until a page of `length` bytes fits. Returns an evicted page of that size, if any. */
-  makeRoom(length: number): Uint8Array | undefined {
+  makeSpace(length: number): Uint8Array | undefined {
     let memory: Uint8Array | undefined;
     while (this.#bytes + length + ENTRY_BYTES > this.#bytesMax && this.#entries.size > 0) {
       const { isLent, bytes } = this.#evict();
@@ -62,7 +62,7 @@ export class PageCache {
 
   set(id: number, bytes: Uint8Array, { isLent = true } = {}): void {
     this.delete(id);
-    this.makeRoom(bytes.length);
+    this.makeSpace(bytes.length);
     const cost = bytes.length + ENTRY_BYTES;
     const entry = { id, bytes, used: false, isLent, newer: undefined, older: this.#newest };
     if (this.#newest === undefined) this.#oldest = entry;

@@ -11,7 +11,7 @@ export interface RawFile {
 }
 
 /** A page file and the number of its readers. A replaced file is closed after its last reader. */
-class Seat {
+class CountedFile {
   readonly file: PageFile;
   readers = 0;
   isOutOfUse = false;
@@ -23,62 +23,62 @@ class Seat {
 
 /** The page file in use. A file received from the leader can replace it. */
 export class PageFiles {
-  #seat: Seat;
+  #current: CountedFile;
   /** Called when closing a replaced file fails. */
   readonly #warn: (text: string) => void;
 
   constructor(file: PageFile, warn: (text: string) => void) {
-    this.#seat = new Seat(file);
+    this.#current = new CountedFile(file);
     this.#warn = warn;
   }
 
   get path(): string {
-    return this.#seat.file.path;
+    return this.#current.file.path;
   }
 
   write(commit: Commit): Promise<void> {
-    return this.#seat.file.write(commit);
+    return this.#current.file.write(commit);
   }
 
   shrink(sizeInPages: number): Promise<boolean> {
-    return this.#seat.file.shrink(sizeInPages);
+    return this.#current.file.shrink(sizeInPages);
   }
 
   load(page: number): Promise<void> {
-    return this.#seat.file.load(page);
+    return this.#current.file.load(page);
   }
 
   open(): RawFile {
-    const seat = this.#seat;
+    const counted = this.#current;
     let isOpen = true;
-    seat.readers++;
+    counted.readers++;
     return {
-      sizeBytes: seat.file.sizeBytes,
-      read: (offset, bytes) => seat.file.fill(offset, bytes),
+      sizeBytes: counted.file.sizeBytes,
+      read: (offset, bytes) => counted.file.fill(offset, bytes),
       close: () => {
         if (!isOpen) return;
         isOpen = false;
-        seat.readers--;
-        this.#maybeClose(seat);
+        counted.readers--;
+        this.#maybeClose(counted);
       },
     };
   }
 
   /** Replaces the file. No commit may be written at the same time. */
   exchange(file: PageFile): void {
-    const seat = this.#seat;
-    assert(file !== seat.file, "another file");
-    this.#seat = new Seat(file);
-    seat.isOutOfUse = true;
-    this.#maybeClose(seat);
+    const counted = this.#current;
+    assert(file !== counted.file, "another file");
+    this.#current = new CountedFile(file);
+    counted.isOutOfUse = true;
+    this.#maybeClose(counted);
   }
 
   close(): Promise<void> {
-    return this.#seat.file.close();
+    return this.#current.file.close();
   }
 
-  #maybeClose(seat: Seat): void {
-    if (!seat.isOutOfUse || seat.readers > 0) return;
-    seat.file.close().catch((error: Error) => this.#warn(error.message));
+  #maybeClose(counted: CountedFile): void {
+    if (!counted.isOutOfUse || counted.readers > 0) return;
+    counted.file.close().catch((error: Error) => this.#warn(error.message));
   }
 }

@@ -147,7 +147,7 @@ export class PageReader implements PageSource {
 
   /** Overwrites an evicted page: lists that exceed the cache would otherwise leave much garbage. */
   #keepBriefly(id: number, page: Uint8Array): Uint8Array {
-    const bytes = this.#cache.makeRoom(page.length) ?? allocBytes(page.length);
+    const bytes = this.#cache.makeSpace(page.length) ?? allocBytes(page.length);
     bytes.set(page);
     this.#cache.set(id, bytes, { isLent: false });
     return bytes;

@@ -78,7 +78,7 @@ export class ChangeList {
   }
 
   #add(record: Uint8Array, flags: number): void {
-    const start = this.#takeRoom(record.length);
+    const start = this.#reserve(record.length);
     this.#chunks[this.#chunk]!.set(record, start);
     const i = this.#length++;
     const index = Math.floor(i / TABLE_ENTRIES);
@@ -93,7 +93,7 @@ export class ChangeList {
     table[at + 3] = flags;
   }
 
-  #takeRoom(length: number): number {
+  #reserve(length: number): number {
     if (this.#used + length > this.#chunks[this.#chunk]!.length) {
       this.#chunks.push(spareMemory.take(Math.max(length, CHUNK_BYTES)));
       this.#chunk++;

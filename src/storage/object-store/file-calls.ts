@@ -41,9 +41,9 @@ export class FileCalls {
 
   /** Never rejects. The call goes on unobserved if it takes long. */
   async waitBriefly(call: Promise<unknown>): Promise<void> {
-    const patience = new AbortController();
-    const timer = after(CLEAN_UP_MS, () => patience.abort());
-    await this.wait(call, patience.signal).catch(() => {});
+    const timeout = new AbortController();
+    const timer = after(CLEAN_UP_MS, () => timeout.abort());
+    await this.wait(call, timeout.signal).catch(() => {});
     timer.stop();
   }
 

@@ -101,10 +101,10 @@ test("while a share is away, every call fails and nothing is made below its moun
 
 test("a mount point whose share has gone is not taken for the folder", async () => {
   const dir = freshDir();
-  const sighting = await lookAt(dir, undefined);
-  assert.equal(sighting.kind, "there");
-  const folder = { dev: sighting.place.folder.dev + 1n, ino: 1n };
-  assert.deepEqual(await lookAt(dir, { ...sighting.place, folder }), { kind: "unmounted" });
+  const status = await lookAt(dir, undefined);
+  assert.equal(status.kind, "there");
+  const folder = { dev: status.place.folder.dev + 1n, ino: 1n };
+  assert.deepEqual(await lookAt(dir, { ...status.place, folder }), { kind: "unmounted" });
 });
 
 test("a folder that alone was removed is empty, and is made anew", async () => {

@@ -6,7 +6,7 @@ import { type SystemError, systemErrorText } from "../../common/base/index.ts";
 import { makeDirectoriesInPool, syncFolderOf } from "../../common/files/index.ts";
 import type { Chunks } from "./byte-stream.ts";
 import { FileCalls } from "./file-calls.ts";
-import { lookAt, type Place, unlessAbsent } from "./mount.ts";
+import { lookAt, type FolderLocation, unlessAbsent } from "./mount.ts";
 import { type ObjectStore, type StoredObject, StoreError, type StoreProblem } from "./store.ts";
 
 /** The end of the name of a file that is still being written. */
@@ -31,7 +31,7 @@ const PROBLEMS: Readonly<Record<string, StoreProblem>> = {
 export class FolderStore implements ObjectStore {
   readonly url: string;
   readonly #calls: FileCalls;
-  #seen: Place | undefined;
+  #seen: FolderLocation | undefined;
 
   constructor(path: string) {
     this.url = resolve(path);
@@ -191,9 +191,9 @@ export class FolderStore implements ObjectStore {
   /** False if the folder may be made. Throws a `StoreError` while its share is away. */
   async #isThere(signal?: AbortSignal): Promise<boolean> {
     this.#calls.admit();
-    const sighting = await this.#calls.wait(lookAt(this.url, this.#seen), signal);
-    if (sighting.kind === "there") this.#seen = sighting.place;
-    if (sighting.kind !== "unmounted") return sighting.kind === "there";
+    const status = await this.#calls.wait(lookAt(this.url, this.#seen), signal);
+    if (status.kind === "there") this.#seen = status.place;
+    if (status.kind !== "unmounted") return status.kind === "there";
     const advice = "mount its share again, or restart to begin a new backup there";
     throw new StoreError("unavailable", `the folder ${this.url} has vanished: ${advice}`);
   }

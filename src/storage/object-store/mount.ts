@@ -6,7 +6,7 @@ import { realpath, stat } from "node:fs/promises";
 import { dirname } from "node:path";
 
 /** Where a folder was when it was last seen. */
-export interface Place {
+export interface FolderLocation {
   readonly folder: Identity;
   readonly parentPath: string;
   /** The directories that contain the folder, from its parent up. */
@@ -18,14 +18,14 @@ interface Identity {
   readonly ino: bigint;
 }
 
-export type Sighting =
-  | { readonly kind: "there"; readonly place: Place }
+export type MountStatus =
+  | { readonly kind: "there"; readonly place: FolderLocation }
   /** The folder has never been seen, or it alone was removed. It may be made. */
   | { readonly kind: "absent" }
   | { readonly kind: "unmounted" };
 
 /** Costs one call while the folder stays where it was. Rejects with the system's error. */
-export async function lookAt(path: string, seen: Place | undefined): Promise<Sighting> {
+export async function lookAt(path: string, seen: FolderLocation | undefined): Promise<MountStatus> {
   const folder = await identityOf(path);
   if (folder === undefined) {
     return { kind: seen === undefined || (await isRemovedAlone(seen)) ? "absent" : "unmounted" };
@@ -39,11 +39,15 @@ export async function lookAt(path: string, seen: Place | undefined): Promise<Sig
     : { kind: "there", place: await placeOf(path, folder) };
 }
 
-async function isRemovedAlone({ folder, parentPath, above: [parent] }: Place): Promise<boolean> {
+async function isRemovedAlone({
+  folder,
+  parentPath,
+  above: [parent],
+}: FolderLocation): Promise<boolean> {
   return parent?.dev === folder.dev && isSame(parent, await identityOf(parentPath));
 }
 
-async function placeOf(path: string, folder: Identity): Promise<Place> {
+async function placeOf(path: string, folder: Identity): Promise<FolderLocation> {
   const real = await realpath(path);
   const above: Identity[] = [];
   for (let inner = real; inner !== dirname(inner); inner = dirname(inner)) {

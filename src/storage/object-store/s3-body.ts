@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { eachInTurns } from "../../common/timers/index.ts";
+import { eachInSlices } from "../../common/timers/index.ts";
 
 /** The bytes of a request, with the digests by which the server checks them. */
 export interface Body {
@@ -13,7 +13,7 @@ const PIECE_BYTES = 128 * 1024;
 
 export async function bodyOf(bytes: Uint8Array): Promise<Body> {
   const [md5, sha256] = [createHash("md5"), createHash("sha256")];
-  await eachInTurns(piecesOf(bytes), (piece) => {
+  await eachInSlices(piecesOf(bytes), (piece) => {
     md5.update(piece);
     sha256.update(piece);
   });

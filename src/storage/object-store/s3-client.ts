@@ -20,7 +20,7 @@ import type { S3Settings } from "./s3-settings.ts";
 import { StoreError, type StoreProblem } from "./store.ts";
 import { textOf } from "./xml.ts";
 
-export interface Patience {
+export interface RetryPolicy {
   readonly tries: number;
   /** The longest pause before the second try. It doubles with each further one. */
   readonly pauseMs: number;
@@ -28,7 +28,7 @@ export interface Patience {
   readonly silenceMs: number;
 }
 
-export const PATIENCE: Patience = { tries: 6, pauseMs: 200, silenceMs: 30_000 };
+export const RETRY_POLICY: RetryPolicy = { tries: 6, pauseMs: 200, silenceMs: 30_000 };
 
 export interface S3Request {
   /** What a failure's message begins with: `cannot write s3://bucket/name`. */
@@ -95,15 +95,15 @@ const ANSWER_BYTES_MAX = 8 * 1024 * 1024;
 
 export class S3Client {
   readonly #settings: S3Settings;
-  readonly #patience: Patience;
+  readonly #retryPolicy: RetryPolicy;
   readonly #route: Route;
   /** aws4fetch keeps a signing key for each day and secret here. */
   readonly #signingKeys = new Map<string, ArrayBuffer>();
 
-  constructor(settings: S3Settings, patience: Patience) {
+  constructor(settings: S3Settings, retryPolicy: RetryPolicy) {
     this.#settings = settings;
-    this.#patience = patience;
-    this.#route = routeTo(settings, patience.silenceMs);
+    this.#retryPolicy = retryPolicy;
+    this.#route = routeTo(settings, retryPolicy.silenceMs);
   }
 
   /** A request with a short answer, repeated while it fails for a cause that may pass. */
@@ -130,8 +130,8 @@ export class S3Client {
   async pauseOrThrow(error: unknown, tries: number, signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted();
     const mayPass = error instanceof StoreError && error.problem === "unavailable";
-    if (!mayPass || tries >= this.#patience.tries) throw error;
-    await sleep(this.#patience.pauseMs * 2 ** (tries - 1) * (0.5 + Math.random() / 2), signal);
+    if (!mayPass || tries >= this.#retryPolicy.tries) throw error;
+    await sleep(this.#retryPolicy.pauseMs * 2 ** (tries - 1) * (0.5 + Math.random() / 2), signal);
   }
 
   /** One try. Resolves at the head of a successful answer. */
@@ -167,7 +167,7 @@ export class S3Client {
   #exchange(url: URL, headers: Record<string, string>, request: S3Request): Promise<S3Response> {
     const { what, method, body, signal } = request;
     const { proxy } = this.#settings;
-    const { silenceMs } = this.#patience;
+    const { silenceMs } = this.#retryPolicy;
     signal?.throwIfAborted();
     const outgoing = this.#route(url, { method, headers, signal });
     // A request that waits for a proxy's tunnel reports nothing when it is destroyed or aborted.

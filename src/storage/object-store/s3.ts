@@ -1,7 +1,7 @@
 import { bytesToText, readableText, textToBytes } from "../../common/base/index.ts";
 import type { Chunks } from "./byte-stream.ts";
 import { bodyOf } from "./s3-body.ts";
-import { notFromS3, PATIENCE, S3Client, S3Error, type Subject } from "./s3-client.ts";
+import { notFromS3, RETRY_POLICY, S3Client, S3Error, type Subject } from "./s3-client.ts";
 import type { S3Settings } from "./s3-settings.ts";
 import { S3Uploader } from "./s3-upload.ts";
 import { type ObjectStore, type StoredObject, StoreError } from "./store.ts";
@@ -22,10 +22,10 @@ export class S3Store implements ObjectStore {
   readonly #client: S3Client;
   readonly #uploader: S3Uploader;
 
-  constructor(settings: S3Settings, patience = PATIENCE) {
+  constructor(settings: S3Settings, retryPolicy = RETRY_POLICY) {
     this.url = settings.url;
     this.#prefix = settings.prefix;
-    this.#client = new S3Client(settings, patience);
+    this.#client = new S3Client(settings, retryPolicy);
     this.#uploader = new S3Uploader(this.#client, settings.encryption);
   }
 

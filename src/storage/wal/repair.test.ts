@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { RecordEncoder } from "./record.ts";
 import { findIntactRecord, lacksPart } from "./repair.ts";
 
-function recordsBehind(junkBytes: number): Uint8Array {
+function recordsAfter(junkBytes: number): Uint8Array {
   const encoder = new RecordEncoder(5);
   encoder.entry({ term: 1, index: 1, type: 0, data: new Uint8Array(10) });
   encoder.state({ term: 1, vote: 0n, commit: 1 });
@@ -13,10 +13,10 @@ function recordsBehind(junkBytes: number): Uint8Array {
 }
 
 test("an intact record is found behind junk and zeros, at a multiple of 8", () => {
-  const bytes = recordsBehind(80);
+  const bytes = recordsAfter(80);
   bytes.fill(0xab, 0, 40);
   assert.equal(findIntactRecord(bytes, 8), 80);
-  assert.equal(findIntactRecord(recordsBehind(84), 8), -1);
+  assert.equal(findIntactRecord(recordsAfter(84), 8), -1);
 });
 
 test("a record whose length is a multiple of 256 is found too", () => {

@@ -2,12 +2,12 @@
 interface AnsweredCall {
   readonly isOpen: boolean;
   /** It stays open, but has given its place back: perhaps within the work that got the place. */
-  readonly hasReleasedRoom?: boolean;
+  readonly hasReleasedCapacity?: boolean;
 }
 
 export interface AnswerQueueOptions {
   /** Whether the client has read enough earlier answers that another may be made for it. */
-  readonly hasRoom: () => boolean;
+  readonly hasCapacity: () => boolean;
   /**
    * Whether this turn of the event loop has time for work that can wait. Without it, every turn
    * has.
@@ -38,7 +38,7 @@ export class AnswerQueue {
 
   /** Runs `work` now, or later after the work before it. Work that has begun is not interrupted. */
   add(call: AnsweredCall, work: () => void): void {
-    if (this.#waiting.size === 0 && this.#hasRoom && (this.#options.mayWork?.() ?? true)) {
+    if (this.#waiting.size === 0 && this.#hasCapacity && (this.#options.mayWork?.() ?? true)) {
       this.#begin(call, work);
     } else if (this.#making.has(call)) work();
     else {
@@ -62,7 +62,7 @@ export class AnswerQueue {
 
   /** Whether work waits and the client has room for another answer. */
   get canGoOn(): boolean {
-    return this.#waiting.size > 0 && this.#hasRoom;
+    return this.#waiting.size > 0 && this.#hasCapacity;
   }
 
   /** Runs the oldest work. */
@@ -73,12 +73,12 @@ export class AnswerQueue {
     }
   }
 
-  get #hasRoom(): boolean {
-    return this.#making.size < MAKING_MAX && this.#options.hasRoom();
+  get #hasCapacity(): boolean {
+    return this.#making.size < MAKING_MAX && this.#options.hasCapacity();
   }
 
   #begin(call: AnsweredCall, work: () => void): void {
     work();
-    if (call.isOpen && call.hasReleasedRoom !== true) this.#making.add(call);
+    if (call.isOpen && call.hasReleasedCapacity !== true) this.#making.add(call);
   }
 }

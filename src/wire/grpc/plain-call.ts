@@ -21,7 +21,7 @@ export class PlainStream implements PlainCall, StreamHandler {
   onEnd: () => void = ignore;
   onCancel: () => void = ignore;
   onDrain: () => void = ignore;
-  hasReleasedRoom = false;
+  hasReleasedCapacity = false;
 
   constructor(connection: GrpcServerConnection, stream: Stream<StreamHandler>, list: HeaderList) {
     this.#connection = connection;
@@ -64,7 +64,7 @@ export class PlainStream implements PlainCall, StreamHandler {
   }
 
   releaseCapacity(): void {
-    this.hasReleasedRoom = true;
+    this.hasReleasedCapacity = true;
     this.#connection.answers.forget(this);
   }
 

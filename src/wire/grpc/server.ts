@@ -67,7 +67,7 @@ export class GrpcServerConnection implements ConnectionHandler<StreamHandler> {
     this.#isPlainOnly = options.isPlainOnly ?? false;
     this.commonName = options.commonName;
     this.answers = new AnswerQueue({
-      hasRoom: () => this.#http.hasRoomForAnswer,
+      hasCapacity: () => this.#http.hasCapacityForAnswer,
       mayWork: options.mayWork,
       wantsTurn: options.wantsTurn,
     });

@@ -101,8 +101,8 @@ export class Connection<Owner> {
   }
 
   /** For servers: whether the peer has read enough answers that another may be made for it. */
-  get hasRoomForAnswer(): boolean {
-    return this.#sender.hasRoomForAnswer;
+  get hasCapacityForAnswer(): boolean {
+    return this.#sender.hasCapacityForAnswer;
   }
 
   /** For clients: whether `open` may be called now. */

@@ -118,7 +118,7 @@ test("whatever the windows, bytes leave in order, within them, and in the end al
   );
 });
 
-test("a producer is told to wait when its stream is full, and told when there is room", () => {
+test("a producer is told to wait when its stream is full, and told when there is space", () => {
   const server = answering({ streams: 1, streamWindow: 0 });
   const stream = server.streams.get(1)!;
   const piece = new Uint8Array(10_000);

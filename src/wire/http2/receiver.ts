@@ -63,7 +63,7 @@ export class Receiver<Owner> {
   }
 
   /** Whether another stream may be opened. */
-  get #hasRoom(): boolean {
+  get #hasCapacity(): boolean {
     const { queuedBytes } = this.#sender;
     return this.#streams.size < this.#streamsMax && queuedBytes <= CONNECTION_QUEUE_BYTES_MAX;
   }
@@ -101,7 +101,7 @@ export class Receiver<Owner> {
   }
 
   #request(id: number, list: HeaderList): void {
-    if (!this.#hasRoom) {
+    if (!this.#hasCapacity) {
       return this.#events.refuse(id, ErrorCode.refusedStream);
     }
     if (list.tooLarge) return this.#events.refuse(id, ErrorCode.frameSizeError);

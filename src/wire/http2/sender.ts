@@ -46,7 +46,7 @@ export class Sender<Owner> {
   readonly #events: SenderEvents<Owner>;
   readonly #encoder = new HpackEncoder();
   readonly #waiting = new Set<Stream<Owner>>();
-  #line: Stream<Owner>[] = [];
+  #sendOrder: Stream<Owner>[] = [];
   /** Bytes in the queues of all streams. */
   queuedBytes = 0;
   /** Complete answers in the queues: how many, and their bytes. */
@@ -75,7 +75,7 @@ export class Sender<Owner> {
 
   /** Whether `pump` would put something into an empty output. */
   get canPump(): boolean {
-    return this.#line.length > 0 && this.#windows.sendBytes > 0;
+    return this.#sendOrder.length > 0 && this.#windows.sendBytes > 0;
   }
 
   headers(stream: Stream<Owner>, fields: readonly EncodedField[], last: boolean): void {
@@ -92,7 +92,7 @@ export class Sender<Owner> {
   }
 
   /** Whether the peer has read enough answers that another may be made for it. */
-  get hasRoomForAnswer(): boolean {
+  get hasCapacityForAnswer(): boolean {
     return this.#answers < ANSWERS_MIN || this.#answerBytes < ANSWER_BYTES;
   }
 
@@ -124,7 +124,7 @@ export class Sender<Owner> {
     else if (body.length <= PIECE_BYTES) queue.push(body);
     else queue.pushUncopied(body, "lent");
     this.queuedBytes += length;
-    this.#standInLine(stream);
+    this.#enqueue(stream);
     this.#move();
     // Most bytes of a long message are sent at once. Only the rest is copied.
     queue.returnLent();
@@ -155,7 +155,7 @@ export class Sender<Owner> {
   /** Applies a WINDOW_UPDATE of a stream. Returns false if the window becomes too large. */
   grow(stream: Stream<Owner>, bytes: number): boolean {
     if (!stream.windows.grow(bytes)) return false;
-    this.#standInLine(stream);
+    this.#enqueue(stream);
     this.pump();
     return true;
   }
@@ -172,7 +172,7 @@ export class Sender<Owner> {
     this.initialWindowBytes = initialBytes;
     for (const stream of streams) {
       if (!stream.windows.grow(change)) tooLarge();
-      this.#standInLine(stream);
+      this.#enqueue(stream);
     }
   }
 
@@ -192,8 +192,8 @@ export class Sender<Owner> {
     stream.queue = undefined;
     stream.trailers = undefined;
     this.#waiting.delete(stream);
-    if (stream.inLine) this.#line = this.#line.filter((other) => other !== stream);
-    stream.inLine = false;
+    if (stream.isEnqueued) this.#sendOrder = this.#sendOrder.filter((other) => other !== stream);
+    stream.isEnqueued = false;
   }
 
   /** Writes frames, one of each stream in turn. */
@@ -203,12 +203,12 @@ export class Sender<Owner> {
       this.#out.reserve(bytes);
     }
     while (this.canPump && this.#out.length < OUTPUT_BYTES_SOFT) {
-      const stream = this.#line.shift()!;
-      stream.inLine = false;
+      const stream = this.#sendOrder.shift()!;
+      stream.isEnqueued = false;
       if (stream.closed) continue;
       const count = this.#sendable(stream);
       if (count > 0) this.#sendQueued(stream, count);
-      this.#standInLine(stream);
+      this.#enqueue(stream);
     }
   }
 
@@ -263,11 +263,11 @@ export class Sender<Owner> {
     this.#events.sentData(length);
   }
 
-  #standInLine(stream: Stream<Owner>): void {
-    if (stream.inLine || stream.closed) return;
+  #enqueue(stream: Stream<Owner>): void {
+    if (stream.isEnqueued || stream.closed) return;
     if (stream.queuedBytes === 0 || stream.windows.sendBytes <= 0) return;
-    stream.inLine = true;
-    this.#line.push(stream);
+    stream.isEnqueued = true;
+    this.#sendOrder.push(stream);
   }
 
   /** Rewrites a header block that is too long for one frame as HEADERS and CONTINUATIONs. */

@@ -27,7 +27,7 @@ export class Stream<Owner> {
   /** Trailers to send after the queued bytes. */
   trailers: readonly EncodedField[] | undefined = undefined;
   /** The stream is in the queue of those that can send. */
-  inLine = false;
+  isEnqueued = false;
   /** The consumer cannot keep up, so the peer is granted no more bytes. */
   paused = false;
 

@@ -6,14 +6,14 @@ import type { FieldInfo, Init, Schema } from "./schema.ts";
  * files, 64-bit numbers as decimal strings, bytes as base64, enums by name, zero values left out.
  */
 
-type Loose = Record<string, unknown>;
+type UntypedMessage = Record<string, unknown>;
 
 export function messageToJson<T>(schema: Schema<T>, message: Init<T>): string {
-  return JSON.stringify(jsonObject(schema, message as Loose));
+  return JSON.stringify(jsonObject(schema, message as UntypedMessage));
 }
 
-function jsonObject(schema: Schema<unknown>, message: Loose): Loose {
-  const object: Loose = {};
+function jsonObject(schema: Schema<unknown>, message: UntypedMessage): UntypedMessage {
+  const object: UntypedMessage = {};
   for (const field of schema.fields) {
     const value = message[field.name];
     if (isUnset(field, value)) continue;
@@ -34,7 +34,7 @@ export function isUnset(field: FieldInfo, value: unknown): boolean {
 function jsonValue(field: FieldInfo, value: unknown): unknown {
   switch (field.kind) {
     case "message":
-      return jsonObject(field.of!(), value as Loose);
+      return jsonObject(field.of!(), value as UntypedMessage);
     case "bytes":
       return bytesToBase64(value as Uint8Array);
     case "int64":

@@ -108,7 +108,7 @@ test("the tables say what the .proto files say, message by message", () => {
 
 // --- Random messages, the same to both codecs ---
 
-type Loose = Record<string, unknown>;
+type UntypedMessage = Record<string, unknown>;
 
 function valueOf(field: FieldInfo, depth: number): fc.Arbitrary<unknown> {
   switch (field.kind) {
@@ -138,7 +138,7 @@ function valueOf(field: FieldInfo, depth: number): fc.Arbitrary<unknown> {
   }
 }
 
-function messageOf(schema: Schema, depth = 0): fc.Arbitrary<Loose> {
+function messageOf(schema: Schema, depth = 0): fc.Arbitrary<UntypedMessage> {
   const members: Record<string, fc.Arbitrary<unknown>> = {};
   for (const field of schema.fields) {
     if (field.kind === "message" && depth > 2) continue;
@@ -147,10 +147,10 @@ function messageOf(schema: Schema, depth = 0): fc.Arbitrary<Loose> {
   }
   return fc
     .record(members, { requiredKeys: [] })
-    .map((message) => oneOfEach(schema, message as Loose));
+    .map((message) => oneOfEach(schema, message as UntypedMessage));
 }
 
-function oneOfEach(schema: Schema, message: Loose): Loose {
+function oneOfEach(schema: Schema, message: UntypedMessage): UntypedMessage {
   const taken = new Set<string>();
   for (const field of schema.fields) {
     if (field.oneof === undefined || message[field.name] === undefined) continue;
@@ -164,13 +164,13 @@ function oneOfEach(schema: Schema, message: Loose): Loose {
  * Converts a message to the other library's form: bigint for all 64-bit fields, oneofs as case and
  * value.
  */
-function asOracle(schema: Schema, message: Loose): Loose {
-  const result: Loose = {};
+function asOracle(schema: Schema, message: UntypedMessage): UntypedMessage {
+  const result: UntypedMessage = {};
   for (const field of schema.fields) {
     const value = message[field.name];
     if (value === undefined) continue;
     const convert = (item: unknown): unknown => {
-      if (field.kind === "message") return asOracle(field.of!(), item as Loose);
+      if (field.kind === "message") return asOracle(field.of!(), item as UntypedMessage);
       return field.kind === "int64" || field.kind === "uint64" ? BigInt(item as number) : item;
     };
     const converted = field.repeated ? (value as unknown[]).map(convert) : convert(value);

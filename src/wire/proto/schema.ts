@@ -170,11 +170,11 @@ function replacingKinds(kinds: Partial<Record<Kind, Kind>>): (schema: Schema) =>
   };
 }
 
-type Loose = Record<string, unknown>;
+type UntypedMessage = Record<string, unknown>;
 
 /** A message without any field set. */
 function emptyMessage<T>(schema: Schema<T>): T {
-  const message: Loose = {};
+  const message: UntypedMessage = {};
   for (const field of schema.fields) message[field.name] = field.repeated ? [] : field.unset;
   return message as T;
 }
@@ -197,13 +197,17 @@ export function encodeBriefly<T>(schema: Schema<T>, message: Init<T>): Uint8Arra
 function written<T>(schema: Schema<T>, message: Init<T>): Writer {
   const writer = scratch;
   writer.reset();
-  writeMessage(writer, schema, message as Loose);
+  writeMessage(writer, schema, message as UntypedMessage);
   if (writer.bytes.length > SCRATCH_BYTES_MAX) scratch = new Writer();
   return writer;
 }
 
 /** Appends the fields of a message to a writer. */
-export function writeMessage(writer: Writer, schema: Schema<unknown>, message: Loose): void {
+export function writeMessage(
+  writer: Writer,
+  schema: Schema<unknown>,
+  message: UntypedMessage,
+): void {
   for (const field of schema.fields) {
     const value = message[field.name];
     if (value === undefined) continue;
@@ -251,7 +255,7 @@ function writeField(writer: Writer, field: FieldInfo, value: unknown): void {
       return;
     case "message": {
       const start = writer.open(field.number);
-      writeMessage(writer, field.of!(), value as Loose);
+      writeMessage(writer, field.of!(), value as UntypedMessage);
       writer.close(start);
       return;
     }
@@ -282,7 +286,7 @@ export function decodeMessage<T>(
   bytes: Uint8Array,
   message: T = emptyMessage(schema),
 ): T {
-  readInto(new Reader(bytes), schema, message as Loose, 0);
+  readInto(new Reader(bytes), schema, message as UntypedMessage, 0);
   return message;
 }
 
@@ -307,7 +311,12 @@ export function hasMoreFields(
   return left < 0;
 }
 
-function readInto(reader: Reader, schema: Schema<unknown>, message: Loose, depth: number): void {
+function readInto(
+  reader: Reader,
+  schema: Schema<unknown>,
+  message: UntypedMessage,
+  depth: number,
+): void {
   if (depth > DEPTH_MAX) throw new ProtoError("messages are nested too deep");
   while (reader.next()) {
     const field = schema.byNumber.get(Math.floor(reader.tag / 8));
@@ -324,7 +333,7 @@ function readField(
   reader: Reader,
   schema: Schema<unknown>,
   field: FieldInfo,
-  message: Loose,
+  message: UntypedMessage,
   depth: number,
 ): void {
   const list = field.repeated ? (message[field.name] as unknown[]) : undefined;
@@ -332,7 +341,7 @@ function readField(
   if (field.kind === "message") {
     // If a nested message is sent twice, the two are merged.
     value = (list === undefined ? message[field.name] : undefined) ?? emptyMessage(field.of!());
-    readInto(reader.nested(), field.of!(), value as Loose, depth + 1);
+    readInto(reader.nested(), field.of!(), value as UntypedMessage, depth + 1);
   } else {
     value = readScalar(reader, field.kind);
   }
@@ -344,13 +353,13 @@ function readField(
   message[field.name] = value;
 }
 
-function clearOneof(schema: Schema<unknown>, kept: FieldInfo, message: Loose): void {
+function clearOneof(schema: Schema<unknown>, kept: FieldInfo, message: UntypedMessage): void {
   for (const field of schema.fields) {
     if (field.oneof === kept.oneof) message[field.name] = undefined;
   }
 }
 
-function readPacked(reader: Reader, field: FieldInfo, message: Loose): void {
+function readPacked(reader: Reader, field: FieldInfo, message: UntypedMessage): void {
   const list = message[field.name] as unknown[];
   const packed = reader.nested();
   while (packed.at < packed.end) list.push(readScalar(packed, field.kind));

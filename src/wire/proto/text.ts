@@ -73,8 +73,8 @@ export function entryText(data: Uint8Array): string {
   if (decoded === undefined) return `size:${data.length}`;
   const { header, ...request } = decoded;
   const id = header === undefined ? "" : messageText(api.RequestHeader, header);
-  const told = partlyTold(request);
-  if (told !== undefined) return `header:<${id}> ${told}`;
+  const redacted = redactedText(request);
+  if (redacted !== undefined) return `header:<${id}> ${redacted}`;
   const rest = messageText(api.InternalRaftRequest, { ...request, header: undefined });
   return `header:{${id}} ${rest}`;
 }
@@ -82,7 +82,7 @@ export function entryText(data: Uint8Array): string {
 type Request = Omit<api.InternalRaftRequest, "header">;
 
 /** Requests that etcd prints in part: sizes instead of values, and only the names of users. */
-function partlyTold(request: Request): string | undefined {
+function redactedText(request: Request): string | undefined {
   const { put, txn, leaseGrant, leaseRevoke } = request;
   const { authenticate, authUserAdd, authUserChangePassword } = request;
   if (put !== undefined) return `put:<${putText(put)}>`;

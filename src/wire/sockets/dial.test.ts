@@ -7,7 +7,7 @@ import { dial, type DialOptions } from "./dial.ts";
 const HOST = { host: "h", port: 1 };
 
 /** Connections to a host with several addresses. The test decides what becomes of each. */
-class Lines {
+class FakeNetwork {
   readonly sockets = new Map<string, Socket>();
   readonly options: DialOptions;
   #begun = (_host: string): void => {};
@@ -41,49 +41,49 @@ class Lines {
 }
 
 test("an address that is slow to answer is not given up for the next", async () => {
-  const lines = new Lines("::1", "::2", "10.0.0.1");
-  const socket = dial(HOST, lines.options);
-  assert.equal(await lines.next(), "::1");
-  assert.equal(await lines.next(), "10.0.0.1", "the other family comes second");
-  const third = lines.next();
-  lines.fail("10.0.0.1");
+  const network = new FakeNetwork("::1", "::2", "10.0.0.1");
+  const socket = dial(HOST, network.options);
+  assert.equal(await network.next(), "::1");
+  assert.equal(await network.next(), "10.0.0.1", "the other family comes second");
+  const third = network.next();
+  network.fail("10.0.0.1");
   assert.equal(await third, "::2");
-  lines.sockets.get("::1")!.emit("connect");
-  assert.equal(await socket, lines.sockets.get("::1"));
-  assert.equal(lines.sockets.get("::2")!.destroyed, true);
-  assert.equal(lines.sockets.get("::1")!.destroyed, false);
+  network.sockets.get("::1")!.emit("connect");
+  assert.equal(await socket, network.sockets.get("::1"));
+  assert.equal(network.sockets.get("::2")!.destroyed, true);
+  assert.equal(network.sockets.get("::1")!.destroyed, false);
 });
 
 test("from a local address, only addresses of its family are tried", async () => {
-  const lines = new Lines("::1", "127.0.0.1");
-  const options = { ...lines.options, localAddress: "127.0.0.2" };
+  const network = new FakeNetwork("::1", "127.0.0.1");
+  const options = { ...network.options, localAddress: "127.0.0.2" };
   const socket = dial(HOST, options);
-  assert.equal(await lines.next(), "127.0.0.1");
-  lines.fail("127.0.0.1");
+  assert.equal(await network.next(), "127.0.0.1");
+  network.fail("127.0.0.1");
   await assert.rejects(socket, /127.0.0.1 failed/);
   await assert.rejects(dial({ host: "::1", port: 1 }, options), /no suitable address found/);
 });
 
 test("a host is not there when each of its addresses has failed, the first of which is told", async () => {
-  const lines = new Lines("10.0.0.1", "10.0.0.2");
-  const socket = dial(HOST, lines.options);
-  await lines.next();
-  const second = lines.next();
-  lines.fail("10.0.0.1");
+  const network = new FakeNetwork("10.0.0.1", "10.0.0.2");
+  const socket = dial(HOST, network.options);
+  await network.next();
+  const second = network.next();
+  network.fail("10.0.0.1");
   await second;
-  lines.fail("10.0.0.2");
+  network.fail("10.0.0.2");
   await assert.rejects(socket, { message: "10.0.0.1 failed" });
 });
 
 test("who dials may give up, and does when the time is over", async () => {
-  const lines = new Lines("10.0.0.1");
+  const network = new FakeNetwork("10.0.0.1");
   const abort = new AbortController();
-  const given = dial(HOST, { ...lines.options, signal: abort.signal });
-  await lines.next();
+  const given = dial(HOST, { ...network.options, signal: abort.signal });
+  await network.next();
   abort.abort(new Error("enough"));
   await assert.rejects(given, { message: "enough" });
-  assert.equal(lines.sockets.get("10.0.0.1")!.destroyed, true);
-  const late = dial(HOST, { ...lines.options, timeoutMs: 1 });
+  assert.equal(network.sockets.get("10.0.0.1")!.destroyed, true);
+  const late = dial(HOST, { ...network.options, timeoutMs: 1 });
   await assert.rejects(late, { message: "dial tcp h:1: i/o timeout" });
   const nameless = dial(HOST, { timeoutMs: 1, lookUp: () => new Promise(() => {}) });
   await assert.rejects(nameless, { message: "dial tcp h:1: i/o timeout" });

@@ -21,7 +21,7 @@ export { defaultHost, withDefaultHost } from "./default-host.ts";
 export { dial, type Place } from "./dial.ts";
 export { dialInProcess, listenInProcess } from "./in-process.ts";
 export { keepAlive } from "./keep-alive.ts";
-export type { Lines } from "./lines.ts";
+export type { ConnectionLogger } from "./connection-logger.ts";
 export { destroyAfter } from "./linger.ts";
 export {
   Listener,

@@ -54,7 +54,7 @@ test("a connection of TLS is reset below TLS", async () => {
     identity: identity(),
     endpoint: "peer",
     checksAddresses: false,
-    lines: console,
+    logger: console,
   });
   const server = await listening(
     createServer((raw) => {

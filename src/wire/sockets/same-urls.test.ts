@@ -4,7 +4,7 @@ import { isIP } from "node:net";
 import { test } from "node:test";
 import { pairUrls, whyUrlsDiffer } from "./same-urls.ts";
 
-const LINES = { info: () => {}, warn: () => {} };
+const LOGGER = { info: () => {}, warn: () => {} };
 const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
   a: ["10.0.0.1"],
   b: ["fd00::b"],
@@ -13,7 +13,7 @@ const ADDRESSES: Readonly<Record<string, readonly string[]>> = {
 
 const compare = (a: string, b: string) =>
   whyUrlsDiffer([a], [b], {
-    lines: LINES,
+    logger: LOGGER,
     lookUp: async (host) =>
       (ADDRESSES[host] ?? [host]).map((address) => ({ address, family: isIP(address) })),
   });
@@ -53,7 +53,7 @@ test("lists with the same texts are paired without a look-up", async () => {
   };
   const here = [["http://gone:1"], ["http://a:1"]];
   const there = [["http://10.0.0.1:1"], ["http://gone:1"]];
-  const { pairs } = await pairUrls(here, there, { lines: LINES, lookUp });
+  const { pairs } = await pairUrls(here, there, { logger: LOGGER, lookUp });
   assert.deepEqual([pairs.get(here[0]!), pairs.get(here[1]!)], there.toReversed());
   assert.deepEqual(asked, ["a", "10.0.0.1"]);
 });
@@ -64,7 +64,7 @@ test("the deadline of a pairing ends a look-up that hangs, and is not renewed", 
     throw signal!.reason;
   };
   const there = Array.from({ length: 9 }, (_, i) => [`http://10.0.0.${i}:1`]);
-  const options = { lines: LINES, lookUp, until: performance.now() + 10 };
+  const options = { logger: LOGGER, lookUp, until: performance.now() + 10 };
   const { why } = await pairUrls([["http://gone:1"]], there, options);
   assert.equal(why, 'failed to resolve "http://gone:1" (i/o timeout)');
 });

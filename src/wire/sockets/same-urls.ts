@@ -1,7 +1,7 @@
 import { networkErrorText, quoteText } from "../../common/base/index.ts";
 import { after, sleep } from "../../common/timers/index.ts";
 import { joinHostPort, parseAddress, placeOf, shortAddress, urlOf } from "./addresses.ts";
-import type { Lines } from "./lines.ts";
+import type { ConnectionLogger } from "./connection-logger.ts";
 import { ipv4First, type LookUp, systemLookUp } from "./names/look-up.ts";
 
 /** Names are looked up again for this long, with a pause between, as by etcd. */
@@ -9,7 +9,7 @@ const RESOLVE_MS_MAX = 30_000;
 const RETRY_MS = 1000;
 
 interface Options {
-  readonly lines: Pick<Lines, "info" | "warn">;
+  readonly logger: Pick<ConnectionLogger, "info" | "warn">;
   readonly lookUp?: LookUp;
   /** The time of `performance.now()` after which no name is looked up. */
   readonly until?: number;
@@ -108,7 +108,7 @@ function normal(url: string): string {
 /** The URL with its host replaced by each of the host's addresses. */
 async function resolveUrl(
   url: string,
-  { lines, lookUp = systemLookUp }: Options,
+  { logger, lookUp = systemLookUp }: Options,
   until: number,
   signal: AbortSignal,
 ): Promise<string[]> {
@@ -121,7 +121,7 @@ async function resolveUrl(
         shortAddress(one.address),
       );
       const { secure, port } = address;
-      lines.info("resolved URL Host", {
+      logger.info("resolved URL Host", {
         ...fields,
         "resolved-addr": joinHostPort(found[0]!, port),
       });
@@ -129,9 +129,9 @@ async function resolveUrl(
     } catch (error) {
       const why = networkErrorText(error as Error).replace(/^dial tcp: /, "");
       const warning = { ...fields, "retry-interval": "1s", error: why };
-      lines.warn("failed to resolve URL Host", warning);
+      logger.warn("failed to resolve URL Host", warning);
       if (performance.now() + RETRY_MS > until) {
-        lines.warn("failed to resolve URL Host; returning", warning);
+        logger.warn("failed to resolve URL Host; returning", warning);
         throw new Error(`failed to resolve ${quoteText(url)} (${why})`, { cause: error });
       }
       await sleep(RETRY_MS);

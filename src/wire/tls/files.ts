@@ -1,7 +1,7 @@
 /** Reads the files of TLS, and reads them again after each change. */
 import { systemErrorText } from "../../common/base/index.ts";
 import { type ReadFile, readFileNow } from "../../common/files/index.ts";
-import type { Lines } from "../sockets/index.ts";
+import type { ConnectionLogger } from "../sockets/index.ts";
 import {
   chainProblem,
   checkComplete,
@@ -17,7 +17,7 @@ import {
   revokedSerials,
   usableAuthorities,
 } from "../x509/index.ts";
-import { type Occasion, Reloaded } from "./reloaded.ts";
+import { type LoadContext, Reloaded } from "./reloaded.ts";
 import { systemAuthorities } from "./system-authorities.ts";
 import { newContext } from "./context.ts";
 
@@ -39,13 +39,13 @@ export interface TlsTexts {
   readonly authorities?: string | readonly string[] | undefined;
 }
 
-const FIRST: Occasion = { read: readFileNow, isReload: false };
+const FIRST: LoadContext = { read: readFileNow, isReload: false };
 
 /** Reads the files of a client that is not a member. Throws with etcd's texts if one is invalid. */
-export function readTlsFiles(files: TlsFiles, occasion = FIRST): TlsTexts {
+export function readTlsFiles(files: TlsFiles, context = FIRST): TlsTexts {
   const { certFile, keyFile, caFile } = files;
-  const pair = certFile + keyFile === "" ? undefined : readKeyPair(files, occasion);
-  const roots = caFile === "" ? undefined : readAuthorities(caFile, occasion);
+  const pair = certFile + keyFile === "" ? undefined : readKeyPair(files, context);
+  const roots = caFile === "" ? undefined : readAuthorities(caFile, context);
   return {
     ...(pair && { certificate: pair.cert, key: pair.key }),
     ...(roots && { authorities: roots.certificates.map(({ der }) => pemText(der)) }),
@@ -59,12 +59,12 @@ export function readTlsFiles(files: TlsFiles, occasion = FIRST): TlsTexts {
 export function followTlsFiles<T extends object>(
   files: TlsFiles,
   complete: (texts: TlsTexts) => T,
-  lines?: Lines,
+  logger?: ConnectionLogger,
 ): Reloaded<T> {
   const followed = new Reloaded({
     files: [files.certFile, files.keyFile, files.caFile].filter(Boolean),
-    load: (occasion) => complete(readTlsFiles(files, occasion)),
-    lines,
+    load: (context) => complete(readTlsFiles(files, context)),
+    logger,
   });
   followed.current();
   return followed;
@@ -95,34 +95,37 @@ export function tlsFilesProblem(files: TlsFiles, purpose: Purpose): string | und
 /** A certificate with its key; undefined if both paths are empty. */
 export function keyPairIn(
   pair: PairFiles,
-  lines: Lines | undefined,
+  logger: ConnectionLogger | undefined,
 ): Reloaded<KeyPair> | undefined {
   if (pair.certFile + pair.keyFile === "") return undefined;
   const files = [pair.certFile, pair.keyFile].filter(Boolean);
-  return new Reloaded({ files, lines, load: (occasion) => readKeyPair(pair, occasion) });
+  return new Reloaded({ files, logger, load: (context) => readKeyPair(pair, context) });
 }
 
 /** The certificates of trusted authorities; undefined if the path is empty. */
-export function authoritiesIn(file: string, lines: Lines | undefined): Reloaded<Pool> | undefined {
+export function authoritiesIn(
+  file: string,
+  logger: ConnectionLogger | undefined,
+): Reloaded<Pool> | undefined {
   if (file === "") return undefined;
   return new Reloaded({
     files: [file],
-    lines,
-    load: (occasion) => readAuthorities(file, occasion),
+    logger,
+    load: (context) => readAuthorities(file, context),
   });
 }
 
 /** The serial numbers on the revocation lists of a file; undefined if the path is empty. */
 export function revocationsIn(
   file: string,
-  lines: Lines | undefined,
+  logger: ConnectionLogger | undefined,
 ): Reloaded<Set<string>> | undefined {
   if (file === "") return undefined;
-  return new Reloaded({ files: [file], lines, load: ({ read }) => revokedSerials(read(file)) });
+  return new Reloaded({ files: [file], logger, load: ({ read }) => revokedSerials(read(file)) });
 }
 
 /** A reload also refuses files that look half written, since it has older contents to keep. */
-function readKeyPair({ certFile, keyFile }: PairFiles, { read, isReload }: Occasion): KeyPair {
+function readKeyPair({ certFile, keyFile }: PairFiles, { read, isReload }: LoadContext): KeyPair {
   if (certFile === "" || keyFile === "") {
     throw new Error(
       `KeyFile and CertFile must both be present[key: ${keyFile}, cert: ${certFile}]`,
@@ -142,7 +145,7 @@ function checkWithOpenSsl(pair: KeyPair): void {
   newContext({ side: "client", pair });
 }
 
-function readAuthorities(file: string, { read, isReload }: Occasion): Pool {
+function readAuthorities(file: string, { read, isReload }: LoadContext): Pool {
   const pem = decodePem(read(file));
   if (isReload) checkComplete(pem);
   return parseAuthorities(pem);

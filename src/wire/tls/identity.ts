@@ -1,6 +1,6 @@
 import type { SecureContext, SecureVersion, TLSSocketOptions } from "node:tls";
 import { systemErrorText } from "../../common/base/index.ts";
-import type { Lines } from "../sockets/index.ts";
+import type { ConnectionLogger } from "../sockets/index.ts";
 import {
   type Certificate,
   hostProblem,
@@ -58,15 +58,15 @@ export class TlsIdentity {
   readonly #revoked: Reloaded<Set<string>> | undefined;
   readonly #followed: readonly (Reloaded<object> | undefined)[];
 
-  /** Reads no file yet. `lines` hears of files that have changed. */
-  constructor(settings: TlsSettings, lines?: Lines) {
+  /** Reads no file yet. `logger` hears of files that have changed. */
+  constructor(settings: TlsSettings, logger?: ConnectionLogger) {
     this.settings = settings;
     const { clientCertFile: certFile, clientKeyFile: keyFile } = settings;
-    const authorities = authoritiesIn(settings.trustedCaFile, lines);
-    const served = keyPairIn(settings, lines);
-    const shown = certFile === "" ? served : keyPairIn({ certFile, keyFile }, lines);
+    const authorities = authoritiesIn(settings.trustedCaFile, logger);
+    const served = keyPairIn(settings, logger);
+    const shown = certFile === "" ? served : keyPairIn({ certFile, keyFile }, logger);
     this.#served = new Context({ side: "server", settings, pair: served, authorities });
-    const revoked = revocationsIn(settings.crlFile, lines);
+    const revoked = revocationsIn(settings.crlFile, logger);
     this.#shown = new Context({ side: "client", settings, pair: shown, authorities, revoked });
     this.#authorities = authorities;
     this.#revoked = revoked;

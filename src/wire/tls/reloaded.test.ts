@@ -7,16 +7,16 @@ import { freshDir } from "../../../test/lib/processes.ts";
 import { until } from "../../../test/lib/until.ts";
 import { fillPool, makePipe, waitForChecks } from "../../common/files/testkit.ts";
 import { Reloaded } from "./index.ts";
-import type { Occasion } from "./reloaded.ts";
+import type { LoadContext } from "./reloaded.ts";
 
 /** A JSON file that holds `[1]`, its value, and the levels of the lines in the log. */
 function watched() {
   const file = join(freshDir(), "value");
   writeFileSync(file, "[1]");
   const levels: string[] = [];
-  const lines = { info: () => levels.push("info"), warn: () => levels.push("warn") };
-  const load = ({ read }: Occasion): object => JSON.parse(`${read(file)}`);
-  return { file, levels, value: new Reloaded({ files: [file], load, lines }) };
+  const logger = { info: () => levels.push("info"), warn: () => levels.push("warn") };
+  const load = ({ read }: LoadContext): object => JSON.parse(`${read(file)}`);
+  return { file, levels, value: new Reloaded({ files: [file], load, logger }) };
 }
 
 test("the value is made once, and again when its file has changed", async (t) => {

@@ -1,9 +1,9 @@
 import { systemErrorText } from "../../common/base/index.ts";
 import { FollowedFiles, type ReadFile } from "../../common/files/index.ts";
-import type { Lines } from "../sockets/index.ts";
+import type { ConnectionLogger } from "../sockets/index.ts";
 
 /** How a value gets at its files. */
-export interface Occasion {
+export interface LoadContext {
   /** Reads any of the files that are followed. */
   readonly read: ReadFile;
   /** False until there has been a good value. */
@@ -13,9 +13,9 @@ export interface Occasion {
 export interface ReloadedOptions<T> {
   readonly files: readonly string[];
   /** Makes the value, and throws if the files are invalid. */
-  readonly load: (occasion: Occasion) => T;
+  readonly load: (context: LoadContext) => T;
   /** Gets one line for each change of the files, and one when they hang. */
-  readonly lines?: Pick<Lines, "info" | "warn"> | undefined;
+  readonly logger?: Pick<ConnectionLogger, "info" | "warn"> | undefined;
 }
 
 const STAY = "their previous contents stay in force";
@@ -31,11 +31,11 @@ export class Reloaded<T extends object> {
   #state: { readonly value: T } | { readonly error: unknown } | undefined;
 
   constructor(options: ReloadedOptions<T>) {
-    const { files, lines } = options;
+    const { files, logger } = options;
     this.#options = options;
     this.#files = new FollowedFiles(files, {
-      read: (read, occasion) => this.#load(read, occasion),
-      late: () => lines?.warn(`files cannot be read in time; ${STAY}`, { files }),
+      read: (read, context) => this.#load(read, context),
+      late: () => logger?.warn(`files cannot be read in time; ${STAY}`, { files }),
     });
   }
 
@@ -62,15 +62,15 @@ export class Reloaded<T extends object> {
   }
 
   #load(read: ReadFile, { hasChanged }: { readonly hasChanged: boolean }): void {
-    const { files, load, lines } = this.#options;
+    const { files, load, logger } = this.#options;
     const isReload = this.#state !== undefined && "value" in this.#state;
     try {
       this.#state = { value: load({ read, isReload }) };
-      if (isReload) lines?.info("reloaded changed files", { files });
+      if (isReload) logger?.info("reloaded changed files", { files });
     } catch (error) {
       const fields = { files, error: systemErrorText(error as Error) };
       if (!isReload) this.#state = { error };
-      else if (hasChanged) lines?.warn(`failed to reload changed files; ${STAY}`, fields);
+      else if (hasChanged) logger?.warn(`failed to reload changed files; ${STAY}`, fields);
     }
   }
 }

@@ -3,7 +3,7 @@ import type { TLSSocket, TLSSocketOptions } from "node:tls";
 import { errnoWord } from "../../common/base/index.ts";
 import { after, type Timer } from "../../common/timers/index.ts";
 import { endText } from "../sockets/index.ts";
-import type { Handshake, HandshakeLine } from "./handshake-line.ts";
+import type { Handshake, HandshakeQueue } from "./handshake-queue.ts";
 import { tls } from "./late-modules.ts";
 import { emitAllErrors, setReading } from "./node-internals.ts";
 import { prepareAlert, type SendAlert } from "./alert.ts";
@@ -13,10 +13,10 @@ import { tlsText } from "./text.ts";
 const HELLO_BYTES_MAX = 5 + 16 * 1024;
 
 export interface ServerHandshakeOptions {
-  readonly line: HandshakeLine;
-  /** Limit for the client's first byte, and again for the handshake. Time in line is not counted. */
+  readonly queue: HandshakeQueue;
+  /** Limit for the client's first byte, and again for the handshake. Time in queue is not counted. */
   readonly timeoutMs: number;
-  /** Looks for changed files, before the handshake joins the line. Must end, and never reject. */
+  /** Looks for changed files, before the handshake joins the queue. Must end, and never reject. */
   readonly refresh: () => Promise<void>;
   /** Called when the handshake begins, so that it uses the newest files. */
   readonly socketOptions: () => TLSSocketOptions;
@@ -26,7 +26,7 @@ export interface ServerHandshakeOptions {
   readonly onFailed: (reason: string, socket: TLSSocket | undefined) => void;
 }
 
-/** Takes an accepted connection through the line of handshakes, and through its own handshake. */
+/** Takes an accepted connection through the queue of handshakes, and through its own handshake. */
 export class ServerHandshake implements Handshake {
   readonly #raw: Socket;
   readonly #options: ServerHandshakeOptions;
@@ -45,7 +45,7 @@ export class ServerHandshake implements Handshake {
     this.#way = `read tcp ${local}->${endText(raw.remoteAddress, raw.remotePort)}`;
   }
 
-  /** `head` is what the connection has received so far. A silent client does not join the line. */
+  /** `head` is what the connection has received so far. A silent client does not join the queue. */
   start(head: Buffer): void {
     const raw = this.#raw;
     // Otherwise Node would wait for the rest of a handshake after the client has disconnected.
@@ -99,8 +99,8 @@ export class ServerHandshake implements Handshake {
     if (this.#hello.length > HELLO_BYTES_MAX) return this.#fail("tls: oversized record received");
     if (!isFirst) return;
     this.#deadline?.stop();
-    const { refresh, line } = this.#options;
-    void refresh().then(() => this.#isOver || line.join(this));
+    const { refresh, queue } = this.#options;
+    void refresh().then(() => this.#isOver || queue.join(this));
   };
 
   readonly #onError = (error: NodeJS.ErrnoException): void => {
@@ -123,7 +123,7 @@ export class ServerHandshake implements Handshake {
     if (this.#isOver) return false;
     this.#isOver = true;
     this.#deadline?.stop();
-    this.#options.line.leave(this);
+    this.#options.queue.leave(this);
     return true;
   }
 }

@@ -34,7 +34,7 @@ async function listen(more: Partial<TlsSettings> = {}, timeoutMs = 10_000) {
   };
   const errors: string[] = [];
   const warn = (_: string, fields: object) => errors.push((fields as { error: string }).error);
-  const lines = { debug: () => {}, info: () => {}, warn };
+  const logger = { debug: () => {}, info: () => {}, warn };
   const files = {
     certFile: write("cert", CERTIFICATES["peer.crt"]),
     keyFile: write("key", CERTIFICATES["peer.key"]),
@@ -43,11 +43,11 @@ async function listen(more: Partial<TlsSettings> = {}, timeoutMs = 10_000) {
   };
   const identity = new TlsIdentity(
     { ...NO_TLS_FILES, ...files, clientCertAuth: true, ...more },
-    lines,
+    logger,
   );
   identity.check();
   const listener = new Listener({
-    secure: tlsServer({ identity, endpoint: "client", checksAddresses: false, lines, timeoutMs }),
+    secure: tlsServer({ identity, endpoint: "client", checksAddresses: false, logger, timeoutMs }),
     onHttp2: (socket, _head, ready) => {
       ready();
       socket.on("data", () => socket.write(String(tlsClientOf(socket)?.commonName)));

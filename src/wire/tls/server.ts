@@ -4,14 +4,14 @@ import type { TLSSocket, TLSSocketOptions } from "node:tls";
 import {
   carriedBy,
   endText,
-  type Lines,
+  type ConnectionLogger,
   plainAddress,
   type Protocol,
   type Secure,
 } from "../sockets/index.ts";
 import { type Certificate, ipText } from "../x509/index.ts";
 import { addressProblem } from "./client-address.ts";
-import { HandshakeLine } from "./handshake-line.ts";
+import { HandshakeQueue } from "./handshake-queue.ts";
 import { ServerHandshake } from "./server-handshake.ts";
 import type { SendAlert } from "./alert.ts";
 import type { TlsIdentity } from "./identity.ts";
@@ -28,7 +28,7 @@ export interface TlsServerOptions {
   readonly checksAddresses: boolean;
   /** A port for clients offers HTTP/2 unless this is set. */
   readonly isHttp1Only?: boolean;
-  readonly lines: Lines;
+  readonly logger: ConnectionLogger;
   /** Shortens the limit of a handshake. */
   readonly timeoutMs?: number;
 }
@@ -56,10 +56,10 @@ export function tlsClientOf(socket: Socket): TlsClient | undefined {
   return clients.get(socket);
 }
 
-/** Makes the function `secure` of a `Listener`. Listeners that share it share a line of handshakes. */
+/** Makes the function `secure` of a `Listener`. Listeners that share it share a queue of handshakes. */
 export function tlsServer(options: TlsServerOptions): Secure {
-  const { identity, endpoint, lines } = options;
-  const line = new HandshakeLine();
+  const { identity, endpoint, logger } = options;
+  const queue = new HandshakeQueue();
   const timeoutMs = Math.min(options.timeoutMs ?? HANDSHAKE_MS, HANDSHAKE_MS);
   const offersHttp2 = endpoint === "client" && options.isHttp1Only !== true;
   const alpn = offersHttp2 ? { ALPNProtocols: ["h2", "http/1.1"] } : {};
@@ -68,7 +68,7 @@ export function tlsServer(options: TlsServerOptions): Secure {
     const { remoteAddress, remotePort } = raw;
     const refuse = ({ reason, leaf }: Refusal, socket: TLSSocket | undefined): void => {
       socket?.destroy();
-      lines[reason === "EOF" ? "debug" : "warn"](`rejected connection on ${endpoint} endpoint`, {
+      logger[reason === "EOF" ? "debug" : "warn"](`rejected connection on ${endpoint} endpoint`, {
         "remote-addr": endText(remoteAddress, remotePort),
         "server-name": socket?.servername || "",
         ...(leaf && {
@@ -91,7 +91,7 @@ export function tlsServer(options: TlsServerOptions): Secure {
       admit(socket, (socket.alpnProtocol || "unknown") as Protocol);
     };
     new ServerHandshake(raw, {
-      line,
+      queue,
       timeoutMs,
       refresh: () => identity.refresh(),
       socketOptions,

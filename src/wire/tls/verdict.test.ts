@@ -45,10 +45,10 @@ async function connects(
   };
   const identity = new TlsIdentity({ ...NO_TLS_FILES, ...files, ...more });
   identity.check();
-  const lines = { debug: () => {}, info: () => {}, warn: () => {} };
+  const logger = { debug: () => {}, info: () => {}, warn: () => {} };
   let hasHeard = false;
   const listener = new Listener({
-    secure: tlsServer({ identity, endpoint: "client", checksAddresses: false, lines }),
+    secure: tlsServer({ identity, endpoint: "client", checksAddresses: false, logger }),
     onHttp2: (socket, _head, ready) => {
       ready();
       socket.once("data", () => {

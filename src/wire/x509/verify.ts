@@ -15,7 +15,7 @@ export interface Purpose {
   readonly host?: string | undefined;
 }
 
-interface Demand extends Purpose {
+interface VerifyOptions extends Purpose {
   readonly roots: Roots;
   readonly nowMs: number;
 }
@@ -43,16 +43,16 @@ const FORBIDDEN_NAME =
  * Why the certificates of a handshake are not trusted, in Go's words; undefined if they are. `sent`
  * is the leaf, then other certificates in any order. One valid chain is enough.
  */
-export function chainProblem(sent: Chain, demand: Demand): string | undefined {
+export function chainProblem(sent: Chain, options: VerifyOptions): string | undefined {
   const [leaf, ...others] = sent;
   if (leaf === undefined) return "x509: no certificate";
   if (sent.some(({ key }) => (key.bits ?? 0) > RSA_BITS_MAX)) {
     return `tls: certificate contains an RSA key larger than ${RSA_BITS_MAX} bits`;
   }
   return (
-    ownProblem(leaf, demand.nowMs) ??
-    (demand.host === undefined ? undefined : hostProblem(leaf, demand.host)) ??
-    new Search(new Pool(others), demand).problem(leaf) ??
+    ownProblem(leaf, options.nowMs) ??
+    (options.host === undefined ? undefined : hostProblem(leaf, options.host)) ??
+    new Search(new Pool(others), options).problem(leaf) ??
     keyProblem(leaf.key)
   );
 }
@@ -60,7 +60,7 @@ export function chainProblem(sent: Chain, demand: Demand): string | undefined {
 /** A depth-first search through the issuers of one leaf. */
 class Search {
   readonly #sent: Pool;
-  readonly #demand: Demand;
+  readonly #options: VerifyOptions;
   readonly #left = {
     candidates: CANDIDATES_MAX,
     sentKeys: SENT_KEYS_MAX,
@@ -69,20 +69,20 @@ class Search {
   /** The fault of the first chain that reached a root. It tells more than a dead end does. */
   #fault: string | undefined;
 
-  constructor(sent: Pool, demand: Demand) {
+  constructor(sent: Pool, options: VerifyOptions) {
     this.#sent = sent;
-    this.#demand = demand;
+    this.#options = options;
   }
 
   problem(leaf: Certificate): string | undefined {
-    const problem = this.#demand.roots.has(leaf) ? this.#finish([leaf]) : this.#extend([leaf]);
+    const problem = this.#options.roots.has(leaf) ? this.#finish([leaf]) : this.#extend([leaf]);
     return problem === undefined ? undefined : (this.#fault ?? problem);
   }
 
   /** Why no valid chain begins with `chain`; undefined if one does. */
   #extend(chain: Chain): string | undefined {
     const child = chain.at(-1)!;
-    const { roots, nowMs } = this.#demand;
+    const { roots, nowMs } = this.#options;
     let problem: string | undefined;
     let hint = "";
     for (const pool of [roots, this.#sent]) {
@@ -109,7 +109,7 @@ class Search {
   /** Applies the rules that concern a chain as a whole. */
   #finish(chain: Chain): string | undefined {
     const problem = hasValidPolicies(chain)
-      ? (usageProblem(chain, this.#demand) ?? this.#constraintsProblem(chain))
+      ? (usageProblem(chain, this.#options) ?? this.#constraintsProblem(chain))
       : "x509: no valid chains built: 1 candidate chains with invalid policies";
     this.#fault ??= problem;
     return problem;

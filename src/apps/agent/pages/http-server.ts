@@ -28,13 +28,19 @@ export class HttpServer implements Running {
   readonly #open: { close(): void }[] = [];
 
   private constructor(options: HttpOptions, agent: AgentContext) {
-    const { logger: lines } = agent;
-    const identity = options.tls && new TlsIdentity(options.tls, lines);
+    const { logger } = agent;
+    const identity = options.tls && new TlsIdentity(options.tls, logger);
     this.#agent = agent;
     this.#options = options;
     this.#secure =
       identity &&
-      tlsServer({ identity, endpoint: "client", checksAddresses: false, isHttp1Only: true, lines });
+      tlsServer({
+        identity,
+        endpoint: "client",
+        checksAddresses: false,
+        isHttp1Only: true,
+        logger,
+      });
   }
 
   /** If an address is not available, it closes the others and rejects. */

@@ -49,7 +49,7 @@ export function tlsForClients(flags: ProxyFlags, logger: Logger): Secure | undef
   }
   identity.check();
   logger.info("gRPC proxy server TLS", tlsFields(settings));
-  return tlsServer({ identity, endpoint: "client", checksAddresses: false, lines: logger });
+  return tlsServer({ identity, endpoint: "client", checksAddresses: false, logger });
 }
 
 /** TLS with members; undefined if no flag asks for it. Throws with etcd's texts. */

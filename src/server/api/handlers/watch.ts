@@ -99,16 +99,20 @@ export class WatchService {
 /** Newcomers begin when none has joined them for one step, or after 100 ms, as in etcd. */
 const GATHERING = { stepMs: 5, stepsMax: 20 };
 
-/** See `Newcomers` in `mvcc`. */
-export async function gatherNewcomers(
+/** See `PendingWatchers` in `mvcc`. */
+export async function gatherPendingWatchers(
   hub: WatchHub,
   time: { sleep(ms: number): Promise<void> },
 ): Promise<void> {
-  for (let step = 0, seen = 0; step < GATHERING.stepsMax && hub.newcomers.count > seen; step++) {
-    seen = hub.newcomers.count;
+  for (
+    let step = 0, seen = 0;
+    step < GATHERING.stepsMax && hub.pendingWatchers.count > seen;
+    step++
+  ) {
+    seen = hub.pendingWatchers.count;
     await time.sleep(GATHERING.stepMs);
   }
-  hub.newcomers.admit();
+  hub.pendingWatchers.admit();
 }
 
 /** The handler in the table of methods. */

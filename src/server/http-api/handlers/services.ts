@@ -20,7 +20,7 @@ import {
   unchangedRecord,
 } from "../../../client/directory/index.ts";
 import type { api, Init } from "../../../wire/proto/index.ts";
-import { HostLines } from "../calls/host-lines.ts";
+import { HostQueues } from "../calls/host-queues.ts";
 import { type Granted, KeyLease } from "../calls/key-lease.ts";
 import { Problem, shown } from "../calls/problem.ts";
 import { bytesOf, Scan } from "../calls/scan.ts";
@@ -37,7 +37,7 @@ const BODY_BYTES_MAX = 64 * 1024;
 const INSTANCE_BYTES = 100;
 
 /** Counting holds the whole directory in memory. */
-const countings = new HostLines();
+const countings = new HostQueues();
 
 export async function listServices({ head, session, reply }: ApiRequest): Promise<void> {
   const { revision, summaries } = await countings.run(head.peer, () => countServices(session));

@@ -10,14 +10,14 @@ const KEPT_FOR_EVER =
   "--retention 0, or name another one, and add --shorten-retention once";
 
 /** What the command line of a process says. */
-export interface RetentionWish {
+export interface RetentionOptions {
   /** Undefined if it names no retention. Infinity: for ever. */
   readonly keepMs: number | undefined;
   readonly mayShorten: boolean;
   readonly isOnce: boolean;
 }
 
-export interface Settled {
+export interface EffectiveRetention {
   /** What the process deletes by. */
   readonly keepMs: number;
   /** What the destination must remember; undefined while its retention is unknown. */
@@ -30,30 +30,38 @@ export const retentionText = (keepMs: number): string =>
   keepMs === Infinity ? "for ever" : `for ${formatDuration(keepMs)}`;
 
 /** Any process may lengthen the retention, but only one with `mayShorten` shortens it. */
-export function settleRetention(catalog: Catalog, wish: RetentionWish, nowMs: number): Settled {
+export function settleRetention(
+  catalog: Catalog,
+  options: RetentionOptions,
+  nowMs: number,
+): EffectiveRetention {
   const { retention: old } = catalog;
-  const keepMs = Math.ceil(wish.keepMs ?? old?.keepMs ?? RETENTION_MS_DEFAULT);
-  const anew = (serial: number): Settled => {
+  const keepMs = Math.ceil(options.keepMs ?? old?.keepMs ?? RETENTION_MS_DEFAULT);
+  const anew = (serial: number): EffectiveRetention => {
     const record = { kind: "retention", serial, keepMs, sinceMs: nowMs } as const;
     return { keepMs, record, warning: undefined };
   };
   if (old === undefined) {
-    const warning = wish.mayShorten ? undefined : doubtOf(catalog, wish, keepMs);
+    const warning = options.mayShorten ? undefined : doubtOf(catalog, options, keepMs);
     return warning === undefined ? anew(1) : { keepMs: Infinity, record: undefined, warning };
   }
   if (keepMs === old.keepMs) {
-    const isUnasked = keepMs === Infinity && wish.keepMs === undefined;
+    const isUnasked = keepMs === Infinity && options.keepMs === undefined;
     return { keepMs, record: old, warning: isUnasked ? KEPT_FOR_EVER : undefined };
   }
   if (keepMs > old.keepMs) return anew(old.serial);
-  if (wish.mayShorten && old.serial < Infinity) return anew(old.serial + 1);
+  if (options.mayShorten && old.serial < Infinity) return anew(old.serial + 1);
   const what = `the destination keeps its backups ${retentionText(old.keepMs)}`;
   const how = `to keep them only ${retentionText(keepMs)}, add --shorten-retention once`;
   return { keepMs: old.keepMs, record: old, warning: `${what}, and so does this process; ${how}` };
 }
 
 /** An earlier quord left no record, and its retention may have been longer than `keepMs`. */
-function doubtOf({ timelines }: Catalog, wish: RetentionWish, keepMs: number): string | undefined {
+function doubtOf(
+  { timelines }: Catalog,
+  options: RetentionOptions,
+  keepMs: number,
+): string | undefined {
   const snapshots = timelines.flatMap((timeline) => timeline.snapshots);
   const newestMs = snapshots.reduce((most, { timeMs }) => Math.max(most, timeMs), 0);
   const countBefore = (ms: number) => snapshots.filter((one) => one.timeMs < newestMs - ms).length;
@@ -64,7 +72,7 @@ function doubtOf({ timelines }: Catalog, wish: RetentionWish, keepMs: number): s
     return `${what}, and has kept backups longer than ${formatDuration(keepMs)}; ${how}`;
   }
   // A service that names no retention has kept the default. A run by hand says nothing of that.
-  if (!wish.isOnce || wish.keepMs !== undefined || timelines.length === 0) return undefined;
+  if (!options.isOnce || options.keepMs !== undefined || timelines.length === 0) return undefined;
   // Runs from cron store one snapshot each. If the default explains what they left, it is theirs.
   const isFromCron = new Set(snapshots.map(({ run }) => run.id)).size === snapshots.length;
   if (isFromCron && countBefore(keepMs) === 1) return undefined;

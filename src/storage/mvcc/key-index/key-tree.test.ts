@@ -147,7 +147,7 @@ test("ascending keys leave full leaves behind", () => {
   assert.equal(pair.tree.byteLength, 2 * 1024 * 512 + 1024 * 1024);
 });
 
-test("the room of a freed key goes to the next key of its size", () => {
+test("the space of a freed key goes to the next key of its size", () => {
   const table = new KeyTable();
   const long = new Uint8Array(3 << 20).fill(7);
   const slots = [table.add(Uint8Array.of(1)), table.add(long), table.add(Uint8Array.of(2))];

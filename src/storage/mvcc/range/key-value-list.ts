@@ -109,17 +109,17 @@ export class KeyValueList {
    */
   *pieces(bytesMax: number): Generator<Uint8Array[], void> {
     let parts: Uint8Array[] = [];
-    let room = bytesMax;
+    let bytesLeft = bytesMax;
     for (const chunk of this.chunks) {
       for (let start = 0; start < chunk.length; ) {
-        const end = cutAt(chunk, start, room);
+        const end = cutAt(chunk, start, bytesLeft);
         parts.push(chunk.subarray(start, end));
-        room -= end - start;
+        bytesLeft -= end - start;
         start = end;
-        if (room > 0) continue;
+        if (bytesLeft > 0) continue;
         yield parts;
         parts = [];
-        room = bytesMax;
+        bytesLeft = bytesMax;
       }
     }
     if (parts.length > 0) yield parts;
@@ -135,12 +135,12 @@ export class KeyValueList {
 }
 
 /**
- * The end of the frame that reaches `room` bytes, counted from `start`, or the end of the chunk.
+ * The end of the frame that reaches `bytesLeft` bytes, counted from `start`, or the end of the chunk.
  */
-function cutAt(chunk: Uint8Array, start: number, room: number): number {
-  if (chunk.length - start <= room) return chunk.length;
+function cutAt(chunk: Uint8Array, start: number, bytesLeft: number): number {
+  if (chunk.length - start <= bytesLeft) return chunk.length;
   let at = start;
-  while (at - start < room && at < chunk.length) at = frameEnd(chunk, at);
+  while (at - start < bytesLeft && at < chunk.length) at = frameEnd(chunk, at);
   return at;
 }
 

@@ -81,7 +81,7 @@ export class EventBuffer {
 }
 
 /** The watchers of a pass. Passes for the same watchers share it, so it holds no events. */
-export class Audience {
+export class PassWatchers {
   readonly watchers: readonly Watcher[];
   readonly index = new WatcherIndex();
   readonly groups: ReadonlySet<WatcherGroup>;
@@ -118,7 +118,7 @@ export class HistoryPass {
   /** The memory of the events. */
   readonly memory = new Loan(256 * 1024);
 
-  constructor({ watchers, index, groups }: Audience) {
+  constructor({ watchers, index, groups }: PassWatchers) {
     this.#at = Math.min(...watchers.map((watcher) => watcher.next));
     this.#index = index;
     for (const group of groups) this.buffers.set(group, new EventBuffer());

@@ -41,7 +41,7 @@ class Auditor implements WatchSink {
   readonly #world: World;
   readonly accounts = new Map<Watcher, Account>();
   stream!: WatchStream;
-  readonly #toldSinceRoom = new Set<Watcher>();
+  readonly #sentSinceDrain = new Set<Watcher>();
   #lastRevision = 0;
 
   constructor(world: World) {
@@ -59,9 +59,9 @@ class Auditor implements WatchSink {
   }
 
   events(watcher: Watcher, revision: number, batch: EventBatch): boolean {
-    if (this.stream.hasRoom) this.#toldSinceRoom.clear();
-    assert.ok(!this.#toldSinceRoom.has(watcher), "told more than one pass without room");
-    this.#toldSinceRoom.add(watcher);
+    if (this.stream.hasCapacity) this.#sentSinceDrain.clear();
+    assert.ok(!this.#sentSinceDrain.has(watcher), "told more than one pass without capacity");
+    this.#sentSinceDrain.add(watcher);
     const account = this.#accountOf(watcher);
     const events = eventsOf(batch);
     assert.ok(events.length > 0);
@@ -74,27 +74,27 @@ class Auditor implements WatchSink {
       "ordered, without gap or duplicate, and whole up to the last revision",
     );
     due.forEach((row, i) => this.#checkPrevious(account.spec, events[i]!, row));
-    return this.#room(revision);
+    return this.#capacity(revision);
   }
 
   compacted(watcher: Watcher, compactedRevision: number): boolean {
-    assert.ok(this.stream.hasRoom, "told something without room");
+    assert.ok(this.stream.hasCapacity, "told something without capacity");
     const account = this.#accountOf(watcher);
     account.ended = true;
     assert.equal(compactedRevision, this.#world.store.compactedRevision);
     assert.ok(account.last + 1 < compactedRevision);
-    return this.#room(0);
+    return this.#capacity(0);
   }
 
   progress(watcher: Watcher | undefined, revision: number): boolean {
-    assert.ok(this.stream.hasRoom, "told something without room");
+    assert.ok(this.stream.hasCapacity, "told something without capacity");
     const accounts = watcher === undefined ? this.accounts.values() : [this.#accountOf(watcher)];
     for (const account of accounts) {
       if (account.ended) continue;
       assert.ok(account.spec.startRevision <= revision);
       this.checkComplete(account, revision);
     }
-    return this.#room(revision);
+    return this.#capacity(revision);
   }
 
   checkComplete(account: Account, revision: number): void {
@@ -127,7 +127,7 @@ class Auditor implements WatchSink {
     }
   }
 
-  #room(revision: number): boolean {
+  #capacity(revision: number): boolean {
     assert.ok(revision === 0 || revision >= this.#lastRevision, "header revisions never go back");
     this.#lastRevision = Math.max(this.#lastRevision, revision);
     return this.#world.prng.below(4) > 0;
@@ -201,7 +201,7 @@ class World {
   readonly hub: WatchHub;
   readonly #options: WorldOptions;
   readonly streams: Auditor[] = [];
-  readonly #untold: Changes[] = [];
+  readonly #unreported: Changes[] = [];
   #work: Iterator<unknown, unknown> | undefined;
   #isAwake = false;
 
@@ -222,11 +222,11 @@ class World {
   run(): void {
     for (let i = 0; i < this.#options.steps; i++) this.#step();
     this.#sendToGroup();
-    for (const { stream } of this.streams) if (!stream.hasRoom) stream.drained();
+    for (const { stream } of this.streams) if (!stream.hasCapacity) stream.drained();
     for (let rest = 0; this.#isAwake || this.#work !== undefined; rest++) {
       assert.ok(rest < 100_000, "the catch-up does not come to an end");
       this.#slice();
-      for (const { stream } of this.streams) if (!stream.hasRoom) stream.drained();
+      for (const { stream } of this.streams) if (!stream.hasCapacity) stream.drained();
     }
     for (const auditor of this.streams) this.#checkEnd(auditor);
   }
@@ -300,17 +300,17 @@ class World {
 
   #drain(): void {
     const auditor = this.#pick();
-    if (auditor !== undefined && !auditor.stream.hasRoom) auditor.stream.drained();
+    if (auditor !== undefined && !auditor.stream.hasCapacity) auditor.stream.drained();
   }
 
   #write(): void {
     const changes = this.#applySome();
-    if (changes !== undefined) this.#untold.push(changes);
+    if (changes !== undefined) this.#unreported.push(changes);
     if (!this.#options.isLate || !this.prng.oneIn(4)) this.#sendToGroup();
   }
 
   #sendToGroup(): void {
-    for (const changes of this.#untold.splice(0)) this.hub.publish(changes);
+    for (const changes of this.#unreported.splice(0)) this.hub.publish(changes);
   }
 
   #restore(): void {

@@ -235,12 +235,12 @@ test("a client that does not read keeps nothing but its position, and goes on wh
   const other = new Recorder();
   fixture.watch({ key: "a" }, fixture.hub.open(other));
   fixture.watch({ key: "a" });
-  fixture.sink.room = 2;
+  fixture.sink.capacity = 2;
   for (let i = 2; i <= 6; i++) fixture.apply({ put: "a", value: `${i}` });
   assert.equal(other.lines.length, 5, "others are not held up");
   assert.equal(fixture.hub.counters.slowWatchers, 1);
   assert.deepEqual(fixture.settle(), ["0 @2: 2 put a=2", "0 @3: 3 put a=3"]);
-  fixture.sink.room = 9;
+  fixture.sink.capacity = 9;
   fixture.stream.drained();
   assert.deepEqual(fixture.settle(), ["0 @6: 4 put a=4, 5 put a=5, 6 put a=6"]);
   fixture.apply({ put: "a", value: "7" });
@@ -250,11 +250,11 @@ test("a client that does not read keeps nothing but its position, and goes on wh
 test("history compacted under a client that does not read ends its watch, without a gap (#17529, #17612)", () => {
   const fixture = new Fixture();
   fixture.watch({ key: "a" });
-  fixture.sink.room = 1;
+  fixture.sink.capacity = 1;
   for (let i = 2; i <= 6; i++) fixture.apply({ put: "a", value: `${i}` });
   fixture.store.compact(5);
   assert.deepEqual(fixture.settle(), ["0 @2: 2 put a=2"]);
-  fixture.sink.room = 9;
+  fixture.sink.capacity = 9;
   fixture.stream.drained();
   assert.deepEqual(fixture.settle(), ["0 compacted 5"]);
   assert.equal(fixture.hub.counters.watchers, 0);
@@ -274,13 +274,13 @@ test("progress is told only of a stream whose watchers are all up to date (#1522
   fixture.settle();
   fixture.stream.requestProgress();
   assert.deepEqual(fixture.sink.take(), ["all progress 2"]);
-  fixture.sink.room = 1;
+  fixture.sink.capacity = 1;
   fixture.apply({ put: "a" });
   fixture.stream.requestProgress();
-  assert.deepEqual(fixture.sink.take(), ["0 @3: 3 put a="], "there is no room");
+  assert.deepEqual(fixture.sink.take(), ["0 @3: 3 put a="], "there is no capacity");
   fixture.apply({ put: "a" });
   fixture.stream.requestProgress();
-  assert.deepEqual(fixture.sink.take(), [], "events are waiting for room");
+  assert.deepEqual(fixture.sink.take(), [], "events are waiting for capacity");
 });
 
 test("a watcher without events gets periodic notices, from the first on (#17566)", () => {
@@ -400,7 +400,7 @@ test("watchers that start far in the past wait for each other, and share their p
   for (let i = 0; i < 1500; i++) fixture.apply({ put: i === 0 ? "a" : i === 1 ? "b" : "other" });
   const gather = t.mock.fn();
   const scan = t.mock.method(fixture.store, "scan");
-  fixture.hub.newcomers.gather = gather;
+  fixture.hub.pendingWatchers.gather = gather;
   fixture.watch({ key: "a", start: 1 });
   fixture.stream.cancel(fixture.watch({ key: "other", start: 1 }).id);
   fixture.watch({ key: "b", start: 1 });
@@ -408,7 +408,7 @@ test("watchers that start far in the past wait for each other, and share their p
   fixture.watch({ key: "other", start: 1501 });
   assert.equal(fixture.settle().length, 1, "a watcher that is a little behind does not wait");
   scan.mock.resetCalls();
-  fixture.hub.newcomers.admit();
+  fixture.hub.pendingWatchers.admit();
   assert.deepEqual(fixture.settle(), ["0 @1501: 2 put a=", "2 @1501: 3 put b="]);
   assert.equal(scan.mock.callCount(), 1);
 });
@@ -433,7 +433,7 @@ test("watchers of a stream that each long event fills still share their passes",
   for (const put of keys) fixture.apply({ put, value: "v".repeat(1_100_000) });
   for (const key of keys) fixture.watch({ key, start: 2 });
   for (const key of keys) {
-    fixture.sink.room = 1;
+    fixture.sink.capacity = 1;
     fixture.stream.drained();
     const lines = fixture.settle().map((line) => /put (k\d+)/.exec(line)![1]);
     assert.deepEqual(lines, [key]);

@@ -1,7 +1,7 @@
 import { assert, SliceBudget, type Slices } from "../../../common/base/index.ts";
 import { Backlog } from "./backlog.ts";
 import {
-  Audience,
+  PassWatchers,
   type EventBuffer,
   HistoryPass,
   PASS_BYTES_MAX,
@@ -10,7 +10,7 @@ import {
 import { Batches } from "./events.ts";
 import { gatherEvents } from "./gather-events.ts";
 import type { Changes, History } from "./history.ts";
-import { Newcomers } from "./newcomers.ts";
+import { PendingWatchers } from "./pending-watchers.ts";
 import { type WatcherGroup, WatcherIndex } from "./watcher-index.ts";
 import { type WatchSink, WatchStream } from "./stream.ts";
 import type { Watcher } from "./watcher.ts";
@@ -54,9 +54,9 @@ export class WatchHub {
   readonly #ready = new Set<Watcher>();
   /** Groups with a backlog to be sent. */
   readonly #waiting = new Set<WatcherGroup>();
-  readonly newcomers = new Newcomers((watcher) => this.queue(watcher));
+  readonly pendingWatchers = new PendingWatchers((watcher) => this.queue(watcher));
   /** The watchers of the last pass. */
-  #audience: Audience | undefined;
+  #passWatchers: PassWatchers | undefined;
   #isAwake = false;
   #revision: number;
   readonly counters: WatchCounters = { streams: 0, watchers: 0, slowWatchers: 0, events: 0 };
@@ -182,7 +182,7 @@ export class WatchHub {
     this.counters.watchers++;
     if (watcher.state === "synced") return void this.#synced.add(watcher);
     this.#startBehind(watcher);
-    this.newcomers.add(watcher, this.#revision);
+    this.pendingWatchers.add(watcher, this.#revision);
   }
 
   /** For streams. */
@@ -196,7 +196,7 @@ export class WatchHub {
 
   /** For streams: a watcher that is behind waits for the next pass, or for room in its stream. */
   queue(watcher: Watcher): void {
-    if (!watcher.stream.hasRoom) {
+    if (!watcher.stream.hasCapacity) {
       watcher.stream.parked.add(watcher);
       return;
     }
@@ -217,7 +217,7 @@ export class WatchHub {
       if (watcher.next > revision) continue;
       const batch = batches.of(watcher.filter);
       if (batch === null) continue;
-      if (!watcher.stream.hasRoom || (missed && watcher.wantsPrevious)) {
+      if (!watcher.stream.hasCapacity || (missed && watcher.wantsPrevious)) {
         this.#fallBehind(watcher, revision);
         continue;
       }
@@ -258,7 +258,7 @@ export class WatchHub {
   #sendBacklogTo(watcher: Watcher, backlog: Backlog): number {
     if (watcher.next >= backlog.end) return 0;
     const isAway = !backlog.isWhole || (backlog.missed && watcher.wantsPrevious);
-    if (isAway || !watcher.stream.hasRoom) {
+    if (isAway || !watcher.stream.hasCapacity) {
       this.#fallBehind(watcher, Math.max(watcher.next, backlog.first));
       return WATCHER_COST;
     }
@@ -290,7 +290,7 @@ export class WatchHub {
     const chosen: Watcher[] = [];
     let from = 0;
     for (const watcher of this.#ready) {
-      if (!watcher.stream.hasRoom) this.#requeue(watcher);
+      if (!watcher.stream.hasCapacity) this.#requeue(watcher);
       else if (watcher.next < this.#history.compactedRevision) this.#endCompacted(watcher);
       else {
         if (chosen.length === 0) from = watcher.next;
@@ -305,8 +305,9 @@ export class WatchHub {
   *#readPasses(): Slices<void> {
     for (let chosen = this.#choose(); chosen.length > 0; chosen = this.#choose()) {
       yield;
-      if (this.#audience?.consistsOf(chosen) !== true) this.#audience = new Audience(chosen);
-      const pass = new HistoryPass(this.#audience);
+      if (this.#passWatchers?.consistsOf(chosen) !== true)
+        this.#passWatchers = new PassWatchers(chosen);
+      const pass = new HistoryPass(this.#passWatchers);
       yield* pass.read(this);
       yield* this.#sendBuffers(pass);
       pass.memory.end();
@@ -340,7 +341,7 @@ export class WatchHub {
     const sent = sentBytes.get(stream);
     const batch = buffer.batchOf(watcher);
     if (batch !== null) {
-      if (!stream.hasRoom && (sent === undefined || sent > 2 * PASS_BYTES_MAX)) {
+      if (!stream.hasCapacity && (sent === undefined || sent > 2 * PASS_BYTES_MAX)) {
         this.#requeue(watcher);
         return WATCHER_COST;
       }
@@ -376,10 +377,10 @@ export class WatchHub {
   }
 
   #endBehind(watcher: Watcher): void {
-    if (--this.counters.slowWatchers === 0) this.#audience = undefined;
+    if (--this.counters.slowWatchers === 0) this.#passWatchers = undefined;
     watcher.stream.behind--;
     this.#ready.delete(watcher);
-    this.newcomers.delete(watcher);
+    this.pendingWatchers.delete(watcher);
     watcher.stream.parked.delete(watcher);
   }
 

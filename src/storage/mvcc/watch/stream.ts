@@ -36,7 +36,7 @@ export class WatchStream {
   readonly #ended = new Set<bigint>();
   #nextId = 0n;
   /** Whether the sink takes more. */
-  hasRoom = true;
+  hasCapacity = true;
   /** Watchers that are behind. */
   behind = 0;
   /** Watchers that are behind and wait for room in the stream. Only their position is kept. */
@@ -80,13 +80,13 @@ export class WatchStream {
    * for a client that does not read.
    */
   requestProgress(): void {
-    if (!this.hasRoom || this.#watchers.size === 0 || this.behind > 0) return;
+    if (!this.hasCapacity || this.#watchers.size === 0 || this.behind > 0) return;
     for (const watcher of this.#watchers.values()) {
       if (watcher.startRevision > this.#hub.revision) return;
       this.#hub.sendNow(watcher);
     }
-    if (!this.hasRoom || this.behind > 0) return;
-    this.hasRoom = this.#sink.progress(undefined, this.#hub.revision);
+    if (!this.hasCapacity || this.behind > 0) return;
+    this.hasCapacity = this.#sink.progress(undefined, this.#hub.revision);
   }
 
   /** Sends the periodic progress notices, to watchers that got nothing since the last ones. */
@@ -94,8 +94,8 @@ export class WatchStream {
     for (const watcher of this.#watchers.values()) {
       if (!watcher.progressNotify) continue;
       this.#hub.sendNow(watcher);
-      if (watcher.isIdle && this.hasRoom && this.#isCurrent(watcher)) {
-        this.hasRoom = this.#sink.progress(watcher, this.#hub.revision);
+      if (watcher.isIdle && this.hasCapacity && this.#isCurrent(watcher)) {
+        this.hasCapacity = this.#sink.progress(watcher, this.#hub.revision);
       }
       watcher.isIdle = true;
     }
@@ -103,7 +103,7 @@ export class WatchStream {
 
   /** The sink has room again. */
   drained(): void {
-    this.hasRoom = true;
+    this.hasCapacity = true;
     const waiting = [...this.parked];
     this.parked.clear();
     for (const watcher of waiting) this.#hub.queue(watcher);
@@ -123,17 +123,17 @@ export class WatchStream {
 
   /** For the hub: sends events. */
   deliver(watcher: Watcher, revision: number, batch: EventBatch): void {
-    const hadRoom = this.hasRoom;
+    const hadCapacity = this.hasCapacity;
     watcher.isIdle = false;
-    this.hasRoom = this.#sink.events(watcher, revision, batch);
-    if (this.hasRoom && !hadRoom) this.drained();
+    this.hasCapacity = this.#sink.events(watcher, revision, batch);
+    if (this.hasCapacity && !hadCapacity) this.drained();
   }
 
   /** For the hub: cancels a watch whose next revision is compacted. The stream must have room. */
   endCompacted(watcher: Watcher, compactedRevision: number): void {
     this.cancel(watcher.id);
     this.#ended.add(watcher.id);
-    this.hasRoom = this.#sink.compacted(watcher, compactedRevision);
+    this.hasCapacity = this.#sink.compacted(watcher, compactedRevision);
   }
 
   #isCurrent(watcher: Watcher): boolean {

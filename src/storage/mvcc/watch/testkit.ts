@@ -212,12 +212,12 @@ export function eventsOf(batch: EventBatch): api.Event[] {
 }
 
 /**
- * Records the responses of a stream, one line for each. There is room for more while `room` is
+ * Records the responses of a stream, one line for each. There is capacity for more while `capacity` is
  * true.
  */
 export class Recorder implements WatchSink {
   readonly lines: string[] = [];
-  room = Number.POSITIVE_INFINITY;
+  capacity = Number.POSITIVE_INFINITY;
 
   events(watcher: Watcher, revision: number, batch: EventBatch): boolean {
     return this.#line(`${watcher.id} @${revision}: ${eventsOf(batch).map(describe).join(", ")}`);
@@ -236,9 +236,9 @@ export class Recorder implements WatchSink {
   }
 
   #line(text: string): boolean {
-    assert.ok(this.room > 0, "told something without room");
+    assert.ok(this.capacity > 0, "told something without capacity");
     this.lines.push(text);
-    return --this.room > 0;
+    return --this.capacity > 0;
   }
 }
 

@@ -167,9 +167,9 @@ test("every byte survives Huffman coding", () => {
   fc.assert(
     fc.property(fc.oneof(fc.constant(all), fc.uint8Array({ maxLength: 40 })), (bytes) => {
       const coded = huffmanEncode(bytes);
-      const room = new Uint8Array(Math.floor((coded.length * 8) / 5));
-      const length = huffmanDecode(coded, 0, coded.length, room);
-      assert.deepEqual(room.subarray(0, length), bytes);
+      const buffer = new Uint8Array(Math.floor((coded.length * 8) / 5));
+      const length = huffmanDecode(coded, 0, coded.length, buffer);
+      assert.deepEqual(buffer.subarray(0, length), bytes);
     }),
     { numRuns: 50 },
   );

@@ -199,10 +199,10 @@ export class HpackDecoder {
     if (end > this.#end) fail("string ends early");
     this.#at = end;
     if (!huffman) return byteString(this.#source, start, end);
-    const room = scratch(Math.floor((length * 8) / 5));
-    const decoded = huffmanDecode(this.#source, start, end, room);
+    const buffer = scratch(Math.floor((length * 8) / 5));
+    const decoded = huffmanDecode(this.#source, start, end, buffer);
     if (decoded < 0) fail("bad Huffman code");
-    return byteString(room, 0, decoded);
+    return byteString(buffer, 0, decoded);
   }
 }
 

@@ -78,13 +78,13 @@ async function askServers(
   { servers, attempts, timeoutMs, options }: ResolvConf,
   { until, silent }: Search,
 ): Promise<Outcome> {
-  const inTurn = servers.toSorted((a, b) => Number(silent.has(a)) - Number(silent.has(b)));
+  const ordered = servers.toSorted((a, b) => Number(silent.has(a)) - Number(silent.has(b)));
   const hasEdns = type === TYPE.SRV || options.includes("edns0");
   let outcome: Outcome = "silent";
   for (let i = 0; i < attempts * servers.length && performance.now() < until; i++) {
     const id = process.getBuiltinModule("node:crypto").randomInt(0x10000);
     const query = encodeQuery({ id, name, type, hasEdns });
-    const server = inTurn[i % servers.length]!;
+    const server = ordered[i % servers.length]!;
     const over = (send: Send): Promise<Reply | "silent"> =>
       exchange(send, server, query, {
         timeoutMs: Math.min(timeoutMs, until - performance.now()),

@@ -6,7 +6,7 @@ import { runInNewContext } from "node:vm";
 import { textToBytes } from "../../../../src/common/base/index.ts";
 import { kv } from "../../../../src/client/core/index.ts";
 import { Tokens } from "../../../../src/server/http-api/calls/credentials.ts";
-import { HostLines } from "../../../../src/server/http-api/calls/host-lines.ts";
+import { HostQueues } from "../../../../src/server/http-api/calls/host-queues.ts";
 import { jsonList } from "../../../../src/server/http-api/handlers/json.ts";
 import { metrics } from "../../../lib/cluster/metrics.ts";
 import { until } from "../../../lib/until.ts";
@@ -41,12 +41,12 @@ test("a kept token answers no guess after a wrong one, and none from another hos
 });
 
 test("the requests of one host wait for each other, also after a failure, and for no other host", async () => {
-  const lines = new HostLines();
+  const queues = new HostQueues();
   const first = Promise.withResolvers<void>();
   const begun: string[] = [];
-  const failing = lines.run("home", () => first.promise);
-  const second = lines.run("home", async () => begun.push("home"));
-  await lines.run("abroad", async () => begun.push("abroad"));
+  const failing = queues.run("home", () => first.promise);
+  const second = queues.run("home", async () => begun.push("home"));
+  await queues.run("abroad", async () => begun.push("abroad"));
   assert.deepEqual(begun, ["abroad"]);
   first.reject(new Error("gone"));
   await assert.rejects(failing, /gone/);

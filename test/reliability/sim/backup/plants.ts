@@ -116,7 +116,7 @@ export const BACKUP_PLANTS: readonly BackupPlant[] = [
       "backup-retention-forgotten",
       "a run by hand shortens the retention of the service",
       `${PLANS}/retention-record.ts`,
-      "if (wish.mayShorten && old.serial",
+      "if (options.mayShorten && old.serial",
       "if (old.serial",
     ),
   ),

@@ -3,7 +3,7 @@
  * the keys of all leases if these are few, and otherwise at a stretch of all keys.
  */
 import { bytesToKey, compareBytes, keyAfter, keyToBytes } from "../../../../common/base/index.ts";
-import { eachInTurns } from "../../../../common/timers/index.ts";
+import { eachInSlices } from "../../../../common/timers/index.ts";
 import { kv, pipelined, prefixRange } from "../../../../client/core/index.ts";
 import type { api } from "../../../../wire/proto/index.ts";
 import { isDenial, leaseIds, parseId, readLeases } from "./leases.ts";
@@ -49,7 +49,7 @@ export async function findLocks(
   const wanted = bytesToKey(prefix);
   for await (const { time, keys: attached = [] } of readLeases(request, ids)) {
     const lease = parseId(time.id)!;
-    await eachInTurns(attached, (key) => {
+    await eachInSlices(attached, (key) => {
       const isWanted = bytesToKey(key).startsWith(wanted) && compareBytes(key, start) >= 0;
       if (isWanted && isContender({ key, lease })) keys.push(key);
     });
@@ -67,7 +67,7 @@ async function amongKeys(
   const stretch = { ...range, keysOnly: true, limit: STRETCH_KEYS };
   const { kvs, more } = await client.call(kv.range, stretch, context);
   const suspects = new Map<string, Uint8Array>();
-  await eachInTurns(kvs, ({ key }) => {
+  await eachInSlices(kvs, ({ key }) => {
     const { name, lease = 0n } = contenderIn(key) ?? {};
     if (BigInt.asUintN(64, lease) < CHOSEN_ID_MIN || suspects.has(bytesToKey(name!))) return;
     suspects.set(bytesToKey(name!), key);

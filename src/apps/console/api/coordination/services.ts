@@ -1,6 +1,6 @@
 /** The directory of services, as `quordctl service` reads and drains it. */
 import { bytesToText, EMPTY_BYTES } from "../../../../common/base/index.ts";
-import { eachInTurns } from "../../../../common/timers/index.ts";
+import { eachInSlices } from "../../../../common/timers/index.ts";
 import { kv, pagesOf } from "../../../../client/core/index.ts";
 import {
   addressProblem,
@@ -53,11 +53,11 @@ export async function listServices({
     revision ||= page.header!.revision;
     return page;
   });
-  for await (const pairs of pages) await eachInTurns(pairs, (pair) => table.put(pair));
+  for await (const pairs of pages) await eachInSlices(pairs, (pair) => table.put(pair));
   const matches = filterOf(query.bytes("q"));
   const counts = countStates([]);
   const found: ServiceSummary[] = [];
-  await eachInTurns([...table.changed].sort(), (name) => {
+  await eachInSlices([...table.changed].sort(), (name) => {
     const rows = rowsOf(table.listing(name));
     for (const { health } of rows) counts[health]++;
     if (rows.some(matches)) found.push(summaryOf(name, rows));
@@ -113,7 +113,7 @@ export async function showService(request: ApiRequest): Promise<ServiceAnswer> {
 /** The record of each row. Of two for one address, the one that gets traffic counts. */
 async function recordsOf(pairs: readonly api.KeyValue[], rows: readonly Row[]) {
   const byAddress = new Map<string, Found>();
-  await eachInTurns(pairs, (pair) => {
+  await eachInSlices(pairs, (pair) => {
     const record = recordOf(pair);
     if (record && !byAddress.get(record.address)?.isUp) byAddress.set(record.address, record);
   });
@@ -170,7 +170,7 @@ async function readService({ client, context }: ApiRequest, name: string) {
   const { header, responses } = await client.call(READ, readTxn(name), context);
   const pairs = responses.flatMap(({ responseRange }) => responseRange!.kvs);
   const { table, broken } = newTable();
-  await eachInTurns(pairs, (pair) => table.put(pair));
+  await eachInSlices(pairs, (pair) => table.put(pair));
   return { revision: header!.revision, pairs, listing: table.listing(name), broken };
 }
 

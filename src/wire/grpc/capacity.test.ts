@@ -147,7 +147,7 @@ test("answers that take long are made eight at a time", () => {
   assert.equal(pair.made, 8);
   pair.slow[0]!.reply(new Uint8Array(1));
   pair.turn();
-  assert.equal(pair.made, 9, "one that is done makes room");
+  assert.equal(pair.made, 9, "one that is done makes capacity");
   calls[1]!.cancel();
   pair.send();
   pair.turn();

@@ -1,7 +1,7 @@
 import { SLICE } from "../base/index.ts";
 
 /** Calls `work` for each item, and lets other work run after each slice of the loop. */
-export async function eachInTurns<T>(
+export async function eachInSlices<T>(
   items: Iterable<T>,
   work: (item: T) => unknown,
 ): Promise<void> {

@@ -6,17 +6,17 @@ export const UNDER_WAY_MAX = 8;
 export const WAITING_MAX = 4096;
 /** Handshakes that have begun and hold memory in OpenSSL. For one more, the oldest is dropped. */
 export const BEGUN_MAX = 1024;
-/** Time from one step of the line to the next. */
+/** Time from one step of the queue to the next. */
 const STEP_MS = 1;
 
-/** The server's side of a TLS handshake, as the line sees it. */
+/** The server's side of a TLS handshake, as the queue sees it. */
 export interface Handshake {
   /** Answers the client's first message, and reads on. */
   begin(): void;
   /** Leaves the client's input unread until `resume`. */
   suspend(): void;
   resume(): void;
-  /** Closes the connection because the line is full. */
+  /** Closes the connection because the queue is full. */
   drop(): void;
 }
 
@@ -31,7 +31,7 @@ export interface Handshake {
  * keeps no place from other clients, and clients that stall and then go on together cannot fill a
  * turn.
  */
-export class HandshakeLine {
+export class HandshakeQueue {
   readonly #later: (step: () => void) => void;
   readonly #waiting = new Set<Handshake>();
   /** Oldest first. Invariant: each is either in `#underWay` or in `#suspended`. */
@@ -46,9 +46,9 @@ export class HandshakeLine {
     this.#later = later;
   }
 
-  /** Adds a handshake whose client has sent its first bytes. On a quiet line it begins at once. */
+  /** Adds a handshake whose client has sent its first bytes. On a quiet queue it begins at once. */
   join(handshake: Handshake): void {
-    this.#makeRoom(this.#waiting, WAITING_MAX);
+    this.#makeSpace(this.#waiting, WAITING_MAX);
     this.#waiting.add(handshake);
     if (!this.#isScheduled) this.#step();
   }
@@ -77,7 +77,7 @@ export class HandshakeLine {
   }
 
   #begin(handshake: Handshake): void {
-    this.#makeRoom(this.#begun, BEGUN_MAX);
+    this.#makeSpace(this.#begun, BEGUN_MAX);
     this.#waiting.delete(handshake);
     this.#begun.add(handshake);
     this.#underWay.add(handshake);
@@ -102,7 +102,7 @@ export class HandshakeLine {
     }
   }
 
-  #makeRoom(handshakes: ReadonlySet<Handshake>, countMax: number): void {
+  #makeSpace(handshakes: ReadonlySet<Handshake>, countMax: number): void {
     const [oldest] = handshakes;
     if (oldest === undefined || handshakes.size < countMax) return;
     this.leave(oldest);

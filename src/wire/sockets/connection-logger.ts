@@ -1,5 +1,5 @@
 /** The part of a log that this module writes to. */
-export interface Lines {
+export interface ConnectionLogger {
   debug(message: string, fields: object): void;
   info(message: string, fields: object): void;
   warn(message: string, fields: object): void;

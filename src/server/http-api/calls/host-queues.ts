@@ -1,5 +1,5 @@
 /** Runs the work of each host in order, so that a host gains no memory by asking many times. */
-export class HostLines {
+export class HostQueues {
   /** Settles when the last work of the host has ended. */
   readonly #ends = new Map<string, Promise<unknown>>();
 

@@ -3,10 +3,10 @@ import { test } from "node:test";
 import {
   BEGUN_MAX,
   type Handshake,
-  HandshakeLine,
+  HandshakeQueue,
   UNDER_WAY_MAX,
   WAITING_MAX,
-} from "./handshake-line.ts";
+} from "./handshake-queue.ts";
 
 /** A handshake that never ends by itself. */
 class Stalled implements Handshake {
@@ -17,27 +17,27 @@ class Stalled implements Handshake {
   readonly drop = (): void => void (this.state = "dropped");
 }
 
-function lineOf(count: number) {
+function queueOf(count: number) {
   const steps: (() => void)[] = [];
-  const line = new HandshakeLine((step) => steps.push(step));
+  const queue = new HandshakeQueue((step) => steps.push(step));
   const all = Array.from({ length: count }, () => new Stalled());
-  for (const handshake of all) line.join(handshake);
+  for (const handshake of all) queue.join(handshake);
   const step = (times = 1): void => {
     for (let i = 0; i < times; i++) steps.shift()?.();
   };
   const those = (wanted: Stalled["state"]) => all.filter(({ state }) => state === wanted);
-  return { line, all, steps, step, those };
+  return { queue, all, steps, step, those };
 }
 
-test("a lone handshake begins at once, and the line then comes to rest", () => {
-  const { all, steps, step } = lineOf(1);
+test("a lone handshake begins at once, and the queue then comes to rest", () => {
+  const { all, steps, step } = queueOf(1);
   assert.equal(all[0]!.state, "read");
   step();
   assert.equal(steps.length, 0);
 });
 
 test("each step begins one handshake, however many stall, and at most 8 are read", () => {
-  const { step, those } = lineOf(500);
+  const { step, those } = queueOf(500);
   for (let begun = 1; begun <= 500; begun++) {
     assert.equal(those("waiting").length, 500 - begun);
     assert.equal(those("read").length, Math.min(begun, UNDER_WAY_MAX));
@@ -46,7 +46,7 @@ test("each step begins one handshake, however many stall, and at most 8 are read
 });
 
 test("handshakes that have begun are all read in turn", () => {
-  const { step, those } = lineOf(10 * UNDER_WAY_MAX);
+  const { step, those } = queueOf(10 * UNDER_WAY_MAX);
   step(10 * UNDER_WAY_MAX);
   const read = new Set<Stalled>();
   for (let i = 0; i < 10; i++) {
@@ -56,22 +56,22 @@ test("handshakes that have begun are all read in turn", () => {
   assert.equal(read.size, 10 * UNDER_WAY_MAX);
 });
 
-test("a connection that leaves the line is read from then on", () => {
-  const { line, all, step, steps, those } = lineOf(20);
+test("a connection that leaves the queue is read from then on", () => {
+  const { queue, all, step, steps, those } = queueOf(20);
   step(20);
-  for (const handshake of all) line.leave(handshake);
+  for (const handshake of all) queue.leave(handshake);
   step();
   assert.deepEqual([those("read").length, steps.length], [20, 0]);
 });
 
 test("neither the first client of a storm nor one that comes after it waits for the rest", () => {
-  const { all, step } = lineOf(1000);
+  const { all, step } = queueOf(1000);
   step(2);
   assert.deepEqual([all[1]!.state, all.at(-1)!.state], ["read", "read"]);
 });
 
 test("at each bound the oldest handshake is dropped", () => {
-  const { all, step, those } = lineOf(1 + WAITING_MAX + 1);
+  const { all, step, those } = queueOf(1 + WAITING_MAX + 1);
   assert.deepEqual(
     those("dropped").map((one) => all.indexOf(one)),
     [1],

@@ -7,7 +7,7 @@ const FAR_REVISIONS = 1000;
  * New watchers that start far in the past. A client that reconnects opens its watches one after
  * the other, and each would read the history alone. So they wait here, and then begin together.
  */
-export class Newcomers {
+export class PendingWatchers {
   /** Called for the first watcher, and must lead to `admit`. Without it, no watcher waits. */
   gather: (() => void) | undefined;
   readonly #watchers = new Set<Watcher>();
