@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { EXIT_SKIPPED } from "./binaries.ts";
 import { freshDir } from "./processes.ts";
 
-export interface Wish {
+export interface CertificateOptions {
   /** The name of the signing authority. An authority that names itself is a root. */
   readonly by?: string;
   readonly isAuthority?: boolean;
@@ -88,14 +88,14 @@ export class Pki {
   }
 
   /** Without wishes, the certificate is good for a server and for a client on this machine. */
-  issue(name: string, wish: Wish = {}): void {
-    const { by = "ca", key = "ecdsa", subject = `/CN=${name}`, years = [2020, 2120] } = wish;
-    const { hosts = "DNS:localhost,IP:127.0.0.1", usage = "serverAuth,clientAuth" } = wish;
-    const extensions = wish.isAuthority
+  issue(name: string, options: CertificateOptions = {}): void {
+    const { by = "ca", key = "ecdsa", subject = `/CN=${name}`, years = [2020, 2120] } = options;
+    const { hosts = "DNS:localhost,IP:127.0.0.1", usage = "serverAuth,clientAuth" } = options;
+    const extensions = options.isAuthority
       ? ["basicConstraints=critical,CA:true", "keyUsage=keyCertSign,cRLSign"]
       : [`extendedKeyUsage=${usage}`, ...(hosts === "" ? [] : [`subjectAltName=${hosts}`])];
     const end =
-      wish.until?.toISOString().replace(/\D/g, "").slice(0, 14) ?? `${years[1]}0101000000`;
+      options.until?.toISOString().replace(/\D/g, "").slice(0, 14) ?? `${years[1]}0101000000`;
     this.openssl(
       `req -config config -new -nodes -newkey ${KEYS[key]} -keyout ${name}.key -out request`,
       `-subj ${subject}`,

@@ -1,10 +1,10 @@
 import { startMember } from "../../lib/processes.ts";
 import { ApiClient } from "../discovery/http/api-client.ts";
-import { describePlace, SERVER_FLAGS } from "./place.ts";
+import { describeCluster, SERVER_FLAGS } from "./fixture.ts";
 import { compactionClaims, listClaims, userClaims } from "./revisions.ts";
 import { timeClaims } from "./times.ts";
 
-describePlace(
+describeCluster(
   "the history on a member",
   async (opened) => {
     const member = await startMember("quord", { flags: SERVER_FLAGS });

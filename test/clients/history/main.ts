@@ -19,7 +19,7 @@ import { memoryMib } from "../../lib/memory.ts";
 import { endWithUs, freePort } from "../../lib/processes.ts";
 import { startProxy } from "../../lib/proxy.ts";
 import { ApiClient } from "../discovery/http/api-client.ts";
-import { type Claims, describePlace, PATIENT, Place, SERVER_FLAGS } from "./place.ts";
+import { type Claims, describeCluster, PATIENT, Fixture, SERVER_FLAGS } from "./fixture.ts";
 import { compactionClaims, listClaims, userClaims, writeAtRandom } from "./revisions.ts";
 import { noTimeClaims, timeClaims } from "./times.ts";
 
@@ -55,12 +55,12 @@ function describeServer(program: Program, { isProxied = false, more = [] as Clai
     return { endpoint: proxy?.endpoint ?? member!, api, hasTimes };
   };
   const claims = [listClaims, hasTimes ? timeClaims : noTimeClaims, ...more, compactionClaims];
-  describePlace(program + (isProxied ? " behind a proxy" : ""), open, [...claims, userClaims]);
+  describeCluster(program + (isProxied ? " behind a proxy" : ""), open, [...claims, userClaims]);
 }
 
-const longClaims: Claims = (place) => {
+const longClaims: Claims = (fixture) => {
   test("a list crosses many windows, a long silence, and a revision above a page", async () => {
-    const { client } = place();
+    const { client } = fixture();
     const keys = Array.from({ length: 6000 }, (_, i) => `w/${String(i).padStart(4, "0")}`);
     const putAll = async (prefix: string) => {
       for (let at = 0; at < keys.length; at += 200) {
@@ -77,7 +77,7 @@ const longClaims: Claims = (place) => {
   });
 
   test(`quordctl lists ${LONG_MEBIBYTES} MiB of changes, and stays below ${PEAK_MIB_MAX} MiB`, async (t) => {
-    const { client, endpoint } = place();
+    const { client, endpoint } = fixture();
     const value = Buffer.alloc(256 * 1024, "v");
     for (let n = 0; n < 4 * LONG_MEBIBYTES; n++) await client.put("long", value);
     const words = [`--endpoints=${endpoint}`, ...PATIENT, "history", "long"];
@@ -106,7 +106,7 @@ test("in a mixed cluster, a list goes on at whichever member gets the next page"
   await using opened = new AsyncDisposableStack();
   const [quord, etcd] = await startCluster(opened, ["quord", "etcd"]);
   const apis = [new ApiClient(quord!), await startAgent(opened, etcd!)];
-  const { client } = new Place({ endpoint: quord!, api: apis[0]!, hasTimes: true }, opened);
+  const { client } = new Fixture({ endpoint: quord!, api: apis[0]!, hasTimes: true }, opened);
   const lines = await writeAtRandom(client, 6);
   await client.txn().do(op.put("m/z", "1"), op.put("m/a", "1"), op.put("m/x", "1")).commit();
   const keys: string[] = [];

@@ -9,7 +9,7 @@ import {
   op,
   PermissionDeniedError,
 } from "../../../src/client/sdk/index.ts";
-import type { Claims } from "./place.ts";
+import type { Claims } from "./fixture.ts";
 
 export const lineOf = ({ revision, key, entry, previous }: Change): string =>
   `${revision} ${key} ${previous?.text} ${entry?.text}`;
@@ -41,9 +41,9 @@ export async function writeAtRandom(space: KeySpace, rounds: number): Promise<st
   return lines;
 }
 
-export const listClaims: Claims = (place) => {
+export const listClaims: Claims = (fixture) => {
   test("all three list each change once, newest first, wherever a page ends", async () => {
-    const { client } = place();
+    const { client } = fixture();
     const lines = await writeAtRandom(client, 20);
     const listed = async (options: object) =>
       (await client.history({ prefix: "m/" }, { previous: true, ...options }).toArray()).map(
@@ -56,8 +56,8 @@ export const listClaims: Claims = (place) => {
     assert.deepEqual(await listed({ limit: 5 }), lines.slice(0, 5));
     assert.deepEqual(await listed({ since, until }), between);
     const query = `history?prefix=m/&previous=true&limit=3&since=${since}&until=${until}`;
-    assert.deepEqual((await place().changes(query)).map(lineOfJson), between);
-    const { out } = await place().ctl("history m/3 -w json");
+    assert.deepEqual((await fixture().changes(query)).map(lineOfJson), between);
+    const { out } = await fixture().ctl("history m/3 -w json");
     const text = (base64?: string) => base64 && atob(base64);
     const printed = out
       .trimEnd()
@@ -73,11 +73,11 @@ export const listClaims: Claims = (place) => {
   });
 
   test("quordctl shows values as diff does, and no key or value steers the terminal", async () => {
-    const { client, hasTimes } = place();
+    const { client, hasTimes } = fixture();
     const { revision } = await client.put("s/\x1b[2J", "a\x07");
     await client.put("s/\x1b[2J", "b");
     await client.delete({ prefix: "s/" });
-    const { out, err } = await place().ctl("history s/ --prefix");
+    const { out, err } = await fixture().ctl("history s/ --prefix");
     const expected = [
       [`revision ${revision + 2}  T`, 'deleted "s/\\x1b[2J"', "  - b"],
       [`revision ${revision + 1}  T`, 'changed "s/\\x1b[2J"', "  - a\\a", "  + b"],
@@ -86,11 +86,11 @@ export const listClaims: Claims = (place) => {
     const time = hasTimes ? /\d{4}-.{18} [+-]\d\d:\d\d/g : /time unknown/g;
     assert.equal(out.replace(time, "T"), expected.map((each) => `${each.join("\n  ")}\n`).join(""));
     assert.match(err, hasTimes ? /^$/ : /^Times and authors are unknown: the server is etcd.*\n$/);
-    assert.match((await place().ctl("history never")).err, /No change was found/);
+    assert.match((await fixture().ctl("history never")).err, /No change was found/);
   });
 
   test("a namespace has a history of its own, also beyond a page", async () => {
-    const space = place().client.namespace("n/");
+    const space = fixture().client.namespace("n/");
     const keys = Array.from({ length: 1100 }, (_, i) => `k${i}`);
     await space
       .txn()
@@ -104,7 +104,7 @@ export const listClaims: Claims = (place) => {
   });
 
   test("the library and /v1/ compare two revisions, page by page", async () => {
-    const { client } = place();
+    const { client } = fixture();
     const { revision: from } = await client.put("n/k5", "old");
     await client.delete({ prefix: "n/k109" });
     await client.put("n/k5", "new");
@@ -116,7 +116,7 @@ export const listClaims: Claims = (place) => {
       found.map(({ type, key, before, after }) => `${type} ${key} ${before?.text} ${after?.text}`),
       expected,
     );
-    const sent = await place().changes(`diff?prefix=n/&from=${from}&limit=4`);
+    const sent = await fixture().changes(`diff?prefix=n/&from=${from}&limit=4`);
     assert.deepEqual(
       sent.map(({ type, key, before, after }) => `${type} ${key} ${before?.value} ${after?.value}`),
       expected,
@@ -124,9 +124,9 @@ export const listClaims: Claims = (place) => {
   });
 };
 
-export const compactionClaims: Claims = (place) => {
+export const compactionClaims: Claims = (fixture) => {
   test("behind a compaction come the values that it has left, and a note", async () => {
-    const { client, api } = place();
+    const { client, api } = fixture();
     await client.put("c/a", "1");
     const { revision: kept } = await client.put("c/a", "2");
     await client.put("c/gone", "1");
@@ -137,21 +137,24 @@ export const compactionClaims: Claims = (place) => {
     const expected = [`${compacted + 1} c/a 2 3`, `${kept} c/a undefined 2`];
     assert.deepEqual((await history.toArray()).map(lineOf), expected);
     assert.equal(history.compactRevision, compacted);
-    const sent = await place().changes("history?prefix=c/&previous=true&limit=1");
+    const sent = await fixture().changes("history?prefix=c/&previous=true&limit=1");
     assert.deepEqual(sent.map(lineOfJson), expected);
-    const left = await place().changes("history?prefix=n/&limit=500&values=false");
+    const left = await fixture().changes("history?prefix=n/&limit=500&values=false");
     assert.equal(new Set(left.map(({ key }) => key)).size, await client.count({ prefix: "n/" }));
-    const { out, err } = await place().ctl("history c/a");
+    const { out, err } = await fixture().ctl("history c/a");
     assert.match(out, /changed c\/a\n {4}\(the value before is compacted\)\n {4}\+ 2\n$/);
     assert.ok(err.includes(`Up to revision ${compacted}, a compaction has left`), err);
-    assert.doesNotMatch((await place().ctl(`history c/a --since ${compacted}`)).err, /compaction/);
+    assert.doesNotMatch(
+      (await fixture().ctl(`history c/a --since ${compacted}`)).err,
+      /compaction/,
+    );
     await assert.rejects(client.history("c/a", { until: kept }).toArray(), CompactedError);
     assert.equal((await api.get(`history?until=${kept}`)).status, 410);
     assert.equal((await api.get(`diff?from=${kept}`)).status, 410);
   });
 
   test("a revision that does not exist yet is refused with a hint, wherever one is taken", async () => {
-    const { client, api } = place();
+    const { client, api } = fixture();
     const { revision: latest } = await client.put("f", "1");
     const asTime = /is a future revision.*never a Unix time.* 2026-03-01T10:05:00Z/;
     for (const [n, hint] of [
@@ -174,7 +177,7 @@ export const compactionClaims: Claims = (place) => {
       const lines = ["history --since=N", "history --until=N", "diff N..", `diff ${latest}..N`];
       lines.push("get f --at=N", "export f/ --rev=N", "rollback f --to=N --yes");
       for (const line of lines) {
-        const { status, err } = await place().ctl(line.replace("N", `${n}`));
+        const { status, err } = await fixture().ctl(line.replace("N", `${n}`));
         assert.ok(status !== 0 && hint.test(err), `${line}: ${err}`);
       }
       for (const call of [
@@ -190,16 +193,16 @@ export const compactionClaims: Claims = (place) => {
         await assert.rejects(call, hint, String(call));
       }
     }
-    assert.deepEqual(await place().changes(`history?since=${latest}`), []);
+    assert.deepEqual(await fixture().changes(`history?since=${latest}`), []);
     assert.equal((await client.revisionAt(latest)).revision, latest);
-    assert.match((await place().ctl("get f --rev=1772359500")).err, /is a future revision\n$/);
+    assert.match((await fixture().ctl("get f --rev=1772359500")).err, /is a future revision\n$/);
   });
 };
 
 /** Turns authentication on, so it comes last. */
-export const userClaims: Claims = (place) => {
+export const userClaims: Claims = (fixture) => {
   test("a caller sees the changes, and their authors, only of keys that it may read", async () => {
-    const { client, hasTimes } = place();
+    const { client, hasTimes } = fixture();
     await client.roles.add("shop");
     await client.roles.grant("shop", "readwrite", { prefix: "shop/" });
     await client.roles.grant("shop", "write", { prefix: "vault/" });
@@ -208,7 +211,7 @@ export const userClaims: Claims = (place) => {
       await client.users.grantRole(name, role);
     }
     await client.auth.enable();
-    const [root, alice] = [place().as("root"), place().as("alice")];
+    const [root, alice] = [fixture().as("root"), fixture().as("alice")];
     const { revision } = await alice.client.put("shop/a", "1");
     await root.client.txn().do(op.put("shop/a", "2"), op.put("vault/a", "secret")).commit();
     const seen = await alice.client.history({ prefix: "shop/" }).toArray();
@@ -230,7 +233,7 @@ export const userClaims: Claims = (place) => {
     await assert.rejects(alice.client.revisionAt(1_772_359_500), /never a Unix time/);
     const wider = alice.client.history({ from: "shop/", to: "w" });
     await assert.rejects(wider.toArray(), PermissionDeniedError);
-    assert.equal((await place().api.get("history?prefix=shop/")).status, 401);
+    assert.equal((await fixture().api.get("history?prefix=shop/")).status, 401);
     if (!hasTimes) return;
     const { out } = await alice.ctl("history shop/ --prefix --by alice --keys-only");
     assert.match(out, new RegExp(`^revision ${revision}  .*  by alice\n  added   shop/a\n$`));

@@ -9,15 +9,15 @@ import {
 import { ctlProgram } from "../../lib/binaries.ts";
 import { run } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
-import { type Claims, mark, PATIENT } from "./place.ts";
+import { type Claims, mark, PATIENT } from "./fixture.ts";
 
-export const timeClaims: Claims = (place) => {
+export const timeClaims: Claims = (fixture) => {
   let before: Date;
   let at: Date;
   let revision: number;
 
   test("all three read the keys of a time, and name its revision", async () => {
-    const { client, api } = place();
+    const { client, api } = fixture();
     await client.put("t/a", "first");
     before = await mark();
     ({ revision } = await client.put("t/b", "old"));
@@ -36,15 +36,15 @@ export const timeClaims: Claims = (place) => {
     assert.equal((await api.pages(`prefix=t/&limit=1&at=${text}`)).names.join(), "t/a,t/b");
     const found = { at: text, revision, time: time!.toISOString(), clockWentBack: false };
     assert.deepEqual((await api.get(`revision?at=${text}`)).json, found);
-    const { out, err } = await place().ctl(`get t/ --prefix --at ${text}`);
+    const { out, err } = await fixture().ctl(`get t/ --prefix --at ${text}`);
     assert.equal(out, "t/a\nfirst\nt/b\nold\n");
     assert.match(err, new RegExp(`^\\S+ \\S+ \\+00:00 \\(UTC\\) is revision ${revision}, written`));
   });
 
   test("lists and comparisons take times, with their colons and dots", async () => {
-    const { client } = place();
+    const { client } = fixture();
     const [from, to] = [before.toISOString(), at.toISOString()];
-    const { out, err } = await place().ctl(`diff ${from}..${to} --keys-only`);
+    const { out, err } = await fixture().ctl(`diff ${from}..${to} --keys-only`);
     assert.equal(out, "added   t/b\n");
     assert.ok(
       err.endsWith(`Revisions ${revision - 1}..${revision}: 1 added, 0 changed, 0 deleted\n`),
@@ -53,24 +53,24 @@ export const timeClaims: Claims = (place) => {
     const all = { prefix: "t/" };
     assert.equal(keysOf(await client.diff(all, { from: before, to }).toArray()), "t/b");
     assert.equal(keysOf(await client.history(all, { since: from, until: at }).toArray()), "t/b");
-    assert.equal(keysOf(await place().changes(`diff?from=${from}&to=${to}`)), "t/b");
-    assert.equal(keysOf(await place().changes(`history?since=${to}&limit=1`)), "t/b,t/a");
-    const { next } = (await place().api.get("history?since=1h+ago&until=now&limit=1")).json;
+    assert.equal(keysOf(await fixture().changes(`diff?from=${from}&to=${to}`)), "t/b");
+    assert.equal(keysOf(await fixture().changes(`history?since=${to}&limit=1`)), "t/b,t/a");
+    const { next } = (await fixture().api.get("history?since=1h+ago&until=now&limit=1")).json;
     assert.match(next, /since=\d{4}-[^&]*Z&until=\d+&/);
   });
 
   test("the launched quordctl reads and prints times in the zone of TZ", async () => {
     const local = new Date(at.getTime() + 5.75 * 3_600_000).toISOString().slice(0, -1);
-    const ctl = [ctlProgram("quord"), `--endpoints=${place().endpoint}`, ...PATIENT];
+    const ctl = [ctlProgram("quord"), `--endpoints=${fixture().endpoint}`, ...PATIENT];
     const words = ["history", "t/b", "--keys-only", "--until", local];
     const { stdout, stderr } = await run("env", ["TZ=Asia/Kathmandu", ...ctl, ...words]);
     assert.ok(stderr.includes(`+05:45 (Asia/Kathmandu) is revision ${revision},`), stderr);
     const [, printed] = /^revision \d+ {2}(.* \+05:45)\n/.exec(stdout)!;
-    assert.equal((await place().client.revisionAt(printed!)).revision, revision);
+    assert.equal((await fixture().client.revisionAt(printed!)).revision, revision);
   });
 
   test("the end of a lease is told from a deletion", async () => {
-    const { client } = place();
+    const { client } = fixture();
     const lease = await client.lease();
     await client.put("l/revoked", "", { lease });
     await lease.revoke();
@@ -78,34 +78,34 @@ export const timeClaims: Claims = (place) => {
     await until(async () => (await client.get("l/expired")) === undefined);
     const causes = (await client.history({ prefix: "l/" }).toArray()).map(({ cause }) => cause);
     assert.deepEqual(causes, ["lease-expired", "request", "lease-revoked", "request"]);
-    const { out } = await place().ctl("history l/expired --limit 1 --keys-only");
+    const { out } = await fixture().ctl("history l/expired --limit 1 --keys-only");
     assert.match(out, /^revision \d+ .* {2}lease expired\n {2}deleted l\/expired\n$/);
   });
 
   test("a time that is unclear, or before a compacted history, is refused", async () => {
-    const { client, api } = place();
+    const { client, api } = fixture();
     await client.compact(revision);
     await assert.rejects(client.get("t/a", { at: before }), CompactedError);
     assert.equal((await api.get(`keys/t/a?at=${before.toISOString()}`)).status, 410);
-    const early = await place().ctl("get t/a --at", "2 days ago");
+    const early = await fixture().ctl("get t/a --at", "2 days ago");
     assert.match(early.err, /^Error: cannot find the revision of .*: the history begins later/);
     const twice = "2025-10-26 02:30 Europe/Berlin";
     await assert.rejects(client.get("t/a", { at: twice }), InvalidArgumentError);
     await assert.rejects(client.get("t/a", { at, revision }), TypeError);
     await assert.rejects(client.get("t/a", { at: new Date(Number.NaN) }), TypeError);
-    const unclear = await place().ctl("get t/a --at", twice);
+    const unclear = await fixture().ctl("get t/a --at", twice);
     assert.deepEqual([unclear.status, /showed that time twice/.test(unclear.err)], [128, true]);
-    assert.match((await place().ctl("get t/a --at now --rev 2")).err, /choose one/);
+    assert.match((await fixture().ctl("get t/a --at now --rev 2")).err, /choose one/);
     assert.match((await api.get("keys/t/a?at=00:00")).json.detail, /end it with Z for UTC/);
     assert.equal((await api.get("keys/t/a?at=now&rev=2")).status, 400);
   });
 };
 
-export const noTimeClaims: Claims = (place) => {
+export const noTimeClaims: Claims = (fixture) => {
   test("whatever needs a time or an author says that they are unknown", async () => {
-    const { client, api } = place();
+    const { client, api } = fixture();
     for (const line of ["get a --at 5m", "diff 5m..", "history --since 5m", "history --by root"]) {
-      const { status, out, err } = await place().ctl(line);
+      const { status, out, err } = await fixture().ctl(line);
       assert.deepEqual([status, out], [1, ""], line);
       assert.match(err, /times and authors are unknown: the server is etcd.*only revisions work/);
     }
@@ -116,7 +116,7 @@ export const noTimeClaims: Claims = (place) => {
     await assert.rejects(client.history("a", { since: new Date() }).toArray(), TimeUnknownError);
     const { revision } = await client.put("a", "1");
     assert.equal((await client.revisionAt(revision)).time, undefined);
-    assert.equal((await place().ctl(`get a --at ${revision}`)).out, "a\n1\n");
+    assert.equal((await fixture().ctl(`get a --at ${revision}`)).out, "a\n1\n");
     const history = client.history("a");
     const [{ time, author, cause } = assert.fail()] = await history.toArray();
     assert.deepEqual([history.hasTimes, time ?? author ?? cause], [false, undefined]);

@@ -10,7 +10,7 @@ import { Pki } from "../../lib/pki.ts";
 import { freePort } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
-import { clientOf, Line, oneMember, PROGRAM, take } from "./fixture.ts";
+import { clientOf, Link, oneMember, PROGRAM, take } from "./fixture.ts";
 
 const pki = new Pki();
 pki.issue("server", { hosts: "DNS:localhost,DNS:store.test,IP:127.0.0.1" });
@@ -75,8 +75,8 @@ test("a lock that waits for a wrong authority says so, and comes with the right 
 
 test("calls, watches and leases go on when users are turned on, and when tokens expire", async (t) => {
   const user = { name: "app", password: "secret" };
-  const line = await Line.to(t, member);
-  const [writer, watching] = [clientOf(t, member, { user }), clientOf(t, line, { user })];
+  const link = await Link.to(t, member);
+  const [writer, watching] = [clientOf(t, member, { user }), clientOf(t, link, { user })];
   const lease = await clientOf(t, member, { user }).lease({ ttl: 9 });
   await writer.put("k", "0");
   for (const name of ["root", "app"]) {
@@ -96,7 +96,7 @@ test("calls, watches and leases go on when users are turned on, and when tokens 
   const refused = () => metric(member.endpoint, /handled_total.*Unauthenticated.*"Range"/);
   do await sleep(3_200).then(() => writer.get("k"));
   while ((await refused()) === 0);
-  line.heal();
+  link.heal();
   await writer.put("k", "2", { lease });
   assert.deepEqual(
     (await events).map(({ entry }) => entry?.text),

@@ -8,7 +8,7 @@ import { z } from "zod";
 import { op, TimeoutError, watchConfig } from "../../../src/client/sdk/index.ts";
 import { freshDir } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
-import { clientOf, Line, oneMember } from "./fixture.ts";
+import { clientOf, Link, oneMember } from "./fixture.ts";
 
 const member = await oneMember();
 const Pool = z
@@ -88,22 +88,22 @@ test("a value in another encoding is refused, not misread", async (t) => {
 });
 
 test("a program starts from its cache while the cluster is away, and catches up later", async (t) => {
-  const [direct, line] = [clientOf(t, member), await Line.to(t, member)];
+  const [direct, link] = [clientOf(t, member), await Link.to(t, member)];
   const cacheFile = join(freshDir(), "new", "config.json");
   await direct.put("n", "1");
   await (await watchConfig(direct, "n", z.number(), { cacheFile })).close();
   assert.equal(statSync(cacheFile).mode & 0o777, 0o600);
-  line.cut();
-  const far = clientOf(t, line);
+  link.cut();
+  const far = clientOf(t, link);
   await assert.rejects(watchConfig(far, "n", z.number(), { timeoutMs: 50 }), TimeoutError);
   const config = await watchConfig(far, "n", z.number(), { cacheFile, timeoutMs: 50 });
   assert.deepEqual([config.value, config.isCached], [1, true]);
   for (const next of [2, 3]) {
-    line.cut();
+    link.cut();
     await direct.put("n", `${next}`);
     await direct.compact((await direct.put("elsewhere", "")).revision);
     assert.equal(config.value, next - 1);
-    line.heal();
+    link.heal();
     await until(() => config.value === next && !config.isCached);
   }
   await config.close();

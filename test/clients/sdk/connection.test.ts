@@ -7,32 +7,32 @@ import { Cluster } from "../../lib/cluster/cluster.ts";
 import { freePort } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
-import { clientOf, Line, oneMember, PROGRAM, take } from "./fixture.ts";
+import { clientOf, Link, oneMember, PROGRAM, take } from "./fixture.ts";
 
 const member = await oneMember(["--max-concurrent-streams=2"]);
 const PATIENT = { timeoutMs: 60_000 };
 const ON_LINUX = { skip: process.platform !== "linux" && "needs several loopback addresses" };
 
-/** A name for two lines to the member. Its records are `ips`. */
+/** A name for two links to the member. Its records are `ips`. */
 async function oneName(
   t: TestContext,
   ips: string[],
-): Promise<{ endpoint: string; lines: Line[] }> {
+): Promise<{ endpoint: string; links: Link[] }> {
   const port = await freePort();
   const hosts = ["127.0.0.1", "127.0.0.2"];
-  const lines = await Promise.all(hosts.map((host) => Line.to(t, member, { host, port })));
+  const links = await Promise.all(hosts.map((host) => Link.to(t, member, { host, port })));
   t.mock.method(dns.promises, "lookup", async () => {
     if (ips.length === 0) throw new Error("the name server is down");
     return ips.map((address) => ({ address, family: 4 }));
   });
-  return { endpoint: `store.test:${port}`, lines };
+  return { endpoint: `store.test:${port}`, links };
 }
 
 test("a frozen address of a name is left for another one", ON_LINUX, async (t) => {
   const name = await oneName(t, ["127.0.0.1", "127.0.0.2"]);
   const client = clientOf(t, name, { silenceMs: 500, ...PATIENT });
   await client.get("none");
-  name.lines[0]!.cut();
+  name.links[0]!.cut();
   for (let i = 0; i < 4; i++) assert.equal(await client.get("none"), undefined);
 });
 
@@ -51,34 +51,34 @@ test("a name is looked up again, and keeps its addresses while that fails", ON_L
   const name = await oneName(t, ips);
   const client = clientOf(t, name, { silenceMs: 500, ...PATIENT });
   await client.get("none");
-  name.lines[0]!.cut();
+  name.links[0]!.cut();
   ips[0] = "127.0.0.2";
   await client.get("none");
   ips.pop();
   const { mock } = t.mock.method(dns.promises, "lookup");
-  name.lines[1]!.heal();
+  name.links[1]!.heal();
   await until(() => client.get("none").then(() => mock.callCount() > 0));
-  name.lines[1]!.heal();
+  name.links[1]!.heal();
   assert.equal(await client.get("none"), undefined);
 });
 
 test("a connection without a free stream notices a frozen member", async (t) => {
-  const line = await Line.to(t, member);
-  const client = clientOf(t, line, { silenceMs: 500, ...PATIENT });
+  const link = await Link.to(t, member);
+  const client = clientOf(t, link, { silenceMs: 500, ...PATIENT });
   const watchers = [1, 2].map(() => client.watch("full", { fromRevision: 1 }));
   await Promise.all(watchers.map(({ ready }) => ready));
-  line.cut();
+  link.cut();
   await until(() => client.lastError?.message.includes("no answer from"));
-  line.heal();
+  link.heal();
   await clientOf(t, member).put("full", "1");
   for (const watcher of watchers) assert.equal((await take(watcher, 1))[0]!.entry?.text, "1");
 });
 
 test("a call takes a stream that has become free, if no further connection opens", async (t) => {
-  const line = await Line.to(t, member);
-  const client = clientOf(t, line);
+  const link = await Link.to(t, member);
+  const client = clientOf(t, link);
   await client.get("none");
-  line.isRefusing = true;
+  link.isRefusing = true;
   const watchers = [1, 2].map(() => client.watch("full", { fromRevision: 1 }));
   await Promise.all(watchers.map(({ ready }) => ready));
   const waiting = client.get("none");
@@ -88,43 +88,43 @@ test("a call takes a stream that has become free, if no further connection opens
 });
 
 test("a connection at rest is probed without calls", async (t) => {
-  const line = await Line.to(t, member);
-  const client = clientOf(t, line, { silenceMs: 1_000, ...PATIENT });
+  const link = await Link.to(t, member);
+  const client = clientOf(t, link, { silenceMs: 1_000, ...PATIENT });
   await client.watch("quiet").ready;
   const probes = () => metric(member.endpoint, /started_total.*Health/);
-  const [before, answers] = [await probes(), line.answers];
-  await until(() => line.answers >= answers + 5);
+  const [before, answers] = [await probes(), link.answers];
+  await until(() => link.answers >= answers + 5);
   assert.equal(await probes(), before);
 });
 
 test("a member without a leader is left behind a load balancer", async (t) => {
   const cluster = await Cluster.start({ programs: [PROGRAM, PROGRAM] });
   t.after(() => cluster.stop());
-  const line = await Line.to(t, cluster.nodes[0]!);
-  const client = clientOf(t, line, PATIENT);
+  const link = await Link.to(t, cluster.nodes[0]!);
+  const client = clientOf(t, link, PATIENT);
   await client.get("none");
   await cluster.nodes[1]!.kill();
   await until(async () => (await cluster.nodes[0]!.status())?.leader === 0n);
-  const withUser = clientOf(t, line, { user: { name: "a", password: "b" }, ...PATIENT });
+  const withUser = clientOf(t, link, { user: { name: "a", password: "b" }, ...PATIENT });
   const signedIn = withUser.get("none");
   await until(() => withUser.state === "connected");
-  line.member = member;
+  link.member = member;
   assert.equal(await client.get("none"), undefined);
   assert.match(client.lastError!.message, /no leader/);
   assert.equal(await signedIn, undefined);
 });
 
 test("the state and the log follow the connection, which returns without a call", async (t) => {
-  const line = await Line.to(t, member);
+  const link = await Link.to(t, member);
   const states: string[] = [];
   const log: LogEntry[] = [];
-  const client = clientOf(t, line, {
+  const client = clientOf(t, link, {
     onStateChange: (state) => states.push(state),
     log: (entry) => log.push(entry),
   });
   assert.equal(client.state, "idle");
   await client.get("none");
-  line.heal();
+  link.heal();
   await until(() => states.length === 4);
   await client.close();
   assert.deepEqual(states, ["connecting", "connected", "disconnected", "connected", "closed"]);
@@ -133,11 +133,11 @@ test("the state and the log follow the connection, which returns without a call"
 });
 
 test("a client that follows the members outlives its only endpoint", async (t) => {
-  const line = await Line.to(t, member);
-  const client = clientOf(t, line, { followMembers: true, silenceMs: 500, ...PATIENT });
+  const link = await Link.to(t, member);
+  const client = clientOf(t, link, { followMembers: true, silenceMs: 500, ...PATIENT });
   await client.get("none");
   await until(() => client.endpoints.length === 2);
-  line.cut();
+  link.cut();
   assert.equal(await client.get("none"), undefined);
 });
 

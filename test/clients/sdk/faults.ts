@@ -16,7 +16,7 @@ import { Cluster, type ClusterOptions } from "../../lib/cluster/cluster.ts";
 import { hasNamespaces, Network } from "../../lib/cluster/network.ts";
 import { endWithUs } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
-import { clientOf, Line, PROGRAM, take } from "./fixture.ts";
+import { clientOf, Link, PROGRAM, take } from "./fixture.ts";
 
 const KILLS = Number(process.env["QUORD_CLIENT_KILLS"] ?? 100);
 const prng = new Prng(Number(process.env["QUORD_CLIENT_SEED"] ?? 1));
@@ -87,16 +87,16 @@ test(`through ${KILLS} kills a watch has every event once, and a lock one holder
   // Each holder counts up, by a read and a write. Some are cut off between the two.
   const holders = new Set<{ isHeld: boolean }>();
   let fenced = 0;
-  const lines = await Promise.all(cluster.nodes.map((node) => Line.to(t, node)));
-  const contend = (own: Client, line?: Line) =>
+  const links = await Promise.all(cluster.nodes.map((node) => Link.to(t, node)));
+  const contend = (own: Client, link?: Link) =>
     repeat(signal, async () => {
       await using lock = await own.lock("lock", { ttl: 2, signal });
       assert.ok([...holders.add(lock)].filter(({ isHeld }) => isHeld).length <= 1);
       const count = Number((await own.get("count", BRIEF))?.text.split(" ")[0] ?? 0);
-      if (line !== undefined && prng.oneIn(20)) {
-        line.cut();
+      if (link !== undefined && prng.oneIn(20)) {
+        link.cut();
         await sleep(4_000);
-        line.heal();
+        link.heal();
       }
       const write = client
         .txn()
@@ -107,7 +107,7 @@ test(`through ${KILLS} kills a watch has every event once, and a lock one holder
   const contending = Promise.all([
     contend(client),
     contend(client),
-    ...lines.map((line) => contend(clientOf(t, line), line)),
+    ...links.map((link) => contend(clientOf(t, link), link)),
   ]);
   for (let kill = 0; kill < KILLS; kill++) {
     const node = kill % 4 === 0 ? await cluster.leader() : cluster.nodes[prng.below(3)]!;
@@ -168,7 +168,7 @@ test("they leave a leader that is cut off from its cluster", {
   skip: !hasNamespaces(),
 }, async (t) => {
   const network = Network.make(3);
-  const cluster = await three(t, { node: (i) => ({ place: network.places[i] }) });
+  const cluster = await three(t, { node: (i) => ({ namespace: network.namespaces[i] }) });
   await survive(t, cluster, (leader) => {
     network.isolate(leader);
     return () => network.healAll();

@@ -28,7 +28,7 @@ export function clientOf(
 }
 
 /** The way from a client to a member. While it is cut, bytes vanish without a word. */
-export class Line {
+export class Link {
   endpoint = "";
   /** New connections go to this member. */
   member: ClusterNode;
@@ -47,20 +47,20 @@ export class Line {
     t: TestContext,
     member: ClusterNode,
     at?: { host: string; port: number },
-  ): Promise<Line> {
-    const line = new Line(member);
+  ): Promise<Link> {
+    const link = new Link(member);
     const server = createServer((socket) => {
-      if (line.isRefusing) return void socket.destroy();
-      const onward = dial(line.member.clientPort, line.member.address);
-      onward.on("data", () => line.answers++);
-      line.#pass(socket, onward);
-      line.#pass(onward, socket);
+      if (link.isRefusing) return void socket.destroy();
+      const onward = dial(link.member.clientPort, link.member.address);
+      onward.on("data", () => link.answers++);
+      link.#pass(socket, onward);
+      link.#pass(onward, socket);
     });
     const { host, port } = at ?? { host: "127.0.0.1", port: await freePort() };
     await new Promise<void>((resolve) => server.listen(port, host, resolve).unref());
     t.after(() => server.close());
-    line.endpoint = `${host}:${port}`;
-    return line;
+    link.endpoint = `${host}:${port}`;
+    return link;
   }
 
   get connections(): number {

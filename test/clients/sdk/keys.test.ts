@@ -23,7 +23,7 @@ import {
 } from "../../../src/client/sdk/index.ts";
 import { Space } from "../../../src/client/sdk/space.ts";
 import { freePort } from "../../lib/processes.ts";
-import { clientOf, Line, oneMember, PROGRAM, take } from "./fixture.ts";
+import { clientOf, Link, oneMember, PROGRAM, take } from "./fixture.ts";
 
 const member = await oneMember();
 
@@ -286,19 +286,19 @@ test("withLock fails if its session or client ends, but not after an early relea
 });
 
 test("a watch resumes after a cut, and says so if its history was compacted meanwhile", async (t) => {
-  const [direct, line] = [clientOf(t, member), await Line.to(t, member)];
-  const watcher = clientOf(t, line).watch("cut");
+  const [direct, link] = [clientOf(t, member), await Link.to(t, member)];
+  const watcher = clientOf(t, link).watch("cut");
   await watcher.ready;
   const events = watcher[Symbol.asyncIterator]();
-  line.cut();
+  link.cut();
   await direct.put("cut", "1");
-  line.heal();
+  link.heal();
   assert.equal((await events.next()).value.entry.text, "1");
-  line.cut();
+  link.cut();
   await direct.put("cut", "2");
   const { revision } = await direct.put("cut", "3");
   await direct.compact(revision);
-  line.heal();
+  link.heal();
   await assert.rejects(
     events.next(),
     (error) => error instanceof CompactedError && error.compactRevision === revision,
@@ -324,15 +324,15 @@ test("a signal ends calls and watches with its reason; close ends them quietly",
 });
 
 test("thousands of aborted calls cost another call nothing", async (t) => {
-  const line = await Line.to(t, member);
-  const client = clientOf(t, line);
+  const link = await Link.to(t, member);
+  const client = clientOf(t, link);
   await client.get("k");
   const stop = new AbortController();
   const other = client.put("k", "1");
   const aborted = Array.from({ length: 2_000 }, () => client.put("k", "", { signal: stop.signal }));
   stop.abort();
   await Promise.all([other, client.get("k"), Promise.allSettled(aborted)]);
-  assert.equal(line.connections, 1);
+  assert.equal(link.connections, 1);
 });
 
 test("more watches than a member permits on one connection block nothing", async (t) => {
@@ -359,10 +359,10 @@ test("a failed write says whether it may have been applied", async (t) => {
     nowhere.put("k", "1"),
     (error) => error instanceof TimeoutError && !error.mayHaveApplied,
   );
-  const line = await Line.to(t, member);
-  const client = clientOf(t, line, { silenceMs: 1_000 });
+  const link = await Link.to(t, member);
+  const client = clientOf(t, link, { silenceMs: 1_000 });
   await client.get("k");
-  line.cut();
+  link.cut();
   await assert.rejects(
     client.put("k", "1"),
     (error) =>

@@ -15,7 +15,7 @@ import { ctlProgram, peer } from "../../lib/binaries.ts";
 import { run } from "../../lib/processes.ts";
 import { until } from "../../lib/until.ts";
 import { watchersAt } from "../proxy/app.ts";
-import { clientOf, Line, oneMember } from "./fixture.ts";
+import { clientOf, Link, oneMember } from "./fixture.ts";
 
 const member = await oneMember();
 
@@ -31,7 +31,7 @@ test("a lease outlives its TTL, a key with a ttl does not, and a revoked lease s
   assert.ok(lease.signal.reason instanceof LeaseLostError && !lease.isAlive);
 });
 
-test("closing a client gives up its leases, its locks and its places in line", async (t) => {
+test("closing a client gives up its leases, its locks and its places in queues", async (t) => {
   const [client, other] = [clientOf(t, member), clientOf(t, member)];
   await client.put("closing/key", "1", { lease: await client.lease({ ttl: 600 }) });
   const lock = await client.lock("closing/lock", { ttl: 600 });
@@ -80,13 +80,13 @@ test("a waiter that gives up, at any moment, leaves no key behind", async (t) =>
 });
 
 test("a holder that is cut off knows it before the next has the lock, and its writes fail", async (t) => {
-  const line = await Line.to(t, member);
-  const [far, near] = [clientOf(t, line), clientOf(t, member)];
+  const link = await Link.to(t, member);
+  const [far, near] = [clientOf(t, link), clientOf(t, member)];
   const first = await far.lock("fenced", { ttl: 2 });
-  line.cut();
+  link.cut();
   const second = await near.lock("fenced");
   assert.deepEqual([first.isHeld, second.token > first.token], [false, true]);
-  line.heal();
+  link.heal();
   await until(() => first.signal.reason instanceof LockLostError);
   const write = async ({ held }: typeof first) =>
     (await near.txn().if(held).do(op.put("k", "v")).commit()).succeeded;

@@ -9,7 +9,7 @@ import { peer } from "../../lib/binaries.ts";
 import { Client } from "../../lib/grpc.ts";
 import { startProxy } from "../../lib/proxy.ts";
 import { until } from "../../lib/until.ts";
-import { clientOf, Line, oneMember } from "./fixture.ts";
+import { clientOf, Link, oneMember } from "./fixture.ts";
 
 const member = await oneMember();
 
@@ -82,9 +82,9 @@ test("an instance is withdrawn while its check fails, throws or hangs", async (t
   }
 });
 
-test("an instance comes back after its key was deleted, its lease revoked, or its line cut", async (t) => {
-  const [client, line] = [clientOf(t, member), await Line.to(t, member)];
-  const far = clientOf(t, line);
+test("an instance comes back after its key was deleted, its lease revoked, or its link cut", async (t) => {
+  const [client, link] = [clientOf(t, member), await Link.to(t, member)];
+  const far = clientOf(t, link);
   await register(far, "back", "a:1", { ttl: 6, onError: () => {} });
   const stored = () => client.get("back/a:1");
   await client.delete("back/a:1");
@@ -92,10 +92,10 @@ test("an instance comes back after its key was deleted, its lease revoked, or it
   await member.client.call(Lease.method.leaseRevoke, { ID: (await stored())!.lease! });
   await until(stored);
   const service = await discover(far, "back");
-  line.cut();
+  link.cut();
   await until(async () => !(await stored()));
   assert.equal(service.instances.length, 1, "a consumer that is cut off keeps its list");
-  line.heal();
+  link.heal();
   await until(stored);
 });
 

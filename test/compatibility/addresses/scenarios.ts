@@ -7,7 +7,7 @@ import { serveDns } from "../../lib/dns.ts";
 import { startProxy } from "../../lib/proxy.ts";
 import { askAndEnd, isOpen, type Side } from "./side.ts";
 import { type Machine, must } from "../../lib/machine.ts";
-import { writeOverSlowLine } from "./slow-line.ts";
+import { writeOverSlowLink } from "./slow-link.ts";
 
 export interface Scenario {
   readonly name: string;
@@ -279,8 +279,8 @@ const found: Scenario[] = [
 ];
 
 const slow: Scenario = {
-  name: "members on a slow line, with addresses that lead nowhere",
-  see: (_side, machine) => writeOverSlowLine(machine),
+  name: "members on a slow link, with addresses that lead nowhere",
+  see: (_side, machine) => writeOverSlowLink(machine),
   quord: "ok",
 };
 

@@ -24,8 +24,8 @@ import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
 const FLAGS = ["--snapshot-count", "1000", "--snapshot-catchup-entries", "200"];
 
 /** How a member gives way to the next. */
-const MANNERS = ["on the same directory", "removed and added", "through a learner"] as const;
-type Manner = (typeof MANNERS)[number];
+const METHODS = ["on the same directory", "removed and added", "through a learner"] as const;
+type Method = (typeof METHODS)[number];
 
 const args = readArguments(["walks", "rate", "to", "dwell", "controls"]);
 const perSecond = args.number("rate", { full: 250, quick: 250 });
@@ -35,15 +35,15 @@ const dwellMs = args.number("dwell", { full: 2_000, quick: 300 });
 
 let replaced = 0;
 
-async function replace(cluster: Cluster, node: ClusterNode, program: Program, manner: Manner) {
-  if (manner === "on the same directory") {
+async function replace(cluster: Cluster, node: ClusterNode, program: Program, method: Method) {
+  if (method === "on the same directory") {
     await node.stop();
     node.start(program);
     await node.serving();
     return;
   }
   const name = `r${++replaced}`;
-  if (manner === "removed and added") {
+  if (method === "removed and added") {
     await cluster.remove(node);
     await cluster.add(program, { name });
     return;
@@ -66,15 +66,15 @@ async function walk(to: Program): Promise<Walked> {
   const load = new Load({ nodes: () => cluster.running(), seed: args.seed, perSecond });
   load.start();
   for (let number = 0; number < walks; number++) {
-    // A short run goes one way only, each member in another manner.
+    // A short run goes one way only, each member in another method.
     const programs: readonly Program[] = args.isQuick ? [to] : [to, "etcd"];
     for (const program of programs) {
       for (const [at, node] of cluster.nodes.slice().entries()) {
-        const manner = MANNERS[(args.isQuick ? at : number) % MANNERS.length]!;
-        await replace(cluster, node, program, manner);
+        const method = METHODS[(args.isQuick ? at : number) % METHODS.length]!;
+        await replace(cluster, node, program, method);
         await sleep(dwellMs);
         await equalHashes(cluster);
-        say(`walk ${number + 1}: ${node.name} is ${program}, ${manner}; hashes equal`);
+        say(`walk ${number + 1}: ${node.name} is ${program}, ${method}; hashes equal`);
       }
     }
   }

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { Network } from "../../lib/cluster/network.ts";
-import type { Place, ClusterNode } from "../../lib/cluster/node.ts";
+import type { Namespace, ClusterNode } from "../../lib/cluster/node.ts";
 import { settleLeader } from "../cli/cluster.ts";
 import type { Kind } from "../../lib/binaries.ts";
 import {
@@ -143,11 +143,15 @@ function trioFlags(number: number): string[] {
   ].flat();
 }
 
-async function startTrio(kind: Kind, flags: readonly string[], place: Place): Promise<Server> {
+async function startTrio(
+  kind: Kind,
+  flags: readonly string[],
+  namespace: Namespace,
+): Promise<Server> {
   for (let tries = 0; tries < TRIES_MAX; tries++) {
     const cluster = await Cluster.start({
       programs: Array.from({ length: SIZE }, () => kind),
-      node: (number) => ({ place, flags: [...FLAGS[kind], ...trioFlags(number), ...flags] }),
+      node: (number) => ({ namespace, flags: [...FLAGS[kind], ...trioFlags(number), ...flags] }),
     });
     const statuses = await Promise.all(cluster.nodes.map((node) => node.status(5_000)));
     const ids = statuses.map((status) => status!.header!.memberId);
@@ -157,9 +161,9 @@ async function startTrio(kind: Kind, flags: readonly string[], place: Place): Pr
   throw new Error(`${kind}: no cluster with its first leader in its first term`);
 }
 
-/** Makers of threes, of which no two run at a time in one place. */
+/** Makers of threes, of which no two run at a time in one namespace. */
 export function trios(): Maker {
   const network = Network.make(2);
   let made = 0;
-  return (kind, flags) => startTrio(kind, flags, network.places[made++ % 2]!);
+  return (kind, flags) => startTrio(kind, flags, network.namespaces[made++ % 2]!);
 }

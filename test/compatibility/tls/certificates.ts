@@ -1,9 +1,9 @@
 /** The certificates of `npm run suite -- tls`. */
 import { appendFileSync, writeFileSync } from "node:fs";
-import { Pki, type Wish } from "../../lib/pki.ts";
+import { Pki, type CertificateOptions } from "../../lib/pki.ts";
 
 /** Authorities stand before the certificates that they sign. */
-const WISHES: Readonly<Record<string, Wish>> = {
+const CERTIFICATES: Readonly<Record<string, CertificateOptions>> = {
   "twin-ca": { isAuthority: true, by: "twin-ca", subject: "/CN=ca" },
   "new-ca": { isAuthority: true, by: "new-ca" },
   middle: { isAuthority: true },
@@ -31,7 +31,7 @@ const WISHES: Readonly<Record<string, Wish>> = {
 };
 
 export const pki = new Pki();
-for (const [name, wish] of Object.entries(WISHES)) pki.issue(name, wish);
+for (const [name, options] of Object.entries(CERTIFICATES)) pki.issue(name, options);
 for (const by of ["middle", "revoked-middle", "expired-middle", "client"]) {
   pki.issue(`below-${by}`, { by });
   appendFileSync(pki.path(`below-${by}.crt`), pki.read(`${by}.crt`));

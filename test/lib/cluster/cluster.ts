@@ -35,8 +35,8 @@ export class Cluster {
       );
     }
     const cluster = new Cluster(nodes, flags);
-    const birth = { initialCluster: initialCluster(nodes), state: "new" } as const;
-    for (const [number, node] of nodes.entries()) node.start(options.programs[number]!, birth);
+    const bootstrap = { initialCluster: initialCluster(nodes), state: "new" } as const;
+    for (const [number, node] of nodes.entries()) node.start(options.programs[number]!, bootstrap);
     await cluster.serving();
     return cluster;
   }

@@ -1,6 +1,6 @@
 /** Members in network namespaces of their own, whose links can be cut in either direction. */
 import { spawnSync } from "node:child_process";
-import type { Place } from "./node.ts";
+import type { Namespace } from "./node.ts";
 
 /** Nobody has this hardware address: what is sent to it is lost without a word. */
 const NOBODY = "02:00:00:00:00:01";
@@ -23,14 +23,14 @@ export function hasNamespaces(): boolean {
 }
 
 export class Network {
-  readonly places: readonly Place[];
+  readonly namespaces: readonly Namespace[];
   readonly #names: readonly string[];
   readonly #bridge: string;
 
-  private constructor(names: readonly string[], bridge: string, places: readonly Place[]) {
+  private constructor(names: readonly string[], bridge: string, namespaces: readonly Namespace[]) {
     this.#names = names;
     this.#bridge = bridge;
-    this.places = places;
+    this.namespaces = namespaces;
   }
 
   static #made = 0;
@@ -42,11 +42,11 @@ export class Network {
     const bridge = `qb${id}`;
     const names = Array.from({ length: count }, (_, i) => `quord-${id}-${i + 1}`);
     const addresses = names.map((_, i) => `10.213.${third}.${i + 1}`);
-    const places = names.map((name, i) => ({
+    const namespaces = names.map((name, i) => ({
       address: addresses[i]!,
       enter: ["ip", "netns", "exec", name],
     }));
-    const network = new Network(names, bridge, places);
+    const network = new Network(names, bridge, namespaces);
     process.once("exit", () => network.close());
     must("link", "add", bridge, "type", "bridge");
     must("addr", "add", `10.213.${third}.254/24`, "dev", bridge);
@@ -65,7 +65,7 @@ export class Network {
 
   /** From now on nothing that one sends reaches the other. */
   cut(from: number, to: number): void {
-    const { address } = this.places[to]!;
+    const { address } = this.namespaces[to]!;
     const name = this.#names[from]!;
     must(
       "-n",
@@ -83,13 +83,13 @@ export class Network {
   }
 
   heal(from: number, to: number): void {
-    ip("-n", this.#names[from]!, "neigh", "del", this.places[to]!.address, "dev", "eth0");
+    ip("-n", this.#names[from]!, "neigh", "del", this.namespaces[to]!.address, "dev", "eth0");
   }
 
   /** Calls with every ordered pair of which exactly one is in the group. */
   #across(group: readonly number[], run: (from: number, to: number) => void): void {
-    for (const from of this.places.keys()) {
-      for (const to of this.places.keys()) {
+    for (const from of this.namespaces.keys()) {
+      for (const to of this.namespaces.keys()) {
         if (group.includes(from) !== group.includes(to)) run(from, to);
       }
     }
@@ -100,8 +100,8 @@ export class Network {
   }
 
   healAll(): void {
-    for (const from of this.places.keys()) {
-      for (const to of this.places.keys()) if (from !== to) this.heal(from, to);
+    for (const from of this.namespaces.keys()) {
+      for (const to of this.namespaces.keys()) if (from !== to) this.heal(from, to);
     }
   }
 

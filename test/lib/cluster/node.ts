@@ -1,4 +1,4 @@
-/** One place in a cluster: a name, addresses and a directory, and whichever process has it now. */
+/** One slot in a cluster: a name, addresses and a directory, and whichever process has it now. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -35,23 +35,23 @@ export interface NodeOptions {
   readonly flags: readonly string[];
   /** A second URL for clients, with TLS. `flags` name the certificates. */
   readonly secureUrl?: string | undefined;
-  /** The name by which the other members know it, in place of its address. */
+  /** The name by which the other members know it, instead of its address. */
   readonly host?: string | undefined;
   /** Where it lives, when not on loopback. */
-  readonly place?: Place | undefined;
+  readonly namespace?: Namespace | undefined;
   /** The port that the others are told, where something stands between: from the real one. */
   readonly advertisedPeerPort?: ((real: number) => Promise<number>) | undefined;
 }
 
 /** A network namespace with one address. */
-export interface Place {
+export interface Namespace {
   readonly address: string;
   /** What to put before a command so that it runs there. */
   readonly enter: readonly string[];
 }
 
 /** How a process is to join. */
-export interface Birth {
+export interface Bootstrap {
   readonly initialCluster: string;
   readonly state: "new" | "existing";
 }
@@ -85,7 +85,7 @@ export class ClusterNode {
   #child: ChildProcess | undefined;
   #exited: Promise<unknown> = Promise.resolve();
   #log = "";
-  #birth: Birth | undefined;
+  #bootstrap: Bootstrap | undefined;
   /** `performance.now()` at its last start. */
   startedAt = 0;
   /** Since its last start it has answered. */
@@ -96,7 +96,7 @@ export class ClusterNode {
   private constructor(options: NodeOptions, ports: readonly [number, number, number]) {
     this.#options = options;
     this.name = options.name;
-    this.address = options.place?.address ?? "127.0.0.1";
+    this.address = options.namespace?.address ?? "127.0.0.1";
     [this.clientPort, this.peerPort, this.advertisedPeerPort] = ports;
     this.dir = join(freshDir(), "data");
     this.client = new Client(this.endpoint);
@@ -129,14 +129,18 @@ export class ClusterNode {
     return this.#log;
   }
 
-  /** Starts a program in the node: again when no birth is given. */
-  start(program: Program, birth: Birth | undefined = this.#birth): void {
+  /** Starts a program in the node: again when no bootstrap is given. */
+  start(program: Program, bootstrap: Bootstrap | undefined = this.#bootstrap): void {
     this.program = program;
-    this.#birth = birth;
+    this.#bootstrap = bootstrap;
     const path = pathOf(program);
-    if (path === undefined || birth === undefined) throw new Error(`cannot start ${program}`);
+    if (path === undefined || bootstrap === undefined) throw new Error(`cannot start ${program}`);
     this.startedAt = performance.now();
-    const [command, ...args] = [...(this.#options.place?.enter ?? []), path, ...this.#flags(birth)];
+    const [command, ...args] = [
+      ...(this.#options.namespace?.enter ?? []),
+      path,
+      ...this.#flags(bootstrap),
+    ];
     const child = spawn(command!, args, {
       stdio: ["ignore", "pipe", "pipe"],
       env: { ...process.env, ETCD_LOG_LEVEL: process.env["ETCD_LOG_LEVEL"] ?? "warn" },
@@ -160,7 +164,7 @@ export class ClusterNode {
     });
   }
 
-  #flags({ initialCluster, state }: Birth): string[] {
+  #flags({ initialCluster, state }: Bootstrap): string[] {
     const clientUrl = `http://${this.endpoint}`;
     const clientUrls = [clientUrl, this.#options.secureUrl ?? []].flat().join(",");
     return [

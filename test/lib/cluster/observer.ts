@@ -2,7 +2,7 @@
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { Event_EventType, Watch, type WatchResponse } from "../api.ts";
 import { type Duplex, pathOf } from "../grpc.ts";
-import type { Change, Span, Told, Watched } from "../history/index.ts";
+import type { Change, Span, WatchMessage, Watched } from "../history/index.ts";
 import { bytesOf, END, type Failure, pairOf, textOf } from "./calls.ts";
 import type { ClusterNode } from "./node.ts";
 
@@ -21,7 +21,7 @@ export interface ObserverOptions extends Span {
 
 export class Observer {
   /** One, and one more after each compaction that it fell behind of. */
-  readonly watched: (Watched & { messages: Told[] })[] = [];
+  readonly watched: (Watched & { messages: WatchMessage[] })[] = [];
   readonly #options: ObserverOptions;
   readonly #ticker: NodeJS.Timeout;
   #stream: Duplex | undefined;

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { Prng } from "../../../src/common/base/index.ts";
 import { Proxy } from "./proxy.ts";
 
-test("a bad line delays what it carries, and keeps its bytes and their order", async (t) => {
+test("a bad link delays what it carries, and keeps its bytes and their order", async (t) => {
   const echo = createServer((socket) => socket.pipe(socket));
   echo.listen(0, "127.0.0.1");
   await once(echo, "listening");

@@ -1,5 +1,5 @@
 /**
- * A bad line between members: stands between the peer port that a member advertises and the one it
+ * A bad link between members: stands between the peer port that a member advertises and the one it
  * listens on. TCP gives what was lost again, later, and in order; so that is what a loss is here.
  * Connections differ in their delays, and so the messages on one overtake those on another.
  */
@@ -12,7 +12,7 @@ const UNDER_WAY_MAX = 8 * 1024 * 1024;
 /** When TCP sends again what was lost: as soon as it misses an answer; then after its timeouts. */
 const RESEND_MS = [20, 200, 400, 800];
 
-export interface Line {
+export interface LinkConditions {
   delayMs: number;
   /** Up to so much more or less, drawn for each piece. */
   jitterMs: number;
@@ -23,7 +23,7 @@ export interface Line {
 }
 
 export class Proxy {
-  readonly line: Line = { delayMs: 0, jitterMs: 0, loss: 0, isDown: false };
+  readonly link: LinkConditions = { delayMs: 0, jitterMs: 0, loss: 0, isDown: false };
   readonly #prng: Prng;
   readonly #sockets = new Set<Socket>();
   readonly #servers: Server[] = [];
@@ -41,9 +41,9 @@ export class Proxy {
     return port;
   }
 
-  set(line: Partial<Line>): void {
-    Object.assign(this.line, { delayMs: 0, jitterMs: 0, loss: 0, isDown: false }, line);
-    if (this.line.isDown) for (const socket of this.#sockets) socket.destroy();
+  set(link: Partial<LinkConditions>): void {
+    Object.assign(this.link, { delayMs: 0, jitterMs: 0, loss: 0, isDown: false }, link);
+    if (this.link.isDown) for (const socket of this.#sockets) socket.destroy();
   }
 
   close(): void {
@@ -52,7 +52,7 @@ export class Proxy {
   }
 
   #join(near: Socket, target: number): void {
-    if (this.line.isDown) {
+    if (this.link.isDown) {
       near.destroy();
       return;
     }
@@ -91,7 +91,7 @@ export class Proxy {
     };
     const add = (piece: Buffer | undefined) => {
       const now = performance.now();
-      const { delayMs, jitterMs } = this.line;
+      const { delayMs, jitterMs } = this.link;
       // What waits for a lost piece arrives with it.
       const isBehind = due > now + delayMs + jitterMs;
       due = Math.max(due, now + this.#drawDelay() + (isBehind ? 0 : this.#drawLoss()));
@@ -111,14 +111,14 @@ export class Proxy {
   }
 
   #drawDelay(): number {
-    const { delayMs, jitterMs } = this.line;
+    const { delayMs, jitterMs } = this.link;
     return Math.max(0, delayMs + (this.#chance() * 2 - 1) * jitterMs);
   }
 
   #drawLoss(): number {
     let lostMs = 0;
     for (const again of RESEND_MS) {
-      if (this.#chance() >= this.line.loss) break;
+      if (this.#chance() >= this.link.loss) break;
       lostMs += again;
     }
     return lostMs;

@@ -12,7 +12,7 @@ export {
   type Pair,
   type Request,
   type Span,
-  type Told,
+  type WatchMessage,
   type Watched,
   type Write,
 } from "./types.ts";

@@ -86,11 +86,11 @@ export interface Watched extends Span {
   /** The first revision that it asked for. */
   readonly from: number;
   /** In the order of arrival. */
-  readonly messages: readonly Told[];
+  readonly messages: readonly WatchMessage[];
 }
 
 /** One message of a watch: all changes of one or more whole revisions, or a bookmark. */
-export interface Told {
+export interface WatchMessage {
   readonly at: number;
   readonly changes: readonly Change[];
   /** With no changes: everything up to this revision has been told. */

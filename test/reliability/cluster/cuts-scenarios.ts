@@ -5,7 +5,7 @@ import type { Load } from "../../lib/cluster/load.ts";
 import { metric } from "../../lib/cluster/metrics.ts";
 import type { Network } from "../../lib/cluster/network.ts";
 import { probe } from "../../lib/cluster/probes.ts";
-import type { Line, Proxy } from "../../lib/cluster/proxy.ts";
+import type { LinkConditions, Proxy } from "../../lib/cluster/proxy.ts";
 import type { ClusterNode } from "../../lib/cluster/node.ts";
 
 interface Fixture {
@@ -29,7 +29,7 @@ export interface Scenario {
 const LEADER_MS_MAX = 5_000;
 const RETURN_MS = 3_000;
 
-interface Cast {
+interface Roles {
   readonly leader: ClusterNode;
   readonly follower: ClusterNode;
   readonly other: ClusterNode;
@@ -37,14 +37,14 @@ interface Cast {
   readonly at: Readonly<Record<"leader" | "follower" | "other", number>>;
 }
 
-async function cast({ cluster }: Fixture): Promise<Cast> {
+async function rolesOf({ cluster }: Fixture): Promise<Roles> {
   const leader = await cluster.leader();
   const [follower, other] = cluster.nodes.filter((node) => node !== leader) as [
     ClusterNode,
     ClusterNode,
   ];
-  const place = (node: ClusterNode) => cluster.nodes.indexOf(node);
-  const at = { leader: place(leader), follower: place(follower), other: place(other) };
+  const indexOf = (node: ClusterNode) => cluster.nodes.indexOf(node);
+  const at = { leader: indexOf(leader), follower: indexOf(follower), other: indexOf(other) };
   return { leader, follower, other, term: await termOf(leader), at };
 }
 
@@ -106,11 +106,11 @@ async function acknowledged({ load }: Fixture, ms: number): Promise<number> {
 }
 
 export const CUTS: readonly Scenario[] = [
-  // First: etcd keeps its log for as long as a snapshot hangs on a cut line.
+  // First: etcd keeps its log for as long as a snapshot hangs on a cut link.
   {
     name: "a follower is away until it needs a snapshot",
     run: async (fixture) => {
-      const { leader, at, term } = await cast(fixture);
+      const { leader, at, term } = await rolesOf(fixture);
       const sent = () => metric(leader.endpoint, "etcd_network_snapshot_send_success");
       const before = await sent();
       fixture.network!.isolate(at.follower);
@@ -127,7 +127,7 @@ export const CUTS: readonly Scenario[] = [
     name: "a follower is cut off and comes back",
     run: async (fixture) => {
       await sleep(HEALTHY_MS);
-      const { leader, follower, at, term } = await cast(fixture);
+      const { leader, follower, at, term } = await rolesOf(fixture);
       fixture.network!.isolate(at.follower);
       const problems = await interview(fixture, follower);
       if ((await acknowledged(fixture, 1_000)) === 0) problems.push("the majority does not write");
@@ -139,7 +139,7 @@ export const CUTS: readonly Scenario[] = [
     name: "the leader is cut off and comes back",
     run: async (fixture) => {
       await sleep(HEALTHY_MS);
-      const { leader, follower, other, at } = await cast(fixture);
+      const { leader, follower, other, at } = await rolesOf(fixture);
       fixture.network!.isolate(at.leader);
       const next = await leaderAmong([follower, other]);
       if (next === undefined) return ["the majority elects nobody"];
@@ -153,7 +153,7 @@ export const CUTS: readonly Scenario[] = [
   {
     name: "a follower is heard by nobody",
     run: async (fixture) => {
-      const { leader, at, term } = await cast(fixture);
+      const { leader, at, term } = await rolesOf(fixture);
       fixture.network!.cut(at.follower, at.leader);
       fixture.network!.cut(at.follower, at.other);
       await sleep(5_000);
@@ -165,7 +165,7 @@ export const CUTS: readonly Scenario[] = [
     name: "a follower hears nobody",
     isLong: true,
     run: async (fixture) => {
-      const { leader, at, term } = await cast(fixture);
+      const { leader, at, term } = await rolesOf(fixture);
       fixture.network!.cut(at.leader, at.follower);
       fixture.network!.cut(at.other, at.follower);
       await sleep(5_000);
@@ -177,7 +177,7 @@ export const CUTS: readonly Scenario[] = [
     name: "one follower does not hear the leader",
     isLong: true,
     run: async (fixture) => {
-      const { leader, at, term } = await cast(fixture);
+      const { leader, at, term } = await rolesOf(fixture);
       fixture.network!.cut(at.leader, at.follower);
       const problems = (await acknowledged(fixture, 5_000)) === 0 ? ["nobody writes"] : [];
       fixture.network!.healAll();
@@ -188,7 +188,7 @@ export const CUTS: readonly Scenario[] = [
     name: "the leader is heard by nobody",
     isLong: true,
     run: async (fixture) => {
-      const { follower, other, at } = await cast(fixture);
+      const { follower, other, at } = await rolesOf(fixture);
       fixture.network!.cut(at.leader, at.follower);
       fixture.network!.cut(at.leader, at.other);
       const next = await leaderAmong([follower, other]);
@@ -199,7 +199,7 @@ export const CUTS: readonly Scenario[] = [
     name: "the leader hears nobody",
     isLong: true,
     run: async (fixture) => {
-      const { leader, follower, other, at } = await cast(fixture);
+      const { leader, follower, other, at } = await rolesOf(fixture);
       fixture.network!.cut(at.follower, at.leader);
       fixture.network!.cut(at.other, at.leader);
       if (!(await losesLeader(leader))) return ["a leader that hears nobody goes on"];
@@ -211,7 +211,7 @@ export const CUTS: readonly Scenario[] = [
     name: "all are cut off from all",
     isLong: true,
     run: async (fixture) => {
-      for (const place of fixture.cluster.nodes.keys()) fixture.network!.isolate(place);
+      for (const index of fixture.cluster.nodes.keys()) fixture.network!.isolate(index);
       await sleep(2_500);
       const count = await acknowledged(fixture, 1_500);
       fixture.network!.healAll();
@@ -223,7 +223,7 @@ export const CUTS: readonly Scenario[] = [
     name: "a link that comes and goes",
     isLong: true,
     run: async (fixture) => {
-      const { at } = await cast(fixture);
+      const { at } = await rolesOf(fixture);
       for (let turn = 0; turn < 15; turn++) {
         fixture.network!.isolate(turn % 2 === 0 ? at.follower : at.leader);
         await sleep(200 + ((turn * 379) % 700));
@@ -236,7 +236,7 @@ export const CUTS: readonly Scenario[] = [
 ];
 
 /** Lines in and out of every member, for a while; writes must go on. */
-function line(name: string, settings: Partial<Line>, isLong = false): Scenario {
+function link(name: string, settings: Partial<LinkConditions>, isLong = false): Scenario {
   return {
     name,
     isLong,
@@ -249,10 +249,10 @@ function line(name: string, settings: Partial<Line>, isLong = false): Scenario {
   };
 }
 
-export const LINES: readonly Scenario[] = [
-  line("20 % loss", { loss: 0.2 }),
-  line("200 ms delay, 100 ms jitter", { delayMs: 200, jitterMs: 100 }),
-  line("little delay, much jitter: reordering", { delayMs: 20, jitterMs: 20 }, true),
+export const BAD_LINKS: readonly Scenario[] = [
+  link("20 % loss", { loss: 0.2 }),
+  link("200 ms delay, 100 ms jitter", { delayMs: 200, jitterMs: 100 }),
+  link("little delay, much jitter: reordering", { delayMs: 20, jitterMs: 20 }, true),
   {
     name: "connections that break",
     isLong: true,

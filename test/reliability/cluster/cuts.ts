@@ -11,7 +11,7 @@ import { Prng } from "../../../src/common/base/index.ts";
 import { Lease } from "../../lib/api.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { blame, readArguments, runCommand, say, skip } from "../../lib/cluster/command.ts";
-import { CUTS, LINES, type Scenario } from "./cuts-scenarios.ts";
+import { CUTS, BAD_LINKS, type Scenario } from "./cuts-scenarios.ts";
 import { Load } from "../../lib/cluster/load.ts";
 import { hasNamespaces, Network } from "../../lib/cluster/network.ts";
 import { PROBE_LEASE } from "../../lib/cluster/probes.ts";
@@ -49,7 +49,7 @@ interface Setting {
 
 async function inNamespaces(programs: readonly Program[]): Promise<Setting> {
   const network = Network.make(programs.length);
-  const node = (number: number) => ({ place: network.places[number] });
+  const node = (number: number) => ({ namespace: network.namespaces[number] });
   const cluster = await Cluster.start({ programs, flags: FLAGS, node });
   return { cluster, network, proxies: [], close: () => network.close() };
 }
@@ -131,11 +131,11 @@ async function main(): Promise<string[]> {
   );
   const tour = async (name: string): Promise<string[]> => {
     const programs = CONTENDERS[name]!;
-    const [cuts, lines] = [chosen(CUTS), chosen(LINES)];
+    const [cuts, links] = [chosen(CUTS), chosen(BAD_LINKS)];
     const problems: string[] = [];
     if (cuts.length > 0) problems.push(...(await play(name, await inNamespaces(programs), cuts)));
-    if (lines.length > 0)
-      problems.push(...(await play(name, await behindProxies(programs), lines)));
+    if (links.length > 0)
+      problems.push(...(await play(name, await behindProxies(programs), links)));
     return problems;
   };
   const problems: string[] = [];

@@ -36,7 +36,7 @@ const COUNTED = { leaseTtlSeconds: 600, faultMsMin: 3_000, faultMsMax: 120_000 }
 const TURN_MS = 2_000;
 
 /** All members are equally well, so an election helps nobody. */
-interface Strain {
+interface Stress {
   readonly name: string;
   readonly seconds: number;
   /** For each write and sync of each member. Without it the members get all they can take. */
@@ -44,7 +44,7 @@ interface Strain {
   readonly electionsMax: number;
 }
 
-const STRAINS: Readonly<Record<string, Strain>> = {
+const STRESSES: Readonly<Record<string, Stress>> = {
   busy: { name: "a busy cluster", seconds: 8, electionsMax: 0 },
   "slow-disks": { name: "disks of 300 ms", seconds: 12, diskMs: 300, electionsMax: 0 },
   // Each member may try once whether it does better.
@@ -149,8 +149,8 @@ function missedGoals(fault: Fault, outcomes: readonly Outcome[]): string[] {
   return problems;
 }
 
-async function endure(strain: Strain, program: Program): Promise<string[]> {
-  const { name, seconds, diskMs, electionsMax } = strain;
+async function endure(stress: Stress, program: Program): Promise<string[]> {
+  const { name, seconds, diskMs, electionsMax } = stress;
   const options = { seed, perSecond, mayCut: false };
   const trials = await Trials.start([program, program, program], options);
   const { cluster, load } = trials;
@@ -187,7 +187,7 @@ async function endure(strain: Strain, program: Program): Promise<string[]> {
 async function main(): Promise<string[]> {
   const only = args.text("only") as Program | undefined;
   const programs: readonly Program[] = only === undefined ? ["etcd", "quord"] : [only];
-  const known = Object.keys({ ...FAULTS, ...STRAINS });
+  const known = Object.keys({ ...FAULTS, ...STRESSES });
   const names = args.text("faults")?.split(",") ?? (args.isQuick ? Object.keys(FAULTS) : known);
   const unknown = names.find((name) => !known.includes(name));
   if (unknown !== undefined) return [`there is no fault "${unknown}", only ${known.join(", ")}`];
@@ -196,8 +196,8 @@ async function main(): Promise<string[]> {
   const problems: string[] = [];
   for (const name of names) {
     const told = problems.length;
-    const [strain, fault] = [STRAINS[name], name as Fault];
-    if (strain !== undefined) problems.push(...(await endure(strain, only ?? "quord")));
+    const [stress, fault] = [STRESSES[name], name as Fault];
+    if (stress !== undefined) problems.push(...(await endure(stress, only ?? "quord")));
     else if (trialsOf(fault) > 0) problems.push(...(await series(fault, programs)));
     // A run that is cut short has still told what it found.
     for (const problem of problems.slice(told)) say(`    problem: ${problem.slice(0, 300)}`);

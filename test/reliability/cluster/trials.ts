@@ -74,7 +74,7 @@ export class Trials {
     options: { readonly seed: number; readonly perSecond: number; readonly mayCut: boolean },
   ): Promise<Trials> {
     const network = options.mayCut ? Network.make(programs.length) : undefined;
-    const node = (number: number) => ({ place: network?.places[number] });
+    const node = (number: number) => ({ namespace: network?.namespaces[number] });
     const cluster = await Cluster.start({ programs, node });
     const load = new Load({ ...options, nodes: () => cluster.running() });
     load.start();

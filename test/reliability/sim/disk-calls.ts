@@ -18,7 +18,7 @@ export interface DiskTime {
  */
 export interface Fault {
   readonly nth: number;
-  readonly how: How;
+  readonly how: FaultKind;
   /** Counts only calls whose line in the trace matches. */
   readonly of?: RegExp;
 }
@@ -31,14 +31,14 @@ export interface Fault {
  * - `killed`: the process ends. Calls that have begun are carried out.
  * - `cut`: power fails.
  */
-export type How = "EIO" | "ENOSPC" | "full" | "short" | "killed" | "cut";
+export type FaultKind = "EIO" | "ENOSPC" | "full" | "short" | "killed" | "cut";
 
 type Name = Exclude<keyof FileIo, "readSync" | "writeSync"> | "create";
 
 const TAKES_ROOM = new Set<string>(["write", "truncate", "create", "rename", "mkdir"]);
 
 /** The ways in which a call can fail. */
-export function waysOf(name: string): readonly How[] {
+export function waysOf(name: string): readonly FaultKind[] {
   if (name === "write") return ["EIO", "ENOSPC", "full", "short"];
   if (TAKES_ROOM.has(name)) return ["EIO", "ENOSPC", "full"];
   return ["EIO"];
@@ -68,11 +68,11 @@ type Call<T> = [
   name: Name,
   what: string,
   begin: () => Begun<T>,
-  begins?: Partial<Record<How, () => Begun<T>>>,
+  begins?: Partial<Record<FaultKind, () => Begun<T>>>,
 ];
 
 /** A call under way. */
-interface Under<T> {
+interface PendingCall<T> {
   readonly name: Name;
   readonly what: string;
   readonly begun: Begun<T> | undefined;
@@ -129,7 +129,7 @@ export class DiskCalls implements FileIo {
     this.#strikeNext(how, of);
   }
 
-  #strikeNext(how: How, of?: RegExp): void {
+  #strikeNext(how: FaultKind, of?: RegExp): void {
     this.#fault = { nth: 1, how, ...(of && { of }) };
     this.#counted = 0;
     this.#isStruck = false;
@@ -285,7 +285,7 @@ export class DiskCalls implements FileIo {
     what: string,
     begin: () => Begun<T>,
     begins: Call<T>[3] = {},
-  ): Under<T> | undefined {
+  ): PendingCall<T> | undefined {
     const how = this.#fate(name, what);
     const isDone = how === undefined || endsLife(how);
     const begun = (isDone ? begin : (begins[how] ?? nothing))();
@@ -298,7 +298,7 @@ export class DiskCalls implements FileIo {
     return { name, what, begun, error };
   }
 
-  #end<T>({ name, what, begun, error }: Under<T>): T {
+  #end<T>({ name, what, begun, error }: PendingCall<T>): T {
     if (begun?.end !== undefined) this.#ends.delete(begun.end);
     if (begun === undefined || error !== undefined) {
       throw systemError(error ?? "EIO", name, what);
@@ -309,7 +309,7 @@ export class DiskCalls implements FileIo {
   }
 
   /** Counts the call, and returns how it fails, if it does. */
-  #fate(name: Name, what: string): How | undefined {
+  #fate(name: Name, what: string): FaultKind | undefined {
     this.trace.push(`${name} ${what}`);
     const takesRoom = TAKES_ROOM.has(name);
     const fillsUp = name === "write" && this.#fillsUp;
@@ -347,11 +347,11 @@ export class DiskCalls implements FileIo {
 const DONE: Begun<void> = { value: undefined };
 const NEVER = new Promise<never>(() => {});
 
-function endsLife(how: How): how is "killed" | "cut" {
+function endsLife(how: FaultKind): how is "killed" | "cut" {
   return how === "killed" || how === "cut";
 }
 
-function codeOf(how: How): string {
+function codeOf(how: FaultKind): string {
   return how === "EIO" ? "EIO" : "ENOSPC";
 }
 

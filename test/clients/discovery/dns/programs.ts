@@ -19,7 +19,7 @@ function shipped(language: string): string {
   return manual.split(`\`\`\`${language}\n`)[1]!.split("```")[0]!;
 }
 
-export interface Dug {
+export interface DigResult {
   readonly text: string;
   /** Undefined without a response. */
   readonly status: string | undefined;
@@ -28,7 +28,7 @@ export interface Dug {
 }
 
 /** Asks the agent. Throws if dig finds fault with the response. */
-export async function dig(words: string): Promise<Dug> {
+export async function dig(words: string): Promise<DigResult> {
   const server = words.includes("@") ? [] : ["@127.0.0.1"];
   const { stdout: text } = await run(DIG, ["-r", "-p", "8600", ...server, ...words.split(" ")]);
   assert.doesNotMatch(text, /malformed|bad packet|extra bytes|mismatch/i);

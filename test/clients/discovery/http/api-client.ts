@@ -64,9 +64,9 @@ export class ApiClient {
 
   async open(method: string, path: string, body: string | Uint8Array = "") {
     const [host, port] = this.address.split(":");
-    const place = port === undefined ? { socketPath: this.address } : { host, port };
+    const target = port === undefined ? { socketPath: this.address } : { host, port };
     const headers = { ...this.#headers, "content-length": Buffer.byteLength(body) };
-    const asked = request({ ...place, method, path: `/v1/${path}`, headers }).end(body);
+    const asked = request({ ...target, method, path: `/v1/${path}`, headers }).end(body);
     const [response] = await once(asked, "response");
     asked.on("error", () => {});
     return response as IncomingMessage;

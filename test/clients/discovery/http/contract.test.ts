@@ -1,5 +1,5 @@
 import { startTestServer } from "../../../../src/server/embedded/index.ts";
-import { describePlace } from "./places.ts";
+import { describeContracts } from "./run-contracts.ts";
 
-describePlace("/v1/ on a member", startTestServer, { isMounted: false });
-describePlace("/v1/ in front of a client", startTestServer, { isMounted: true });
+describeContracts("/v1/ on a member", startTestServer, { isMounted: false });
+describeContracts("/v1/ in front of a client", startTestServer, { isMounted: true });

@@ -1,4 +1,4 @@
-/** What `/v1/` does in every place: on a member, and in front of quord or etcd. */
+/** What `/v1/` does wherever it is served: on a member, and in front of quord or etcd. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { textToBytes } from "../../../../src/common/base/index.ts";
@@ -8,13 +8,17 @@ import { until } from "../../../lib/until.ts";
 import type { Answer, ApiClient } from "./api-client.ts";
 
 /** A cluster without users, and the API in front of it. */
-export interface Place {
+export interface Target {
   readonly api: ApiClient;
   readonly rpc: Client;
 }
 
-export function claim(place: () => Place, name: string, check: (at: Place) => Promise<void>): void {
-  test(name, { timeout: 120_000 }, () => check(place()));
+export function claim(
+  target: () => Target,
+  name: string,
+  check: (at: Target) => Promise<void>,
+): void {
+  test(name, { timeout: 120_000 }, () => check(target()));
 }
 
 export const statusOf = async (answer: Promise<Answer>): Promise<number> => (await answer).status;
@@ -46,31 +50,35 @@ async function fill(rpc: Client, keys: readonly string[], value = "v"): Promise<
 const numbered = (count: number, name: (n: string) => string): string[] =>
   Array.from({ length: count }, (_, n) => name(String(n).padStart(4, "0")));
 
-function keysContract(place: () => Place): void {
-  claim(place, "a value comes back byte for byte, and is never read as a form", async ({ api }) => {
-    const form = api.with({ "content-type": "application/x-www-form-urlencoded" });
-    for (const [value, type] of [
-      [Buffer.from("a=1&b=%20+é\r\n"), "text/plain; charset=utf-8"],
-      [Buffer.from("<script>alert(1)</script>\r\nSet-Cookie: a=b"), "text/plain; charset=utf-8"],
-      [Buffer.alloc(0), "text/plain; charset=utf-8"],
-      [Buffer.alloc(1_000_000, 0xff), "application/octet-stream"],
-    ] as const) {
-      const stored = await form.put("keys/raw/page.html", value);
-      const { bytes, headers } = await api.get("keys/raw/page.html");
-      assert.ok(bytes.equals(value));
-      assert.deepEqual(
-        [headers["content-type"], headers.etag],
-        [type, `"${stored.json.revision}"`],
-      );
-    }
-    const { headers, text } = await api.ask("HEAD", "keys/raw/page.html");
-    assert.deepEqual([headers["content-length"], text], ["1000000", ""]);
-    assert.equal(await statusOf(api.delete("keys/raw/page.html")), 200);
-    assert.equal(await statusOf(api.get("keys/raw/page.html")), 404);
-    assert.equal(await statusOf(api.delete("keys/raw/page.html")), 404);
-  });
+function keysContract(target: () => Target): void {
+  claim(
+    target,
+    "a value comes back byte for byte, and is never read as a form",
+    async ({ api }) => {
+      const form = api.with({ "content-type": "application/x-www-form-urlencoded" });
+      for (const [value, type] of [
+        [Buffer.from("a=1&b=%20+é\r\n"), "text/plain; charset=utf-8"],
+        [Buffer.from("<script>alert(1)</script>\r\nSet-Cookie: a=b"), "text/plain; charset=utf-8"],
+        [Buffer.alloc(0), "text/plain; charset=utf-8"],
+        [Buffer.alloc(1_000_000, 0xff), "application/octet-stream"],
+      ] as const) {
+        const stored = await form.put("keys/raw/page.html", value);
+        const { bytes, headers } = await api.get("keys/raw/page.html");
+        assert.ok(bytes.equals(value));
+        assert.deepEqual(
+          [headers["content-type"], headers.etag],
+          [type, `"${stored.json.revision}"`],
+        );
+      }
+      const { headers, text } = await api.ask("HEAD", "keys/raw/page.html");
+      assert.deepEqual([headers["content-length"], text], ["1000000", ""]);
+      assert.equal(await statusOf(api.delete("keys/raw/page.html")), 200);
+      assert.equal(await statusOf(api.get("keys/raw/page.html")), 404);
+      assert.equal(await statusOf(api.delete("keys/raw/page.html")), 404);
+    },
+  );
 
-  claim(place, "any bytes are a key, in the path or in the query", async ({ api }) => {
+  claim(target, "any bytes are a key, in the path or in the query", async ({ api }) => {
     await api.put("keys//odd//../a+b%20%ff%00", "1");
     assert.equal((await api.get("keys?key=/odd//../a%2Bb+%FF%00")).text, "1");
     await api.put("keys?key=/odd/%1b%c2%9b", Uint8Array.of(0x80));
@@ -81,7 +89,7 @@ function keysContract(place: () => Place): void {
     assert.equal((await api.pages("prefix=/odd/&limit=1")).pages.length, 2);
   });
 
-  claim(place, "a tag counts as a compressing proxy has changed it", async ({ api }) => {
+  claim(target, "a tag counts as a compressing proxy has changed it", async ({ api }) => {
     for (const form of ['W/"N"', "W/N", '"N-gzip"', '"N-br"', 'W/"N-zstd"']) {
       const { revision } = (await api.put("keys/zipped")).json;
       const tag = form.replace("N", revision);
@@ -92,7 +100,7 @@ function keysContract(place: () => Place): void {
     }
   });
 
-  claim(place, "conditions decide a write in one transaction", async ({ api }) => {
+  claim(target, "conditions decide a write in one transaction", async ({ api }) => {
     const create = api.with({ "if-none-match": "*" });
     const racers = await Promise.all(numbered(8, String).map((n) => create.put("keys/cas", n)));
     assert.deepEqual(racers.map(({ status }) => status).sort(), [200, ...Array(7).fill(412)]);
@@ -113,7 +121,7 @@ function keysContract(place: () => Place): void {
     assert.equal(await statusOf(matching(String(json.revision)).delete("keys/cas")), 200);
   });
 
-  claim(place, "the past can be read until it is compacted", async ({ api, rpc }) => {
+  claim(target, "the past can be read until it is compacted", async ({ api, rpc }) => {
     const old = (await api.put("keys/past", "old")).json.revision;
     const { revision } = (await api.put("keys/past", "new")).json;
     assert.equal((await api.get(`keys/past?rev=${old}`)).text, "old");
@@ -123,7 +131,7 @@ function keysContract(place: () => Place): void {
     assert.equal(await statusOf(api.get(`keys/past?rev=${old}`)), 410);
   });
 
-  claim(place, "a request that might mean something else changes nothing", async ({ api }) => {
+  claim(target, "a request that might mean something else changes nothing", async ({ api }) => {
     await api.put("keys/safe/a", "1");
     for (const [status, detail, answer] of [
       [400, /unknown parameter "tll"/, api.put("keys/safe/a?tll=5")],
@@ -151,8 +159,8 @@ function keysContract(place: () => Place): void {
   });
 }
 
-function listingContract(place: () => Place): void {
-  claim(place, "all pages show one revision", async ({ api, rpc }) => {
+function listingContract(target: () => Target): void {
+  claim(target, "all pages show one revision", async ({ api, rpc }) => {
     const keys = numbered(250, (n) => `pages/${n}`);
     await fill(rpc, keys);
     const { json: first } = await api.get("keys?prefix=pages/&limit=100&values=false");
@@ -167,7 +175,7 @@ function listingContract(place: () => Place): void {
   });
 
   claim(
-    place,
+    target,
     "each directory is listed once, whatever the size of a page",
     async ({ api, rpc }) => {
       const plain = ["tree/", "tree/a", "tree/a.", "tree/a0", "tree/z"];
@@ -181,25 +189,32 @@ function listingContract(place: () => Place): void {
   );
 }
 
-function ttlContract(place: () => Place): void {
-  claim(place, "a repeated put renews its one lease, and changes nothing", async ({ api, rpc }) => {
-    const newLeases = await countNewLeases(rpc);
-    const first = await api.put("keys/beat?ttl=600", "up");
-    const ID = await leaseOf(rpc, "beat");
-    await until(async () => (await rpc.call(lease.timeToLive, { ID })).TTL < 599);
-    const sentAt = performance.now();
-    assert.deepEqual((await api.put("keys/beat?ttl=600", "up")).json, first.json);
-    const { TTL } = await rpc.call(lease.timeToLive, { ID });
-    assert.ok(TTL >= Math.floor(600 - (performance.now() - sentAt) / 1000));
-    await api.put("keys/beat?ttl=600", "busy");
-    await api.put("keys/beat?ttl=keep", "idle");
-    assert.deepEqual([await leaseOf(rpc, "beat"), (await api.get("keys/beat")).text], [ID, "idle"]);
-    assert.equal(await statusOf(api.put("keys/no-beat?ttl=keep")), 404);
-    await api.delete("keys/beat");
-    assert.equal(await newLeases(), 0);
-  });
+function ttlContract(target: () => Target): void {
+  claim(
+    target,
+    "a repeated put renews its one lease, and changes nothing",
+    async ({ api, rpc }) => {
+      const newLeases = await countNewLeases(rpc);
+      const first = await api.put("keys/beat?ttl=600", "up");
+      const ID = await leaseOf(rpc, "beat");
+      await until(async () => (await rpc.call(lease.timeToLive, { ID })).TTL < 599);
+      const sentAt = performance.now();
+      assert.deepEqual((await api.put("keys/beat?ttl=600", "up")).json, first.json);
+      const { TTL } = await rpc.call(lease.timeToLive, { ID });
+      assert.ok(TTL >= Math.floor(600 - (performance.now() - sentAt) / 1000));
+      await api.put("keys/beat?ttl=600", "busy");
+      await api.put("keys/beat?ttl=keep", "idle");
+      assert.deepEqual(
+        [await leaseOf(rpc, "beat"), (await api.get("keys/beat")).text],
+        [ID, "idle"],
+      );
+      assert.equal(await statusOf(api.put("keys/no-beat?ttl=keep")), 404);
+      await api.delete("keys/beat");
+      assert.equal(await newLeases(), 0);
+    },
+  );
 
-  claim(place, "leases do not pile up in races, or after a 412", async ({ api, rpc }) => {
+  claim(target, "leases do not pile up in races, or after a 412", async ({ api, rpc }) => {
     const newLeases = await countNewLeases(rpc);
     const puts = numbered(20, String).map((n, at) => api.put(`keys/race?ttl=${600 + (at % 3)}`, n));
     for (const put of puts) assert.equal(await statusOf(put), 200);
@@ -209,7 +224,7 @@ function ttlContract(place: () => Place): void {
     assert.equal((await api.get("keys?prefix=race")).json.keys.length, 2);
   });
 
-  claim(place, "a lease of others is neither renewed nor revoked", async ({ api, rpc }) => {
+  claim(target, "a lease of others is neither renewed nor revoked", async ({ api, rpc }) => {
     const { ID: foreign } = await rpc.call(lease.grant, { TTL: 600 });
     await rpc.call(kv.put, { key: textToBytes("theirs"), lease: foreign });
     await api.put("keys/theirs?ttl=600");
@@ -224,8 +239,8 @@ function ttlContract(place: () => Place): void {
   });
 }
 
-function watchContract(place: () => Place): void {
-  claim(place, "a stream has the present keys, then one event for each revision", async (at) => {
+function watchContract(target: () => Target): void {
+  claim(target, "a stream has the present keys, then one event for each revision", async (at) => {
     const { api, rpc } = at;
     await fill(
       rpc,
@@ -248,7 +263,7 @@ function watchContract(place: () => Place): void {
     assert.deepEqual(deleted.data.changes.at(-1), { type: "delete", key: "seen/b" });
   });
 
-  claim(place, "a stream resumes, or resets if its history is lost", async ({ api, rpc }) => {
+  claim(target, "a stream resumes, or resets if its history is lost", async ({ api, rpc }) => {
     const ids: number[] = [];
     for (const value of "abc") ids.push((await api.put("keys/resumed", value)).json.revision);
     const from = (id: number) =>
@@ -270,7 +285,7 @@ function watchContract(place: () => Place): void {
     }
   });
 
-  claim(place, "with once, a stream ends after the keys, or after the next change", async (at) => {
+  claim(target, "with once, a stream ends after the keys, or after the next change", async (at) => {
     const namesIn = async (query: string): Promise<string[]> => {
       const { text } = await at.api.get(`watch?key=once&once=true${query}`);
       return text.match(/(?<=^event: )(?!progress)\w+/gm)!;
@@ -282,7 +297,7 @@ function watchContract(place: () => Place): void {
     assert.deepEqual(await waiting, ["ready", "change"]);
   });
 
-  claim(place, "a stream that was lost before ready begins anew, whatever its URL", async (at) => {
+  claim(target, "a stream that was lost before ready begins anew, whatever its URL", async (at) => {
     const { revision } = (await at.api.put("keys/anew")).json;
     const from = (id: string) =>
       at.api.with({ "last-event-id": id }).events(`key=anew&since=${revision}`);
@@ -292,11 +307,11 @@ function watchContract(place: () => Place): void {
   });
 }
 
-function servicesContract(place: () => Place): void {
+function servicesContract(target: () => Target): void {
   const found = async (api: ApiClient, path: string): Promise<string[]> =>
     (await api.get(`services/${path}`)).json.instances.map((i: any) => `${i.address} ${i.health}`);
 
-  claim(place, "an instance is registered, found and removed", async ({ api, rpc }) => {
+  claim(target, "an instance is registered, found and removed", async ({ api, rpc }) => {
     const newLeases = await countNewLeases(rpc);
     const body = '\ufeff{"tags":["v2"],"metadata":{"zone":"a"}}';
     const first = await api.put("services/api/10.0.0.7:80?ttl=600", body);
@@ -321,7 +336,7 @@ function servicesContract(place: () => Place): void {
   });
 
   claim(
-    place,
+    target,
     "a drain holds through heartbeats, changes and a new start",
     async ({ api, rpc }) => {
       const [path, named] = ["services/web/web1:80", { service: "web", address: "web1:80" }];
@@ -338,7 +353,7 @@ function servicesContract(place: () => Place): void {
     },
   );
 
-  claim(place, "a wrong registration is refused with its cause", async ({ api }) => {
+  claim(target, "a wrong registration is refused with its cause", async ({ api }) => {
     for (const [path, body, detail] of [
       ["API/a:1", "", /lower-case/],
       ["api/a", "", /host:port/],
@@ -355,8 +370,8 @@ function servicesContract(place: () => Place): void {
   });
 }
 
-function guardContract(place: () => Place): void {
-  claim(place, "a foreign page can neither write nor read", async ({ api }) => {
+function guardContract(target: () => Target): void {
+  claim(target, "a foreign page can neither write nor read", async ({ api }) => {
     const own = `http://${api.address}`;
     for (const origin of ["https://shop.example", "null", "*", own]) {
       for (const method of ["OPTIONS", "GET", "PUT", "POST", "DELETE"]) {
@@ -370,8 +385,8 @@ function guardContract(place: () => Place): void {
 }
 
 /** Moves many megabytes, so only the suite runs it. */
-export function sizesContract(place: () => Place): void {
-  claim(place, "a page ends early for its bytes, and for its reads", async ({ api, rpc }) => {
+export function sizesContract(target: () => Target): void {
+  claim(target, "a page ends early for its bytes, and for its reads", async ({ api, rpc }) => {
     const big = numbered(7, (n) => `big/${n}`);
     for (const key of big) await fill(rpc, [key], "x".repeat(1_000_000));
     const byBytes = await api.pages("prefix=big/");
@@ -385,7 +400,7 @@ export function sizesContract(place: () => Place): void {
     assert.deepEqual([byReads.names, byReads.pages.length], [directories, 2]);
   });
 
-  claim(place, "a reader that pauses misses nothing", async ({ api }) => {
+  claim(target, "a reader that pauses misses nothing", async ({ api }) => {
     using events = await api.events("key=slow");
     await events.until("ready");
     const ids: string[] = [];

@@ -16,10 +16,10 @@ import { endWithUs, freePort, freshDir, run, startMember } from "../../../lib/pr
 import { needProgram } from "../../../lib/system-programs.ts";
 import { until } from "../../../lib/until.ts";
 import { Fixture } from "../directory/fixture.ts";
-import { claim, CONTRACTS, type Place, sizesContract, statusOf } from "./contract.ts";
+import { claim, CONTRACTS, type Target, sizesContract, statusOf } from "./contract.ts";
 import { fuzz } from "./fuzz.ts";
 import { mount } from "./mount.ts";
-import { describePlace } from "./places.ts";
+import { describeContracts } from "./run-contracts.ts";
 import { basic } from "./api-client.ts";
 import { enableUsers } from "./users-contract.ts";
 
@@ -37,15 +37,15 @@ async function start(kind: Kind, ...flags: string[]) {
   return { endpoints: [member.endpoint], close: () => member.kill() };
 }
 
-function fuzzContract(place: () => Place): void {
+function fuzzContract(target: () => Target): void {
   test(`${requests} random requests of the seed ${seed} get described answers`, async (t) => {
-    t.diagnostic(JSON.stringify(Object.fromEntries(await fuzz(place().api, seed, requests))));
+    t.diagnostic(JSON.stringify(Object.fromEntries(await fuzz(target().api, seed, requests))));
   });
 }
 
 /** Takes 15 s. */
-function idleContract(place: () => Place): void {
-  claim(place, "an idle stream gets comments, and the revision of other keys", async ({ api }) => {
+function idleContract(target: () => Target): void {
+  claim(target, "an idle stream gets comments, and the revision of other keys", async ({ api }) => {
     const response = await api.open("GET", "watch?key=idle");
     let events = "";
     response.on("data", (chunk) => (events += chunk));
@@ -57,8 +57,8 @@ function idleContract(place: () => Place): void {
   });
 }
 
-function curlContract(place: () => Place): void {
-  claim(place, "curl writes, reads and follows keys over HTTP/1.1 and HTTP/2", async ({ api }) => {
+function curlContract(target: () => Target): void {
+  claim(target, "curl writes, reads and follows keys over HTTP/1.1 and HTTP/2", async ({ api }) => {
     const file = join(folder, "upload");
     writeFileSync(file, Buffer.alloc(1_200_000, "a\r\n\0\xff", "latin1"));
     for (const version of ["--http1.1", "--http2-prior-knowledge"]) {
@@ -86,15 +86,15 @@ function curlContract(place: () => Place): void {
 }
 
 const slow = args.isQuick ? [] : [sizesContract, idleContract];
-describePlace("on a member, with JWTs", () => start("quord", JWT), {
+describeContracts("on a member, with JWTs", () => start("quord", JWT), {
   isMounted: false,
   contracts: [curlContract, ...slow, fuzzContract],
 });
-describePlace("in front of etcd", () => start("etcd"), {
+describeContracts("in front of etcd", () => start("etcd"), {
   isMounted: true,
   contracts: [...CONTRACTS, ...slow, fuzzContract],
 });
-describePlace("in front of etcd, with JWTs", () => start("etcd", JWT), {
+describeContracts("in front of etcd, with JWTs", () => start("etcd", JWT), {
   isMounted: true,
   contracts: [],
 });

@@ -10,7 +10,7 @@ import {
   prefixEnd,
 } from "../../../../src/client/core/index.ts";
 import { api as messages } from "../../../../src/wire/proto/index.ts";
-import { claim, countNewLeases, type Place, statusOf } from "./contract.ts";
+import { claim, countNewLeases, type Target, statusOf } from "./contract.ts";
 import { basic } from "./api-client.ts";
 
 export const ROOT_USER = { name: "root", password: "root's" };
@@ -33,9 +33,9 @@ export async function enableUsers(rpc: Client): Promise<void> {
   await rpc.call(auth.enable, {});
 }
 
-/** The client of the place is root's. */
-export function usersContract(place: () => Place): void {
-  claim(place, "credentials that were not needed begin to count", async ({ api, rpc }) => {
+/** The client of the target is root's. */
+export function usersContract(target: () => Target): void {
+  claim(target, "credentials that were not needed begin to count", async ({ api, rpc }) => {
     const [ann, nobody] = [api.with(basic("ann:pä:ss")), api.with(basic("ann:wrong"))];
     for (const caller of [ann, nobody])
       assert.equal(await statusOf(caller.put("keys/shop/a")), 200);
@@ -44,7 +44,7 @@ export function usersContract(place: () => Place): void {
     assert.equal(await statusOf(nobody.put("keys/shop/a", "2")), 401);
   });
 
-  claim(place, "a caller without valid credentials gets nothing", async ({ api }) => {
+  claim(target, "a caller without valid credentials gets nothing", async ({ api }) => {
     const fields = [
       "Bearer wrong.1",
       "Bearer",
@@ -70,7 +70,7 @@ export function usersContract(place: () => Place): void {
     }
   });
 
-  claim(place, "a user has its own rights, by password or by token", async ({ api, rpc }) => {
+  claim(target, "a user has its own rights, by password or by token", async ({ api, rpc }) => {
     const { token } = await rpc.call(AUTHENTICATE, { name: "ann", password: "pä:ss" });
     for (const ann of [
       api.with(basic("ann:pä:ss")),
@@ -94,7 +94,7 @@ export function usersContract(place: () => Place): void {
     assert.equal(await statusOf(wes.delete("keys/shop/b")), 200);
   });
 
-  claim(place, "a password is checked once, and stops working when it changes", async (at) => {
+  claim(target, "a password is checked once, and stops working when it changes", async (at) => {
     const { api, rpc } = at;
     const entries = async () => (await rpc.call(maintenance.status, {})).raftIndex;
     // The end of a lease from an earlier claim would be an entry, too. It may have ended just now.

@@ -3,7 +3,7 @@ import { keyOf } from "../../../../src/storage/archive/keys.ts";
 import type { Member } from "./cluster.ts";
 import { DELAY_MS_MAX } from "./process.ts";
 import type { Run } from "./run.ts";
-import type { Mood, Stored } from "./store.ts";
+import type { StoreMode, Stored } from "./store.ts";
 import type { World } from "./world.ts";
 
 const MINUTE_MS = 60_000;
@@ -37,11 +37,11 @@ export const FAULTS = {
     drills.forget();
     judge.harmed("all");
   },
-  away: (run: Run) => setMood(run, "away"),
-  full: (run: Run) => setMood(run, "full"),
-  hide: (run: Run) => setMood(run, "hiding"),
-  confirm: (run: Run) => setMood(run, "confirming"),
-  forget: (run: Run) => setMood(run, "forgetting"),
+  away: (run: Run) => setStoreMode(run, "away"),
+  full: (run: Run) => setStoreMode(run, "full"),
+  hide: (run: Run) => setStoreMode(run, "hiding"),
+  confirm: (run: Run) => setStoreMode(run, "confirming"),
+  forget: (run: Run) => setStoreMode(run, "forgetting"),
   delay({ env, world }: Run) {
     env.delayMs = world.between(1000, DELAY_MS_MAX);
     later(world, () => (env.delayMs = 50));
@@ -105,9 +105,9 @@ function restart(member: Member, program: Member["program"]): void {
   member.starts++;
 }
 
-function setMood({ store, world }: Run, mood: Mood): void {
-  store.mood = mood;
-  later(world, () => (store.mood = "well"));
+function setStoreMode({ store, world }: Run, mode: StoreMode): void {
+  store.mode = mode;
+  later(world, () => (store.mode = "well"));
 }
 
 /** Mostly hits what the latest state needs. */

@@ -21,7 +21,7 @@ export interface Stored {
  * - `confirming`: some uploads succeed, but store nothing
  * - `forgetting`: some calls fail after they have done all or a part of their work
  */
-export type Mood = "well" | "away" | "full" | "hiding" | "confirming" | "forgetting";
+export type StoreMode = "well" | "away" | "full" | "hiding" | "confirming" | "forgetting";
 
 const HIDDEN_MS = 20_000;
 
@@ -29,7 +29,7 @@ const HIDDEN_MS = 20_000;
 export class Store implements ObjectStore {
   readonly url = "sim";
   readonly objects: Map<string, Stored>;
-  mood: Mood = "well";
+  mode: StoreMode = "well";
   onFalseConfirmation = (): void => {};
   readonly #world: World;
 
@@ -42,8 +42,8 @@ export class Store implements ObjectStore {
     const world = this.#world;
     const bytes = await buffer(body);
     this.#enter();
-    if (this.mood === "full") throw new StoreError("full", "the store is full");
-    if (this.mood === "confirming" && world.random.oneIn(2)) return this.onFalseConfirmation();
+    if (this.mode === "full") throw new StoreError("full", "the store is full");
+    if (this.mode === "confirming" && world.random.oneIn(2)) return this.onFalseConfirmation();
     this.objects.set(name, { bytes, storedMs: world.clock("store"), trueMs: world.nowMs });
     this.#mayForget();
   }
@@ -81,15 +81,15 @@ export class Store implements ObjectStore {
   #find(name: string): Stored | undefined {
     const stored = this.objects.get(name);
     const isNew = stored !== undefined && stored.trueMs > this.#world.nowMs - HIDDEN_MS;
-    return this.mood === "hiding" && isNew ? undefined : stored;
+    return this.mode === "hiding" && isNew ? undefined : stored;
   }
 
   #enter(): void {
-    if (this.mood === "away") throw new StoreError("unavailable", "the store is away");
+    if (this.mode === "away") throw new StoreError("unavailable", "the store is away");
   }
 
   #mayForget(): void {
-    if (this.mood !== "forgetting" || !this.#world.random.oneIn(3)) return;
+    if (this.mode !== "forgetting" || !this.#world.random.oneIn(3)) return;
     throw new StoreError("unavailable", "the answer was lost");
   }
 }

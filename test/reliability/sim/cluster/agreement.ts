@@ -1,7 +1,7 @@
 import type { State } from "../../../../src/state/apply/index.ts";
 import type { Member } from "../../../../src/consensus/member/index.ts";
 import type { Entry } from "../../../../src/wire/proto/index.ts";
-import type { Change, Told, Watched } from "../../../lib/history/index.ts";
+import type { Change, WatchMessage, Watched } from "../../../lib/history/index.ts";
 import { EntryHistory } from "../entry-history.ts";
 import * as model from "../model.ts";
 import { Stamps } from "./stamps.ts";
@@ -22,7 +22,7 @@ export class Agreement {
   readonly #states: string[] = [];
   readonly #leaders = new Map<number, string>();
   readonly #model = new model.Model();
-  readonly #told: Told[] = [];
+  readonly #told: WatchMessage[] = [];
 
   constructor(options: { now: () => number; founders: number; say: Say }) {
     this.#now = options.now;

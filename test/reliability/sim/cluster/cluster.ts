@@ -32,7 +32,7 @@ export class Cluster {
     this.#plan = plan;
     const random = new Prng(plan.seed ^ 0x5eed);
     this.network = new Network(this.clock, random.next());
-    this.network.weather = plan.weather;
+    this.network.conditions = plan.conditions;
     this.agreement = new Agreement({
       now: () => this.clock.now,
       founders: plan.machines,

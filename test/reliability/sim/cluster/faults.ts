@@ -1,5 +1,5 @@
 import { endOf } from "../progress/plan.ts";
-import { FAIR } from "./network.ts";
+import { GOOD_NETWORK } from "./network.ts";
 import type { Fault, Place, Plan, Who } from "./plan.ts";
 import type { Operator } from "./operator.ts";
 import type { Cluster } from "./cluster.ts";
@@ -50,7 +50,7 @@ export class Faults {
     for (const end of this.#ends) end();
     this.#ends.clear();
     this.#cluster.network.mendAll();
-    this.#cluster.network.weather = FAIR;
+    this.#cluster.network.conditions = GOOD_NETWORK;
   }
 
   #begin(fault: Fault): void {
@@ -184,9 +184,9 @@ export class Faults {
       }
     }
     if (fault.kind !== "storm") return;
-    network.weather = fault.weather;
+    network.conditions = fault.conditions;
     this.#until(fault.ms, () => {
-      network.weather = this.#plan.weather;
+      network.conditions = this.#plan.conditions;
     });
   }
 

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Clock } from "./clock.ts";
 import { LifeTime, MachineClock } from "./machine-time.ts";
 import type { PeerInbox } from "../../../../src/consensus/member/index.ts";
-import { FAIR, Network } from "./network.ts";
+import { GOOD_NETWORK, Network } from "./network.ts";
 import { PeerLinks } from "./peer-links.ts";
 
 test("a direction that is cut loses everything, and cuts nest", () => {
@@ -18,7 +18,7 @@ test("a direction that is cut loses everything, and cuts nest", () => {
   assert.equal(network.arrivals("a", "b", true).length, 1);
 });
 
-test("in bad weather messages are lost, doubled and overtaken, in fair weather they are not", () => {
+test("a bad network loses, doubles and reorders messages, and a good one does not", () => {
   const network = new Network(new Clock(), 1);
   const send = () => Array.from({ length: 500 }, () => network.arrivals("a", "b", true));
   const fair = send();
@@ -27,7 +27,12 @@ test("in bad weather messages are lost, doubled and overtaken, in fair weather t
     fair.map(([ms]) => ms),
     fair.map(([ms]) => ms!).toSorted((a, b) => a - b),
   );
-  network.weather = { ...FAIR, lostPerMille: 100, doubledPerMille: 100, isOrdered: false };
+  network.conditions = {
+    ...GOOD_NETWORK,
+    lostPerMille: 100,
+    doubledPerMille: 100,
+    isOrdered: false,
+  };
   const bad = send();
   assert.ok(bad.some(({ length }) => length === 0) && bad.some(({ length }) => length === 2));
   const times = bad.flat();

@@ -2,7 +2,7 @@ import { Prng } from "../../../../src/common/base/index.ts";
 import type { Clock } from "./clock.ts";
 
 /** The state of the whole network. */
-export interface Weather {
+export interface NetworkConditions {
   /** Lost and doubled messages between members, per thousand. */
   readonly lostPerMille: number;
   readonly doubledPerMille: number;
@@ -15,7 +15,7 @@ export interface Weather {
   readonly brokenPerMille: number;
 }
 
-export const FAIR: Weather = {
+export const GOOD_NETWORK: NetworkConditions = {
   lostPerMille: 0,
   doubledPerMille: 0,
   delayMs: [0.2, 1],
@@ -28,7 +28,7 @@ export const FAIR: Weather = {
  * The network between members and clients. Each direction between two of them can be cut by itself.
  */
 export class Network {
-  weather: Weather = FAIR;
+  conditions: NetworkConditions = GOOD_NETWORK;
   readonly #clock: Clock;
   readonly #random: Prng;
   /** Number of cuts in each direction, and the time of the latest repair. */
@@ -84,21 +84,21 @@ export class Network {
    * Milliseconds until each copy of a message between members arrives. Empty for a lost message.
    */
   arrivals(from: string, to: string, mayDouble: boolean): number[] {
-    if (!this.isOpen(from, to) || this.#happens(this.weather.lostPerMille)) return [];
+    if (!this.isOpen(from, to) || this.#happens(this.conditions.lostPerMille)) return [];
     const first = this.#inOrder(from, to, this.delayBetween(from, to));
-    if (!mayDouble || !this.#happens(this.weather.doubledPerMille)) return [first];
+    if (!mayDouble || !this.#happens(this.conditions.doubledPerMille)) return [first];
     return [first, first + 5 * this.delay()];
   }
 
   /** Decides whether a connection breaks now. */
   breaks(from: string, to: string): boolean {
-    return !this.isOpen(from, to) || this.#happens(this.weather.brokenPerMille);
+    return !this.isOpen(from, to) || this.#happens(this.conditions.brokenPerMille);
   }
 
   delay(): number {
-    const [least, most] = this.weather.delayMs;
+    const [least, most] = this.conditions.delayMs;
     const ms = least + ((most - least) * this.#random.below(1000)) / 1000;
-    return this.#random.oneIn(this.weather.lateOneIn) ? 10 * ms : ms;
+    return this.#random.oneIn(this.conditions.lateOneIn) ? 10 * ms : ms;
   }
 
   /** The delay of a message or a call between two members. Nothing is lost on a link that hangs. */
@@ -109,7 +109,7 @@ export class Network {
   }
 
   #inOrder(from: string, to: string, delay: number): number {
-    if (!this.weather.isOrdered) return delay;
+    if (!this.conditions.isOrdered) return delay;
     const way = `${from}>${to}`;
     const arrival = Math.max(this.#lastArrival.get(way) ?? 0, this.#clock.now + delay);
     this.#lastArrival.set(way, arrival);

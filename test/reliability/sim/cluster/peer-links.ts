@@ -24,7 +24,7 @@ export interface Peer {
 }
 
 /** What the links need of the simulation. */
-export interface Surroundings {
+export interface LinkContext {
   readonly network: Network;
   /** Name of their own machine. */
   readonly name: string;
@@ -58,14 +58,14 @@ const DIAL_MS = 1000;
 
 /** The links of one process to the other members. */
 export class PeerLinks implements NetworkPort {
-  readonly #around: Surroundings;
+  readonly #around: LinkContext;
   readonly #inbox: PeerInbox;
   readonly #hosts = new Map<bigint, string>();
   /** Snapshots that other members are receiving from this one. */
   readonly #uploads = new Set<{ readonly peer: Peer; readonly sink: SnapshotSink }>();
   #isStopped = false;
 
-  constructor(around: Surroundings, inbox: PeerInbox) {
+  constructor(around: LinkContext, inbox: PeerInbox) {
     this.#around = around;
     this.#inbox = inbox;
   }

@@ -1,5 +1,5 @@
 import { Prng } from "../../../../src/common/base/index.ts";
-import { FAIR, type Weather } from "./network.ts";
+import { GOOD_NETWORK, type NetworkConditions } from "./network.ts";
 
 /** The number of a machine, or "leader" for the leader at the time of the fault. */
 export type Who = "leader" | number;
@@ -19,7 +19,7 @@ export type Fault = { readonly at: number; readonly ms: number } & (
   | { readonly kind: "split"; readonly first: number }
   | { readonly kind: "cut"; readonly from: Who; readonly to: Who }
   | { readonly kind: "flap"; readonly who: Who }
-  | { readonly kind: "storm"; readonly weather: Weather }
+  | { readonly kind: "storm"; readonly conditions: NetworkConditions }
   | { readonly kind: "clientsCut"; readonly who: Who }
   | { readonly kind: "diskFull" | "slowDisk"; readonly who: Who }
   /** Calls that change these files do not return. With "reads", no file call returns. */
@@ -52,7 +52,7 @@ export interface Plan {
   readonly hasUsers: boolean;
   /** Whether some keys are rolled back, see `Rollbacks`. */
   readonly hasRollbacks: boolean;
-  readonly weather: Weather;
+  readonly conditions: NetworkConditions;
   readonly settings: {
     readonly snapshotEntries: number;
     readonly snapshotCatchUpEntries: number;
@@ -84,7 +84,7 @@ export function drawPlan(seed: number, ms = PLAN_MS, kinds?: readonly Fault["kin
   const machines = kinds === undefined ? drawn : 3;
   const hasSpares = kinds === undefined ? random.oneIn(2) : kinds.includes("join");
   const spares = machines > 1 && hasSpares ? 1 + random.below(2) : 0;
-  const weather = drawWeather(random);
+  const conditions = drawConditions(random);
   return {
     seed,
     ms,
@@ -95,7 +95,7 @@ export function drawPlan(seed: number, ms = PLAN_MS, kinds?: readonly Fault["kin
     watchers: 2 + random.below(3),
     hasUsers: seed % 3 === 0,
     hasRollbacks: seed % 4 === 1,
-    weather,
+    conditions,
     settings: {
       snapshotEntries: [20, 60, 200][random.below(3)]!,
       snapshotCatchUpEntries: [1, 10, 50][random.below(3)]!,
@@ -112,8 +112,8 @@ export function drawPlan(seed: number, ms = PLAN_MS, kinds?: readonly Fault["kin
   };
 }
 
-function drawWeather(random: Prng): Weather {
-  if (random.oneIn(2)) return FAIR;
+function drawConditions(random: Prng): NetworkConditions {
+  if (random.oneIn(2)) return GOOD_NETWORK;
   return {
     lostPerMille: [0, 5, 30][random.below(3)]!,
     doubledPerMille: [0, 10, 100][random.below(3)]!,
@@ -124,7 +124,7 @@ function drawWeather(random: Prng): Weather {
   };
 }
 
-const STORM: Weather = {
+const BAD_NETWORK: NetworkConditions = {
   lostPerMille: 200,
   doubledPerMille: 100,
   delayMs: [1, 150],
@@ -237,7 +237,7 @@ export function drawFault(random: Prng, kind: Fault["kind"], machines: number, a
     case "cut":
       return { ...base, kind, from: who, to: random.below(machines) };
     case "storm":
-      return { ...base, kind, weather: STORM };
+      return { ...base, kind, conditions: BAD_NETWORK };
     case "diskError":
       return { ...base, kind, who, of: random.oneIn(2) ? "wal" : "db" };
     case "wallJump":

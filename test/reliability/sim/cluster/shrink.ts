@@ -1,8 +1,8 @@
 import type { Fault, Plan } from "./plan.ts";
 import { type Outcome, run } from "./run.ts";
-import { FAIR } from "./network.ts";
+import { GOOD_NETWORK } from "./network.ts";
 
-export interface Least {
+export interface SmallestFailure {
   readonly plan: Plan;
   readonly outcome: Outcome;
 }
@@ -14,7 +14,10 @@ const TRIES_MAX = 120;
  * Searches for the smallest plan that still has a violation: fewer faults and clients, less time, a
  * calm network. Returns undefined if the plan itself has none.
  */
-export async function shrink(plan: Plan, say: (text: string) => void): Promise<Least | undefined> {
+export async function shrink(
+  plan: Plan,
+  say: (text: string) => void,
+): Promise<SmallestFailure | undefined> {
   const shrinking = new Shrinking(say);
   if (!(await shrinking.tries(plan))) return undefined;
   await shrinking.shorten();
@@ -26,7 +29,7 @@ export async function shrink(plan: Plan, say: (text: string) => void): Promise<L
 }
 
 class Shrinking {
-  least: Least | undefined;
+  least: SmallestFailure | undefined;
   #tries = 0;
   readonly #say: (text: string) => void;
 
@@ -74,7 +77,7 @@ class Shrinking {
   }
 
   async simplify(): Promise<void> {
-    await this.tries({ ...this.#plan, weather: FAIR });
+    await this.tries({ ...this.#plan, conditions: GOOD_NETWORK });
     while (this.#plan.clients > 1) {
       if (!(await this.tries({ ...this.#plan, clients: this.#plan.clients - 1 }))) break;
     }

@@ -1,6 +1,6 @@
 import { Prng } from "../../../../src/common/base/index.ts";
 import { api, decodeMessage, encodeMessage, type Init } from "../../../../src/wire/proto/index.ts";
-import type { Change, Span, Told, Watched } from "../../../lib/history/index.ts";
+import type { Change, Span, WatchMessage, Watched } from "../../../lib/history/index.ts";
 import type { ClientCall } from "./call.ts";
 import { Dialer, type World } from "./dialer.ts";
 import { changeOf, revisionOf, spanOf } from "./encode.ts";
@@ -23,7 +23,7 @@ export interface WatcherOptions extends Span {
 /** A watch that resumes on another member after each break, and records all that it receives. */
 export class Watcher {
   /** A new record begins after each compaction that cancelled the watch. */
-  readonly watched: (Watched & { messages: Told[] })[] = [];
+  readonly watched: (Watched & { messages: WatchMessage[] })[] = [];
   readonly #options: WatcherOptions;
   readonly #dialer: Dialer;
   readonly #random: Prng;
@@ -115,7 +115,7 @@ export class Watcher {
     this.#begin(this.#next);
   }
 
-  #tell(told: Told): void {
+  #tell(told: WatchMessage): void {
     const revision = told.bookmark ?? told.changes.at(-1)!.revision;
     const what = told.bookmark === undefined ? `${told.changes.length} changes` : "nothing";
     this.#options.world.say(this.#dialer.name, `is told ${what} up to ${revision}`);

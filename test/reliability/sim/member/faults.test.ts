@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../../src/common/base/index.ts";
 import { drawSurvival, newDisk } from "../data-dir.ts";
-import { type How, waysOf } from "../disk-calls.ts";
+import { type FaultKind, waysOf } from "../disk-calls.ts";
 import { examine } from "./examine.ts";
 import { Ledger } from "./ledger.ts";
 import { type Life, live } from "./life.ts";
@@ -15,7 +15,7 @@ import { script } from "./script.ts";
 
 const SEED = 1;
 /** The disk is full for one call or for all later ones, in turn. */
-const WAYS: readonly ((nth: number) => How)[] = [
+const WAYS: readonly ((nth: number) => FaultKind)[] = [
   () => "EIO",
   (nth) => (nth % 2 === 0 ? "full" : "ENOSPC"),
   () => "short",
@@ -39,7 +39,7 @@ for (const way of WAYS) {
   tried.push({ way: way(1), runs: nths.length, broken });
 }
 
-async function failAndExamine(nth: number, how: How): Promise<void> {
+async function failAndExamine(nth: number, how: FaultKind): Promise<void> {
   const disk = newDisk();
   const ledger = new Ledger();
   const random = new Prng(nth);

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { Prng } from "../../../../src/common/base/index.ts";
 import { drawSurvival, newDisk } from "../data-dir.ts";
 import type { Disk } from "../disk.ts";
-import type { Fault, How } from "../disk-calls.ts";
+import type { Fault, FaultKind } from "../disk-calls.ts";
 import { check, checkHashes, checkPages } from "./examine.ts";
 import { hashOf, openImage } from "./fresh-replay.ts";
 import { Ledger } from "./ledger.ts";
@@ -29,7 +29,7 @@ const KEYS = 40;
 const LEASES = 5;
 
 /** Most processes end by a fault. */
-const FATES: readonly (How | undefined)[] = [
+const FATES: readonly (FaultKind | undefined)[] = [
   "cut",
   "cut",
   "cut",

@@ -28,14 +28,14 @@ export async function findPlants(names: readonly string[], jobs: number): Promis
   return found === plants.length;
 }
 
-interface Told {
+interface Finding {
   readonly isFound: boolean;
   readonly verdict: string;
   /** The violation, or the name of the failed test. */
   readonly what: string;
 }
 
-async function bySimulation({ name }: Plant): Promise<Told> {
+async function bySimulation({ name }: Plant): Promise<Finding> {
   let what = "";
   let seeds = 0;
   const kinds = PROGRESS_FOCUS.get(name) ?? FOCUS[name] ?? "kill";
@@ -55,7 +55,7 @@ async function bySimulation({ name }: Plant): Promise<Told> {
   return { isFound, verdict, what };
 }
 
-async function byTest({ name }: Plant, file: string): Promise<Told> {
+async function byTest({ name }: Plant, file: string): Promise<Finding> {
   const what = await failingTest(`${ROOT}${file}`, name, sayUnplanted);
   const isFound = what !== "";
   return { isFound, verdict: `${isFound ? "found" : "NOT FOUND"} by ${file}`, what };

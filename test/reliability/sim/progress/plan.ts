@@ -1,5 +1,5 @@
 import { Prng } from "../../../../src/common/base/index.ts";
-import { FAIR } from "../cluster/network.ts";
+import { GOOD_NETWORK } from "../cluster/network.ts";
 import { drawFault, drawPlan, type Fault, PLAN_MS, type Plan } from "../cluster/plan.ts";
 import { RECOVERY_MS } from "./health.ts";
 
@@ -55,7 +55,14 @@ export function drawProgressPlan(
     at = Math.max(...round.map(endOf)) + RECOVERY_MS + random.below(1000);
   }
   const quiet = { spares: 0, clients: 2, watchers: 2, hasUsers: false, hasRollbacks: false };
-  return { ...drawPlan(seed, ms), ...quiet, machines, weather: FAIR, faults, checksProgress: true };
+  return {
+    ...drawPlan(seed, ms),
+    ...quiet,
+    machines,
+    conditions: GOOD_NETWORK,
+    faults,
+    checksProgress: true,
+  };
 }
 
 /** The simulated time at which a fault is over. */

@@ -12,35 +12,35 @@ process.env["TZ"] = "UTC";
 export const SERVER_FLAGS = ["--bcrypt-cost=4", "--max-txn-ops=6000"];
 export const PATIENT = ["--dial-timeout=1m", "--command-timeout=1m"];
 
-export interface Doors {
+export interface Target {
   readonly endpoint: string;
   readonly api: ApiClient;
   readonly hasTimes: boolean;
 }
 
-export class Place {
+export class Fixture {
   readonly client: Client;
   readonly api: ApiClient;
   readonly hasTimes: boolean;
   readonly endpoint: string;
-  readonly #doors: Doors;
+  readonly #target: Target;
   readonly #opened: AsyncDisposableStack;
   readonly #flags: string[];
 
   /** The password of each user is `pw`. */
-  constructor(doors: Doors, opened: AsyncDisposableStack, username?: string) {
+  constructor(target: Target, opened: AsyncDisposableStack, username?: string) {
     const user = username === undefined ? undefined : { name: username, password: "pw" };
-    this.client = opened.use(connect({ endpoints: [doors.endpoint], timeoutMs: 60_000, user }));
-    this.api = user ? doors.api.with(basic(`${username}:pw`)) : doors.api;
-    this.hasTimes = doors.hasTimes;
-    this.endpoint = doors.endpoint;
-    this.#doors = doors;
+    this.client = opened.use(connect({ endpoints: [target.endpoint], timeoutMs: 60_000, user }));
+    this.api = user ? target.api.with(basic(`${username}:pw`)) : target.api;
+    this.hasTimes = target.hasTimes;
+    this.endpoint = target.endpoint;
+    this.#target = target;
     this.#opened = opened;
     this.#flags = user ? [`--user=${username}:pw`] : [];
   }
 
-  as(username: string): Place {
-    return new Place(this.#doors, this.#opened, username);
+  as(username: string): Fixture {
+    return new Fixture(this.#target, this.#opened, username);
   }
 
   /** Runs quordctl on the words of `line`, and on `more` words, which may have spaces. */
@@ -66,20 +66,20 @@ export class Place {
   }
 }
 
-export type Claims = (place: () => Place) => void;
+export type Claims = (fixture: () => Fixture) => void;
 
 /** Runs claims in order, on one cluster. */
-export function describePlace(
+export function describeCluster(
   name: string,
-  open: (opened: AsyncDisposableStack) => Promise<Doors>,
+  open: (opened: AsyncDisposableStack) => Promise<Target>,
   claims: readonly Claims[],
 ): void {
   describe(name, () => {
     const opened = new AsyncDisposableStack();
-    let place: Place;
-    before(async () => (place = new Place(await open(opened), opened)));
+    let fixture: Fixture;
+    before(async () => (fixture = new Fixture(await open(opened), opened)));
     after(() => opened.disposeAsync());
-    for (const claim of claims) claim(() => place);
+    for (const claim of claims) claim(() => fixture);
   });
 }
 

@@ -16,10 +16,10 @@ function begin(program: string, args: readonly string[]): ChildProcess {
 }
 
 /**
- * Three members on a line of 300 ms there and back, whose names have addresses of IPv6, too, where
+ * Three members on a link of 300 ms there and back, whose names have addresses of IPv6, too, where
  * nobody is. Resolves with what a write comes to.
  */
-export async function writeOverSlowLine(machine: Machine): Promise<string> {
+export async function writeOverSlowLink(machine: Machine): Promise<string> {
   machine.hosts = [
     "127.0.0.1 localhost",
     ...MEMBERS.flatMap((n) => [`fd78::${n} m${n}`, `10.78.0.${n} m${n}`]),
@@ -27,13 +27,13 @@ export async function writeOverSlowLine(machine: Machine): Promise<string> {
   const places = MEMBERS.map(() => begin("unshare", ["-n", "sleep", "infinity"]));
   const within = (n: number) => ["-t", String(places[n - 1]!.pid), "-n"];
   for (const n of MEMBERS) await entered(within(n));
-  const script = join(import.meta.dirname, "slow-line.py");
-  const line = begin("python3", [
+  const script = join(import.meta.dirname, "slow-link.py");
+  const link = begin("python3", [
     script,
     String(ONE_WAY_MS),
     ...places.map(({ pid }) => String(pid)),
   ]);
-  await once(line.stdout!, "data");
+  await once(link.stdout!, "data");
   const cluster = MEMBERS.map((n) => `m${n}=http://m${n}:2380`).join(",");
   const members = MEMBERS.map((n) =>
     begin("nsenter", [...within(n), serverProgram("quord"), ...flagsOf(n), cluster]),
@@ -41,7 +41,7 @@ export async function writeOverSlowLine(machine: Machine): Promise<string> {
   const put = [ctlProgram("quord"), "put", "a", "b", "--endpoints=m2:2379", "--dial-timeout=10s"];
   const args = [...within(1), ...put, `--command-timeout=${FORMED_MS_MAX}ms`];
   const { code, stderr } = await run("nsenter", args);
-  for (const child of [...members, line, ...places]) child.kill("SIGKILL");
+  for (const child of [...members, link, ...places]) child.kill("SIGKILL");
   return code === 0 ? "ok" : stderr;
 }
 

@@ -1,7 +1,7 @@
-/** Runs the contracts at one place. */
+/** Runs the contracts against one server of `/v1/`. */
 import { after, before, describe } from "node:test";
 import { Fixture } from "../directory/fixture.ts";
-import { CONTRACTS, type Place } from "./contract.ts";
+import { CONTRACTS, type Target } from "./contract.ts";
 import { mount } from "./mount.ts";
 import { ApiClient } from "./api-client.ts";
 import { ROOT_USER, usersContract } from "./users-contract.ts";
@@ -12,14 +12,14 @@ export interface Cluster {
 }
 
 /** A mount is given root's client, whose rights its callers must not get. */
-export function describePlace(
+export function describeContracts(
   name: string,
   start: () => Promise<Cluster>,
   { isMounted, contracts = CONTRACTS }: { isMounted: boolean; contracts?: typeof CONTRACTS },
 ): void {
   describe(name, () => {
     const opened = new AsyncDisposableStack();
-    let place: Place;
+    let target: Target;
     before(async () => {
       const { endpoints } = opened.adopt(
         await start(),
@@ -29,9 +29,9 @@ export function describePlace(
         fixture.close(),
       );
       const api = isMounted ? opened.use(await mount(rpc)).api : new ApiClient(endpoints[0]!);
-      place = { api, rpc };
+      target = { api, rpc };
     });
     after(() => opened.disposeAsync());
-    for (const contract of [...contracts, usersContract]) contract(() => place);
+    for (const contract of [...contracts, usersContract]) contract(() => target);
   });
 }
