@@ -8,13 +8,12 @@
  */
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { readArguments } from "../test/lib/cluster/command.ts";
 import { median } from "../test/lib/figures.ts";
 import { endWithUs, startMember } from "../test/lib/processes.ts";
 import type { Order } from "./client-load.ts";
-import { writeSection } from "./lib/sections.ts";
+import { CORES, writeSection } from "./lib/sections.ts";
 
 const ORDERS: readonly Order[] = [
   { call: "put", atOnce: 100, total: 10_000 },
@@ -48,7 +47,7 @@ for (const order of ORDERS) {
 const section = `Written by \`npm run bench -- client\`.
 
 CPU time of the client's process for one call with a value of 256 bytes. Client and member
-share ${availableParallelism()} cores. Medians over ${rounds} alternating rounds.
+share ${CORES}. Medians over ${rounds} alternating rounds.
 
 | call | quord/client, µs | etcd3 1.1.2, µs | ratio |
 | --- | ---: | ---: | ---: |

@@ -6,14 +6,13 @@
  * The full run writes its section of docs/reference/benchmarks.md.
  * Exits with 1 if consumers make any call at rest.
  */
-import { availableParallelism } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { z } from "zod";
 import { connect, discover, op, register, watchConfig } from "../src/client/sdk/index.ts";
 import { readArguments } from "../test/lib/cluster/command.ts";
 import { metrics } from "../test/lib/cluster/metrics.ts";
 import { startMember } from "../test/lib/processes.ts";
-import { writeSection } from "./lib/sections.ts";
+import { CORES, writeSection } from "./lib/sections.ts";
 
 const { isQuick } = readArguments([]);
 const REST_SECONDS = isQuick ? 2 : 20;
@@ -79,7 +78,7 @@ const rows = [
   await burst("texts of digits, which are checked twice", z.string()),
 ];
 const atRest = await requestsAtRest();
-const section = `Written by \`npm run bench -- copies\`. Client and member share ${availableParallelism()} cores.
+const section = `Written by \`npm run bench -- copies\`. Client and member share ${CORES}.
 
 In ${REST_SECONDS} s at rest, 100 consumers of 1,000 instances sent ${atRest} requests.
 Each consumer has a client of its own, which tests its quiet connection with HTTP/2 frames.

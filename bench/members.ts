@@ -1,5 +1,4 @@
 /** `npm run bench -- load --members 3`: clusters of quord and of etcd, one after the other. */
-import { availableParallelism } from "node:os";
 import { needPeer, type Kind } from "../test/lib/binaries.ts";
 import { median } from "../test/lib/figures.ts";
 import { memoryMib } from "../test/lib/memory.ts";
@@ -8,7 +7,7 @@ import { Cluster } from "../test/lib/cluster/cluster.ts";
 import { measure, progressLine } from "./lib/generate.ts";
 import { type Load, LOADS, READ_KEY, type Sample } from "./lib/loads.ts";
 import { comparisonTable } from "./lib/report.ts";
-import { writeSection } from "./lib/sections.ts";
+import { CORES, writeSection } from "./lib/sections.ts";
 
 interface Options {
   readonly members: number;
@@ -108,10 +107,9 @@ function report(loads: readonly Load[], results: ReadonlyMap<Kind, readonly Roun
 }
 
 function section(tables: string, { rounds, seconds }: Options): string {
-  const cores = availableParallelism();
   return `Written by \`npm run bench -- load --members 3\`.
 
-Three members of quord and three of etcd 3.7.3 in turn, all on the same ${cores} cores that the
+Three members of quord and three of etcd 3.7.3 in turn, all on the same ${CORES} that the
 generator uses, with default flags, fresh directories on one file system; many clients are
 spread over all three. ${rounds} rounds, the order changes from round to round; medians over the
 rounds; about ${seconds} s for each load. "CPU us/request" is summed over the three servers.

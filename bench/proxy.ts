@@ -6,14 +6,13 @@
  * The full run writes its section of docs/reference/benchmarks.md.
  * --quick is one round that writes nothing.
  */
-import { availableParallelism } from "node:os";
 import { readArguments } from "../test/lib/cluster/command.ts";
 import { ctlProgram } from "../test/lib/binaries.ts";
 import { run, startMember } from "../test/lib/processes.ts";
 import { startProxy } from "../test/lib/proxy.ts";
 import { LOADS, READ_KEY } from "./lib/loads.ts";
 import { comparisonTable } from "./lib/report.ts";
-import { writeSection } from "./lib/sections.ts";
+import { CORES, writeSection } from "./lib/sections.ts";
 import { measure, samplesIn, type Series, warmUp } from "./lib/series.ts";
 
 const SECONDS = 2;
@@ -34,7 +33,7 @@ await measure(all, rounds);
 const section = `Written by \`npm run bench -- proxy\`.
 
 The grpc-proxies of quord and of etcd 3.7.3 in turn, in front of one member of quord.
-CPU time is the proxy's alone. Generator, proxy and member share ${availableParallelism()} cores.
+CPU time is the proxy's alone. Generator, proxy and member share ${CORES}.
 Medians over ${rounds} rounds of about ${SECONDS} s.
 
 ${comparisonTable(loads, samplesIn(all))}`;

@@ -6,7 +6,6 @@
  * The full run writes its section of docs/reference/benchmarks.md.
  * --quick is one round that writes nothing.
  */
-import { availableParallelism } from "node:os";
 import { readArguments } from "../test/lib/cluster/command.ts";
 import { type Kind, needPeer } from "../test/lib/binaries.ts";
 import { median } from "../test/lib/figures.ts";
@@ -15,7 +14,7 @@ import { freePort, type Member, run, startMember } from "../test/lib/processes.t
 import type { Target } from "./lib/generate.ts";
 import { type Load, LOADS, READ_KEY } from "./lib/loads.ts";
 import { comparisonTable, times } from "./lib/report.ts";
-import { writeSection } from "./lib/sections.ts";
+import { CORES, writeSection } from "./lib/sections.ts";
 import { measure, samplesIn, type Series, warmUp } from "./lib/series.ts";
 
 const PUT = LOADS.find(({ name }) => name === "put, 100 clients")!;
@@ -61,7 +60,7 @@ function section(all: readonly Series[]): string {
   const costs = KINDS.map((kind) => times(cpu(kind, USER_PUT) / cpu(kind, PUT)));
   return `Written by \`npm run bench -- tls\`.
 
-One member of quord and one of etcd 3.7.3 in turn, on the same ${availableParallelism()} cores
+One member of quord and one of etcd 3.7.3 in turn, on the same ${CORES}
 that the generator uses. Both have TLS 1.3 with client certificates, and gRPC and HTTP on one
 port, as kubeadm sets them up. The user has a simple token and one role, on a second member with
 authentication on and \`--bcrypt-cost=4\`. Medians over ${rounds} rounds of about ${seconds} s for each load;

@@ -1,5 +1,4 @@
 /** Turns the samples of bench/calm/main.ts into the page docs/reference/benchmarks-calm.md. */
-import { availableParallelism } from "node:os";
 import type { Kind } from "../../test/lib/binaries.ts";
 import { median } from "../../test/lib/figures.ts";
 import { type CalmSample, type Puts, type Sizes, type Work, WORKS } from "./load.ts";
@@ -11,6 +10,7 @@ import {
   type WatchSample,
 } from "./watch.ts";
 import { table } from "../lib/report.ts";
+import { CORES } from "../lib/sections.ts";
 
 export interface CalmResults {
   readonly sizes: Sizes;
@@ -34,12 +34,11 @@ export function writeCalmReport({ sizes, stored, watched }: CalmResults): string
 }
 
 function head({ keys }: Sizes): string {
-  const cores = availableParallelism();
   const { node } = process.versions;
   return `# Benchmarks of a large store
 
 Written by \`npm run bench -- calm\`. quord and etcd 3.7.3 one after the other on the same
-${cores} cores that the client uses, Node ${node}, default flags but for the quota.
+${CORES} that the client uses, Node ${node}, default flags but for the quota.
 The store holds ${whole(keys)} keys of 24 bytes with values of 256 bytes, put in no order.`;
 }
 

@@ -7,7 +7,6 @@
  * The full run writes its section of docs/reference/benchmarks.md. Exits with 1 if the agent needs
  * more than a third of the time of a rival without its cache, or more than 80 MiB.
  */
-import { availableParallelism } from "node:os";
 import { connect } from "../../src/client/sdk/index.ts";
 import { readArguments, runCommand, say, skip } from "../../test/lib/cluster/command.ts";
 import { condaProgram } from "../../test/lib/conda.ts";
@@ -19,7 +18,7 @@ import { memoryMib } from "../../test/lib/memory.ts";
 import { run, startMember } from "../../test/lib/processes.ts";
 import { needProgram } from "../../test/lib/system-programs.ts";
 import { table, times } from "../lib/report.ts";
-import { writeSection } from "../lib/sections.ts";
+import { CORES, writeSection } from "../lib/sections.ts";
 import {
   DOMAIN,
   fillStore,
@@ -132,13 +131,13 @@ function section(servers: readonly NameServer[], costs: readonly (readonly Cost[
     return [name, ...cells, memoryMib(pid).peak.toFixed(0)];
   });
   return `Written by \`npm run bench -- dns\`. dnsperf asks over UDP with EDNS, 20 queries at a
-time, for 1,000 services of ${INSTANCES} instances. All share ${availableParallelism()} cores.
+time, for 1,000 services of ${INSTANCES} instances. All share ${CORES}.
 The agent and CoreDNS use the same etcd 3.7.3; Consul is one server in memory. Both rivals are the
 newest builds of conda-forge, and years old.
 
 The figures are µs of CPU time for a query, medians of ${ROUNDS} alternating rounds of ${SECONDS} s.
-Behind "+" stands etcd's time, where that adds a fifth or more. In brackets is the agent's time over
-the rival's, without etcd's. At 1,000 a second, waking the process is most of the agent's cost. On
+The number after "+" is etcd's time, where that adds a fifth or more. The brackets have the agent's time
+divided by the rival's, without etcd's. At 1,000 a second, waking the process is most of the agent's cost. On
 a virtual machine that wakes slowly, the agent then needs about half of a rival's time.
 
 ${table(["server", ...LOADS.map(({ name }) => name), "peak memory, MiB"], rows)}`;

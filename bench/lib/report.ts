@@ -1,8 +1,8 @@
 /** Turns the rounds of a benchmark into medians, ratios and docs/reference/benchmarks.md. */
-import { availableParallelism } from "node:os";
 import type { Kind } from "../../test/lib/binaries.ts";
 import { median } from "../../test/lib/figures.ts";
 import { generatorArgs, type Contender, type Load, type Round, type Sample } from "./loads.ts";
+import { CORES } from "./sections.ts";
 
 export interface Results {
   readonly loads: readonly Load[];
@@ -120,7 +120,9 @@ function page(input: Results, tables: string): string {
 
 Written by \`npm run bench -- load\`; run it again on your own machine before believing it.
 
-quord and etcd 3.7.3 in turn, one server at a time, on the same ${availableParallelism()} cores
+**Compare figures only within one table.** The sections were measured at different times.
+
+quord and etcd 3.7.3 in turn, one server at a time, on the same ${CORES}
 that the load generator uses, Node ${process.versions.node}, each with a fresh directory on the
 same file system and default flags. ${input.rounds} rounds; the order changes from round to round;
 the figures are medians over the rounds. The generator is etcd's \`benchmark\`. Each load first

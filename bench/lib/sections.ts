@@ -1,10 +1,14 @@
 /** Parts of docs/reference/benchmarks.md: the figures of single servers, then sections. */
 import { readFileSync, writeFileSync } from "node:fs";
+import { availableParallelism, cpus } from "node:os";
 import { join } from "node:path";
 import { ROOT } from "../../test/lib/binaries.ts";
 
 export const PAGE = join(ROOT, "docs/reference/benchmarks.md");
 export const OBJECTS_PAGE = join(ROOT, "docs/reference/benchmarks-objects.md");
+
+/** The machine, as each section names it: "2 cores (MODEL)". */
+export const CORES = `${availableParallelism()} cores (${cpus()[0]?.model ?? "unknown processor"})`;
 
 /** Returns the page with a new introduction and the same sections. */
 export function replaceIntroduction(page: string, introduction: string): string {
