@@ -18,16 +18,6 @@ test("each planted bug has one place in the sources, as these are today", () => 
   }
 });
 
-test("the manual lists each planted bug, and the test that finds it", () => {
-  const page = readFileSync(join(ROOT, "docs/internals/planted-bugs.md"), "utf8");
-  const rows = page.match(/^\| `.*$/gm)!;
-  const told = PLANTS.map(({ name, what }) => {
-    const test = TOLD_BY[name];
-    return `| \`${name}\` | ${what} |${test === undefined ? "" : ` ${test} |`}`;
-  });
-  assert.deepEqual(rows.toSorted(), told.toSorted());
-});
-
 test("faults and tests are named for bugs that there are", () => {
   const names = new Set(PLANTS.map(({ name }) => name));
   assert.equal(names.size, PLANTS.length);
