@@ -59,7 +59,7 @@ async function checkOwnUrls(
   own: readonly string[],
   logger: BasicLogger,
 ): Promise<void> {
-  const why = await whyUrlsDiffer(said.toSorted(), own, { lines: logger });
+  const why = await whyUrlsDiffer(said.toSorted(), own, { logger });
   if (why === undefined) return;
   const named = (urls: readonly string[]) => urls.map((url) => `${name}=${url}`).join(",");
   const sorted = said.toSorted().join(",");

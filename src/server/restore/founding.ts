@@ -80,7 +80,7 @@ async function checkAdvertised(
     info: (text: string, fields: object) => logger.log(`${RESOLVER}:112`, text, { ...fields }),
     warn: (text: string, fields: object) => logger.warn(`${RESOLVER}:121`, text, { ...fields }),
   };
-  const difference = await whyUrlsDiffer(advertised, listed, { lines: resolver });
+  const difference = await whyUrlsDiffer(advertised, listed, { logger: resolver });
   if (difference === undefined) return;
   const notAdvertised = listed.filter((url) => !advertised.includes(url));
   if (notAdvertised.length > 0) {

@@ -96,7 +96,7 @@ function jwtTokens(
   const keys = new Reloaded({
     files,
     load: ({ read }) => readJwtKeys({ method, publicKeyFile, privateKeyFile }, read),
-    lines: logger,
+    logger,
   });
   // Wrong keys must end the start, not the first log-in.
   keys.current();
