@@ -1,7 +1,8 @@
 /**
  * Texts that need not be UTF-8: arguments of a command, and names that etcd before 3.7 has stored.
- * Each stray byte becomes a lone surrogate, U+DC00 plus the byte, which no UTF-8 decodes to. So
- * different bytes are different texts, and are written as they were read.
+ * Each byte that is not valid UTF-8 (a "stray" byte) becomes a lone surrogate, U+DC00 plus the
+ * byte, which no UTF-8 decodes to. So different bytes are different texts, and are written as they
+ * were read.
  */
 import { bytesToText, concatBytes, textToBytes } from "./bytes.ts";
 import { runeBytes } from "./quote.ts";

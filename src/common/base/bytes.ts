@@ -14,8 +14,8 @@ export function allocBytes(length: number): Uint8Array {
 }
 
 /**
- * A copy in memory of its own. It is safe to keep: it holds no socket buffer, page or pool in
- * memory.
+ * Copies bytes into their own buffer. The copy is safe to keep, because it keeps no socket buffer,
+ * page or pool alive.
  */
 export function copyBytes(source: Uint8Array): Uint8Array {
   const copy = Buffer.allocUnsafeSlow(source.length);
@@ -157,9 +157,9 @@ export function base64ToBytes(text: string): Uint8Array | undefined {
 }
 
 /**
- * Whether `text` is standard base64 with padding. Node's decoder passes over other characters, so
- * that fewer bytes come out of them than the length promises. This costs a value of a megabyte a
- * small part of what an expression over all characters does.
+ * Whether `text` is standard base64 with padding. Node's decoder skips invalid characters, so an
+ * invalid text decodes to fewer bytes than its length implies. For a value of a megabyte, this
+ * check is much cheaper than a regular expression over all characters.
  */
 function isPlainBase64(text: string, bytesDecoded: number): boolean {
   const padding = text.endsWith("==") ? 2 : text.endsWith("=") ? 1 : 0;

@@ -3,7 +3,7 @@
  *
  * x^290 + x^136 + x^113 + x^107 + x^32 + 1 is a multiple of the CRC's polynomial, and so is its
  * eighth power, which counts bytes in place of bits. So the checksum stays the same when a byte is
- * cleared and XORed onto the five bytes that lie `DISTANCES` behind it. Done from front to back,
+ * cleared and XORed onto the five bytes that lie `DISTANCES` after it. Done from front to back,
  * this leaves only the last 290 bytes. The idea is that of the Chorba algorithm, arXiv:2412.16398.
  */
 
@@ -12,18 +12,21 @@ declare const WebAssembly: {
   readonly Instance: new (module: object) => { readonly exports: Record<string, unknown> };
 };
 
-/** 290 minus each lower exponent. Short distances would wait for the processor's last stores. */
+/**
+ * 290 minus each lower exponent. The distances are long, because a load of bytes that were just
+ * stored stalls the processor.
+ */
 const DISTANCES = [154, 177, 183, 258, 290];
 
 export const REST_BYTES = 290;
-/** The longest message. It fits the processor's second cache. */
+/** The longest message that one call folds. It fits into the processor's L2 cache. */
 export const FOLD_BYTES_MAX = 63 * 1024;
 
 // The memory, one page of 64 KiB. A step may run up to 15 bytes past the end of a part.
 //
 //   0        the rest
 //   320      zeros, which stand before the message
-//   640      the message, then room for the zeros behind it
+//   640      the message, then space for the zeros after it
 const REST = 0;
 const MESSAGE = 640;
 const STEP_BYTES = 16;
@@ -58,7 +61,8 @@ export class CrcFolder {
     this.#words.setInt32(MESSAGE, this.#words.getInt32(MESSAGE, true) ^ register, true);
     memory.copyWithin(REST, cut, cut + REST_BYTES);
     this.#kernel(MESSAGE, MESSAGE, cut);
-    // The bytes of the rest take in earlier bytes, and are not passed on themselves.
+    // Earlier bytes are XORed into the rest, but the rest's own bytes must not be, so they are
+    // zeroed.
     memory.fill(0, cut, cut + REST_BYTES);
     this.#kernel(REST, cut, cut + REST_BYTES);
   }

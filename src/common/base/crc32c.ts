@@ -5,16 +5,17 @@
 import { viewBytes } from "./bytes.ts";
 import { FOLD_BYTES_MAX, CrcFolder, REST_BYTES } from "./crc32c-fold.ts";
 
-/** Tables are as fast for shorter inputs. */
+/** Shorter inputs are not folded, because the tables alone are as fast for them. */
 const FOLD_BYTES_MIN = 640;
 
 /**
- * At `256 * k + byte`: the register after this byte and k bytes of zeros. Made for the first input,
- * because the loops wake V8's last compiler, whose memory a program without checksums can save.
+ * At `256 * k + byte`: the register after this byte and k zero bytes. The tables are built on first
+ * use, because the loops start V8's optimizing compiler. A program without checksums saves that
+ * compiler's memory.
  */
 let madeTables: Int32Array | undefined;
 
-/** Made for the first long input; false where it cannot be made. */
+/** Created for the first long input; false if WebAssembly is not available. */
 let folder: CrcFolder | false | undefined;
 
 /**

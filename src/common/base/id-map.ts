@@ -1,4 +1,4 @@
-/** Places of a new map. */
+/** The capacity of a new map. */
 const PLACES_MIN = 8;
 
 /**
@@ -7,9 +7,9 @@ const PLACES_MIN = 8;
  * the next full collection. This map leaves no garbage.
  */
 export class IdMap<V> {
-  /** Ascending. The places from `#first` up to, not including, `#end` are in use. */
+  /** Ascending. The slots from `#first` up to, not including, `#end` are in use. */
   #ids = new Float64Array(PLACES_MIN);
-  /** Undefined where an id was deleted. The first place always has a value. */
+  /** Undefined where an id was deleted. The slot `#first` always has a value. */
   readonly #values: (V | undefined)[] = [];
   #first = 0;
   #end = 0;
@@ -29,7 +29,7 @@ export class IdMap<V> {
     return at < 0 ? undefined : this.#values[at];
   }
 
-  /** The id must be new. Each higher id in the map costs a step. */
+  /** The id must be new. The cost grows with the number of higher ids that the map has. */
   add(id: number, value: V): void {
     if (this.#end === this.#ids.length) this.#makeSpace();
     let at = this.#end++;
@@ -64,7 +64,7 @@ export class IdMap<V> {
     this.#first = this.#end = this.#size = 0;
   }
 
-  /** The place of an id, or -1. Most ids that are looked up are the first or the last. */
+  /** The slot of an id, or -1. Most ids that are looked up are the first or the last. */
   #find(id: number): number {
     let low = this.#first;
     let high = this.#end - 1;
@@ -81,7 +81,9 @@ export class IdMap<V> {
     return -1;
   }
 
-  /** Removes the gaps, and doubles the places when there were few gaps. */
+  /**
+   * Removes the gaps that deletions left, and doubles the capacity if it is still over half full.
+   */
   #makeSpace(): void {
     let end = 0;
     for (let at = this.#first; at < this.#end; at++) {

@@ -1,4 +1,4 @@
-/** A whole number too large for a `number`, which JSON writes as one: as logs have Go's `uint64`. */
+/** Makes `JSON.stringify` write a bigint as a JSON number, as etcd's logs do with a `uint64`. */
 export function jsonNumber(value: bigint): object {
   const json = JSON as typeof JSON & { rawJSON(text: string): object };
   return json.rawJSON(String(value));

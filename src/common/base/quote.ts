@@ -15,7 +15,9 @@ const SHORT = new Map([
   [0x5c, "\\\\"],
 ]);
 
-/** Compiled on first use: it takes longer than most programs need it for. */
+/**
+ * The expression is compiled on first use, because that is slow and most programs never need it.
+ */
 const isPrintable = (rune: number) =>
   /[\p{L}\p{M}\p{N}\p{P}\p{S} ]/u.test(String.fromCodePoint(rune));
 

@@ -1,6 +1,6 @@
 /**
  * Sliced work: one event loop serves everybody, so work that may take long runs in slices and lets
- * others run between them. It is written as a generator, and these are its words:
+ * others run between them. It is written as a generator, and uses these terms:
  *
  *   slice        what one `next()` runs: about a millisecond
  *   Slices<T>    work that runs in slices and results in a T
@@ -12,9 +12,9 @@
  */
 
 /**
- * Each `next()` runs one slice. It yields undefined to let others run, or a PageMiss: then that page
- * has to be loaded before the next slice. Run it to its end, or call `return()`: a read that is
- * neither finished nor returned holds compaction back.
+ * Each `next()` runs one slice. It yields undefined to let others run, or a PageMiss: then that
+ * page has to be loaded before the next slice. Run it to its end, or call `return()`: a read that
+ * is neither finished nor returned blocks compaction.
  */
 export type Slices<T> = Generator<PageMiss | undefined, T, void>;
 
@@ -39,7 +39,7 @@ export const SLICE = { nanoseconds: 1_000_000 };
 export class SliceBudget {
   #left = SLICE.nanoseconds;
 
-  /** Counts work that takes about so many nanoseconds. */
+  /** Charges the slice for work that takes about this many nanoseconds. */
   spend(nanoseconds: number): void {
     this.#left -= nanoseconds;
   }

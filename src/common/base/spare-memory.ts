@@ -9,9 +9,9 @@ const SPARE_BYTES_MIN = 16 * 1024;
  * Giving a buffer back is optional, since the garbage collector frees the others.
  */
 export class SpareMemory {
-  /** Spare buffers beyond so many bytes are dropped. */
+  /** The limit for all spare buffers together. Buffers beyond it are dropped. */
   bytesMax = 4 * 1024 * 1024;
-  /** For tests: overwrites what is given back, so that a later use of it shows. */
+  /** For tests: overwrites each buffer that is given back, so that a use after that is noticed. */
   spoils = false;
   /** By their length, which is a power of two. */
   readonly #spare = new Map<number, ArrayBufferLike[]>();
@@ -44,7 +44,10 @@ export class SpareMemory {
     if (this.#spare.get(size)?.push(buffer) === undefined) this.#spare.set(size, [buffer]);
   }
 
-  /** Drops buffers of other sizes: those of an earlier load would keep out those of the next. */
+  /**
+   * Drops buffers of other sizes until `size` fits. Otherwise the buffers of an earlier workload
+   * would keep out those of the current one.
+   */
   #makeSpace(size: number): boolean {
     const fits = (): boolean => this.#bytes + size <= this.bytesMax;
     if (fits()) return true;
@@ -74,7 +77,7 @@ export class Loan {
   #chunk: Uint8Array = EMPTY_BYTES;
   #used = 0;
 
-  /** Pieces of up to a quarter of `chunkBytes` lie one behind the other in chunks of that size. */
+  /** Pieces of up to a quarter of `chunkBytes` are packed together into chunks of that size. */
   constructor(chunkBytes: number) {
     this.#chunkBytes = chunkBytes;
   }

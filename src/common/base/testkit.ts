@@ -12,7 +12,7 @@ export function toEnd<T>(
   }
 }
 
-/** For tests: has slices end after less work, or more, while `test` runs. */
+/** For tests: changes the length of a slice while `test` runs. */
 export function withSliceOf<T>(nanoseconds: number, test: () => T): T {
   const usual = SLICE.nanoseconds;
   SLICE.nanoseconds = nanoseconds;

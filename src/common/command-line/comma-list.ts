@@ -2,8 +2,8 @@ import { GoTextError } from "./go-text.ts";
 
 /**
  * Splits a text at its commas, as Go's `encoding/csv` splits a first line. A field in quotes may
- * hold commas. Users also write quotes in files of variables, whose readers keep them. Throws
- * `GoTextError`.
+ * hold commas. Quotes also arrive from files of environment variables, whose readers do not strip
+ * them. Throws `GoTextError`.
  */
 export function commaList(value: string): string[] {
   if (value === "") return [];
@@ -20,7 +20,7 @@ export function commaList(value: string): string[] {
 
 interface Field {
   readonly field: string;
-  /** The index behind the field: of a comma, a line break or the end of the text. */
+  /** The index after the field: of a comma, a line break or the end of the text. */
   readonly end: number;
 }
 

@@ -19,7 +19,7 @@ export interface Command<C> {
   readonly example?: string;
   /** The heading in the root's help under which the command is listed. */
   readonly group?: string;
-  /** etcd's tool lacks the command. It has no abbreviation, so that `t` still stands for `txn`. */
+  /** Marks a command that etcd's tool lacks. It cannot be abbreviated, so `t` still means `txn`. */
   readonly isExtra?: boolean;
   readonly flags: Flags;
   /** Flags that the subcommands take, too. */
@@ -27,7 +27,7 @@ export interface Command<C> {
   readonly commands?: readonly Command<C>[];
   /** Leaves `[flags]` out of the usage line. */
   readonly plainUseLine?: boolean;
-  /** The candidates for the next argument, each with a description behind a tab; see `complete`. */
+  /** Completion candidates for the next argument, as name, tab and description; see `complete`. */
   readonly offers?: (args: readonly string[]) => Promise<readonly string[]> | readonly string[];
   /** Loads the rest of the command when the command is called, so that programs start fast. */
   readonly load?: () => Promise<CommandBody<C>>;
@@ -52,7 +52,7 @@ export function command<C, F extends Flags = Record<never, never>>(
   return { ...spec, flags: spec.flags ?? {} } as CommandBody<C>;
 }
 
-/** A command for lists, whose code is loaded when the command is called. */
+/** A stub for lists of commands. The command's code is loaded only when it is called. */
 export function lazy<C>(
   name: string,
   short: string,
@@ -91,7 +91,7 @@ export function badArgs(message: string): never {
 
 export interface Program<C> extends HelpStyle {
   readonly root: Command<C>;
-  /** Repeats the reason behind the usage text, when a command line cannot be read. */
+  /** Repeats the reason after the usage text, when a command line cannot be read. */
   readonly repeatsUsageErrors: boolean;
   /** Makes the context of a command that is about to run. */
   context(flags: FlagSet, path: readonly Command<C>[]): Promise<C> | C;
@@ -245,7 +245,9 @@ function matching<C>(commands: readonly Command<C>[], typed: string): Command<C>
   return exact ?? (candidates.length === 1 ? candidates[0] : undefined);
 }
 
-/** The error for a word that is no command of the root. Groups below the root take any word. */
+/**
+ * The error for a word that is not a command of the root. Groups below the root accept any word.
+ */
 function unknownCommand<C>(path: Path<C>, rest: readonly string[]): string | undefined {
   if (path.length > 1) return undefined;
   const at = firstArgument(rest, flagsOf(path));
@@ -259,7 +261,10 @@ function unknownCommand<C>(path: Path<C>, rest: readonly string[]): string | und
   return `unknown command "${typed}" for "${nameOf(path[0]!)}"${hint}`;
 }
 
-/** An extra command is proposed only for a near miss, so that other errors read as etcd's do. */
+/**
+ * Whether to suggest a command for a mistyped word. A command that etcd lacks is suggested only for
+ * a near miss, so that other error messages stay the same as etcd's.
+ */
 function isNear(command: Command<never>, typed: string): boolean {
   const name = nameOf(command);
   if (command.isExtra === true) return distance(typed, name) <= 1;

@@ -12,7 +12,7 @@ import { type Flag, FlagSet, type Flags, UsageError } from "./flags.ts";
 /**
  * Candidates for the next word of a command line, for the scripts of `completion`. The output has
  * cobra's form, so that cobra's scripts can read it: a candidate on each line, with its description
- * behind a tab, and on the last line a number that tells the shell what to add.
+ * after a tab, and on the last line a number that tells the shell what to add.
  */
 
 /** Asks for candidates without their descriptions. */
@@ -28,7 +28,7 @@ const SHELL_ADDS = {
 } as const;
 
 interface Completion {
-  /** Names, some with a description behind a tab. */
+  /** Names, some with a description after a tab. */
   readonly candidates: readonly string[];
   readonly shellAdds: keyof typeof SHELL_ADDS;
   /** Why the line cannot be completed. */
@@ -165,7 +165,7 @@ async function completeWord<C>(
   };
 }
 
-/** The commands of a group, each with its description behind a tab. */
+/** The commands of a group, each with its description after a tab. */
 export function listOf<C>({ commands = [] }: Command<C>): string[] {
   return commands.map((command) => `${nameOf(command)}\t${command.short}`).toSorted();
 }

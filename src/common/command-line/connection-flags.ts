@@ -1,6 +1,9 @@
 import { boolFlag, stringFlag, stringsFlag } from "./flags.ts";
 
-/** Where a cluster is, and who calls it: the flags of etcdctl, for quordctl and `quord backup`. */
+/**
+ * The flags of etcdctl for a cluster's endpoints and credentials. quordctl and `quord backup` use
+ * them.
+ */
 export const connectionFlags = {
   endpoints: stringsFlag("servers to ask, with commas between", ["127.0.0.1:2379"]),
   "insecure-transport": boolFlag(

@@ -113,7 +113,7 @@ export class FlagSet {
     else throw new UsageError(`flag needs an argument: --${name}`);
   }
 
-  /** `-abc`, `-wjson`, `-w=json` or `-w` with the value behind it. */
+  /** `-abc`, `-wjson`, `-w=json` or `-w` with the value in the next argument. */
   #shorts(letters: string, rest: string[]): void {
     for (let left = letters; left !== ""; ) {
       const letter = left[0]!;

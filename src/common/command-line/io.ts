@@ -26,11 +26,13 @@ export async function runIfMain(file: string, main: Main, argv: readonly string[
 
 /** Runs a program. Ends the process when all output is written, even if sockets are still open. */
 export async function runMain(main: Main, argv: readonly string[]): Promise<void> {
-  // If Node runs out of work before `main` has returned, something went wrong.
+  // If Node runs out of work before `main` has returned, something went wrong, so the exit status
+  // is 1.
   process.exitCode = 1;
   const io = processIo();
   const status = await main(argv, process.env, io);
-  // A call on a file that has just ended is no reason to exit by way of a shell.
+  // A file call that has just ended still counts as busy. Wait one turn, so that it does not force
+  // the slower exit through a shell (see `exitWithoutThreads`).
   if (isPoolBusy()) await new Promise(setImmediate);
   await Promise.all([io.stdout.flushed(), io.stderr.flushed()]);
   process.exit(status);

@@ -4,9 +4,9 @@
  * tools/release/prelude.c) puts into the environment:
  *
  *   QUORD_CALLED     the name that the program was called by
- *   QUORD_IGNORED    the signals that the parent process ignores, each behind a space
+ *   QUORD_IGNORED    the signals that the parent process ignores, each after a space
  *   QUORD_INHERITED  for quordctl, what else Node changes: `files=1024 fd=3 ignored=SIGPIPE`
- *   QUORD_INIT       `shell` or `prelude`, if that has stayed as process 1 to reap orphans
+ *   QUORD_INIT       `shell` or `prelude`, if that launcher stays as process 1 to reap orphans
  *   QUORD_TUNED      set if GLIBC_TUNABLES is the launcher's, and not the user's
  *   QUORD_KEPT_*     the user's variables for other programs on Node
  */
@@ -31,13 +31,16 @@ const ENDING: readonly NodeJS.Signals[] = ["SIGHUP", "SIGINT", "SIGTERM"];
 const STATUS_SIGNALLED = 2;
 
 /**
- * The threads of libuv's pool. Look-ups by the C library may take half of them. The others have to
- * outlast the calls that hang on a disk: one for each file that is written or followed.
+ * The size of libuv's thread pool. Name look-ups by the C library may take half of the threads. The
+ * rest must outnumber the calls that can hang on a disk: one for each file that is written or
+ * watched for changes.
  */
 const POOL_THREADS = 24;
 
 const SHELL = "/bin/sh";
-/** The exit by way of a shell takes some milliseconds, which only so short a run would notice. */
+/**
+ * Exiting through a shell takes a few milliseconds, so tools that ran shorter than this avoid it.
+ */
 const SHORT_RUN_SECONDS = 1;
 
 /** Whether this process is an executable of a release, which has Node and the bundle inside. */
@@ -69,9 +72,10 @@ export function settle(env: NodeJS.ProcessEnv, { isTool = false } = {}): void {
 }
 
 /**
- * `process.exit` waits for all threads. One of the pool may hang in a look-up or on a disk, and one
- * of V8 may wait for a collection that the main thread never makes (nodejs/node#54918). Node has no
- * `_exit`, so the process becomes a shell that exits with the status.
+ * Makes `process.exit` end the process without waiting for its threads. A thread of the pool may
+ * hang in a look-up or on a disk, and a thread of V8 may wait for a garbage collection that the
+ * main thread never runs (nodejs/node#54918). Node has no `_exit`, so the process replaces itself
+ * with a shell that exits with the status.
  */
 function exitWithoutThreads({ isTool }: { readonly isTool: boolean }): void {
   const internals = process as unknown as { reallyExit(status: number): never };
@@ -81,7 +85,7 @@ function exitWithoutThreads({ isTool }: { readonly isTool: boolean }): void {
     if ((!isShortRun || isPoolBusy()) && canRun(SHELL)) {
       if (process.stdin.isRaw) process.stdin.setRawMode(false);
       for (const stream of [process.stdin, process.stdout, process.stderr]) keepBlocking(stream);
-      // A shell complains of a working directory that is gone.
+      // A shell prints an error if its working directory was deleted.
       process.chdir("/");
       process.execve?.(SHELL, [SHELL, "-c", `exit ${status & 0xff}`], {});
     }
@@ -94,7 +98,10 @@ export function isPoolBusy(): boolean {
   return process.getActiveResourcesInfo().some((kind) => /^(GetAddrInfo|FSReq)/.test(kind));
 }
 
-/** Node aborts if `execve` fails. */
+/**
+ * Checks that a program is executable. This must be known first, because Node aborts if `execve`
+ * fails.
+ */
 function canRun(program: string): boolean {
   try {
     accessSync(program, constants.X_OK);
@@ -104,13 +111,19 @@ function canRun(program: string): boolean {
   }
 }
 
-/** Node makes a pipe or a terminal non-blocking for all who share it. Most programs fail on that. */
+/**
+ * Restores blocking mode. Node makes a pipe or a terminal non-blocking for every process that
+ * shares it, and most programs fail in that mode.
+ */
 export function keepBlocking(stream: NodeJS.ReadStream | NodeJS.WriteStream): void {
   const { _handle: handle } = stream as { _handle?: { setBlocking(on: boolean): void } };
   handle?.setBlocking(true);
 }
 
-/** The kernel does not end process 1, as in a container, by a signal without a handler. */
+/**
+ * Makes a signal end process 1, as in a container. The kernel ignores a signal to process 1 if the
+ * process has no handler for it.
+ */
 function endFirst(signal: NodeJS.Signals): void {
   process.on(signal, () => {
     if (process.listenerCount(signal) === 1) process.exit(STATUS_SIGNALLED);
@@ -120,7 +133,7 @@ function endFirst(signal: NodeJS.Signals): void {
 /** Lets `ps`, `pidof` and `pgrep` show this program instead of Node and its flags. */
 function showName(name: string): void {
   const line = [name, ...process.argv.slice(2)].join(" ");
-  // `rawArgs` reads arguments that are no text from the command line of the process.
+  // The title overwrites the command line, from which `rawArgs` reads arguments that are not UTF-8.
   if (!isExecutable() && !line.includes("\ufffd")) process.title = line;
   try {
     writeFileSync("/proc/self/comm", name);
@@ -132,18 +145,21 @@ export function ignoredSignals(env: NodeJS.ProcessEnv): readonly NodeJS.Signals[
   return (env["QUORD_IGNORED"] ?? "").split(" ").slice(1) as NodeJS.Signals[];
 }
 
-/** What stands in for this process as the first of a container, if anything does. */
+/** Which launcher, if any, runs as process 1 of a container in place of this process. */
 export function initOf(env: NodeJS.ProcessEnv): "shell" | "prelude" | undefined {
   return env["QUORD_INIT"] as "shell" | "prelude" | undefined;
 }
 
-/** What the parent process gave to this one, and what Node does not pass on to a program. */
+/** What this process inherited from its parent, but Node does not pass on to child processes. */
 export interface Inheritance {
   /** The soft limit of open files, as `ulimit` takes it. Node has raised it to the hard limit. */
   readonly filesMax: string | undefined;
-  /** Those that Node has marked to be closed by `exec`: from 3 to the first gap from 16 on. */
+  /**
+   * The inherited file descriptors that Node has marked close-on-exec. Node marks those from 3 up
+   * to the first unused descriptor from 16 on.
+   */
   readonly descriptors: readonly number[];
-  /** Of SIGHUP, SIGINT, SIGQUIT and SIGPIPE. */
+  /** Which of SIGHUP, SIGINT, SIGQUIT and SIGPIPE the parent process ignored. */
   readonly ignored: readonly NodeJS.Signals[];
 }
 
@@ -166,7 +182,7 @@ const OWN = new Set([
   "UV_THREADPOOL_SIZE",
 ]);
 
-/** The user's own environment, for programs that the user has quord start. */
+/** The environment as the user set it, for programs that quord starts on the user's behalf. */
 export function userEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   return Object.fromEntries(
     Object.entries(env)

@@ -9,7 +9,7 @@ export interface Output {
   /** The size of a terminal. */
   readonly columns?: number;
   readonly rows?: number;
-  /** Resolves when all is written. A long output waits for it, so that it does not fill memory. */
+  /** Resolves when all is written. Writers of long output await it, to bound their memory. */
   flushed?(): Promise<void>;
 }
 

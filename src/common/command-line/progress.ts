@@ -2,11 +2,11 @@ import { formatBytes } from "../base/index.ts";
 import type { Output } from "./output.ts";
 import type { Format } from "./view.ts";
 
-/** Shorter work shows no progress. */
+/** Work that takes less than this shows no progress. */
 const SILENT_MS = 1_000;
 const EVERY_MS = 200;
 const LOGGED_EVERY_MS = 5_000;
-/** The width of a terminal whose width is unknown. */
+/** The width that is assumed if the terminal's width is unknown. */
 const COLUMNS = 80;
 
 export interface ProgressOptions {

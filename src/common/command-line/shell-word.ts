@@ -7,7 +7,7 @@ import { anyTextToBytes, quoteForShell } from "../base/index.ts";
 export function shellWord(text: string): string {
   if (/^(?!=)[\w@%+:,./=-]+$/.test(text)) return text;
   if (!/[\p{C}\p{Zl}\p{Zp}]/u.test(text)) return quoteForShell(text);
-  // POSIX leaves open where `\x0ab` ends. An octal escape ends after three digits.
+  // Escapes are octal, because they end after three digits. POSIX does not say where `\x0ab` ends.
   const escaped = (byte: number): string => {
     const character = String.fromCharCode(byte);
     return /[\w./-]/.test(character) ? character : `\\${byte.toString(8).padStart(3, "0")}`;

@@ -2,8 +2,8 @@ import { type Command, HELP, nameOf, type Path } from "./command.ts";
 import { type Flags, flagUsages } from "./flags.ts";
 
 /**
- * Help texts. Their parts stand in the order, and the usage lines have the form, that users and
- * scripts know from etcd's commands; the sentences are quord's own.
+ * Help texts. The order of their sections and the form of the usage lines are those of etcd's
+ * commands, which users and scripts know. The sentences are quord's own.
  */
 
 const NAME_WIDTH_MIN = 11;
@@ -28,7 +28,7 @@ export function helpText(path: Path<never>, style: HelpStyle): string {
   return `${underCalledName(about, path, style)}\n\n${usage}${gap}${style.helpFooter}`;
 }
 
-/** What a wrong call is answered with. */
+/** The usage text that is printed after an invalid command line. */
 export function usageText(path: Path<never>, style: HelpStyle): string {
   const command = path.at(-1)!;
   const full = path.map(nameOf).join(" ");

@@ -9,7 +9,9 @@ export const CHECK_MS_MAX = 500;
 type Found = Buffer | NodeJS.ErrnoException;
 
 export interface FollowedFilesEvents {
-  /** The files were read. `hasChanged` is false if an error that may pass made it necessary. */
+  /**
+   * The files were read. `hasChanged` is false if this was only a retry after a transient error.
+   */
   read(contents: ReadFile, occasion: { readonly hasChanged: boolean }): void;
   /** A check has not ended in time. */
   late?(): void;
@@ -17,14 +19,14 @@ export interface FollowedFilesEvents {
 
 /**
  * Files that a running program reads again when they change. The thread pool does that, one call at
- * a time, so a disk that hangs holds one thread and stops nobody.
+ * a time, so a disk that hangs holds one thread and does not block the event loop.
  */
 export class FollowedFiles {
   readonly #paths: readonly string[];
   readonly #events: FollowedFilesEvents;
   /** The state of the files when they were last read. */
   #stamp: string | undefined;
-  /** The last reading ended with an error, such as EMFILE, which may pass. */
+  /** The last read failed with an error that may be transient, such as EMFILE. */
   #mustRetry = false;
   /** Resolves when the check under way has ended, or is late. */
   #checking: Promise<void> | undefined;
@@ -34,7 +36,7 @@ export class FollowedFiles {
     this.#events = events;
   }
 
-  /** For the start of a program, which cannot do without the files: reads on the event loop. */
+  /** Reads synchronously, for the start of a program that cannot run without the files. */
   readFirst(): void {
     const stamp = this.#paths.map((path) => stampOf(statNow(path))).join();
     const found = new Map<string, Found>();
@@ -103,7 +105,10 @@ function statNow(path: string): Stats | undefined {
   }
 }
 
-/** A text that changes with the file. Links are followed: Kubernetes renews secrets by a link. */
+/**
+ * A text that changes when the file does. Symbolic links are followed, because Kubernetes renews a
+ * secret by replacing a link.
+ */
 function stampOf(stats: Stats | undefined): string {
   return stats === undefined ? "unreadable" : `${stats.ctimeMs} ${stats.size} ${stats.ino}`;
 }

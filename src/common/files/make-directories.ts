@@ -6,8 +6,8 @@ import { dirname, resolve } from "node:path";
  * Creates a directory and its missing parents. Returns the topmost new one as an absolute path;
  * undefined when all existed. Throws the system's error.
  *
- * Node's `recursive` option takes every ENOENT for a missing parent. It repeats the call for ever
- * where the parent exists: in /proc, and in a volume whose directory was deleted.
+ * Node's `recursive` option takes every ENOENT for a missing parent. It retries for ever if the
+ * parent does exist, as in /proc, and in a volume whose directory was deleted.
  */
 export async function makeDirectoriesInPool(
   given: string,
@@ -26,7 +26,7 @@ export async function makeDirectoriesInPool(
   return first ?? path;
 }
 
-/** The same on the event loop, for a tool, or a program that does not serve yet. */
+/** The synchronous variant, for a tool or a program that does not serve yet. */
 export function makeDirectories(given: string, mode = 0o777): string | undefined {
   const path = resolve(given);
   const isThere = (): boolean => isDirectory(path, statSync(path, { throwIfNoEntry: false }));

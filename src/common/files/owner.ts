@@ -1,13 +1,16 @@
 import { readFileSync } from "node:fs";
 import { quoteText } from "../base/index.ts";
 
-/** A part that is undefined stays as it is. */
+/** The owner for a file. A user or group that is undefined is left unchanged. */
 export interface Owner {
   readonly uid: number | undefined;
   readonly gid: number | undefined;
 }
 
-/** Reads `USER:GROUP` as chown does. Node.js cannot ask the system for names, as of LDAP. */
+/**
+ * Reads `USER:GROUP` as chown does. Names are looked up only in `/etc/passwd` and `/etc/group`,
+ * because Node.js cannot ask other sources such as LDAP.
+ */
 export function ownerOf(text: string): Owner {
   const [user = "", ...group] = text.split(":");
   return { uid: idOf(user, "/etc/passwd"), gid: idOf(group.join(":"), "/etc/group") };

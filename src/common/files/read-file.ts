@@ -7,7 +7,7 @@ const READ_MS_MAX = 5000;
 /** Returns the contents of a file. Throws the system's error with the path. */
 export type ReadFile = (path: string) => Buffer;
 
-/** Reads on the event loop, which only a tool, or a program that does not serve yet, may do. */
+/** Reads synchronously. Only a tool, or a program that does not serve yet, may do that. */
 export const readFileNow: ReadFile = (path) => {
   try {
     return readFileSync(path);

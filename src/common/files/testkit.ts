@@ -27,8 +27,8 @@ export function fillPool(): AsyncDisposable {
 }
 
 /**
- * On a busy machine a check of followed files may exceed its limit, and the old contents stay. This
- * gives it a minute for the rest of the test.
+ * Extends the time limit of `FollowedFiles` checks to a minute for the rest of the test. On a busy
+ * machine a check may exceed the usual limit, and the old contents would stay in use.
  */
 export function waitForChecks(t: TestContext): void {
   const { setTimeout } = globalThis;

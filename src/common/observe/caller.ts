@@ -5,8 +5,8 @@ const FRAMES_MAX = 16;
 let place: string | undefined;
 
 /**
- * Sets the source position of the next log line. The build adds this around the log in each call,
- * because stack traces of a bundle name only the bundle.
+ * Sets the source position of the next log line. The build wraps the logger of each log call in
+ * this function, because stack traces of a bundle name only the bundle.
  */
 export function at<Log>(log: Log, where: string): Log {
   place = where;
@@ -43,7 +43,7 @@ function framesAbove(called: Called, count: number): string[] {
   return frames;
 }
 
-/** `name (file:line:column)`, or the latter part alone. */
+/** The `file:line` of a frame, which is `name (file:line:column)` or only `file:line:column`. */
 function placeOf(frame: string): string {
   const place = /\(([^()]*)\)$/.exec(frame)?.[1] ?? frame.replace(/^async /, "");
   return place.replace(/^file:\/\//, "").replace(/:\d+$/, "");

@@ -8,16 +8,16 @@ import { Waiting } from "./waiting.ts";
 /** The file that the next lines go to. */
 export interface WriteTarget {
   readonly fd: number;
-  /** How many bytes of the lines fit. They end with a line. */
+  /** How many bytes of the pending lines fit into the file. Only whole lines are counted. */
   readonly bytes: number;
 }
 
 /** The file or files that a `FileSink` writes to. */
 export interface LogFile {
   readonly path: string;
-  /** The descriptor for the last lines of a process. Throws the system's error. */
+  /** The descriptor for the final, synchronous flush at exit. Throws the system's error. */
   lastFd(): number;
-  /** Makes room for one line or more, in the thread pool. Rejects with the system's error. */
+  /** Makes space for at least one line, using the thread pool. Rejects with the system's error. */
   makeSpace(lines: Buffer): Promise<WriteTarget>;
 }
 
@@ -43,9 +43,9 @@ export class PlainFile implements LogFile {
 export const statOpenFile = promisify(fstat);
 const writeToFile = promisify(write);
 
-/** How long the last lines of a process wait for a write that is still running. */
+/** How long the final flush waits for a write that is still running. */
 const LAST_WAIT_MS = 1000;
-/** The last lines do not try a file on which a call has been under way for so long. */
+/** The final flush skips a file on which a call has been running for this long. */
 const HUNG_MS = 5000;
 
 /** What the thread pool is doing with some lines. */
@@ -58,8 +58,8 @@ const NEWLINE = 0x0a;
 /**
  * Writes the log to a file. The lines of one turn are written together by the thread pool, one call
  * at a time, because a disk may be slow or hang. If the disk is full, lines are lost and the
- * process continues: the spare sink gets the reason. It also gets the last lines if the process
- * ends while the disk is full or hangs.
+ * process continues: the spare (fallback) sink gets the reason. The spare sink also gets the last
+ * lines if the process ends while the disk is full or hangs.
  */
 export class FileSink implements Sink {
   onLost = (_lines: number): void => {};
@@ -113,13 +113,14 @@ export class FileSink implements Sink {
     this.#spare?.flush();
   }
 
-  /** Waits for a write that is running. */
+  /** Whether the file hangs. Blocks for a while if a write is still running. */
   #isHung(): boolean {
     const step = this.#step;
     if (step === undefined) return false;
     if (performance.now() - this.#takenAt > HUNG_MS) return true;
     if (step.kind !== "writing" || waitForSize(step.fd, step.sizeThen)) return false;
-    // A standard stream has no spare, and does not grow if it overwrites an earlier run's lines.
+    // A standard stream has no spare sink, so it is still tried. Its size also proves nothing: it
+    // does not grow while it overwrites the lines of an earlier run.
     return this.#openSpare !== undefined;
   }
 
@@ -155,7 +156,7 @@ export class FileSink implements Sink {
     this.#step = undefined;
   }
 
-  /** A full disk takes a part of the lines. Only the next write returns the reason. */
+  /** Accounts for a write. A full disk accepts only a part, and only the next write reports why. */
   #took(lines: Buffer, written: number): void {
     this.#end = lines[written - 1] === NEWLINE ? "whole" : "part";
     if (written < lines.length) {

@@ -49,8 +49,8 @@ const DRIFT_MS_MAX = 2;
 let origin = performance.timeOrigin;
 
 /**
- * Milliseconds since 1970, with microseconds as a fraction. Follows the system clock when that is
- * set.
+ * Milliseconds since 1970, with microseconds as a fraction. Follows the system clock when someone
+ * changes it.
  */
 export function wallMs(): number {
   const now = origin + performance.now();

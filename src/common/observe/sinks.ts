@@ -9,7 +9,7 @@ export interface Sink {
   write(line: string, level: string): void;
   /** Writes the lines that wait, as far as that is possible at once. */
   flush(): void;
-  /** Called with the number of lost lines when there is room again. */
+  /** Called with the number of lost lines when the sink has capacity again. */
   onLost: (lines: number) => void;
 }
 
@@ -46,7 +46,7 @@ export class StreamSink implements Sink {
     if (lost > 0) this.onLost(lost);
   }
 
-  /** Writes a chunk. Returns the rest for which the stream had no room. */
+  /** Writes a chunk. Returns the rest for which the stream had no space. */
   #push(chunk: Buffer): Buffer {
     let at = 0;
     try {
@@ -74,8 +74,8 @@ export function standardSink(fd: 1 | 2): Sink {
 export function streamSink(fd: number): Sink {
   const stat = fstatSync(fd);
   try {
-    // Opening it again gives a descriptor with its own flags, so that other processes keep blocking
-    // mode.
+    // Opening the stream again gives a descriptor with its own flags, so other processes that share
+    // the stream stay in blocking mode.
     const flags = constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY;
     return new StreamSink(openSync(`/proc/self/fd/${fd}`, flags));
   } catch {

@@ -13,13 +13,15 @@ export interface TimePoint {
 
 export interface PointOptions {
   readonly nowMs?: number;
-  /** Gets the name of the zone in the text, if that is no offset. Throws `PointError`. */
+  /** Resolves a zone that the text names, unless it is a plain offset. Throws `PointError`. */
   readonly zoneOf?: (name: string | undefined) => Zone;
 }
 
 const MINUTE_MS = 60_000;
 const DAY_MS = 24 * 60 * MINUTE_MS;
-/** A time may come from a machine whose clock is a little ahead. */
+/**
+ * A time may be this far in the future, because it may come from a clock that is a little ahead.
+ */
 const AHEAD_MS_MAX = MINUTE_MS;
 const TEXT_CHARS_MAX = 100;
 const EXPECTED = "expected a revision, or a time such as 10:05, 15m ago or 2026-03-01 10:05";
@@ -34,7 +36,7 @@ const UNITS: readonly (readonly [names: RegExp, ms: number])[] = [
 ];
 const AMOUNT = /(\d+(?:\.\d+)?) ?([a-z]+) ?/gy;
 
-/** The parts of a time, in their order. Each takes the separator behind it. */
+/** The parts of a time, in their order. Each pattern also consumes the separator after it. */
 const PARTS = [
   /^(?<day>\d{4}-\d\d-\d\d|today|yesterday)(?:T(?=\d)| |$)/i,
   /^(?<hour>\d\d?):(?<minute>\d\d)(?::(?<second>\d\d)(?:[.,](?<fraction>\d+))?)? ?/,
@@ -45,9 +47,9 @@ const PARTS = [
 type Fields = Readonly<Record<string, string | undefined>>;
 
 /**
- * Reads `42` (a revision), `15m ago`, `10:05`, `yesterday 23:50`, `2026-03-01 10:05:30 UTC` or
- * RFC 3339. A clock alone is today's, and a day alone its beginning. Throws `PointError`, also for
- * the future, and for a local time that the zone has skipped or has had twice.
+ * Reads `42` (a revision), `15m ago`, `10:05`, `yesterday 23:50`, `2026-03-01 10:05:30 UTC` or RFC
+ * 3339. A time of day alone means today, and a day alone means its start. Throws `PointError`, also
+ * for the future, and for a local time that the zone has skipped or has repeated.
  */
 export function parsePoint(text: string, options: PointOptions = {}): Point {
   const { nowMs = Date.now(), zoneOf = findZone } = options;
@@ -76,19 +78,22 @@ export function formatTime(timeMs: number, zone: Zone): string {
   return `${clock} ${offsetText(offsetMs)}`;
 }
 
-/** The same for a sentence: with the name of the zone, and without a fraction of zero. */
+/** Formats a time for a sentence: with the name of the zone, and without a fraction of zero. */
 export function describeTime(timeMs: number, zone: Zone = shownZone()): string {
   const time = formatTime(timeMs, zone).replace(".000", "");
   return zone.name === undefined ? time : `${time} (${zone.name})`;
 }
 
-/** The time of a number that may count seconds, or ms, µs or ns, from 1970 to a day in 2001 to 2106. */
+/**
+ * Reads a number as a Unix time in seconds, ms, µs or ns, if one of these gives a date between 2001
+ * and 2106.
+ */
 export function unixTimeMs(count: number): number | undefined {
   const readings = [count * 1e3, count, count / 1e3, count / 1e6];
   return readings.find((ms) => ms >= 1e12 && ms < 2 ** 32 * 1e3);
 }
 
-/** What to tell somebody whose number is no revision, since it may be meant as a time. */
+/** A hint for a user whose number is not a valid revision, and may have been meant as a time. */
 export function numberHint(count: number): string {
   const timeMs = unixTimeMs(count);
   if (timeMs === undefined) return 'a number is always a revision, and a time looks like "15m ago"';

@@ -23,7 +23,10 @@ export function fixedZone(text: string): Zone | undefined {
   return { name: undefined, offsetMsAt: () => offsetMs };
 }
 
-/** The zone with a name of the tz database, or without a name the user's. Throws `PointError`. */
+/**
+ * The zone with this name in the tz database, or the user's zone if there is no name. Throws
+ * `PointError`.
+ */
 export function findZone(name: string | undefined): Zone {
   if (name === undefined) {
     const zone = localZone();
@@ -44,8 +47,9 @@ export function shownZone(): Zone {
 }
 
 /**
- * Reads `TZ` as the C library does (tzset(3)). `Date` does not: it silently takes a path or a rule
- * for a zone without summer time, or for UTC. A rule with summer time is unknown here.
+ * The user's zone. Reads `TZ` as the C library does (tzset(3)). `Date` does not: it silently treats
+ * a path or a POSIX rule as a zone without summer time, or as UTC. For a rule with summer time,
+ * this function returns undefined.
  */
 function localZone(): Zone | undefined {
   const setting = process.env["TZ"]?.replace(/^:/, "");

@@ -15,7 +15,8 @@ export class Timer {
     // Node keeps the expiry of a cleared timer that is unref'd, which must not get into the tools'
     // start-up snapshot: see `resetTimers` in tools/snapshot/entry.ts.
     clearTimeout(this.#handle.ref());
-    // The fake timers of a user's test do not clear a real timer, which must not hold the process.
+    // If a user's test has faked `clearTimeout`, the real timer is still running. It must not keep
+    // the process alive.
     this.#handle.unref();
   }
 

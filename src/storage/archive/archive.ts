@@ -28,7 +28,9 @@ export const ARCHIVE_FLAGS = {
 
 export interface ArchiveOptions extends StoreOptions {
   readonly flags: Partial<FlagValues<typeof ARCHIVE_FLAGS>>;
-  /** The flags that the command line has. An empty key file among them is refused. */
+  /**
+   * The names of the flags that were given on the command line. An empty key file flag is refused.
+   */
   readonly given?: ReadonlySet<string>;
   readonly signal?: AbortSignal | undefined;
 }
@@ -40,7 +42,8 @@ export interface ArchiveOptions extends StoreOptions {
 export function openArchive(url: string, options: ArchiveOptions): Archive {
   const { flags, env, given, signal } = options;
   const flag = flags["encryption-key-file"];
-  // An empty name is a shell's variable that was not set. It must not turn the encryption off.
+  // An empty file name usually comes from an unset shell variable. `readKeys` refuses it, so that
+  // the mistake does not turn encryption off.
   const file = flag || given?.has("encryption-key-file") ? flag : env.QUORD_BACKUP_KEY_FILE;
   const store = openStore(url, options);
   return { store, keys: file === undefined ? [] : readKeys(file), keyFile: file, signal };

@@ -16,10 +16,12 @@ export interface Catalog {
   readonly url: string;
   /** Undefined for an empty archive. */
   readonly clusterId: bigint | undefined;
-  /** The one that was written last stands last. */
+  /** The timeline that was written last comes last. */
   readonly timelines: readonly Timeline[];
   readonly records: readonly ArchiveRecord[];
-  /** The one of the records that counts. An earlier quord wrote none. */
+  /**
+   * The retention record that is in force. Undefined if there is none: earlier versions wrote none.
+   */
   readonly retention: RetentionRecord | undefined;
 }
 
@@ -31,8 +33,9 @@ export interface CatalogOptions {
 }
 
 /**
- * Lists the archive once, and reads two segments for each two runs that overlap, if it has their
- * keys. Fails with a `StoreError`, or with an `ArchiveError` for a second cluster or a version.
+ * Lists the archive once. To detect forks, it also reads two segments for each pair of runs that
+ * overlap, if it has their keys. Fails with a `StoreError`, or with an `ArchiveError` if the
+ * archive holds a second cluster or an unknown format version.
  */
 export async function readCatalog(
   archive: Archive,
@@ -69,8 +72,9 @@ export function isListed({ timelines }: Catalog, piece: Piece): boolean {
 }
 
 /**
- * For a writer. Throws an `ArchiveError` if it would mix plain and encrypted objects, or if it has
- * none of the destination's keys: that is a wrong file more often than a new key.
+ * Checks a writer's keys. Throws an `ArchiveError` if the writer would mix plain and encrypted
+ * objects, or if it has none of the keys that the destination uses. The latter is more often caused
+ * by a wrong key file than by a new key.
  */
 export function checkKeys(archive: Archive, { timelines }: Catalog): void {
   const pieces = timelines.flatMap(piecesOf);

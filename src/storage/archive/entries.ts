@@ -6,14 +6,14 @@ import type { Run, Segment } from "./names.ts";
 import { readSegment } from "./segment.ts";
 import type { Timeline } from "./timeline.ts";
 
-/** A reader fetches ahead, since a request to S3 takes longer than the replay of a small segment. */
+/** Limits for prefetching. A request to S3 takes longer than the replay of a small segment. */
 const AHEAD_SEGMENTS_MAX = 8;
 const AHEAD_STORED_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
- * The entries behind `afterIndex`, each once and in order, in one checked batch for each segment.
+ * The entries after `afterIndex`, each once and in order, in one checked batch for each segment.
  * `segments` are in the order of their first indexes, and may overlap. Fails with an `ArchiveError`
- * or a `StoreError` when the reader gets to the cause, not before.
+ * or a `StoreError` only when the reader reaches the segment that is missing or bad.
  */
 export async function* readEntries(
   archive: Archive,
@@ -33,7 +33,7 @@ export async function* readEntries(
       if (aheadBytes >= AHEAD_STORED_BYTES_MAX) break;
       aheadBytes += next.bytes;
       ahead.push(readSegment(archive, next));
-      // The failure is thrown in its turn, or never if the reader stops before.
+      // A failure is thrown when the reader reaches this segment, or never if it stops earlier.
       ahead.at(-1)!.catch(() => {});
     }
     aheadBytes -= segment.bytes;
@@ -55,11 +55,17 @@ export function advancing(segments: readonly Segment[], afterIndex: number): Seg
 /** The end of a timeline's log. */
 export interface Tip {
   readonly run: Run;
-  /** The last request, and all behind it. Other entries may look alike in different logs. */
+  /**
+   * The last entry that holds a request, and all entries after it. Entries without a request may be
+   * equal in different logs, so they alone cannot identify a log.
+   */
   readonly entries: readonly Entry[];
 }
 
-/** Undefined if the timeline has no request, or no snapshot from which a replay gets to it. */
+/**
+ * Reads the end of a timeline's log. Returns undefined if the log has no request, or if no replay
+ * from a snapshot can reach the end.
+ */
 export async function readTip(archive: Archive, timeline: Timeline): Promise<Tip | undefined> {
   const span = timeline.spans.at(-1);
   if (span === undefined || span.lastIndex < timeline.lastIndex) return undefined;

@@ -16,7 +16,7 @@ import type { Piece } from "./names.ts";
 
 const DIGEST_BYTES = 32;
 const CHUNK_BYTES = 64 * 1024;
-/** A reader gives a frame at most 8 MiB of window. The writer's level needs 512 KiB. */
+/** A reader allows a Zstandard window of at most 8 MiB. The writer's level needs 512 KiB. */
 const WINDOW_LOG_MAX = 23;
 
 /** Stores an object, and returns its size. */
@@ -38,7 +38,7 @@ export async function writeObject(
   return bytes;
 }
 
-/** The content of an object. Only the end of the stream proves that all of it was right. */
+/** Streams the content of an object. The content is verified only when the stream has ended. */
 export async function* readObject(archive: Archive, piece: Piece): Chunks {
   const key = keyFor(archive, piece);
   const stored = archive.store.get(piece.name, archive.signal);
@@ -61,7 +61,10 @@ export function damaged({ store }: Archive, piece: Piece, why: string): ArchiveE
   return new ArchiveError("damaged", `${store.url}/${piece.name} is damaged: ${why}`, piece);
 }
 
-/** With a key, plain objects are not read: whoever can write to the store could have made them. */
+/**
+ * Whether the archive's keys allow reading this object. With a key, plain objects are not read,
+ * because anyone who can write to the store could have forged them.
+ */
 export function hasKeyFor({ keys }: Archive, { run }: Piece): boolean {
   return run.keyId === undefined ? keys.length === 0 : keys.some(({ id }) => id === run.keyId);
 }
@@ -80,7 +83,10 @@ export function keyFor(archive: Archive, piece: Piece): Key | undefined {
   throw new ArchiveError("key", `${store.url}/${name} ${why}`, piece);
 }
 
-/** Ends only when the source has ended too, since the source's last step may be a check. */
+/**
+ * Pipes `source` through `transform`. The result ends only when the source has ended too, because
+ * the source may verify a checksum in its last step.
+ */
 async function* through(source: Chunks | Iterable<Uint8Array>, transform: Transform): Chunks {
   let failure: unknown;
   const fed = new Promise<void>((resolve) => {

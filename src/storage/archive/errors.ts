@@ -22,7 +22,7 @@ export type ArchiveProblem =
 /** The message is for the user, and names the object and the cause. */
 export class ArchiveError extends Error {
   readonly problem: ArchiveProblem;
-  /** Set if the fault lies in this one object, so that others may serve in its place. */
+  /** Set if only this object is at fault, so that a restore may try other objects instead. */
   readonly piece: Piece | undefined;
 
   constructor(problem: ArchiveProblem, message: string, piece?: Piece) {
@@ -32,7 +32,7 @@ export class ArchiveError extends Error {
   }
 }
 
-/** The store has failed while it read this object. It may still give others. */
+/** The store failed while reading this object. Other objects may still be readable. */
 export class UnreadableError extends StoreError {
   readonly piece: Piece;
 

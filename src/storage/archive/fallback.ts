@@ -6,7 +6,7 @@ import { ArchiveError, UnreadableError } from "./errors.ts";
 import type { Piece } from "./names.ts";
 import { planRestore, type RestorePlan, type Target } from "./plans/restore-plan.ts";
 
-/** Each attempt begins anew with a snapshot. After so many, the last failure is the answer. */
+/** Each attempt starts again from a snapshot. After this many, the last failure is thrown. */
 const ATTEMPTS_MAX = 32;
 const JUST_DELETED = "it was there when this command began, so retention may just have deleted it";
 
@@ -16,9 +16,10 @@ export interface RestoreRequest {
 }
 
 /**
- * Calls `attempt` with a plan. If that fails for one of its objects, `onSkip` gets the error, and
- * `attempt` a plan without the object: an older snapshot, or a segment of another run. Fails as
- * `planRestore` does, or with the error of an object around which there is no way.
+ * Calls `attempt` with a restore plan. If the attempt fails because of one object, `onSkip` gets
+ * the error, and `attempt` is called again with a plan that avoids the object by using an older
+ * snapshot or a segment of another run. Fails as `planRestore` does, or with the error of an object
+ * that cannot be avoided.
  */
 export async function withFallback<T>(
   archive: Archive,
@@ -36,7 +37,7 @@ export async function withFallback<T>(
   try {
     plan = planRestore(catalog, target, timeline, isUsable);
   } catch (error) {
-    // A list takes time, so it may lack an object that was stored just before one that it has.
+    // A listing is not atomic: it may include an object but miss one that was stored just before.
     if (!(error instanceof ArchiveError && error.problem === "missing")) throw error;
     plan = planRestore((catalog = await listAgain()), target, timeline, isUsable);
   }
@@ -48,7 +49,8 @@ export async function withFallback<T>(
       if (!(error instanceof ArchiveError || error instanceof UnreadableError)) throw error;
       if (error.piece === undefined || failures.size === ATTEMPTS_MAX) throw error;
       failures.set(error.piece.name, error);
-      // Retention may have run meanwhile. The list also fails if the whole store is away.
+      // Retention may have deleted objects meanwhile. If the whole store is down, the listing
+      // throws.
       if (error.problem !== "damaged") catalog = await listAgain();
       const other = planAround(catalog, target, plan, isUsable);
       if (other === undefined) {
@@ -62,7 +64,7 @@ export async function withFallback<T>(
   }
 }
 
-/** Undefined unless usable objects lead at least as far as the former plan did. */
+/** A plan that reads only usable objects and reaches at least as far as `former`, if one exists. */
 function planAround(
   catalog: Catalog,
   target: Target,

@@ -10,12 +10,12 @@ import type { Piece, Run, Segment } from "./names.ts";
 import { readSegment } from "./segment.ts";
 import { type Timeline, timelineOf } from "./timeline.ts";
 
-/** Of two runs so many overlaps are tried, from the last one on, until one can be read. */
+/** For each pair of runs, up to this many overlaps are tried, newest first, until one is read. */
 const OVERLAPS_MAX = 3;
 
 type Overlap = readonly [Segment, Segment];
 
-/** The timeline itself; if its runs disagree, one timeline for each branch. */
+/** Returns the timeline itself, or one timeline for each branch if its runs disagree. */
 export async function splitAtForks(archive: Archive, timeline: Timeline): Promise<Timeline[]> {
   for (const overlaps of lastOverlaps(timeline.segments)) {
     if (await disagree(archive, overlaps)) return branchesOf(timeline);
@@ -23,7 +23,10 @@ export async function splitAtForks(archive: Archive, timeline: Timeline): Promis
   return [timeline];
 }
 
-/** For each two runs the last segments that overlap. Logs that agree there agree before, too. */
+/**
+ * For each pair of runs, the last pairs of segments that overlap. Logs that agree there also agree
+ * in all earlier entries.
+ */
 function lastOverlaps(segments: readonly Segment[]): Iterable<readonly Overlap[]> {
   const overlaps = new Map<string, Overlap[]>();
   let open: Segment[] = [];
@@ -48,7 +51,7 @@ async function disagree(archive: Archive, overlaps: readonly Overlap[]): Promise
         return other !== undefined && !isSameEntry(entry, other);
       });
     } catch (error) {
-      // One bad object must not close the whole archive. A restore that needs it will name it.
+      // One bad object must not make the archive unusable. A restore that needs it reports it.
       if (!(error instanceof ArchiveError)) throw error;
     }
   }
@@ -68,14 +71,15 @@ function branchesOf({ snapshots, segments }: Timeline): Timeline[] {
     ) {
       const { id, index } = parent;
       seen.add(id);
-      // A segment of the parent ends with the common entry: see `Tip`.
+      // One of the parent's segments ends exactly at the entry that both runs share: see `Tip`.
       const isShared = (piece: Piece): boolean =>
         piece.kind === "snapshot" ? piece.index <= index : piece.firstIndex <= index;
       parts.push((byRun.get(id) ?? []).filter(isShared));
     }
     return parts.flat();
   };
-  // Children stand first, so a run gets a timeline only for pieces that no later run has taken.
+  // Child runs come first, so a run gets its own timeline only if it has pieces that no child
+  // includes.
   const order = [...runs.values()].toSorted(
     (a, b) => (b.parent?.index ?? 0) - (a.parent?.index ?? 0),
   );

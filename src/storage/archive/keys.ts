@@ -5,7 +5,7 @@ import { base64ToBytes, hexToBytes, systemErrorText } from "../../common/base/in
 import { ArchiveError } from "./errors.ts";
 
 export interface Key {
-  /** Eight hexadecimal digits that stand in names of objects, and tell nothing of the secret. */
+  /** Eight hexadecimal digits that appear in object names. They reveal nothing about the secret. */
   readonly id: string;
   readonly secret: Uint8Array;
 }
@@ -19,7 +19,8 @@ export function keyOf(secret: Uint8Array): Key {
 
 /**
  * Reads a key from each line: 32 bytes in hexadecimal or base64. Skips empty lines and comments
- * (`#`). Throws an `ArchiveError`, which never shows the content, unless there is a key.
+ * (`#`). Throws an `ArchiveError` if the file is unreadable, has an invalid line or has no key. The
+ * error never shows the file's content.
  */
 export function readKeys(path: string): Key[] {
   let text = "";
@@ -31,7 +32,9 @@ export function readKeys(path: string): Key[] {
   return keysIn(path, text);
 }
 
-/** As `readKeys`, for a process that must go on while the file's disk hangs. */
+/**
+ * Like `readKeys`, but asynchronous, so that the process keeps running if the file's disk hangs.
+ */
 export async function readKeysAgain(path: string): Promise<Key[]> {
   const failed = (error: Error): never => refuse(path, systemErrorText(error));
   return keysIn(path, await readFile(path, "utf8").catch(failed));

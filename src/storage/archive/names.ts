@@ -9,7 +9,7 @@
 import type { StoredObject } from "../object-store/index.ts";
 import { ArchiveError } from "./errors.ts";
 
-/** What the names of all versions begin with. Other objects are never read or deleted. */
+/** The prefix of object names in all format versions. Other objects are never read or deleted. */
 export const PREFIX = "quord-v";
 const VERSION = "1";
 
@@ -21,7 +21,9 @@ export interface Run {
   readonly id: string;
   /** Undefined: the objects are not encrypted. */
   readonly keyId: string | undefined;
-  /** The run that this one continues, and the entry that the member had in common with it. */
+  /**
+   * The run that this run continues, and the index of that run's entry that the member also had.
+   */
   readonly parent: { readonly id: string; readonly index: number } | undefined;
 }
 
@@ -36,12 +38,14 @@ export interface SnapshotPosition {
 export interface SegmentPosition {
   readonly firstIndex: number;
   readonly lastIndex: number;
-  /** The revision after the last entry; where the writer did not know it, a lower one. */
+  /**
+   * The revision after the last entry. It may be too low if the writer did not know the exact one.
+   */
   readonly revision: number;
   /** The lowest and the highest time of the entries. */
   readonly earliestMs: number;
   readonly latestMs: number;
-  /** The run has not shipped the entry before this segment, so no object is missing there. */
+  /** The run never shipped the entry before this segment, so a gap there is not a lost object. */
   readonly isStart: boolean;
 }
 
@@ -82,8 +86,8 @@ const SNAPSHOT = /^(\d{16})-(\d{1,16})-(\d{1,15})\.snapshot$/;
 const SEGMENT = /^(\d{16})-(\d{16})-(\d{1,16})-(\d{1,15})-(\d{1,15})-(start|next)\.log$/;
 
 /**
- * Undefined for a name that quord does not write. Throws for a name of another version. Pieces of
- * one folder share the `Run` in `runs`.
+ * Parses an object's name. Returns undefined for a name that quord does not write, and throws for a
+ * name of another format version. `runs` is a cache, so that pieces of one folder share a `Run`.
  */
 export function parseName(
   object: StoredObject,

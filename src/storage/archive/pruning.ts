@@ -17,31 +17,39 @@ export interface Now {
 }
 
 export interface Pruned extends EffectiveRetention {
-  /** With a refusal, some of them are still there. */
+  /** The objects that retention chose to delete. If `refusal` is set, some of them still exist. */
   readonly deleted: readonly Piece[];
-  /** The first deletion that the store refused, as Object Lock does. The others were made. */
+  /**
+   * The first deletion that the store refused, as under Object Lock. The others were still tried.
+   */
   readonly refusal: StoreError | undefined;
 }
 
 /** No upload takes this long, so one that is older belongs to a process that was killed. */
 const UPLOAD_MS_MAX = 24 * 3600 * 1000;
 
-/** A cluster whose members are still being restored needs its records, also after a later drill. */
+/**
+ * This many restore records are kept. A cluster whose members are still being restored needs its
+ * records, even if a test restore has added newer ones.
+ */
 const RESTORE_RECORDS_MAX = 100;
 
 /** The retention of one process. Its calls fail with a `StoreError`, and may be repeated. */
 export class Retention {
   #options: RetentionOptions;
-  /** The last record that counted. A destination that loses it gets it again. */
+  /** The last record that was in force. It is written again if the destination loses it. */
   #record: RetentionRecord | undefined;
-  /** Two readings of the clocks. `older` is the first of all, or at least one retention old. */
+  /**
+   * Two readings of the clocks. `older` is the very first reading, or at least one retention period
+   * old.
+   */
   #readings: { readonly older: Now; readonly newer: Now } | undefined;
 
   constructor(options: RetentionOptions) {
     this.#options = options;
   }
 
-  /** Makes sure that the destination has the record. Call it before the first upload, too. */
+  /** Stores the retention record if the destination lacks it. Also call this before any upload. */
   async remember(archive: Archive, catalog: Catalog, now: Now): Promise<EffectiveRetention> {
     const settled = this.#settle(catalog, now);
     const { record } = settled;
@@ -50,7 +58,8 @@ export class Retention {
       await writeRecord(archive, record);
     }
     this.#record = record;
-    // A flag that stays in a service's command line must not undo what others lengthen later.
+    // `--shorten-retention` acts only once. Left in a service's command line, it must not undo a
+    // longer retention that another process sets later.
     this.#options = { ...this.#options, mayShorten: false };
     return settled;
   }
@@ -58,7 +67,7 @@ export class Retention {
   /** Deletes what has expired, and what killed uploads left. `timeline` is the caller's own. */
   async prune(archive: Archive, catalog: Catalog, now: Now, timeline?: string): Promise<Pruned> {
     const { store, signal } = archive;
-    // On a full destination, only the deletions make room for the record.
+    // On a full destination, the record can be written only after the deletions have freed space.
     let isFull = false;
     const settled = await this.remember(archive, catalog, now).catch((error: unknown) => {
       isFull = error instanceof StoreError && error.problem === "full";
@@ -74,7 +83,8 @@ export class Retention {
       if (!(error instanceof StoreError && error.problem === "refused")) throw error;
       refusal ??= error;
     };
-    // Snapshots go first. Without them the old segments are no span, so no gap opens among them.
+    // Snapshots are deleted first. Without them the old segments form no span, so a partial
+    // deletion does not look like a gap.
     for (const kind of ["snapshot", "segment"]) {
       const names = deleted.filter((piece) => piece.kind === kind).map(({ name }) => name);
       await store.delete(names, signal).catch(note);
@@ -92,7 +102,9 @@ export class Retention {
     return settleRetention({ ...catalog, retention }, this.#options, now.wallMs);
   }
 
-  /** The time, less what the clock has jumped ahead during the last `keepMs` or a little more. */
+  /**
+   * The current time, minus any forward jumps of the clock in the last `keepMs` or a little more.
+   */
   #measuredMs(now: Now, keepMs: number): number {
     const { newer } = this.#readings!;
     if (now.steadyMs - newer.steadyMs >= keepMs) this.#readings = { older: newer, newer: now };
@@ -101,7 +113,7 @@ export class Retention {
   }
 }
 
-/** Records of retention are few, and stay. */
+/** The names of the restore records to delete. Retention records are few, and are never deleted. */
 function outdatedRecords({ records }: Catalog): string[] {
   const restores = records.filter((record) => record.kind === "restore");
   const highestFirst = restores.toSorted((a, b) => b.revision - a.revision);

@@ -1,18 +1,23 @@
 /**
- * What a destination remembers beside its backups. A record says all in its name, so nobody needs a
- * key for it, and it is never overwritten, which a bucket with Object Lock would refuse.
+ * Records are small facts that a destination stores beside its backups. A record's name holds all
+ * its data, so reading it needs no key. A record is never overwritten, which a bucket with Object
+ * Lock would refuse.
  *
  *   quord-v1/retention-v1-SERIAL-{KEEP,forever}-SINCE
  *   quord-v1/restore-v1-REVISION-FOUNDING-MEMBER
  *
- * Records have no folder of their own: one that root made would be closed to the backup's user.
+ * Records have no folder of their own: if root created that folder, the backup's user could not
+ * write to it.
  */
 import { textToBytes } from "../../common/base/index.ts";
 import type { Archive } from "./archive.ts";
 
 export interface RetentionRecord {
   readonly kind: "retention";
-  /** Rises when the retention is shortened. Of the highest serial, the longest record counts. */
+  /**
+   * Increases when the retention is shortened. Among the records with the highest serial, the one
+   * with the longest retention applies.
+   */
   readonly serial: number;
   /** Infinity: for ever. */
   readonly keepMs: number;
@@ -25,7 +30,7 @@ export interface RestoreRecord {
   readonly kind: "restore";
   /** The revision at which the member begins. */
   readonly revision: number;
-  /** Equal for the members of one new cluster that got the same state. */
+  /** Identifies the new cluster: equal for those of its members that got the same state. */
   readonly founding: bigint;
   readonly member: bigint;
 }
@@ -45,7 +50,10 @@ const RETENTION = /^quord-v1\/retention-v1-(\d{1,15})-(\d{1,15}|forever)-(\d{1,1
 const LATER_RETENTION = /^quord-v1\/retention-v(?!1-)\d+-/;
 const RESTORE = /^quord-v1\/restore-v1-(\d{1,15})-([\da-f]{1,16})-([\da-f]{1,16})$/;
 
-/** Undefined for any other name. A retention of a later version is taken to keep everything. */
+/**
+ * Returns undefined if the name is not a record's. A retention record of a later format version is
+ * read as "keep everything".
+ */
 export function parseRecord(name: string): ArchiveRecord | undefined {
   if (LATER_RETENTION.test(name)) {
     return { kind: "retention", serial: Infinity, keepMs: Infinity, sinceMs: 0 };
@@ -61,7 +69,7 @@ export function parseRecord(name: string): ArchiveRecord | undefined {
   return { kind: "restore", revision: Number(revision), ...ids };
 }
 
-/** The record that counts; of equal ones the oldest. */
+/** The retention record that is in force. Among equal records, the oldest is chosen. */
 export function rulingRetention(records: readonly ArchiveRecord[]): RetentionRecord | undefined {
   return records
     .filter((record) => record.kind === "retention")

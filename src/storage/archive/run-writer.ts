@@ -23,7 +23,7 @@ export interface SnapshotFacts extends SnapshotPosition {
   readonly settings: ReplaySettings | undefined;
 }
 
-/** Times are whole milliseconds. For entries without a stamp, the writer takes its own clock. */
+/** Times are whole milliseconds. For entries without a timestamp, the writer uses its own clock. */
 export type SegmentFacts = Pick<SegmentPosition, "revision" | "earliestMs" | "latestMs">;
 
 /**
@@ -33,12 +33,12 @@ export type SegmentFacts = Pick<SegmentPosition, "revision" | "earliestMs" | "la
 export class RunWriter {
   readonly run: Run;
   readonly #archive: Archive;
-  /** The last entry that this run, or the one that it continues, has shipped. */
+  /** The index of the last entry that this run, or the run that it continues, has shipped. */
   #shipped: number | undefined;
 
   /**
    * Begins a timeline, which needs a snapshot first. With `tip` it continues that timeline instead:
-   * the caller has seen that the member has the tip's entries (`isSameEntry`). `id` is 12
+   * the caller must have checked that the member has the tip's entries (`isSameEntry`). `id` is 12
    * hexadecimal digits that no other run has.
    */
   constructor(
@@ -57,15 +57,16 @@ export class RunWriter {
     this.#shipped = parent?.index;
   }
 
-  /** `file` is what `snapshot save` writes. If it throws, no object appears. */
+  /** `file` has the format of `snapshot save`. If reading it throws, no object is stored. */
   async putSnapshot(file: Chunks, facts: SnapshotFacts): Promise<Snapshot> {
     const name = snapshotName(this.run, facts);
     return (await this.#put(name, encodeSnapshot(file, facts.settings))) as Snapshot;
   }
 
   /**
-   * Stores consecutive entries, at least one. If they do not follow the last ones, their name notes
-   * the gap; a restore can use them only after a snapshot of the index before them, or a later one.
+   * Stores one or more consecutive entries. If they do not follow the last shipped entry, the
+   * segment's name marks the gap. A restore can then use them only from a snapshot at the index
+   * just before them, or from a later snapshot.
    */
   async putSegment(entries: readonly Entry[], facts: SegmentFacts): Promise<Segment> {
     const [firstIndex, lastIndex] = [entries[0]!.index, entries.at(-1)!.index];

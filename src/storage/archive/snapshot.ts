@@ -37,7 +37,9 @@ export async function* encodeSnapshot(file: Chunks, settings: ReplaySettings | u
 export interface OpenedSnapshot {
   /** Undefined for a snapshot of a server that ships no log. */
   readonly settings: ReplaySettings | undefined;
-  /** Use nothing of the snapshot before this stream has ended: only then all is checked. */
+  /**
+   * The snapshot is verified only when this stream has ended. Use none of its bytes before then.
+   */
   readonly file: Chunks;
 }
 
@@ -48,7 +50,7 @@ export async function readSnapshot(archive: Archive, snapshot: Snapshot): Promis
   return { settings, file: stream.rest() };
 }
 
-/** Whether the server sent its log, so that the entries behind the snapshot were to be stored. */
+/** Whether the snapshot's server sent its log, so that entries after the snapshot should exist. */
 export async function hasLog(archive: Archive, snapshot: Snapshot): Promise<boolean> {
   const stream = new ByteStream(readObject(archive, snapshot));
   const { settings } = await takeDescription(archive, snapshot, stream);

@@ -1,4 +1,4 @@
-/** Archives in memory, and a made-up log whose entries can be told from each other. */
+/** Archives in memory, and a synthetic log whose entries are all different. */
 import { buffer } from "node:stream/consumers";
 import { textToBytes } from "../../common/base/index.ts";
 import type { Entry } from "../../wire/proto/index.ts";
@@ -83,7 +83,7 @@ export function snap(writer: RunWriter, index: number, file?: Chunks): Promise<S
   return writer.putSnapshot(file ?? chunksOf(textToBytes(`state${index}`)), facts);
 }
 
-/** One turn of retention, by a process that may shorten it. Returns what it has deleted. */
+/** Runs retention once, as a process that may shorten it. Returns the deleted objects. */
 export async function prune(
   archive: Archive,
   { keepMs, nowMs }: RetentionPolicy,

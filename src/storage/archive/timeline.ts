@@ -1,6 +1,8 @@
 import type { Piece, Segment, Snapshot } from "./names.ts";
 
-/** Snapshots and segments of one log. Several runs may have written them, also twice. */
+/**
+ * The snapshots and segments of one log. Several runs may have written them, even with overlaps.
+ */
 export interface Timeline {
   readonly id: string;
   /** In the order of their indexes. */
@@ -9,7 +11,7 @@ export interface Timeline {
   readonly segments: readonly Segment[];
   /** What can be restored, in order. */
   readonly spans: readonly Span[];
-  /** What cannot be restored behind the first snapshot, in order. */
+  /** The stretches after the first snapshot that cannot be restored, in order. */
   readonly gaps: readonly Gap[];
   /** The highest index, revision and time in any object. */
   readonly lastIndex: number;
@@ -17,7 +19,7 @@ export interface Timeline {
   readonly lastMs: number;
 }
 
-/** A snapshot, and the log behind it as far as no entry lacks. */
+/** A snapshot, and the log after it up to the first missing entry. */
 export interface Span {
   readonly first: Snapshot;
   readonly lastIndex: number;
@@ -25,13 +27,13 @@ export interface Span {
   readonly lastMs: number;
 }
 
-/** The entries behind a span, up to the next snapshot or to the end of the timeline. */
+/** The entries after a span, up to the next snapshot or to the end of the timeline. */
 export interface Gap {
   readonly after: Span;
   readonly until: Snapshot | undefined;
   /**
-   * Set if the entries were stored, and their object is gone. Otherwise the backup never got them:
-   * it was away for too long, or the server ships no log.
+   * The segment after the gap, if the entries were stored and their object is gone. Undefined if
+   * the backup never got them, because it was down for too long or the server ships no log.
    */
   readonly missingBefore: Segment | undefined;
 }
@@ -52,12 +54,12 @@ export const lastMsOf = (piece: Piece): number =>
 export const startOf = (piece: Piece): number =>
   piece.kind === "snapshot" ? piece.index : piece.firstIndex - 1;
 
-/** The time at the end of a timeline. Its `lastMs` may come from a clock that was ahead once. */
+/** The time of a timeline's last objects. `lastMs` may be higher, if a clock was once ahead. */
 export const writtenMsOf = ({ snapshots, segments }: Timeline): number =>
   Math.max(snapshots.at(-1)?.timeMs ?? 0, segments.at(-1)?.latestMs ?? 0);
 
 export function timelineOf(id: string, unsorted: readonly Piece[]): Timeline {
-  // A snapshot stands before the segment that follows it.
+  // A snapshot sorts before the segment that continues from it.
   const rank = (piece: Piece): number => (piece.kind === "snapshot" ? 0 : 1);
   const pieces = unsorted.toSorted(
     (a, b) => startOf(a) - startOf(b) || rank(a) - rank(b) || lastMsOf(a) - lastMsOf(b),
@@ -81,7 +83,7 @@ export function timelineOf(id: string, unsorted: readonly Piece[]): Timeline {
 
 function spansOf(pieces: readonly Piece[]): Span[] {
   const spans: Span[] = [];
-  /** The segment that reaches furthest. It may begin before a span's snapshot, and end behind it. */
+  /** The segment that reaches furthest. It may begin before a span's snapshot, and end after it. */
   let furthest: Segment | undefined;
   for (const piece of pieces) {
     const span = spans.at(-1);

@@ -3,12 +3,12 @@ import { StoreError } from "./store.ts";
 
 /** A call that takes longer counts as a failure. */
 const SILENCE_MS = 60_000;
-/** Whoever has failed waits only so long for the call that cleans up. */
+/** After a failure, the caller waits only this long for the call that cleans up. */
 const CLEAN_UP_MS = 3000;
-/** Nothing can end a call that hangs, and each holds a thread of the process's pool. */
+/** The most calls that may hang. They cannot be cancelled, and each holds a thread of the pool. */
 const LATE_CALLS_MAX = 4;
 
-/** Calls on a file system that may hang, as a share does whose server is away. */
+/** Calls on a file system that may hang, such as a network share whose server is down. */
 export class FileCalls {
   readonly #folder: string;
   /** The calls that have been under way for more than `SILENCE_MS`. */
@@ -23,7 +23,10 @@ export class FileCalls {
     if (this.#late >= LATE_CALLS_MAX) throw this.#silent();
   }
 
-  /** Leaves the call behind when the signal is aborted, or with a `StoreError` when it is late. */
+  /**
+   * Waits for `call`. Stops waiting and rejects when the signal is aborted, or with a `StoreError`
+   * after `SILENCE_MS`. The call itself keeps running.
+   */
   wait<T>(call: Promise<T>, signal?: AbortSignal): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
     let isLate = false;

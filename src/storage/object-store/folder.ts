@@ -12,7 +12,7 @@ import { type ObjectStore, type StoredObject, StoreError, type StoreProblem } fr
 /** The end of the name of a file that is still being written. */
 const UNFINISHED = ".unfinished";
 const CHUNK_BYTES = 256 * 1024;
-/** A share that hangs holds so many threads of the pool. */
+/** The `stat` calls in flight. A hung network share blocks this many threads of the pool. */
 const STATS_AT_ONCE = 8;
 /** A file is synced in steps of this size, so that a slow share is not taken for a silent one. */
 const SYNC_BYTES = 8 * 1024 * 1024;
@@ -56,7 +56,7 @@ export class FolderStore implements ObjectStore {
     }
   }
 
-  /** Resolves with the size of the file, which gets its name when all of it is synced. */
+  /** Writes a temporary file, syncs it, and renames it to `path`. Resolves with the file's size. */
   async #write(path: string, body: Chunks, signal?: AbortSignal): Promise<number> {
     const part = `${path}.${randomUUID()}${UNFINISHED}`;
     const opening = open(part, "wx", 0o600);
@@ -157,7 +157,7 @@ export class FolderStore implements ObjectStore {
   async *#files(search: Search): AsyncIterable<ListedFile> {
     try {
       if (await this.#isThere(search.signal)) yield* this.#filesIn("", search);
-      // A share that has gone meanwhile has cut the list short.
+      // Check again: if the share was unmounted meanwhile, the listing is incomplete.
       await this.#isThere(search.signal);
     } catch (error) {
       throw explained(error, `cannot list ${this.url}`);
@@ -188,7 +188,10 @@ export class FolderStore implements ObjectStore {
     }
   }
 
-  /** False if the folder may be made. Throws a `StoreError` while its share is away. */
+  /**
+   * Whether the folder exists. If not, it may be created. Throws a `StoreError` while its network
+   * share is unmounted.
+   */
   async #isThere(signal?: AbortSignal): Promise<boolean> {
     this.#calls.admit();
     const status = await this.#calls.wait(lookAt(this.url, this.#seen), signal);
@@ -217,7 +220,9 @@ async function makeRoot(root: string): Promise<void> {
   }
 }
 
-/** Never makes `root` itself, whose share may have gone since it was looked at. */
+/**
+ * Creates `folder` under `root`, but never `root`, whose share may have been unmounted just now.
+ */
 async function makeBelow(root: string, folder: string): Promise<void> {
   const path = join(root, folder);
   if (folder === "." || (await stat(path).catch(unlessAbsent)) !== undefined) return;

@@ -1,6 +1,7 @@
 /**
- * Tells a folder that was removed from one whose share was unmounted. Nothing may be written in the
- * second case: it would land below the mount point, and be hidden when the share returns.
+ * Distinguishes a removed folder from one whose network share was unmounted. In the second case
+ * nothing may be written: the files would land on the local disk under the mount point, and be
+ * hidden when the share is mounted again.
  */
 import { realpath, stat } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -20,18 +21,22 @@ interface Identity {
 
 export type MountStatus =
   | { readonly kind: "there"; readonly place: FolderLocation }
-  /** The folder has never been seen, or it alone was removed. It may be made. */
+  /** The folder has never been seen, or was removed while its parent stayed. It may be created. */
   | { readonly kind: "absent" }
   | { readonly kind: "unmounted" };
 
-/** Costs one call while the folder stays where it was. Rejects with the system's error. */
+/**
+ * Checks whether the folder is still mounted. This costs one system call while the folder stays
+ * where it was. Rejects with the system's error.
+ */
 export async function lookAt(path: string, seen: FolderLocation | undefined): Promise<MountStatus> {
   const folder = await identityOf(path);
   if (folder === undefined) {
     return { kind: seen === undefined || (await isRemovedAlone(seen)) ? "absent" : "unmounted" };
   }
   if (seen !== undefined && isSame(folder, seen.folder)) return { kind: "there", place: seen };
-  // A share that is mounted again may get a new device, but never that of a directory above it.
+  // A remounted share may get a new device number, but never that of a directory above it. Such a
+  // number means that the path now leads to the bare mount point.
   const isUncovered =
     folder.dev !== seen?.folder.dev && seen?.above.some(({ dev }) => dev === folder.dev) === true;
   return isUncovered

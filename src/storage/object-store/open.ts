@@ -7,7 +7,7 @@ import { s3Settings } from "./s3-settings.ts";
 import { S3Store } from "./s3.ts";
 import { type ObjectStore, StoreError } from "./store.ts";
 
-/** The flags of every command that opens a store. Secrets have none: `ps` would show them. */
+/** The flags of every command that opens a store. None takes a secret, which `ps` would show. */
 export const STORE_FLAGS = {
   "s3-endpoint": stringFlag(
     "URL of an S3 server other than Amazon's (or AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL)",
@@ -41,15 +41,19 @@ export function openStore(url: string, options: StoreOptions): ObjectStore {
   }
   const problem = whyNoPath(url, options);
   if (problem === undefined) return new FolderStore(url);
-  // What stands between a colon and an @ may be a password, and S3's keys have slashes.
+  // Hide the text between a colon and an @. It may be a password or an S3 key, which can contain
+  // slashes.
   const shown = quoteText(url.replace(/^([^:]*:\/{0,2}).*@/s, "$1...@"));
   throw new StoreError("refused", `the destination ${shown} ${problem}`);
 }
 
-/** `10:05` or `10:05:59`, unless the hour is the end of a name or an address, as in `nas01:22`. */
+/** Matches a time such as `10:05` or `10:05:59`, but not a host with a port, such as `nas01:22`. */
 const TIMES = /(?<=^|[ _+-]|\dT)[0-2]?\d(:[0-5]\d){1,2}(?!\d)/g;
 
-/** A backup that was meant for another machine must not end up on this one, and look well. */
+/**
+ * Says why `text` is not accepted as a local path, if it is not. A backup that was meant for
+ * another machine must not end up on this one and appear to succeed.
+ */
 function whyNoPath(text: string, { flags }: StoreOptions): string | undefined {
   const bucket =
     "write s3://bucket/prefix, with --s3-endpoint URL for a server other than Amazon's";
@@ -66,7 +70,8 @@ function whyNoPath(text: string, { flags }: StoreOptions): string | undefined {
     const share = "mount its folder and name the mount point";
     return `looks like another machine: ${share}, or ${bucket}; ${local}`;
   }
-  // A script may pass its region and keys to all its commands, but then names a folder clearly.
+  // A script may pass its S3 region and keys to all its commands. So a destination that is clearly
+  // a path (it begins with `.` or `/`) conflicts only with `--s3-endpoint`.
   const names = /^[./]/.test(text) ? ["s3-endpoint" as const] : S3_FLAGS;
   const flag = names.find((name) => flags[name]);
   if (flag === undefined) return undefined;

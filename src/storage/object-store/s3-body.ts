@@ -8,7 +8,10 @@ export interface Body {
   readonly sha256: Buffer;
 }
 
-/** A piece is hashed within a slice, and leaves a slow line before that is taken for a silent one. */
+/**
+ * Small enough to be hashed within one slice of the event loop, and to be sent over a slow
+ * connection before the silence timeout ends the request.
+ */
 const PIECE_BYTES = 128 * 1024;
 
 export async function bodyOf(bytes: Uint8Array): Promise<Body> {

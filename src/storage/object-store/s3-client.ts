@@ -1,6 +1,7 @@
 /**
- * Requests to S3: signed by aws4fetch, sent by Node's client, and repeated. Node's `fetch` would
- * take no CA bundle. Redirections are not followed, so requests go only to the endpoint.
+ * Requests to S3: signed by aws4fetch, sent by Node's client, and retried. Node's `fetch` is not
+ * used, because it accepts no CA bundle. Redirections are not followed, so requests go only to the
+ * endpoint.
  */
 import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
@@ -34,7 +35,7 @@ export interface S3Request {
   /** What a failure's message begins with: `cannot write s3://bucket/name`. */
   readonly what: string;
   readonly method: "GET" | "PUT" | "POST" | "DELETE";
-  /** Without it, the request is about the bucket. */
+  /** The object's key. Without a key, the request is about the bucket. */
   readonly key?: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
@@ -56,15 +57,15 @@ export interface S3Answer {
 export interface S3Response {
   readonly status: number;
   readonly headers: IncomingMessage["headers"];
-  /** Must be read, to its end or not. */
+  /** The caller must start reading the body, but may stop before its end. */
   readonly body: Chunks;
 }
 
-/** An answer of the server that is no success. */
+/** An error response from the server. */
 export class S3Error extends StoreError {
   /** S3's name of the error, or else the status. */
   readonly code: string;
-  /** An earlier try may have had the effect that this one was refused for. */
+  /** This was a retry, so the server may have refused it because an earlier try had succeeded. */
   isAfterRetry = false;
 
   constructor(what: string, { status, headers }: S3Response, xml: string) {
@@ -106,7 +107,7 @@ export class S3Client {
     this.#route = routeTo(settings, retryPolicy.silenceMs);
   }
 
-  /** A request with a short answer, repeated while it fails for a cause that may pass. */
+  /** Sends a request that has a short answer, and retries it after transient failures. */
   async call(request: S3Request): Promise<S3Answer> {
     for (let tries = 1; ; tries++) {
       try {
@@ -134,7 +135,7 @@ export class S3Client {
     await sleep(this.#retryPolicy.pauseMs * 2 ** (tries - 1) * (0.5 + Math.random() / 2), signal);
   }
 
-  /** One try. Resolves at the head of a successful answer. */
+  /** Sends the request once. Resolves when the headers of a successful response have arrived. */
   async send(request: S3Request): Promise<S3Response> {
     const { url, headers } = await this.#sign(request);
     const response = await this.#exchange(url, headers, request);
@@ -170,7 +171,8 @@ export class S3Client {
     const { silenceMs } = this.#retryPolicy;
     signal?.throwIfAborted();
     const outgoing = this.#route(url, { method, headers, signal });
-    // A request that waits for a proxy's tunnel reports nothing when it is destroyed or aborted.
+    // A request that waits for a proxy's tunnel emits no error when it is destroyed or aborted, so
+    // this promise is rejected directly.
     const head = Promise.withResolvers<S3Response>();
     let timer: Timer | undefined;
     let isAnswered = false;
@@ -197,7 +199,7 @@ export class S3Client {
       try {
         watch(incoming);
         for await (const chunk of incoming) {
-          // The time that the reader takes is not the server's silence.
+          // Time spent in the consumer does not count towards the server's silence timeout.
           timer?.stop();
           yield chunk;
           watch(incoming);
@@ -235,7 +237,10 @@ function connectionError(what: string, error: Error & { code?: string }): StoreE
   return new StoreError(isUntrusted ? "refused" : "unavailable", message);
 }
 
-/** The page of a proxy must not pass for a stored object, nor half a list for all of it. */
+/**
+ * Whether a response is a complete answer from S3. A proxy's web page must not be taken for a
+ * successful upload, nor a truncated listing for a complete one.
+ */
 function isFromS3(xml: string, root: string | undefined): boolean {
   if (root !== undefined) return xml.includes(`</${root}>`);
   return /<\w+(Result|Response)[\s/>]|^(<\?xml[^>]*>)?\s*$/.test(xml);
@@ -251,7 +256,7 @@ async function readText({ body }: S3Response): Promise<string> {
   return bytesToText(await stream.take(ANSWER_BYTES_MAX).finally(() => stream.close()));
 }
 
-/** Percent-encoding as signatures have it: all but RFC 3986's unreserved characters. */
+/** Percent-encodes as S3 signatures require: everything except RFC 3986's unreserved characters. */
 function escape(text: string): string {
   const hex = (character: string): string => character.charCodeAt(0).toString(16).toUpperCase();
   return encodeURIComponent(text.toWellFormed()).replace(/[!'()*]/g, (one) => `%${hex(one)}`);

@@ -1,4 +1,4 @@
-/** The way to a bucket's server: which proxy a request passes, and whom its connection trusts. */
+/** How to reach a bucket's server: which proxy to use, and which authorities to trust. */
 import type { Agent, ClientRequest, RequestOptions } from "node:http";
 import { isIP, type LookupFunction, type Socket } from "node:net";
 import type { SecureContext } from "node:tls";
@@ -74,7 +74,7 @@ const addressOf = (proxy: Proxy): Proxy => ({
   port: proxy.port ?? (hasTls(proxy) ? 443 : 80),
 });
 
-/** TLS names no address to a server. */
+/** The server name for TLS (SNI). It is empty for an IP address, which SNI does not allow. */
 const nameOf = (host: string): string => (isIP(host) === 0 ? host : "");
 
 /** `systemLookUp` in the form that Node's sockets call. */

@@ -1,4 +1,7 @@
-/** Where a bucket is and who asks. Only flags and variables say so: nothing is searched for. */
+/**
+ * A bucket's location and credentials. They come only from flags and environment variables: no
+ * default files or services are searched.
+ */
 import { quoteText, systemErrorText } from "../../common/base/index.ts";
 import { readFileInTime, readFileNow } from "../../common/files/index.ts";
 import { type Proxy, proxyFor } from "../../wire/sockets/index.ts";
@@ -15,7 +18,7 @@ export interface Credentials {
 export interface S3Settings {
   /** `s3://bucket/prefix` */
   readonly url: string;
-  /** The bucket at its server, without a slash at the end. */
+  /** The bucket's HTTP URL, without a slash at the end. */
   readonly bucketUrl: string;
   /** Empty, or with a slash at its end, so that `prod` never touches `prod-eu`. */
   readonly prefix: string;
@@ -25,7 +28,7 @@ export interface S3Settings {
   readonly proxy: Proxy | undefined;
   /** The headers that ask the server to encrypt a new object. */
   readonly encryption: Readonly<Record<string, string>>;
-  /** Called for each request, since keys of a session expire. */
+  /** Called for each request, because temporary credentials expire. */
   credentials(): Promise<Credentials>;
 }
 
@@ -122,7 +125,7 @@ function fixedCredentials(env: Variables): () => Promise<Credentials> {
   return async () => credentials;
 }
 
-/** Throws at once if the file is not valid now. */
+/** Returns a function that reads the credentials file anew. Throws if the file is invalid now. */
 function followCredentials(path: string, profile: string): () => Promise<Credentials> {
   const parse = (bytes: Buffer): Credentials =>
     credentialsIn(readVariables(bytes.toString(), path, profile), path);

@@ -1,8 +1,8 @@
 /**
- * Uploads to S3, and the proof that the server has them. The ETag is that proof where it is the MD5
- * of what was sent. Any other answer costs a download of the object. A server that has passed it is
- * trusted to check the `Content-MD5` of each request, while its answers stay of that kind: a
- * download for each upload would double the requests.
+ * Uploads objects to S3, and verifies that the server has them. An ETag that equals the MD5 of the
+ * sent bytes is proof enough. After any other answer, the object is downloaded and compared. A
+ * server that has passed this comparison is trusted to check the `Content-MD5` of each request, as
+ * long as its ETags stay of the same kind. A download for each upload would double the requests.
  */
 import { createHash } from "node:crypto";
 import { allocBytes, textToBytes } from "../../common/base/index.ts";
@@ -42,7 +42,7 @@ export class S3Uploader {
   readonly #client: S3Client;
   /** The request that begins an object carries these headers. S3 refuses them on a part. */
   readonly #encryption: Readonly<Record<string, string>>;
-  /** The kind of the last answer that an MD5 or a download has borne out. */
+  /** The kind of ETag in the last answer that was verified, by its MD5 or by a download. */
   #trusted: EtagKind = "md5";
 
   constructor(client: S3Client, encryption: Readonly<Record<string, string>>) {
@@ -65,7 +65,8 @@ export class S3Uploader {
     const body = await bodyOf(bytes);
     const subject = { ...upload.object, headers: this.#encryption };
     const part = await this.#send(subject, body).catch((error: unknown) => {
-      // A server that lets nobody overwrite an object refuses the try after a lost answer.
+      // If the answer to a successful try was lost, a server that forbids overwriting refuses the
+      // retry.
       const mayExist =
         error instanceof S3Error && error.isAfterRetry && error.problem === "refused";
       if (!mayExist) throw error;
@@ -87,7 +88,7 @@ export class S3Uploader {
       // The parts cost money until they are removed. If this one try fails, `sweep` finds them.
       const abort = { ...object, query, signal: undefined };
       await this.#client.call({ ...abort, method: "DELETE", isOnce: true }).catch(() => {});
-      // Somebody has aborted this upload, which says nothing against the next one.
+      // Somebody else aborted this upload. A new upload may succeed, so the error is transient.
       const isGone = error instanceof S3Error && error.code === "NoSuchUpload";
       throw isGone ? new StoreError("unavailable", error.message) : error;
     }
@@ -95,7 +96,8 @@ export class S3Uploader {
 
   async #sendParts(subject: Subject, first: Uint8Array, rest: ByteStream): Promise<Part[]> {
     const parts: Part[] = [];
-    // Chunks that waited for their request would grow old, and be collected only much later.
+    // Reuse one buffer. Chunks that waited for their request would reach V8's old generation, and
+    // be collected only much later.
     const buffer = allocBytes(PART_BYTES);
     for (let bytes = first; bytes.length > 0; bytes = await rest.fill(buffer)) {
       if (parts.length === PARTS_MAX) {
@@ -128,7 +130,8 @@ export class S3Uploader {
       // If the answer to an earlier try was lost, the object exists, and its upload no longer does.
       return despite(error, upload, parts);
     }
-    // Servers make the ETag of the whole in different ways, so its size has to do.
+    // Servers compute the ETag of a multipart object in different ways, so only the size is
+    // checked.
     const bytes = parts.reduce((sum, part) => sum + part.bytes, 0);
     const isProved = parts.every((part) => part.isProved) && (await upload.size()) === bytes;
     if (!isProved) await this.#prove(upload, parts);
@@ -147,7 +150,7 @@ export class S3Uploader {
   }
 }
 
-/** Throws the error, unless the object is there all the same. */
+/** Throws `error`, unless a download shows that the object was stored in spite of it. */
 async function despite(error: S3Error, upload: Upload, parts: readonly Sent[]): Promise<void> {
   if (await consistsOf(upload.read(), parts).catch(() => false)) return;
   upload.object.signal?.throwIfAborted();

@@ -12,7 +12,7 @@ const DELETES_MAX = 1000;
 /** After so many refusals of single deletions, the rest is not tried: each costs a request. */
 const REFUSALS_MAX = 100;
 
-/** The first bytes of a web page. Its content type says nothing: Swift gives that to all answers. */
+/** Matches the start of a web page. The content type is no help: Swift labels all answers HTML. */
 const WEB_PAGE = /^\s*<(!doctype html|!--|html|head|body|meta|title|script|h1)/i;
 
 /** Objects in a bucket. Uses no conditional write and no newer checksum: many servers lack them. */
@@ -35,7 +35,7 @@ export class S3Store implements ObjectStore {
     return this.#uploader.put({ object, read, size }, body);
   }
 
-  /** Goes on where a broken answer ended. */
+  /** If the response breaks off, the download resumes at the byte where it stopped. */
   async *get(name: string, signal?: AbortSignal): Chunks {
     const object = { what: `cannot read ${this.url}/${name}`, key: this.#prefix + name, signal };
     let offset = 0;
@@ -63,7 +63,10 @@ export class S3Store implements ObjectStore {
     }
   }
 
-  /** The answer to HEAD would not tell S3 from a proxy's page, nor a lost object from a lost bucket. */
+  /**
+   * Uses a listing. An answer to HEAD has no body, so it cannot distinguish S3 from a proxy's page,
+   * or a missing object from a missing bucket.
+   */
   async sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined> {
     for await (const one of this.list(name, signal)) if (one.name === name) return one.bytes;
     return undefined;
@@ -89,7 +92,7 @@ export class S3Store implements ObjectStore {
     for (let at = 0; at < names.length; at += DELETES_MAX) {
       const keys = names.slice(at, at + DELETES_MAX).map((name) => this.#prefix + name);
       const refused = await this.#deleteAtOnce(bucket, keys).catch((error: unknown) => {
-        // Servers without batches refuse them in many ways: 400 at Google, 403 at NetApp, 405, 501.
+        // Servers without batch deletion refuse it variously: 400 (Google), 403 (NetApp), 405, 501.
         if (!(error instanceof S3Error)) throw error;
         return this.#deleteSingly(bucket, keys);
       });
@@ -98,7 +101,7 @@ export class S3Store implements ObjectStore {
     if (refusal !== undefined) throw refusal;
   }
 
-  /** Resolves with the first refusal of a key. */
+  /** Deletes the keys in one request. Resolves with the error for the first refused key, if any. */
   async #deleteAtOnce(bucket: Subject, keys: readonly string[]): Promise<StoreError | undefined> {
     const objects = keys.map((key) => `<Object>${element("Key", key)}</Object>`).join("");
     const body = await bodyOf(textToBytes(`<Delete><Quiet>true</Quiet>${objects}</Delete>`));
@@ -149,7 +152,10 @@ export class S3Store implements ObjectStore {
     await this.#client.call({ ...subject, method: "DELETE" }).catch(unlessGone);
   }
 
-  /** `cursors` has the parameters that ask for the next page, and the elements with their values. */
+  /**
+   * Yields the pages of a listing. `cursors` maps each query parameter that asks for the next page
+   * to the XML element that holds its value.
+   */
   async *#pages(
     subject: Subject,
     root: string,

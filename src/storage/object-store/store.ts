@@ -9,9 +9,10 @@ export interface StoredObject {
 }
 
 /**
- * Named bytes. A name is a relative path with `/` between its parts. All calls fail with a
- * `StoreError`, with the error of `body`, or with the reason of their signal. What a proxy or the
- * empty mount point of a share says in the store's place is a failure, never an answer.
+ * A store of named objects. A name is a relative path with `/` between its parts. All calls fail
+ * with a `StoreError`, with the error of `body`, or with the reason of their signal. A proxy's web
+ * page, or the empty mount point of a network share, is reported as a failure and never taken for
+ * the store's content.
  */
 export interface ObjectStore {
   /** The destination, for messages. It holds no secret. */
@@ -27,12 +28,14 @@ export interface ObjectStore {
   sizeOf(name: string, signal?: AbortSignal): Promise<number | undefined>;
   /**
    * The objects whose names begin with `prefix`, at any depth, in no certain order. With `after`,
-   * only names that sort behind it; the others cost nothing.
+   * only names that sort after that name are listed, and the skipped ones cost nothing.
    */
   list(prefix: string, signal?: AbortSignal, after?: string): AsyncIterable<StoredObject>;
-  /** A name that does not exist is no error. One that is refused fails the call after the others. */
+  /**
+   * A missing name is no error. If a deletion is refused, the rest are tried before the call fails.
+   */
   delete(names: readonly string[], signal?: AbortSignal): Promise<void>;
-  /** Removes what killed processes left of uploads below `prefix` that began before `beforeMs`. */
+  /** Removes the remains of unfinished uploads under `prefix` that began before `beforeMs`. */
   sweep(prefix: string, beforeMs: number, signal?: AbortSignal): Promise<void>;
 }
 
@@ -40,7 +43,7 @@ export interface ObjectStore {
  * - `missing`: no such object
  * - `full`: no space, or a quota
  * - `refused`: wrong settings, credentials or rights; another try would fail in the same way
- * - `unavailable`: no answer, or a failure that may pass
+ * - `unavailable`: no answer, or a transient failure
  */
 export type StoreProblem = "missing" | "full" | "refused" | "unavailable";
 

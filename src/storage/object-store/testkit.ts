@@ -1,4 +1,4 @@
-/** A server that plays S3 from a script. */
+/** A fake S3 server that gives scripted answers. */
 import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders, type ServerResponse } from "node:http";

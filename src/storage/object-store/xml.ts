@@ -1,4 +1,4 @@
-/** The little of XML that S3's answers need: elements without attributes, and references. */
+/** Just enough XML for S3's answers: elements without attributes, and character references. */
 
 const NAMED: Readonly<Record<string, string>> = {
   amp: "&",

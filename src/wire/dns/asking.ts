@@ -15,7 +15,7 @@ import {
 import { endOfName, readQuestion } from "./query.ts";
 import { encodeName, SRV_TARGET_AT, u16 } from "./records.ts";
 
-/** The fields of SRV are 0 in other records. */
+/** One record of a response. `priority`, `weight` and `port` are 0 except in SRV records. */
 export interface Answer {
   /** An address for A and AAAA, a name without the last dot for PTR and SRV. */
   readonly text: string;
@@ -25,15 +25,15 @@ export interface Answer {
 }
 
 /**
- * The answers of the type that was asked for, of which a name that does not exist has none. Or the
- * question must be asked again: over TCP ("truncated"), or of another server ("failed").
+ * The records of the requested type; none if the name does not exist. Otherwise the question must
+ * be asked again: over TCP ("truncated"), or of another server ("failed").
  */
 export type Reply = readonly Answer[] | "truncated" | "failed";
 
 /** The answers for a name that does not exist, and so has no records of another type either. */
 export const NO_SUCH_NAME: readonly Answer[] = [];
 
-/** Whether DNS can be asked for a name. */
+/** Whether a text is a valid name for a DNS query. */
 export function isName(text: string): boolean {
   const name = text.replace(/\.$/, "");
   const isLabel = (label: string): boolean =>
@@ -57,7 +57,7 @@ export function encodeQuery({ id, name, type, hasEdns }: Asked): Uint8Array {
   return Uint8Array.from(octets, (octet) => octet.charCodeAt(0));
 }
 
-/** Reads a message of any content. Undefined if it is no response to this query (RFC 5452 §9.1). */
+/** Decodes untrusted bytes. Undefined if they are not a response to this query (RFC 5452 §9.1). */
 export function decodeReply(message: Uint8Array, query: Uint8Array): Reply | undefined {
   if (message.length < HEADER_BYTES || u16At(message, 0) !== u16At(query, 0)) return undefined;
   const flags = u16At(message, 2);
@@ -71,13 +71,13 @@ export function decodeReply(message: Uint8Array, query: Uint8Array): Reply | und
   if (hasFailed) return "failed";
   if ((flags & FLAG.truncated) !== 0) return "truncated";
   if (code === CODE.NXDOMAIN) return NO_SUCH_NAME;
-  // This server neither knows the zone nor asks others, so its empty response means nothing.
+  // This server is neither authoritative nor recursive, so its empty response means nothing.
   const isLame = (flags & (FLAG.authoritative | FLAG.recursionAvailable)) === 0;
   if (isLame && u16At(message, 6) === 0) return "failed";
   return readAnswers(message, HEADER_BYTES + repeated.bytes.length, asked.type);
 }
 
-/** The server has followed aliases, so records of other types are passed over. */
+/** The server has already followed any aliases (CNAME), so records of other types are skipped. */
 function readAnswers(message: Uint8Array, start: number, type: number): Reply {
   const answers: Answer[] = [];
   for (let at = start, left = u16At(message, 6); left > 0; left--) {
@@ -103,7 +103,7 @@ function textOf(message: Uint8Array, type: number, start: number, end: number): 
   return Array.from({ length: 8 }, (_, i) => u16At(message, start + 2 * i).toString(16)).join(":");
 }
 
-/** Undefined for a faulty name, such as one whose pointers go round. */
+/** Returns undefined for a malformed name, such as one whose compression pointers form a loop. */
 function readName(message: Uint8Array, start: number): string | undefined {
   const labels: string[] = [];
   for (let at = start, steps = 0; at < message.length && steps < NAME_BYTES_MAX; steps++) {

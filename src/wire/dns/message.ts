@@ -7,8 +7,9 @@
  *   12  ...  question: name, u16 type, u16 class
  *       ...  records: name, u16 type, u16 class, u32 TTL, u16 length, data
  *
- * A name is a row of labels, each behind a byte with its length. It ends with an empty label, or
- * with a pointer: two bytes that have the top two bits set and say where the rest stands.
+ * A name is a sequence of labels, each preceded by a byte with its length. It ends with an empty
+ * label, or with a pointer: two bytes that have the top two bits set and say where the rest of the
+ * name is.
  */
 
 /** Bytes as a string, one character for each: a tenth of the memory of a short `Uint8Array`. */

@@ -18,7 +18,10 @@ export interface Question {
   readonly labels: readonly Octets[];
   readonly type: number;
   readonly class: number;
-  /** The question as it was sent: a view of the message. Resolvers check its case in the answer. */
+  /**
+   * The question as it was sent: a view of the message. The answer repeats it, because resolvers
+   * check that the case of its letters is unchanged.
+   */
   readonly bytes: Uint8Array;
 }
 
@@ -41,8 +44,9 @@ export type Query = {
 );
 
 /**
- * Reads a message of any content, in time linear in its length. Undefined means that it must get
- * no response: it has no header, or is a response, which two servers would exchange for ever.
+ * Decodes untrusted bytes, in time linear in their length. Returns undefined if the message must
+ * get no response: it has no header, or it is itself a response. Two servers that answered
+ * responses would do so for ever.
  */
 export function decodeQuery(message: Uint8Array): Query | undefined {
   if (message.length < HEADER_BYTES) return undefined;
@@ -61,7 +65,9 @@ export function decodeQuery(message: Uint8Array): Query | undefined {
   return { id, flags, edns, question, problem: undefined };
 }
 
-/** Refuses a pointer: no name stands before the first question. */
+/**
+ * Refuses a compression pointer, because the message has no earlier name that it could point to.
+ */
 export function readQuestion(message: Uint8Array): Question | undefined {
   const labels: Octets[] = [];
   let at = HEADER_BYTES;
@@ -86,7 +92,10 @@ function lowerCase(message: Uint8Array, start: number, end: number): Octets {
   return label;
 }
 
-/** Walks over all sections to find the OPT record, of which there may be one, among the last. */
+/**
+ * Walks over all sections to find the OPT record. At most one is allowed, and only in the
+ * additional section.
+ */
 function readSections(message: Uint8Array): { edns: Edns | undefined; isWellFormed: boolean } {
   let at = HEADER_BYTES;
   for (let left = u16At(message, 4); left > 0 && at <= message.length; left--) {
@@ -109,7 +118,10 @@ function readSections(message: Uint8Array): { edns: Edns | undefined; isWellForm
   return { edns, isWellFormed: at <= message.length };
 }
 
-/** Follows no pointer. For a faulty name the result is beyond the message. */
+/**
+ * The offset after a name, without following pointers. For a malformed name, the result lies beyond
+ * the message.
+ */
 export function endOfName(message: Uint8Array, start: number): number {
   for (let at = start; at < message.length; at += 1 + message[at]!) {
     const length = message[at]!;

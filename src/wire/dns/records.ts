@@ -1,4 +1,7 @@
-/** Records with their data encoded. Names in the data are whole, as RFC 2782 demands for SRV. */
+/**
+ * Records with their data encoded. Names in the data are not compressed, as RFC 2782 demands for
+ * SRV.
+ */
 import { assert } from "../../common/base/index.ts";
 import { LABEL_BYTES_MAX, NAME_BYTES_MAX, type Octets, TYPE } from "./message.ts";
 
@@ -29,7 +32,7 @@ export function encodeName(text: string): Octets {
   return name;
 }
 
-/** A label before an encoded name gives a longer name. */
+/** Encodes one label. Put before an encoded name, it forms a longer encoded name. */
 export function encodeLabel(label: string): Octets {
   assert(label.length > 0 && label.length <= LABEL_BYTES_MAX, "a label is empty or too long");
   return String.fromCharCode(label.length) + label;

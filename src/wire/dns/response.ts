@@ -38,7 +38,10 @@ const OVERHEAD_BYTES = 2 + RECORD_HEAD_BYTES;
 const POINTER_MAX = 0x3fff;
 const COPIED_FLAGS = FLAG.opcode | FLAG.recursionDesired | FLAG.checkingDisabled;
 
-/** Not even A records fit in this number, so further ones would change nothing in a response. */
+/**
+ * A count of answers that never fits, even for A records, which are the smallest. Callers need not
+ * collect more.
+ */
 export const TOO_MANY_ANSWERS: Readonly<Record<Transport, number>> = {
   udp: Math.ceil(UDP_BYTES_MAX / (OVERHEAD_BYTES + 4)),
   tcp: Math.ceil(TCP_BYTES_MAX / (OVERHEAD_BYTES + 4)),
@@ -53,8 +56,8 @@ const arena = new Arena(32 * 1024);
 /**
  * Encodes a response that fits the transport and what the query announced. Additional records are
  * left out first, and silently (RFC 2181 §9). If answers must be left out too, a datagram gets the
- * flag TC. Over TCP the client has no better way to ask, so it gets those that fit, and no flag.
- * The result shares its memory with other responses: send it, and do not keep it.
+ * flag TC. Over TCP the client has no better way to ask, so it gets the answers that fit, and no
+ * flag. The result shares its memory with other responses: send it, and do not keep it.
  */
 export function encodeResponse(query: Query, response: Response, transport: Transport): Uint8Array {
   const { id, flags, edns, question } = query;
@@ -79,7 +82,7 @@ function bytesMaxOf({ edns }: Query, transport: Transport): number {
   return Math.min(Math.max(edns?.udpBytes ?? 0, PLAIN_BYTES_MAX), UDP_BYTES_MAX);
 }
 
-/** Writes one message into `scratch`. Each owner is a pointer to a name that stands earlier. */
+/** Writes one message into `scratch`. Each record's owner name is a pointer to an earlier name. */
 class Writer {
   readonly #questionEnd: number;
   readonly #bytesMax: number;
@@ -105,7 +108,7 @@ class Writer {
     return true;
   }
 
-  /** Adds each host's address once, as far as there is room and a pointer reaches its name. */
+  /** Adds each host's address once, as far as there is space and a pointer reaches its name. */
   #addGlue(answers: readonly ResourceRecord[]): void {
     const added = new Set<Octets>();
     let end = this.#questionEnd;
@@ -119,7 +122,7 @@ class Writer {
     }
   }
 
-  /** The room for this record is not part of `bytesMax`. */
+  /** Adds the OPT record. Its space was reserved in advance, outside of `bytesMax`. */
   addOpt(highCode: number, flags: number): void {
     scratch[this.#at++] = 0;
     this.#head(TYPE.OPT, UDP_BYTES_MAX, (highCode << 24) | flags, 0);

@@ -7,7 +7,10 @@ import { refuseKey } from "./entry.ts";
 import type { Source } from "./source.ts";
 import { type Variable, variableName } from "./variables.ts";
 
-/** Stands above a variable whose key has another name, since `DB_PORT` does not tell `db/port`. */
+/**
+ * A comment above a variable that records its key, because `db/port` cannot be derived from
+ * `DB_PORT`.
+ */
 const KEY_COMMENT = "# quord-key: ";
 
 const BLANKS = /[ \t]*/y;
@@ -57,7 +60,7 @@ function assignmentAt(source: Source, start: number): { name: string; value: str
   if (name === "" || take(/=/y) === "") source.fail(at, "expected NAME=VALUE");
   const valueAt = at;
   const blanks = take(BLANKS);
-  // An unquoted value is trimmed, but quotes behind such a space would become part of the value.
+  // An unquoted value is trimmed, but quotes after a no-break space would become part of the value.
   if (source.match(SPACES_AND_QUOTE, at) !== undefined) source.refusePastedSpace(at);
   const quote = take(/["'`]/y);
   if (quote === "") {
@@ -104,8 +107,9 @@ function quotedValue({ value, entry }: Variable): string {
 }
 
 /**
- * What follows `NAME=`. It has no escapes: readers differ in them, and one that misses a quote takes
- * text for names. `refuse` gets a description of what the value must not have.
+ * Quotes a value for `NAME=`. It uses no escapes, because readers differ in them, and a reader that
+ * misses a quote takes the value's text for further variables. For a value that cannot be quoted,
+ * `refuse` is called with a description of the offending content.
  */
 export function quoteForDotenv(value: string, refuse: (what: string) => never): string {
   if (/(?![\t\n])[\p{Cc}\p{Zl}\p{Zp}]/u.test(value)) refuse("a control character, such as CR");

@@ -10,7 +10,7 @@ export interface Entry {
 /** The message names a line and a column of a file, or a key. It shows no value. */
 export class KeyFileError extends Error {}
 
-/** Throws `KeyFileError`. `problem` continues the sentence that the key begins. */
+/** Throws `KeyFileError` with the message `the key "NAME" ` followed by `problem`. */
 export function refuseKey({ name }: Entry, problem: string): never {
   throw new KeyFileError(`the key ${quoteBytes(name)} ${problem}`);
 }

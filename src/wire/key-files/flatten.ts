@@ -7,14 +7,19 @@ import type { Source } from "./source.ts";
 /** Levels of maps and lists. A deeper file is refused. */
 export const DEPTH_MAX = 100;
 export const TOO_DEEP = `maps and lists nest more than ${DEPTH_MAX} deep`;
-/** Keys repeat the names above them, and aliases repeat values, so a small file can fill memory. */
+/**
+ * Limits the output to this multiple of the file's length. Each key repeats the names of its
+ * parents, and aliases repeat values, so a small file could otherwise fill memory.
+ */
 const GROWTH_MAX = 64;
 const CHARACTERS_OF_ANY_FILE = 2 ** 22;
 
 /** A number, `true`, `false` or `null` (RFC 8259, §3 and §6). */
 export const JSON_LITERAL = /true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
-/** `at` is an index of the source. Texts are as typed, with stray bytes as in `bytesToAnyText`. */
+/**
+ * `at` is an index into the source text. Bytes that are not UTF-8 appear as in `bytesToAnyText`.
+ */
 export type Tree =
   | { readonly kind: "text" | "literal"; readonly at: number; readonly text: string }
   | { readonly kind: "list"; readonly at: number; readonly items: readonly Tree[] }

@@ -20,8 +20,8 @@ export function formatOfName(name: string): KeyFileFormat | undefined {
 
 /**
  * The keys of a file, in byte order. Without a format, the file's first line decides. `document`
- * chooses among those of a YAML file that have content, from 1 on; with 0 there may be only one.
- * Throws `KeyFileError` with a line and a column.
+ * selects one of the non-empty documents of a YAML file, counting from 1. With 0, the file must not
+ * have more than one. Throws `KeyFileError` with a line and a column.
  */
 export function readKeyFile(bytes: Uint8Array, format?: KeyFileFormat, document = 0): Entry[] {
   const source = new Source(bytes);
@@ -40,8 +40,9 @@ export function variableNamesIn(bytes: Uint8Array, format?: KeyFileFormat): stri
 }
 
 /**
- * The lines of a file, without their ends; one of `.env` may hold line feeds. `naming` is for
- * `.env`, see `variablesOf`. Throws `KeyFileError` with a key that the format cannot hold.
+ * Returns the file's lines without line endings. In `.env`, one item may contain line feeds within
+ * a value. `naming` is for `.env`, see `variablesOf`. Throws `KeyFileError` with a key that the
+ * format cannot hold.
  */
 export function writeKeyFile(
   entries: readonly Entry[],

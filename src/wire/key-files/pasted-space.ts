@@ -1,25 +1,28 @@
 /**
  * Text that is copied from a web page may have no-break spaces where it shows spaces. No format
- * takes them for blanks, and YAML often reads such a file without an error, as other keys. The same
- * goes for a space of no width, and for the byte order mark of a file that was appended to another.
+ * treats them as white space, and YAML often parses such a file without an error, but into
+ * different keys. The same goes for a zero-width space, and for the byte order mark of a file that
+ * was appended to another.
  */
 import { CST, Lexer } from "yaml";
 
 const NO_BREAK_SPACES = /[\u00a0\u2007\u202f\u200b\ufeff]/g;
 
-/** Each ends with a no-break space that was meant as a blank, in a line of `structureOf`. */
+/**
+ * Each pattern matches a line of `structureOf` up to a no-break space that was meant as a space.
+ */
 const MISPLACED: readonly RegExp[] = [
-  // In the indentation, or behind the dash of a list.
+  // In the indentation, or after the dash of a list.
   /^[ \t-]*\u00a0/,
-  // Behind the colon of a name, but not as the first character of a value, nor at a later colon.
+  // After the colon of a name, but not as the first character of a value, nor at a later colon.
   /^[^:]*:(?:\u00a0|[ \t]+\u00a0(?=[\s"']|$))/,
   // Before a comment, or within an anchor.
   /\u00a0(?=#)|[:-] &[\w-]+\u00a0/,
-  // Behind a closing quote.
+  // After a closing quote.
   /\0[ \t]*\u00a0/,
 ];
 
-/** What to say of the character at an index of the text; undefined if it is no no-break space. */
+/** The error text for the character at `at`; undefined if that is not a no-break space. */
 export function pastedSpaceProblem(text: string, at: number): string | undefined {
   if (text.charAt(at).search(NO_BREAK_SPACES) < 0) return undefined;
   const code = text.charCodeAt(at).toString(16).toUpperCase().padStart(4, "0");
@@ -43,8 +46,9 @@ export function pastedSpaceInYaml(text: string): number | undefined {
 }
 
 /**
- * A text of the same length without what may hold any character: quoted texts become NULs, and
- * blocks and comments blanks. Each item in brackets or braces begins a line.
+ * Masks the parts of YAML in which any character is allowed, and keeps the length of the text.
+ * Quoted strings become NULs, and block scalars and comments become spaces. Each item in brackets
+ * or braces starts a new line.
  */
 function structureOf(text: string): string {
   let structure = "";

@@ -1,4 +1,4 @@
-/** JSON (RFC 8259). `JSON.parse` would hide a name that occurs twice, and the place of a value. */
+/** A JSON parser (RFC 8259). `JSON.parse` reports neither duplicate names nor positions. */
 import { DEPTH_MAX, JSON_LITERAL, type Member, TOO_DEEP, type Tree } from "./flatten.ts";
 import type { Source } from "./source.ts";
 
@@ -51,7 +51,7 @@ class JsonReader {
     });
   }
 
-  /** Reads items with commas between them, and the bracket behind them. */
+  /** Reads items that are separated by commas, and the closing bracket. */
   #until<T>(bracket: string, item: () => T): T[] {
     const items: T[] = [];
     if (this.#take(bracket)) return items;
@@ -74,7 +74,7 @@ class JsonReader {
     return text.isWellFormed() ? text : source.fail(start, "an escape is half a surrogate pair");
   }
 
-  /** Skips blanks, and returns the character behind them. */
+  /** Skips white space, and returns the next character without consuming it. */
   #peek(): string | undefined {
     this.#at += this.#source.match(BLANKS, this.#at)!.length;
     return this.#source.text[this.#at];

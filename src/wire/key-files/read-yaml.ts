@@ -6,7 +6,7 @@ import { JSON_LITERAL, type Member, TOO_DEEP, type Tree } from "./flatten.ts";
 import { pastedSpaceInYaml } from "./pasted-space.ts";
 import type { Source } from "./source.ts";
 
-/** Nodes that all aliases together stand for. Nine lines of aliases can stand for a billion. */
+/** The limit for the nodes that all aliases expand to. Nine lines can expand to a billion. */
 const ALIASED_NODES_MAX = 1_000_000;
 const STANDARD_TAG = /^tag:yaml\.org,2002:(str|binary|int|float|bool|null|timestamp|map|seq)$/;
 
@@ -24,7 +24,7 @@ export function readYaml(source: Source, document: number): Tree | undefined {
   });
   const [error] = "empty" in documents ? documents.errors : documents.flatMap((one) => one.errors);
   if (error?.code === "RESOURCE_EXHAUSTION") source.fail(error.pos[0], TOO_DEEP);
-  // Some messages go on to quote the file, which may hold secrets or steer a terminal.
+  // Cut the message short: some quote the file, which may hold secrets or terminal escapes.
   if (error !== undefined) source.fail(error.pos[0], error.message.split(/: |[^ -~]/)[0]!);
   const filled = documents.filter(({ contents }) => !isNothing(contents));
   if (document === 0 && filled.length > 1)
@@ -56,7 +56,7 @@ class YamlReader {
     const { anchor, tag } = node;
     if (tag !== undefined && !STANDARD_TAG.test(tag))
       this.#source.fail(at, `the tag ${quoteText(tag)} is unknown; a text needs quotes before a !`);
-    // Within its own node an anchor stands for nothing, so no tree contains itself.
+    // An anchor is undefined inside its own node, so that no tree can contain itself.
     if (anchor !== undefined) this.#anchors.delete(anchor);
     const before = this.#nodes++;
     let tree: Tree;

@@ -7,7 +7,7 @@ export class Source {
   /** Without a byte order mark. Each line ends with a line feed alone. */
   readonly text: string;
 
-  /** Reads UTF-8, or UTF-16 behind a byte order mark. Throws `KeyFileError`. */
+  /** Reads UTF-8, or UTF-16 after a byte order mark. Throws `KeyFileError`. */
   constructor(bytes: Uint8Array) {
     this.text = decode(bytes)
       .replace(/^\uFEFF/, "")
@@ -41,7 +41,7 @@ export class Source {
     return this.text.slice(0, at).split("\n");
   }
 
-  /** Returns a function that notes where a name stands, and fails at its second place. */
+  /** Returns a function that records where a name occurs, and fails if the name occurs again. */
   uniqueNames(): (name: string, at: number) => void {
     const places = new Map<string, number>();
     return (name, at) => {

@@ -3,7 +3,8 @@ import { type Entry, refuseKey } from "./entry.ts";
 
 /**
  * Variables by which the writer of a key could run code, or redirect or read a program's traffic.
- * No such list is complete: a caller who distrusts the writers allows the names that it needs.
+ * No such list is complete: a caller who distrusts the writers should allow only the names that it
+ * needs.
  */
 const POWERFUL = [
   // The loader and the C library.
@@ -16,7 +17,7 @@ const POWERFUL = [
   "ENV BASH* SHELLOPTS ZDOTDIR FPATH CDPATH IFS PWD PS0 PS1 PS2 PS3 PS4 PROMPT PROMPT_COMMAND",
   "RPROMPT RPROMPT2 RPS1 RPS2 PROMPT2 PROMPT3 PROMPT4 SPROMPT MAILPATH HISTFILE HISTFILESIZE",
   "FCEDIT MODULE_PATH NULLCMD READNULLCMD STTY",
-  // Their numbers. bash and zsh compute what is assigned to these, and run the commands in it.
+  // Numeric shell variables. bash and zsh evaluate what is assigned to them, including commands.
   "HISTCMD HISTSIZE SAVEHIST MAILCHECK OPTIND RANDOM SRANDOM SECONDS UID EUID GID EGID PPID",
   "COLUMNS LINES LINENO SHLVL ERRNO FUNCNEST KEYTIMEOUT LISTMAX TRY_BLOCK_* ZLE_*",
   // Runtimes.
@@ -25,7 +26,7 @@ const POWERFUL = [
   "BUNDLE_GEMFILE JAVA_TOOL_OPTIONS JAVA_OPTS JAVA_HOME _JAVA_OPTIONS JDK_JAVA_OPTIONS CLASSPATH",
   "DOTNET_STARTUP_HOOKS CORECLR_* PHPRC PHP_INI_SCAN_DIR LUA_INIT* LUA_PATH LUA_CPATH GOFLAGS",
   "ERL_FLAGS ERL_AFLAGS ERL_ZFLAGS",
-  // Trust and routes.
+  // Certificate trust, proxies and endpoints.
   "OPENSSL_* SSL_CERT_* SSLKEYLOGFILE CURL_CA_BUNDLE REQUESTS_CA_BUNDLE NODE_EXTRA_CA_CERTS",
   "NODE_TLS_REJECT_UNAUTHORIZED HTTP_PROXY HTTPS_PROXY ALL_PROXY QUORD_* ETCDCTL_*",
 ].flatMap((line) => line.split(" "));
@@ -34,7 +35,7 @@ const POWERFUL = [
 export interface Naming {
   /** Names, and beginnings that end in `*`. Other keys are left out. Default: all. */
   readonly allowed?: readonly string[];
-  /** Otherwise all letters become capitals. */
+  /** Keeps the case of the key. Without this, all letters become capitals. */
   readonly keepsCase?: boolean;
 }
 
@@ -52,8 +53,9 @@ export function variableName(key: string, { keepsCase = false }: Naming = {}): s
 }
 
 /**
- * The variables that keys stand for. A name such as `PATH` or `http_proxy` must be allowed in full.
- * Throws `KeyFileError` for such a name, for two keys with one name, and for what is no variable.
+ * Turns keys into variables. A dangerous name such as `PATH` or `http_proxy` must be listed exactly
+ * in `allowed`. Throws `KeyFileError` if it is not, if two keys get the same name, or if a key or a
+ * value is not valid for a variable.
  */
 export function variablesOf(entries: readonly Entry[], naming: Naming = {}): Variable[] {
   const { allowed = ["*"] } = naming;

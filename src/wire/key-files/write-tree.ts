@@ -2,13 +2,19 @@
 import { anyTextToBytes, bytesToAnyText, bytesToBase64 } from "../../common/base/index.ts";
 import { type Entry, refuseKey } from "./entry.ts";
 
-/** Below so many folders, the rest of a key is one name. A list with more levels is a text. */
+/**
+ * Keys are nested at most this deep, and the rest of a key becomes one name. A list that is nested
+ * deeper is written as a string.
+ */
 const LEVELS_MAX = 32;
-/** The same behind so many characters: `flatten` bounds how much of its keys a file leaves out. */
+/**
+ * Nesting also stops when the path is this long, because `flatten` limits how much longer the keys
+ * may be than the file.
+ */
 const PATH_CHARACTERS_MAX = 256;
 /** A longer name needs a question mark before it (YAML 1.2, §7.4.2). */
 const IMPLICIT_NAME_MAX = 1000;
-/** Characters that steer a terminal, or that YAML forbids or takes for the end of a line. */
+/** Characters that control a terminal, or that YAML forbids or reads as a line break. */
 const HIDDEN = /(?=[\0-\uFFFF])[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\uFFFE\uFFFF]/gu;
 
 /** A value, or a folder. Stray bytes in texts are as in `bytesToAnyText`. */
@@ -102,20 +108,20 @@ function isShallow(value: unknown, level: number): boolean {
   return level < LEVELS_MAX && Object.values(value).every((item) => isShallow(item, level + 1));
 }
 
-/** Has quotes wherever a reader of YAML 1.1 or 1.2 might see something else than this text. */
+/** Writes a YAML scalar, quoted wherever a reader of YAML 1.1 or 1.2 might read it differently. */
 function yamlText(text: string): string {
   if (!text.isWellFormed()) return `!!binary ${bytesToBase64(anyTextToBytes(text))}`;
   const isWords = /^[\p{L}_/][\p{L}\p{N}_ ./:@+-]*$/u.test(text) && !/: |[: ]$/.test(text);
   return isWords && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(text) ? text : quoted(text);
 }
 
-/** Whether a literal block holds these lines, as it does a certificate's, with nothing unseen. */
+/** Whether a literal block can hold this text, such as a certificate, with no hidden characters. */
 function fitsBlock(text: string): boolean {
   if (!text.includes("\n") || !text.isWellFormed() || /^\s| \n| $|\n\n$/.test(text)) return false;
   return text.replaceAll("\n", "").search(HIDDEN) < 0;
 }
 
-/** A string of JSON, which is one of YAML, too. */
+/** A JSON string, which is also a valid YAML string. */
 function quoted(text: string): string {
   return escaped(JSON.stringify(text));
 }

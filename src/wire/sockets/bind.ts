@@ -12,7 +12,7 @@ const BACKLOG = 1024;
 const EVERYWHERE = ["::", "0.0.0.0"];
 const WILDCARDS = new Set(["", ...EVERYWHERE]);
 
-/** Errors of a machine that does not have the address, or its family. */
+/** The errors of a machine that does not have the address, or does not support its family. */
 const ABSENT = new Set(["EADDRNOTAVAIL", "EAFNOSUPPORT"]);
 
 interface BindOptions {

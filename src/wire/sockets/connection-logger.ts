@@ -1,4 +1,4 @@
-/** The part of a log that this module writes to. */
+/** The logger methods that `sockets` and `tls` call. */
 export interface ConnectionLogger {
   debug(message: string, fields: object): void;
   info(message: string, fields: object): void;

@@ -12,12 +12,16 @@ const TEMPORARY = 0x1;
 const FAR_IPV4 = ["198.51.100.213", "203.0.113.213", "192.0.2.213"];
 const FAR_IPV6 = ["3fff::1", "2001:2::1", "2001:db8:ffff:ffff::1"];
 
-/** No address, loopback, link-local, and the IPv4 side of a translator to IPv6 (RFC 7335). */
+/**
+ * Addresses that other machines cannot use: unspecified, loopback, link-local, and the IPv4 side of
+ * a translator to IPv6 (RFC 7335).
+ */
 const NOT_FOR_OTHERS = /^(0\.|127\.|169\.254\.|192\.0\.0\.|::1?$|fe80:)/;
 
 /**
- * The first address of this machine on the interface of its default route, IPv4 if possible. Others
- * can reach a member by it that listens on all addresses. Undefined without a default route.
+ * The first address of this machine on the interface of its default route, IPv4 if possible. Other
+ * machines can use it to reach a member that listens on all addresses. Undefined without a default
+ * route.
  */
 export function defaultHost(): string | undefined {
   const found = networkInterfaces();
@@ -35,30 +39,32 @@ export function defaultHost(): string | undefined {
 export function withDefaultHost(address: string): string {
   const place = splitHostPort(address);
   if (place === undefined || !address.startsWith(":")) return address;
-  // The table of routes still has an answer where a filter or a sandbox keeps the system's back.
+  // `defaultHost` reads the routing table, which works even if a filter or a sandbox blocks the
+  // question to the kernel.
   const host = ipv4Source() ?? lasting(ipv6Source()) ?? defaultHost();
   if (host === undefined) throw new Error("this machine has no default route; name the host");
   return joinHostPort(host, place.port);
 }
 
 /**
- * Other routes may cover all the far addresses, as those of a VPN to both halves of IPv4 do. Then
- * only the default route's gateway is still reached from that route's address.
+ * The IPv4 source address of the default route. More specific routes may cover all of `FAR_IPV4`,
+ * as a VPN's routes to both halves of IPv4 do. Then the default route's gateway is used as the
+ * destination, since it is still reached from that route's address.
  */
 function ipv4Source(): string | undefined {
   const destination = FAR_IPV4.find((far) => !hasOwnRoute(far)) ?? ipv4Route()?.gateway;
   return destination === undefined ? undefined : sourceFor(destination, 4);
 }
 
-/** Two far addresses outvote the third. */
+/** The IPv6 source address for the majority of `FAR_IPV6`: one of them may have its own route. */
 function ipv6Source(): string | undefined {
   const [first, second, third] = FAR_IPV6.map((far) => sourceFor(far, 6));
   return second === third ? second : first;
 }
 
 /**
- * The source that the system chooses, by metrics, `src`, rules and the gateway's subnet. Connecting
- * a UDP socket only looks the route up. Nothing is sent.
+ * The source address that the kernel chooses for a destination, by metrics, `src`, rules and the
+ * gateway's subnet. Connecting a UDP socket only looks the route up. Nothing is sent.
  */
 function sourceFor(destination: string, family: 4 | 6): string | undefined {
   const socket = process.getBuiltinModule("node:dgram").createSocket({
@@ -79,8 +85,9 @@ function sourceFor(destination: string, family: 4 | 6): string | undefined {
 }
 
 /**
- * The system prefers a temporary IPv6 address (RFC 8981), which ends within days. This returns the
- * lasting one of the same network. The columns are address, interface, length, scope and flags.
+ * Replaces a temporary IPv6 address (RFC 8981), which the system prefers but which expires within
+ * days, with the stable address of the same network. The columns of `if_inet6` are address,
+ * interface, prefix length, scope and flags.
  */
 function lasting(address: string | undefined): string | undefined {
   const own = readTable("if_inet6").map(([digits = "", , , , flags = "0"]) => ({
@@ -95,8 +102,8 @@ function lasting(address: string | undefined): string | undefined {
 }
 
 /**
- * Columns in Linux's list of routes: name, destination, gateway, flags, and more. Numbers are
- * hexadecimal, and addresses have their last byte first.
+ * The default route. The columns of `/proc/net/route` begin with name, destination, gateway and
+ * flags. Numbers are hexadecimal, and addresses have their last byte first.
  */
 function ipv4Route(): { readonly name: string; readonly gateway: string } | undefined {
   for (const [name = "", destination, gateway = "", flags, , , , mask] of readTable("route")) {
@@ -106,7 +113,7 @@ function ipv4Route(): { readonly name: string; readonly gateway: string } | unde
   return undefined;
 }
 
-/** Whether that list has a route to an IPv4 address that comes before the default route. */
+/** Whether `/proc/net/route` has a route to an address that is more specific than the default. */
 function hasOwnRoute(address: string): boolean {
   const bits = Buffer.from(address.split(".").map(Number)).readUInt32LE();
   return readTable("route").some(([, destination, , , , , , digits]) => {
@@ -115,7 +122,10 @@ function hasOwnRoute(address: string): boolean {
   });
 }
 
-/** In this list, destination and its length are the first columns, flags and name the last. */
+/**
+ * The interface of the IPv6 default route. In `/proc/net/ipv6_route`, the first columns are the
+ * destination and its prefix length, and the last ones are the flags and the name.
+ */
 function ipv6Interface(): string {
   for (const [destination = "", length, ...rest] of readTable("ipv6_route")) {
     const [flags, name] = rest.slice(-2);

@@ -66,8 +66,8 @@ function timeoutOf(place: Place): Error {
 }
 
 /**
- * Where to connect, for each address. IPv4 and IPv6 alternate, because a machine may have lost one
- * of them.
+ * Where to connect, for each address. IPv4 and IPv6 alternate, because a machine may have no
+ * connectivity in one of the two.
  */
 async function placesOf(place: Place, lookUp: LookUp): Promise<NetConnectOpts[]> {
   if ("path" in place) return [{ path: place.path }];

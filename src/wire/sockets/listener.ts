@@ -10,7 +10,7 @@ const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
 /** The first byte of a client that speaks TLS: the type of a handshake record (RFC 8446 §5.1). */
 const TLS_HANDSHAKE = 0x16;
 
-/** Late connections are checked for at least this often. */
+/** How often, at least, the listener looks for connections whose first request is overdue. */
 const SWEEP_MS = 1000;
 
 /** The protocol of a connection, known from its first bytes or from the TLS handshake (ALPN). */
@@ -36,7 +36,7 @@ export type Secure = (
 export interface ListenerOptions extends PortOptions {
   /** Serves HTTP/2 connections. `head` begins with their preface. */
   readonly onHttp2: Takeover;
-  /** Serves all other connections. Without it they are closed. */
+  /** Serves all other connections. Without this handler they are closed. */
   readonly onHttp1?: Takeover | undefined;
   /** Limit for the first request head or the HTTP/2 settings, from accepting or from `admit`. */
   readonly headTimeoutMs?: number;

@@ -8,7 +8,7 @@ const WAITING_MAX = 1024;
 export interface PortOptions {
   /** Limit of open connections. Further ones are closed at once. */
   readonly connectionsMax?: number | undefined;
-  /** Limit of connections that wait for `serve`. For another one the oldest is closed. */
+  /** Limit of connections that wait for `serve`. Beyond it, the oldest is closed. */
   readonly waitingMax?: number | undefined;
   /** Shares a TCP port with other processes that ask for the same (SO_REUSEPORT). Not on macOS. */
   readonly reusePort?: boolean | undefined;

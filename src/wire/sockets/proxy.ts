@@ -45,8 +45,8 @@ const PROXY =
   /^(?:([a-z][a-z\d+.-]*:)\/\/)?(?:([^/]*)@)?(?:\[([^\]@]+)\]|([^:/@]+))(?::(\d+))?(?:\/[^@]*)?$/i;
 
 /**
- * Parses `http://user:password@host:port/path`. All parts but the host are optional. Nothing that
- * stands before an @ becomes the host, which messages show.
+ * Parses `http://user:password@host:port/path`. All parts but the host are optional. Text before an
+ * @ is never taken as the host, because messages show the host and must not show a password.
  */
 function readProxy(text: string): Proxy | undefined {
   const match = PROXY.exec(text);

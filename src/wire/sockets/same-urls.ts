@@ -48,9 +48,10 @@ export async function whyUrlsDiffer(
 }
 
 /**
- * Finds for each list of URLs in `here` the one in `there` that has the same addresses. `why` says
- * why the first list without a partner has none. Lists with the same texts are paired first, so a
- * member whose name is gone delays nobody, and the look-ups of the others have one deadline.
+ * Pairs each list of URLs in `here` with the list in `there` that has the same addresses. `why`
+ * explains the first list that has no partner. Lists with identical texts are paired first, without
+ * a look-up, so a member whose name no longer resolves causes no delay. The remaining look-ups
+ * share one deadline.
  */
 export async function pairUrls<Urls extends readonly string[]>(
   here: readonly Urls[],

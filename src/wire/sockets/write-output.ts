@@ -16,7 +16,8 @@ const SOCKET_BYTES_MAX = 1024 * 1024;
 export function writeOutput(socket: Socket, source: OutputSource): number {
   let written = 0;
   reuseIfSent(socket, source);
-  // A write to TLS always ends later. Without the call, an idle connection would keep its buffers.
+  // A write to a TLS socket always completes later. Without this callback, an idle connection would
+  // keep its buffers.
   const onSent = "encrypted" in socket ? () => reuseIfSent(socket, source) : undefined;
   while (source.hasOutput && socket.writableLength < SOCKET_BYTES_MAX && socket.writable) {
     const bytes = source.takeOutput();

@@ -6,8 +6,8 @@ const OF_TLS_1_3 = [
 ] as const;
 
 /**
- * Suites of TLS 1.2 by Go's names, with OpenSSL's names. OpenSSL no longer has those without a
- * name.
+ * Suites of TLS 1.2 by Go's names, with OpenSSL's names. Undefined marks a suite that OpenSSL has
+ * dropped.
  */
 const OPENSSL_NAMES: Readonly<Record<string, string | undefined>> = {
   ...exchanged("RSA", ""),

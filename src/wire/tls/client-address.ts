@@ -19,7 +19,10 @@ export async function addressProblem(
   return `tls: "${address}" does not match any of DNSNames [${names}]`;
 }
 
-/** All look-ups run side by side and the first match decides, so a dead name delays no other. */
+/**
+ * Whether one of the DNS names belongs to the address. All look-ups run in parallel and the first
+ * match decides, so a name that hangs delays no other.
+ */
 function isNamed(address: string, dns: readonly string[]): Promise<boolean> {
   const covers = (found: string): boolean =>
     dns.some((given) => {

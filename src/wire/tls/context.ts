@@ -8,13 +8,14 @@ export interface ContextOptions
   readonly side: Purpose["usage"];
   readonly pair: KeyPair | undefined;
   /**
-   * They decide nothing in OpenSSL. A server names them to its clients, and both sides complete
-   * their own chain from them if `pair` has only a leaf.
+   * OpenSSL does not verify against these authorities. A server lists them to its clients, and both
+   * sides complete their own chain from them if `pair` has only a leaf.
    */
   readonly authorities?: Pool | undefined;
   /**
-   * No authority with one of these serial numbers completes a chain. Lists are matched by number
-   * alone, and many recipes give an intermediate and its first leaf the same one.
+   * Revoked serial numbers. An authority with one of them is left out of this side's chain: the
+   * other side matches revocation lists by number alone, and many tutorials give an intermediate
+   * authority and its first leaf the same number.
    */
   readonly revoked?: ReadonlySet<string> | undefined;
 }
@@ -31,7 +32,8 @@ export function newContext(options: ContextOptions): SecureContext {
   } = options;
   const { SSL_OP_NO_RENEGOTIATION, SSL_OP_NO_TICKET } = constants;
   const all = authorities?.certificates ?? [];
-  // A root that a client sends is of no use, and its serial number may be on a revocation list.
+  // A client sends no root: the server does not need it, and its serial number may be on a
+  // revocation list.
   const known =
     side === "server"
       ? all
@@ -46,11 +48,13 @@ export function newContext(options: ContextOptions): SecureContext {
     cert: pair?.cert,
     key: pair?.key,
     ca: mayFormCycle(known) ? [] : known.map(({ der }) => pemText(der)),
-    // Level 1 allows RSA keys from 1024 bits on, as Go does. It needs a suite of TLS 1.2.
+    // Security level 1 allows RSA keys from 1024 bits on, as Go does. The level can be set only in
+    // a list that has a suite of TLS 1.2.
     ciphers: hasOldSuites && hasLevels ? `${ciphers}:@SECLEVEL=1` : ciphers,
     honorCipherOrder: true,
-    // A client that resumes a session shows no chain, which may have expired or been revoked since.
-    // A renegotiation could bring other certificates after the verdict, and would not wait in line.
+    // No session tickets: a client that resumes a session shows no chain, and its chain may have
+    // expired or been revoked. No renegotiation: it could bring other certificates after they were
+    // checked, and would bypass the handshake queue.
     secureOptions: SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION,
     sessionIdContext: "quord",
   });

@@ -77,7 +77,7 @@ export function readUsableAuthorities(file: string, read: ReadFile = readFileNow
 
 /**
  * Why the files cannot be used, or why the authorities in `caFile` (or else the system's) would not
- * accept the certificate now; undefined if they would.
+ * accept the certificate now; undefined if all is well.
  */
 export function tlsFilesProblem(files: TlsFiles, purpose: Purpose): string | undefined {
   try {
@@ -124,7 +124,7 @@ export function revocationsIn(
   return new Reloaded({ files: [file], logger, load: ({ read }) => revokedSerials(read(file)) });
 }
 
-/** A reload also refuses files that look half written, since it has older contents to keep. */
+/** A reload also refuses files that look half written, because the old contents can stay in use. */
 function readKeyPair({ certFile, keyFile }: PairFiles, { read, isReload }: LoadContext): KeyPair {
   if (certFile === "" || keyFile === "") {
     throw new Error(
@@ -140,7 +140,7 @@ function readKeyPair({ certFile, keyFile }: PairFiles, { read, isReload }: LoadC
   return pair;
 }
 
-/** OpenSSL has rules of its own on the certificates that it shows, such as the size of keys. */
+/** Throws if OpenSSL refuses to present this pair, for example because the key is too short. */
 function checkWithOpenSsl(pair: KeyPair): void {
   newContext({ side: "client", pair });
 }
@@ -151,7 +151,10 @@ function readAuthorities(file: string, { read, isReload }: LoadContext): Pool {
   return parseAuthorities(pem);
 }
 
-/** Reads a PEM file, however an editor has saved it. Throws the system's error with the path. */
+/**
+ * Reads a PEM file in any encoding that an editor may save. Throws the system's error with the
+ * path.
+ */
 export function readPem(file: string, read: ReadFile = readFileNow): Buffer {
   return Buffer.from(decodePem(read(file)));
 }

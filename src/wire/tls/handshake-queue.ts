@@ -1,10 +1,13 @@
 import { after } from "../../common/timers/index.ts";
 
-/** Handshakes whose input is read in one turn of the event loop. */
+/** The most handshakes whose input is read in one turn of the event loop. */
 export const UNDER_WAY_MAX = 8;
-/** Handshakes that wait to begin. For one more, the oldest is dropped. */
+/** The most handshakes that may wait to begin. Beyond this, the oldest is dropped. */
 export const WAITING_MAX = 4096;
-/** Handshakes that have begun and hold memory in OpenSSL. For one more, the oldest is dropped. */
+/**
+ * The most handshakes that have begun and hold memory in OpenSSL. Beyond this, the oldest is
+ * dropped.
+ */
 export const BEGUN_MAX = 1024;
 /** Time from one step of the queue to the next. */
 const STEP_MS = 1;
@@ -25,11 +28,11 @@ export interface Handshake {
  * in one turn would outlast an election timeout.
  *
  * A step begins one handshake, and between two steps the event loop serves all connected clients.
- * That is the fair share: neither side can keep the other from its turn.
+ * So new and connected clients cannot starve each other.
  *
- * If more than `UNDER_WAY_MAX` have begun, they take turns at being read. So a client that stalls
- * keeps no place from other clients, and clients that stall and then go on together cannot fill a
- * turn.
+ * If more than `UNDER_WAY_MAX` have begun, they are read in rotation. So a client that stalls does
+ * not block other clients, and many clients that stall and then continue at once cannot make one
+ * turn long.
  */
 export class HandshakeQueue {
   readonly #later: (step: () => void) => void;
@@ -46,7 +49,10 @@ export class HandshakeQueue {
     this.#later = later;
   }
 
-  /** Adds a handshake whose client has sent its first bytes. On a quiet queue it begins at once. */
+  /**
+   * Adds a handshake whose client has sent its first bytes. If the queue is idle, it begins at
+   * once.
+   */
   join(handshake: Handshake): void {
     this.#makeSpace(this.#waiting, WAITING_MAX);
     this.#waiting.add(handshake);
@@ -70,7 +76,10 @@ export class HandshakeQueue {
     this.#later(() => this.#step());
   }
 
-  /** The oldest and the newest alternate, so that a client need not wait for the end of a storm. */
+  /**
+   * Picks the oldest and the newest handshake alternately, so that a new client need not wait until
+   * a flood of handshakes has ended.
+   */
   #next(): Handshake {
     this.#takesNewest = !this.#takesNewest;
     return [...this.#waiting].at(this.#takesNewest ? -1 : 0)!;
@@ -92,7 +101,7 @@ export class HandshakeQueue {
     this.#underWay.clear();
   }
 
-  /** Fills the free places with the handshakes that have been suspended longest. */
+  /** Fills the free slots with the handshakes that have been suspended longest. */
   #resumeSome(): void {
     for (const handshake of this.#suspended) {
       if (this.#underWay.size === UNDER_WAY_MAX) return;

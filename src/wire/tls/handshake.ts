@@ -59,7 +59,7 @@ export function handshake(
     // A server with several certificates chooses one by this name, which has no final dot.
     ...(isIP(host) === 0 && { servername: host.replace(/\.$/, "") }),
     ...(protocol !== undefined && { ALPNProtocols: [protocol].flat() }),
-    // The verdict below takes the place of Node's. No caller has the socket before it.
+    // `verdictOn` below replaces Node's check. No caller gets the socket before that has passed.
     rejectUnauthorized: false,
     checkServerIdentity: () => undefined,
   });

@@ -31,7 +31,7 @@ export interface TlsSettings {
   readonly clientCertAuth: boolean;
   /** Revocation lists, in DER or PEM. */
   readonly crlFile: string;
-  /** Common names and hosts. The other side's certificate must have one of them. */
+  /** The allowed common names and hosts. The other side's certificate must have one of them. */
   readonly allowedNames: readonly string[];
   readonly allowedHosts: readonly string[];
   /**
@@ -47,8 +47,9 @@ export interface TlsSettings {
 }
 
 /**
- * What a member shows and whom it trusts, as a server and as a client. The files are checked for
- * changes before each handshake. Open connections are not affected by a change.
+ * The certificates that a member presents and the authorities that it trusts, as a server and as a
+ * client. The files are checked for changes before each handshake. Open connections are not
+ * affected by a change.
  */
 export class TlsIdentity {
   readonly settings: TlsSettings;
@@ -58,7 +59,7 @@ export class TlsIdentity {
   readonly #revoked: Reloaded<Set<string>> | undefined;
   readonly #followed: readonly (Reloaded<object> | undefined)[];
 
-  /** Reads no file yet. `logger` hears of files that have changed. */
+  /** Reads no file yet. Reloads of changed files are reported to `logger`. */
   constructor(settings: TlsSettings, logger?: ConnectionLogger) {
     this.settings = settings;
     const { clientCertFile: certFile, clientKeyFile: keyFile } = settings;
@@ -73,7 +74,7 @@ export class TlsIdentity {
     this.#followed = [...new Set([authorities, served, shown, revoked])];
   }
 
-  /** Takes up changes of the files. Waits for at most 1 s, and never rejects. */
+  /** Reloads the files that have changed. Waits for at most 1 s, and never rejects. */
   async refresh(): Promise<void> {
     await Promise.all(this.#followed.map(async (files) => files?.refresh()));
   }
@@ -102,7 +103,7 @@ export class TlsIdentity {
     this.#shown.check();
     // Loads the list now, so that there is a good one to keep if the file is damaged later.
     this.#revocation([]);
-    // Reading the system's authorities takes too long for a member that serves.
+    // Read the system's authorities now: later, that would block a serving member for too long.
     if (this.hasCertificate && this.demandsCertificates) this.#roots();
   }
 
@@ -228,7 +229,7 @@ class Context {
     try {
       return this.#sources.revoked?.current();
     } catch {
-      // The verdict on the other side reports an invalid list.
+      // An invalid list is reported when the other side's certificates are checked.
       return undefined;
     }
   }

@@ -1,6 +1,7 @@
 /**
  * TLS for servers, peers and clients: the files of certificates, which are read again when they
- * change, and the handshakes, which take turns. The module `x509` judges the certificates.
+ * change, and the handshakes, which are spread over time by a queue. The module `x509` judges the
+ * certificates.
  */
 export {
   followTlsFiles,

@@ -1,7 +1,7 @@
 /**
- * The things that a TLS server needs and that Node's typed interface lacks. `tls.Server`
- * would hide one of them, but it cannot take a finished context. If a release of Node drops one,
- * the function throws.
+ * Internals of Node that a TLS server needs and that its typed interface lacks. With `tls.Server`
+ * one of them would be unnecessary, but that class cannot take a prepared context. If a release of
+ * Node removes one, the function that uses it throws.
  */
 import { writeSync } from "node:fs";
 import type { Socket } from "node:net";

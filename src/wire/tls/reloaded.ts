@@ -2,7 +2,7 @@ import { systemErrorText } from "../../common/base/index.ts";
 import { FollowedFiles, type ReadFile } from "../../common/files/index.ts";
 import type { ConnectionLogger } from "../sockets/index.ts";
 
-/** How a value gets at its files. */
+/** What `load` is given to read its files. */
 export interface LoadContext {
   /** Reads any of the files that are followed. */
   readonly read: ReadFile;
@@ -27,7 +27,7 @@ const STAY = "their previous contents stay in force";
 export class Reloaded<T extends object> {
   readonly #options: ReloadedOptions<T>;
   readonly #files: FollowedFiles;
-  /** The error counts only as long as there has been no good value. */
+  /** An error is stored only as long as no good value has been loaded. */
   #state: { readonly value: T } | { readonly error: unknown } | undefined;
 
   constructor(options: ReloadedOptions<T>) {
@@ -40,8 +40,8 @@ export class Reloaded<T extends object> {
   }
 
   /**
-   * The newest good value, without a look at the files. Throws the error of `load` if there is
-   * none. The first call reads on the event loop, so it belongs to the start of a program.
+   * The newest good value, without checking the files. Throws the error of `load` if there is none.
+   * The first call reads synchronously, so make it when the program starts.
    */
   current(): T {
     if (this.#state === undefined) this.#files.readFirst();
@@ -50,7 +50,7 @@ export class Reloaded<T extends object> {
     return state.value;
   }
 
-  /** Takes up changes of the files. Waits for at most 1 s, and never rejects. */
+  /** Reloads the files if they have changed. Waits for at most 1 s, and never rejects. */
   refresh(): Promise<void> {
     return this.#files.refresh();
   }

@@ -1,7 +1,8 @@
 /**
- * Node has two ways to the other side's certificates. `getPeerCertificate` leaves out those that
- * OpenSSL cannot link to the leaf. `getPeerX509Certificate` returns all, but Node 22 to 26 never
- * free them, and may answer only once. So the second way is the last resort.
+ * Node has two ways to get the other side's certificates. `getPeerCertificate` leaves out those
+ * that OpenSSL cannot link to the leaf. `getPeerX509Certificate` returns all, but Node 22 to 26
+ * never free them, and the call may work only once for a socket. So the second way is the last
+ * resort.
  */
 import { hash } from "node:crypto";
 import type { DetailedPeerCertificate, TLSSocket } from "node:tls";
@@ -10,15 +11,23 @@ import type { Certificate } from "../x509/index.ts";
 /** Certificates in DER, the leaf first. */
 type Chain = readonly Buffer[];
 
-/** Bytes of certificates. They leak some six times as much memory. */
+/**
+ * The bytes of certificates that may leak freely. The memory that leaks is about six times that.
+ */
 const ALLOWANCE_BYTES = 4 * 1024 * 1024;
-/** The end of all leaking, also for trusted clients, whose chains may be too many or too long. */
+/**
+ * The hard limit for leaks. It also applies to trusted clients, whose chains may be too many or too
+ * long to be cached.
+ */
 const LEAKED_BYTES_MAX = 3 * ALLOWANCE_BYTES;
-/** Older chains are forgotten, and longer ones are not kept. */
+/** Limits of the cache of chains. The oldest chain is evicted, and a longer chain is not cached. */
 const KNOWN_CHAINS_MAX = 1024;
 const KNOWN_CHAIN_BYTES_MAX = 16 * 1024;
 
-/** The list may end with trusted authorities that the other side has not sent. */
+/**
+ * The certificates that OpenSSL has linked to the other side's leaf. The list may end with trusted
+ * authorities that the other side has not sent.
+ */
 export function linkedCertificates(socket: TLSSocket): Buffer[] {
   const ders = new Set<Buffer>();
   let next: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
@@ -35,21 +44,24 @@ export function allCertificates(socket: TLSSocket): Buffer[] {
   return ders;
 }
 
-/** Counts the bytes that `allCertificates` has leaked, and keeps trusted chains to spare calls. */
+/** Counts the bytes that `allCertificates` has leaked, and caches trusted chains to avoid calls. */
 export class LeakLedger {
   readonly #leakedBytes = { accepted: 0, refused: 0 };
   /** All certificates of handshakes with a trusted leaf, by the digest of the linked ones. */
   readonly #known = new Map<string, Chain>();
 
-  /** Whether more may leak. A stranger is one for whose leaf no authority has vouched yet. */
+  /**
+   * Whether more may leak. A stranger is a client or server whose leaf has not been verified yet.
+   */
   affords({ isStranger }: { readonly isStranger: boolean }): boolean {
     const { accepted, refused } = this.#leakedBytes;
     return accepted + refused < LEAKED_BYTES_MAX && (!isStranger || refused < ALLOWANCE_BYTES);
   }
 
   /**
-   * Once the allowance has leaked: all certificates of an earlier handshake with the same linked
-   * ones. The other side holds the same key, and could send them again, so it gains no right.
+   * Once the allowance is used up, returns the full chain of an earlier handshake that had the same
+   * linked certificates. This grants nothing new: the other side holds the same key, and could have
+   * sent that chain again.
    */
   substituteFor(linked: Chain): Chain | undefined {
     const { accepted, refused } = this.#leakedBytes;

@@ -14,7 +14,10 @@ const HELLO_BYTES_MAX = 5 + 16 * 1024;
 
 export interface ServerHandshakeOptions {
   readonly queue: HandshakeQueue;
-  /** Limit for the client's first byte, and again for the handshake. Time in queue is not counted. */
+  /**
+   * Limit for the client's first byte, and again for the handshake. Time in the queue is not
+   * counted.
+   */
   readonly timeoutMs: number;
   /** Looks for changed files, before the handshake joins the queue. Must end, and never reject. */
   readonly refresh: () => Promise<void>;

@@ -43,7 +43,10 @@ export interface TlsClient {
 }
 
 interface Refusal {
-  /** In Go's words. "EOF" means that the client has left without a word, as port scanners do. */
+  /**
+   * In Go's words. "EOF" means that the client has disconnected without sending a byte, as port
+   * scanners do.
+   */
   readonly reason: string;
   /** The client's certificate, if an authority vouches for it. */
   readonly leaf?: Certificate;
@@ -102,8 +105,8 @@ export function tlsServer(options: TlsServerOptions): Secure {
 }
 
 /**
- * Decides on the client at `address`, whose handshake is complete. A client at a wrong address gets
- * no alert, as with etcd: that check waits for DNS.
+ * Accepts or refuses the client at `address`, whose handshake is complete. As with etcd, a client
+ * at a wrong address gets no alert: that check waits for DNS, and then it is too late for one.
  */
 async function judge(
   socket: TLSSocket,

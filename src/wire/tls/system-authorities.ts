@@ -3,7 +3,10 @@ import { delimiter, join } from "node:path";
 import { lazyRoots, type Roots } from "../x509/index.ts";
 import { tls } from "./late-modules.ts";
 
-/** The places of the distributions of Linux. Go reads the first of the bundles, and all folders. */
+/**
+ * Where Linux distributions keep their authorities. Go reads the first bundle that exists, and all
+ * folders.
+ */
 const BUNDLES = [
   "/etc/ssl/certs/ca-certificates.crt",
   "/etc/pki/tls/certs/ca-bundle.crt",
@@ -16,7 +19,7 @@ const FOLDERS = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
 
 let roots: Roots | undefined;
 
-/** The authorities that count where no file names any. As in Go, a process reads them once. */
+/** The authorities that are trusted if no CA file is given. As in Go, a process reads them once. */
 export function systemAuthorities(): Roots {
   roots ??= readSystemAuthorities(process.env);
   return roots;

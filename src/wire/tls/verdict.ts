@@ -19,7 +19,9 @@ export interface Trust {
   readonly roots: Roots;
   /** Why a trusted leaf is refused all the same. */
   readonly leafProblem?: (leaf: Certificate) => string | undefined;
-  /** The same for all certificates that were sent, also those that the chain does not need. */
+  /**
+   * Why the certificates that were sent are refused, including those that the chain does not need.
+   */
   readonly sentProblem?: ((sent: readonly Certificate[]) => string | undefined) | undefined;
 }
 
@@ -35,7 +37,7 @@ export type Verdict =
       readonly leaf?: Certificate;
     };
 
-/** More are refused unread. The 100 kB that OpenSSL takes from a stranger can hold hundreds. */
+/** A longer chain is refused unparsed. The 100 kB that OpenSSL accepts can hold hundreds. */
 const CERTIFICATES_MAX = 32;
 
 const ledger = new LeakLedger();
@@ -56,7 +58,8 @@ export function verdictOn(socket: TLSSocket, trust: Trust, purpose: Purpose): Ve
   const known = ledger.substituteFor(linked);
   const second = known && judge(known, trust, purpose);
   if (second?.kind === "accepted") return second;
-  // The other side could have left out what is not seen now, so it gains no right.
+  // Judging only the linked certificates grants nothing new: the other side could have left out the
+  // others.
   if (!ledger.affords({ isStranger: first.kind === "refused" })) return second ?? first;
 
   const all = allCertificates(socket);

@@ -7,7 +7,7 @@ interface Edge {
   readonly timeMs: number;
 }
 
-/** Moments of a timeline whose restore reads objects under the same keys. */
+/** A stretch of a timeline in which the restore of any moment needs the same encryption keys. */
 export interface KeyNeed {
   /** The ids of these keys, all of which are needed. `plain` stands for objects without one. */
   readonly keyIds: readonly string[];
@@ -15,7 +15,10 @@ export interface KeyNeed {
   readonly to: Edge;
 }
 
-/** In order. Where two overlap, the keys of either will do. */
+/**
+ * The keys needed along a timeline, in order. Where two stretches overlap, the keys of either one
+ * are enough.
+ */
 export function keyNeedsOf({ snapshots, segments, spans }: Timeline): KeyNeed[] {
   const needs: KeyNeed[] = [];
   for (const [at, snapshot] of snapshots.entries()) {

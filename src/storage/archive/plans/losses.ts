@@ -1,4 +1,4 @@
-/** What the names show to be absent from a timeline, and whether the backup still has to have it. */
+/** Finds, from object names alone, what is missing from a timeline and whether that is a loss. */
 import type { Catalog } from "../catalog.ts";
 import type { Segment, Snapshot } from "../names.ts";
 import { gapText } from "./restore-plan.ts";
@@ -9,7 +9,9 @@ export interface Absence {
   readonly text: string;
   /** False for entries that were never shipped, and for what retention may have deleted. */
   readonly isLoss: boolean;
-  /** If set, it is absent only if this snapshot is from a server that sent its log (`hasLog`). */
+  /**
+   * If set, the entries count as missing only if this snapshot's server sent its log (`hasLog`).
+   */
   readonly ifLogOf?: Snapshot | undefined;
 }
 
@@ -25,7 +27,8 @@ export function absencesOf(catalog: Catalog, timeline: Timeline, nowMs: number):
   const orphans = orphansOf(timeline);
   const [first] = orphans;
   if (first === undefined) return gaps;
-  // A destination that was emptied gets a new record, and promises nothing from before that.
+  // A destination that was emptied gets a new retention record. Objects from before that record are
+  // not expected to exist.
   const isPromised = ({ latestMs }: Segment): boolean =>
     latestMs > keptFromMs && (first.isStart || latestMs > (retention?.sinceMs ?? 0));
   const isLoss = orphans.some(isPromised) || (timeline === newest && newest.spans.length === 0);
@@ -36,18 +39,21 @@ function absenceOf(gap: Gap, timeline: Timeline, { isKept }: { isKept: boolean }
   const { after, until, missingBefore } = gap;
   const text = gapText(gap);
   if (missingBefore !== undefined || until === undefined) return { text, isLoss: isKept };
-  // A segment behind the gap is a `start`, by which its writer says that it had a gap.
+  // The segment after the gap is named `start`: its writer never shipped the missing entries.
   if (timeline.segments.some(({ lastIndex }) => lastIndex > after.lastIndex)) {
     return { text, isLoss: false };
   }
-  // A writer stores a later snapshot only when it has stored the log up to it.
+  // A writer stores a later snapshot only after the log up to that snapshot, so the log is lost.
   const ifLogOf = timeline.snapshots.findLast(({ index }) => index <= after.lastIndex);
   const entries = `the entries ${after.lastIndex + 1} to ${until.index}`;
   const lost = `the objects with ${entries} are missing before ${until.name}`;
   return { text: lost, isLoss: isKept, ifLogOf };
 }
 
-/** Segments before the first snapshot. Those that a timeline takes along have its revision. */
+/**
+ * The segments before the first snapshot. Segments that have that snapshot's revision are left out,
+ * because a new timeline may begin with such segments.
+ */
 function orphansOf({ snapshots: [first], segments }: Timeline): readonly Segment[] {
   if (first === undefined) return segments;
   return segments.filter((one) => one.lastIndex < first.index && one.revision < first.revision);

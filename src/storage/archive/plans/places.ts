@@ -7,9 +7,12 @@ import { lastIndexOf, lastMsOf, piecesOf, type Span, startOf, type Timeline } fr
 export interface Place {
   readonly timeline: Timeline;
   readonly span: Span;
-  /** For a time: the entries up to here are before it, and `cutsAt` decides about the others. */
+  /**
+   * For a target time: the entries up to this index are surely not later than the target. For the
+   * entries after it, `cutsAt` decides by their timestamps.
+   */
   readonly sureIndex: number;
-  /** No entry behind this one is needed. Invariant: sureIndex <= lastIndex. */
+  /** No entry after this index is needed. Invariant: sureIndex <= lastIndex. */
   readonly lastIndex: number;
 }
 
@@ -17,7 +20,7 @@ export function endOf(timeline: Timeline, span: Span): Place {
   return { timeline, span, sureIndex: span.lastIndex, lastIndex: span.lastIndex };
 }
 
-/** None or one. */
+/** The place of a revision, as a list of one. The list is empty if no span covers the revision. */
 export function placesOfRevision(timeline: Timeline, revision: number): Place[] {
   const span = timeline.spans.findLast(({ first }) => first.revision <= revision);
   if (span === undefined || span.lastRevision < revision) return [];
@@ -32,9 +35,9 @@ const firstMsOf = (piece: Piece): number =>
   piece.kind === "snapshot" ? piece.timeMs : piece.earliestMs;
 
 /**
- * Each place at which the times of the log pass `timeMs`, or at which a span ends before that.
- * There are several if a clock went back. Snapshots within a span have no say: their times are from
- * the writer's clock, and those of the entries from the leader's.
+ * Finds each place where the log's times cross `timeMs`, or where a span ends before that time.
+ * There are several places if a clock went back. Snapshots inside a span are ignored, because their
+ * times come from the writer's clock, while those of entries come from the leader's.
  */
 export function placesOfTime(timeline: Timeline, timeMs: number): Place[] {
   const places: Place[] = [];
@@ -49,7 +52,7 @@ export function placesOfTime(timeline: Timeline, timeMs: number): Place[] {
       if (firstMsOf(step) > timeMs || !(isWithin || isBeforeNext)) continue;
       const lastIndex = lastIndexOf(step);
       const ownIndex = isWithin ? Math.max(startOf(step), span.first.index) : lastIndex;
-      // Segments of two runs that overlap show one place twice.
+      // Overlapping segments of two runs would yield the same place twice.
       const isSame = startOf(step) < (places.at(-1)?.lastIndex ?? 0);
       const sureIndex = isSame ? places.pop()!.sureIndex : ownIndex;
       places.push({ timeline, span, sureIndex, lastIndex });
@@ -59,8 +62,8 @@ export function placesOfTime(timeline: Timeline, timeMs: number): Place[] {
 }
 
 /**
- * The indexes behind which the stamps pass `timeMs`: one, unless a clock went back. `entries` are
- * those from behind `afterIndex` up to a place's `lastIndex`.
+ * The indexes after which the entries' timestamps cross `timeMs`. There is one, unless a clock went
+ * back. `entries` are those after `afterIndex`, up to a place's `lastIndex`.
  */
 export function cutsAt(entries: readonly Entry[], afterIndex: number, timeMs: number): number[] {
   const cuts = [afterIndex];

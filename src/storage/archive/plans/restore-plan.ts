@@ -13,15 +13,15 @@ export type Target =
 
 export interface RestorePlan extends Place, Route {
   /**
-   * The time asked for is later than the last thing that the backup knows there, which is from
-   * `span.lastMs`. Either the cluster was idle since, or its changes were not shipped.
+   * The target time is later than `span.lastMs`, the last time that the backup knows in this span.
+   * Either the cluster was idle since then, or its changes were not shipped.
    */
   readonly isPastEnd: boolean;
 }
 
-/** The clocks of one timeline have shown a time more than once. */
+/** The target time occurs more than once in one timeline, because a clock went back. */
 export class AmbiguousTime extends ArchiveError {
-  /** One for each time that they did, in order. A replay tells their exact revisions. */
+  /** One plan for each occurrence of the time, in order. A replay finds their exact revisions. */
   readonly plans: readonly RestorePlan[];
   /** The timeline begins with a later time, so the moment may also be before all of it. */
   readonly mayBeEarlier: boolean;
@@ -36,9 +36,9 @@ export class AmbiguousTime extends ArchiveError {
 }
 
 /**
- * Chooses the objects for a restore, and among them only usable ones if these lead to the same
- * moment. Never chooses between timelines or moments that both fit the target, and never steps over
- * a gap: throws an `ArchiveError` that says what there is instead.
+ * Chooses the objects for a restore. It keeps to objects that pass `isUsable` if these lead to the
+ * same moment. It never picks among several timelines or moments that fit the target, and never
+ * skips a gap. In these cases it throws an `ArchiveError` that lists what can be restored.
  */
 export function planRestore(
   catalog: Catalog,
@@ -82,16 +82,16 @@ function placesOf(timelines: readonly Timeline[], target: Target): Place[] {
   const covering = begun.filter((own) => own.some(({ span }) => span.lastMs >= timeMs));
   if (covering.length > 0) return covering.flat();
   if (timeMs >= timelines.at(-1)!.lastMs) return latestPlaces(timelines);
-  // Where there are only snapshots, the last one before the time is all that anybody can expect.
+  // If a timeline has only snapshots, the last one before the time is the best possible answer.
   const [last] = begun.toSorted((a, b) => b.at(-1)!.span.lastMs - a.at(-1)!.span.lastMs);
   return last?.[0]!.timeline.segments.length === 0 ? last : [];
 }
 
-/** The end of the newest timeline. Throws if another one may be meant. */
+/** The end of the newest timeline. Throws if "latest" could also mean another timeline. */
 function latestPlaces(timelines: readonly Timeline[]): Place[] {
   const newest = timelines.at(-1)!;
   if (!isWhole(newest)) return [];
-  // Branches that end in the same object are one.
+  // Branches that end in the same object count as one timeline.
   const endPieceOf = (one: Timeline): Piece | undefined => one.segments.at(-1) ?? one.snapshots[0];
   const rivals = rivalsOfNewest(timelines, Date.now()).filter(
     ({ timeline }) => endPieceOf(timeline) !== endPieceOf(newest),
@@ -121,18 +121,19 @@ function planAt(place: Place, target: Target, isUsable: (piece: Piece) => boolea
   return { ...place, ...route, isPastEnd: target.kind === "time" && target.timeMs > span.lastMs };
 }
 
-/** The snapshots at which a restore may begin. The best one stands last. */
+/** The snapshots at which a restore may begin. The best one comes last. */
 function startsOf({ timeline, span, sureIndex, lastIndex }: Place, target: Target): Snapshot[] {
   const fitting = timeline.snapshots.filter(
     (one) => one.index >= span.first.index && isAtOrBefore(one, target),
   );
   if (target.kind !== "time") return fitting.filter(({ index }) => index <= span.lastIndex);
-  // Among the entries whose stamps decide, only the writer's clock speaks for a snapshot.
+  // A snapshot between `sureIndex` and `lastIndex` is a second choice: only the writer's clock says
+  // that it is before the target.
   const within = fitting.filter(({ index }) => index > sureIndex && index < lastIndex);
   return [...within, ...fitting.filter(({ index }) => index <= sureIndex)];
 }
 
-/** The revisions of a place, as far as the names tell. */
+/** Describes the possible revisions of a place, as far as the object names show them. */
 function rangeText({ timeline, sureIndex, lastIndex }: Place): string {
   const [from, to] = [sureIndex, lastIndex].map((index) =>
     piecesOf(timeline)

@@ -1,4 +1,4 @@
-/** Which retention counts, when a process and its destination each have one. */
+/** Decides which retention applies when both the process and the destination specify one. */
 import { formatDuration } from "../../../common/base/index.ts";
 import type { Catalog } from "../catalog.ts";
 import type { RetentionRecord } from "../records.ts";
@@ -9,20 +9,20 @@ const KEPT_FOR_EVER =
   "nothing is deleted, because the destination keeps its backups for ever; confirm that with " +
   "--retention 0, or name another one, and add --shorten-retention once";
 
-/** What the command line of a process says. */
+/** The retention flags of a backup process. */
 export interface RetentionOptions {
-  /** Undefined if it names no retention. Infinity: for ever. */
+  /** How long backups are kept. Undefined if no retention was given; Infinity means for ever. */
   readonly keepMs: number | undefined;
   readonly mayShorten: boolean;
   readonly isOnce: boolean;
 }
 
 export interface EffectiveRetention {
-  /** What the process deletes by. */
+  /** The retention that the process applies when it deletes. */
   readonly keepMs: number;
-  /** What the destination must remember; undefined while its retention is unknown. */
+  /** The record to store in the destination. Undefined while its retention is unknown. */
   readonly record: RetentionRecord | undefined;
-  /** For users: why the process does not delete as it was told. */
+  /** A warning for users: why the process does not apply the retention that it was given. */
   readonly warning: string | undefined;
 }
 
@@ -56,7 +56,10 @@ export function settleRetention(
   return { keepMs: old.keepMs, record: old, warning: `${what}, and so does this process; ${how}` };
 }
 
-/** An earlier quord left no record, and its retention may have been longer than `keepMs`. */
+/**
+ * For a destination without a record: returns a warning if its retention may have been longer than
+ * `keepMs`. Earlier versions of quord wrote no record.
+ */
 function doubtOf(
   { timelines }: Catalog,
   options: RetentionOptions,
@@ -66,14 +69,17 @@ function doubtOf(
   const newestMs = snapshots.reduce((most, { timeMs }) => Math.max(most, timeMs), 0);
   const countBefore = (ms: number) => snapshots.filter((one) => one.timeMs < newestMs - ms).length;
   const what = "nothing is deleted, because the destination has no record of its retention";
-  // Retention follows each snapshot, and leaves only one from before its window.
+  // Retention runs after each snapshot and leaves only one snapshot from before its window. So
+  // several old snapshots show that the retention was longer.
   if (countBefore(2 * keepMs) > 1) {
     const how = "name its retention with --retention, and add --shorten-retention once";
     return `${what}, and has kept backups longer than ${formatDuration(keepMs)}; ${how}`;
   }
-  // A service that names no retention has kept the default. A run by hand says nothing of that.
+  // A long-running process without a retention flag has used the default all along. A single run
+  // without the flag does not show what the destination's usual writer uses.
   if (!options.isOnce || options.keepMs !== undefined || timelines.length === 0) return undefined;
-  // Runs from cron store one snapshot each. If the default explains what they left, it is theirs.
+  // Runs from cron store one snapshot each. If the remaining snapshots fit the default retention,
+  // assume that those runs used the default.
   const isFromCron = new Set(snapshots.map(({ run }) => run.id)).size === snapshots.length;
   if (isFromCron && countBefore(keepMs) === 1) return undefined;
   return `${what}; name it once with --retention`;

@@ -1,10 +1,11 @@
 /**
- * Retention names what to keep, and deletes the rest. Nothing that is kept needs anything of the
- * rest, so the deletion may stop at any point, and two processes may do it at once.
+ * Retention selects the objects to keep and deletes the rest. No kept object depends on a deleted
+ * one, so the deletion may stop at any point, and two processes may delete at once.
  *
- * A snapshot replaces what is before it only if all clocks agree that it is old: the leader's and
- * the writer's in the names, the caller's, and the store's own dates. Where these are all one
- * clock, a jump looks like a pause between two objects, so the longest pause does not count.
+ * A snapshot replaces the objects before it only if all clocks agree that it is old: the leader's
+ * and the writer's (in the object names), the caller's, and the store's (in its modification
+ * times). These may all be one clock. A jump of that clock looks like a pause between two objects,
+ * so the window is extended by the longest pause.
  */
 import type { Catalog } from "../catalog.ts";
 import type { Piece, Snapshot } from "../names.ts";
@@ -12,17 +13,20 @@ import { beganEmpty, CLOCK_ERROR_MS_MAX } from "./succession.ts";
 import { isWhole, lastIndexOf, lastMsOf, piecesOf, startOf, type Timeline } from "../timeline.ts";
 
 export interface RetentionPolicy {
-  /** Every moment of this time before `nowMs` stays restorable. */
+  /** Every moment in the last `keepMs` before `nowMs` stays restorable. */
   readonly keepMs: number;
   readonly nowMs: number;
-  /** The id of the timeline that the caller writes. No other one replaces it, whatever its times. */
+  /** The id of the timeline that the caller writes. It is never deleted as a whole, however old. */
   readonly timeline?: string | undefined;
 }
 
-/** A time further ahead is from a wrong clock. In the window, it would stop retention until then. */
+/**
+ * A time further in the future than this comes from a wrong clock, and is ignored. Otherwise its
+ * object would stop retention until that time.
+ */
 const AHEAD_MS_MAX = 24 * 3600 * 1000;
 
-/** Where the window begins, by the times in the names and by the dates of the store. */
+/** The start of the retention window, by the times in object names and by the store's own times. */
 interface Cutoff {
   readonly namedMs: number;
   readonly storedMs: number;
@@ -31,7 +35,7 @@ interface Cutoff {
 /** The objects that no kept moment needs. */
 export function planRetention({ timelines }: Catalog, policy: RetentionPolicy): Piece[] {
   const pieces = [...new Set(timelines.flatMap(piecesOf))];
-  // The window ends at the newest object, so backups of a dead cluster do not age away.
+  // The window ends at the newest object, so the backups of a dead cluster never expire.
   const endMs = Math.min(policy.nowMs, timelines.at(-1)?.lastMs ?? 0);
   const storedEndMs = pieces.reduce((most, { storedMs = 0 }) => Math.max(most, storedMs), 0);
   const cutoff = {
@@ -45,7 +49,10 @@ export function planRetention({ timelines }: Catalog, policy: RetentionPolicy): 
   return pieces.filter((piece) => !kept.has(piece));
 }
 
-/** `keepMs` before `endMs`, and earlier by the longest pause between the objects of that time. */
+/**
+ * The start of the window: `keepMs` before `endMs`, extended by the longest pause between objects
+ * in the window.
+ */
 function windowStartMs(pieces: readonly Piece[], endMs: number, keepMs: number): number {
   const times = Float64Array.from(pieces, lastMsOf).toSorted();
   let [laterMs, pauseMs] = [endMs, 0];
@@ -61,12 +68,18 @@ function isOld(piece: Piece, cutoff: Cutoff): boolean {
   return lastMsOf(piece) <= cutoff.namedMs && (piece.storedMs ?? -Infinity) <= cutoff.storedMs;
 }
 
-/** Whether a snapshot may take the place of all before it. A list shows no other damage. */
+/**
+ * Whether a snapshot may replace all objects before it. It must be old and not empty: emptiness is
+ * the only damage that a listing shows.
+ */
 function mayReplace(snapshot: Snapshot, cutoff: Cutoff): boolean {
   return snapshot.bytes > 0 && isOld(snapshot, cutoff);
 }
 
-/** A timeline goes as a whole once a later one has had its data since before the window. */
+/**
+ * A whole timeline is deleted once a later timeline, which has its data, has a snapshot from before
+ * the window.
+ */
 function isReplaced(timeline: Timeline, all: readonly Timeline[], cutoff: Cutoff): boolean {
   const isLater = (one: Snapshot): boolean =>
     one.timeMs > timeline.lastMs && mayReplace(one, cutoff);
@@ -76,7 +89,7 @@ function isReplaced(timeline: Timeline, all: readonly Timeline[], cutoff: Cutoff
   );
 }
 
-/** The newest snapshot before the window, and all behind it. */
+/** The objects to keep: the newest snapshot before the window, and everything after it. */
 function keptOf(timeline: Timeline, cutoff: Cutoff, nowMs: number): Piece[] {
   const pieces = piecesOf(timeline);
   // Clocks jump and differ, so the window begins at the lowest index that has a time within it.
@@ -87,7 +100,7 @@ function keptOf(timeline: Timeline, cutoff: Cutoff, nowMs: number): Piece[] {
     (one) => mayReplace(one, cutoff) && one.index <= windowStart,
   );
   if (base === undefined) return pieces;
-  // The segment that ends at the snapshot stays: the next run continues at its entry.
+  // The segment that ends at the snapshot is kept: the next run continues from its last entry.
   return pieces.filter((piece) =>
     piece.kind === "snapshot" && piece.index === base.index
       ? piece.timeMs >= base.timeMs

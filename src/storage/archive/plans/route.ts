@@ -4,11 +4,11 @@ import type { Timeline } from "../timeline.ts";
 /** The objects that a restore reads. */
 export interface Route {
   readonly snapshot: Snapshot;
-  /** For `readEntries`, behind the snapshot's index. The last one may go beyond the target. */
+  /** The segments to replay after the snapshot. The last one may go beyond the target. */
   readonly segments: readonly Segment[];
 }
 
-/** From the last of `snapshots` from which `segments` lead to `lastIndex`, if there is one. */
+/** Finds the last of `snapshots` from which `segments` lead to `lastIndex`, if there is one. */
 export function routeTo(
   lastIndex: number,
   { snapshots, segments }: Pick<Timeline, "snapshots" | "segments">,
@@ -27,7 +27,10 @@ export function routeTo(
   return undefined;
 }
 
-/** What a restore of a timeline's last entry reads, in order. Undefined if none can get there. */
+/**
+ * The objects that a restore of the timeline's last entry reads, in order. Undefined if that entry
+ * cannot be restored.
+ */
 export function neededForLatest(timeline: Timeline): Piece[] | undefined {
   const snapshots = timeline.snapshots.slice(-1);
   const route = routeTo(timeline.lastIndex, { snapshots, segments: timeline.segments });

@@ -1,12 +1,13 @@
 /** Whether a timeline has taken over from another one, as after a gap or a restore. */
 import { isWhole, lastIndexOf, lastMsOf, piecesOf, type Timeline } from "../timeline.ts";
 
-/** Clocks that work differ by less. */
+/** Clocks that work correctly differ by less than this. */
 export const CLOCK_ERROR_MS_MAX = 60_000;
 
 /**
- * A new cluster adds its member, elects it, publishes its name and sets its version, all at
- * revision 1. Each further revision takes an entry. A restored cluster needs none for its own.
+ * The entries that a new cluster writes while still at revision 1: it adds its member, elects it,
+ * publishes its name and sets its version. Each further revision takes at least one more entry. A
+ * restored cluster, in contrast, starts at a high revision without an entry for each.
  */
 const FOUNDING_ENTRIES = 3;
 
@@ -16,7 +17,8 @@ export function beganEmpty(later: Timeline, earlier: Timeline): boolean {
   if (first === undefined || earlier.lastRevision <= 1) return false;
   if (first.revision > Math.max(1, first.index - FOUNDING_ENTRIES)) return false;
   if (earlier.lastRevision <= first.revision && earlier.lastIndex <= first.index) return false;
-  // A timeline that was written at the same time has got further, too, but only later.
+  // `earlier` must have been ahead before `later` began. A timeline that was written in parallel
+  // may be ahead too, but only with objects from a later time.
   return piecesOf(earlier).some(
     (piece) =>
       lastMsOf(piece) < first.timeMs &&
@@ -26,7 +28,7 @@ export function beganEmpty(later: Timeline, earlier: Timeline): boolean {
 
 export interface Rival {
   readonly timeline: Timeline;
-  /** Why it may have the latest state although it is not the newest, as a sentence for users. */
+  /** Why this older timeline may hold the latest state, as a sentence for users. */
   readonly why: string;
 }
 
@@ -49,7 +51,7 @@ export function rivalsOfNewest(timelines: readonly Timeline[], nowMs: number): R
     if (timeline.lastMs > sinceMs && isWhole(timeline)) {
       return [{ timeline, why: `the timeline ${id} was written at the same time as the newest` }];
     }
-    // The dates alone prove nothing, because a copy of the destination gets new ones.
+    // The store's times alone prove nothing, because copying a destination changes them.
     if (storedMsOf(timeline) > newestStoredMs && lastRevision > newest.lastRevision) {
       return [{ timeline, why: `the timeline ${id} was stored last, perhaps by a wrong clock` }];
     }

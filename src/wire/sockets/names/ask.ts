@@ -1,7 +1,8 @@
 /**
- * Asks DNS on the event loop, as Go does. Node's `lookup` holds a thread of the pool for each name
- * and cannot be ended, not even by `process.exit`. Its `Resolver` reads files on the event loop,
- * and knows no search domains. Nothing here keeps the process alive: callers do, while they wait.
+ * A DNS client that runs on the event loop, like Go's. Node's `lookup` holds a thread of the pool
+ * for each name and cannot be cancelled, not even by `process.exit`. Node's `Resolver` reads files
+ * synchronously, and supports no search domains. Nothing here keeps the process alive: callers do,
+ * while they wait.
  */
 import { connect, isIP } from "node:net";
 import { after } from "../../../common/timers/index.ts";
@@ -20,23 +21,24 @@ import { fullNames, type ResolvConf } from "./resolv-conf.ts";
 /** The limit of a look-up, with all its search domains, servers and attempts. */
 export const LOOK_UP_MS_MAX = 15_000;
 
-/** Some servers never answer for IPv6. It has this long after IPv4 has told enough. */
+/** Some servers never answer for IPv6. Once the IPv4 answer is conclusive, wait only this long. */
 const IPV6_MS_MAX = 500;
 
-/** No answers mean that the name has none. Otherwise the servers have failed, or were silent. */
+/** An empty list means that the name has no records. A string says why there is no answer. */
 export type Outcome = readonly Answer[] | "failed" | "silent";
 
 /** "host" asks for the addresses of both families. */
 type Kind = "host" | "SRV" | "PTR";
 
-/** The answers for the first of a name's full forms that has any. Never rejects. */
+/** Tries the name with each search domain, and returns the first answers found. Never rejects. */
 export async function askDns(name: string, kind: Kind, conf: ResolvConf): Promise<Outcome> {
   const until = performance.now() + LOOK_UP_MS_MAX;
   let worst: Outcome = [];
   const silent = new Set<HostPort>();
   const left = fullNames(name, conf).filter(isName);
   while (left.length > 0) {
-    // Silent search domains could use up the time. After one the name itself is next, as in glibc.
+    // Search domains that time out could use up the whole limit. So after one timeout, the bare
+    // name is tried next, as in glibc.
     const at = worst === "silent" ? Math.max(0, left.indexOf(`${name}.`)) : 0;
     const full = left.splice(at, 1)[0]!;
     const ask = (type: number): Promise<Outcome> => askServers(full, type, conf, { until, silent });
@@ -136,7 +138,7 @@ const udp: Send = ({ host, port }, query, { message, failed }) => {
   return () => socket.close();
 };
 
-/** Each message stands behind its length in two bytes. */
+/** Over TCP, each message is preceded by its length in two bytes. */
 const tcp: Send = (server, query, { message, failed }) => {
   const socket = connect(server).unref().on("error", failed).on("close", failed);
   socket.write(Uint8Array.of(query.length >> 8, query.length & 0xff, ...query));

@@ -15,7 +15,7 @@ import { addressesInHosts, namesInHosts, sourcesFor } from "./sources.ts";
  */
 export type LookUp = (host: string, signal?: AbortSignal) => Promise<readonly LookupAddress[]>;
 
-/** Looks a host up as the machine is set up to. Answers are not kept, so changes are followed. */
+/** Looks up a host as the machine's settings say. Answers are not cached, so changes are seen. */
 export const systemLookUp: LookUp = (host, signal) =>
   isIP(host) === 0
     ? waitFor(addressesOf(host), host, signal)
@@ -33,8 +33,8 @@ export function lookUpAt(servers: readonly HostPort[]): LookUp {
 }
 
 /**
- * As `systemLookUp`, without the search domains in a zone. The server of that zone would otherwise
- * ask itself for a short name.
+ * Like `systemLookUp`, but skips the search domains inside `zone`. The DNS server of that zone
+ * would otherwise query itself for a short name.
  */
 export function lookUpOutside(zone: string): LookUp {
   const dotted = (name: string): string => `.${name.toLowerCase().replace(/\.$/, "")}`;
@@ -60,7 +60,7 @@ export function ipv4First(found: readonly LookupAddress[]): LookupAddress[] {
 /** Keeps the process alive until the answer, the limit or the signal. */
 export function waitFor<T>(answer: Promise<T>, host: string, signal?: AbortSignal): Promise<T> {
   const { promise, resolve, reject } = Promise.withResolvers<T>();
-  // DNS has the same limit, and a moment to report it in its own words.
+  // `askDns` has the same limit. The extra second lets it report its own, more exact error first.
   const timer = after(LOOK_UP_MS_MAX + 1000, () => reject(lookUpError(host, "silent")));
   const abort = (): void => reject(signal?.reason);
   signal?.addEventListener("abort", abort);
@@ -74,7 +74,7 @@ export function waitFor<T>(answer: Promise<T>, host: string, signal?: AbortSigna
 
 const inFlight = new Map<string, Promise<unknown>>();
 
-/** Joins the question that is under way, or else begins it. */
+/** Shares the answer of an equal query that is in flight, or else starts the query. */
 function shared<T>(question: string, begin: () => Promise<T>): Promise<T> {
   const answer = inFlight.get(question) ?? begin().finally(() => inFlight.delete(question));
   inFlight.set(question, answer);
@@ -99,8 +99,8 @@ async function addressesOf(
 }
 
 /**
- * Whether the files in `/etc` say all about a name. The C library also takes numbers such as
- * `127.1`, and other systems have settings that are in no file.
+ * Whether the files in `/etc` fully determine how a name is resolved. They do not for numbers such
+ * as `127.1`, which the C library accepts, or on systems that keep settings outside files.
  */
 function isOrdinary(host: string): boolean {
   const isNumber = /(^|\.)(\d+|0x[\da-f]+)$/i.test(host);
@@ -109,8 +109,8 @@ function isOrdinary(host: string): boolean {
 }
 
 /**
- * Whether the program has put its own function in the place of Node's, as caches and tests do. It
- * may have done so before this module was loaded, so only the function's text tells.
+ * Whether the program has replaced Node's `dns.promises.lookup`, as caches and tests do. That may
+ * have happened before this module was loaded, so only the function's source text shows it.
  */
 function isReplaced(): boolean {
   const { lookup } = process.getBuiltinModule("node:dns").promises;
@@ -147,7 +147,9 @@ function lookUpError(hostname: string, outcome: Outcome): Error {
   return Object.assign(new Error(`${syscall} ${code} ${hostname}`), { code, syscall, hostname });
 }
 
-/** IPv6 comes first if this machine has such an address to send from (RFC 6724 §6, in short). */
+/**
+ * Sorts IPv6 first if this machine has a suitable IPv6 source address (RFC 6724 §6, simplified).
+ */
 function inOrder(addresses: readonly string[]): LookupAddress[] {
   const found = ipv4First(addresses.map((address) => ({ address, family: isIP(address) })));
   const last = found.at(-1)!;

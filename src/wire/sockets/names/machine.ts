@@ -20,7 +20,7 @@ const files = new FollowedFiles(PATHS, {
   read(contents) {
     const [hosts, nsswitch, resolvConf] = PATHS.map((path) => textOf(path, contents));
     const areRead = ![hosts, nsswitch, resolvConf].includes(undefined);
-    // An error that may pass, such as EMFILE, does not take the known contents away.
+    // After a transient error, such as EMFILE, keep the contents that were read before.
     if (machine !== undefined && !areRead) return;
     const name = hostname();
     machine = {
@@ -34,7 +34,7 @@ const files = new FollowedFiles(PATHS, {
   },
 });
 
-/** The newest contents. While the files cannot be read in time, the last ones count. */
+/** The current contents of the files, or the last known ones if they cannot be read in time. */
 export async function thisMachine(): Promise<Machine> {
   await files.refresh();
   await first.promise;

@@ -1,4 +1,4 @@
-/** Whom a machine asks for names, and for which. Source: resolv.conf(5). */
+/** A machine's DNS servers, search domains and options. Source: resolv.conf(5). */
 import { isIP } from "node:net";
 import type { HostPort } from "../addresses.ts";
 

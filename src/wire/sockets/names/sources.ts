@@ -5,7 +5,7 @@ import { plainAddress, shortAddress } from "../addresses.ts";
 /** "system" is the C library, which then goes through all sources itself. */
 type Source = "files" | "dns" | "system";
 
-/** Modules that know only certain names, and pass on all others. */
+/** NSS modules that answer only for the names that match, and pass on all others. */
 const SPECIALISTS: Readonly<Record<string, RegExp>> = {
   myhostname: /(^|\.)localhost(\.localdomain)?$|^_(gateway|outbound|localdns\w+)$/,
   mdns_minimal: /\.local$/,
@@ -23,7 +23,7 @@ export function sourcesFor(name: string, nsswitch: string, hostName: string): So
     if (word.startsWith("[")) return [];
     const isOwn = word === "myhostname" && bare === hostName.toLowerCase();
     if (!isOwn && Object.hasOwn(SPECIALISTS, word) && !SPECIALISTS[word]!.test(bare)) return [];
-    // Brackets change what a result of the source before them means.
+    // An action in brackets changes how the preceding source's result is used. Leave that to libc.
     const isPlain = (word === "files" || word === "dns") && !words[i + 1]?.startsWith("[");
     return [isPlain ? word : "system"];
   });
@@ -54,8 +54,8 @@ interface Entry {
 }
 
 /**
- * The lines that have a text at a place that counts. A file that blocks advertisements has 100,000
- * lines, which take too long to split.
+ * Parses only the lines in which `text` occurs at a position that `counts` accepts. A hosts file
+ * that blocks advertisements has 100,000 lines, and splitting them all would take too long.
  */
 function entriesWith(hosts: string, text: string, counts: (at: number) => boolean): Entry[] {
   const entries: Entry[] = [];
