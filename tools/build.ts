@@ -1,6 +1,6 @@
 /**
- * Builds what users run: one bundled file per command in dist/. Development and tests need no
- * build, because Node runs the TypeScript sources as they are.
+ * Builds what users run: one bundled file per command in dist/. Node runs the TypeScript sources as
+ * they are, but a test that starts a program of bin/ runs the last build.
  */
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
@@ -27,8 +27,8 @@ const BUNDLE: BuildOptions = {
   absWorkingDir: root,
   bundle: true,
   platform: "node",
-  // CommonJS starts faster: an ECMAScript module looks at every export of each of Node's own
-  // modules that it imports.
+  // CommonJS starts faster: when an ECMAScript module imports one of Node's built-in modules, Node
+  // reads every export of that module.
   format: "cjs",
   supported: { "dynamic-import": false },
   target: "node22.18",
@@ -57,8 +57,8 @@ const asciiLiquid: Plugin = {
 
 /**
  * The code for backups is half of quordutl, and a run without the start-up snapshot loads its whole
- * bundle. So each tool has that code only in a second one, for command lines with a word that may
- * name the command that needs it: any beginning of a command's name does.
+ * bundle. So each tool has that code only in a second bundle. The second bundle is loaded if any
+ * argument is a prefix of the command below, because commands may be abbreviated.
  */
 const BACKUP_COMMANDS: Record<string, string> = { quordctl: "rollback", quordutl: "backup" };
 const toBackup = (tool: string): string => `
@@ -122,7 +122,8 @@ for (const [name, entry] of Object.entries(COMMANDS)) {
   const loaded = { name, start: name in BACKUP_COMMANDS ? `${toBackup(name)}\n${start}` : start };
   const text = name === "quord" ? serverLoader(loaded) : toolLoader({ ...loaded, digest });
   writeFileSync(loader, text);
-  // The first run fills the cache of compiled code: users may lack the right to write there.
+  // The first run fills the cache of compiled code. The build makes that run, because users may
+  // lack the right to write the cache.
   execFileSync(process.execPath, [loader, "--help"], { stdio: "ignore" });
 }
 copyFileSync(`${root}src/server/process/notify-socket.sh`, `${root}dist/notify-socket.sh`);
@@ -138,19 +139,19 @@ for (const [library, file] of Object.entries(LICENSES)) {
 }
 await Promise.all([buildLibraries(), buildConsolePage(), buildSnapshot()]);
 
-/** The start-up snapshot of the tools. Without one they work, too, but start more slowly. */
+/** Builds the start-up snapshot of the tools. They also work without it, but start more slowly. */
 async function buildSnapshot(): Promise<void> {
   const script = "dist/snapshot/tools.cjs";
   await build({
     ...BUNDLE,
     entryPoints: ["tools/snapshot/entry.ts"],
     outfile: script,
-    // A tool would start itself if its file were the one that Node was started with.
+    // A tool runs its command if its file is Node's main script. An empty name prevents that here.
     define: { "import.meta.filename": '""' },
   });
   const args = [...SNAPSHOT_FLAGS, "--snapshot-blob=dist/snapshot/tools.blob", "--build-snapshot"];
   await withMember([process.execPath, `${root}dist/quord.cjs`], (endpoint) =>
-    // Only the Node that built a snapshot can read it, and the launcher starts this one.
+    // Only the Node that built a snapshot can read it, so the build uses the launcher's Node.
     execFileSync(`${root}node_modules/.bin/node`, [...args, script], {
       cwd: root,
       env: { QUORD_WARM_UP: endpoint },
@@ -160,7 +161,10 @@ async function buildSnapshot(): Promise<void> {
   ).catch((error: Error) => console.warn(`The tools get no start-up snapshot: ${error.message}`));
 }
 
-/** Code that a process runs first: loading its bundle takes longer than the start of Node. */
+/**
+ * Returns the code that a process runs before it loads its bundle, which takes longer than the
+ * start of Node.
+ */
 async function startOfProcess(): Promise<string> {
   const { outputFiles } = await build({
     stdin: {

@@ -25,7 +25,7 @@ export const callers: Plugin = {
   setup(build) {
     build.onLoad({ filter: /\/src\/.*\.ts$/ }, ({ path }) => {
       const [, root, file] = /^(.*\/src\/)(.*)$/.exec(path)!;
-      // observe/ is the log itself, which writes the lines of all others.
+      // observe/ implements the logger, so its calls only pass on the messages of other modules.
       if (file!.startsWith("common/observe/")) return undefined;
       const source = readFileSync(path, "utf8");
       return {

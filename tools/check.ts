@@ -1,4 +1,7 @@
-/** `npm run check`: types, lint, format and the house rules. All run, side by side, and report. */
+/**
+ * `npm run check`: types, lint, format and the house rules. The checks run in parallel, and one
+ * that fails does not stop the others.
+ */
 import { spawn } from "node:child_process";
 
 const CHECKS: Readonly<Record<string, readonly string[]>> = {
@@ -15,7 +18,7 @@ const CHECKS: Readonly<Record<string, readonly string[]>> = {
   links: ["node", "tools/links.ts"],
 };
 
-/** Resolves with whether the check passed. What it printed is shown only if it did not. */
+/** Resolves with whether the check passed. Its output is shown only if it failed. */
 function passes(name: string, [command, ...args]: readonly string[]): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const child = spawn(command!, args, { stdio: ["ignore", "pipe", "pipe"] });

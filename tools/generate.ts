@@ -61,7 +61,9 @@ const fieldsAt = (bytes: Uint8Array, number: number): Uint8Array[] =>
 
 type Kind = "file" | "message" | "enum" | "service" | "leaf";
 
-/** What each kind of descriptor declares, by the numbers of the fields in descriptor.proto. */
+/**
+ * For each kind of descriptor, the kinds that it can contain, by field number in descriptor.proto.
+ */
 const DECLARES: Readonly<Record<Kind, Readonly<Record<number, Kind>>>> = {
   file: { 4: "message", 5: "enum", 6: "service", 7: "leaf" },
   message: { 2: "leaf", 3: "message", 4: "enum", 6: "leaf", 8: "leaf" },
@@ -77,7 +79,7 @@ function* symbolsIn(descriptor: Uint8Array, kind: Kind, scope: string): Generato
     if (innerKind === undefined) continue;
     const name = `${scope}.${text(fieldsAt(inner, 1)[0]!)}`;
     yield name;
-    // The values of an enum stand beside it, as in C++.
+    // The values of an enum belong to the enclosing scope, as in C++.
     yield* symbolsIn(inner, innerKind, innerKind === "enum" ? scope : name);
   }
 }

@@ -12,7 +12,7 @@ const BUILD = ["build", "-buildvcs=false"];
 const BUILD_TESTS = ["test", "-c", "-buildvcs=false"];
 const SUITE = "go.etcd.io/etcd/tests/v3";
 
-/** Each program, the folder of its module, and what `go` is asked for there. */
+/** Each program, the folder of its Go module, and the arguments of `go` that build it. */
 const PROGRAMS: readonly (readonly [program: string, module: string, args: readonly string[]])[] = [
   ["etcd", "etcd", [...BUILD, "go.etcd.io/etcd/server/v3"]],
   ["etcdctl", "etcd", [...BUILD, "go.etcd.io/etcd/etcdctl/v3"]],
@@ -30,7 +30,9 @@ const PROGRAMS: readonly (readonly [program: string, module: string, args: reado
   ["etcd-3.5", "etcd-3.5", [...BUILD, "go.etcd.io/etcd/server/v3"]],
 ];
 
-/** Modules of which tests read files: `<name>.path` in the cache holds the folder. */
+/**
+ * Go modules whose files tests read. The file `<name>.path` in the cache names a module's folder.
+ */
 const FOLDERS = [
   ["fixtures", SUITE, "/fixtures"],
   ["raft", "go.etcd.io/raft/v3", ""],
@@ -50,7 +52,7 @@ function folderOf(module: string): string {
   return join(ROOT, "tools", "interop", module);
 }
 
-/** Builds a program unless it was built from the same files of its module. */
+/** Builds a program, unless the files of its Go module are unchanged since its last build. */
 function buildOnce(name: string, folder: string, [command, ...args]: readonly string[]): void {
   const hash = createHash("sha256").update(args.join(" "));
   const files = globSync("**/*.{mod,sum,go}", { cwd: folder }).toSorted();
@@ -62,7 +64,7 @@ function buildOnce(name: string, folder: string, [command, ...args]: readonly st
   process.stdout.write(`interop: building ${name}\n`);
   const fresh = `${program}.new`;
   execFileSync("go", [command!, "-o", fresh, ...args], { cwd: folder, stdio: "inherit" });
-  // Tests may be running the program that stands there.
+  // A rename is safe while tests are running the old program.
   renameSync(fresh, program);
   writeFileSync(note, digest);
 }

@@ -1,6 +1,6 @@
 /**
- * `node tools/links.ts`: the links and the paths in all Markdown files lead somewhere, so do the
- * pages that other files name, and no table is padded. Part of `npm run check`.
+ * `node tools/links.ts`: checks that the links and paths in Markdown files exist, that the pages
+ * which other files name exist, and that no table is padded with spaces. Part of `npm run check`.
  */
 import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
@@ -104,7 +104,7 @@ function missingPages(line: string, files: Files): string[] {
     .map((page) => `there is no ${page}`);
 }
 
-/** Without the full stop of a sentence. Patterns and templates are left out. */
+/** Splits a line into words, without a sentence's full stop. Leaves out patterns and templates. */
 function wordsOf(line: string): string[] {
   return (line.match(WORD) ?? [])
     .filter((word) => !/[*<>{}$]/.test(word))

@@ -1,4 +1,7 @@
-/** The files that Node is started with. They load the bundles. Any Node can read them. */
+/**
+ * Generates the scripts that Node is started with. They load the bundles, and their syntax is valid
+ * in every version of Node.
+ */
 
 interface Loaded {
   readonly name: string;

@@ -15,8 +15,9 @@ import {
 import { API } from "typescript/unstable/sync";
 
 /**
- * Steps decide, from a fixed seed, so that a busy machine comes to the same verdict. The one limit
- * of time is for expressions that recheck would never finish; others take a second at most.
+ * recheck is limited by steps and has a fixed seed, so that a busy machine reaches the same
+ * verdict. The only time limit is for expressions that recheck would never finish; others take a
+ * second at most.
  */
 const PARAMETERS: Parameters = {
   timeout: 60_000,

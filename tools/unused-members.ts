@@ -25,7 +25,7 @@ import {
 import { API, type Checker, type Project, type Symbol, type Type } from "typescript/unstable/sync";
 
 const TEST_FILE = /(\.test|testkit)\.ts$/;
-/** How many uses of a name the compiler explains first. Most members need no more. */
+/** How many uses of each name are resolved in the first round. Most members need no more. */
 const FIRST_USES = 4;
 
 interface Member {
@@ -54,11 +54,14 @@ export function unusedMembers(config: string): string[] {
   }
 }
 
-/** The members of all classes in `src/` but those for tests, and all uses by name. */
+/** Collects the members of all classes in `src/` except test helpers, and all uses by name. */
 function survey({ rootFiles, program }: Project, root: string): [Member[], Map<string, Use[]>] {
   const members: Member[] = [];
   const uses: Use[] = [];
-  /** Types as `"close" | "reset"`, by which `object[name]` may use a member. */
+  /**
+   * The strings of literal types such as `"close" | "reset"`, with which `object[name]` may use a
+   * member.
+   */
   const texts = new Set<string>();
   const read = (node: Node, inside: ClassDeclaration | undefined, isProduct: boolean): void => {
     if (isProduct && isClassDeclaration(node)) members.push(...membersOf(node));
@@ -93,7 +96,9 @@ const INHERITANCE: ReadonlySet<SyntaxKind> = new Set([
 
 type Declared = Node & { readonly name?: Node; readonly modifiers?: readonly Node[] };
 
-/** Members of exported classes, other than those that classes above or below them use. */
+/**
+ * The members of an exported class, except those that it shares with a base class or subclasses.
+ */
 function membersOf(owner: ClassDeclaration): Member[] {
   if (!owner.modifiers?.some(({ kind }) => kind === SyntaxKind.ExportKeyword)) return [];
   return [...(owner.members as Iterable<Declared>)].flatMap(({ name, modifiers }) => {
@@ -104,7 +109,10 @@ function membersOf(owner: ClassDeclaration): Member[] {
   });
 }
 
-/** Asks about a few uses of each name, then about more for the members that these do not mean. */
+/**
+ * Returns the unused members. Resolves a few uses of each name, then more and more uses for the
+ * members that have none yet.
+ */
 function withoutUse(checker: Checker, members: Member[], uses: Map<string, Use[]>): Member[] {
   let left = members.filter((member) => !isPromised(checker, member));
   for (let from = 0, count = FIRST_USES; ; from += count, count *= 3) {
@@ -127,7 +135,9 @@ function isPromised(checker: Checker, { owner, name }: Member): boolean {
   });
 }
 
-/** For each name, the classes, interfaces and types whose member is used, other than inside them. */
+/**
+ * For each name, the classes, interfaces and types whose member of that name is used from outside.
+ */
 function ownersOf(checker: Checker, uses: readonly Use[]): Map<string, Set<Node>> {
   const owners = new Map(uses.map(({ name }) => [name.text, new Set<Node>()]));
   const parents = new Map<number, readonly Node[]>();
@@ -147,13 +157,14 @@ function symbolsOf(checker: Checker, uses: readonly Use[]): (Symbol | undefined)
   return symbols.map((symbol, i) => {
     const { parent, text } = uses[i]!.name;
     if (!isBindingElement(parent) || parent.propertyName !== undefined) return symbol;
-    // The symbol of `{ name }` is the new constant: the member is that of the object.
+    // In `const { name } = object`, the symbol of `name` is the new constant. So the member is
+    // looked up in the type of the object.
     const object = checker.getTypeAtLocation(parent.parent);
     return object === undefined ? undefined : checker.getPropertyOfType(object, text);
   });
 }
 
-/** A use of an interface may mean each class that fits this interface. */
+/** A use through an interface counts for every class that fits the interface. */
 function isMeant(checker: Checker, owner: ClassDeclaration, used: Node): boolean {
   if (used === owner) return true;
   if (!isInterfaceDeclaration(used) && !isTypeLiteralNode(used)) return false;

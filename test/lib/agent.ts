@@ -8,7 +8,7 @@ import { serverProgram } from "./binaries.ts";
 import { endWithUs, freshDir, type Ran, run } from "./processes.ts";
 import { until } from "./until.ts";
 
-/** The text of a file, or the data that it holds. */
+/** The text of the agent's file, or an object that is written as YAML. */
 export type AgentFile = string | object;
 
 export class AgentProcess {
@@ -32,7 +32,10 @@ export class AgentProcess {
     writeFileSync(this.file, typeof contents === "string" ? contents : stringify(contents));
   }
 
-  /** Resolves when the ports are open. A `wrapper`, such as `nohup`, must become the agent. */
+  /**
+   * Resolves when the agent's ports are open. A `wrapper`, such as `nohup`, must `exec` the agent,
+   * so that the pid stays the same.
+   */
   async start(wrapper: readonly string[] = []): Promise<this> {
     const [program, ...args] = [...wrapper, serverProgram("quord"), "agent", "--config", this.file];
     const child = (this.#child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] }));
@@ -46,7 +49,7 @@ export class AgentProcess {
     return this;
   }
 
-  /** Waits for a match in the log behind the position `from`. Rejects if the process ends first. */
+  /** Waits for a match in the log after the position `from`. Rejects if the process ends first. */
   async logs(pattern: RegExp, from = 0): Promise<string> {
     const find = (): string | undefined => pattern.exec(this.log.slice(from))?.[0];
     await until(() => find() !== undefined || this.#child!.stderr!.closed).catch(() => {});
@@ -55,7 +58,10 @@ export class AgentProcess {
     return found;
   }
 
-  /** Sends SIGHUP, after writing the file if there are contents. Resolves with the log's verdict. */
+  /**
+   * Writes `contents`, if given, and sends SIGHUP. Resolves with the log line that says whether the
+   * reload succeeded.
+   */
   reload(contents?: AgentFile): Promise<string> {
     if (contents !== undefined) this.write(contents);
     this.#child!.kill("SIGHUP");

@@ -6,16 +6,19 @@ import { join, resolve } from "node:path";
 /** The two programs that tests compare. */
 export type Kind = "quord" | "etcd";
 
-/** The checkout. */
+/** The root folder of the checkout. */
 export const ROOT = resolve(import.meta.dirname, "../..");
 
-/** The folder into which `npm run interop` builds etcd, its tools and the other real peers. */
+/**
+ * The folder into which `npm run interop` builds etcd, its tools and the other reference programs
+ * (the "peers").
+ */
 export function interopBin(): string {
   const cache = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");
   return process.env["QUORD_INTEROP_BIN"] || join(cache, "quord-interop", "bin");
 }
 
-/** Path of a real peer, or undefined if that peer was never built. */
+/** The path of a program that `npm run interop` builds, or undefined if it was never built. */
 export function peer(name: string): string | undefined {
   const path = join(interopBin(), name);
   return existsSync(path) ? path : undefined;
@@ -28,10 +31,10 @@ export function moduleFolder(name: string): string | undefined {
   return existsSync(path) ? path : undefined;
 }
 
-/** Exit code of a command that could not run because a real peer is missing. */
+/** The exit code of a check that was skipped because a program that it needs is missing. */
 export const EXIT_SKIPPED = 77;
 
-/** Path of a real peer. Without that peer the command prints "skipped" and ends. */
+/** Like `peer`, but if the program is missing, prints "skipped" and ends the process. */
 export function needPeer(name: string): string {
   const path = peer(name);
   if (path !== undefined) return path;
@@ -54,7 +57,7 @@ export function ctlProgram(kind: Kind): string {
   return process.env["QUORDCTL_BIN"] || join(ROOT, "bin", "quordctl");
 }
 
-/** The file tool of a kind. QUORDUTL_BIN replaces quordutl. */
+/** The path of quordutl or etcdutl. QUORDUTL_BIN replaces quordutl. */
 export function utlProgram(kind: Kind): string {
   if (kind === "etcd") return needPeer("etcdutl");
   return process.env["QUORDUTL_BIN"] || join(ROOT, "bin", "quordutl");

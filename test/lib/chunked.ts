@@ -1,4 +1,4 @@
-/** Takes a chunked body apart, up to where it is cut off. `end` is the place behind it. */
+/** Decodes a chunked HTTP body, which may be truncated. `end` is the offset after the body. */
 export function dechunk(bytes: Buffer, start: number): { body: Buffer; end: number } {
   const parts: Buffer[] = [];
   for (let at = start; ; ) {

@@ -10,7 +10,7 @@ const LOG_TAIL_CHARS = 8_000;
 export class Daemon {
   readonly #child: ChildProcess;
   readonly #closed: Promise<unknown>;
-  /** The end of what it has printed. */
+  /** The last part of the program's output. */
   log = "";
 
   constructor(program: string, args: readonly string[]) {

@@ -1,16 +1,22 @@
-/** A DNS server for tests: answers over UDP from a table, and keeps what it was asked. */
+/** A DNS server for tests. It answers over UDP from a table, and records the questions. */
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 
 const TYPES: Readonly<Record<string, number>> = { A: 1, AAAA: 28, SRV: 33 };
 
-/** Records by type and name: `A a.test` has addresses, `SRV _etcd-client._tcp.a.test` `port host`. */
+/**
+ * Records by type and name. The key `A a.test` holds addresses, and the key
+ * `SRV _etcd-client._tcp.a.test` holds texts of the form `port host`.
+ */
 export type Zone = Readonly<Record<string, readonly string[]>>;
 
 export interface DnsServer {
   /** Types and names, in the order in which they were asked for. */
   readonly asked: string[];
-  /** Names that fail after so many milliseconds, as if the server that knows them were away. */
+  /**
+   * Names that get SERVFAIL after a delay in milliseconds, as if their authoritative server were
+   * down. With `Infinity` no answer comes.
+   */
   readonly failing: Map<string, number>;
   readonly port: number;
   close(): void;
@@ -51,7 +57,7 @@ export async function serveDns(zone: Zone, address: string, port: number = 53): 
   return { asked, failing, port: socket.address().port, close };
 }
 
-/** Each in two bytes. */
+/** Encodes each value in two bytes, big-endian. */
 function numbers(...values: number[]): Buffer {
   const bytes = Buffer.alloc(2 * values.length);
   for (const [i, value] of values.entries()) bytes.writeUInt16BE(value, 2 * i);
@@ -70,7 +76,7 @@ function questionOf(query: Buffer): { name: string; type: string; end: number } 
   return { name: labels.join("."), type, end: at + 5 };
 }
 
-/** A record of the name that was asked for, which stands behind the head of the message. */
+/** Encodes an answer record. Its name is a pointer to the question, which follows the header. */
 function answerOf(type: string, record: string): Buffer {
   const data = type === "SRV" ? placeBytes(record) : Buffer.from(record.split(".").map(Number));
   const [pointer, internet, ttlSeconds] = [0xc000 | HEAD_BYTES, 1, 1];

@@ -1,4 +1,4 @@
-/** What is told of many figures. */
+/** Statistics of a series of measurements. */
 
 /** The middle value; the mean of the two middle ones when the count is even. */
 export function median(values: readonly number[]): number {
@@ -8,8 +8,9 @@ export function median(values: readonly number[]): number {
 }
 
 /**
- * One of the values, which this part of them is below: 0.999, or 1 for the highest. Half of an even
- * count is below the upper of the two middle ones. NaN for no values.
+ * Returns the value below which the fraction `part` of the values lies. `part` is 0.999, for
+ * example, or 1 for the maximum. With 0.5 and an even count, the result is the upper of the two
+ * middle values. Returns NaN if there are no values.
  */
 export function quantile(values: readonly number[], part: number): number {
   const sorted = values.toSorted((a, b) => a - b);

@@ -4,7 +4,7 @@ import type { DescMessage, MessageInitShape, MessageShape } from "@bufbuild/prot
 import type { DescMethod } from "@bufbuild/protobuf";
 import * as grpc from "@grpc/grpc-js";
 
-/** How a call ended: a body exactly when the code is 0. */
+/** The result of a call. `body` is empty unless the code is 0. */
 export interface Answer {
   readonly code: number;
   readonly text: string;
@@ -95,7 +95,7 @@ export class Client {
     return this.begin(path, message, options).answer;
   }
 
-  /** A unary call that may be given up. Never rejects. */
+  /** Starts a unary call that can be cancelled. Its `answer` never rejects. */
   begin(
     path: string,
     message: Uint8Array,
@@ -122,7 +122,7 @@ export class Client {
     return { answer, cancel };
   }
 
-  /** A server stream that goes on until it is given up. */
+  /** Opens a server stream, and returns the function that cancels it. */
   observe(path: string, message: Uint8Array, receive: (message: Uint8Array) => void): () => void {
     const call = this.#client.makeServerStreamRequest(
       path,

@@ -1,6 +1,7 @@
 /**
- * A machine of its own for what this process starts: a network of its own, and files for names
- * that can be written anew. Needs root, and util-linux and iproute2.
+ * Isolates a test as if it had a machine of its own: it gets a network namespace, and private
+ * copies of the files for name resolution, such as `/etc/hosts`. Needs root, util-linux and
+ * iproute2.
  */
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
@@ -14,10 +15,13 @@ const FILES = {
   sources: "/etc/nsswitch.conf",
 } as const;
 
-/** Whether this process is on a machine of its own. */
+/** Whether this process runs in the namespaces that `runWithin` makes. */
 export const isWithin = (): boolean => process.env[WITHIN] === "yes";
 
-/** Runs this program again, on such a machine; its status, or undefined where there can be none. */
+/**
+ * Runs this program again in new mount and network namespaces. Returns its exit status, or
+ * undefined if namespaces cannot be made.
+ */
 export function runWithin(): number | undefined {
   if (spawnSync("unshare", ["-m", "-n", "ip", "link"], { stdio: "ignore" }).status !== 0)
     return undefined;
@@ -26,7 +30,7 @@ export function runWithin(): number | undefined {
   return spawnSync("unshare", command, { stdio: "inherit", env }).status ?? 1;
 }
 
-/** Runs the words of a command. When it fails, throws how it ended and what it said. */
+/** Runs a command, which is split at spaces. If it fails, throws with its status and stderr. */
 export function must(command: string): string {
   const [program = "", ...args] = command.split(" ");
   const { error, status, signal, stdout, stderr } = spawnSync(program, args, { encoding: "utf8" });

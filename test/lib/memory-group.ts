@@ -1,4 +1,4 @@
-/** Members in memory groups of their own, as containers have them (Linux, root). */
+/** Runs a member in a memory cgroup of its own, as in a container. Needs Linux and root. */
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Member, spawnMember } from "./processes.ts";
@@ -6,7 +6,9 @@ import { type Member, spawnMember } from "./processes.ts";
 const V1 = "/sys/fs/cgroup/memory";
 const V2 = "/sys/fs/cgroup";
 
-/** Starts a member inside a group that may have so many bytes, and takes the group away in the end. */
+/**
+ * Runs `work` with a member in a cgroup that is limited to `limitBytes`, then removes the cgroup.
+ */
 export async function inMemoryGroup(
   limitBytes: number,
   flags: readonly string[],

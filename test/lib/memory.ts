@@ -4,9 +4,9 @@ import { readFileSync, writeFileSync } from "node:fs";
 export interface Memory {
   /** VmRSS: all that is resident. */
   readonly rss: number;
-  /** VmHWM: the highest since the start or since `resetPeak`. */
+  /** VmHWM: the highest `rss` since the start or since `resetPeak`. */
   readonly peak: number;
-  /** RssAnon: of it, what is not a file's. */
+  /** RssAnon: the part of `rss` that is not backed by a file. */
   readonly anonymous: number;
 }
 
@@ -17,7 +17,7 @@ export function memoryMib(pid: number): Memory {
   return { rss: mib("VmRSS"), peak: mib("VmHWM"), anonymous: mib("RssAnon") };
 }
 
-/** From now on the peak is that of what comes (proc(5), `clear_refs`). */
+/** Resets `peak` to the current `rss`. See `clear_refs` in proc(5). */
 export function resetPeak(pid: number): void {
   writeFileSync(`/proc/${pid}/clear_refs`, "5");
 }

@@ -17,7 +17,7 @@ export interface CertificateOptions {
   readonly usage?: string;
   /** The certificate is valid from the start of the first year to the start of the second. */
   readonly years?: readonly [number, number];
-  /** Takes the place of the second year. */
+  /** If given, the certificate expires at this time, and the second of `years` is ignored. */
   readonly until?: Date;
 }
 
@@ -71,7 +71,10 @@ export class Pki {
     return readFileSync(this.path(file));
   }
 
-  /** Flags of a server that shows the certificate `name`, and demands one that `ca` has signed. */
+  /**
+   * Flags of a server that presents the certificate `name`, and demands a client certificate that
+   * `ca` has signed.
+   */
   serverFlags(name: string): string[] {
     return [
       `--cert-file=${this.path(name)}.crt`,
@@ -81,13 +84,15 @@ export class Pki {
     ];
   }
 
-  /** Flags of etcdctl, etcd's load generator and curl, to show the certificate `name`. */
+  /**
+   * Flags of etcdctl, etcd's load generator and curl that make them present the certificate `name`.
+   */
   clientFlags(name: string): string[] {
     const stem = this.path(name);
     return ["--cacert", this.path("ca.crt"), "--cert", `${stem}.crt`, "--key", `${stem}.key`];
   }
 
-  /** Without wishes, the certificate is good for a server and for a client on this machine. */
+  /** Issues a certificate. By default it is valid for a server and for a client on localhost. */
   issue(name: string, options: CertificateOptions = {}): void {
     const { by = "ca", key = "ecdsa", subject = `/CN=${name}`, years = [2020, 2120] } = options;
     const { hosts = "DNS:localhost,IP:127.0.0.1", usage = "serverAuth,clientAuth" } = options;

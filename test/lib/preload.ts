@@ -2,8 +2,8 @@
 import { enableCompileCache } from "node:module";
 import fc from "fast-check";
 
-// Properties are tried on the same cases each time, so that a test which fails fails again. Other
-// cases: `QUORD_SEED=$RANDOM npm test`.
+// Property tests use the same seed in every run, so that a failure repeats. To try other cases, run
+// `QUORD_SEED=$RANDOM npm test`.
 fc.configureGlobal({ seed: Number(process.env["QUORD_SEED"] ?? 1) });
 
 // A file that hangs must fail. Node's `--test-timeout` would leave the loop of a test running.

@@ -1,4 +1,6 @@
-/** The smallest client there is: one linearizable range over node:http2, to see whether a server answers. */
+/**
+ * A minimal client that checks whether a server answers: one linearizable range over node:http2.
+ */
 import { connect } from "node:http2";
 
 /** A message frame around RangeRequest { key: "\0" }. */

@@ -1,4 +1,4 @@
-/** Starts and ends real servers: free ports, fresh directories, and nothing left behind. */
+/** Starts and stops real servers on free ports and in fresh directories, and cleans up at exit. */
 import { spawn, type ChildProcess } from "node:child_process";
 import { createSocket, type Socket } from "node:dgram";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -11,12 +11,12 @@ import { ROOT, serverProgram, type Kind } from "./binaries.ts";
 import { answers } from "./probe.ts";
 
 /**
- * Below every system's range for outgoing connections, so nobody else is handed these ports.
- * Commands that run for long beside others choose other ones.
+ * The ports lie below every system's ephemeral range, so no outgoing connection takes one. A long
+ * check that runs beside others sets another range.
  */
 const PORT_FIRST = Number(process.env["QUORD_TEST_PORT_FIRST"] ?? 23_000);
 const PORT_COUNT = 1_000;
-/** A member that has not answered by then never will. */
+/** A member that does not answer within this time has failed to start. */
 const SERVE_TIMEOUT_MS = 60_000;
 /** How much of a member's log is kept for the report of a failure. */
 const LOG_TAIL_CHARS = 64_000;
@@ -27,19 +27,19 @@ export interface Exit {
 }
 
 export interface MemberOptions {
-  /** Kept when given, else a fresh directory that goes with the process. */
+  /** A data directory that the caller owns. The default is a fresh one, removed at exit. */
   readonly dir?: string;
   readonly name?: string;
   /** The path of another version of the server. */
   readonly program?: string;
   /** More flags, after the ones every member gets. */
   readonly flags?: readonly string[];
-  /** Leaves out the flags that every member gets: `flags` and `env` say everything. */
+  /** Leaves out the default flags, so that only `flags` and `env` configure the member. */
   readonly isBare?: boolean;
   readonly env?: Readonly<Record<string, string>>;
   /** Ports of an earlier run: a restarted member keeps its addresses. */
   readonly ports?: Ports;
-  /** Ports that it says it has, where they are not those it listens on. */
+  /** The ports that the member advertises, if they differ from those that it listens on. */
   readonly advertised?: Ports;
 }
 
@@ -49,8 +49,8 @@ export interface Ports {
 }
 
 /**
- * Servers that are compared all say that they live here, so that their cluster and member ids come
- * out equal.
+ * Servers that are compared all advertise these ports, so that their cluster ids and member ids are
+ * equal.
  */
 export const ADVERTISED: Ports = { client: 2379, peer: 2380 };
 
@@ -64,13 +64,13 @@ export interface Member {
   readonly endpoint: string;
   /** `performance.now()` just before the program was executed. */
   readonly startedAt: number;
-  /** The end of what it wrote to stderr and stdout. */
+  /** The last part of the server's stdout and stderr. */
   log(): string;
   readonly exited: Promise<Exit>;
   alive(): boolean;
   /** Resolves when the first request was answered; rejects when the process ends before. */
   serving(): Promise<void>;
-  /** Asks it to end, and kills it when it has not within 10 s. */
+  /** Sends SIGTERM, and SIGKILL if the server has not ended 10 s later. */
   stop(): Promise<Exit>;
   kill(): Promise<Exit>;
 }
@@ -88,13 +88,13 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) {
   process.on(signal, () => process.exit(1));
 }
 
-/** Ends a process of another kind with this one, at the latest. */
+/** Registers a child process, so that it is killed when this process exits. */
 export function endWithUs(child: ChildProcess): void {
   running.add(child);
   child.once("close", () => running.delete(child));
 }
 
-/** A killed process may write its last while its directory is being removed: hence the retries. */
+/** Retries, because a killed process may still write while its directory is being removed. */
 function remove(dir: string): void {
   rmSync(dir, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
 }
@@ -250,7 +250,7 @@ async function serving(facts: Facts, exited: Promise<Exit>, log: () => string): 
   }
 }
 
-/** What a command that ran to its end left behind. */
+/** The exit code and the output of a command that has ended. */
 export interface Ran {
   readonly code: number;
   readonly stdout: string;
@@ -284,7 +284,10 @@ export async function run(
   }
 }
 
-/** Starts the command that follows with a SIGUSR1 that arrives as soon as Node unblocks it. */
+/**
+ * A prefix for a command line. The command starts with a pending SIGUSR1, which arrives as soon as
+ * Node unblocks the signal.
+ */
 export const WITH_EARLY_USR1: readonly string[] = [
   "env",
   "--block-signal=USR1",

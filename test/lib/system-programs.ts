@@ -33,7 +33,7 @@ export function needProgram(name: SystemProgram): string {
   process.exit(EXIT_SKIPPED);
 }
 
-/** Flags with which Chromium calls nobody by itself. */
+/** Flags that turn off Chromium's own background traffic. */
 export const QUIET_CHROMIUM: readonly string[] = [
   "--disable-gpu",
   "--disable-quic",

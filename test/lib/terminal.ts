@@ -1,13 +1,13 @@
 /** Programs that run at a terminal of their own, with `script` of util-linux. */
 
 /**
- * What to spawn for a command whose input and outputs are to be a terminal; all that it shows comes
- * out as `script`'s standard output.
+ * Returns the program and the arguments that run a command on a pseudo-terminal. Everything that
+ * the terminal shows arrives on the standard output of `script`.
  */
 export function atTerminal(program: string, words: readonly string[]): [string, string[]] {
   const line = [program, ...words].map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" ");
   return ["script", ["-qec", line, "/dev/null"]];
 }
 
-/** The text behind what a terminal shows: a line ends with CR and LF there. */
+/** Converts a terminal's output to plain text: a terminal ends each line with CR and LF. */
 export const textOfTerminal = (shown: string): string => shown.replaceAll("\r\n", "\n");

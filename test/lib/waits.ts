@@ -1,7 +1,10 @@
-/** How long a server lets other clients wait: by the clock, and in CPU time of its main thread. */
+/**
+ * Measures how long a server keeps other clients waiting, in wall-clock time and in CPU time of its
+ * main thread.
+ */
 import { readFileSync } from "node:fs";
 
-/** Requests of the other clients after the answer: the server may still write to its log. */
+/** How often `ask` is repeated after `work` has ended: the server may still be writing its log. */
 const AFTERWARDS = 5;
 
 export interface Wait {

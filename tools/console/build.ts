@@ -55,7 +55,8 @@ function indexPage({ outputs }: Metafile): string {
       .map(({ path }) => `<link rel="modulepreload" href="${url(path)}">`),
     `<script type="module" src="${url(script)}"></script>`,
   ];
-  // esbuild puts the styles of all views into those of the entry, and also beside each view.
+  // esbuild puts the styles of all views into the entry point's CSS file, and writes a redundant
+  // CSS file for each view.
   for (const file of files) {
     if (file.endsWith(".css") && file !== cssBundle) rmSync(join(root, file));
   }

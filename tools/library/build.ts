@@ -8,7 +8,10 @@ import { join } from "node:path";
 import { build, type Plugin } from "esbuild";
 import { type Declaration, LIBRARIES, publicDeclarations, ROOT } from "./declarations.ts";
 
-/** Projects need neither Node's types nor a recent `lib` for `await using` and `for await`. */
+/**
+ * With these references, a user's project needs neither Node's types nor a recent `lib` for
+ * `await using` and `for await`.
+ */
 const HEAD = '/// <reference lib="es2020" />\n/// <reference lib="esnext.disposable" />';
 
 /** Loads Node's modules without `require`, which a program that is bundled as an ES module lacks. */

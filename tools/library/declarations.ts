@@ -11,7 +11,7 @@ import { promisify } from "node:util";
 
 export const ROOT = join(import.meta.dirname, "../..");
 
-/** The module behind each export of the package. */
+/** The module that implements each export of the package. */
 export const LIBRARIES = { client: "client/sdk", testing: "server/embedded" } as const;
 
 export interface Declaration {

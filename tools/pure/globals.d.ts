@@ -1,6 +1,6 @@
 /**
- * Pure and ported modules are compiled without Node's types, so that a call of Node's does not
- * compile. Beside the language itself they have these globals.
+ * Pure and ported modules are compiled without Node's types, so that a call of a Node API does not
+ * compile. Besides the language itself, they may use only these globals.
  */
 
 declare class TextDecoder {

@@ -18,7 +18,7 @@ interface Config {
   readonly execArgv: readonly string[];
   /** Whether Node obeys NODE_OPTIONS. Only the prelude makes that safe. */
   readonly execArgvExtension: "env" | "none";
-  /** Beside the console's, which every blob has. */
+  /** Assets in addition to the console's files, which every blob has. */
   readonly assets?: readonly string[];
   readonly useSnapshot?: boolean;
 }
@@ -42,7 +42,8 @@ export async function compiledBlobs(node: Command): Promise<Pair<Buffer>> {
   const tools = await withMember([...node, ...SERVER_FLAGS, join(dir, SERVER.main)], (endpoint) =>
     makeBlob(["env", `QUORD_WARM_UP=${endpoint}`, ...node], dir, {
       main: "tools.cjs",
-      // For `run`, the prelude takes out --disable-sigusr1.
+      // For `quordctl run`, the prelude removes --disable-sigusr1, so the debugger needs these
+      // flags to stay closed.
       execArgv: [...SNAPSHOT_FLAGS, ...NO_DEBUGGER_FLAGS],
       execArgvExtension: "env",
       useSnapshot: true,

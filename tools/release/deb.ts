@@ -23,7 +23,10 @@ const CHANGELOG = `quord (${VERSION}) unstable; urgency=medium
  -- ${MAINTAINER}  ${new Date(BUILD_TIME * 1000).toUTCString().replace("GMT", "+0000")}
 `;
 
-/** Writes the package to `out`. It leaves etcd's names to Debian's packages of etcd. */
+/**
+ * Writes the package to `out`. It installs no commands with etcd's names, which belong to Debian's
+ * packages of etcd.
+ */
 export function writeDeb(
   out: string,
   { arch }: Linux,

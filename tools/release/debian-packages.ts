@@ -14,8 +14,9 @@ export interface Pin {
 export type Pins = Readonly<Record<string, Pin>>;
 
 /**
- * Debian withdraws a version when it publishes the next. A release must then fail. A build for
- * tests takes the current version, so that Debian's calendar does not decide a test.
+ * What to do if a pinned version is gone: Debian withdraws a version when it publishes the next. A
+ * release must then fail. A build for tests takes the current version, so that an update of Debian
+ * does not fail a test.
  */
 export type IfWithdrawn = "fail" | "replace";
 

@@ -36,7 +36,7 @@ export class Elf {
   readonly #segments: readonly Buffer[];
   /** The address of the file's first byte. */
   readonly #base: number;
-  /** The first page behind both the file and the program's memory. */
+  /** The address of the first page after both the file and the program's memory. */
   readonly freeAddress: number;
 
   /** Throws for any other kind of file, also for a position-independent executable. */

@@ -11,7 +11,10 @@ import { compilePrelude } from "./prelude.ts";
 import { smokeTest } from "./smoke-test.ts";
 import { run, writeTree } from "./system.ts";
 
-/** Node looks for a resource of this name if the character behind its fuse and a colon is 1. */
+/**
+ * Node looks for a resource of this name if its fuse is set: the fuse is a marker string in the
+ * binary, followed by `:1`.
+ */
 const RESOURCE = "NODE_SEA_BLOB";
 const FUSE = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
 

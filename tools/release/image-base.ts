@@ -33,7 +33,8 @@ export function baseFiles({ arch, triplet, interpreter }: Linux, ifWithdrawn: If
     const name = basename(deb).split("_")[0]!;
     // Scanners for vulnerabilities read the versions from here.
     files[`var/lib/dpkg/status.d/${name}`] = run(["dpkg-deb", "--field", deb]);
-    // The machine's copy serves, because GCC's packages have only a link into a further package.
+    // The build machine's copy is used, because GCC's packages have only a link into another
+    // package.
     const copyright = `usr/share/doc/${name}/copyright`;
     files[copyright] = readFileSync(`/${copyright}`);
   }

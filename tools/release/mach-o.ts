@@ -18,7 +18,7 @@ const HASH_BYTES = 32;
 const HASHED_PAGE_BYTES = 4096;
 const MEMORY_PAGE_BYTES = 16_384;
 
-/** Returns a signed copy. Throws if the file is signed already, or its header has no room left. */
+/** Returns a signed copy. Throws if the file is signed already, or its header has no space left. */
 export function signAdHoc(unsigned: Buffer, identifier: string): Buffer {
   const code = padded(unsigned, 16);
   const commands = loadCommands(code);

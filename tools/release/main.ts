@@ -51,7 +51,7 @@ async function main(): Promise<void> {
   }
   if (values["renew-pins"]) return renewPins();
   needPackages(["binutils", "xz-utils", ...platforms.flatMap(({ needs }) => needs)]);
-  // The modes of the packed files follow the mask.
+  // The modes of the packed files depend on the umask.
   process.umask(0o022);
   if (!values.built) run([process.execPath, join(ROOT, "tools/build.ts")]);
   const out = resolve(values.out);

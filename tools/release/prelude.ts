@@ -1,4 +1,4 @@
-/** Compiles prelude.c for a place inside Node's binary. */
+/** Compiles prelude.c, and links it for an address inside Node's binary. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { HIDDEN_VARIABLES } from "../launcher.ts";

@@ -1,4 +1,4 @@
-/** Tar files that do not show the build machine's users, or the order of its directories. */
+/** Writes tar files that depend neither on the build machine's users nor on its order of files. */
 import { run } from "./system.ts";
 
 /** `light` is for tests: it is many times faster, and the files are three times as big. */
@@ -10,7 +10,8 @@ export const BUILD_TIME: number = Number(
 );
 
 const XZ: Readonly<Record<Compression, string>> = {
-  // Both executables contain the same Node. A dictionary that spans one of them stores Node once.
+  // Both executables contain the same Node. With a dictionary as large as one of them, xz stores
+  // Node only once.
   best: "xz --threads=1 --lzma2=preset=6,dict=128MiB",
   light: "xz --threads=0 -0",
 };

@@ -49,7 +49,8 @@ function resetTimers(): void {
 
 function start(): void {
   settle(process.env, { isTool: true });
-  // The launcher passes the command's name. An executable finds here the path it was called by.
+  // The launcher passes the command's name. In a single executable, this argument is the path by
+  // which it was called.
   const [, command = "", ...argv] = process.argv;
   void runMain(basename(command).includes("utl") ? utl : ctl, rawArgs(argv));
 }

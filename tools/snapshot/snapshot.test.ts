@@ -37,7 +37,8 @@ test("timers fire also when a busy machine delays the start by seconds", {
   ];
   const child = spawn(join(ROOT, "bin/quordctl"), args);
   const stderr = text(child.stderr);
-  // Node has started its clock when it has threads, and has not yet read the snapshot.
+  // The moment at which Node has threads, and so has started its clock, but has not yet read the
+  // snapshot.
   const isEarly = (): boolean =>
     /State:\t[^Z].*Threads:\t[12]\n/s.test(readFileSync(`/proc/${child.pid}/status`, "utf8"));
   while (isEarly());

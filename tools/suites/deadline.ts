@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { ROOT } from "../../test/lib/binaries.ts";
 
-/** Behind SIGTERM a suite has this long to end its servers and to remove its folders. */
+/** After SIGTERM a suite has this long to end its servers and to remove its folders. */
 const CLEAN_UP_MS = 5_000;
 
 /** A process group of its own does not get Ctrl-C from the terminal, so these are passed on. */

@@ -16,7 +16,7 @@ export const SAMPLES: readonly string[] = [
   "flags",
   "endpoints",
   "tls",
-  // This one fills the machine, and lines of "cli" depend on time, so it begins later.
+  // This sample uses all cores, and some cases of "cli" depend on timing, so it starts later.
   "console",
   "install-check",
   "addresses",
@@ -71,7 +71,7 @@ export async function runSamples(names: readonly string[]): Promise<boolean> {
     }
   };
   await Promise.all(Array.from({ length: LANES }, lane));
-  // A reader of a cut log sees its end, so the end says what failed and how.
+  // A truncated log keeps its end, so the failures are repeated there.
   for (const sample of failed) console.log(`FAILED: npm run suite -- ${sample}`);
   return failed.length === 0;
 }

@@ -7,7 +7,7 @@ export interface Suite {
   readonly what: string;
   /** Programs and rights beyond a checkout. "etcd" is what `npm run interop` builds. */
   readonly needs: string;
-  /** Without arguments, on two cores. */
+  /** The duration of a run without arguments, on two cores. */
   readonly minutes: number;
 }
 

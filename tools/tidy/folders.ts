@@ -7,7 +7,7 @@ import { at, type Source } from "./sources.ts";
 
 const FILES_MAX = 25;
 
-/** Tests do not count, and a folder `commands` of a module is a list with one file for each. */
+/** Tests do not count. A folder named `commands` is exempt, because it has one file per command. */
 export function fullFolders(sources: readonly Source[]): string[] {
   const counted = sources.filter(({ path }) => !path.endsWith(".test.ts"));
   return [...Map.groupBy(counted, ({ path }) => dirname(path))]

@@ -21,8 +21,8 @@ function problemOf(source: Source, module: Module, one: Import): string | undefi
   const isAllowed =
     module.imports.includes(target.name) || (one.isTypeOnly && module.types.includes(target.name));
   if (!isAllowed) return `${module.name} may not import ${target.name}`;
-  // The console's page is compiled without Node's types, which the entry point of its process
-  // needs.
+  // The console's page may import files of types directly. It is compiled without Node's types,
+  // which the entry point of the module `console` needs.
   const isAnswerType = module.name === "console-ui" && one.target.endsWith("-types.ts");
   if (one.target === `${target.path}/index.ts` || isAnswerType) return undefined;
   return `imports ${one.target} past its entry point`;

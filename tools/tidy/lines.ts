@@ -5,7 +5,7 @@ const COLUMNS_MAX = 100;
 const FUNCTION_LINES_MAX = 70;
 const CLASS_LINES_MAX = 350;
 const CLASS_FIELDS_MAX = 20;
-/** A long text stays in one line, so that a search finds it. */
+/** A long string or URL may exceed the limit: it stays on one line, so that a search finds it. */
 const LONG_TEXT = /https?:\/\/|["'`].{50,}["'`]|`.{70,}$|\/.{50,}\//;
 /** The brackets keep this line from matching itself. */
 const UNFINISHED = /\b(FIXM[E]|XX[X]|TOD[O])\b|\.onl[y]\(/;

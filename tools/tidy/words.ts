@@ -2,7 +2,10 @@
 import type { Kind } from "./modules.ts";
 import { at, type Source } from "./sources.ts";
 
-/** The language's own means of time, chance and waiting. Node's do not compile, see tools/pure. */
+/**
+ * The language's built-in clock, randomness and promises. Node's APIs need no rule here, because
+ * they do not compile in these modules; see tools/pure.
+ */
 const FORBIDDEN: Readonly<Record<Kind, readonly RegExp[]>> = {
   pure: [/\bDate\b/, /\bMath\.random\b/, /\basync\b/, /\bawait\b/, /\bPromise\b/],
   ported: [/\bDate\b/, /\bMath\.random\b/],
@@ -18,7 +21,7 @@ const TIMERS = [
   /\w+Timeout(:| =) [\w.]*Ms\b/,
 ];
 
-/** Files that are there to wrap what others must not use. */
+/** Files that may use a forbidden word, because they wrap it for all others. */
 const EXCEPTIONS: Readonly<Record<string, RegExp>> = {
   "src/common/base/deferred.ts": /Promise/,
   "src/common/base/bytes.ts": /Buffer/,

@@ -1,11 +1,11 @@
-/** Requests of a history as calls of gRPC, and answers back. */
+/** Sends the requests of a history as gRPC calls, and converts the responses to its answers. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { DescMessage, DescMethod, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { Compare_CompareResult, Compare_CompareTarget, CompareSchema, KV, Lease } from "../api.ts";
 import { type Client, pathOf } from "../grpc.ts";
 import type { Answer, Compare, Pair, Request, Write } from "../history/index.ts";
 
-/** Longer than a member lets a request wait (7 s), so that its own refusal is heard. */
+/** Longer than a member's own timeout (7 s), so that the member's error arrives first. */
 export const CALL_MS = 9_000;
 
 /** A refusal, or a call that broke. */
@@ -16,7 +16,7 @@ export interface Failure {
 
 type Outcome = { readonly answer: Answer } | { readonly failure: Failure };
 
-/** Keys of a span without an upper bound. */
+/** The `end` of a span that has no upper bound. */
 export const END = "\uffff";
 
 export const bytesOf = (text: string) => Buffer.from(text, "latin1");
@@ -97,7 +97,7 @@ async function leaseCall(client: Client, request: Request): Promise<Outcome> {
   }
 }
 
-/** A stream for one renewal. */
+/** Renews a lease once, on a keep-alive stream of its own. */
 function renew(client: Client, ID: bigint): Promise<Outcome> {
   const { leaseKeepAlive } = Lease.method;
   return new Promise((resolve) => {

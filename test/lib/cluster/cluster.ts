@@ -7,13 +7,13 @@ const AGREE_MS_MAX = 60_000;
 /** A removed member ends by itself; etcd takes up to 8 s when it has watches open. */
 const REMOVED_MS_MAX = 15_000;
 
-/** Short of what a member waits for itself, so that a hang is told as one. */
+/** The deadline of a call that changes the leader or the members. A call that hangs is retried. */
 const CALL_MS = 8_000;
 
 export interface ClusterOptions {
   readonly programs: readonly Program[];
   readonly flags?: readonly string[];
-  /** What is special about the node of a number. */
+  /** Returns additional options for the node with this index. */
   readonly node?: (number: number) => Partial<NodeOptions>;
 }
 
@@ -49,7 +49,7 @@ export class Cluster {
     return this.nodes.filter(({ isRunning, isPaused }) => isRunning && !isPaused);
   }
 
-  /** Who leads, as a majority has it; waits for it. */
+  /** Waits until a majority agrees on a leader, and returns that node. */
   async leader(timeoutMs = AGREE_MS_MAX): Promise<ClusterNode> {
     const begun = performance.now();
     const until = begun + timeoutMs;
@@ -86,7 +86,7 @@ export class Cluster {
     throw new Error(`${node.name} does not become the leader\n${this.logs()}`);
   }
 
-  /** Takes a node out of the cluster, with its data. */
+  /** Removes a member from the cluster, stops its process, and deletes its data. */
   async remove(node: ClusterNode): Promise<void> {
     const ID = await idOf(node);
     const others = this.nodes.filter((other) => other !== node && other.isRunning);
@@ -94,7 +94,7 @@ export class Cluster {
       other.client.call(ClusterApi.method.memberRemove, { ID }, { deadline: Date.now() + CALL_MS }),
     );
     this.nodes.splice(this.nodes.indexOf(node), 1);
-    // Clients that know of it go elsewhere.
+    // The load stops choosing this node.
     node.isServing = false;
     const until = performance.now() + REMOVED_MS_MAX;
     while (node.isRunning && performance.now() < until) await sleep(50);
@@ -139,7 +139,7 @@ export class Cluster {
     await node.serving();
   }
 
-  /** A change of members may be refused until the cluster is found healthy. */
+  /** Retries a change of members, which may be refused until the cluster counts as healthy. */
   async #change(
     nodes: readonly ClusterNode[],
     ask: (node: ClusterNode) => Promise<unknown>,
@@ -150,7 +150,7 @@ export class Cluster {
         await ask(nodes[tries % nodes.length]!);
         return;
       } catch (error) {
-        // Sent again after all: the change had been made.
+        // On a retry, these errors mean that an earlier attempt has succeeded.
         if (/already|not found|can only promote/i.test(String(error)) && tries > 0) return;
         if (performance.now() > until) throw error;
         await sleep(200);

@@ -1,4 +1,4 @@
-/** What the commands of this folder have in common. */
+/** Arguments, output and exit codes of the long checks that run real clusters. */
 import { writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -12,7 +12,7 @@ export interface Arguments {
   text(name: string): string | undefined;
 }
 
-/** Reads the command line; ends as skipped where real etcd is missing. */
+/** Parses the command line. If etcd is not built, prints "skipped" and ends the process. */
 export function readArguments(names: readonly string[]): Arguments {
   const text = { type: "string" } as const;
   const { values } = parseArgs({
@@ -45,7 +45,10 @@ export function say(text: string): void {
   console.log(`${seconds} s  ${text}`);
 }
 
-/** What is wrong with etcd itself is told, and is no problem of ours. */
+/**
+ * Returns the problems if quord is among the programs. Otherwise they are etcd's own, and are only
+ * printed.
+ */
 export function blame(programs: readonly string[], problems: readonly string[]): string[] {
   if (programs.some((program) => program === "quord")) return [...problems];
   for (const problem of problems) say(`etcd itself: ${shorten(problem)}`);
@@ -59,7 +62,7 @@ function shorten(text: string): string {
   return text.length > PROBLEM_CHARS_MAX ? `${text.slice(0, PROBLEM_CHARS_MAX)} ...` : text;
 }
 
-/** Runs a command to its end, which it tells with its exit code: 0 when nothing was wrong. */
+/** Runs a check, prints the problems that it returns, and exits with 0 if there are none. */
 export async function runCommand(name: string, main: () => Promise<string[]>): Promise<never> {
   let problems: string[];
   try {

@@ -6,10 +6,13 @@ import { endWithUs } from "../processes.ts";
 export const WRITES = "pwrite64,pwritev,pwritev2";
 export const SYNCS = "fsync,fdatasync,sync_file_range";
 
-/** No test waits for so long. */
+/** Longer than any test waits. */
 const HANG_MS = 3_600_000;
 
-/** Ends a fault: the calls that wait go on. It may be called again, and after the process ended. */
+/**
+ * Ends a fault, so that delayed system calls continue. It may be called twice, and after the
+ * process has ended.
+ */
 export type Heal = () => Promise<void>;
 
 export interface Injection {
@@ -38,7 +41,7 @@ export async function inject(pid: number, injection: Injection): Promise<Heal> {
   };
 }
 
-/** Each write and each sync of a file begins so many milliseconds late. */
+/** Delays each write and each sync of a file by `delayMs`. */
 export function slowDisk(pid: number, delayMs: number): Promise<Heal> {
   return inject(pid, { calls: `${WRITES},${SYNCS}`, effect: `delay_enter=${delayMs}ms` });
 }

@@ -10,30 +10,32 @@ import type { ClusterNode } from "./node.ts";
 const KEYS = 200;
 const LEASES_MAX = 12;
 const LEASE_TTL_SECONDS_MAX = 12;
-/** Requests without an answer yet; at the bound the load pauses until one is answered. */
+/**
+ * The most requests that may be in flight. At the bound, no more are sent until one is answered.
+ */
 const OPEN_MAX = 4_000;
 const TURN_MS = 5;
-/** How far behind the newest revision the store is compacted. */
+/** How many of the newest revisions a compaction keeps. */
 const HISTORY_KEPT = 5_000;
 const COMPACT_MS = 5_000;
 const CATCH_UP_MS = 30_000;
 
 export interface LoadOptions {
-  /** Who may be asked: looked at for each request. */
+  /** Returns the nodes that may get requests. It is called for each request. */
   readonly nodes: () => readonly ClusterNode[];
   readonly seed: number;
   readonly perSecond: number;
-  /** Nothing but puts, for gaps. */
+  /** Sends only puts, to measure gaps between acknowledged writes. */
   readonly isPutsOnly?: boolean;
-  /** Where nobody watches: every so many members. */
+  /** The number of watches, which are spread over the nodes. The default is 3. */
   readonly observers?: number;
 }
 
 export class Load {
   readonly operations: Operation[] = [];
-  /** How calls and streams failed, and how often. */
+  /** The number of failed calls and streams, by the kind of failure. */
   readonly failures = new Map<string, number>();
-  /** Programs of the members that were asked then, by the same kinds. */
+  /** For each kind of failure, the programs of the members at which it happened. */
   readonly failedAt = new Map<string, Set<string>>();
   /** When writes were acknowledged, in order. */
   readonly acknowledgedAt: number[] = [];
@@ -71,7 +73,7 @@ export class Load {
     return this.#count;
   }
 
-  /** Each begins with the first revision; the last of them sees a part of the keys. */
+  /** Starts a watch at the first write. The third watch covers only a part of the keys. */
   #observe(number: number): void {
     const span = number === 2 ? { key: "k/1", end: "k/2" } : { key: "", end: END };
     const nodes = this.#options.nodes;
@@ -90,7 +92,7 @@ export class Load {
     this.failedAt.set(kind, (this.failedAt.get(kind) ?? new Set()).add(program));
   }
 
-  /** Sends what is owed since the last turn, so that a late timer loses nothing. */
+  /** Sends the requests that have become due since the last call, so a late timer loses none. */
   #turn(): void {
     const now = performance.now();
     this.#owed += ((now - this.#turnedAt) / 1_000) * this.#options.perSecond;
@@ -109,7 +111,9 @@ export class Load {
     if (request.kind === "grant" && answer !== undefined) this.#leases.push(request.lease);
   }
 
-  /** Few ask a member that is only just starting: clients go around those that do not answer. */
+  /**
+   * Mostly chooses a member that serves, as real clients do. One choice in 20 is among all members.
+   */
   #choose(): ClusterNode | undefined {
     const nodes = this.#options.nodes();
     const isAny = this.#prng.oneIn(20);
@@ -166,7 +170,7 @@ export class Load {
     return `k/${this.#prng.below(KEYS)}`;
   }
 
-  /** No other put has it. */
+  /** Returns a value that no other put has. */
   #value(): string {
     return `v${this.#count}`;
   }
@@ -175,7 +179,7 @@ export class Load {
     return { kind: "put", key: this.#key(), value: this.#value() };
   }
 
-  /** Compares with what was known last: often right, often overtaken. */
+  /** A transaction that compares with the key's last known revision, which is often out of date. */
   #txn(): Request {
     const key = this.#key();
     const value = this.#value();
@@ -217,7 +221,10 @@ export class Load {
       .catch(() => undefined);
   }
 
-  /** Stops sending, waits for what is open, and until all watches know the newest revision. */
+  /**
+   * Stops sending. Waits for the requests in flight, and until all watches have the newest
+   * revision.
+   */
   async stop(): Promise<void> {
     for (const timer of this.#timers) clearInterval(timer);
     while (this.#open > 0) await new Promise((resolve) => setTimeout(resolve, TURN_MS));
@@ -241,7 +248,7 @@ export class Load {
     }
   }
 
-  /** Watches that did not get to the end. */
+  /** One message for each watch that had not reached the newest revision at the stop. */
   readonly late: string[] = [];
 
   get watches() {
@@ -249,12 +256,14 @@ export class Load {
   }
 }
 
-/** A linearizable range of nothing. */
+/** A linearizable range of a key that does not exist. Its header has the newest revision. */
 const newest = { path: "/etcdserverpb.KV/Range", message: Uint8Array.of(0x0a, 1, 0) };
 
-/** A failure without what differs from call to call. */
+/**
+ * The code and the text of a failure, without the addresses and numbers that vary between calls.
+ */
 export function kindOf({ code, text }: Failure): string {
-  // The client's clock or the server's: whichever came first.
+  // The text depends on whether the client or the server noticed the deadline first.
   if (code === 4) return "4 deadline exceeded";
   const plain = text
     .replaceAll(/\d+\.\d+\.\d+\.\d+:\d+/g, "ADDRESS")

@@ -1,6 +1,6 @@
 /** Figures from /metrics. */
 
-/** All samples, by name and labels as they stand there. */
+/** All samples, keyed by name and labels as the page writes them. */
 export async function metrics(endpoint: string): Promise<Map<string, number>> {
   const answer = await fetch(`http://${endpoint}/metrics`);
   const lines = (await answer.text()).split("\n").filter((line) => !line.startsWith("#"));

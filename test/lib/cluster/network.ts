@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import type { Namespace } from "./node.ts";
 
-/** Nobody has this hardware address: what is sent to it is lost without a word. */
+/** No device has this MAC address, so packets that are sent to it are dropped silently. */
 const NOBODY = "02:00:00:00:00:01";
 
 function ip(...args: string[]): boolean {
@@ -35,7 +35,7 @@ export class Network {
 
   static #made = 0;
 
-  /** So many namespaces on one bridge, on which this process has an address, too. */
+  /** Makes `count` namespaces on one bridge, on which this process has an address, too. */
   static make(count: number): Network {
     const id = `${process.pid}-${Network.#made++}`;
     const third = (process.pid + Network.#made) % 250;
@@ -63,7 +63,7 @@ export class Network {
     return network;
   }
 
-  /** From now on nothing that one sends reaches the other. */
+  /** Drops all packets from the namespace `from` to the namespace `to`. */
   cut(from: number, to: number): void {
     const { address } = this.namespaces[to]!;
     const name = this.#names[from]!;
@@ -86,7 +86,7 @@ export class Network {
     ip("-n", this.#names[from]!, "neigh", "del", this.namespaces[to]!.address, "dev", "eth0");
   }
 
-  /** Calls with every ordered pair of which exactly one is in the group. */
+  /** Calls `run` for every ordered pair of namespaces of which exactly one is in the group. */
   #across(group: readonly number[], run: (from: number, to: number) => void): void {
     for (const from of this.namespaces.keys()) {
       for (const to of this.namespaces.keys()) {

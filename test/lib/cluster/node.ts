@@ -1,4 +1,7 @@
-/** One slot in a cluster: a name, addresses and a directory, and whichever process has it now. */
+/**
+ * A node of a test cluster. It keeps its name, addresses and directory across restarts, also when
+ * another program runs in it.
+ */
 import { spawn, type ChildProcess } from "node:child_process";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,7 +12,7 @@ import { Client } from "../grpc.ts";
 import { dropDir, endWithUs, freePort, freshDir } from "../processes.ts";
 import { Cluster as ClusterApi, KV, Maintenance, type StatusResponse } from "../api.ts";
 
-/** A program that can have a node. */
+/** A server program that a node can run. */
 export type Program =
   | "quord"
   | "quord-349ef9c"
@@ -35,22 +38,22 @@ export interface NodeOptions {
   readonly flags: readonly string[];
   /** A second URL for clients, with TLS. `flags` name the certificates. */
   readonly secureUrl?: string | undefined;
-  /** The name by which the other members know it, instead of its address. */
+  /** The host name in the node's peer URL. The default is its address. */
   readonly host?: string | undefined;
-  /** Where it lives, when not on loopback. */
+  /** The network namespace in which the node runs. The default is this process's loopback. */
   readonly namespace?: Namespace | undefined;
-  /** The port that the others are told, where something stands between: from the real one. */
+  /** Given the real peer port, returns the port to advertise, such as that of a proxy. */
   readonly advertisedPeerPort?: ((real: number) => Promise<number>) | undefined;
 }
 
 /** A network namespace with one address. */
 export interface Namespace {
   readonly address: string;
-  /** What to put before a command so that it runs there. */
+  /** The prefix that makes a command run in the namespace. */
   readonly enter: readonly string[];
 }
 
-/** How a process is to join. */
+/** The values of `--initial-cluster` and `--initial-cluster-state`. */
 export interface Bootstrap {
   readonly initialCluster: string;
   readonly state: "new" | "existing";
@@ -65,8 +68,9 @@ export function pathOf(program: Program): string | undefined {
 }
 
 /**
- * How long the next attempt of a wait may take, if that began at this `performance.now()`. On a
- * full machine each answer of a sound member takes seconds, so short attempts would all fail.
+ * The timeout of the next attempt in a wait that started at `begun`, by `performance.now()`. It
+ * grows, because on an overloaded machine even a healthy member needs seconds for each answer, and
+ * short attempts would all fail.
  */
 export function patienceMs(begun: number): number {
   return Math.max(1_000, Math.round((performance.now() - begun) / 3));
@@ -86,9 +90,9 @@ export class ClusterNode {
   #exited: Promise<unknown> = Promise.resolve();
   #log = "";
   #bootstrap: Bootstrap | undefined;
-  /** `performance.now()` at its last start. */
+  /** `performance.now()` at the node's last start. */
   startedAt = 0;
-  /** Since its last start it has answered. */
+  /** Whether the node has answered since its last start. */
   isServing = false;
   /** Stopped by SIGSTOP. */
   isPaused = false;
@@ -124,12 +128,12 @@ export class ClusterNode {
     return this.#child !== undefined;
   }
 
-  /** The end of what its processes wrote. */
+  /** The last part of the output of the node's processes. */
   get log(): string {
     return this.#log;
   }
 
-  /** Starts a program in the node: again when no bootstrap is given. */
+  /** Starts a program. Without `bootstrap`, uses that of the previous start. */
   start(program: Program, bootstrap: Bootstrap | undefined = this.#bootstrap): void {
     this.program = program;
     this.#bootstrap = bootstrap;
@@ -208,19 +212,19 @@ export class ClusterNode {
     this.#child?.kill("SIGCONT");
   }
 
-  /** Throws the directory away: who sits here next starts empty. */
+  /** Deletes the data directory, so that the next process starts empty. */
   forget(): void {
     dropDir(join(this.dir, ".."));
     this.dir = join(freshDir(), "data");
   }
 
-  /** What a member says of itself; undefined when it does not answer. */
+  /** The member's answer to Status, or undefined if it does not answer. */
   async status(timeoutMs = 1_000): Promise<StatusResponse | undefined> {
     const deadline = Date.now() + timeoutMs;
     return this.client.call(Maintenance.method.status, {}, { deadline }).catch(() => undefined);
   }
 
-  /** Resolves when it answers a linearizable read, as a learner when it answers at all. */
+  /** Resolves when the member answers a linearizable read. A learner only has to know a leader. */
   async serving(timeoutMs = SERVE_MS_MAX): Promise<void> {
     const begun = performance.now();
     const until = begun + timeoutMs;

@@ -1,4 +1,4 @@
-/** A watch that goes on over every break, and keeps all that it was told. */
+/** A watch that resumes after every broken stream, and records all messages that it receives. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { Event_EventType, Watch, type WatchResponse } from "../api.ts";
 import { type Duplex, pathOf } from "../grpc.ts";
@@ -7,20 +7,20 @@ import { bytesOf, END, type Failure, pairOf, textOf } from "./calls.ts";
 import type { ClusterNode } from "./node.ts";
 
 const RECONNECT_MS = 50;
-/** How often it asks how far it is. */
+/** The interval between progress requests. */
 const PROGRESS_MS = 1_000;
 
 export interface ObserverOptions extends Span {
   readonly by: string;
-  /** Whom it asks: looked up at each connection. */
+  /** Returns the node to watch. It is called for each new stream. */
   readonly node: () => ClusterNode | undefined;
   readonly from: number;
-  /** How a stream that failed was ended. */
+  /** Called when a stream fails, or when the server cancels the watch without a compaction. */
   readonly failed: (failure: Failure, node: ClusterNode) => void;
 }
 
 export class Observer {
-  /** One, and one more after each compaction that it fell behind of. */
+  /** The record of the first watch, and a further one for each restart that a compaction forced. */
   readonly watched: (Watched & { messages: WatchMessage[] })[] = [];
   readonly #options: ObserverOptions;
   readonly #ticker: NodeJS.Timeout;
@@ -28,7 +28,7 @@ export class Observer {
   #node: ClusterNode | undefined;
   #next: number;
   #closed = false;
-  /** Everything up to here has been told. */
+  /** All events up to this revision have been received. */
   reached: number;
 
   constructor(options: ObserverOptions) {
@@ -119,7 +119,7 @@ export class Observer {
     this.#next = Math.max(this.#next, revision + 1);
   }
 
-  /** What is compacted cannot be told any more: a new watch begins behind it. */
+  /** Compacted events are lost, so a new watch begins at the revision of the compaction. */
   #canceled(answer: WatchResponse): void {
     const compacted = Number(answer.compactRevision);
     if (compacted > 0) {

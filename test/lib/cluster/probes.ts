@@ -1,4 +1,7 @@
-/** What a member says that is cut off from the others: every kind of request, each answer as a text. */
+/**
+ * Sends every kind of request to a member that is cut off from the others, and describes each
+ * answer as a text.
+ */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import type { DescMessage, DescMethod, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import { Cluster, Election, KV, Lease, Lock, Maintenance, Watch } from "../api.ts";
@@ -6,7 +9,7 @@ import { pathOf } from "../grpc.ts";
 import { kindOf } from "./load.ts";
 import type { ClusterNode } from "./node.ts";
 
-/** Longer than any wait of a member. */
+/** Longer than any timeout of a member. */
 const CALL_MS = 9_000;
 const STREAM_MS = 8_000;
 const CLOCKS_APART_MS = 500;
@@ -17,7 +20,9 @@ const HAS_LEADER = { metadata: { hasleader: "true" } };
 
 type Probe = (node: ClusterNode) => Promise<string>;
 
-/** A unary call; of an answer only what does not differ from cluster to cluster is told. */
+/**
+ * Probes with a unary call. `tell` picks the parts of the answer that are equal in every cluster.
+ */
 function unary<I extends DescMessage, O extends DescMessage>(
   method: DescMethod & { input: I; output: O },
   request: MessageInitShape<I>,
@@ -32,14 +37,14 @@ function unary<I extends DescMessage, O extends DescMessage>(
     const deadline = Date.now() + CALL_MS;
     const settings = { deadline, metadata };
     const { code, text, body } = await node.client.unary(pathOf(method), bytes, settings);
-    // A server whose clock is first resets the stream.
+    // If the server notices the deadline first, it resets the stream, which arrives as code 1.
     if (code === 1 && Date.now() >= deadline - CLOCKS_APART_MS) return "4 deadline exceeded";
     if (code !== 0) return kindOf({ code, text });
     return `ok ${options.tell?.(fromBinary(method.output, body)) ?? ""}`.trim();
   };
 }
 
-/** A stream: whether it is answered, and how it ends within the time. */
+/** Probes with a stream. The result has its answers, and how it ended within `STREAM_MS`. */
 function stream<I extends DescMessage, O extends DescMessage>(
   method: DescMethod & { input: I; output: O },
   request: MessageInitShape<I>,
@@ -73,7 +78,7 @@ function page(path: string): Probe {
   return async (node) => {
     const signal = AbortSignal.timeout(CALL_MS);
     const answer = await fetch(`http://${node.endpoint}${path}`, { signal });
-    // Go's maps are walked in no order.
+    // The lines are sorted, because etcd writes them in the random order of a Go map.
     const lines = (await answer.text()).trim().split("\n").toSorted();
     return `${answer.status} ${lines.join("\n")}`;
   };
@@ -163,7 +168,7 @@ export const PROBES: Readonly<Record<string, Probe>> = {
   "/readyz": page("/readyz?verbose"),
 };
 
-/** Everything at once, as nothing may have to wait for anything else. */
+/** Runs all probes at once: no request may have to wait for another one. */
 export async function probe(node: ClusterNode): Promise<Map<string, string>> {
   const names = Object.keys(PROBES);
   const answers = await Promise.all(

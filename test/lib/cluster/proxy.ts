@@ -1,22 +1,22 @@
 /**
- * A bad link between members: stands between the peer port that a member advertises and the one it
- * listens on. TCP gives what was lost again, later, and in order; so that is what a loss is here.
- * Connections differ in their delays, and so the messages on one overtake those on another.
+ * Simulates a bad link between members, with a proxy between the peer port that a member advertises
+ * and the one that it listens on. TCP retransmits lost packets in order, so a loss appears here as
+ * an extra delay. Connections differ in their delays, so messages on one overtake those on another.
  */
 import { connect, createServer, type Server, type Socket } from "node:net";
 import type { Prng } from "../../../src/common/base/index.ts";
 import { freePort } from "../processes.ts";
 
-/** Bytes under way in one direction of one connection; at the bound the sender waits. */
+/** The most bytes in flight in one direction of a connection. At the bound the sender waits. */
 const UNDER_WAY_MAX = 8 * 1024 * 1024;
-/** When TCP sends again what was lost: as soon as it misses an answer; then after its timeouts. */
+/** The delays of TCP's retransmissions: first a fast retransmit, then the doubling timeouts. */
 const RESEND_MS = [20, 200, 400, 800];
 
 export interface LinkConditions {
   delayMs: number;
-  /** Up to so much more or less, drawn for each piece. */
+  /** The delay of each chunk varies at random by up to this much in either direction. */
   jitterMs: number;
-  /** The part of all pieces that is lost, and sent again later. */
+  /** The fraction of chunks that are lost and retransmitted. */
   loss: number;
   /** Connections break, and new ones are refused. */
   isDown: boolean;
@@ -32,7 +32,9 @@ export class Proxy {
     this.#prng = prng;
   }
 
-  /** Listens for a member that listens on a port. Returns the port to tell the others. */
+  /**
+   * Starts forwarding to the port `target`. Returns the proxy's port, for the member to advertise.
+   */
   async before(target: number): Promise<number> {
     const port = await freePort();
     const server = createServer({ allowHalfOpen: true }, (near) => this.#join(near, target));
@@ -66,14 +68,14 @@ export class Proxy {
       from.on("error", () => {});
       from.on("close", (hadError) => {
         this.#sockets.delete(from);
-        // A good end waits behind what is still under way.
+        // A clean close is not passed on here: it is queued after the bytes in flight.
         if (hadError) to.destroy();
       });
       this.#carry(from, to);
     }
   }
 
-  /** One direction of one connection. */
+  /** Forwards one direction of one connection. */
   #carry(from: Socket, to: Socket): void {
     const queue: { readonly due: number; readonly piece: Buffer | undefined }[] = [];
     let underWay = 0;
@@ -86,13 +88,13 @@ export class Proxy {
         if (piece === undefined) to.end();
         else if (!to.destroyed) to.write(piece);
       }
-      // Timers may be early by the part of a millisecond that they ignore.
+      // A timer may fire early, because Node ignores fractions of a millisecond.
       if (queue.length > 0) setTimeout(deliver, Math.ceil(queue[0]!.due - performance.now()));
     };
     const add = (piece: Buffer | undefined) => {
       const now = performance.now();
       const { delayMs, jitterMs } = this.link;
-      // What waits for a lost piece arrives with it.
+      // A chunk that is queued after a lost one arrives together with it, and is not lost itself.
       const isBehind = due > now + delayMs + jitterMs;
       due = Math.max(due, now + this.#drawDelay() + (isBehind ? 0 : this.#drawLoss()));
       queue.push({ due, piece });

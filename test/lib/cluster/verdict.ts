@@ -7,7 +7,7 @@ import type { Load } from "./load.ts";
 import type { ClusterNode } from "./node.ts";
 
 const EQUAL_MS_MAX = 30_000;
-/** For one member's answer, which takes seconds on a full machine. */
+/** The timeout for one member's answer, which takes seconds on an overloaded machine. */
 const ANSWER_MS_MAX = 20_000;
 
 /** Compares HashKV of all members at one revision. Rejects when they differ or do not answer. */
@@ -31,7 +31,7 @@ export async function equalHashes(cluster: Cluster): Promise<string> {
   }
 }
 
-/** Members are compacted at different moments: that is part of what is compared. */
+/** The result includes the compacted revision, so members must agree on that as well. */
 async function hashAt(node: ClusterNode, revision: bigint): Promise<string> {
   const deadline = Date.now() + ANSWER_MS_MAX;
   for (;;) {
@@ -46,7 +46,7 @@ async function hashAt(node: ClusterNode, revision: bigint): Promise<string> {
   return `${answer.hash}@${answer.hashRevision || revision}/${answer.compactRevision}`;
 }
 
-/** Ends a load and says everything that is wrong. */
+/** Stops the load, and returns all violations in its history and in the members' hashes. */
 export async function judge(cluster: Cluster, load: Load): Promise<string[]> {
   await load.stop();
   const violations = checkHistory({ operations: load.operations, watches: load.watches });

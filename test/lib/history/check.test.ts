@@ -12,7 +12,7 @@ import {
 
 let clock = 0;
 
-/** One call after the other, as told. */
+/** An operation that begins after the previous one has ended, unless `times` says otherwise. */
 function call(request: Request, answer?: Answer, times: Partial<Operation> = {}): Operation {
   const calledAt = times.calledAt ?? ++clock;
   const ended = answer === undefined ? {} : { endedAt: times.endedAt ?? ++clock, answer };

@@ -1,9 +1,9 @@
 /**
  * Whether a history is strictly serializable, and whether watches and leases kept their promises.
  *
- * etcd tells with each answer at which revision it was true, so no order has to be searched for:
- * writes stand in the order of their revisions, reads behind the write of theirs, and what is left
- * is to see whether that order explains every answer and agrees with the clock.
+ * Each answer of etcd names the revision at which it was true, so the checker need not search for
+ * an order. Writes are ordered by revision, and each read follows the write of its revision. The
+ * checker verifies that this order explains every answer and agrees with real time.
  */
 import { type ChangeLog, mergeWatches, type Say } from "./log.ts";
 import { LeaseRules } from "./leases.ts";
@@ -20,7 +20,7 @@ import {
 
 const VIOLATIONS_MAX = 50;
 
-/** Where an operation stands in the order of all: writes before the reads that see them. */
+/** An operation's position in the serial order. A write comes before the reads of its revision. */
 interface Placed {
   readonly operation: Operation;
   readonly revision: number;
@@ -47,7 +47,7 @@ class Check {
   readonly #state = new Map<string, Pair>();
   readonly #placed: Placed[] = [];
   readonly #writeAt = new Map<number, Operation>();
-  /** Of puts whose fate is not known: who sent the value. */
+  /** The operation that sent each value. It identifies the puts that got no answer. */
   readonly #senders = new Map<string, Operation>();
   readonly #lostDeletes: Operation[];
   /** Reads of the past, by the revision that was asked for. */
@@ -82,7 +82,7 @@ class Check {
     this.#checkOrder();
   }
 
-  /** Writes that were carried out go to their revision, reads to theirs. */
+  /** Indexes an answered operation by its revision: writes in `#writeAt`, all others in `reads`. */
   #sort(operation: Operation, reads: Map<number, Operation[]>): void {
     const { request, answer } = operation;
     for (const write of allWrites(request)) {
@@ -111,7 +111,9 @@ class Check {
     for (const operation of this.#oldReads.get(revision) ?? []) this.#checkPairs(operation);
   }
 
-  /** Finds out who made a revision, and whether he made just that. */
+  /**
+   * Finds the operation that made a revision, and checks that it asked for exactly these changes.
+   */
   #explain(revision: number, changes: readonly Change[]): void {
     const answered = this.#writeAt.get(revision);
     const operation = answered ?? this.#unanswered(changes);
@@ -235,14 +237,14 @@ class Check {
     this.#placed.push({ operation, revision, isWrite });
   }
 
-  /** What was acknowledged and never told. */
+  /** Reports the writes that were acknowledged but appear in no watch. */
   #checkLost(): void {
     for (const [revision, operation] of this.#writeAt) {
       if (!this.#log.revisions.has(revision)) this.#say(`lost: ${show(operation)}`);
     }
   }
 
-  /** The latest time at which a revision may have been made: somebody knew of it by then. */
+  /** The latest time at which a revision can have been made: when a client first knew of it. */
   #happenedBy(revision: number): number {
     this.#knownBy ??= knownBy(this.#log, this.#operations);
     return this.#knownBy.get(revision) ?? Number.POSITIVE_INFINITY;
@@ -250,7 +252,7 @@ class Check {
 
   #knownBy: Map<number, number> | undefined;
 
-  /** Nothing may stand before what had ended when it was called. */
+  /** Checks real-time order: no operation may precede one that had ended before it was called. */
   #checkOrder(): void {
     this.#placed.sort((a, b) => a.revision - b.revision || Number(b.isWrite) - Number(a.isWrite));
     let earliest: Operation | undefined;
@@ -274,7 +276,7 @@ class Check {
   }
 }
 
-/** For each revision: when at the latest it, or a later one, was known to a client or a watch. */
+/** For each revision, the first time at which a client or a watch knew of it or of a later one. */
 function knownBy(log: ChangeLog, operations: readonly Operation[]): Map<number, number> {
   const known = new Map(log.knownAt);
   for (const { request, answer, endedAt } of operations) {

@@ -1,6 +1,6 @@
 /**
- * Histories of clients and what must hold for them, whoever made them: real processes or the
- * simulation. `checkHistory` takes all operations and watches and says what was violated.
+ * Checks histories of clients, from real processes or from the simulation. `checkHistory` takes all
+ * operations and watches, and returns the violations.
  */
 export { checkHistory } from "./check.ts";
 export {

@@ -1,11 +1,11 @@
-/** What a history says about leases: none ends early, and keys go with theirs, all at once. */
+/** Checks the leases of a history: none expires early, and all keys of a lease vanish at once. */
 import type { Say } from "./log.ts";
 import type { Change, Operation, Pair } from "./types.ts";
 
 interface Life {
-  /** No expiry may be known before this. */
+  /** The lease must not expire before this time. */
   livesUntil: number;
-  /** Calls with which a client ended it. */
+  /** The calls that asked to revoke the lease. */
   readonly revokes: Operation[];
   endedAt: number | undefined;
 }
@@ -13,7 +13,10 @@ interface Life {
 export class LeaseRules {
   readonly #lives = new Map<string, Life>();
   readonly #say: Say;
-  /** Of each renewal that was granted: when it was asked for, and for how long. */
+  /**
+   * For each lease, its successful grant and renewals: the time of the call, and that time plus the
+   * TTL.
+   */
   readonly #renewals = new Map<string, { readonly at: number; readonly until: number }[]>();
 
   constructor(operations: readonly Operation[], say: Say) {
@@ -36,8 +39,8 @@ export class LeaseRules {
   }
 
   /**
-   * Explains deletions that nobody asked for: a lease that ended. Undefined when none did.
-   * `happenedBy` is when the revision was known at the latest.
+   * Tries to explain deletions that no client asked for by the end of a lease. Returns undefined if
+   * no lease fits them. `happenedBy` is the latest time at which the revision can have been made.
    */
   ended(
     revision: number,
@@ -72,7 +75,7 @@ export class LeaseRules {
     this.#say(`lease ${lease} ended ${late} ms early, at revision ${revision}`);
   }
 
-  /** Keys of a lease that was revoked, with an answer, must be gone. */
+  /** Checks that no key is left of a lease whose revocation was acknowledged. */
   finish(state: ReadonlyMap<string, Pair>, last: number): void {
     for (const { lease, key } of state.values()) {
       const revokes = (lease === undefined ? undefined : this.#lives.get(lease))?.revokes ?? [];

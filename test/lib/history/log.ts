@@ -1,4 +1,4 @@
-/** The order of all changes, put together from what watches were told; and whether each kept its word. */
+/** Merges the messages of all watches into one log of changes, and checks each watch against it. */
 import { type Change, isIn, type Watched } from "./types.ts";
 
 /** All changes by revision, without holes from `first` to `last`. */
@@ -6,7 +6,7 @@ export class ChangeLog {
   readonly revisions = new Map<number, readonly Change[]>();
   first = Number.POSITIVE_INFINITY;
   last = 0;
-  /** When somebody was told of a revision first. */
+  /** For each revision, the time at which a watch first received it. */
   readonly knownAt = new Map<number, number>();
 
   add(revision: number, changes: readonly Change[], at: number): void {
@@ -27,7 +27,7 @@ export class ChangeLog {
 
 export type Say = (text: string) => void;
 
-/** The log that all watches agree on. What they disagree on is said, and so are its holes. */
+/** Returns the merged log. Reports through `say` its gaps, and where the watches disagree. */
 export function mergeWatches(watches: readonly Watched[], say: Say): ChangeLog {
   const log = new ChangeLog();
   for (const { messages } of watches) {
@@ -52,7 +52,10 @@ function byRevision(changes: readonly Change[]): Map<number, Change[]> {
   return groups;
 }
 
-/** etcd's guarantees: ordered, unique, atomic, reliable and resumable; a bookmark tells no lie. */
+/**
+ * Checks etcd's guarantees for watches: ordered, unique, atomic, reliable and resumable. A bookmark
+ * must not overtake an event.
+ */
 function checkWatch(watched: Watched, log: ChangeLog, say: Say): void {
   const { by } = watched;
   let told = watched.from - 1;

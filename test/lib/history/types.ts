@@ -11,7 +11,7 @@ export interface Pair {
   readonly lease?: string;
 }
 
-/** What one revision did to one key, as a watch tells it. */
+/** What one revision did to one key, as a watch reports it. */
 export interface Change {
   readonly revision: number;
   readonly key: string;
@@ -19,7 +19,7 @@ export interface Change {
   readonly pair: Pair | undefined;
 }
 
-/** Keys from `key` up to `end`, which is not one of them; without an end, one key. */
+/** The keys from `key` up to but not including `end`. Without `end`, only `key`. */
 export interface Span {
   readonly key: string;
   readonly end?: string;
@@ -55,14 +55,14 @@ export type Request =
   /** Anything else that the cluster was asked for and that changes no key. */
   | { readonly kind: "other"; readonly name: string };
 
-/** What of an answer can be checked. */
+/** The parts of a response that the checker uses. */
 export interface Answer {
-  /** Of the header. */
+  /** The revision in the header. */
   readonly revision: number;
   readonly pairs?: readonly Pair[];
   readonly deleted?: number;
   readonly succeeded?: boolean;
-  /** Of grants and renewals: seconds; 0 or less: there is no such lease. */
+  /** The TTL of a grant or a renewal. 0 or less means that the lease does not exist. */
   readonly ttlSeconds?: number;
 }
 
@@ -76,11 +76,11 @@ export interface Operation {
   answer?: Answer;
   /** The error of the call, for reports. */
   failure?: string;
-  /** Refused in a way that says it was not, and never will be, carried out. */
+  /** Whether the error guarantees that the request was not carried out, and never will be. */
   isVoid?: boolean;
 }
 
-/** All that one watch was told, over all its connections. */
+/** Everything that one watch received, over all its connections. */
 export interface Watched extends Span {
   readonly by: string;
   /** The first revision that it asked for. */
@@ -93,7 +93,7 @@ export interface Watched extends Span {
 export interface WatchMessage {
   readonly at: number;
   readonly changes: readonly Change[];
-  /** With no changes: everything up to this revision has been told. */
+  /** Only in a message without changes: all events up to this revision have been sent. */
   readonly bookmark?: number;
 }
 

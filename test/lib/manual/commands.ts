@@ -4,7 +4,10 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ROOT } from "../binaries.ts";
 
-/** Gives the blocks of `sh` in a section names, in their order. Throws if their number differs. */
+/**
+ * Returns the `sh` blocks of a section, keyed by `names` in their order. Throws if the numbers of
+ * blocks and names differ.
+ */
 export type Commands = <Name extends string>(
   heading: string,
   names: readonly Name[],
