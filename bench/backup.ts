@@ -1,6 +1,6 @@
 /**
- * What a backup costs. Two members get the same small puts in turn, and a backup follows
- * one of them. Then a member is filled with random values, and backed up with encryption.
+ * Measures what a backup costs. Two members get the same small puts alternately, and a backup
+ * follows one of them. Then a member is filled with random values, and backed up with encryption.
  *
  *   npm run bench -- backup [--puts 300000] [--mib 2048]
  */
@@ -31,7 +31,7 @@ function startBackup({ endpoint }: Member): Promise<Daemon> {
   return backup.until(() => backup.log.includes("stored a snapshot"), 10 * 60_000);
 }
 
-/** Returns by which part the backup raises the CPU time of its member. */
+/** Returns the fraction by which the backup raises the CPU time of its member. */
 async function measureCpu(count: number): Promise<number> {
   const members = [await startMember("quord"), await startMember("quord")];
   const clients = members.map(clientOf);

@@ -43,7 +43,7 @@ const NEEDS: Readonly<Record<string, string>> = { "catch-up": "update", "get-lar
 
 interface Sample {
   readonly seconds: number;
-  /** Of all members together. */
+  /** The CPU time of all members together. */
   readonly cpuSeconds: number;
 }
 

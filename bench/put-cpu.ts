@@ -1,6 +1,7 @@
 /**
  * The CPU time of a put on three members, beside the release 41e0e260. Both clusters run at once
- * and get the same puts in short turns, so what else the machine does meets both alike.
+ * and get the same puts in short alternating rounds, so other work on the machine affects both
+ * alike.
  *
  *   npm run bench -- put-cpu [--pairs 6]
  */

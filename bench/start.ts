@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- start DIR [ROUNDS]`: how soon the commands of the unpacked release in DIR answer,
- * beside those of the checkout and an empty Node. All take turns; the tables show medians.
+ * `npm run bench -- start DIR [ROUNDS]`: how soon the commands of the unpacked release in DIR
+ * answer, beside those of the checkout and an empty Node. The commands alternate; the tables show
+ * medians.
  */
 import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";

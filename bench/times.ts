@@ -33,7 +33,10 @@ const programs = [values.before, values.after].map((commit) =>
   commit === undefined ? serverProgram("quord") : join(earlierQuord(commit), "quord"),
 );
 
-/** The part by which the later program needs more CPU time, and its further bytes a revision. */
+/**
+ * Returns the fraction of CPU time, and the bytes per revision, that the later program needs in
+ * addition.
+ */
 async function measurePair(isReversed: boolean): Promise<{ more: number; bytes: number }> {
   const members: Member[] = [];
   for (const at of isReversed ? [1, 0] : [0, 1]) {

@@ -27,7 +27,7 @@ import { type Putting, startPuts } from "../lib/puts.ts";
 import { Wire } from "../lib/wire.ts";
 
 const PAGE_KEYS = 1000;
-/** Lists of the whole store in a row, during which memory is measured. */
+/** The number of consecutive lists of the whole store during which memory is measured. */
 const LISTS = 10;
 const STREAMS = 3;
 const RESTARTS = 2;

@@ -151,7 +151,9 @@ export interface StalledSample {
   readonly compacted: number;
 }
 
-/** The same while 100 connections do not read. These go on reading after a compaction. */
+/**
+ * Like `manyWatchers`, while 100 connections do not read. They resume reading after a compaction.
+ */
 export async function stalledReaders(member: Member): Promise<StalledSample> {
   const before = memoryMib(member.pid).rss;
   resetPeak(member.pid);

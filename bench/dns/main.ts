@@ -87,9 +87,11 @@ async function measure(server: NameServer, load: Load, limit: readonly string[])
   return { own: micros("own"), store: micros("store") };
 }
 
-/** The median cost of each server for one load. The order of the servers turns with each round. */
+/**
+ * The median cost of each server for one load. The order of the servers rotates with each round.
+ */
 async function compare(servers: readonly NameServer[], load: Load): Promise<Cost[]> {
-  // Caches fill, and compilers see the load.
+  // Warms up the caches and the JIT compilers.
   for (const server of servers) await measure(server, load, ["-n", "1"]);
   const costs = new Map(servers.map((server) => [server, [] as Cost[]]));
   for (let round = 0; round < ROUNDS; round++) {

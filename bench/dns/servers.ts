@@ -15,7 +15,7 @@ export interface NameServer {
   readonly name: string;
   readonly port: number;
   readonly pid: number;
-  /** The process of the store behind it, if that is another. */
+  /** The pid of the store that the name server reads, if that is a separate process. */
   readonly storePid: number | undefined;
 }
 
@@ -54,7 +54,7 @@ export async function startAgent(store: Member, port: number): Promise<NameServe
 export interface Rival {
   readonly program: string;
   readonly name: string;
-  /** Consul takes the next three, too. */
+  /** Consul also uses the next three ports. */
   readonly port: number;
   readonly hasCache: boolean;
 }

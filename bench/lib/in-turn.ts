@@ -5,7 +5,7 @@ import type { Member } from "../../test/lib/processes.ts";
 import { inWaves } from "../../test/lib/waves.ts";
 
 export const WARM_UP_PUTS = 30_000;
-/** The members take turns with so many puts, so that their batches are alike. */
+/** The members alternate in rounds of this many puts, so that their batches are alike. */
 const ROUND_PUTS = 200;
 
 export const clientOf = ({ endpoint }: Pick<Member, "endpoint">): Client =>

@@ -207,7 +207,10 @@ async function startBalancer(t: TestContext, members: readonly Member[]): Promis
   return endpoint;
 }
 
-/** quord's members tell their peers over gRPC, so their metrics may be out of reach, too. */
+/**
+ * Members of quord report their peers over gRPC, so the doctor works even if their metrics are
+ * unreachable.
+ */
 async function checkWays(kind: Kind, t: TestContext): Promise<void> {
   const members = await startThree(kind, t, async (url) => [
     `--advertise-client-urls=${unreachable(url)}`,

@@ -1,4 +1,7 @@
-/** Programs under `quordctl run`, `service run` and the agent fare as under a good init. */
+/**
+ * Programs under `quordctl run`, `service run` and the agent are treated as a good init would treat
+ * them.
+ */
 import assert from "node:assert/strict";
 import { type ChildProcessWithoutNullStreams, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -95,7 +98,7 @@ describe("a program under quordctl", { concurrency: 4 }, () => {
         }
         running.type("\x03");
         await running.says("SIGINT");
-        // A second SIGINT would come before this signal.
+        // If the program got SIGINT twice, the second one would arrive before this signal.
         running.type('process.kill(first, "SIGALRM")\n');
         await running.says("SIGALRM");
         assert.equal(running.said, "ready SIGINT SIGQUIT SIGHUP SIGUSR1 SIGINT SIGALRM");

@@ -181,7 +181,7 @@ async function checkRefusals(): Promise<void> {
   assert.match(await out("import - --prefix=race/ --prune --force"), /^deleted race\/k0\n/);
 }
 
-/** A shell, in which `run` stands for `quordctl run` with the way to the member. */
+/** A shell in which `run` stands for `quordctl run` with the flags that reach the member. */
 class Shell {
   readonly process: ChildProcessWithoutNullStreams;
   readonly closed: Promise<unknown[]>;

@@ -10,7 +10,7 @@ import { freshDir } from "../lib/processes.ts";
 const TIMEOUT_MS = 300_000;
 const COMMANDS = { quord: "--version", quordctl: "version", quordutl: "version" };
 
-/** A shell of the user's, not of the `npm run` that this is. */
+/** The environment of a user's shell, without the settings of this `npm run`. */
 const env = Object.fromEntries(
   Object.entries(process.env).filter(([name]) => !name.startsWith("npm_")),
 );

@@ -67,7 +67,10 @@ export class Caller {
     return { status: response.statusCode!, headers: response.headers, bytes, text: `${bytes}` };
   }
 
-  /** Opens a stream of events, and resolves when it is ready. The result follows the stream. */
+  /**
+   * Opens a stream of events, and resolves when it is ready. The result is updated as events
+   * arrive.
+   */
   async follow(line: string): Promise<{ readonly text: string; readonly isClosed: boolean }> {
     const stream = { text: "", isClosed: false };
     (await this.open(line))

@@ -4,7 +4,7 @@ import { drain, type Offer, storeTxn } from "../../../src/client/directory/index
 import type { Client } from "../../../src/client/sdk/index.ts";
 import { Space } from "../../../src/client/sdk/space.ts";
 
-/** A text that would run, hide or turn around if a page took it for more than text. */
+/** A text that would run a script, hide or reverse itself if a page did not escape it. */
 export const HOSTILE = '<img src=x onerror="window.hasRun=1"><b>\u001b[31m\u0007\u202egnp.exe';
 export const INVALID_UTF8 = Uint8Array.of(0x61, 0xff, 0xfe, 0x00, 0xc3, 0x28, 0x7a);
 
@@ -108,7 +108,7 @@ const KEYS: readonly (readonly [key: string | Uint8Array, value: string | Uint8A
   ["odd//../double", "a key that a URL would change"],
 ];
 
-/** In this order. Without a value the key is deleted. */
+/** Changes that are applied in this order. A change without a value deletes the key. */
 const CHANGES: readonly (readonly [author: UserName, key: string, value?: string])[] = [
   ["alice", "shop/workers", "8"],
   ["bob", "shop/checkout.json", checkout(5000, "card", "paypal")],

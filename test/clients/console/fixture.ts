@@ -16,7 +16,8 @@ import { ConsoleProcess } from "./process.ts";
 const FEATURES_OFF = [
   ["WebUIOmniboxPopup", "WebUIOmniboxAimPopup", "WebUIOmniboxFullPopup"],
   ["SpareRendererForSitePerProcess"],
-  // Playwright's own, which the flag replaces: they call other hosts, or disturb its control.
+  // The features that Playwright disables. Our flag replaces its flag, so they are repeated here.
+  // They call other hosts, or disturb Playwright's control.
   ["AimEnabled", "LensOverlay", "MediaRouter", "NetworkTimeServiceQuerying", "OptimizationHints"],
   ["PreconnectToSearch", "HttpsUpgrades", "HttpsFirstBalancedModeAutoEnable", "PaintHolding"],
   ["AvoidUnnecessaryBeforeUnloadCheckSync", "DestroyProfileOnBrowserClose"],
@@ -28,9 +29,9 @@ export class Fixture {
   /** The members' URLs, which demand a client certificate. */
   readonly endpoints: string[] = [];
   cluster!: Cluster;
-  /** It calls as root. */
+  /** A client that is signed in as root. */
   client!: Client;
-  /** It runs with `--user=root`. */
+  /** A console that runs with `--user=root`. */
   console!: ConsoleProcess;
   browser!: Browser;
   readonly #closers: (() => unknown)[] = [];

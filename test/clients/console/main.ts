@@ -32,7 +32,10 @@ function isChosen(claim: string): boolean {
   return matches;
 }
 
-/** To end the command as skipped would hide the failures so far. */
+/**
+ * Whether a program is installed. A missing one skips only its claim: ending the command as skipped
+ * would hide the failures so far.
+ */
 function isHere(program: string, path: string | undefined, claim: string): boolean {
   if (path === undefined) say(`skipped  ${claim}: ${program} not found`);
   return path !== undefined;
@@ -78,7 +81,7 @@ async function playAll(kind: Kind): Promise<string[]> {
   return problems;
 }
 
-/** Before 3.7, etcd tells less of its users, so the console has to ask in another way. */
+/** Before 3.7, etcd reveals less about its users, so the console has to ask in another way. */
 async function checkSignInsAtEtcd(): Promise<string[]> {
   const runs = ["etcd", "etcd-3.6", "etcd-3.5"].flatMap((name) =>
     TOKENS.map(async (tokens) => {

@@ -92,7 +92,7 @@ test("the leases of a rollback take one call, however many keys it has", async (
   assert.ok(receivedBytes < 100, `${receivedBytes}`);
 });
 
-/** Each makes the answer to a rollback that of another server. */
+/** Each function changes the answer to a rollback into that of another kind of server. */
 const SERVERS: Readonly<Record<string, (answer: object) => object>> = {
   "plans it": (answer) => answer,
   "plans it, but says nothing of leases": (answer) => ({ ...answer, hasLease: undefined }),

@@ -17,7 +17,7 @@ const NARROW = { width: 390, height: 800 };
 /** Without motion no spinner costs CPU time, and axe sees no color that is halfway to another. */
 const CONTEXT = { viewport: WIDE, ignoreHTTPSErrors: true, reducedMotion: "reduce" } as const;
 
-/** One tab. Its functions may be taken out of it. */
+/** A tab of the browser. Its methods do not use `this`, so they may be destructured. */
 export interface Tab {
   readonly page: Page;
   /** Loads a path such as `/keys?prefix=shop/`. */
@@ -32,7 +32,7 @@ export interface Tab {
  * The tab is signed in as root, and blank until `goto`. Scenarios share the cluster and its data.
  */
 export interface ScenarioContext extends Tab {
-  /** It calls as root. */
+  /** A client that is signed in as root. */
   readonly client: Client;
   readonly kind: Kind;
   readonly fixture: Fixture;
@@ -41,8 +41,8 @@ export interface ScenarioContext extends Tab {
 }
 
 /**
- * Claims, each with its proof. A file of `scenarios/` exports them as `scenarios`, or as
- * `browserScenarios` if the kind of server has no part in them: those are played with one kind
+ * Scenarios, by the claim that each one tests. A file of `scenarios/` exports them as `scenarios`,
+ * or as `browserScenarios` if they do not depend on the kind of server: those run with one kind
  * only.
  */
 export type Scenarios = Readonly<Record<string, (context: ScenarioContext) => Promise<void>>>;
@@ -70,7 +70,7 @@ export async function play(
     const page = await context.newPage();
     let isSignedIn = options?.isSignedIn === false;
     const goto = async (path: string): Promise<void> => {
-      // The first path takes the code of a link with it.
+      // The first navigation carries the sign-in code of a link.
       const code = isSignedIn ? "" : new URL(await at.link()).hash;
       const answered = code && page.waitForResponse((each) => each.request().method() === "POST");
       isSignedIn = true;
@@ -102,7 +102,7 @@ export async function play(
   if (errors.length > 0) throw new Error(errors.join("\n"));
 }
 
-/** Where a page is, and what it tells the person: the reason of a failure is often there. */
+/** A page's URL and the messages that it shows, which often have the reason of a failure. */
 async function messagesOf(page: Page): Promise<string> {
   const messages = page.locator("[role=alert], [role=status], .state").allInnerTexts();
   return `${page.url()} says ${JSON.stringify((await messages.catch(() => [])).filter(Boolean))}`;

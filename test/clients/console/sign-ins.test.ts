@@ -29,7 +29,7 @@ test("behind a proxy on the same machine, one guesser locks nobody else out", as
   const signIn = async (password: string, forwarded: string) =>
     (await team.stranger.signIn({ name: "root", password }, { "x-forwarded-for": forwarded }))
       .status;
-  // Only the last address is the proxy's word.
+  // Only the last address comes from the proxy. The client can forge the others.
   const guesses = Array.from({ length: 15 }, (_, at) => signIn("x", `192.0.2.${at}, 192.0.2.100`));
   assert.ok((await Promise.all(guesses)).includes(429));
   assert.equal(await signIn("first", "192.0.2.101"), 200);

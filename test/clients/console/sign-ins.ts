@@ -23,13 +23,13 @@ const madeAnew =
     await addUser(root, name, password);
   };
 
-/** By the name of the user that each is made to. */
+/** Changes of a user, by the name of the user to which each is applied. */
 const CHANGES: Readonly<Record<string, Change>> = {
   reset: (root, name) => root.users.changePassword(name, "second"),
   deleted: (root, name) => root.users.delete(name),
   anew: madeAnew("second"),
 };
-/** No call shows these to the holder of a JWT. */
+/** Changes that keep the password. The holder of a JWT cannot detect them with any call. */
 const SAME_PASSWORD: typeof CHANGES = {
   "reset-alike": (root, name) => root.users.changePassword(name, FIRST),
   "anew-alike": madeAnew(FIRST),
@@ -64,7 +64,7 @@ export async function teamWith(kind: Kind, tokens: Tokens, more: MemberOptions =
     root,
     stranger,
     signIn: (name: string) => stranger.as({ name, password: FIRST }),
-    /** Opens a user's own console. The result makes its links. */
+    /** Starts a console for one user. Returns a function that makes its sign-in links. */
     linksOf: (username: string) =>
       open({ connection: { endpoints, credentials: { username, password: FIRST } } }),
     async [Symbol.asyncDispose]() {

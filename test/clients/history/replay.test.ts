@@ -1,4 +1,6 @@
-/** The way that history takes against etcd, here on a member whose service History is hidden. */
+/**
+ * Tests the fallback that history uses against etcd, on a member whose service History is hidden.
+ */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { bytesToText, textToBytes } from "../../../src/common/base/index.ts";

@@ -1,4 +1,4 @@
-/** What holds for every server, also without times. */
+/** Claims that hold for every server, also for one that stores no times. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Prng } from "../../../src/common/base/index.ts";

@@ -10,7 +10,10 @@ import { freePort, run } from "../../lib/processes.ts";
 import { startProxy } from "../../lib/proxy.ts";
 import { until } from "../../lib/until.ts";
 
-/** A server that answers with its port and the request, after the client has ended its half. */
+/**
+ * A server that answers with its port and the request, after the client has half-closed the
+ * connection.
+ */
 async function echo(t: TestContext, port: number): Promise<Server> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.on("error", () => {}).write(`${port} `);

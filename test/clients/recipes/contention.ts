@@ -17,7 +17,7 @@ const EXPECTED = [UnavailableError, LockLostError, ResourceExhaustedError];
 /** `isFinal` says that no restore follows the start of this step. */
 type Step = (client: KeySpace, isFinal: boolean) => Promise<void>;
 
-/** Each client repeats the step, and must get on whenever the cluster takes writes. */
+/** Each client repeats the step, and must make progress whenever the cluster takes writes. */
 async function* contend(
   { clients, fault, random, eventually }: Fixture,
   step: Step,

@@ -66,7 +66,7 @@ async function staysThroughOutage(): Promise<boolean> {
   await until(() => !instance.isRegistered);
   await server.restart();
   await until(async () => instance.isRegistered || !(await isStored()));
-  // This goes through the log behind any write of the registration.
+  // This goes through the log after any write of the registration.
   await insist(() => client.delete("other"));
   return (await isStored()) && errors.every((error) => error instanceof UnavailableError);
 }
@@ -131,7 +131,8 @@ export const COPY_SCENARIOS: Record<string, Scenario> = {
   async *"an instance in a long outage"({ fault, eventually }) {
     yield "backup";
     yield "fault";
-    // A process that stalls for a TTL loses its lease rightly, so only failure upon failure counts.
+    // A process that stalls for a TTL rightly loses its lease, so the attempt is repeated, and only
+    // constant failure counts.
     if (fault.serves === "reads") await eventually("the instance stays", staysThroughOutage);
     yield "recovery";
   },

@@ -27,7 +27,7 @@ export interface Fault {
   end(target: Target): Promise<void>;
 }
 
-/** Clients notice some outages, and sit others out. */
+/** Waits for a random time, so that clients notice some outages and miss others. */
 const linger = (random: Prng): Promise<void> => sleep(random.below(3 * SILENCE_MS));
 
 function restoring(restore: RestoreOptions): Fault {

@@ -24,7 +24,10 @@ export interface Fixture {
 /** The events of a run, in their order. */
 export const CUES = ["backup", "fault", "recovery"] as const;
 
-/** Uses a recipe and checks its promises. It yields each cue, and goes on after that event. */
+/**
+ * A scenario uses a recipe and checks its guarantees. It yields each cue, and is resumed after that
+ * event. The part between two cues is called an act.
+ */
 export type Scenario = (fixture: Fixture) => AsyncGenerator<(typeof CUES)[number], void>;
 
 /** Repeats a call through outages. */

@@ -13,7 +13,7 @@ const member = await oneMember(["--max-concurrent-streams=2"]);
 const PATIENT = { timeoutMs: 60_000 };
 const ON_LINUX = { skip: process.platform !== "linux" && "needs several loopback addresses" };
 
-/** A name for two links to the member. Its records are `ips`. */
+/** Makes one host name for two links to the member. The name resolves to `ips`. */
 async function oneName(
   t: TestContext,
   ips: string[],

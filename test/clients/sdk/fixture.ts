@@ -27,7 +27,7 @@ export function clientOf(
   return client;
 }
 
-/** The way from a client to a member. While it is cut, bytes vanish without a word. */
+/** A TCP proxy between a client and a member. While it is cut, bytes are dropped silently. */
 export class Link {
   endpoint = "";
   /** New connections go to this member. */
@@ -71,7 +71,7 @@ export class Link {
     this.#isCut = true;
   }
 
-  /** Connections that have lost bytes end. */
+  /** Ends the cut, and closes all connections, since they have lost bytes. */
   heal(): void {
     this.#isCut = false;
     for (const socket of this.#sockets) socket.destroy();
@@ -84,7 +84,7 @@ export class Link {
   }
 }
 
-/** The next items of a loop, which ends then. */
+/** Takes the next `count` items, and then ends the iteration. */
 export async function take<T>(items: AsyncIterable<T>, count: number): Promise<T[]> {
   const taken: T[] = [];
   for await (const item of items) if (taken.push(item) === count) break;

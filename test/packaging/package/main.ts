@@ -37,7 +37,7 @@ async function check(folder: string): Promise<void> {
   try {
     const copy = await install(folder);
     if (folder === CONSUMER) [copy, await installWithPnpm(copy)].forEach(addReadmeExamples);
-    // The namespace has no registry, so `install` has run this command before.
+    // The namespace cannot reach a registry, so `install` has already run this command.
     const blocks = blocksOf(join(copy, "README.md")).map(({ language, code }) => ({
       language,
       code: code.replace(/^npm install$/m, ""),

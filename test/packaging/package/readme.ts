@@ -8,7 +8,7 @@ export interface Block {
   readonly code: string;
 }
 
-/** A network of its own has the default ports free. All processes end with the shell. */
+/** In a new network namespace the default ports are free. All processes end with the shell. */
 const NAMESPACES = ["--map-root-user", "--net", "--pid", "--kill-child", "--mount-proc"];
 const TIMEOUT_MS = 300_000;
 

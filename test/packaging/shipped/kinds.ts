@@ -16,7 +16,7 @@ export interface Kind {
   readonly refused: Flags;
   /** The environment of all processes but the refused client. */
   readonly env?: Readonly<Record<string, string>>;
-  /** The uses that have no setting of this kind, or none that another kind has not tried. */
+  /** Uses that are skipped: they have no setting of this kind, or another kind has tested it. */
   readonly except?: readonly Use[];
 }
 

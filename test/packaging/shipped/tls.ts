@@ -155,7 +155,7 @@ class Fixture {
     assert.doesNotMatch(this.#log, /^\(node:/m);
   }
 
-  /** quordctl tries until its timeout. A timeout that ends before the first refusal is doubled. */
+  /** quordctl retries until its timeout. If that ends before the first refusal, it is doubled. */
   async isRefused(endpoints: string, flags: Flags, timeoutMs: number = 200): Promise<void> {
     const bare = new Fixture(this.t, this.installation);
     const { code, stderr } = await bare.#put({ endpoints, ...flags }, timeoutMs);

@@ -1,4 +1,7 @@
-/** The way of the guide: real commands, a cluster with TLS and users, an encrypted bucket. */
+/**
+ * Follows the guide to backups with real commands, a cluster with TLS and users, and an encrypted
+ * bucket.
+ */
 import assert from "node:assert/strict";
 import { ctlProgram, type Kind, serverProgram, utlProgram } from "../../lib/binaries.ts";
 import { Daemon } from "../../lib/daemon.ts";
@@ -40,8 +43,8 @@ async function startGuarded(kind: Kind): Promise<{ stop(): Promise<unknown>; fla
 }
 
 /**
- * Backs a member of this kind up while the bucket goes away and comes back, and restores it for
- * etcd. A backup of etcd has its snapshot only, and so the first value.
+ * Backs up a member while the bucket goes away and comes back, and restores the backup for etcd. A
+ * backup of etcd consists of its snapshot, so it has only the first value that was written.
  */
 export async function backUpAndRestore(kind: Kind, bucket: Bucket): Promise<void> {
   const { variables, keyFile, relay } = bucket;

@@ -72,7 +72,7 @@ function open(prefix: string, flags: ArchiveOptions["flags"] = {}, more = {}): A
 
 const count = (pattern: RegExp): number => relay.requests.filter((one) => pattern.test(one)).length;
 
-/** How many uploads in parts the server still has below a prefix. Removes them. */
+/** Aborts the unfinished multipart uploads below the archive's prefix, and returns their number. */
 async function unfinishedUploads({ store }: Archive): Promise<number> {
   const before = count(/^DELETE.*uploadId/);
   await store.sweep("", Date.now() + 3_600_000);
@@ -81,7 +81,8 @@ async function unfinishedUploads({ store }: Archive): Promise<number> {
 
 const CHECKS: Record<string, () => Promise<void>> = {
   async "2 GiB go there and back, encrypted"() {
-    // The compiler of TypeScript and the relay would count too, so a bundle runs on its own.
+    // The memory of the TypeScript compiler and of the relay must not count, so the transfer runs
+    // as a bundle in its own process.
     const outfile = `${freshDir()}/large.mjs`;
     const options = { flags: { "encryption-key-file": KEY_FILE }, env: server.env };
     const contents = `

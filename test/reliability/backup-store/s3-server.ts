@@ -41,7 +41,7 @@ export async function startS3Server(volumes = freshDir(), flags: string[] = []):
   for (const part of ["master", "volume", "filer", "s3"]) {
     const [http, grpc] = [part === "s3" ? port : await freePort(), await freePort()];
     ports.push(`-${part}.port=${http}`, `-${part}.port.grpc=${grpc}`);
-    // No flag moves these sockets, and the server leaves them behind.
+    // No flag changes the paths of these sockets, and the server does not remove them.
     process.once("exit", () => rmSync(`/tmp/seaweedfs-${part}-grpc-${grpc}.sock`, { force: true }));
   }
   const daemon = new Daemon(needS3Server(), [

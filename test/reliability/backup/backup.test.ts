@@ -92,7 +92,8 @@ describe("a backup", { concurrency: true }, () => {
     });
   });
 
-  // Litestream's issue 781: nothing was saved until the old position was passed.
+  // Guards against Litestream's issue 781, in which nothing was saved until the new position had
+  // passed the old one.
   for (const writes of [0, 20]) {
     test(`begins a timeline for a restored cluster with ${writes} new writes`, async (t) => {
       const { servers, fixture, put } = await setUp(t);

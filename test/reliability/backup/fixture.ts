@@ -1,4 +1,4 @@
-/** A backup in the process of a test, with a destination that can be taken away. */
+/** A backup that runs in the test's process, with a destination that can be made to fail. */
 import type { TestContext } from "node:test";
 import { Runner, type RunnerOptions } from "../../../src/apps/backup/runner.ts";
 import { dial } from "../../../src/client/core/index.ts";
@@ -41,7 +41,7 @@ class Fixture {
   /** While it is set, uploads fail in this way. */
   outage: StoreError["problem"] | undefined;
   uploads = 0;
-  /** What a test has added to the steady clock of its backups. */
+  /** Milliseconds by which the test has advanced the monotonic clock of its backups. */
   skippedMs = 0;
   readonly #t: TestContext;
   readonly #endpoints: readonly string[];
@@ -68,7 +68,7 @@ class Fixture {
 
   /** Waits until the backup has all writes from before this call. */
   async complete({ status }: Runner): Promise<void> {
-    // The first confirmation may answer a question from before the call.
+    // Two confirmations are needed, because the first may have been requested before this call.
     for (let confirmations = 0; confirmations < 2; confirmations++) {
       const sinceMs = this.nowMs;
       await until(() => status.completeMs > sinceMs);
@@ -113,7 +113,7 @@ class Fixture {
     return (await readCatalog(this.archive)).timelines;
   }
 
-  /** Rejects if an entry behind the first snapshot is missing. */
+  /** Returns the entries after the first snapshot. Rejects if one is missing. */
   async entries({ snapshots, segments }: Timeline): Promise<Entry[]> {
     const entries: Entry[] = [];
     for await (const some of readEntries(this.archive, segments, snapshots[0]!.index)) {

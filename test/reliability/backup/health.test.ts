@@ -19,7 +19,7 @@ import { setUp } from "./fixture.ts";
 
 const HOUR_MS = 3_600_000;
 
-/** What `--at latest` reads. Throws if that asks for a timeline. */
+/** The objects that `--at latest` reads. Throws if the user would have to choose a timeline. */
 async function latest(archive: Archive) {
   const { snapshot, segments } = planRestore(await readCatalog(archive), { kind: "latest" });
   const pieces = [snapshot, ...segments];
@@ -27,7 +27,10 @@ async function latest(archive: Archive) {
   return { names: pieces.map(({ name }) => name), revision: pieces.at(-1)!.revision, keyIds };
 }
 
-/** Each gets the folder, the paths of a snapshot and two segments, and a copy from before those. */
+/**
+ * Ways to lose objects. Each gets the folder, the paths of a snapshot and two segments, and a copy
+ * of the folder from before these were written.
+ */
 const LOSSES: Record<string, (folder: string, paths: string[], copy: string) => void> = {
   "is emptied": (folder) => rmSync(join(folder, "quord-v1"), { recursive: true }),
   "is replaced by an older copy": (folder, _, copy) => {
@@ -104,7 +107,7 @@ describe("a backup", { concurrency: true }, () => {
     fixture.archive.store.list = () => ({
       [Symbol.asyncIterator]: () => ({ next: () => promise }),
     });
-    // A check that began earlier may still pass, and then the time begins anew.
+    // A check that began earlier may still succeed and restart the timeout, so this repeats.
     await until(async () => {
       fixture.skippedMs += 4 * PROBE_MS;
       await fixture.complete(backup);

@@ -1,4 +1,4 @@
-/** Writes of all kinds, and notes of the leases and users that the cluster had between them. */
+/** Sends writes of all kinds, and records which leases and users the cluster had between them. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { DescMessage, DescMethodUnary, MessageInitShape } from "@bufbuild/protobuf";
 import type { Prng } from "../../../src/common/base/index.ts";
@@ -7,7 +7,7 @@ import type { Cluster } from "../../lib/cluster/cluster.ts";
 import type { Client } from "../../lib/grpc.ts";
 
 const WRITERS = 4;
-/** Leases above this id expire at once, so no list of them would stay true. */
+/** Leases with a higher id expire at once, so the recorded lists leave them out. */
 const LASTING_ID_MAX = 1_000_000n;
 
 /** From revision `first` to `last`, the cluster had these leases and users. */

@@ -44,7 +44,10 @@ const [folder, link, obstacle] = [join(home, "folder"), join(home, "link"), join
 mkdirSync(folder);
 writeFileSync(obstacle, "");
 
-/** The backup writes through a link. While it leads to a file, every upload and list fails. */
+/**
+ * The backup writes through a symbolic link. While the link points to a file, every upload and list
+ * fails.
+ */
 function pointLinkAt(target: string): void {
   symlinkSync(target, `${link}.new`);
   renameSync(`${link}.new`, link);
@@ -90,7 +93,10 @@ async function killEach(rounds: number): Promise<void> {
   }
 }
 
-/** Kills the backup with the members, and returns for how long acknowledged writes are missing. */
+/**
+ * Kills the backup and the members. Returns the span of time whose acknowledged writes the backup
+ * lacks.
+ */
 async function loseAll(): Promise<number> {
   await sleep(1_000 + random.below(1_000));
   const lostMs = Date.now();
@@ -119,7 +125,10 @@ async function hashOf(client: Client, revision: number): Promise<string> {
   return `hash ${answer.hash}, compacted at ${answer.compactRevision}`;
 }
 
-/** The moment of a revision as `--at` takes it, and the revision that the cluster has for it. */
+/**
+ * Returns the time of a revision as `--at` takes it, and the revision that the cluster finds for
+ * that time.
+ */
 async function momentOf(revision: number, live: Client): Promise<[string, number]> {
   const { timesMs } = await live.call(History.method.times, { revisions: [BigInt(revision)] });
   const found = await live.call(History.method.revisionAt, { timeMs: timesMs[0]! });
@@ -130,7 +139,7 @@ async function check(wanted: number, { isByTime }: { isByTime: boolean }): Promi
   const live = cluster.nodes[0]!.client;
   const [at, revision] = isByTime ? await momentOf(wanted, live) : [String(wanted), wanted];
   const window = load.windows.find(({ first, last }) => first <= revision && revision <= last);
-  // The last revision of that millisecond lies beyond the notes.
+  // The last revision of that millisecond is outside the recorded windows.
   if (window === undefined) return check(wanted, { isByTime: false });
   const restored = await restore([`--at=${at}`]);
   assert.equal(restored.revision, revision, `the revision at ${at}`);
@@ -190,5 +199,5 @@ console.log(
     `${kills.backup} backups; ${all.length} timelines; restores to ${checked.times} times and ` +
     `${checked.revisions} revisions were right; the last ${lostMs} ms were lost with all members`,
 );
-// A sample shares the machine with others, so time does not decide it.
+// With `--quick` other checks share the machine, so the lost time cannot fail the run.
 process.exit(values.quick || lostMs <= LOST_MS_MAX ? 0 : 1);

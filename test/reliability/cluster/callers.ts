@@ -1,4 +1,4 @@
-/** Programs that call healthy members, each with one call at a time, and how long they wait. */
+/** Clients that call the healthy members, each with one call at a time, and record their waits. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Lease } from "../../lib/api.ts";
 import { CALL_MS } from "../../lib/cluster/calls.ts";
@@ -34,7 +34,7 @@ let count = 0;
 /** All calls count as part of the load, so that the checks of its history cover them. */
 export class Callers {
   readonly calls: Call[] = [];
-  /** Callers make no pause meanwhile, so that a fault meets calls that are under way. */
+  /** While set, callers do not pause between calls, so that a fault hits calls in flight. */
   isRushing = false;
   readonly #load: Load;
   readonly #ttlSeconds: number;
@@ -50,8 +50,8 @@ export class Callers {
   }
 
   /**
-   * Grants two leases through each member. Both are renewed after each third of their time, as
-   * etcd's client does it, and the caller of renewals renews one of them all the time.
+   * Grants two leases through each member. Both are renewed after each third of their TTL, as
+   * etcd's client does. The caller that tests renewals also renews one of them continuously.
    */
   static async open(
     load: Load,

@@ -1,6 +1,7 @@
 /**
- * A member whose page file was changed behind its back is found out: at its start, by the leader
- * that looks every so often, and by the hashes of compactions. And nobody is accused wrongly.
+ * Checks that a member with a modified page file is detected: at its start, by the leader's
+ * periodic check, and by the hashes of compactions. Also checks that no healthy member gets an
+ * alarm.
  *
  *   npm run suite -- corruption [--programs quord,etcd]    the leader's program, then the others'
  */
@@ -21,7 +22,7 @@ const CALM_ROUNDS = 12;
 
 const args = readArguments(["programs"]);
 
-/** Another byte in a value: no checksum of the file covers it. */
+/** Changes one byte of a value in the page file. No checksum of the file covers that byte. */
 function change(node: ClusterNode): void {
   const path = join(node.dir, "member", "snap", "db");
   const bytes = readFileSync(path);
@@ -40,12 +41,12 @@ async function write(node: ClusterNode): Promise<bigint> {
     await node.client.call(KV.method.put, { key: Buffer.from(`key/${i}`), value });
   }
   const last = await node.client.call(KV.method.put, { key: Buffer.from("key/0"), value });
-  // Everything is in the page files.
+  // Waits until all writes are in the page files.
   await sleep(500);
   return last.header!.revision;
 }
 
-/** Members with a CORRUPT alarm, when there are any; rejects when none comes. */
+/** Waits for a CORRUPT alarm, and returns the members that have one. Rejects if none is raised. */
 async function alarmed(node: ClusterNode): Promise<bigint[]> {
   const until = performance.now() + FOUND_MS_MAX;
   for (;;) {
@@ -93,7 +94,7 @@ async function findOut(way: Way, programs: readonly Program[]): Promise<string[]
   }
 }
 
-/** While much is written and compacted, nobody is accused. */
+/** Checks that heavy writing and compacting raises no false alarm. */
 async function accuseNobody(programs: readonly Program[]): Promise<string[]> {
   const flags = ["--feature-gates", "CompactHashCheck=true", "--compact-hash-check-time", "1s"];
   const cluster = await Cluster.start({

@@ -1,4 +1,4 @@
-/** What happens to the network, and what must be so during it and after. */
+/** Faults of the network, and what must hold during and after each. */
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Cluster } from "../../lib/cluster/cluster.ts";
 import type { Load } from "../../lib/cluster/load.ts";
@@ -14,7 +14,7 @@ interface Fixture {
   readonly proxies: readonly Proxy[];
   readonly load: Load;
   readonly isQuick: boolean;
-  /** Keeps what a member said, for the comparison. */
+  /** Records a member's answer, for the comparison of quord with etcd. */
   tell(request: string, answer: string): void;
 }
 
@@ -25,7 +25,7 @@ export interface Scenario {
   run(fixture: Fixture): Promise<string[]>;
 }
 
-/** From which no answer came for so long: nobody leads where somebody should. */
+/** The longest time that the members may take to elect a leader. */
 const LEADER_MS_MAX = 5_000;
 const RETURN_MS = 3_000;
 
@@ -52,7 +52,7 @@ async function termOf(node: ClusterNode): Promise<bigint> {
   return (await node.status(5_000))?.raftTerm ?? -1n;
 }
 
-/** After a member's return: the same leader in the same term. */
+/** Checks that a member's return has changed neither the leader nor the term. */
 async function stillLeads(
   { cluster }: Fixture,
   leader: ClusterNode,
@@ -65,7 +65,7 @@ async function stillLeads(
   return [`led by ${now.name} in term ${nowTerm}, not by ${leader.name} in ${term} any more`];
 }
 
-/** The members of one side agree on a leader among them. */
+/** Returns the leader on which these members agree, if it is one of them. */
 async function leaderAmong(nodes: readonly ClusterNode[]): Promise<ClusterNode | undefined> {
   const until = performance.now() + LEADER_MS_MAX;
   while (performance.now() < until) {
@@ -88,17 +88,17 @@ async function losesLeader(node: ClusterNode): Promise<boolean> {
   return false;
 }
 
-/** Members must have been linked for so long before they let their list be changed. */
+/** Members accept a change of membership only after they have been connected for this long. */
 const HEALTHY_MS = 6_000;
 
-/** Asks a member that knows it is alone for everything. */
+/** Waits until an isolated member has lost its leader, then sends it every kind of request. */
 async function interview(fixture: Fixture, node: ClusterNode): Promise<string[]> {
   if (!(await losesLeader(node))) return [`${node.name} believes in its leader, all alone`];
   for (const [request, answer] of await probe(node)) fixture.tell(request, answer);
   return [];
 }
 
-/** Writes go on, or do not, while time passes. */
+/** Waits for `ms`, and returns how many writes were acknowledged meanwhile. */
 async function acknowledged({ load }: Fixture, ms: number): Promise<number> {
   const before = load.acknowledgedAt.length;
   await sleep(ms);
@@ -106,7 +106,8 @@ async function acknowledged({ load }: Fixture, ms: number): Promise<number> {
 }
 
 export const CUTS: readonly Scenario[] = [
-  // First: etcd keeps its log for as long as a snapshot hangs on a cut link.
+  // This scenario comes first, because etcd keeps its log for as long as a snapshot hangs on a cut
+  // link.
   {
     name: "a follower is away until it needs a snapshot",
     run: async (fixture) => {
@@ -235,7 +236,7 @@ export const CUTS: readonly Scenario[] = [
   },
 ];
 
-/** Lines in and out of every member, for a while; writes must go on. */
+/** A scenario that degrades the links of all members for a while. Writes must go on. */
 function link(name: string, settings: Partial<LinkConditions>, isLong = false): Scenario {
   return {
     name,

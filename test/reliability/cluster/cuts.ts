@@ -1,7 +1,8 @@
 /**
- * Three members whose network is cut and bent while clients work: real processes in network
- * namespaces for cuts, and behind a proxy for delay, loss and reordering. etcd, quord, and both
- * together go through the same; what a member says that is cut off is compared.
+ * Cuts and degrades the network of three members while clients work. The real processes run in
+ * network namespaces for cuts, and behind a proxy for delay, loss and reordering. Clusters of etcd,
+ * of quord and of both go through the same scenarios, and the answers of isolated members are
+ * compared.
  *
  *   npm run suite -- cuts [--quick] [--seed N] [--programs etcd,quord,both] [--only REGEXP]
  *                         [--rate 200]
@@ -23,7 +24,8 @@ import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
 const FLAGS = ["--snapshot-count", "500", "--snapshot-catchup-entries", "100"];
 
 /**
- * Of each member's log, when a scenario went wrong; with ETCD_LOG_LEVEL=info elections are in it.
+ * How much of each member's log is shown when a scenario fails. With ETCD_LOG_LEVEL=info the logs
+ * include elections.
  */
 const LOG_CHARS = 30_000;
 
@@ -106,7 +108,7 @@ async function play(
   return blame(CONTENDERS[name]!, problems);
 }
 
-/** What quord's members say that are cut off, etcd's must have said. */
+/** Checks that isolated members of quord gave the same answers as those of etcd. */
 function compareAnswers(): string[] {
   const problems: string[] = [];
   for (const [key, told] of answers) {

@@ -1,7 +1,7 @@
 /**
  * How long does a call through a healthy member wait when the leader is lost? A cluster of etcd and
- * one of quord meet each fault in turn. No write and no renewed lease may be lost. The last
- * scenarios have no member to give up on, and count the elections.
+ * one of quord go through each fault. No write and no renewed lease may be lost. In the last
+ * scenarios all members are equally slow, and the elections are counted.
  *
  *   npm run suite -- failover [--trials 10] [--only etcd|quord] [--rate 100] [--seed N] [--quick]
  *       [--faults kill,stop,pause,cut,disk,follower-disk,busy,slow-disks,slower-disks]
@@ -28,18 +28,23 @@ const GOAL_MS: Readonly<Record<Fault, number>> = {
   "follower-disk": 1_000,
 };
 
-/** A fault outlasts a lease, so that the sick leader comes back to leases that it takes for dead. */
+/**
+ * A fault outlasts a lease's TTL, so that the old leader returns with leases that it considers
+ * expired.
+ */
 const TIMED = { leaseTtlSeconds: 5, faultMsMin: 5_500, faultMsMax: 10_000 };
 const COUNTED = { leaseTtlSeconds: 600, faultMsMin: 3_000, faultMsMax: 120_000 };
 
-/** A trial of quord begins so long after that of etcd, whose election is over by then. */
+/** A trial of quord begins this long after that of etcd, whose election is over by then. */
 const TURN_MS = 2_000;
 
-/** All members are equally well, so an election helps nobody. */
+/** A condition that slows all members equally, so that an election would not help. */
 interface Stress {
   readonly name: string;
   readonly seconds: number;
-  /** For each write and sync of each member. Without it the members get all they can take. */
+  /**
+   * The delay of each write and sync. Without it, the members get as much load as they can take.
+   */
   readonly diskMs?: number;
   readonly electionsMax: number;
 }
@@ -47,11 +52,11 @@ interface Stress {
 const STRESSES: Readonly<Record<string, Stress>> = {
   busy: { name: "a busy cluster", seconds: 8, electionsMax: 0 },
   "slow-disks": { name: "disks of 300 ms", seconds: 12, diskMs: 300, electionsMax: 0 },
-  // Each member may try once whether it does better.
+  // Each member may become the leader once, in case its disk is faster.
   "slower-disks": { name: "disks of 1.5 s", seconds: 30, diskMs: 1_500, electionsMax: 3 },
 };
 
-/** Of each kind at each member, in the busy cluster. */
+/** The number of callers of each kind at each member of the busy cluster. */
 const BUSY_CALLERS = 8;
 
 const args = readArguments(["trials", "faults", "kills", "pauses", "stops", "rate", "only"]);
@@ -63,7 +68,7 @@ function trialsOf(fault: Fault): number {
   return args.number(`${fault}s`, { full: usual, quick: usual });
 }
 
-/** One cluster of each program meets the fault again and again. */
+/** Repeats the fault many times in one cluster of each program. */
 async function series(fault: Fault, programs: readonly Program[]): Promise<string[]> {
   const options = { seed, perSecond, mayCut: fault === "cut" };
   const sides = await Promise.all(
@@ -105,7 +110,7 @@ const slowestOf = (calls: readonly Call[]): Call =>
 const longestUnserved = (calls: readonly Call[]): number =>
   calls.reduce((longest, { unservedMs }) => Math.max(longest, unservedMs), 0);
 
-/** The worst of each trial, and of these the median and the highest. */
+/** Takes the worst wait of each trial, and prints the median and the maximum of these. */
 function report(title: string, outcomes: readonly Outcome[]): void {
   const spread = (each: readonly number[]) =>
     `${median(each).toFixed(0)} / ${quantile(each, 1).toFixed(0)}`.padStart(14);
@@ -199,7 +204,7 @@ async function main(): Promise<string[]> {
     const [stress, fault] = [STRESSES[name], name as Fault];
     if (stress !== undefined) problems.push(...(await endure(stress, only ?? "quord")));
     else if (trialsOf(fault) > 0) problems.push(...(await series(fault, programs)));
-    // A run that is cut short has still told what it found.
+    // Problems are printed at once, so that a run that is interrupted has reported them.
     for (const problem of problems.slice(told)) say(`    problem: ${problem.slice(0, 300)}`);
   }
   return problems;

@@ -1,7 +1,8 @@
 /**
  * The faults of `failover` in clusters of quord with etcd and with an earlier quord. Each program
- * is the sick member once. Times do not count, since the others set them. The history has to be
- * linearizable, with no write twice and none that was refused; watches and hashes have to agree.
+ * runs the faulty member once. Times are not checked, since the other programs determine them. The
+ * history has to be linearizable, with no write twice and none that was refused; watches and hashes
+ * have to agree.
  *
  *   npm run suite -- mixed-faults [--trials 2] [--with etcd,quord-41e0e260] [--rate 200] [--seed N]
  *       [--faults kill,stop,pause,cut,disk,follower-disk]

@@ -1,7 +1,6 @@
 /**
- * The ways back of docs/guides/recovery.md, walked with real processes: from one member that is
- * left, and from a snapshot. Nothing that was acknowledged, or that the snapshot holds, may be
- * missing.
+ * Runs the recoveries of docs/guides/recovery.md with real processes: from one surviving member,
+ * and from a snapshot. Nothing that was acknowledged, or that the snapshot holds, may be missing.
  *
  *   npm run suite -- recovery [--programs quord,quord,quord]    who sits where after the loss
  */
@@ -22,7 +21,7 @@ const args = readArguments(["programs"]);
 
 const nameOf = (i: number): string => `key/${String(i).padStart(4, "0")}`;
 
-/** Answers the last revision. */
+/** Writes keys, and returns the last revision. */
 async function write(node: ClusterNode, mark: string): Promise<number> {
   let revision = 0n;
   for (let i = 0; i < KEYS; i++) {
@@ -33,7 +32,7 @@ async function write(node: ClusterNode, mark: string): Promise<number> {
   return Number(revision);
 }
 
-/** What of the keys a member does not have. */
+/** Checks that a member has all written keys, and returns the problems. */
 async function missing(node: ClusterNode, mark: string): Promise<string[]> {
   const [key, rangeEnd] = [Buffer.from("key/"), Buffer.from("key0")];
   const { kvs } = await node.client.call(KV.method.range, { key, rangeEnd });
@@ -45,7 +44,7 @@ async function missing(node: ClusterNode, mark: string): Promise<string[]> {
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
-/** Two of three members are gone for good: the third goes on alone, and gets new fellows. */
+/** Two of three members are lost for good. The third continues alone, and new members join it. */
 async function fromOneMember(programs: readonly Program[]): Promise<string[]> {
   const flags: string[] = [];
   const node = (number: number) => (number === 0 ? { flags } : {});
@@ -115,7 +114,10 @@ async function fromSnapshot(programs: readonly Program[], tools: Kind): Promise<
   return problems;
 }
 
-/** A client that read at a revision before must be told to read everything anew. */
+/**
+ * Checks that a read at a revision from before the restore fails as compacted, so that clients read
+ * everything again.
+ */
 async function readAt(node: ClusterNode, revision: number): Promise<string[]> {
   const request = { key: Buffer.from("k"), revision: BigInt(revision) };
   const refused = await node.client.call(KV.method.range, request).then(

@@ -1,6 +1,6 @@
 /**
- * A member that was away for so long that it needs a snapshot is killed while it gets it, at any
- * moment, again and again, under load.
+ * Under load, repeatedly kills a member at random moments while it receives a snapshot, which it
+ * needs because it was down for long.
  *
  *   npm run suite -- snapshots [--quick] [--programs quord,etcd] [--rounds 20] [--seed 1]
  *
@@ -19,16 +19,16 @@ import { judge } from "../../lib/cluster/verdict.ts";
 
 const FLAGS = ["--snapshot-count", "100", "--snapshot-catchup-entries", "10"];
 const PER_SECOND = 300;
-/** Entries that are missed while it is away: more than the others keep. */
+/** The number of entries that the member misses while it is down: more than the others keep. */
 const MISSED = 300;
-/** So that a snapshot takes a while. */
+/** The size of the store, so that sending a snapshot takes a while. */
 const FILL_MB = 24;
 const KILLS_MAX = 3;
 const KILL_MS_MAX = 1_500;
 
 const args = readArguments(["programs", "rounds"]);
 
-/** A part of the history like all else. */
+/** Fills the store through the load, so that these writes are part of the history. */
 async function fill(node: ClusterNode, load: Load): Promise<void> {
   for (let i = 0; i < (FILL_MB * 1024) / 64; i++) {
     const request = {
@@ -72,7 +72,7 @@ async function walk(programs: readonly Program[], rounds: number): Promise<strin
   }
   const sent = await snapshotsSent([first, second]);
   const problems = await judge(cluster, load);
-  // Entries are kept for one that got a snapshot: it may come back within 30 s without another.
+  // Not every round needs a snapshot: after sending one, the leader keeps its entries for 30 s.
   if (sent === 0) problems.push(`no snapshots were sent`);
   say(`${programs.join(", ")}: ${kills} kills, ${sent} snapshots, ${problems.length} problems`);
   await cluster.stop();

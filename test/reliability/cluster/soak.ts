@@ -5,10 +5,10 @@
  *   npm run suite -- soak [--quick] [--minutes 30] [--every 20] [--rate 300] [--program quord|etcd]
  *                   [--plant rollback]
  *
- * `--plant rollback` takes all members back to what they were some kills before, in the middle of
- * the run: what was acknowledged since is lost, and the command must say so.
- * Memory is the resident size at the same age of a process: each kill makes a new one, so what is
- * compared are medians over minutes 5 to 10 and over the last ten.
+ * `--plant rollback` resets all members in the middle of the run to their state of some kills
+ * before. That loses acknowledged writes, and the command must report it. Memory is the resident
+ * size. Each kill starts a new process, so the medians over minutes 5 to 10 and over the last ten
+ * minutes are compared.
  */
 import { cpSync, rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -27,7 +27,7 @@ const everyMs = args.number("every", { full: 20, quick: 6 }) * 1_000;
 const perSecond = args.number("rate", { full: 300, quick: 300 });
 const program = (args.text("program") ?? "quord") as Program;
 
-/** A dead member is missed for so long. */
+/** How long a killed member stays down. */
 const DOWN_MS = 1_000;
 const SAMPLE_MS = 2_000;
 const GROWTH_MAX = 1.1;
@@ -86,7 +86,7 @@ class Memory {
   }
 }
 
-/** Keeps a copy of every member as it is, stopped; and makes the members that again. */
+/** Copies the data directories of the stopped members, and later puts the copies back. */
 class Rollback {
   readonly #cluster: Cluster;
 

@@ -1,4 +1,4 @@
-/** Three members under load, one of which meets a fault while callers use the two others. */
+/** Three members under load. One of them gets a fault, while callers use the other two. */
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -24,9 +24,9 @@ export const FAULTS = {
 
 export type Fault = keyof typeof FAULTS;
 
-/** Callers are at work for so long before a fault, and after the member is back. */
+/** Callers run for this long before a fault, and after the member is back. */
 const CALM_MS = 300;
-/** Callers make no pause for so long before a fault and after its start. */
+/** Callers do not pause for this long before and after the start of a fault. */
 const RUSH_MS = 150;
 
 export interface Plan {
@@ -34,7 +34,7 @@ export interface Plan {
   /** Trials with an odd number send no large put before the fault has begun. */
   readonly number: number;
   readonly leaseTtlSeconds: number;
-  /** A pause, a cut or a hang lasts at least so long. */
+  /** A pause, a cut or a hang lasts at least this long. */
   readonly faultMsMin: number;
   /** Each fault lasts until all callers are served again, but no longer than this. */
   readonly faultMsMax: number;
@@ -43,14 +43,14 @@ export interface Plan {
 export interface Outcome {
   /** `performance.now()` at the start of the fault. */
   readonly faultAt: number;
-  /** The calls through the healthy members, from the fault to the return of the sick one. */
+  /** The calls through the healthy members, from the fault to the return of the faulty one. */
   readonly calls: readonly Call[];
   /** Whether all callers were served again while the fault lasted. */
   readonly isServed: boolean;
   readonly lostLeases: number;
 }
 
-/** Ends the command as skipped if this machine cannot make one of these faults. */
+/** Prints "skipped" and ends the process if this machine cannot cause one of these faults. */
 export function needFaults(faults: readonly string[]): void {
   if (faults.some((fault) => fault.includes("disk"))) needProgram("strace");
   if (faults.includes("cut") && !hasNamespaces())
@@ -68,7 +68,7 @@ export class Trials {
     this.#network = network;
   }
 
-  /** The load goes to all members, also to the sick one. */
+  /** The load goes to all members, also to the faulty one. */
   static async start(
     programs: readonly Program[],
     options: { readonly seed: number; readonly perSecond: number; readonly mayCut: boolean },
@@ -85,7 +85,8 @@ export class Trials {
   async run(victim: ClusterNode, plan: Plan): Promise<Outcome> {
     const healthy = this.cluster.nodes.filter((node) => node !== victim);
     const callers = await Callers.open(this.load, healthy, plan.leaseTtlSeconds);
-    // A server may write small entries in another way than large ones, so each hangs first in turn.
+    // A server may write small entries differently from large ones, so trials alternate which size
+    // hangs first.
     const later: CallKind[] = plan.number % 2 === 1 ? ["large put"] : [];
     callers.start(CALL_KINDS.filter((kind) => !later.includes(kind)));
     await sleep(CALM_MS);
@@ -115,7 +116,8 @@ export class Trials {
     switch (fault) {
       case "kill":
       case "stop": {
-        // A member with open watches takes seconds to end, and callers must not rush for so long.
+        // A member with open watches takes seconds to end. The callers must not run without pauses
+        // for that long.
         const ended = victim[fault]();
         return () => ended.then(() => victim.start(victim.program));
       }

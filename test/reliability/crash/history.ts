@@ -1,4 +1,4 @@
-/** Reads back everything a server says has happened, and holds it against what was promised. */
+/** Reads back a server's history of events, and compares it with the acknowledged writes. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { KV, Watch, WatchRequestSchema, WatchResponseSchema, type Event } from "../../lib/api.ts";
 import { pathOf, type Client } from "../../lib/grpc.ts";
@@ -16,7 +16,7 @@ interface State {
   value: string;
 }
 
-/** A promise that a server broke. */
+/** A violation of one of the server's guarantees. */
 export class Broken extends Error {}
 
 /** All events from a revision to the current one, by a watch. */
@@ -55,12 +55,12 @@ function lastRevision(events: readonly Event[]): number {
   return Number(events.at(-1)?.kv?.modRevision ?? 0n);
 }
 
-/** The history as it has been proved so far; grows from round to round. */
+/** The part of the history that has been verified. It grows with each round. */
 export class History {
   /** Where each value was found. */
   readonly #foundAt = new Map<string, number>();
   readonly #state = new Map<string, State>();
-  /** Revisions up to here have been proved, and must never look different again. */
+  /** Revisions up to this one have been verified, and must never change. */
   #proved = EMPTY_REVISION;
   /** Compacted up to here: earlier events cannot be read back. */
   compacted = 0;

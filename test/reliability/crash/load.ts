@@ -18,18 +18,18 @@ export interface Write {
   readonly puts: readonly { readonly key: string; readonly value: string }[];
   /** The key of a delete. */
   readonly deletes?: string;
-  /** Set once the server has said yes; undefined for a write whose fate nobody knows. */
+  /** Set when the server acknowledges the write. Until then its outcome is unknown. */
   revision?: number;
 }
 
 const KEYS = 60;
 const WRITERS = 24;
-/** A server may stop answering without ending; a write that old has an unknown fate. */
+/** A server may hang without ending. After this time, the outcome of a write counts as unknown. */
 const ANSWER_TIMEOUT_MS = 8_000;
 /** UNAVAILABLE, UNKNOWN, CANCELLED, DEADLINE_EXCEEDED: what a broken connection looks like. */
 const BROKEN = new Set([14, 2, 1, 4]);
 
-/** Stands between the part of a value that is unique and the part that only makes it long. */
+/** Separates the unique part of a value from its padding. */
 export const PADDING = "|";
 
 export interface LoadOptions {
@@ -41,7 +41,7 @@ export interface LoadOptions {
   readonly round: number;
   /** How much longer than needed each value is. */
   readonly paddingBytes?: number;
-  /** Whether a refusal is a fate like any other. Otherwise it is an error. */
+  /** Whether the server may refuse writes. Otherwise a refusal is an error. */
   readonly mayBeRefused?: boolean;
 }
 

@@ -26,14 +26,16 @@ import { Broken, History } from "./history.ts";
 import { Load, type Write } from "./load.ts";
 
 const KILL_AFTER_MS_MAX = 400;
-/** Every so many rounds the history is compacted, so that reading it back stays short. */
+/**
+ * The interval, in rounds, at which the history is compacted, so that reading it back stays short.
+ */
 const COMPACT_EVERY = 8;
-/** Every so many rounds the kill comes while the server starts. */
+/** The interval, in rounds, at which the server is killed while it starts. */
 const KILL_AT_START_EVERY = 9;
-/** Every so many rounds the values are large: the log moves on to new segments. */
+/** The interval, in rounds, at which values are large, so that the log needs new segments. */
 const LARGE_EVERY = 3;
 const LARGE_BYTES = 24_000;
-/** Often enough that segments are cut and snapshots made in the middle of it all. */
+/** Low enough that new segments and snapshots are written while the load runs. */
 const FLAGS = ["--snapshot-count", "2000"];
 
 interface Totals {
@@ -58,7 +60,7 @@ async function writeAndKill(options: MemberOptions, prng: Prng, round: number): 
   return writes;
 }
 
-/** Starts again on what is there, checks it, and ends it with a kill or in peace. */
+/** Restarts the server on its directory, checks it, and then kills it or stops it cleanly. */
 async function restartAndCheck(
   options: MemberOptions,
   history: History,
@@ -79,7 +81,7 @@ async function restartAndCheck(
   return { hash, revision: header!.revision };
 }
 
-/** What real etcd makes of a copy of the directory as the kill left it. */
+/** Opens a copy of the killed server's directory with etcd, and returns its hash and revision. */
 async function openWithEtcd(copy: string): Promise<{ hash: number; revision: bigint }> {
   const bbolt = peer("bbolt");
   if (bbolt !== undefined) {

@@ -22,7 +22,10 @@ interface Fault {
   readonly error: "ENOSPC" | "EIO" | "EMFILE";
   /** The most calls that a thread may make before the one that fails. */
   readonly afterMax: number;
-  /** Large values bring a new log segment, with all that belongs to it, within seconds. */
+  /**
+   * With large values, the log needs a new segment within seconds, so the calls that make one are
+   * tested too.
+   */
   readonly paddingBytes?: number;
 }
 
@@ -61,7 +64,7 @@ async function underLoad(
   await running;
 }
 
-/** One server, one kind of fault. Returns what there is to say about it. */
+/** Runs one server with one kind of fault, and returns a description of the outcome. */
 async function tryOut(fault: Fault, prng: Prng, round: number): Promise<string> {
   const parent = freshDir();
   const dir = join(parent, "data");

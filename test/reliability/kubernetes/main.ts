@@ -30,7 +30,7 @@ const HOSTS = ["m1.test", "m2.test", "m3.test"];
 
 interface Scenario {
   readonly title: string;
-  /** Of padding in each new object. */
+  /** Bytes of padding in each new object. */
   readonly objectBytes: number;
   begin(leader: ClusterNode, dns: DnsServer): Promise<Heal>;
 }
@@ -80,8 +80,8 @@ function startCluster({ dir }: Shell, ports: readonly number[]): Promise<Cluster
 }
 
 /**
- * The longest time between two moments in which one of the writers had no success. `writes` include
- * earlier ones, because a writer whose call still hangs has no others.
+ * The longest time between `from` and `until` in which some writer had no success. `writes` must
+ * include earlier writes, because a writer whose call still hangs has no later ones.
  */
 function longestGapMs(writes: readonly Write[], from: number, until: number): number {
   const gaps = [...Map.groupBy(writes, ({ writer }) => writer).values()].flatMap((own) => {

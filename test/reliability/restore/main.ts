@@ -1,6 +1,6 @@
 /**
- * Runs `quordutl backup` as a process: real etcd on what it makes, the way back through `quordctl
- * import`, signals, and a disk that takes no more.
+ * Runs `quordutl backup` as a process. Covers opening the result with real etcd, bringing keys back
+ * with `quordctl import`, signals, and a full disk.
  *
  *   npm run suite -- restore
  */
@@ -88,7 +88,7 @@ async function importsWhatGetPrints(): Promise<void> {
   await Promise.all([restored.kill(), empty.kill()]);
 }
 
-/** A restore can end before its signal comes. That proves nothing, so another one begins. */
+/** Interrupts a restore with a signal. If the restore ends before the signal, it is tried again. */
 async function survives(signal: NodeJS.Signals, attempts = 3): Promise<void> {
   const parent = freshDir();
   const child = spawn(UTL, restoreTo(join(parent, "new")), { stdio: "ignore" });

@@ -1,6 +1,7 @@
 /**
- * Tests that need a machine of their own, which names.test.ts gives them. Its DNS server is silent
- * for dead names, and the C library would wait 150 s for each: longer than any test here may take.
+ * Tests that need their own network and resolver files. names.test.ts runs them in namespaces. The
+ * DNS server there is silent for dead names, and the C library would wait 150 s for each: longer
+ * than any test here may take.
  */
 import assert from "node:assert/strict";
 import { lookup } from "node:dns/promises";
@@ -131,7 +132,7 @@ test("a tool and a program that have their answer exit, whoever looks the names 
     client.get("k").then(() => client.close());`;
   assert.equal((await run(process.execPath, ["-e", program, ...endpoints])).code, 0);
   const flags = [`--endpoints=${endpoints}`, "--dial-timeout=30s", "--command-timeout=30s"];
-  // The brackets leave the names to the C library.
+  // With an action in brackets, quord leaves the look-up to the C library.
   for (const sources of ["files dns", "files dns [NOTFOUND=return]"]) {
     machine.sources = sources;
     const put = await run(ctlProgram("quord"), [...flags, "put", "k", "v"]);

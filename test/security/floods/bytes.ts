@@ -1,4 +1,6 @@
-/** Requests as the bytes of a connection, made before they are needed: a flood must cost its sender little. */
+/**
+ * Requests as raw bytes. They are built in advance, because a flood must cost its sender little.
+ */
 import { encodeMessage, type Init, type Schema } from "../../../src/wire/proto/index.ts";
 import { EncodedField, HpackEncoder } from "../../../src/wire/http2/hpack/hpack.ts";
 import { BufferPool, OutputBuffer } from "../../../src/wire/http2/output.ts";
@@ -16,7 +18,7 @@ const FRAME_BYTES_MAX = 16_384;
 const WINDOW_BYTES_MAX = 2 ** 31 - 1;
 const CANCEL = 8;
 
-/** What a client of HTTP/2 lets the server send. */
+/** The flow-control windows that a client of HTTP/2 grants the server. */
 export type Windows = "default" | "one byte" | "endless";
 
 /** The beginning of a connection. */
@@ -32,7 +34,7 @@ type Fields = readonly (readonly [string, string])[];
 /** One request of HTTP/2. */
 export interface Http2Request {
   readonly fields: Fields;
-  /** What the client sends on the stream; without `ends` it may go on. */
+  /** What the client sends on the stream. Without `ends` the stream stays open. */
   readonly body?: Uint8Array;
   readonly ends?: boolean;
   /** The client gives the request up at once. */

@@ -26,7 +26,7 @@ const PEER_HEAD = 15_000;
 const ENTRY = 1_500_000;
 const MESSAGE = 2_000_000;
 const BODY = 4_000_000;
-/** Streams have no end, so the client leaves. */
+/** Streams do not end, so the client closes them after this time. */
 const STREAM_MS = 3000;
 const ANSWER_MS = 30_000;
 

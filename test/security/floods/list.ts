@@ -1,4 +1,4 @@
-/** What a client may do that is out for the server's time or memory, or is just badly written. */
+/** Floods from clients that attack the server's time or memory, or that are just badly written. */
 import { api } from "../../../src/wire/proto/index.ts";
 import { grpc, http1, http2, type Http2Request, plain, UPGRADE, type Windows } from "./bytes.ts";
 
@@ -9,9 +9,9 @@ export interface Flood {
   readonly bytes: () => Buffer;
   /** Whether the answers are read. */
   readonly isRead?: true;
-  /** Instead of staying, each connection is dropped when it has sent, and a new one opened. */
+  /** Each connection is closed after it has sent its bytes, and a new one is opened. */
   readonly isDropped?: true;
-  /** So many bytes at a time, with a pause of 50 ms between. */
+  /** Sends this many bytes at a time, with pauses of 50 ms. */
   readonly trickleBytes?: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * One client floods a server while another puts, one after the other: what that costs it, and how
- * the server grows. Beside etcd, where that is there.
+ * One client floods a server while another sends puts one after the other. Measures how much the
+ * puts suffer and how much the server's memory grows, beside etcd if that is built.
  *
  *   npm run suite -- floods [--only REGEXP] [--seconds 10] [--kind quord,etcd] [--sample]
  *
@@ -22,12 +22,12 @@ import { prepareFlood } from "./sender.ts";
 
 const KEYS = 20_000;
 const LOOK_MS = 100;
-/** Until then V8 has compiled what puts need. */
+/** Within this time V8 has compiled the code that puts need. */
 const WARM_UP_MS = 3000;
-/** The flood begins when its victim is at work. */
+/** The flood begins this long after the puts. */
 const HEAD_START_MS = 100;
 
-/** Missed by far. */
+/** The limits beyond which the goal is missed by far, and the command fails. */
 const RATE_MIN = 0.2;
 const PUT_MS_MAX = 1000;
 const GROWTH_MIB_MAX = 300;
@@ -37,7 +37,7 @@ const SAMPLE = /^(metrics, unread|ranges, reset|ranges, unread)$/;
 interface Puts {
   readonly perSecond: number;
   readonly longestMs: number;
-  /** Of the server, in cores. */
+  /** The CPU usage of the server, in cores. */
   readonly cpu: number;
 }
 
@@ -73,7 +73,7 @@ async function putFor(member: Member, ms: number): Promise<Puts> {
   return { perSecond: latenciesMs.length / (ms / 1000), longestMs, cpu };
 }
 
-/** Looks at the memory until it is told to stop. */
+/** Samples the member's memory until the returned function is called. */
 function watchMemory({ pid }: Member): () => Outcome["growth"] {
   const calm = memoryMib(pid);
   let rss = 0;

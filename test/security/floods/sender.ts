@@ -10,7 +10,7 @@ interface Job {
 }
 
 const TRICKLE_MS = 50;
-/** Between two connections of those that are dropped. */
+/** The pause between two connections of a flood that drops its connections. */
 const DROP_MS = 20;
 
 /** Makes the bytes of a flood. Its first byte leaves at `begin`. */

@@ -4,8 +4,8 @@
  *
  *   npm run suite -- stalls [--only REGEXP] [--kind quord] [--auth] [--proxy [--namespace PREFIX]]
  *
- * A wait is given twice: by the clock, and as the CPU time of the server's main thread meanwhile,
- * which a busy machine hardly changes. The command fails when that is above 200 ms. A put may wait
+ * Each wait is reported in wall-clock time, and in CPU time of the server's main thread, which a
+ * busy machine hardly changes. The command fails when the CPU time is above 200 ms. A put may wait
  * longer for a transaction that writes, because writes are applied in order.
  */
 import { parseArgs } from "node:util";

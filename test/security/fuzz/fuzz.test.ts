@@ -18,7 +18,7 @@ const { PARSERS } = await import("./parsers.ts");
 const SEED = Number(process.env["QUORD_SEED"] ?? 1);
 const SOURCES = new URL("../../../src/", import.meta.url).href;
 const STRETCHED_BYTES = 16 * 1024;
-/** Quadratic work would take hundreds or thousands. */
+/** Quadratic work would take hundreds or thousands of steps per byte. */
 const STEPS_PER_BYTE_MAX = 40;
 
 /** Steps since the last call. */

@@ -1,6 +1,6 @@
 /**
- * Stretches each part of each parser's input to the size limit, as it is and with an odd byte
- * behind it, and measures the CPU time.
+ * Stretches each part of each parser's input to the size limit, as it is and with an odd byte after
+ * it, and measures the CPU time.
  *
  *   npm run suite -- fuzz [--only REGEXP] [--seed 1]
  *

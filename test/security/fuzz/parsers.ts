@@ -45,9 +45,9 @@ export interface Parser {
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
-/** What Linux lets an argument of a command have. */
+/** Linux's limit on the length of one argument of a command. */
 const ARGUMENT_BYTES = 128 * KIB;
-/** What OpenSSL lets the certificates of a handshake have. */
+/** OpenSSL's limit on the size of the certificates in a handshake. */
 const CHAIN_BYTES = 100 * KIB;
 
 /** For a parser that refuses by throwing errors of exactly these classes. */

@@ -23,7 +23,7 @@ export interface Outcome {
   readonly failed: number;
 }
 
-/** Only ends a run that hangs. */
+/** This limit only ends a run that hangs. */
 const PATIENCE_MS = 300_000;
 const DIALS_PER_TURN = 50;
 
@@ -34,7 +34,7 @@ const secureContext = createSecureContext({
   ca: [],
 });
 
-/** The clients do not verify the server, because they take their CPU time from the members. */
+/** The clients do not verify the server, because that would take CPU time away from the members. */
 function dial(port: number, protocol: string): TLSSocket {
   return connectTls({
     host,

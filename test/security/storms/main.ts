@@ -21,7 +21,10 @@ import { type Storm, STORMS } from "./list.ts";
 
 const WARM_UP_MS = 8_000;
 const WINDOW_MS = 10_000;
-/** The load makes a leader grow, too, and the more the longer a storm lasts. */
+/**
+ * The limit is relative to etcd, because the load also makes a leader grow, and more so in a longer
+ * storm.
+ */
 const GROWTH_OVER_ETCD_MIB_MAX = 100;
 /** Half the interval of heartbeats. */
 const TURN_MS_MAX = 50;

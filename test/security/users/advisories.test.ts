@@ -1,4 +1,4 @@
-/** Ways around users and permissions that etcd had, and their neighbours. See SECURITY.md. */
+/** Bypasses of users and permissions that etcd had, and variants of them. See SECURITY.md. */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { globSync, readFileSync, statSync, writeFileSync } from "node:fs";
@@ -70,7 +70,7 @@ test("a foreign lease among other renewals ends their stream, after the answers 
     metadata: { token: owner! },
     end: (_, text) => ended.resolve(text),
   });
-  // An unknown lease is not answered at once, so the others gather behind it.
+  // An unknown lease is not answered at once, so the other renewals queue up after it.
   for (const ID of [51n, 50n, 52n, FOREIGN_LEASE, 50n]) {
     call.send(encodeMessage(api.LeaseKeepAliveRequest, { ID }));
   }

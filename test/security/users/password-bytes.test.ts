@@ -1,4 +1,4 @@
-/** No way into quordctl changes the bytes of a password or a key in silence. */
+/** However a password or a key is given to quordctl, its bytes are never changed silently. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { after, before, test } from "node:test";

@@ -36,7 +36,7 @@ interface Own extends Tab {
   api(method: string, path: string): Promise<Response>;
 }
 
-/** Plays with a member and a console of its own, whose state no other scenario has to bear. */
+/** Runs with a member and a console of its own, so that no other scenario is affected. */
 async function withOwnMember(
   scenario: ScenarioContext,
   flags: string[],

@@ -36,7 +36,7 @@ export const scenarios: Scenarios = {
     await scenario.expectAccessible();
     await scenario.screenshot("lease-revoke");
     await dialog.getByRole("button", { name: "Revoke" }).click();
-    // The report waits for a person who looks away, and leaves after their return.
+    // The report stays while the person is inactive, and disappears after they return.
     await page.waitForURL(/leases$/);
     await page.clock.fastForward("01:00");
     const report = page.getByText("Revoked the lease, and deleted 3 keys");

@@ -55,7 +55,7 @@ export const browserScenarios: Scenarios = {
     await second.getByText("through nginx").waitFor();
     await second.close();
 
-    // More than the 1 MB that nginx takes by itself.
+    // More than the 1 MB that nginx accepts by default.
     const put = `fetch("v1/keys/proxied/large", { method: "PUT", body: "x".repeat(1_200_000),
       headers: { "Quord-Session": sessionStorage.getItem("quord.session/quord/") } })`;
     assert.equal(await page.evaluate(`${put}.then(({ status }) => status)`), 200);

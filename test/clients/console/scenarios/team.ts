@@ -1,4 +1,7 @@
-/** The fixture's certificate names root, so a right that the process lent would be every right. */
+/**
+ * The fixture's certificate names root. If the console lent its own rights to a person, that person
+ * would have all rights.
+ */
 import assert from "node:assert/strict";
 import { text } from "node:stream/consumers";
 import { eventually } from "../../../lib/until.ts";

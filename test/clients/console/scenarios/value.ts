@@ -15,7 +15,7 @@ const editor = (page: Page) => page.getByRole("textbox", { name: "Value" });
 const dialog = (page: Page) => page.getByRole("dialog");
 const urlOf = (key: string) => `/keys?prefix=${key.replace(/[^/]*$/, "")}&key=${key}`;
 
-/** A character for each byte. */
+/** The stored value, with one character for each byte. */
 async function stored(client: Client, key: string): Promise<string | undefined> {
   const entry = await client.get(key);
   return entry && Buffer.from(entry.bytes).toString("latin1");

@@ -13,7 +13,7 @@ import { needProgram } from "../../../lib/system-programs.ts";
 
 export const PASSWORD = "open-sesame";
 export const QUOTA_BYTES = 4 * 1024 * 1024;
-/** `freePort` keeps the UDP port of its number on 127.0.0.1. */
+/** Not 127.0.0.1, on which `freePort` holds the UDP port of each number that it returns. */
 export const DNS_HOST = "127.0.0.2";
 
 const PYTHON = needProgram("python3");
@@ -80,7 +80,7 @@ export class Node {
 export interface Deployment extends Plan {
   readonly cluster: Cluster;
   readonly root: Client;
-  /** By their ports, which are in the order of their addresses. */
+  /** The services by their ports, which have the same order as their addresses. */
   readonly services: ReadonlyMap<number, Daemon>;
   /** Registers the services, and runs the proxy. */
   readonly owner: Node;

@@ -22,7 +22,7 @@ export interface Fixture extends Deployment {
   readonly prometheus: Prometheus;
   /** How long to count calls. */
   readonly idleMs: number;
-  /** In a full run, long enough for a lease to end that nobody renews. */
+  /** In a full run, long enough for a lease to expire if nobody renews it. */
   readonly lingerMs: number;
   readonly outageMs: number;
   /** Reports a measured time, and in a full run holds it to its limit. */
@@ -66,7 +66,9 @@ async function proxied({ proxy }: Fixture): Promise<void> {
   await assert.rejects(stranger.get("shop/motto"), /permission denied/);
 }
 
-/** Each message counts as a call, so that the renewals of the lease do. */
+/**
+ * Counts the calls of idle agents. Each message on a stream counts, so renewals of the lease do.
+ */
 async function idle({ kind, cluster, idleMs }: Fixture): Promise<void> {
   const count = async (): Promise<number> => {
     const name = "grpc_server_msg_received_total";
@@ -113,7 +115,10 @@ async function deadMachine(fixture: Fixture): Promise<void> {
   fixture.time("a dead machine left DNS", performance.now() - killedAt, ttl * 1000 + 1000);
 }
 
-/** A record that was gone for a moment, or in the other health, would have been created anew. */
+/**
+ * The create revision of each record, and their leases. A record that was briefly gone, or moved
+ * between healthy and failing, has a new create revision.
+ */
 async function recordsOf({ root }: Deployment): Promise<{ births: string[]; leases: Set<bigint> }> {
   const entries = await root.range({ prefix: "services" }).toArray();
   const births = entries.map(({ key, createRevision }) => `${key} ${createRevision}`);
@@ -174,7 +179,7 @@ async function fullDatabase(fixture: Fixture): Promise<void> {
 
 async function outage(fixture: Fixture): Promise<void> {
   const { cluster, kind, owner, follower, witness } = fixture;
-  // The stop writes the follower's last state, which a kill could find some seconds old.
+  // A clean stop writes the follower's latest state. After a kill it could be some seconds old.
   await follower.stop("SIGTERM");
   const before = await recordsOf(fixture);
   await Promise.all(cluster.nodes.map((node) => node.kill()));

@@ -18,13 +18,16 @@ export function portsInDns({ dnsPort }: Node, service = "api"): Promise<string> 
   );
 }
 
-/** Looks at the DNS and the file of agents again and again, and notes each that lacks an instance. */
+/**
+ * Polls the DNS and the rendered file of each agent, and records whenever a healthy instance is
+ * missing.
+ */
 export class Witness {
   /** The ports of the instances that are healthy. */
   readonly healthy: Set<number>;
   readonly gaps = new Set<string>();
   looks = 0;
-  /** What is going on, for the notes. */
+  /** The name of the current story, for the records. */
   story = "";
   #isWatching = true;
   readonly #ended: Promise<unknown>;

@@ -7,11 +7,11 @@ import { Space } from "../../../../src/client/sdk/space.ts";
 import { startTestServer, type TestOptions } from "../../../../src/server/embedded/index.ts";
 import { until } from "../../../lib/until.ts";
 
-/** Everything that it makes is closed by `close`, the newest first. */
+/** `close` closes everything that the fixture has made, the newest first. */
 export class Fixture {
   /** The messages of all errors that owners and catalogs have reported. */
   readonly errors: string[] = [];
-  /** Those without outages, which any pause of the machine can cause. */
+  /** The same without errors of outages, which any pause of the machine can cause. */
   readonly refusals: string[] = [];
   readonly client;
   readonly rpc: Client;

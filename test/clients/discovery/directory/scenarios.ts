@@ -20,11 +20,11 @@ interface Setting {
   readonly fixture: Fixture;
   readonly ttlSeconds: number;
   readonly outageSeconds: number;
-  /** False on a machine that may be busy. */
+  /** Whether times are checked against limits. False on a machine that may be busy. */
   readonly judgesTime: boolean;
 }
 
-/** More than one transaction holds. */
+/** More instances than fit into one transaction. */
 const INSTANCES = 150;
 const CALLS = 60;
 
@@ -135,7 +135,8 @@ async function outage(setting: Setting, how: "kill" | "pause"): Promise<string> 
   // A lease that nobody has taken up again expires by then.
   await sleep((ttlSeconds + 2) * 1_000);
   await until(() => !catalog.isStale);
-  // A frozen leader finds that all leases have expired. Catalogs hide that, if owners are quick.
+  // A leader that was paused considers all leases expired. Catalogs hide that if the owners
+  // register again quickly.
   if (how === "kill") await assertUnharmed();
   else assertNoneMissed();
   return `${outageSeconds} s without any member, and their return, have removed no instance`;

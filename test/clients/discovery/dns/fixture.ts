@@ -7,7 +7,10 @@ import type { Kind } from "../../../lib/binaries.ts";
 import { freshDir, type Member, startMember } from "../../../lib/processes.ts";
 
 export const API = ["127.0.1.1:8001", "127.0.1.2:8002", "127.0.1.3:8003"];
-/** Too many for a datagram. They are private, as dnsmasq's guard must see; nothing connects to them. */
+/**
+ * Too many addresses for a datagram. They are private, to test dnsmasq's filter of private
+ * addresses. Nothing connects to them.
+ */
 export const MANY = Array.from({ length: 100 }, (_, i) => `10.0.0.${i + 1}:80`);
 
 const PORTS = { client: 2379, peer: 2380 };
@@ -55,7 +58,7 @@ export class Fixture {
     await this.store("many", MANY);
   }
 
-  /** It answers each request with its address. */
+  /** Starts a web server that answers each request with its own address. */
   async openBackend(address: string): Promise<void> {
     const [host, port] = address.split(":");
     const server = createServer((_request, response) => response.end(address));

@@ -71,7 +71,10 @@ frontend front
   default_backend api
 `;
 
-/** In front of the service `api`. It has no checks of its own, so only DNS tells it of a change. */
+/**
+ * HAProxy in front of the service `api`. It has no health checks, so it learns of changes only from
+ * DNS.
+ */
 export class HaProxy {
   static async start(): Promise<HaProxy> {
     const file = freshFile("haproxy.cfg", HAPROXY_HEAD + shipped("haproxy"));
@@ -96,8 +99,8 @@ export class HaProxy {
   }
 
   /**
-   * The different bodies of many requests, sorted. A new server waits for the end of the present
-   * round, which can have a request for each of the backend's places.
+   * The distinct bodies of many responses, sorted. A new server gets requests only after the
+   * current round, which can have one request for each server slot of the backend.
    */
   async reached(): Promise<string[]> {
     const bodies = new Set<string>();

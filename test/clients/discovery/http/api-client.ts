@@ -142,7 +142,10 @@ const PATHS = Object.entries<any>(OPENAPI.paths).map(([path, operations]) => ({
   operations,
 }));
 
-/** Replaces references. Objects get closed, so that a field that is not described fails. */
+/**
+ * Resolves references in a schema, and forbids additional properties, so that an undescribed field
+ * fails.
+ */
 function resolved(part: any): any {
   if (typeof part !== "object") return part;
   if (Array.isArray(part)) return part.map(resolved);

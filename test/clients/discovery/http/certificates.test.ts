@@ -38,7 +38,7 @@ after(async () => {
   await member.kill();
 });
 
-/** The status of a request that shows the certificate `name`. */
+/** The status of a request that presents the certificate `name`. */
 async function ask(name: string, line: string, headers: Headers = {}): Promise<number> {
   const [method, path] = line.split(" ");
   const options = { ...tlsOf(name), method, headers, signal: AbortSignal.timeout(60_000) };

@@ -125,7 +125,10 @@ async function send(api: ApiClient, { method, path, headers, body }: Request): P
   return answer.status;
 }
 
-/** Changes some bytes, and ends its half. Resolves with 0 if the server only closes. */
+/**
+ * Sends the request with some bytes changed, and half-closes the connection. Resolves with the
+ * status, or with 0 if the server closes without one.
+ */
 async function sendDamaged(api: ApiClient, { method, path, body }: Request, random: Prng) {
   const head = `${method} /v1/${path} HTTP/1.1\r\nHost: localhost\r\n`;
   const length = `Content-Length: ${Buffer.byteLength(body)}\r\n\r\n`;

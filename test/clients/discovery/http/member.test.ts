@@ -137,7 +137,7 @@ test("a connection that reads nothing gets only a few listings", async (t) => {
   }
   await until(() => begun > 0);
   await ping();
-  // This one is the last in the line of the host.
+  // This request is the last in the host's queue.
   await fetch(`http://${address}/v1/services`);
   await ping();
   session.destroy();
@@ -195,7 +195,7 @@ test("the member keeps only the position of a reader that stops", async (t) => {
   const slow = async () =>
     (await metrics(api.address)).get("etcd_debugging_mvcc_slow_watcher_total");
   let revision = 0;
-  // A watcher is also slow for the moment in which a long value becomes JSON.
+  // A watcher also counts as slow while a long value is being encoded as JSON.
   for (let megabytes = 0; megabytes < SOCKETS_MEGABYTES || (await slow()) === 0; megabytes += 4) {
     assert.ok(megabytes < 100);
     for (let n = 0; n < 4; n++) await api.put("keys/slow", "x".repeat(1_000_000));

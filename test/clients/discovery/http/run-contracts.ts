@@ -11,7 +11,7 @@ export interface Cluster {
   close(): Promise<unknown>;
 }
 
-/** A mount is given root's client, whose rights its callers must not get. */
+/** A mounted API calls with root's client, but its callers must not get root's rights. */
 export function describeContracts(
   name: string,
   start: () => Promise<Cluster>,

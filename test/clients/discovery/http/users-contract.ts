@@ -97,7 +97,8 @@ export function usersContract(target: () => Target): void {
   claim(target, "a password is checked once, and stops working when it changes", async (at) => {
     const { api, rpc } = at;
     const entries = async () => (await rpc.call(maintenance.status, {})).raftIndex;
-    // The end of a lease from an earlier claim would be an entry, too. It may have ended just now.
+    // Leases of earlier claims are revoked first, because their expiry would add an entry to the
+    // log. A revocation may fail if the lease has just expired.
     const { leases } = await rpc.call(lease.leases, {});
     await Promise.allSettled(leases.map(({ ID }) => rpc.call(lease.revoke, { ID })));
     await rpc.call(auth.userChangePassword, { name: "ann", password: "second" });

@@ -31,7 +31,7 @@ const prints = (code: string): Block => ({ language: "text", code });
 
 const isQuick = process.argv.includes("--quick");
 
-/** These go on in the shell of the README. */
+/** Further commands that run in the same shell as those of the README. */
 const IS_WHOLE = "grep 'server 127' run/nginx.conf; grep night run/nginx.conf";
 const OUTAGE: readonly Block[] = [
   sh("kill -9 $server"),

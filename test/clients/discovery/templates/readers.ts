@@ -1,4 +1,7 @@
-/** The filters whose readers `npm test` does not have: each reads back tricky and random values. */
+/**
+ * Tests the quoting filters whose real readers `npm test` lacks. Each reader must read back tricky
+ * and random values.
+ */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";

@@ -22,7 +22,7 @@ export interface Moment extends State {
   readonly life: Life;
   readonly entry: Entry;
   readonly trueMs: number;
-  /** By the leader's clock; 0 for an entry without a request. */
+  /** The entry's time by the leader's clock; 0 for an entry without a request. */
   readonly stampMs: number;
 }
 
@@ -30,7 +30,7 @@ export interface Moment extends State {
 export interface Life {
   readonly origin: "new" | "restore" | "lost-disk";
   readonly beganMs: number;
-  /** That of index `i` stands at `i - 1`. */
+  /** The state after the entry with index `i` is at position `i - 1`. */
   readonly moments: Moment[];
 }
 

@@ -1,6 +1,7 @@
 /**
  * Restores into new clusters, one member after the other, while the backup and its retention go on.
- * The members of one must agree on their revision, and begin above all that came before.
+ * The members of a new cluster must agree on their revision, which must be above that of all
+ * earlier restores.
  */
 import { newRevisionOf } from "../../../../src/commands/quordutl/backup/new-revision.ts";
 import { readCatalog, writeRecord } from "../../../../src/storage/archive/index.ts";
@@ -22,9 +23,9 @@ export class Drills {
   readonly #env: Environment;
   readonly #restorer: Restorer;
   readonly #past: Drill[] = [];
-  /** Where the last restore began, as far as the destination can know. */
+  /** The revision at which the last restored cluster began, as far as the destination can know. */
   #highest = 0;
-  /** Unset between two drills. `revision` is that of the members so far. */
+  /** Undefined between two drills. `revision` is that of the members that are restored so far. */
   #running: { revision?: number } | undefined;
 
   constructor(env: Environment, restorer: Restorer) {
@@ -32,7 +33,7 @@ export class Drills {
     this.#restorer = restorer;
   }
 
-  /** Half of them repeat an earlier one, with the same state and the same members. */
+  /** Starts a drill. Half of the drills repeat an earlier one, with the same state and members. */
   begin(): void {
     const { world, cluster } = this.#env;
     if (this.#running !== undefined) return;

@@ -11,7 +11,7 @@ const MINUTE_MS = 60_000;
 export const numberedKey = (number: number) =>
   keyOf(createHash("sha256").update(`${number}`).digest());
 
-/** Each ends by itself within two minutes, but for a clock that stays wrong. */
+/** Each fault ends by itself within two minutes, except that a clock may stay wrong. */
 export const FAULTS = {
   lose: (run: Run) => harm(run, () => undefined),
   cut: (run: Run) =>
@@ -84,7 +84,10 @@ export const FAULTS = {
     cluster.begin("lost-disk");
     judge.mayAsk = true;
   },
-  /** The one clock of the run that is wrong. It may be that of a machine with leader and writer. */
+  /**
+   * Makes the run's one faulty clock wrong. The leader and the backup may share that clock, as on
+   * one machine.
+   */
   clock({ world, judge, wrongClocks }: Run) {
     const set = (ms: number): void => wrongClocks.forEach((clock) => (world.errorsMs[clock] = ms));
     if (world.errorsMs[wrongClocks[0]!] !== 0) return;
@@ -110,7 +113,7 @@ function setStoreMode({ store, world }: Run, mode: StoreMode): void {
   later(world, () => (store.mode = "well"));
 }
 
-/** Mostly hits what the latest state needs. */
+/** Damages or deletes an object, mostly one that a restore of the latest state needs. */
 function harm({ store, world, judge }: Run, change: (stored: Stored) => Stored | undefined): void {
   const names = [...store.objects.keys()].filter((name) => /\.(log|snapshot)$/.test(name));
   const newest = names.findLastIndex((name) => name.endsWith(".snapshot"));

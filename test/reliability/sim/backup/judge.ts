@@ -21,7 +21,7 @@ import { Verifier } from "./verifier.ts";
 import { Violation } from "./world.ts";
 
 const MINUTE_MS = 60_000;
-/** A batch and a request are this long on their way. */
+/** An allowance for the time that a batch and a request are in flight. */
 const SLACK_MS = 5_000;
 const SAMPLES = 2;
 
@@ -35,7 +35,7 @@ export class Judge {
   readonly #env: Environment;
   readonly #restorer: Restorer;
   readonly #verifier: Verifier;
-  /** The last harm to the store, and when the checks must have noticed all harm. */
+  /** When the store was last damaged, and by when the checks must have noticed all damage. */
   #harmedMs = -Infinity;
   #noticedMs = 0;
   #askingSinceMs: number | undefined;
@@ -88,7 +88,7 @@ export class Judge {
     if (isDone && listed.retention !== undefined) this.#checkExpired(left);
     const lost = before.filter((moment) => !after.has(moment));
     const recent = lost.find(({ trueMs }) => trueMs > world.nowMs - retentionMs + SLACK_MS);
-    // Retention cannot know that the snapshot on which it relies is damaged within.
+    // Retention cannot know that the content of the snapshot on which it relies is damaged.
     const isMisled = [...this.#restorer.store.objects].some(
       ([name, { harm }]) => harm !== undefined && name.endsWith(".snapshot"),
     );
@@ -164,7 +164,10 @@ export class Judge {
       : UPLOAD_INTERVAL_MS + MINUTE_MS;
   }
 
-  /** Damage within an object is left to `verify`, unless other objects lead around it. */
+  /**
+   * Whether the latest state is lost to damage inside an object, which only `verify` has to find.
+   * False if other objects still lead to that state.
+   */
   async #isForVerify(timeline: Timeline, { beganMs }: Process): Promise<boolean> {
     const isUnseen = (neededForLatest(timeline) ?? []).some(({ name }) => {
       const { harm } = this.#restorer.store.objects.get(name)!;
@@ -174,7 +177,10 @@ export class Judge {
     return isUnseen && !reachable.some(({ index }) => index === timeline.lastIndex);
   }
 
-  /** A cluster that has lost its disk must not pass for the latest state without a question. */
+  /**
+   * A restore must not choose the empty state of a cluster that lost its disk as the latest one
+   * without asking for the timeline.
+   */
   async #checkNotEmpty({ life }: Moment, { timelines }: Catalog): Promise<void> {
     const { lives } = this.#env.cluster;
     if (life.origin !== "lost-disk" || timelines.length < 2) return;

@@ -3,7 +3,7 @@ import { type Plant, plant } from "../planted/plant.ts";
 import type { Fault } from "./faults.ts";
 
 export interface BackupPlant extends Plant {
-  /** The faults that bring it out, or the test file that finds what the simulation leaves out. */
+  /** The faults that expose the bug, or a test file if the simulation does not cover it. */
   readonly foundBy: readonly Fault[] | string;
 }
 

@@ -32,13 +32,13 @@ export interface Environment {
   archive: Archive;
   readonly snapshotIntervalMs: number;
   readonly retentionMs: number;
-  /** The longest time that a request, and that its answer takes. */
+  /** The longest delay of a request, and of its answer. */
   delayMs: number;
   /** No request reaches the store before this time. */
   hangsUntilMs: number;
-  /** While it is not 0, one step in so many is a process's last. */
+  /** Unless it is 0, each step kills the process with a chance of one in this number. */
   killOneIn: number;
-  /** Runs a retention between two looks at the store. */
+  /** Runs a pruning, and inspects the store before and after it. */
   watchPruning: (prune: () => Promise<Event>) => Promise<Event>;
 }
 
@@ -55,7 +55,10 @@ export class Process {
   isAlive = true;
   /** The timeline of its last upload. */
   timeline: string | undefined;
-  /** It has looked for harm from before this time: at its start, or in a list that found none. */
+  /**
+   * The process has checked for all damage from before this time: at its start, or with a list that
+   * found none.
+   */
   lookedMs: number;
   readonly #env: Environment;
   readonly #options: ProcessOptions;

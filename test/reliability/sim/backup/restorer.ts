@@ -1,4 +1,7 @@
-/** Restores with the real catalog, plan and fallback, and tells from the bytes alone what could be. */
+/**
+ * Restores with the real catalog, plan and fallback. Also computes, from the stored bytes alone,
+ * which states could be restored.
+ */
 import { text } from "node:stream/consumers";
 import {
   type Archive,

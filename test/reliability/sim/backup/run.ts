@@ -78,7 +78,10 @@ export class Run {
       throw new Violation(`long after the last fault: ${healthProblem}`);
   }
 
-  /** `--once` with a short retention or none, while the destination remembers the service's. */
+  /**
+   * A manual run with `--once`, and a short retention or none, while the destination has a record
+   * of the service's retention.
+   */
   byHand(): void {
     const names = [...this.store.objects.keys()];
     if (!names.some((name) => name.includes("/retention-"))) return;

@@ -9,7 +9,7 @@ import type { World } from "./world.ts";
 
 export interface Stored {
   readonly bytes: Uint8Array;
-  /** By the store's clock, and by the true one. */
+  /** The time of the upload by the store's clock, and by the true clock. */
   readonly storedMs: number;
   readonly trueMs: number;
   /** Set if the bytes are no longer those that were written. */
@@ -25,7 +25,7 @@ export type StoreMode = "well" | "away" | "full" | "hiding" | "confirming" | "fo
 
 const HIDDEN_MS = 20_000;
 
-/** Objects in memory. Two stores on one map let a judge see what a moody one hides. */
+/** Objects in memory. A second store on the same map lets the judge see what a faulty one hides. */
 export class Store implements ObjectStore {
   readonly url = "sim";
   readonly objects: Map<string, Stored>;

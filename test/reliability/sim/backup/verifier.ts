@@ -34,12 +34,13 @@ export class Verifier {
     for (const timeline of catalog.timelines) {
       const stored = this.#stored.get(timeline.id) ?? new Set();
       this.#stored.set(timeline.id, stored);
-      // No name tells of a snapshot to which no log leads, as among the snapshots of etcd.
+      // The names cannot reveal the loss of a snapshot to which no log leads, as in backups of
+      // etcd.
       const alone = new Set(timeline.spans.map(({ first }) => first.index));
       for (const moment of await this.#restorer.reachable(timeline)) {
         if (!alone.has(moment.index)) stored.add(moment);
       }
-      // `verify` fails for a snapshot that is damaged within, whatever the names say.
+      // `verify` fails for a snapshot with damaged content, whatever the names say.
       const { objects } = this.#restorer.store;
       if (timeline.snapshots.some(({ name }) => objects.get(name)!.harm !== undefined)) continue;
       const loss = await this.#lossOf(catalog, timeline);

@@ -6,7 +6,7 @@ const EPOCH_MS = Date.UTC(2024, 0, 1);
 
 export class Violation extends Error {}
 
-/** True time, three clocks that may be wrong, and chance. One piece of work runs at a time. */
+/** The true time, three clocks that may be wrong, and random numbers. One task runs at a time. */
 export class World {
   nowMs = 0;
   readonly random: Prng;

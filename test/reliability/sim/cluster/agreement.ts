@@ -16,7 +16,7 @@ export class Agreement {
   readonly stamps: Stamps;
   readonly #say: Say;
   readonly #now: () => number;
-  /** Entries that found the cluster. All members know them from the start. */
+  /** The entries with which the cluster was founded. All members know them from the start. */
   readonly #founders: number;
   readonly #entries = new EntryHistory();
   readonly #states: string[] = [];

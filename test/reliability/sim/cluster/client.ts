@@ -28,7 +28,9 @@ export class Load {
     this.#shareOfSecond = shareOfSecond;
   }
 
-  /** The answer with the shortest time to live that it can mean. */
+  /**
+   * Returns the answer with its TTL shortened to the real time that it lasts on the fastest clock.
+   */
   certain(answer: Answer): Answer {
     const { ttlSeconds } = answer;
     if (ttlSeconds === undefined) return answer;
@@ -234,7 +236,8 @@ export async function perform(
   const operation: Operation = { by: `${dialer.name}@${machine}`, calledAt: clock.now, request };
   const count = load.operations.push(operation);
   say(dialer.name, `asks ${machine}: ${JSON.stringify(request)}`);
-  // Answers in a wrong order, or with another lease's TTL, would say that this lease is gone.
+  // Every other renewal is sent after renewals of unknown leases. If the server mixed up the
+  // answers, this lease would appear to be gone.
   const before = count % 2 === 0 ? [] : NEVER_GRANTED;
   const outcome = await (request.kind === "renew"
     ? dialer.renew(machine, [...before, leaseOf(request.lease)], timeoutMs).then(renewalOf)

@@ -97,7 +97,7 @@ export class LifeTime implements TimePort, DiskTime {
     return this.#machine.now() - this.#origin;
   }
 
-  /** Random, so that work gives way at any place. */
+  /** Random, so that sliced work yields at every possible point. */
   turnIsSpent(): boolean {
     return this.#random.oneIn(6);
   }

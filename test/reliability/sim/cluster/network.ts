@@ -7,7 +7,7 @@ export interface NetworkConditions {
   readonly lostPerMille: number;
   readonly doubledPerMille: number;
   readonly delayMs: readonly [least: number, most: number];
-  /** One message in so many takes ten times as long. */
+  /** One message in this many takes ten times as long. */
   readonly lateOneIn: number;
   /** Whether messages to the same receiver keep their order. */
   readonly isOrdered: boolean;

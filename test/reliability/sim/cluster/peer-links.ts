@@ -228,7 +228,9 @@ export class PeerLinks implements NetworkPort {
     return this.#call(peer, (inbox) => inbox.renewLease(lease), timeoutMs);
   }
 
-  /** The member on one of the machines knows no batches, like a member of etcd. */
+  /**
+   * The member on the machine `WITHOUT_BATCHES` does not support batches, like a member of etcd.
+   */
   async renewLeases(
     peer: bigint,
     leases: readonly bigint[],

@@ -45,7 +45,7 @@ export interface Plan {
   /** Machines without a member, which may join later. */
   readonly spares: number;
   readonly clients: number;
-  /** Between two requests of a client, about. */
+  /** The approximate pause between two requests of a client. */
   readonly pauseMs: number;
   readonly watchers: number;
   /** Whether authentication is turned on, see `Users`. */

@@ -6,7 +6,9 @@ import type { Cluster } from "./cluster.ts";
 import { Dialer, type Reply } from "./dialer.ts";
 import { encode, spanOf } from "./encode.ts";
 
-/** The keys that are rolled back. Their values come again, so `checkHistory` leaves them out. */
+/**
+ * The keys that are rolled back. Their values are not unique, so `checkHistory` leaves them out.
+ */
 export const ROLLED_BACK = { key: "r/", end: "r0" } as const;
 
 const KEYS = 6;
@@ -24,8 +26,8 @@ interface Attempt {
 }
 
 /**
- * Two clients that change a few keys and roll them back, in each other's way. Afterwards each
- * answer is checked against the changes that the model has computed from the log.
+ * Two clients that change a few keys and roll them back, and so conflict with each other.
+ * Afterwards each answer is checked against the changes that the model has computed from the log.
  */
 export class Rollbacks {
   readonly #cluster: Cluster;
@@ -77,7 +79,10 @@ export class Rollbacks {
     await this.#send({ kind: "put", key, value, lease });
   }
 
-  /** The preview and the act go to any two members. Now and then a write races with the act. */
+  /**
+   * The preview and the rollback go to two random members. Sometimes a write races with the
+   * rollback.
+   */
   async #rollBack(): Promise<void> {
     const to = Math.max(1, this.#load.revision - this.#random.below(40));
     const preview = answerOf(await this.#ask({ toRevision: to, dryRun: true }));

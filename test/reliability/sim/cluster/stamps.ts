@@ -11,7 +11,7 @@ export class Stamps {
   readonly #say: (violation: string) => void;
   /** What the wall clock of each term's leader has shown. */
   readonly #readings = new Map<number, Set<number>>();
-  /** By revision. The first two are never made. */
+  /** The time and the user of each revision. Revisions 0 and 1 are never written. */
   readonly #logged = [0, 1].map(() => ({ timeMs: 0, user: "" }));
 
   constructor(say: (violation: string) => void) {

@@ -13,7 +13,10 @@ import { Dialer, type Reply } from "./dialer.ts";
 
 const TIMEOUT_MS = 1500;
 const PAUSE_MS = 100;
-/** Users who keep their access at a time. They outlive faults, so that members miss their end. */
+/**
+ * How many users have access at a time. A user lasts longer than a fault, so a member can miss the
+ * entry that ends the user's access.
+ */
 const ACTIVE_USERS = 4;
 
 /** bcrypt runs in a real thread, which would make a run unrepeatable. */
@@ -60,7 +63,7 @@ export class Users {
     }
   }
 
-  /** Tries the tokens of the newest users and former users, so many of each, at all members. */
+  /** Tries the tokens of the newest `count` users and `count` former users at all members. */
   async check(count = Number.POSITIVE_INFINITY): Promise<void> {
     const tries = this.#cluster.machines.flatMap(({ name: at }) => [
       ...this.#active.slice(-count).map((user) => this.#try(at, user, user.name, "allowed")),

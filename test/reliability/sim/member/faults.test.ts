@@ -14,7 +14,7 @@ import { script } from "./script.ts";
 // starts. After that, everything that was promised must be there.
 
 const SEED = 1;
-/** The disk is full for one call or for all later ones, in turn. */
+/** A full disk alternates between failing one call and failing all later calls. */
 const WAYS: readonly ((nth: number) => FaultKind)[] = [
   () => "EIO",
   (nth) => (nth % 2 === 0 ? "full" : "ENOSPC"),
@@ -27,7 +27,7 @@ const names = trace.map((line) => line.slice(0, line.indexOf(" ")));
 
 /** Number of calls that failed in this way, and the violations that followed. */
 const tried: { way: string; runs: number; broken: string[] }[] = [];
-// Before any test, since the hooks of the test runner make every promise dear.
+// This runs before any test, because the hooks of the test runner make every promise slow.
 for (const way of WAYS) {
   const broken: string[] = [];
   const nths = names.flatMap((name, i) => (waysOf(name).includes(way(i + 1)) ? [i + 1] : []));
@@ -52,7 +52,10 @@ async function failAndExamine(nth: number, how: FaultKind): Promise<void> {
   await examine({ disk: disk.afterPowerLoss(drawSurvival(random)), ledger, seed: nth });
 }
 
-/** Pages that a failed sync left in the memory of the system, where the next process found them. */
+/**
+ * The syncs of the page file. A failed sync leaves pages in the system's cache, where the next
+ * process finds them.
+ */
 const SYNCS = /^sync .*snap\/db$/;
 const brokenSyncs: string[] = [];
 const syncs = trace.filter((line) => SYNCS.test(line)).length;

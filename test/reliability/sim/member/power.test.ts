@@ -23,7 +23,7 @@ type Case = "once" | "twice" | "killed";
 
 /** Violations after one power failure, after two, and after a kill. */
 const broken: Record<Case, string[]> = { once: [], twice: [], killed: [] };
-// Before any test, since the hooks of the test runner make every promise dear.
+// This runs before any test, because the hooks of the test runner make every promise slow.
 for (let nth = 1; nth <= count; nth++) {
   const note = (what: Case) => (error: Error) => {
     broken[what].push(`call ${nth}, ${calls.trace[nth - 1]}: ${error.message}`);

@@ -8,7 +8,7 @@ import { script } from "./script.ts";
 
 // For more rounds: npm run suite -- sim-member --rounds 100000
 
-// Before any test, since the hooks of the test runner make every promise dear.
+// This runs before any test, because the hooks of the test runner make every promise slow.
 const outcome = await runRounds({ rounds: 225, seed: 1 }).catch((error: Error) => error);
 
 test("lives at random that end at random break no promise", () => {

@@ -23,7 +23,7 @@ import {
   txn,
 } from "./requests.ts";
 
-/** Processes on one disk, before a new disk keeps the checks fast. */
+/** The number of processes that use one disk. Then a new disk is made, to keep the checks fast. */
 const LIVES = 15;
 const KEYS = 40;
 const LEASES = 5;

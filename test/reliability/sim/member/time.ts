@@ -21,7 +21,7 @@ export class SimTime implements TimePort {
     return this.#now;
   }
 
-  /** Random, so that work gives way at any place. */
+  /** Random, so that sliced work yields at every possible point. */
   turnIsSpent(): boolean {
     return this.#random.oneIn(6);
   }

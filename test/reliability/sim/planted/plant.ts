@@ -5,7 +5,7 @@ export interface Plant {
   readonly edits: readonly {
     /** Below src/. */
     readonly file: string;
-    /** Text that is there exactly once. */
+    /** The text to replace. It must occur exactly once in the file. */
     readonly find: string;
     readonly replace: string;
   }[];

@@ -456,7 +456,7 @@ export const PLANTS: readonly Plant[] = [
   ...PROGRESS_PLANTS,
 ];
 
-/** Faults that bring out a bug that the simulation looks for; without, kills. */
+/** The faults that expose each bug in the simulation. The default is kills. */
 export const FOCUS: Readonly<Record<string, string>> = {
   "vote-before-sync": "crashAt,isolate",
   "ack-before-sync": "crashAt",

@@ -1,4 +1,4 @@
-/** Each of these takes out one of the ways in which a member survives what hangs. */
+/** Each of these bugs removes one of a member's defences against hangs. */
 import { type Plant, plant } from "./plant.ts";
 
 const MEMBER = "consensus/member";

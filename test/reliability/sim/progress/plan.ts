@@ -26,7 +26,7 @@ const FAULT_MS = { least: 4000, most: 10_000 };
 const STOP_MS = 3000;
 
 /**
- * A plan in which the progress of the cluster is checked, see `Progress`. The network is fair, and
+ * A plan in which the progress of the cluster is checked, see `Progress`. The network is good, and
  * the cluster recovers from each fault before the next. A fault of one machine may be joined by a
  * move of the lead, or among five machines by a fault of another.
  */
@@ -72,8 +72,8 @@ export function endOf({ kind, at, ms }: Fault): number {
 }
 
 /**
- * The worst moves of the lead are to the sick machine: while it cannot answer, and just afterwards,
- * when it has caught up but cannot be trusted yet.
+ * Aims a leadership transfer at the faulty machine, at the worst time: while it cannot answer, or
+ * just afterwards, when it has caught up but cannot be trusted yet.
  */
 function aimed(second: Fault, first: Fault): Fault {
   if (second.kind !== "move" || !("who" in first) || first.who === "leader") return second;
@@ -84,7 +84,9 @@ function aimed(second: Fault, first: Fault): Fault {
   };
 }
 
-/** A machine that is cut off in one direction only is half a member, for which no time is promised. */
+/**
+ * Makes an isolation cut both directions. No bound on time is promised for a cut in one direction.
+ */
 function whole(fault: Fault): Fault {
   return fault.kind === "isolate" ? { ...fault, ways: "both" } : fault;
 }

@@ -23,7 +23,7 @@ const DROPPED_MS = 1000 + 500;
 /**
  * The invariant of progress: while a majority is healthy, the writes, reads, renewals and expiries
  * of its members finish within a bounded time. The bound is three election timeouts for each fault.
- * Beside it stands what a stalled disk must and must not cause.
+ * It also checks what a stalled disk must and must not cause.
  */
 export class Progress {
   readonly #cluster: Cluster;
