@@ -31,10 +31,13 @@ export interface ApiServerOptions {
 
 /** How often the server looks for notices and reports that are due. */
 const TICK_MS = 100;
-/** A progress notice waits for the next tick, so a short interval needs shorter ticks. */
+/** A progress notice waits for the next tick, so a short interval gets at least this many ticks. */
 const TICKS_PER_NOTICE_MIN = 10;
 
-/** Memory that a watch may need. It makes a watch a heavy request, which is refused first. */
+/**
+ * Memory that a watch may need. By this size a watch is a heavy request, and these are refused
+ * first when memory is scarce.
+ */
 const WATCH_BYTES = 128 * 1024;
 
 const SERVICE_NAMES = [...new Set([...METHODS.keys()].map((path) => path.split("/")[1]!))].sort();
@@ -95,7 +98,10 @@ export class ApiServer {
     member.every(electionMs, () => member.state.auth.tokens.expire());
   }
 
-  /** Why the token, which another member has forwarded, is not root's; undefined if it is. */
+  /**
+   * Checks a token that another member has forwarded. Resolves to undefined if it has root's
+   * rights, else to the refusal.
+   */
   async refusalOfRoot(token: string | undefined): Promise<Failure | undefined> {
     const { authorizer } = this.#context;
     const caller = { address: "peer", token };

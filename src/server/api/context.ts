@@ -28,11 +28,14 @@ export interface Limits {
 export interface MemoryPort {
   /** Whether the system kills the process at some amount of memory. */
   readonly hasHardLimit: boolean;
-  /** Whether so many more bytes would still be below that amount. */
+  /** Whether the process would stay below that hard limit with this many more bytes. */
   survives(bytes: number): boolean;
   /** Whether a request that needs about so many more bytes may begin, or go on if it `hasBegun`. */
   admits(bytes: number, hasBegun?: boolean): boolean;
-  /** The same for a request that can wait a moment: true at once, or a promise of whether it may. */
+  /**
+   * Like `admits`, for a request that can wait a moment: returns true at once, or a promise of the
+   * verdict.
+   */
   waitFor(bytes: number): true | Promise<boolean>;
 }
 
@@ -69,7 +72,10 @@ export class HandlerContext {
   readonly sharedWork = new SharedWork();
   readonly slots = new ClientSlots();
   readonly recipeCalls = new RecipeCalls();
-  /** Keeps parts of requests that have to wait: the buffer that a request came in is used again. */
+  /**
+   * Holds copies of the parts of requests that have to wait, since a request's own buffer is
+   * reused.
+   */
   readonly arena = new Arena();
   readonly longChecks = new LongChecks();
 

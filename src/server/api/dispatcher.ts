@@ -14,13 +14,16 @@ import {
 import { ClientRequests } from "./stats/client-requests.ts";
 import { RemoteCall, TimedCall } from "./unary-call.ts";
 
-/** Streams that need a leader end after so many checks found none (etcd: `maxNoLeaderCnt`). */
+/** Streams that need a leader end after this many checks found none (etcd: `maxNoLeaderCnt`). */
 const LEADERLESS_MAX = 3;
 
 /** Takes each call to the handler of its method, and refuses calls that cannot be served. */
 export class Dispatcher {
   readonly #context: HandlerContext;
-  /** Streams that end when the cluster has no leader. Ended streams stay until the next look. */
+  /**
+   * Streams that end when the cluster has no leader. Ended streams stay in the set until the next
+   * check.
+   */
   readonly #needLeader = new Set<ServerCall>();
   readonly #held = new HeldCalls(() => this.#context.member.nextTurn());
   #leaderlessLooks = 0;
@@ -62,8 +65,9 @@ export class Dispatcher {
   }
 
   /**
-   * Ends the call if its caller lacks what the method needs. The check comes with the message and
-   * not with the headers, because a client may wait between the two until it has lost its rights.
+   * Ends the call if its caller lacks the rights that the method needs. The check is made when the
+   * message arrives, not the headers: a client could otherwise delay its message until after it has
+   * lost its rights.
    */
   #refuses({ needs }: Method, call: ServerCall): boolean {
     const refusal = this.#context.authorizer.refusal(call.caller, needs);

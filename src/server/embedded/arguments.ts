@@ -31,7 +31,10 @@ export function checkStrings(name: string, value: readonly string[]): void {
   refuse(name, "an array of strings", value);
 }
 
-/** `servers.kill(member)` must not kill all members, nor `pause(1000)` pause for ever. */
+/**
+ * Refuses any argument. Otherwise `servers.kill(member)` would kill all members, and `pause(1000)`
+ * would pause for ever.
+ */
 export function checkNone(method: string, given: readonly unknown[]): void {
   if (given.some((each) => each !== undefined)) throw new TypeError(`${method} takes no arguments`);
 }

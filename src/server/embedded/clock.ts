@@ -4,8 +4,8 @@ import { loopTime } from "../process/index.ts";
 import { Gate } from "./gate.ts";
 
 /**
- * Disk and links are in memory, so a request needs a number of turns of the event loop, however
- * slow the machine is.
+ * Turns of the event loop that `settle` waits. Disk and links are in memory, so a request takes a
+ * number of turns that does not depend on the speed of the machine.
  */
 const SETTLE_TURNS = 64;
 
@@ -20,7 +20,9 @@ interface Sleeper {
   timer?: Timer;
 }
 
-/** The time of a member from its start until it is killed: real time, plus the pushes. */
+/**
+ * The time of a member from its start until it is killed: real time, plus what `push` has added.
+ */
 export class MemberClock implements TimePort {
   /** Closed while the member is paused: its time goes on, but its work waits. */
   readonly gate = new Gate();
@@ -59,7 +61,8 @@ export class MemberClock implements TimePort {
   /** Moves the time forward. Calls must not overlap. */
   async push(ms: number): Promise<void> {
     this.#pushedMs += ms;
-    // The timers wait for the requests under way: the next tick would fail them as too old.
+    // Timers are held back until the requests under way have finished. Otherwise the next tick
+    // would fail these requests as timed out.
     this.#isPushing = true;
     for (const { timer } of this.#sleepers) timer?.stop();
     await settle();
@@ -67,7 +70,7 @@ export class MemberClock implements TimePort {
     for (const sleeper of this.#sleepers) this.#schedule(sleeper);
   }
 
-  /** No work that waits for this clock goes on, and so the member stands still for good. */
+  /** Drops all work that waits for this clock, so that the member stands still for good. */
   stop(): void {
     this.#isStopped = true;
     for (const { timer } of this.#sleepers) timer?.stop();

@@ -12,21 +12,27 @@ import { checkRestoreOptions, pagesOf, restoreDisk, takeSnapshot } from "./snaps
 import type { RestoreOptions, TestClock, TestCluster, TestMember, TestOptions } from "./types.ts";
 import { readUsers, type User } from "./users.ts";
 
-/** A wait fails after this many looks, which are at least a millisecond apart. */
+/** A wait fails after polling this many times. Polls are at least a millisecond apart. */
 const LOOKS_MAX = 30_000;
-/** A client may never open its keep-alive stream again, so this wait ends early and silently. */
+/**
+ * Polls while waiting for clients to reopen their keep-alive streams. A client may never do that,
+ * so this wait is short and ends without an error.
+ */
 const RENEWAL_LOOKS_MAX = 500;
 
-/** More than the longest TTL. Far larger times are too coarse as floating-point numbers. */
+/**
+ * Largest step of the clock. It exceeds the longest TTL; far larger times lose precision as
+ * floating-point numbers.
+ */
 const PUSH_MS_MAX = 1e13;
 
-/** Each revision of a catch-up is a write. */
+/** Most revisions that `catchUp` makes up for. Each of them costs a write. */
 const CATCH_UP_REVISIONS_MAX = 100_000;
 
 /** The default `--heartbeat-interval`. */
 const TICK_MS = 100;
 
-/** The members of a test server, and the operations on them. These run one after the other. */
+/** The members of a test server, and the operations on them. Operations run one after the other. */
 export class LocalCluster implements TestCluster {
   readonly members: readonly LocalMember[];
   readonly clock: TestClock = { advance: (ms) => this.#inOrder(() => this.#advance(ms)) };
@@ -227,7 +233,8 @@ export class LocalCluster implements TestCluster {
     const { bumpRevision = 0, newClusterId, catchUp } = options;
     const highest = (): number => Math.max(...members.map(({ revision }) => revision));
     const token = newClusterId ? randomUUID() : this.#token;
-    // The disks come first, so that a refusal leaves the cluster as it is.
+    // The new disks are made before any member is killed, so that an error leaves the cluster as it
+    // is.
     const flags = members.map(({ name }) => this.#settings.bootstrapOf(name, token));
     const restored = await Promise.all(flags.map((each) => restoreDisk(pages, each, bumpRevision)));
     if (catchUp && highest() - restored[0]!.revision > CATCH_UP_REVISIONS_MAX) {
@@ -263,7 +270,8 @@ export class LocalCluster implements TestCluster {
       const leader = members.find(({ leadership }) => leadership.isEstablished);
       if (leader !== undefined)
         return members.every((one) => one.leader === leader.leader) && leader;
-      // No lease runs down while nobody leads, so the election may be hurried.
+      // Advancing the clock speeds up the election. That is safe: no lease runs down without a
+      // leader.
       await this.#push(TICK_MS);
       return false;
     });
@@ -274,9 +282,10 @@ export class LocalCluster implements TestCluster {
       throw new RangeError(`the clock advances by 0 to ${PUSH_MS_MAX} ms, not by ${inspect(ms)}`);
     }
     if (!this.#hasMajority) return this.#push(ms);
-    // A renewal that is under way belongs to the time before the push.
+    // Renewals that are under way must finish before the clock jumps.
     await settle();
-    // A leader that is elected after the push would give all leases their full time again.
+    // A leader is needed first: one that is elected after the jump would give all leases their full
+    // TTL again.
     const leader = await this.#leader();
     await this.#push(ms);
     const { lessor } = leader.state;
@@ -304,7 +313,8 @@ export class LocalCluster implements TestCluster {
 
   /** Breaks the keep-alive streams. Clients then renew their leases at once, or learn of the loss. */
   async #renewLeases(): Promise<void> {
-    // Clients that have given a lease up because of the last changes end their streams meanwhile.
+    // First lets clients end their streams, if the last changes have made them give up their
+    // leases.
     await settle();
     const running = this.#connected;
     const opened = (): number => running.reduce((sum, one) => sum + one.keepAlivesOpened, 0);
@@ -313,7 +323,10 @@ export class LocalCluster implements TestCluster {
     await settle();
   }
 
-  /** The work of a member that fails never settles, so a second wait reports the failure. */
+  /**
+   * Awaits `work`. If a member fails, its work never settles, so a parallel poll reports the
+   * failure.
+   */
   async #finish<T>(what: string, work: Promise<T>): Promise<T> {
     let isOver = false;
     await Promise.all([work.finally(() => (isOver = true)), this.#until(what, () => isOver)]);
@@ -332,7 +345,10 @@ export class LocalCluster implements TestCluster {
   }
 }
 
-/** The side of each member: 0 if it is in no group. Throws a TypeError for wrong groups. */
+/**
+ * The side of the partition for each member: 0 if it is in no group. Throws a TypeError for wrong
+ * groups.
+ */
 function sidesOf(members: readonly TestMember[], groups: (readonly TestMember[])[]): number[] {
   for (const group of groups) {
     if (Array.isArray(group) && group.every((one) => members.includes(one))) continue;

@@ -4,11 +4,14 @@ import { type DataDir, MemoryFiles } from "../../storage/disk/index.ts";
 
 export const DIR: DataDir = { path: "/data", snap: "/data/member/snap", wal: "/data/member/wal" };
 
-/** Far less than on a disk, so that a new member has little memory to fill. */
+/** Far smaller than on a real disk, so that a new member allocates little memory. */
 export const SEGMENT_BYTES = 256 * 1024;
 export const PAGE_GROWTH_BYTES = 1024 * 1024;
 
-/** A data directory in memory. Its power never fails, so it keeps no copy of the synced bytes. */
+/**
+ * A data directory in memory. It simulates no power failure, so it keeps no copy of the synced
+ * bytes.
+ */
 export class MemoryDisk extends MemoryFiles {
   constructor() {
     super();

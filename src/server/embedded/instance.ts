@@ -140,7 +140,7 @@ export class Instance {
 
   async #serve(server: KvServer, { ports }: Front): Promise<void> {
     await server.start();
-    // A member that was killed meanwhile gets no further turn.
+    // If the member was killed meanwhile, this never resolves, and no client is served.
     await this.clock.nextTurn();
     ports.serveClients(this.#options.config);
     server.api.health.startServing();

@@ -62,7 +62,10 @@ export class MemoryLinks implements NetworkPort {
     }
   }
 
-  /** Requests between members have no time limit here, so they must not wait for a silent one. */
+  /**
+   * Fails the requests that other members have sent to this one. They have no time limit here, so
+   * they would wait for ever for a paused or killed member.
+   */
   failUnanswered(): void {
     for (const fail of this.#unanswered) fail();
   }
@@ -71,7 +74,10 @@ export class MemoryLinks implements NetworkPort {
   setPeer(): void {}
   removePeer(): void {}
 
-  /** A link counts as old from the start: members could not be changed in its first 5 seconds. */
+  /**
+   * Reports a link as active since for ever. Otherwise the membership could not be changed in the
+   * link's first 5 seconds.
+   */
   activeSince(id: bigint): number | undefined {
     const isPeer = id !== this.#inbox.ids.memberId && this.#reach(id) !== undefined;
     return isPeer ? Number.NEGATIVE_INFINITY : undefined;

@@ -12,7 +12,7 @@ export type Action = "kill" | "restart" | "pause" | "resume";
 export interface MemberContext {
   readonly settings: Settings;
   readonly network: Network;
-  /** `given`: the arguments of the call, which are refused. */
+  /** `given` has the arguments that the test has passed. The action refuses any. */
   readonly act: (action: Action, member: LocalMember, given: unknown[]) => Promise<void>;
   readonly onFatal: (error: Error) => void;
 }
@@ -107,11 +107,11 @@ export class LocalMember implements TestMember {
   async freeze(): Promise<void> {
     if (!this.isRunning) return;
     this.port.hold();
-    // A TLS handshake that is under way would turn the reading of its connection on again.
+    // Lets TLS handshakes finish first: one that is under way would resume reading its connection.
     await settle();
     this.port.freeze();
     this.#instance?.pause();
-    // Bytes that the member has sent before reach their clients.
+    // Lets the bytes that the member has already sent reach their clients.
     await settle();
   }
 
@@ -124,11 +124,13 @@ export class LocalMember implements TestMember {
     this.#revisionAtStop = this.revision;
     this.#instance?.kill();
     this.#instance = undefined;
-    // The port is closed now, and so it refuses the connections that have waited.
+    // The port is closed now, so resuming it refuses the connections that have waited.
     this.port.resume();
   }
 
-  /** Gives a stopped member the files of a restore, with which a removed member is back. */
+  /**
+   * Gives a stopped member the files of a restore. A member that was removed may then start again.
+   */
   replaceDisk(disk: MemoryDisk): void {
     this.#disk = disk;
     this.isRemoved = false;

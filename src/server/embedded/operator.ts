@@ -18,7 +18,7 @@ const CATCH_UP_BATCH = 1000;
 const { ACTIVATE, DEACTIVATE } = api.ALARM_ACTION;
 const { NOSPACE } = api.ALARM_TYPE;
 
-/** A client may have removed the same thing before the operator does. */
+/** Errors that are ignored: a client may have removed the same thing before the operator does. */
 const GONE = new Set<ErrorName>(["leaseNotFound", "userNotFound", "roleNotFound"]);
 
 /** Changes a cluster through its log, with the rights of root. Clients see ordinary changes. */
@@ -29,7 +29,10 @@ export class Operator {
     this.#leader = leader;
   }
 
-  /** Empties the cluster. A new store would turn the revisions back, as only a restore does. */
+  /**
+   * Empties the cluster by deleting everything. Replacing the store would turn the revision back,
+   * which only a restore may do.
+   */
   async wipe(): Promise<void> {
     const { alarms, auth, lessor } = this.#leader.state;
     await this.#disarm(alarms.list());
@@ -41,7 +44,8 @@ export class Operator {
       await this.#propose(REQUEST.authRoleDelete, api.AuthRoleDeleteRequest, { role });
     }
     const leases = await this.#leader.slicer.run(lessor.ids());
-    // All keys go in one revision. Otherwise each revoked lease would pass a lock to a waiter.
+    // All keys are deleted first, in one revision. Otherwise each revoked lease would pass a lock
+    // to a waiter.
     await this.#propose(REQUEST.deleteRange, api.DeleteRangeRequest, ALL_KEYS);
     for (const ID of leases) {
       await this.#propose(REQUEST.leaseRevoke, api.LeaseRevokeRequest, { ID });

@@ -43,8 +43,8 @@ class PipeEnd extends Duplex {
 }
 
 /**
- * Stops or restarts the bytes of a pipe or a TCP socket, in both directions. `socket.pause` would
- * not do: the server undoes it, and TLS reads past it.
+ * Stops or restarts the bytes of a pipe or a TCP socket, in both directions. `socket.pause` is not
+ * enough: the server undoes it, and TLS goes on reading.
  */
 export function setFrozen(socket: Socket, { isFrozen }: { readonly isFrozen: boolean }): void {
   if (socket.destroyed) return;

@@ -17,7 +17,7 @@ export class ReservedPort implements Acceptor {
   /** Frees the address. */
   release = (): void => {};
   readonly #served = new Set<Socket>();
-  /** The connections since `hold`. */
+  /** The connections that have arrived since `hold`. */
   #waiting: Set<Socket> | undefined;
   #isFrozen = false;
   #serve = refuse;

@@ -39,8 +39,9 @@ function corsFields(origin: string): Fields {
 const PROXY_FIELDS = ["forwarded", "via", "x-forwarded-for", "x-real-ip"];
 
 /**
- * The common name of the client's certificate, if the holder of that certificate is the caller. A
- * browser shows its certificate for any page, and a proxy for any client (CVE-2018-16886).
+ * The common name of the client's certificate, if the holder of that certificate is the caller.
+ * That is not so for a browser, which presents its certificate on behalf of any page, nor for a
+ * proxy, which does so on behalf of any client (CVE-2018-16886).
  */
 export function certifiedName(head: RequestHead): string | undefined {
   const name = head.tls?.commonName;

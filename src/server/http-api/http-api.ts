@@ -14,19 +14,27 @@ import { type Operation, route } from "./routes.ts";
 
 export interface HttpApiOptions {
   readonly backend: Backend;
-  /** Undefined if the owner of the port admits callers itself, and `Authorization` is its field. */
+  /**
+   * Undefined if the program that owns the port admits callers itself. `Authorization` is then
+   * ignored here.
+   */
   readonly sites: Sites | undefined;
   /** A longer body is refused. */
   readonly bodyBytesMax: number;
   /** Called with an error that no request should cause. Its client gets the status 500. */
   readonly onBug: (error: unknown) => void;
-  /** A copy of the services that every caller may see. It answers while the cluster is away. */
+  /**
+   * A local copy of the services that every caller may see. It is used while the cluster is
+   * unreachable.
+   */
   readonly catalog?: CatalogView | undefined;
-  /** Replaces a problem whose advice does not fit the owner's callers. */
+  /**
+   * Lets the program that owns the port replace a problem whose advice does not fit its callers.
+   */
   readonly reword?: (problem: Problem) => Problem;
 }
 
-/** Takes each request below `/v1/` past the guards to its handler, and answers its failure. */
+/** Checks each request under `/v1/`, passes it to its handler, and answers if the handler fails. */
 export class HttpApi {
   readonly bodyBytesMax: number;
   readonly #options: HttpApiOptions;
@@ -37,10 +45,11 @@ export class HttpApi {
     this.#options = options;
   }
 
-  /** `body` is a text if there is none, see `Exchange.readBody`. */
+  /** If the body could not be read, `body` is a text that says why: see `Exchange.readBody`. */
   serve(exchange: Exchange, body: Uint8Array | string): void {
     const reply = new Reply(exchange);
-    // No read uses a body. A stream would keep it for ever, outside of the bound for all bodies.
+    // The body of a GET is dropped: no handler uses it, and a stream would keep it for ever,
+    // outside of the memory limit for all bodies.
     const isUnused = exchange.method === "GET" && typeof body !== "string";
     this.#answer(exchange, isUnused ? EMPTY_BYTES : body, reply).catch((error: unknown) => {
       const problem = this.#problemOf(error);
@@ -73,7 +82,8 @@ export class HttpApi {
       peer: head.peer,
       commonName: certifiedName(head),
       signal: reply.signal,
-      // HTTP/2 makes few answers of a connection at a time, and a stream would never give way.
+      // An HTTP/2 connection works on few answers at a time. A stream must not count as one of
+      // them, since it would never give its place back.
       whenCapacity: waitsForCapacity ? (work) => head.whenCapacity(work) : undefined,
     });
     await operation.handler({ head, parts, query, body, session, reply, catalog });
@@ -95,7 +105,10 @@ function operationOf(operations: Readonly<Record<string, Operation>>, method: st
   throw new Problem(405, `this path takes ${allowed}`, { Allow: allowed });
 }
 
-/** A write that ignored one of these fields would do something else than its sender means. */
+/**
+ * Refuses a write with header fields that it would ignore, since it would not do what its sender
+ * means.
+ */
 function refuseIgnored(head: Exchange, { isConditional }: Operation): void {
   if (head.method === "HEAD") return;
   if (!isConditional && !new Conditions(head).isEmpty) {

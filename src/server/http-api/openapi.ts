@@ -177,9 +177,14 @@ const ALWAYS = [400, 401, 403, 413, 421, 429, 503];
 const WRITING = [415, 504, 507];
 
 const ETAG = { ETag: { description: "The revision of the key's last change", schema: TEXT } };
-/** Generators need `format` to see bytes, although OpenAPI 3.1 does not. */
+/**
+ * Generators of clients need `format` to recognize bytes, although OpenAPI 3.1 does not require it.
+ */
 const BYTES = { "application/octet-stream": { schema: { type: "string", format: "binary" } } };
-/** A generated client decodes every answer as the first type, and only bytes hold every value. */
+/**
+ * Bytes come first: a generated client decodes every answer as the first type, and not every value
+ * is text.
+ */
 const RAW = { ...BYTES, "text/plain": { schema: TEXT } };
 
 function answers(successes: Json, statuses: readonly number[] = []): Json {
@@ -234,7 +239,8 @@ const KEYS = {
     get: {
       operationId: "listKeys",
       summary: "List keys and directories",
-      // As a parameter, `key` would give one operation two types of answers.
+      // `key` is only described in words: as a parameter, it would give one operation two types of
+      // answers.
       description: "With ?key=KEY instead of these parameters, this is the request getKey.",
       parameters: [
         inQuery("prefix", TEXT, "Only keys with this beginning"),

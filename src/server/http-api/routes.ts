@@ -12,13 +12,16 @@ import { watchKeys } from "./handlers/watch.ts";
 
 export interface Operation {
   readonly handler: Handler;
-  /** The names of its query's parameters. */
+  /** The names of the query parameters that the operation accepts. */
   readonly parameters: readonly string[];
-  /** It obeys `If-Match` and `If-None-Match`. */
+  /** The operation obeys `If-Match` and `If-None-Match`. */
   readonly isConditional?: true;
-  /** Its response may never end. */
+  /** The response may never end. */
   readonly isStream?: true;
-  /** Other connections wait for its calls, so it waits for its own client to read before them. */
+  /**
+   * Requests of other connections queue up for this operation. It therefore waits for its own
+   * client to read earlier answers before it joins the queue, and not while others wait for it.
+   */
   readonly blocksQueue?: true;
 }
 
@@ -30,7 +33,10 @@ const KEY: Operations = {
   DELETE: { handler: deleteKey, parameters: [], isConditional: true },
 };
 
-/** Clients and proxies rewrite `//` and `..` in a path, but leave the query alone. */
+/**
+ * The same operations for `?key=`. Clients and proxies rewrite `//` and `..` in a path, but leave
+ * the query alone.
+ */
 const KEY_IN_QUERY: Operations = Object.fromEntries(
   Object.entries(KEY).map(([method, operation]) => [
     method,
@@ -103,7 +109,7 @@ export function route(head: RequestHead): { operations: Operations; parts: Uint8
   throw new Problem(404, `there is no path ${unknown}; /v1/openapi.json describes all paths`);
 }
 
-/** A path as `ROUTES` would have it. */
+/** Splits a path into its template, as `ROUTES` spells it, and its variable parts. */
 function templateOf(rawPath: string): { path: string; variables: string[] } {
   const [, key] = /^\/v1\/keys\/(.*)$/s.exec(rawPath) ?? [];
   if (key !== undefined) return { path: "/v1/keys/{key}", variables: [key] };

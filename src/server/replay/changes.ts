@@ -1,10 +1,10 @@
-/** The changes of keys in a replayed state, in the form in which a member tells them. */
+/** The changes of keys in a replayed state, in the form in which a member reports them. */
 import { compareBytes, copyBytes, EMPTY_BYTES, equalBytes } from "../../common/base/index.ts";
 import { api, FROM_KEY, type KeyRange } from "../../wire/proto/index.ts";
 import { type ChangeList, decodeKeyValue, type PastChange } from "../../storage/mvcc/index.ts";
 import type { State } from "../../state/apply/index.ts";
 
-/** Copies of the changes of a range among those of one revision. */
+/** Copies those changes of one revision whose keys lie in the range. */
 export function* changesWithin(list: ChangeList, range: KeyRange): Iterable<PastChange> {
   for (let sub = 0; sub < list.length; sub++) {
     if (!isWithin(list.key(sub), range)) continue;
@@ -13,7 +13,10 @@ export function* changesWithin(list: ChangeList, range: KeyRange): Iterable<Past
   }
 }
 
-/** Adds the time, the author and the pair before, as far as the state has them. Throws PageMiss. */
+/**
+ * Adds the time, the author and the previous pair to a change, as far as the state has them. Throws
+ * PageMiss.
+ */
 export function described({ store, times }: State, change: PastChange): api.Change {
   const { main, isDelete, record } = change;
   const kv = { ...decodeKeyValue(record), modRevision: main };

@@ -3,10 +3,13 @@ import { assert, type Slices } from "../../common/base/index.ts";
 import type { Bucket, Db } from "../../storage/bolt/index.ts";
 import type { State } from "../../state/apply/index.ts";
 
-/** A short text for each part of a state. All members have the same after the same entry. */
+/**
+ * A short text for each part of a state. After the same entry, all members have the same
+ * fingerprint.
+ */
 export type Fingerprint = Readonly<Record<string, string>>;
 
-/** The page file must be one that misses no page. */
+/** Reading `db` must never throw PageMiss: the buckets are read without a retry. */
 export function* fingerprintOf(state: State, db: Db): Slices<Fingerprint> {
   const { store, auth, members } = state;
   const kv = yield* store.hashKv(0);
@@ -16,7 +19,8 @@ export function* fingerprintOf(state: State, db: Db): Slices<Fingerprint> {
     revision: String(store.currentRevision),
     "compacted revision": String(store.compactedRevision),
     HashKV: String(kv.hash),
-    // A member's flags decide the shortest TTL that it stores, and whether it stores checkpoints.
+    // Only the ids of leases are compared, because their stored TTLs and checkpoints depend on the
+    // flags of a member.
     leases: digestOf(db.bucket("lease"), { keysOnly: true }),
     users: digestOf(db.bucket("authUsers"), { keysOnly: false }),
     roles: digestOf(db.bucket("authRoles"), { keysOnly: false }),

@@ -2,8 +2,9 @@ import { type Entry, entryTimeMs, isRequest } from "../../wire/proto/index.ts";
 import { ReplayError } from "./work-file.ts";
 
 /**
- * Gets the entries behind those that were replayed for a time, and reads up to the first request.
- * Throws ReplayError if that has no stamp, since it may be earlier or later than the time.
+ * For a replay up to a time: takes the entries after the replayed ones, and finds the first
+ * request. Throws ReplayError if that request has no timestamp, since it may then be earlier or
+ * later than the wanted time.
  */
 export async function checkNextHasTime(batches: AsyncIterable<readonly Entry[]>): Promise<void> {
   for await (const entries of batches) {

@@ -30,13 +30,13 @@ import { type Fingerprint, fingerprintOf } from "./fingerprint.ts";
 import { openWorkFile, ReplayError, type WorkFileOptions } from "./work-file.ts";
 
 export interface ReplayOptions extends WorkFileOptions {
-  /** Those of the member that made the snapshot. Without entries they do not matter. */
+  /** The settings of the member that made the snapshot. They matter only if entries are applied. */
   readonly settings?: Omit<api.ReplaySettings, "quotaBytes"> | undefined;
   /** Ends the work, which then throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Changes wait in memory until they take so much. */
+/** Changes are committed to the file when they take this many bytes of memory. */
 const PENDING_BYTES_MAX = 8 * 1024 * 1024;
 const PENDING_OPERATIONS_MAX = 20_000;
 
@@ -57,12 +57,16 @@ const NO_SETTINGS = {
 const NO_CLIENTS = { has: () => false };
 
 /**
- * A state that goes from a snapshot through the entries behind it, in a file of its own. Its memory
- * is the key index of a member, a small page cache and one commit. Methods throw ReplayError, and
- * the errors of a damaged or full page file. After an error, only `close` may be called.
+ * A state that begins as a snapshot and applies the entries after it, in a file of its own. It
+ * needs memory for the key index, as a member does, and for a small page cache and one commit.
+ * Methods throw ReplayError, and the errors of a damaged or full page file. After an error, only
+ * `close` may be called.
  */
 export class Replay {
-  /** The stamp of the last entry that had one, and the highest of all; 0 without any. */
+  /**
+   * The timestamp of the last entry that had one, and the highest timestamp so far; 0 if none had
+   * one.
+   */
   lastMs = 0;
   highestMs = 0;
   /** The revision that the state had at `lastMs`, or else that of the snapshot. */
@@ -74,7 +78,7 @@ export class Replay {
   /** Bytes of entries to apply before the records of compacted revisions are removed again. */
   #bytesToCompaction = 0;
   #follower: Follower | undefined;
-  /** The changes for the follower that the last entry has made. */
+  /** The changes that the last entry has made in the range of `follow`. */
   #heard: PastChange[] = [];
 
   private constructor(file: PageFile, db: Db, { settings = NO_SETTINGS, signal }: ReplayOptions) {
@@ -84,7 +88,8 @@ export class Replay {
     this.#state = assembleState(db, {
       ...settings,
       ttlSecondsMin: settings.leaseTtlSecondsMin,
-      // The quota and the ids only shape answers. A full member has put its alarm into the log.
+      // No quota, and no ids: they affect only answers. A member that was full has put its alarm
+      // into the log.
       quotaBytes: -1,
       ids: { clusterId: 0n, memberId: 0n },
       clock: () => 0,
@@ -113,7 +118,7 @@ export class Replay {
     }
   }
 
-  /** The last entry that the state has. */
+  /** The index of the last entry that was applied. */
   get index(): number {
     return this.#state.appliedIndex;
   }
@@ -122,7 +127,7 @@ export class Replay {
     return this.#state.store.currentRevision;
   }
 
-  /** Of the changes up to this revision, only the last ones are left; 0 if all are. */
+  /** Up to this revision, only the last change of each key is left; 0 if nothing was compacted. */
   get compactedRevision(): number {
     return Math.max(0, this.#state.store.compactedRevision);
   }
@@ -132,7 +137,7 @@ export class Replay {
     return { keys: store.keyCount, leases: lessor.size, users: auth.users.names().length };
   }
 
-  /** Applies the entries that follow `index`, and stops behind the one that makes `revisionMax`. */
+  /** Applies the entries that follow `index`, and stops after the one that makes `revisionMax`. */
   async apply(entries: readonly Entry[], revisionMax = Infinity): Promise<void> {
     this.#signal?.throwIfAborted();
     for (const entry of entries) {
@@ -172,7 +177,9 @@ export class Replay {
     return { header: undefined, kvs, more: found.more, count: 0 };
   }
 
-  /** The changes of a range behind a revision, newest first, as far as compactions have left them. */
+  /**
+   * The changes of a range after a revision, newest first, as far as compactions have left them.
+   */
   async *changesAfter(revision: number, range: KeyRange): AsyncGenerator<api.Change, void> {
     const { store } = this.#state;
     const query = { rangeEnd: EMPTY_BYTES, ...range, minRevision: revision + 1 };
@@ -235,14 +242,20 @@ export class Replay {
     return "next" in applied ? applied : undefined;
   }
 
-  /** The pairs before the changes must be read now, since the next entry may be a compaction. */
+  /**
+   * Passes the last entry's changes on. Their previous pairs must be read now, since the next entry
+   * may be a compaction.
+   */
   async #notifyFollower(): Promise<void> {
     for (const past of this.#heard.splice(0)) {
       await this.#follower!.take(await this.#run(retry(() => described(this.#state, past))));
     }
   }
 
-  /** An entry without a request leaves the last request there, which changes nothing. */
+  /**
+   * After an entry without a request, `state.request` is still the previous one, so nothing changes
+   * here.
+   */
   #noteStamp(): void {
     const { timeMs } = this.#state.request;
     if (timeMs === 0) return;
@@ -266,8 +279,9 @@ export class Replay {
   }
 
   /**
-   * A compaction refuses later requests from its entry on, but its records can wait. Removing them
-   * reads the whole file, so it is done once for as many bytes of entries as the file has.
+   * Removes the records of compacted revisions. A compaction takes effect with its entry, but the
+   * removal can wait. It reads the whole file, so `apply` runs it only after as many bytes of
+   * entries as the file has.
    */
   async #compact(): Promise<void> {
     if (!this.#isCompactionPending) return;

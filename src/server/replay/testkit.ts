@@ -130,7 +130,7 @@ export class Original {
   }
 }
 
-/** The last piece is shorter than the digest, so that the digest lies in two. */
+/** The last piece is shorter than the digest, so that the digest is split across two pieces. */
 async function* inPieces(bytes: Uint8Array): AsyncIterable<Uint8Array> {
   const most = bytes.subarray(0, -7);
   for (let at = 0; at < most.length; at += 100_000) yield most.subarray(at, at + 100_000);

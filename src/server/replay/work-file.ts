@@ -13,7 +13,9 @@ const CACHE_BYTES = 16 * 1024 * 1024;
 export interface WorkFileOptions {
   /** The file to make. */
   readonly path: string;
-  /** Removes the name at once, so that not even a killed process leaves decrypted data behind. */
+  /**
+   * Unlinks the file at once, so that not even a killed process leaves decrypted data on the disk.
+   */
   readonly isTemporary: boolean;
 }
 
@@ -41,7 +43,10 @@ export async function openWorkFile(
   }
 }
 
-/** The pages of a snapshot, without the SHA-256 behind them. Throws at the end if that differs. */
+/**
+ * The pages of a snapshot, without the SHA-256 after them. Throws at the end if they do not match
+ * it.
+ */
 async function* checked(snapshot: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const hash = createHash("sha256");
   let tail = EMPTY_BYTES;

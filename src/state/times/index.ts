@@ -1,8 +1,8 @@
 /**
- * When each revision was made, by whom, and why. `apply` takes that from the revision's log entry,
- * so a member knows the same as all others, or nothing: etcd and older versions of quord record
- * nothing, and leave holes. `row.ts` has the stored form, `times.ts` keeps the rows, and
- * `search.ts` finds revisions by their time.
+ * When each revision was made, by whom, and why. `apply` takes these facts from the revision's log
+ * entry, so a member knows either the same as all others, or nothing: etcd and older versions of
+ * quord record nothing, and leave gaps. `row.ts` has the stored form, `times.ts` keeps the rows,
+ * and `search.ts` finds revisions by their time.
  */
 export type { Origin } from "./row.ts";
 export { type Moment, revisionAges, revisionAt, revisionSince } from "./search.ts";

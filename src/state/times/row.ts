@@ -16,7 +16,10 @@ import { ProtoError, Reader, Writer } from "../../wire/proto/index.ts";
 const VERSION = 1;
 const KEY_BYTES = 8;
 
-/** A row ends at either bound. A leaf has at least two rows, and two of this size fill a page. */
+/**
+ * A row is full at either of these bounds. A leaf page holds at least two rows, and two rows of
+ * `BYTES_MAX` fill it.
+ */
 const REVISIONS_MAX = 1024;
 const BYTES_MAX = 1960;
 
@@ -33,12 +36,15 @@ export interface Origin extends Source {
   readonly timeMs: number;
 }
 
-/** What memory has of each row. */
+/** The bounds of a row, which are kept in memory. */
 export interface Row {
-  /** Revisions. */
+  /** The first and the last revision of the row. */
   readonly first: number;
   readonly last: number;
-  /** A clock can go back, so these need not be the times of `first` and `last`. */
+  /**
+   * The earliest and the latest time. A clock can go back, so they need not belong to `first` and
+   * `last`.
+   */
   readonly minMs: number;
   readonly maxMs: number;
 }
@@ -100,7 +106,7 @@ function isSame(a: Source, b: Source): boolean {
 export class RowReader {
   timeMs = 0;
   readonly #reader: Reader;
-  /** Where the sources begin in the value, and the present one. */
+  /** The offset in the value of each source that was read, and of the current revision's source. */
   readonly #sources: number[] = [];
   #source: number | undefined;
 
@@ -120,16 +126,18 @@ export class RowReader {
     return true;
   }
 
-  /** As `count` calls of `next` in a row that is known to be whole, but faster. */
+  /** The same as `count` calls of `next`, but faster. The row must be known to be undamaged. */
   advance(count: number): void {
     const reader = this.#reader;
     const { bytes } = reader;
     while (count > 0) {
       let { at } = reader;
       let stepsMs = 0;
-      // Most revisions have one or two bytes, and the source of the revision before.
+      // Fast path: most revisions take one or two bytes, and have the same source as the one
+      // before.
       for (; count > 0; count--) {
-        // In a busy cluster they have one byte, and go forward: take four of those at a time.
+        // In a busy cluster, revisions take one byte and their time goes forward: read four at a
+        // time.
         for (; count > 4; count -= 4, at += 4) {
           const a = bytes[at]!;
           const b = bytes[at + 1]!;
@@ -190,7 +198,10 @@ export function rowKey(first: number): Uint8Array {
   return key;
 }
 
-/** No row has this key. It stands before all rows, so that those still come at the end. */
+/**
+ * The key that records how far rows were pruned. It sorts before all rows, so that new rows are
+ * still appended at the end of the bucket.
+ */
 export const PRUNED_KEY = Uint8Array.of(0);
 
 /** The value of `PRUNED_KEY` when all rows were pruned after the compaction at this revision. */

@@ -1,7 +1,7 @@
 /**
- * Times are stored as they were stamped, so they need not rise: forcing them to would let one wrong
- * clock spoil all later ones. Searches therefore go through the bounds of all rows, which memory
- * has, and decode only the rows that decide.
+ * Times are stored as they were stamped, so they need not rise: forcing them to rise would let one
+ * wrong clock spoil all later times. Searches therefore scan the bounds of all rows, which are in
+ * memory, and decode only the rows that can hold the answer.
  */
 import { inSlices, retry, SliceBudget, type Slices } from "../../common/base/index.ts";
 import type { api } from "../../wire/proto/index.ts";
@@ -13,7 +13,7 @@ type Revisions = Pick<Store, "currentRevision" | "compactedRevision">;
 /** Revision 1 is the empty store, which no entry makes. */
 const FIRST_CHANGE = 2;
 
-/** What the store was at a time. */
+/** The result of looking for the revision that the store had at a time. */
 export type Moment =
   | {
       readonly kind: "found";
@@ -23,9 +23,9 @@ export type Moment =
       /** An older revision has a time after the one that was asked for. */
       readonly clockWentBack: boolean;
     }
-  /** The oldest revision that can be read is later. */
+  /** The time is earlier than the oldest revision that can be read. */
   | { readonly kind: "before"; readonly oldest: number }
-  /** It may be any of these revisions, whose times are unknown. */
+  /** The wanted revision may be any from `first` to `last`, whose times are unknown. */
   | { readonly kind: "hole"; readonly first: number; readonly last: number };
 
 /** The newest revision that can be read and is not later than `timeMs`. Throws PageMiss. */
@@ -48,7 +48,8 @@ export function revisionAt(times: Times, store: Revisions, timeMs: number): Mome
 export function* revisionSince(times: Times, timeMs: number): Slices<number> {
   const budget = new SliceBudget();
   let oldest = 0;
-  // Each revision that has survived a compaction may have a row of its own.
+  // The scan runs in slices: each revision that has survived a compaction may have a row of its
+  // own.
   yield* inSlices(() => {
     const { rows } = times;
     for (let at = times.seek(oldest); at < rows.length && rows[at]!.maxMs < timeMs; at++) {
@@ -60,19 +61,24 @@ export function* revisionSince(times: Times, timeMs: number): Slices<number> {
   });
   const known = yield* retry(() => firstFrom(times, oldest, timeMs));
   const at = times.seek(known);
-  // A hole right before that revision may reach over the time.
+  // Revisions without a time, directly before `known`, may also be from `timeMs` or later.
   const isInRow = known > (times.rows[at]?.first ?? known);
   return isInRow ? known : (times.rows[at - 1]?.last ?? 0) + 1;
 }
 
-/** The newest revision from `oldest` on whose time is at most `timeMs`; without one, a lower one. */
+/**
+ * The newest revision from `oldest` on whose time is at most `timeMs`; a number below `oldest` if
+ * there is none.
+ */
 function lastUpTo(times: Times, oldest: number, timeMs: number): number {
   const row = times.rows.findLast(({ last, minMs }) => minMs <= timeMs || last < oldest);
   if (row === undefined || row.last < oldest) return 0;
   return row.first + times.timesOf(row).findLastIndex((ms) => ms <= timeMs);
 }
 
-/** The first revision from `oldest` on whose time is at least `timeMs`; without one, infinity. */
+/**
+ * The first revision from `oldest` on whose time is at least `timeMs`; infinity if there is none.
+ */
 function firstFrom(times: Times, oldest: number, timeMs: number): number {
   const { rows } = times;
   for (let at = times.seek(oldest); at < rows.length; at++) {
@@ -84,14 +90,14 @@ function firstFrom(times: Times, oldest: number, timeMs: number): number {
   return Number.POSITIVE_INFINITY;
 }
 
-/** The ages in a span differ by at most this share of the least, or by so many milliseconds. */
+/** The ages in a span differ by at most `share` of the lowest age, or by `ms` if that is more. */
 const SPREAD = { share: 0.02, ms: 100 };
-/** The last span takes all older revisions. Only clocks that jump often lead to so many. */
+/** At this bound, the last span takes all older revisions. Only clocks that jump often reach it. */
 const SPANS_MAX = 2000;
 
 /**
- * The ages of all revisions at `nowMs`, in ascending spans: old revisions have coarser ones. Of a
- * revision without a time they say that it lies between its neighbours.
+ * The ages of all revisions at `nowMs`, in ascending spans; older revisions have coarser spans. A
+ * revision without a time is given an age between those of its neighbours.
  */
 export function* revisionAges(
   times: Times,

@@ -28,13 +28,19 @@ export const TIMES_BUCKET = `${OWN_BUCKET_PREFIX}times`;
 /** Nanoseconds to find and decode a row, and to find the next record of the store. */
 export const ROW_COST = 15_000;
 const SEEK_COST = 4000;
-/** To pass over a row in memory. */
+/** Nanoseconds to pass over a row in memory. */
 export const SKIP_COST = 50;
 
-/** If compaction leaves so few revisions of a row, each gets a row of its own, which is smaller. */
+/**
+ * If compaction leaves at most this many revisions of a row, each gets a row of its own, to save
+ * space.
+ */
 const SURVIVORS_MAX = 16;
 
-/** Gives an origin to a revision that a tool makes, above all others. Throws PageMiss. */
+/**
+ * Stores the origin of a revision that an offline tool has made. It must be the highest revision.
+ * Throws PageMiss.
+ */
 export function storeOrigin(db: Db, revision: number, origin: Origin): void {
   if (!isTime(origin.timeMs)) return;
   db.bucket(TIMES_BUCKET).put(rowKey(revision), new RowWriter(revision, origin).value);
@@ -46,16 +52,19 @@ export class Times {
   #bucket: Bucket;
   /** Ascending, without overlaps. */
   #rows: Row[] = [];
-  /** The newest row. A start begins a new one. */
+  /**
+   * The newest row, to which revisions are added. After a start of the member, a new row is begun.
+   */
   #open: RowWriter | undefined;
   /** Rows that have grown since the last commit. */
   #unstored = new Map<Row, RowWriter>();
   /**
-   * The compaction for which rows are, or were last, pruned, the one before it, and the next row to
-   * look at. -1: rows may never have been pruned.
+   * `revision` is the compaction for which rows are being pruned, or were last pruned; -1 if they
+   * may never have been. `previous` is the compaction before it, and `next` the revision from which
+   * pruning goes on.
    */
   #pruning = { revision: -1, previous: -1, next: Number.POSITIVE_INFINITY };
-  /** Rows before the `revision` of that compaction that have lost records since they were pruned. */
+  /** Rows before `#pruning.revision` that have lost records since they were pruned. */
   readonly #stale = new Set<Row>();
   /** The stored value that was read last. The changes of a page are often near each other. */
   readonly #recent = { row: undefined as Row | undefined, value: new Writer() };
@@ -86,7 +95,8 @@ export class Times {
       while (cursor.seek(from)) {
         const key = copyBytes(cursor.key);
         const row = readRow(key, cursor.value);
-        // A tool has taken revisions back, and other changes will get their numbers.
+        // A tool has set the revision back. The row is deleted, since new changes will reuse its
+        // numbers.
         if (row !== undefined && row.last > this.#store.currentRevision) this.#bucket.delete(key);
         else if (row !== undefined && row.first > (this.#rows.at(-1)?.last ?? 0)) {
           this.#rows.push(row);
@@ -118,7 +128,8 @@ export class Times {
       open = this.#open = new RowWriter(revision, origin);
       this.#rows.push(open.row);
     }
-    // The open row is the last that a commit stores, so it waits as long as any row does.
+    // A commit stores the open row last. So if any row is unstored, the open row is too, unless it
+    // is new.
     const isNoted = this.#unstored.size > 0 && open.row.first < revision;
     if (!isNoted) this.#unstored.set(open.row, open);
   }
@@ -184,7 +195,7 @@ export class Times {
     if (this.wantsPruning) this.#prune();
   }
 
-  /** Whether there are rows to look at after a compaction, which may have been one of etcd. */
+  /** Whether a compaction has left rows to prune. etcd may have made that compaction. */
   get wantsPruning(): boolean {
     const { compactedRevision, compactionsPending } = this.#store;
     const { revision, next } = this.#pruning;
@@ -222,7 +233,10 @@ export class Times {
     }
   }
 
-  /** The rows that replace a compacted one. The row itself changes last, since PageMiss repeats. */
+  /**
+   * Returns the rows that replace a compacted row. The row's own key is written last, because a
+   * PageMiss makes this function run again.
+   */
   #thin(row: Row, budget: SliceBudget): Row[] {
     const survivors: number[] = [];
     for (let next = row.first; next <= row.last; ) {

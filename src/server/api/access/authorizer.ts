@@ -10,7 +10,7 @@ import { VerifiedTokens } from "./verified-tokens.ts";
 export type Need =
   /** The server does not look at the caller's token. */
   | "nothing"
-  /** No log-in; but if the caller sends a token, the token must be valid. */
+  /** No log-in is needed; but if the caller sends a token, the token must be valid. */
   | "no bad token"
   /** Permissions for the request's keys. Handlers check reads, and `apply` checks writes. */
   | "keys"
@@ -40,8 +40,9 @@ export class Authorizer {
   }
 
   /**
-   * Undefined if the other methods can answer for this call now, as is usual. Otherwise a promise
-   * that resolves when they can, or to the failure with which the call must end.
+   * Returns undefined if the other methods can decide on this call now, which is the usual case.
+   * Otherwise returns a promise: it resolves to undefined when they can, or to the failure with
+   * which the call must end.
    */
   prepare(call: Requester, need: Need): Promise<Failure | undefined> | undefined {
     if (!this.#auth.isEnabled || need === "nothing") return undefined;
@@ -76,7 +77,10 @@ export class Authorizer {
     return this.rightsOf(caller).refusalToRead(key, rangeEnd) ?? this.refusalOfRevision(caller);
   }
 
-  /** A signed token may read only at the revision of the users and roles that it names. */
+  /**
+   * Refuses a signed token that was made at another revision of the users and roles than the
+   * current one.
+   */
   refusalOfRevision(caller: Caller): ErrorName | undefined {
     if (this.#signed === undefined) return undefined;
     const { authRevision } = this.identify(caller) ?? NOBODY;
@@ -97,7 +101,10 @@ export class Authorizer {
     return need === "user" && identity === NOBODY ? "userEmpty" : undefined;
   }
 
-  /** Whether a change that another member has acknowledged already could alter the answer. */
+  /**
+   * Whether the answer could be wrong because this member has yet to apply a change that another
+   * member has acknowledged.
+   */
   #isInDoubt(identity: Identity, need: Need): boolean {
     const isAhead = identity.authRevision > this.#auth.revision;
     return isAhead || this.#refusalOf(identity, need) !== undefined;

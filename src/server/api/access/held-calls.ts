@@ -2,7 +2,10 @@ import { copyBytes } from "../../../common/base/index.ts";
 import type { ServerCall } from "../../../wire/grpc/index.ts";
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 
-/** Messages of all held calls. A call whose message does not fit gets "too many requests". */
+/**
+ * Bytes of the messages of all held calls. A call whose message does not fit gets "too many
+ * requests".
+ */
 export const HELD_BYTES_MAX = 32 * 1024 * 1024;
 
 /** Memory that a kept message needs beside its bytes. */

@@ -24,7 +24,9 @@ export class Logins {
   readonly #credentials: CredentialsPort;
   readonly #logger: BasicLogger;
   readonly #hashing: FairQueue;
-  /** Signatures use the threads that also write the log, so only one is made at a time. */
+  /**
+   * Signing uses the thread pool that also writes the log, so only one token is signed at a time.
+   */
   readonly #signing: FairQueue;
 
   constructor(member: Member, credentials: CredentialsPort, logger: BasicLogger) {
@@ -44,7 +46,8 @@ export class Logins {
 
   /** Resolves to a new token if the password is right. */
   logIn({ name, password }: api.AuthenticateRequest, call: Requester): Promise<string | Failure> {
-    // The queue must not keep a password of a megabyte, and a mere slice of the text would.
+    // Copies the start of the password. The queue must not keep a megabyte alive, as a mere slice
+    // of the string would.
     const beginning = bytesToText(textToBytes(password.slice(0, PASSWORD_BYTES_MAX + 1)));
     return this.#logIn(name, beginning, call);
   }
@@ -57,7 +60,7 @@ export class Logins {
       if ("code" in hash) return hash;
       const token = await this.#propose(name, tokens.kind === "simple" ? tokens.letters() : "");
       if (typeof token !== "string") return token;
-      // If the password was changed meanwhile, nobody learns this token.
+      // If the password was changed meanwhile, the token is discarded and the log-in begins again.
       if (!auth.signsIn(name, hash)) continue;
       if (tokens.kind === "simple") return token;
       const identity = { user: name, authRevision: auth.revision };
@@ -88,7 +91,10 @@ export class Logins {
     return fail(error);
   }
 
-  /** Resolves to the simple token that the entry has made; to an empty text without letters. */
+  /**
+   * Proposes the log-in, and resolves to the simple token that its entry makes; to "" if
+   * `simpleToken` is empty.
+   */
   #propose(name: string, simpleToken: string): Promise<string | Failure> {
     const { promise, resolve } = deferred<string | Failure>();
     const request = encodeMessage(api.InternalAuthenticateRequest, { name, simpleToken });

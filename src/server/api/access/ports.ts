@@ -17,7 +17,7 @@ export interface PasswordPort {
 /** Tokens go through the log, see `auth/simple-tokens.ts`. */
 export interface SimpleTokenPort {
   readonly kind: "simple";
-  /** Letters that nobody can guess. */
+  /** The random part of a new token: letters that nobody can guess. */
   letters(): string;
 }
 

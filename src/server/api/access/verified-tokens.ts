@@ -5,7 +5,7 @@ import type { SignedTokenPort, VerifiedToken } from "./ports.ts";
 /** Tokens that are remembered. At the bound the oldest is forgotten, and verified again later. */
 const TOKENS_MAX = 10_000;
 
-/** Signed tokens whose signature was checked: a check costs more than a whole put. */
+/** A cache of signed tokens whose signature was checked: a check costs more than a whole put. */
 export class VerifiedTokens {
   readonly #port: SignedTokenPort;
   readonly #queue: FairQueue;

@@ -47,7 +47,8 @@ export function refused(message: string): Refused {
 }
 
 function refusalFor(failure: Failure): Refused {
-  // An earlier request of the same call may have stored a key, so the result of the call is open.
+  // An earlier request of the same call may have stored a key, so the outcome of the call is
+  // unknown.
   if (failure === fail("diskStalled")) return new Refused(fail("timeout"));
   return KEPT.has(failure) ? new Refused(failure) : refused(failure.message);
 }

@@ -76,7 +76,8 @@ function withHash(
   { name, password }: api.AuthenticateRequest,
   use: (hash: string) => void,
 ): void {
-  // The name waits in the queue with the password.
+  // The name's length is checked first, because the name is kept in the queue while the password is
+  // hashed.
   if (name.length > NAME_BYTES_MAX) return call.fail(fail("nameTooLong"));
   const hashed = logins.hash(password, call);
   member.spawn(hashed.then((hash) => (typeof hash === "string" ? use(hash) : call.fail(hash))));

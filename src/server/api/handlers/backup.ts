@@ -13,9 +13,12 @@ import { UnreadableLog } from "../../../consensus/member/index.ts";
 import type { HandlerContext } from "../context.ts";
 import { sendPaced, whileOpen } from "../streams.ts";
 
-/** Entries gather for this time, so a backup adds no work to a write. */
+/** Entries are sent in rounds this far apart, so a backup adds no work to each write. */
 const ROUND_MS = 200;
-/** A busy member shortens its rounds to so many entries: memory may keep only 5,000. */
+/**
+ * A busy member shortens its rounds to about this many entries, since only 5,000 may stay in
+ * memory.
+ */
 const ROUND_ENTRIES = 2000;
 const ROUND_MS_MIN = 20;
 /** EntriesResponse.entries. */
@@ -35,7 +38,7 @@ class EntryStream {
   #next: number;
   #isFirst = true;
   #isAsking = false;
-  /** The result of the last question to the quorum, until it is sent; otherwise 0. */
+  /** The applied index when a quorum last confirmed this member; 0 once it has been sent. */
   #confirmedIndex = 0;
 
   constructor(context: HandlerContext, call: ServerCall, from: number) {
@@ -59,7 +62,10 @@ class EntryStream {
     if (this.#call.isOpen) this.#call.end(fail("stopped"));
   }
 
-  /** Sends what is applied now. A member without a quorum does that, too: it may be the last one. */
+  /**
+   * Sends the entries that are applied now. A member without a quorum does so too: it may be the
+   * only one left.
+   */
   async #round(): Promise<void> {
     const { member } = this.#context;
     const { index: last, revision } = member.appliedLog.end;
@@ -87,7 +93,8 @@ class EntryStream {
       revision,
       confirmedIndex: this.#confirmedIndex,
     });
-    // The entries are sent from where they are: a buffer for all would cost more than the rest.
+    // The entries are sent as a part of their own: copying them into one buffer would cost more
+    // than all other work here.
     const head = new Writer();
     head.raw(fields);
     head.tag(ENTRIES_FIELD, BYTES);
@@ -99,7 +106,10 @@ class EntryStream {
     await sending;
   }
 
-  /** To the client, a member that is cut off would look like a cluster in which nobody writes. */
+  /**
+   * Has a quorum confirm that this member is up to date. Otherwise the client could not tell a
+   * member that is cut off from a cluster in which nobody writes.
+   */
   async #askQuorum(): Promise<void> {
     const { member } = this.#context;
     this.#isAsking = true;

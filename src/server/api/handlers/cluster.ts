@@ -62,7 +62,9 @@ export function memberList(context: HandlerContext, bytes: Uint8Array, call: Una
   else read();
 }
 
-/** quord's own call, for clients that reach only this member. It tells no more than `/metrics`. */
+/**
+ * quord's own call, for clients that reach only this member. It reveals no more than `/metrics`.
+ */
 export function peers(context: HandlerContext, _: Uint8Array, call: UnaryCall): void {
   context.reply(call, api.PeersResponse, {
     header: context.header(0),

@@ -56,7 +56,7 @@ async function runFor(
   return { header, leader };
 }
 
-/** Replaces the value of a candidate that campaigns again. */
+/** Replaces the value of a candidate that campaigns a second time. */
 async function renew(client: LocalClient, leader: api.LeaderKey, value: Uint8Array): Promise<void> {
   try {
     await say(client, leader, value);
@@ -103,7 +103,7 @@ async function giveUp(client: LocalClient, { key, rev }: api.LeaderKey) {
   return header;
 }
 
-/** Gives up without an error. If that fails, the key ends with its lease. */
+/** Resigns, and ignores an error: the key is then deleted when its lease ends. */
 async function tryToResign(client: LocalClient, leader: api.LeaderKey): Promise<void> {
   await giveUp(client, leader).catch(() => {});
 }

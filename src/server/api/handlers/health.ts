@@ -46,7 +46,7 @@ export class Health {
     this.#change(this.#reason);
   }
 
-  /** Calls `tell` at each change. The returned function ends that. */
+  /** Calls `notify` at each change, until the returned function is called. */
   watch(notify: () => void): () => void {
     this.#watchers.add(notify);
     return () => this.#watchers.delete(notify);

@@ -27,20 +27,23 @@ import type { HandlerContext } from "../context.ts";
 import { shedding } from "../load/shedding.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
-/** A page ends with the change that brings its records and authors to so many bytes. */
+/** A page ends with the change that brings its records and authors to this many bytes. */
 const PAGE_BYTES_MAX = 512 * 1024;
 
 /** Numbers of fields: ChangesResponse.changes, those of a Change, and KeyValue.mod_revision. */
 const FIELD = { changes: 2, type: 1, kv: 2, prevKv: 3, timeMs: 4, author: 5, cause: 6, mod: 3 };
 
-/** The reply gets its header later. `encoded` has further fields of it. */
+/**
+ * The result of a read: a reply without its header, or a refusal. `encoded` has further fields of
+ * the reply, already encoded.
+ */
 type Answer<T> =
   | { readonly reply: Init<T> & object; readonly encoded?: Uint8Array }
   | Failure
   | ErrorName;
 
 export function changes(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
-  // The read waits, and the buffer behind `bytes` is used again after this function.
+  // The bytes are copied: the read waits, and their buffer is reused after this function returns.
   const request = decodeMessage(api.ChangesRequest, copyBytes(bytes));
   if (request.key.length === 0) return call.fail(fail("emptyKey"));
   answer(context, call, api.ChangesResponse, () =>
@@ -58,7 +61,8 @@ export function revisionAt(context: HandlerContext, bytes: Uint8Array, call: Una
 export function times(context: HandlerContext, bytes: Uint8Array, call: UnaryCall): void {
   const { revisions: revisionsMax } = api.HISTORY_LIMITS;
   const tooMany = invalid(`a request may name at most ${revisionsMax} revisions`);
-  // A number takes at most 11 bytes. A million of them would take too long to decode.
+  // Refuses a long request before decoding it, which would take too long. A number takes at most 11
+  // bytes.
   if (bytes.length > 11 * revisionsMax) return call.fail(tooMany);
   const { revisions } = decodeMessage(api.TimesRequest, bytes);
   if (revisions.length > revisionsMax) return call.fail(tooMany);
@@ -147,7 +151,10 @@ function* readChanges(
   return { reply, encoded: page.changes.view() };
 }
 
-/** Encodes the changes that a request asks for. Records go into it as they are stored. */
+/**
+ * Encodes a page of the changes that a request asks for. Stored records are copied without
+ * decoding.
+ */
 class Page {
   readonly changes = new Writer(4096);
   readonly #state: State;
@@ -163,7 +170,9 @@ class Page {
     this.#limit = Math.min(request.limit || changesDefault, limitMax);
   }
 
-  /** False if there is no room for the change. Throws PageMiss. */
+  /**
+   * Adds the change if it passes the filters. Returns false if the page is full. Throws PageMiss.
+   */
   take({ main, isDelete, record }: PastChange): boolean {
     const { sinceMs, author, prevKv } = this.#request;
     const origin = this.#state.times.of(main);
@@ -186,7 +195,7 @@ class Page {
     }
     w.close(start);
     this.#count++;
-    // Values count in a page of keys, too: they were read.
+    // Values count towards the limit also with `keysOnly`, because they were read all the same.
     this.#bytes += record.length + (previous?.length ?? 0) + (origin?.author.length ?? 0);
     return true;
   }

@@ -37,7 +37,10 @@ export function deleteRange(context: HandlerContext, request: Uint8Array, call: 
   context.proposeAs(call.caller, REQUEST.deleteRange, request, call);
 }
 
-/** With `physical` the client gets the reply when the page file has lost the compacted records. */
+/**
+ * With `physical`, the client gets the reply when the compacted records are removed from the page
+ * file.
+ */
 export function compact(context: HandlerContext, request: Uint8Array, call: UnaryCall): void {
   const { physical, revision } = decodeMessage(api.CompactionRequest, request);
   const { member } = context;

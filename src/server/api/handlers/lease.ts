@@ -144,20 +144,23 @@ function* encodeIds(lessor: Lessor, check: PermissionCheck): Slices<Uint8Array[]
   });
 }
 
-/** Renewals of one stream that wait for the leader. The next ends it: "too many requests". */
+/**
+ * Renewals of one stream that may wait for the leader. One more ends the stream with "too many
+ * requests".
+ */
 const WAITING_RENEWALS_MAX = 200_000;
 
 /**
  * Renews leases, and answers in the order of the requests. The answer for a lease that is gone has
- * TTL 0. Renewals that have to ask the leader hold up the next ones, which wait as ids and then go
- * together.
+ * TTL 0. While a renewal waits for the leader, the next ones are queued, and are then sent as one
+ * batch.
  */
 export function keepAlive(context: HandlerContext, call: ServerCall): void {
   const { member } = context;
   const waiting: bigint[] = [];
   let renewing: Promise<void> | undefined;
   const renewAll = async () => {
-    // The other requests that were read with the first one join it.
+    // Waits a microtask, so that requests from the same read of the socket join the batch.
     await Promise.resolve();
     while (waiting.length > 0 && call.isOpen) {
       const ids = waiting.splice(0, BATCH_RENEWALS_MAX);
@@ -253,7 +256,10 @@ function* refusalToRenew(
   return context.authorizer.refusal(caller, "user") ?? (yield* context.check(caller).useLease(id));
 }
 
-/** False also if the lease has too many keys to check them in one slice. */
+/**
+ * Whether the caller may renew the lease. Also false if the lease has too many keys to check in one
+ * slice.
+ */
 function mayRenewAtOnce(context: HandlerContext, caller: Caller, id: bigint): boolean {
   if (!context.state.auth.isEnabled) return true;
   const { done, value } = refusalToRenew(context, caller, id).next();

@@ -167,7 +167,9 @@ export function snapshot(context: HandlerContext, bytes: Uint8Array, call: Serve
   context.member.spawn(context.slots.serve(call, () => sendSnapshot(context, call)));
 }
 
-/** Bytes in a message, as in etcd, and bytes of one read, which costs a trip to a thread. */
+/**
+ * Bytes in a message, as in etcd, and bytes in one read of the file, which runs in the thread pool.
+ */
 const BLOB_BYTES = 32 * 1024;
 const BLOCK_BYTES = 8 * BLOB_BYTES;
 

@@ -85,7 +85,8 @@ class RangeSender {
     this.#context = context;
     this.#call = call;
     this.#request = request;
-    // Clients can see the size of chunks that are sorted by themselves, so it is etcd's size.
+    // When each chunk is sorted by itself, clients can observe the size of chunks, so etcd's size
+    // is used.
     const isSeen = request.sortTarget !== SORT_TARGET.key;
     this.#chunkBytes = isSeen ? context.limits.requestBytesMax : CHUNK_BYTES;
   }
@@ -133,8 +134,8 @@ class RangeSender {
   }
 
   /**
-   * Sets the size of the next chunk. `ms`: how long the client took for this one; large chunks
-   * would wait in memory for a slow client.
+   * Sets the size of the next chunk. `ms` is how long the client took to read this one. Chunks do
+   * not grow for a slow client, since they would wait in memory.
    */
   #fit(bytes: number, ms: number): void {
     if (bytes < this.#chunkBytes / 2) this.#keys *= ms < SLOW_MS ? 2 : 1;

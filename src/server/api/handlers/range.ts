@@ -25,7 +25,8 @@ export function range(context: HandlerContext, bytes: Uint8Array, call: UnaryCal
     return;
   }
   call.span &&= rangeSpan(call.span, request);
-  // The read may have to wait, and the buffer behind `bytes` is used again after this function.
+  // The key is copied: the read may have to wait, and its buffer is reused after this function
+  // returns.
   request.key = context.arena.copy(request.key);
   if (request.rangeEnd.length > 0) request.rangeEnd = context.arena.copy(request.rangeEnd);
   const read = new RangeRead(context, request, call);

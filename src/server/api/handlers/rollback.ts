@@ -17,11 +17,11 @@ import type { UnaryCall } from "../unary-call.ts";
 
 /** Tag of TxnResponse.succeeded. */
 const SUCCEEDED_TAG = 16 + VARINT;
-/** To check the right to write a key. */
+/** The time that checking the right to write one key takes. */
 const KEY_NANOSECONDS = 500;
 
 interface Prepared {
-  /** The reply, but for its header and revision. */
+  /** The encoded reply, without its header and revision. */
   readonly outcome: Uint8Array;
   readonly seen: number;
   /** Undefined if there is nothing to write. `cost` is for the quota. */
@@ -60,7 +60,8 @@ function* prepare(
   const budget = new SliceBudget();
   let cost = 0;
   for (const write of plan.writes) {
-    // `apply` decides. This check keeps the megabytes of a mere reader out of the log.
+    // `apply` makes the binding check. This early one keeps a user who may only read from putting
+    // megabytes into the log.
     const refusalToWrite = rights.refusalToWrite(write.key);
     if (refusalToWrite !== undefined) return refusalToWrite;
     if (write.kind !== "deleted") cost += costOfPut(write);
@@ -82,7 +83,8 @@ function propose(context: HandlerContext, { outcome, seen, txn }: Prepared, call
     isOwnRequest: true,
     fail: (failure) => call.fail(failure),
     settle: ({ error, message }) => {
-      // A lease that has ended since the plan is a concurrent change, too.
+      // A lease that has ended since the plan was made is reported as a conflict, like any
+      // concurrent change.
       if (error !== undefined && error !== "leaseNotFound") return call.fail(fail(error));
       const header = message && headerIfSucceeded(message);
       if (header === undefined) call.fail(fail("rollbackConflict"));

@@ -15,7 +15,10 @@ export interface Requester {
    * it has sent a password while the cluster had no users.
    */
   readonly token: string | undefined;
-  /** Of the client's verified certificate. Only a member can take it for the user. */
+  /**
+   * The common name in the client's verified certificate. Only a member's backend uses it as the
+   * user.
+   */
   readonly commonName: string | undefined;
   /** Aborts when the client has gone, which cancels the call. */
   readonly signal: AbortSignal;
@@ -23,7 +26,9 @@ export interface Requester {
   readonly whenCapacity: Exchange["whenCapacity"] | undefined;
 }
 
-/** The way to the cluster: calls of etcd's API with encoded messages. They reject with `StatusError`. */
+/**
+ * Carries calls of etcd's API to the cluster, as encoded messages. Calls reject with `StatusError`.
+ */
 export interface Backend {
   /** Whether a call can move to another member when its own has no leader. */
   readonly canFailOver: boolean;

@@ -4,9 +4,15 @@ import type { Backend, EncodedStream, Method, Requester, StreamMethod } from "./
 
 /** Time for one call, with its retries. A member gives up a write after 7 s by default. */
 const CALL_MS = 10_000;
-/** Well below the minute after which a member closes a connection with much unread output. */
+/**
+ * How long a stream may go unread. A member closes a connection with much unread output after a
+ * minute, and this stays well below that.
+ */
 const UNREAD_MS_MAX = 5000;
-/** A caller learns soon that no member takes the connection, and the owner's log does not. */
+/**
+ * Options of the client that has no identity. It waits only briefly for a connection, so that a
+ * caller soon learns of an outage, and it reports no connection events to the owner's log.
+ */
 const STRANGER = { connectWaitMs: 2000, onConnection: undefined };
 
 /**
@@ -39,7 +45,10 @@ export class ClientBackend implements Backend {
     return this.#own.isClosed || this.#anonymous?.isClosed === true;
   }
 
-  /** Leaves the given client open. A late request finds a closed client, and dials nothing. */
+  /**
+   * Closes the anonymous client, and leaves the client given to the constructor open. The anonymous
+   * client is created if need be, so that a late request finds it closed and dials nothing.
+   */
   close(): void {
     this.#stranger().close();
   }
@@ -54,8 +63,9 @@ export class ClientBackend implements Backend {
 }
 
 /**
- * Ends a stream that nobody reads; its watch resumes when the reader is back. All callers share the
- * connections, and a member cuts off a connection on which the events of many streams pile up.
+ * Wraps a stream so that it ends when nobody reads it; the watch resumes when its reader is back.
+ * All callers share the connections, and a member cuts off a connection on which the events of many
+ * streams pile up.
  */
 function endingUnread(stream: EncodedStream): EncodedStream {
   let timer: Timer | undefined;

@@ -16,7 +16,7 @@ import {
 import { kept } from "../../grpc-and-json/index.ts";
 import type { Requester } from "./backend.ts";
 
-/** With more unread bytes, the member sends no more: a watch then keeps only its position. */
+/** With this many unread bytes, the member stops sending: a watch then keeps only its position. */
 const UNREAD_BYTES_MAX = 256 * 1024;
 
 interface LocalCallOptions {
@@ -73,7 +73,10 @@ export class LocalCall implements ServerCall {
 
   readonly cancel = (): void => this.end(CANCELED);
 
-  /** The next answer; undefined if the call has ended well. Rejects with `StatusError`. */
+  /**
+   * The next answer; undefined if the call has ended with the status OK. Rejects with
+   * `StatusError`.
+   */
   async next(): Promise<Message | undefined> {
     if (this.#isFull && this.#unread.length === 0 && this.isOpen) {
       this.#isFull = false;

@@ -9,7 +9,7 @@ import type { Backend, EncodedStream, Method, Requester, StreamMethod } from "./
 import { LocalCall } from "./local-call.ts";
 
 const NO_METADATA = new Metadata([]);
-/** A member that is cut off must end its streams: their readers would wait in vain. */
+/** Makes a member without a leader end its streams, whose readers would otherwise wait in vain. */
 const NEEDS_LEADER = new Metadata([["hasleader", "true"]]);
 
 export interface MemberBackendOptions {
@@ -22,7 +22,7 @@ export interface MemberBackendOptions {
 /** Calls the member's own dispatcher, so that rights, limits and metrics are those of gRPC. */
 export class MemberBackend implements Backend {
   readonly canFailOver = false;
-  /** A member that stops ends the connections of its clients. */
+  /** Always false: a member that stops closes the connections of its clients instead. */
   readonly isClosed = false;
   readonly #options: MemberBackendOptions;
 
@@ -61,11 +61,12 @@ export class MemberBackend implements Backend {
 
   #callerOf({ peer, token, commonName }: Requester): Caller {
     const address = peer || "@";
-    // A certificate of no user must get 401, since many clients send their password only then.
+    // A certificate that names no user is ignored, so that the client gets the status 401. Many
+    // clients send their password only after a 401.
     if (commonName === undefined || this.#options.lacksUser(commonName)) {
       return { address, token: token || undefined };
     }
-    // An empty token stays, so that the password is checked as soon as the cluster has users.
+    // An empty token is kept, so that the password is checked as soon as the cluster has users.
     return { address, token, commonName };
   }
 }

@@ -29,26 +29,30 @@ export function credentialsOf(field: string | undefined): Credentials {
   return { name: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
-/** At the bound the oldest token is dropped, and its user signs in again. */
+/** Tokens in the cache. At this bound the oldest token is dropped, and its user signs in again. */
 const TOKENS_MAX = 16_384;
 
 /**
- * The tokens of users who send their password with each request. A sign-in costs a bcrypt and an
- * entry of the log, so its token is used until the cluster refuses it. The cluster does that as
- * soon as the password has changed.
+ * Caches the tokens of users who send their password with each request. A sign-in costs a bcrypt
+ * and an entry of the log, so its token is used until the cluster refuses it. The cluster does that
+ * as soon as the password has changed.
  *
- * A kept token answers at once, so a guesser could skip bcrypt by dropping each slow attempt. A
- * token therefore serves only the host that has signed in, until that host tries another password.
+ * A cached token answers at once, so a password guesser could skip bcrypt by abandoning each
+ * attempt that is slow. A token therefore serves only the host that has signed in, and only until
+ * that host tries another password.
  */
 export class Tokens {
   /** Only salted digests are kept, so that no password stays in memory. */
   readonly #salt = randomBytes(32).toString("base64");
-  /** By host and name. */
+  /** The cached tokens, by a digest of host and user name. `proof` also covers the password. */
   readonly #tokens = new Map<string, { readonly proof: string; readonly token: string }>();
-  /** By host, name and password. */
+  /** Sign-ins that are under way, by a digest of host, user name and password. */
   readonly #signingIn = new Map<string, Promise<string>>();
 
-  /** Requests of a `peer` with the same credentials share one `signIn`. Rejects with its error. */
+  /**
+   * The user's cached token, or a new one from `signIn`. Concurrent requests of a `peer` with the
+   * same credentials share one `signIn`, and reject with its error.
+   */
   async of(user: User, peer: string, signIn: () => Promise<string>): Promise<string> {
     const key = this.#digest(peer, user.name);
     const proof = this.#digest(key, user.password);
@@ -61,7 +65,7 @@ export class Tokens {
       try {
         return await shared;
       } catch (error) {
-        // The client that began the sign-in may have gone.
+        // If the client that began the shared sign-in has gone, this request begins its own.
         if (!(error instanceof StatusError) || error.code !== CODE.canceled) throw error;
       }
     }
@@ -86,7 +90,7 @@ export class Tokens {
     }
   }
 
-  /** `first` has no space. */
+  /** `first` must contain no space character, because a space separates the two texts. */
   #digest(first: string, second: string): string {
     return hash("sha256", `${this.#salt} ${first} ${second}`, "base64");
   }

@@ -5,13 +5,19 @@ import type { api } from "../../../wire/proto/index.ts";
 import { type Problem, problemOf } from "./problem.ts";
 import type { Session } from "./session.ts";
 
-/** To a member, a stream with one request and one answer looks like a unary call. */
+/**
+ * Renews a lease by a unary call: to a member, a stream with one request and one answer is the
+ * same.
+ */
 const RENEW: Unary<api.LeaseKeepAliveRequest, api.LeaseKeepAliveResponse> = {
   ...lease.keepAlive,
   retry: "repeatable",
 };
 
-/** A cluster raises a short TTL to its minimum, which is at most 75 s. */
+/**
+ * The longest TTL that is stored exactly in a lease's id. The granted TTL cannot be used instead,
+ * since a cluster raises a short TTL to its minimum, which is at most 75 s.
+ */
 const SHORT_SECONDS_MAX = 254;
 
 export interface Granted {
@@ -37,13 +43,17 @@ export class KeyLease {
     this.#key = key;
   }
 
-  /** Grants a lease for `write`, which attaches the key. Revokes it if the write surely fails. */
+  /**
+   * Grants a lease and calls `write`, which attaches the key to it. Revokes the lease if the write
+   * has certainly failed.
+   */
   async withNew<T>(ttlSeconds: number, write: (granted: Granted) => Promise<T>): Promise<T> {
     const granted = await this.#grant(ttlSeconds);
     try {
       return await write(granted);
     } catch (error) {
-      // In an outage the write may still arrive, and the answer should not wait for more calls.
+      // In an outage the lease is kept: the write may still arrive, and the client should not have
+      // to wait for further calls.
       const { status } = error instanceof StatusError ? problemOf(error) : (error as Problem);
       if (status !== 503 && status !== 504) await this.release(granted.id);
       throw error;
@@ -60,13 +70,13 @@ export class KeyLease {
     return TTL > 0 ? { id, ttlSeconds: TTL } : undefined;
   }
 
-  /** Revokes a lease that the key has left, if it is ours and holds no key. Never rejects. */
+  /** Revokes the former lease of the key, if it is ours and holds no key. Never rejects. */
   async release(id = 0n): Promise<void> {
     try {
       const found = await this.#inspect(id);
       if (found?.keys.length === 0) await this.#session.call(lease.revoke, { ID: id });
     } catch {
-      // The lease runs out by itself, and the request has done what it was asked to do.
+      // The error is ignored: the lease expires by itself, and the request has done its work.
     }
   }
 
@@ -78,13 +88,14 @@ export class KeyLease {
         const { TTL } = await this.#session.call(lease.grant, { ID, TTL: ttlSeconds });
         return { id: ID, ttlSeconds: TTL };
       } catch (error) {
-        // A grant that was repeated after a lost answer finds its own lease, which runs out unused.
+        // A grant that was retried after a lost answer finds that its lease exists already. That
+        // lease expires unused, and the loop tries a new id.
         if (!(error instanceof StatusError && error.is("leaseExist"))) throw error;
       }
     }
   }
 
-  /** Undefined if the lease is not ours, or has run out. */
+  /** The TTL and the keys of a lease; undefined if the lease is not ours, or has expired. */
   async #inspect(id: bigint): Promise<api.LeaseTimeToLiveResponse | undefined> {
     if (id <= 0n || id >> 8n !== this.#mark(Number(id >> 39n))) return undefined;
     try {

@@ -38,7 +38,10 @@ const FIELDS_OF_STATUS: Readonly<Record<number, Fields>> = {
   503: { "Retry-After": "1" },
 };
 
-/** Errors whose gRPC code says too little, each with a text where etcd's does, too. */
+/**
+ * HTTP statuses of errors whose gRPC code says too little. `detail` replaces an unclear text of
+ * etcd.
+ */
 const BY_NAME: Partial<Record<ErrorName, readonly [status: number, detail?: string]>> = {
   userEmpty: [401, "the cluster has users: send Basic or Bearer credentials"],
   authFailed: [401],
@@ -60,7 +63,7 @@ const BY_NAME: Partial<Record<ErrorName, readonly [status: number, detail?: stri
   tooManyRequests: [429],
   noSpace: [507],
   notSupportedForLearner: [503],
-  // The lease of a write has run out between its grant and the write.
+  // The lease has expired between its grant and the write that uses it.
   leaseNotFound: [503],
 };
 
@@ -69,11 +72,11 @@ const BY_CODE: Readonly<Record<number, number>> = {
   [CODE.outOfRange]: 400,
   [CODE.unauthenticated]: 401,
   [CODE.permissionDenied]: 403,
-  // Other than by name, this code comes only for a message beyond the limit of gRPC.
+  // Apart from the errors in `BY_NAME`, only a message above gRPC's size limit has this code.
   [CODE.resourceExhausted]: 413,
 };
 
-/** The problem of a failed call. */
+/** Converts the error of a failed call into an HTTP problem. */
 export function problemOf(error: StatusError, { isWrite } = { isWrite: false }): Problem {
   if (error instanceof TimesUnknown) return new Problem(422, error.message);
   if (error instanceof BeforeHistory) return new Problem(410, error.message);

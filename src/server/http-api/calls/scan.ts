@@ -3,7 +3,10 @@ import { FROM_KEY, kv } from "../../../client/core/index.ts";
 import type { api, KeyRange } from "../../../wire/proto/index.ts";
 import type { Session } from "./session.ts";
 
-/** A read is limited by keys only, so each batch is sized by the bytes of the batch before it. */
+/**
+ * A range request can limit keys but not bytes, so the number of keys in each batch is estimated
+ * from the size of the batch before it.
+ */
 const BATCH = { keysFirst: 8, keysMax: 512, growth: 4, bytes: 1024 * 1024 };
 
 export function bytesOf({ key, value }: api.KeyValue): number {
@@ -48,7 +51,7 @@ export class Scan {
     return kvs;
   }
 
-  /** Leaves out the keys before `key`; all keys if it is undefined. */
+  /** Skips the keys before `key`, or all remaining keys if `key` is undefined. */
   skipTo(key: Uint8Array | undefined): void {
     const end = this.#rangeEnd!;
     if (key === undefined || (!equalBytes(end, FROM_KEY) && compareBytes(key, end) >= 0)) {

@@ -14,9 +14,14 @@ import { problemOf } from "./problem.ts";
 import { decodeInSlices, eachInSharedSlices, SLICE_BYTES } from "./slices.ts";
 import { decodeWatchAnswer, type WatchAnswer } from "./watch-answer.ts";
 
-/** A new token can be stale at once only if users or roles change at that moment. */
+/**
+ * Attempts of a call whose token is refused as stale. Few suffice: a new token is stale only if
+ * users or roles change at that very moment.
+ */
 const ATTEMPTS_MAX = 3;
-/** What an event counts in a slice. Its value is not copied, so its length does not matter. */
+/**
+ * The bytes that an event counts for in a slice. Its value is not copied, so its length is ignored.
+ */
 const EVENT_BYTES = 32;
 
 export interface SessionOptions extends Omit<Requester, "token"> {
@@ -62,7 +67,7 @@ export class Session {
     }
   }
 
-  /** Opens a stream for a `Watch`, which yields these answers. */
+  /** Opens a stream for a `Watch`. The events in its answers stay encoded: see `WatchAnswer`. */
   async stream(method: StreamMethod): Promise<MessageStream<api.WatchRequest, WatchAnswer>> {
     const { backend, credentials } = this.#options;
     const token = typeof credentials === "object" ? await this.#tokenOf(credentials) : credentials;
@@ -78,7 +83,9 @@ export class Session {
     };
   }
 
-  /** Opens a stream for a replay of history, whose answers are short and have all their events. */
+  /**
+   * Opens a stream for a replay of history. Its answers are short, so all their events are decoded.
+   */
   async watch(): Promise<WatchStream> {
     const stream = await this.stream(WATCH);
     const next = async () => {
@@ -103,7 +110,7 @@ export class Session {
       : await decodeInSlices(method.response, answer);
   }
 
-  /** The token is empty while the cluster has no users. */
+  /** The user's token, from the cache or a sign-in. It is empty while the cluster has no users. */
   #tokenOf(user: User): Promise<string> {
     return this.#options.tokens.of(user, this.#options.peer, async () => {
       try {

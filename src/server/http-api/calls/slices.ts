@@ -4,9 +4,15 @@ import { decodeMessage, type Schema } from "../../../wire/proto/index.ts";
 import { type EncodedField, encodedFields, Intake } from "../../grpc-and-json/index.ts";
 import { loopTime } from "../../process/index.ts";
 
-/** Work that can wait begins only so early in a turn of the event loop. */
+/**
+ * Work that can wait begins only within this many milliseconds after a turn of the event loop
+ * began.
+ */
 const TURN_MS = 2;
-/** Decoding so many bytes of the smallest keys takes about a millisecond. */
+/**
+ * Bytes in a slice of work. Decoding this many bytes of the smallest keys takes about a
+ * millisecond.
+ */
 export const SLICE_BYTES = 16 * 1024;
 
 const queue = new Intake({
@@ -14,7 +20,9 @@ const queue = new Intake({
   soon: (work) => loopTime.soon(work),
 });
 
-/** Runs `work` now if the turn has time, or else after the work of others that waits already. */
+/**
+ * Runs `work` now if this turn of the event loop has time left, or else queues it after other work.
+ */
 export function whenTime<T>(work: () => T): Promise<T> {
   return new Promise((resolve, reject) => {
     queue.whenTime(() => {
@@ -27,7 +35,7 @@ export function whenTime<T>(work: () => T): Promise<T> {
   });
 }
 
-/** Visits any number of items in slices. All requests share the time of a turn for theirs. */
+/** Visits any number of items in slices. The slices of all requests share the time of each turn. */
 export async function eachInSharedSlices<T>(
   items: Iterable<T>,
   bytesOf: (item: T) => number,

@@ -6,8 +6,9 @@ import { fieldsOf, visitInSlices } from "./slices.ts";
 const EVENTS_FIELD = 11;
 
 /**
- * A response of a watch whose events stay encoded until they are written. One revision may delete
- * a million keys, and each reader that stops would keep them on the heap, at many times their size.
+ * A response of a watch whose events stay encoded until they are written. One revision may delete a
+ * million keys. Decoded, these events would take many times their size on the heap, for each client
+ * that stops reading.
  */
 export interface WatchAnswer extends api.WatchResponse {
   /** Only the last event, which tells `Watch` how far it has come. */

@@ -9,7 +9,9 @@ const { EQUAL, NOT_EQUAL } = api.COMPARE_RESULT;
 type Tags = "*" | readonly number[];
 
 const TAGS_MAX = 64;
-/** The revision of a missing key is 0, and no key has this one. */
+/**
+ * A revision that never matches: a missing key has the revision 0, and other keys have higher ones.
+ */
 const NO_REVISION = -1;
 
 export function etagOf(modRevision: number): { ETag: string } {
@@ -30,7 +32,10 @@ export class Conditions {
     return this.#match === undefined && this.#noneMatch === undefined;
   }
 
-  /** A transaction has no "or", so `compares` must know which of several tags is the key's. */
+  /**
+   * Whether `compares` needs the key's current revision. A transaction has no "or", so it can test
+   * only one of several tags of `If-Match`.
+   */
   get needsRevision(): boolean {
     return typeof this.#match === "object" && this.#match.length > 1;
   }
@@ -42,7 +47,7 @@ export class Conditions {
     return isMatch ? "If-None-Match" : undefined;
   }
 
-  /** The conditions as those of a transaction. */
+  /** Converts the conditions into the comparisons of a transaction. */
   compares(key: Uint8Array, knownRevision = NO_REVISION): Init<api.Compare>[] {
     const is = (result: number, modRevision: number): Init<api.Compare> => {
       return { key, target: api.COMPARE_TARGET.MOD, result, modRevision };
@@ -56,7 +61,7 @@ export class Conditions {
     return [...compares, is(EQUAL, tag)];
   }
 
-  /** The problem of a key with this revision, for which the conditions have failed. */
+  /** The problem 412 for a key that has this revision and fails the conditions. */
   refusal(modRevision: number): Problem {
     const field = this.failing(modRevision) ?? "If-Match";
     if (modRevision === 0) return new Problem(412, `${field} fails: the key does not exist`);
@@ -70,10 +75,11 @@ function has(tags: Tags, modRevision: number): boolean {
 }
 
 /**
- * Leaves out tags that no key can have. Digits without quotes pass, since shells eat quotes.
+ * Parses the field, and leaves out tags that no key can have. Digits without quotes are accepted,
+ * since shells remove quotes.
  *
- * A proxy that compresses a value makes its tag weak (nginx), or appends the coding (Apache).
- * Such a tag still names one revision, so it counts also where RFC 9110 asks for a strong one.
+ * A proxy that compresses a value makes its tag weak (nginx), or appends the coding (Apache). Such
+ * a tag still names one revision, so it is accepted also where RFC 9110 asks for a strong one.
  */
 function tagsOf(head: RequestHead, name: "If-Match" | "If-None-Match"): Tags | undefined {
   const text = head.field(name.toLowerCase());

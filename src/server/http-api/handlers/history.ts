@@ -1,4 +1,4 @@
-/** The past of keys: a page of their changes, a page of their differences, a time's revision. */
+/** Handlers of `/v1/history`, `/v1/diff` and `/v1/revision`: the past of keys. */
 import { bytesToText, compareBytes, keyAfter } from "../../../common/base/index.ts";
 import type { api, KeyRange } from "../../../wire/proto/index.ts";
 import { kv } from "../../../client/core/index.ts";
@@ -24,9 +24,12 @@ import { nextJson, type Query, rangeOf } from "./query.ts";
 import type { ApiRequest } from "./request.ts";
 
 export const CHANGES_DEFAULT = 100;
-/** A page of differences compares at most so many keys, in steps that each fit into a turn. */
+/**
+ * A page of differences compares `keys` keys in each step, which fits into a turn of the event
+ * loop, and takes at most `steps` steps.
+ */
 const COMPARED = { keys: 500, steps: 50 };
-/** Each read that is under way may hold a value of the largest size. */
+/** Concurrent reads of values. Each of them may hold a value of the largest size in memory. */
 const VALUE_READS_MAX = 4;
 
 export async function findRevision({ query, session, reply }: ApiRequest): Promise<void> {
@@ -53,7 +56,7 @@ export async function listChanges(request: ApiRequest): Promise<void> {
     until: await revisionIn(request, "until"),
   };
   const { changes, cursor, compactRevision, hasTimes } = await changesPage(session, asked, after);
-  // `15m ago` must not move from page to page.
+  // The link to the next page has an absolute time, so that `15m ago` does not move between pages.
   const pinned = { since: since?.kind === "time" ? timeJson(since.timeMs) : since?.revision };
   function* json(): Generator<string> {
     yield `{"hasTimes":${hasTimes},"compactRevision":${Math.max(0, compactRevision)},"changes":`;

@@ -2,13 +2,15 @@ import { isUtf8 } from "node:buffer";
 import { bytesToBase64, bytesToText } from "../../../common/base/index.ts";
 import type { api } from "../../../wire/proto/index.ts";
 
-/** JSON on one line. It escapes all characters that a terminal, or a reader of lines, would obey. */
+/**
+ * JSON on one line. Also escapes characters that a terminal takes for commands, or that end a line.
+ */
 export function jsonText(value: unknown): string {
   const escaped = (control: string) => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`;
   return JSON.stringify(value).replaceAll(/[\u007f-\u009f\u2028\u2029]/g, escaped);
 }
 
-/** Escaping so many characters takes a millisecond if each of them needs it. */
+/** Characters in one piece of a long text. Escaping all of them takes a millisecond. */
 export const PIECE_CHARS = 4096;
 
 const isLong = (value: unknown): value is string =>
@@ -47,7 +49,7 @@ export function* jsonList<T>(items: Iterable<T>, toJson: (item: T) => object): G
   yield separator === "[" ? "[]" : "]";
 }
 
-/** An object that begins with `start`, and whose last member is a list. */
+/** The JSON of an object whose last member is a list. `start` is the text up to that list. */
 export function* listed<T>(start: string, items: Iterable<T>, toJson: (item: T) => object) {
   yield start;
   yield* jsonList(items, toJson);

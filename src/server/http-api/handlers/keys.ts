@@ -53,7 +53,9 @@ export async function putKey(request: ApiRequest): Promise<void> {
   reply.json(stored, etagOf(stored.revision));
 }
 
-/** A request that repeats the one before it only renews the lease: it is a heartbeat. */
+/**
+ * Writes a key with a TTL. If value and TTL are unchanged, only the lease is renewed: a heartbeat.
+ */
 async function putWithTtl(target: Target, value: Uint8Array, ttlSeconds: number): Promise<Stored> {
   const { session, key, conditions } = target;
   const leases = new KeyLease(session, key);
@@ -64,7 +66,8 @@ async function putWithTtl(target: Target, value: Uint8Array, ttlSeconds: number)
   if (renewed !== undefined) {
     const ttl = renewed.ttlSeconds;
     if (equalBytes(pair!.value, value)) return { revision: modRevision, ttl };
-    // A lease that the key has left is about to be revoked, and must not get the key back.
+    // The put requires that the key still has this lease. If another request has moved the key
+    // meanwhile, the lease is about to be revoked.
     const hasLease = { key, target: api.COMPARE_TARGET.LEASE, lease: renewed.id };
     const { header, succeeded } = await session.call(kv.txn, {
       compare: [hasLease, ...conditions.compares(key, modRevision)],
@@ -85,7 +88,8 @@ export async function deleteKey(request: ApiRequest): Promise<void> {
   const { session, key } = target;
   const remove = (prevKv: boolean) => write(target, { requestDeleteRange: { key, prevKv } });
   const { header, responses } = await remove(true).catch((error: unknown) => {
-    // A user who may only write cannot learn the key's lease, which then runs out by itself.
+    // `prevKv` needs the right to read. A user who may only write deletes without it, and the key's
+    // lease then expires by itself.
     if (error instanceof StatusError && error.is("permissionDenied")) return remove(false);
     throw error;
   });
@@ -112,7 +116,8 @@ async function write(target: Target, change: Init<api.RequestOp>): Promise<api.T
   const answer = await session.call(kv.txn, {
     compare: conditions.compares(key, known?.kvs[0]?.modRevision),
     success: [change],
-    // The read needs a permission that a plain write does not.
+    // Without conditions the key is not read, since a read needs a permission that a write does
+    // not.
     failure: conditions.isEmpty ? [] : [{ requestRange: read }],
   });
   if (answer.succeeded) return answer;

@@ -10,12 +10,15 @@ import { nextJson, type Query } from "./query.ts";
 import type { ApiRequest } from "./request.ts";
 
 export const ENTRIES_MAX = 1000;
-/** A page ends early behind the key with which it reaches so many bytes. */
+/** A page ends early, after the key with which it reaches this many bytes. */
 export const PAGE_BYTES = 4 * 1024 * 1024;
-/** Each large directory costs a read, for which etcd counts the whole range (etcd #16510). */
+/**
+ * Reads for one page. Skipping a large directory costs a read, and for each read etcd counts the
+ * whole range (etcd #16510).
+ */
 const READS_MAX = 100;
 
-/** How keys fall into directories. */
+/** Groups keys into directories, by the prefix and the delimiter of the query. */
 class Tree {
   readonly prefix: Uint8Array;
   readonly #delimiter: Uint8Array;
@@ -25,7 +28,7 @@ class Tree {
     this.#delimiter = query.bytes("delimiter") ?? EMPTY_BYTES;
   }
 
-  /** The key up to the first delimiter behind the prefix; undefined if there is none. */
+  /** The key up to the first delimiter after the prefix; undefined if there is none. */
   directoryOf(key: Uint8Array): Uint8Array | undefined {
     if (this.#delimiter.length === 0) return undefined;
     const bytes = Buffer.from(key.buffer, key.byteOffset, key.length);
@@ -33,7 +36,10 @@ class Tree {
     return at < 0 ? undefined : key.subarray(0, at + this.#delimiter.length);
   }
 
-  /** The lowest key behind an entry; undefined if there is none. */
+  /**
+   * The lowest key that sorts after a key, or after all keys of its directory; undefined if none
+   * does.
+   */
   keyAfter(entry: Uint8Array): Uint8Array | undefined {
     const directory = this.directoryOf(entry);
     return directory === undefined ? keyAfter(entry) : endOfPrefix(directory);
@@ -59,7 +65,7 @@ export async function listKeys(request: ApiRequest): Promise<void> {
     throw new Problem(400, "after must begin with the prefix");
   }
   if (query.names.includes("after")) scan.skipTo(tree.keyAfter(after));
-  // An empty page needs its revision, and the check of the caller's rights, too.
+  // Even an empty page makes one read, which gives the revision and checks the caller's rights.
   const page = scan.isDone ? await scan.next().then(() => EMPTY) : await read(scan, tree, limit);
   await reply.jsonInParts(pageJson(page, { query, revision: scan.revision, hasValue }));
 }
@@ -80,7 +86,7 @@ async function read(scan: Scan, tree: Tree, limit: number): Promise<Page> {
       if (directory === undefined) pairs.push(pair);
       else directories.push(directory);
       last = directory ?? pair.key;
-      // A directory is a view of the pair, and keeps its bytes in memory, too.
+      // A directory's name is a view into its first pair, and so keeps that whole pair in memory.
       bytes += bytesOf(pair);
     }
     if (last !== undefined) scan.skipTo(tree.keyAfter(last));

@@ -9,7 +9,7 @@ import type { ApiRequest } from "./request.ts";
 export function pointIn(query: Query, name: string): Point | undefined {
   const bytes = query.bytes(name);
   if (bytes === undefined) return undefined;
-  // A `+` that was not escaped has become a space.
+  // Restores the `+` of a time offset: in a query, a `+` that was not escaped becomes a space.
   const text = bytesToText(bytes).replace(/(:\d\d(?:\.\d+)?) {1,2}(\d\d(?::?\d\d)?)$/, "$1+$2");
   try {
     return parsePoint(text, { zoneOf: refuseZone });
@@ -18,12 +18,18 @@ export function pointIn(query: Query, name: string): Point | undefined {
   }
 }
 
-/** The server's zone says nothing of the caller's, and loading the names would hold the event loop. */
+/**
+ * Refuses a time that needs a time zone. The server's zone need not be the caller's, and loading
+ * the names of zones would block the event loop.
+ */
 function refuseZone(): never {
   throw new PointError("end it with Z for UTC, or with an offset such as +01:00");
 }
 
-/** The revision of a parameter. The response warns if a clock went back over its time. */
+/**
+ * The revision that a parameter names, directly or by a time. Adds a warning to the response if a
+ * clock was set back across that time.
+ */
 export async function revisionIn(request: ApiRequest, name: string): Promise<number | undefined> {
   const point = pointIn(request.query, name);
   if (point === undefined) return undefined;
@@ -32,7 +38,9 @@ export async function revisionIn(request: ApiRequest, name: string): Promise<num
   return revision;
 }
 
-/** The revision that `rev` or `at` asks for. The response names that of `at`. */
+/**
+ * The revision that `rev` or `at` asks for. For `at`, the response names it in `Quord-Revision`.
+ */
 export async function revisionToRead(request: ApiRequest): Promise<number | undefined> {
   const revision = request.query.number("rev");
   if (!request.query.names.includes("at")) return revision;

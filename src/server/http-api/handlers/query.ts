@@ -30,7 +30,7 @@ export class Query {
   /** Values have one character for each byte. */
   readonly #values = new Map<string, string>();
 
-  /** Refuses other names than `known`: a mistyped `ttl` must not store a key for ever. */
+  /** Refuses names that are not in `known`: a mistyped `ttl` must not store a key for ever. */
   constructor(rawQuery: string, known: readonly string[]) {
     for (const pair of rawQuery.split("&")) {
       if (pair === "") continue;
@@ -76,7 +76,7 @@ export class Query {
   }
 }
 
-/** The keys that `key` or `prefix` names; all keys without both. Throws `Problem`. */
+/** The keys that `key` or `prefix` names; all keys if neither is given. Throws `Problem`. */
 export function rangeOf(query: Query): KeyRange {
   const [key, prefix] = [query.bytes("key"), query.bytes("prefix")];
   if (key === undefined) return prefixRange(prefix ?? EMPTY_BYTES);
@@ -87,8 +87,8 @@ export function rangeOf(query: Query): KeyRange {
 }
 
 /**
- * The member `next` of a page, with its comma: the same query, but for the `changed` parameters.
- * An escaped URL has no character that JSON would escape.
+ * The JSON member `next` of a page, with the comma before it: a URL with the same query, except for
+ * the `changed` parameters. An escaped URL has no character that JSON would escape.
  */
 export function* nextJson(
   path: string,

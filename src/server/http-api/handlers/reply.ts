@@ -7,8 +7,9 @@ const JSON_TYPE: Fields = { "Content-Type": "application/json" };
 const UNSENT_BYTES_MAX = 1024 * 1024;
 
 /**
- * In every response. A browser neither runs a stored value, nor keeps it on its disk, nor embeds it
- * in a foreign page: over plain HTTP, such a request has no field by which the guard could tell.
+ * Header fields of every response. They keep a browser from running a stored value, caching it, or
+ * embedding it in a foreign page. The guard cannot refuse an embedding: over plain HTTP, no field
+ * of the request reveals it.
  */
 const SAFETY: Fields = {
   "Cache-Control": "no-store",
@@ -80,7 +81,7 @@ export class Reply {
     if (!this.signal.aborted) this.#exchange.begin(200, this.#with(fields));
   }
 
-  /** Resolves when the texts are written, or the client has gone. Await each call. */
+  /** Resolves when the texts are written, or the client has gone. Await it before the next call. */
   async write(texts: Iterable<string>): Promise<void> {
     const writer = this.#writer!;
     await whenTime(() => this.signal.aborted || writer.write(inParts(texts)));
@@ -88,7 +89,10 @@ export class Reply {
     await new Promise<void>((resolve) => writer.finish((this.#wake = resolve)));
   }
 
-  /** Resolves when the client has fetched the bytes, or has gone. They must not change any more. */
+  /**
+   * Resolves when the client has fetched the bytes, or has gone. The caller must not change the
+   * bytes afterwards.
+   */
   async writeBytes(bytes: Uint8Array): Promise<void> {
     if (this.signal.aborted) return;
     this.#exchange.write(bytes);
@@ -105,7 +109,10 @@ export class Reply {
     if (!this.signal.aborted) this.#exchange.end();
   }
 
-  /** A response that never ends by itself takes the end of the client's half for its leaving. */
+  /**
+   * Ends the response when the client closes its sending side. For responses that never end by
+   * themselves.
+   */
   endAtHalfClose(): void {
     this.#exchange.onHalfClosed = () => {
       if (!this.hasBegun) this.begin({});
@@ -115,7 +122,7 @@ export class Reply {
   }
 
   #abort(): void {
-    // The default reason is an exception, whose stack is of no use here.
+    // A text as the reason avoids the default, which is an exception with a useless stack.
     this.#gone.abort("gone");
     this.#writer?.stop();
     this.#wake?.();

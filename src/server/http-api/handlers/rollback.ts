@@ -22,7 +22,7 @@ export async function makeRollback(request: ApiRequest): Promise<void> {
   const { query, body, session, reply } = request;
   const seen = query.number("seen");
   if (body.length > 0) throw new Problem(400, "a rollback has its parameters in the query");
-  // An unset variable of the shell makes an empty prefix.
+  // Guards against an accident: an unset variable of the shell makes an empty prefix.
   if (seen === undefined && query.is("prefix", ""))
     throw new Problem(400, "a rollback of all keys needs seen, from a preview");
   const { range, to } = await targetOf(request);

@@ -31,12 +31,14 @@ import { type ApiRequest, TTL_SECONDS_MAX } from "./request.ts";
 
 /** A transaction that only reads may be repeated at another member. */
 const READ = { ...kv.txn, retry: "repeatable" } as const;
-/** The directory has a lower limit, for the fields without their white space. */
+/**
+ * Longest body of a registration. `client/directory` has a lower limit, which ignores white space.
+ */
 const BODY_BYTES_MAX = 64 * 1024;
 /** The usual length of a record. */
 const INSTANCE_BYTES = 100;
 
-/** Counting holds the whole directory in memory. */
+/** Counting holds the whole directory in memory, so the counts of one host run one at a time. */
 const countings = new HostQueues();
 
 export async function listServices({ head, session, reply }: ApiRequest): Promise<void> {
@@ -93,7 +95,8 @@ async function readService(
   } catch (error) {
     const isAway = error instanceof StatusError && error.isOutage;
     if (!isAway || catalog === undefined || !catalog.isReady || !catalog.isStale) throw error;
-    // Nobody has checked the caller, so it gets no more than the targets for Prometheus show.
+    // The cluster could not check the caller's rights, so the answer leaves out `reason`: it shows
+    // no more than the page of targets for Prometheus does.
     const instances = catalog
       .instances(service)
       .map((one) => Object.assign({}, one, { reason: "" }));
@@ -102,7 +105,9 @@ async function readService(
   }
 }
 
-/** A request that repeats the one before it only renews the lease: it is a heartbeat. */
+/**
+ * Registers an instance. If record and TTL are unchanged, only the lease is renewed: a heartbeat.
+ */
 export async function register(request: ApiRequest): Promise<void> {
   const { query, session, reply } = request;
   const offer: Offer = { ...descriptionIn(request.body), ...namedIn(request) };

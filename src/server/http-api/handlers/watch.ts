@@ -19,17 +19,20 @@ const KEEP_ALIVE_MS = 15_000;
 /** How long an `EventSource` waits before it connects again. */
 const RETRY_MS = 500;
 
-/** The second field keeps nginx from holding events back. */
+/** Header fields of the stream. `X-Accel-Buffering` keeps nginx from holding events back. */
 const FIELDS = { "Content-Type": "text/event-stream; charset=utf-8", "X-Accel-Buffering": "no" };
 
-/** With an empty id, a reader that loses the stream before `ready` would fall back to `since`. */
+/**
+ * The id of the event `reset`. With an empty id, a client that loses the stream before `ready`
+ * would reconnect from the old `since` of its URL.
+ */
 const RESET_ID = "reset";
 
-/** Why the reader must forget what it knows. */
+/** Why the client must discard its copy of the keys. */
 type Reset = "start" | "compacted" | "restored";
-/** The revision up to which the reader has everything, or why it has nothing. */
+/** The revision up to which the client has all changes, or the reason why it must start over. */
 type Position = number | Reset;
-/** A stream with `once` has sent its news. */
+/** Takes the place of a position when a stream with `once` has sent its events and must end. */
 const DONE = "done";
 
 export async function watchKeys({ head, query, session, reply }: ApiRequest): Promise<void> {
@@ -44,7 +47,8 @@ export async function watchKeys({ head, query, session, reply }: ApiRequest): Pr
   } catch (error) {
     if (!(error instanceof StatusError)) throw error;
     const problem = problemOf(error);
-    // An `EventSource` gives up for good at any other status than 200.
+    // An `EventSource` never reconnects after a status other than 200, so it gets a temporary
+    // problem as an event.
     const wouldGiveUp = problem.isPassing && head.field("accept") === "text/event-stream";
     if (!reply.hasBegun && !wouldGiveUp) throw problem;
     await stream.send(event("problem", [jsonText(problem.json)]));
@@ -54,7 +58,7 @@ export async function watchKeys({ head, query, session, reply }: ApiRequest): Pr
   reply.end();
 }
 
-/** Undefined if the reader has no complete copy. */
+/** The revision up to which the client has all changes; undefined if it has no complete copy. */
 function knownRevision(query: Query, lastId: string): number | undefined {
   const since = query.number("since", { min: 0 });
   if (lastId === "") return since;
@@ -83,7 +87,8 @@ class EventStream {
   /** Resolves when the client has gone, or `once` is fulfilled. Rejects with `StatusError`. */
   async run(known: number | undefined, { isEventId }: { isEventId: boolean }): Promise<void> {
     let position: Position | typeof DONE = known === undefined ? "start" : await this.#check(known);
-    // A reader may have kept `since` from before a restore, so only a Unix time is a mistake.
+    // A `since` in the future may date from before a restore, and leads to a reset. It is refused
+    // only if it looks like a Unix time.
     if (position === "restored" && !isEventId && unixTimeMs(known!) !== undefined) {
       throw new FutureRevision(known!);
     }
@@ -94,7 +99,10 @@ class EventStream {
     }
   }
 
-  /** The response begins with its first event, so that a refusal still gets its own status. */
+  /**
+   * Sends events. The response begins only with its first event, so that an earlier refusal can
+   * still have its own HTTP status.
+   */
   send(pieces: Iterable<string>): Promise<void> {
     this.#begin();
     return this.#reply.write(pieces);
@@ -112,7 +120,10 @@ class EventStream {
     this.#reply.interject(`retry: ${RETRY_MS}\n\n`);
   }
 
-  /** A reader that is ahead of a linearizable read knows a history that a restore has undone. */
+  /**
+   * Checks the client's revision. If that is ahead of a linearizable read, a restore has taken the
+   * cluster back.
+   */
   async #check(known: number): Promise<Position> {
     const { header } = await this.#session.call(kv.range, {
       key: this.#range.key,
@@ -139,7 +150,7 @@ class EventStream {
     return DONE;
   }
 
-  /** Sends the changes behind a revision, for as long as the cluster has them. */
+  /** Sends the changes after a revision, for as long as the cluster has them. */
   async #follow(revision: number): Promise<Position | typeof DONE> {
     const { signal, canFailOver } = this.#session;
     const options = { signal, endsAfterRestore: true, endsWithoutLeader: !canFailOver };
@@ -149,7 +160,8 @@ class EventStream {
     for await (const answer of watch) {
       if (answer.canceled) {
         if (answer.compactRevision === 0) throw whyCanceled(answer);
-        // `Watch` finds a restore out when a member confirms the watch; a compaction comes later.
+        // `Watch` reports a restore with the answer that confirms the watch, and a compaction
+        // later.
         return answer.created ? "restored" : "compacted";
       }
       if (!isReady) await this.send(milestone("ready", revision));
@@ -189,7 +201,7 @@ function milestone(name: "ready" | "progress", revision: number): Generator<stri
   return event(name, [`{"revision":${revision}}`], revision);
 }
 
-/** The id comes last, since some readers note it before the event is complete. */
+/** One event. The id comes last, since some clients record it before the event is complete. */
 function* event(name: string, data: Iterable<string>, id?: number | string): Generator<string> {
   yield `event: ${name}\ndata: `;
   yield* data;
