@@ -97,7 +97,7 @@ export const SUITES: Groups = {
     [
       "console",
       "console/main.ts",
-      3,
+      15,
       "etcd, chromium, nginx, openssl",
       "the console's views in Chromium",
     ],
