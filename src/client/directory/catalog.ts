@@ -5,9 +5,9 @@ import { api } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, Deadline, kv, pagesOf } from "../core/index.ts";
 import { RangeFollower } from "../recipes/index.ts";
 import { CatalogFile } from "./catalog-file.ts";
-import { Grace } from "./grace.ts";
+import { GracePeriod } from "./grace.ts";
 import type { Instance } from "./instance.ts";
-import { LastingFailures } from "./lasting.ts";
+import { RepeatedFailures } from "./repeated-failures.ts";
 import { DIRECTORY } from "./layout.ts";
 import { type Listing, NOTHING, Table } from "./table.ts";
 
@@ -65,10 +65,10 @@ export class Catalog implements CatalogView {
   readonly #subscribers = new Set<(services: ReadonlySet<string>) => void>();
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
-  readonly #failures = new LastingFailures();
+  readonly #failures = new RepeatedFailures();
   /** When the present absence of the cluster begins to count as an outage. */
   #outageAt = Deadline.in(OUTAGE_MS);
-  #grace: Grace | undefined;
+  #grace: GracePeriod | undefined;
   #lastChange: Promise<unknown> = Promise.resolve();
 
   /** Begins to follow the cluster, until `close`. */
@@ -132,7 +132,7 @@ export class Catalog implements CatalogView {
         this.#notify(new Set());
       },
       onError: (error) => {
-        if (this.#failures.isNews(error)) onError(error);
+        if (this.#failures.isNew(error)) onError(error);
       },
     });
   }
@@ -142,7 +142,7 @@ export class Catalog implements CatalogView {
   }
 
   /** What changes the table. */
-  get #editor(): Grace | Table {
+  get #editor(): GracePeriod | Table {
     return this.#grace ?? this.#table;
   }
 
@@ -154,7 +154,7 @@ export class Catalog implements CatalogView {
   }
 
   /** Drops the records that are still missing. If the copy is stale by then, the next list does. */
-  async #endLater(grace: Grace): Promise<void> {
+  async #endLater(grace: GracePeriod): Promise<void> {
     const { signal } = this.#closing;
     await grace.awaitOwners(signal);
     await this.#inOrder(async () => {
@@ -168,7 +168,7 @@ export class Catalog implements CatalogView {
 
   /** A list that fails leaves the table half changed. Nothing is published before the next list. */
   async #list(): Promise<number> {
-    const grace = this.isReady && this.#outageAt.expired ? new Grace(this.#table) : undefined;
+    const grace = this.isReady && this.#outageAt.expired ? new GracePeriod(this.#table) : undefined;
     this.#grace = grace ?? this.#grace;
     let revision = 0;
     const pages = pagesOf(DIRECTORY, { pageSize: PAGE_SIZE }, async (rest) => {

@@ -8,21 +8,21 @@ import {
   keyOf,
   moveOps,
   type Named,
-  placeOf,
+  keyPartsOf,
   readTxn,
-  twinOf,
+  oppositeKeyOf,
 } from "./layout.ts";
 import type { Listing } from "./table.ts";
 
 /** A record, and the key that it has on the other shelf. */
-export interface Found {
+export interface StoredRecord {
   readonly pair: api.KeyValue;
   readonly address: string;
   readonly isUp: boolean;
   readonly verdict: Instance["health"];
   /** The owner's reason for its verdict. */
   readonly reason: string;
-  readonly twin: Uint8Array;
+  readonly oppositeKey: Uint8Array;
 }
 
 type Ops = Init<api.RequestOp>[];
@@ -53,22 +53,22 @@ export function undrain(client: Client, named: Named, context: CallContext): Pro
     for (const record of records) {
       if (record.isUp || record.verdict !== "passing") continue;
       // An owner that knows no drains may have written a newer record meanwhile.
-      const isOutdated = records.some(({ pair }) => equalBytes(pair.key, record.twin));
+      const isOutdated = records.some(({ pair }) => equalBytes(pair.key, record.oppositeKey));
       ops.push(...(isOutdated ? [{ requestDeleteRange: { key: record.pair.key } }] : move(record)));
     }
     return ops;
   });
 }
 
-const move = ({ pair, twin }: Found): Ops =>
-  moveOps(pair.key, { key: twin, value: pair.value, lease: pair.lease });
+const move = ({ pair, oppositeKey }: StoredRecord): Ops =>
+  moveOps(pair.key, { key: oppositeKey, value: pair.value, lease: pair.lease });
 
 /** Plans again whenever an owner has written between the read and the transaction. */
 async function change(
   client: Client,
   named: Named,
   context: CallContext,
-  plan: (records: readonly Found[]) => Ops,
+  plan: (records: readonly StoredRecord[]) => Ops,
 ): Promise<void> {
   for (;;) {
     const { header, responses } = await client.call(kv.txn, readTxn(named.service), context);
@@ -93,14 +93,14 @@ async function change(
 }
 
 /** What a key of `readTxn` holds. Undefined for a mark and for a broken record. */
-export function recordOf(pair: api.KeyValue): Found | undefined {
+export function recordOf(pair: api.KeyValue): StoredRecord | undefined {
   const key = bytesToAnyText(pair.key);
-  const place = placeOf(key)!;
-  if (place.shelf === "mark") return undefined;
+  const parts = keyPartsOf(key)!;
+  if (parts.root === "mark") return undefined;
   try {
-    const { address, health: verdict, reason } = decodeRecord(place, pair.value);
-    const twin = anyTextToBytes(twinOf(key)!);
-    return { pair, address, isUp: place.shelf === "up", verdict, reason, twin };
+    const { address, health: verdict, reason } = decodeRecord(parts, pair.value);
+    const oppositeKey = anyTextToBytes(oppositeKeyOf(key)!);
+    return { pair, address, isUp: parts.root === "up", verdict, reason, oppositeKey };
   } catch {
     return undefined;
   }

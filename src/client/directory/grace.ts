@@ -1,5 +1,5 @@
 import { sleep } from "../../common/timers/index.ts";
-import { twinOf } from "./layout.ts";
+import { oppositeKeyOf } from "./layout.ts";
 import type { Pair, Table } from "./table.ts";
 
 /** Time for owners to connect. Each further second must bring instances back. */
@@ -11,7 +11,7 @@ const RETURN_SECONDS_MAX = 30;
  * owners comes back without leases. So a record that has vanished without a trace stays in the
  * table while its owner may still return. All other changes, such as a failed check, count at once.
  */
-export class Grace {
+export class GracePeriod {
   readonly #table: Table;
   /** The keys that only the table still has. */
   readonly #missing = new Set<string>();
@@ -29,9 +29,9 @@ export class Grace {
   /** As `Table.put`. An owner may return with another verdict, and so under the other key. */
   put(pair: Pair): string {
     const key = this.#table.put(pair);
-    const twin = twinOf(key);
-    if (twin !== undefined && this.#missing.delete(twin)) {
-      this.#table.delete(twin);
+    const oppositeKey = oppositeKeyOf(key);
+    if (oppositeKey !== undefined && this.#missing.delete(oppositeKey)) {
+      this.#table.delete(oppositeKey);
       this.#hasReturns = true;
     }
     if (this.#missing.delete(key)) this.#hasReturns = true;
@@ -40,8 +40,8 @@ export class Grace {
 
   /** As `Table.delete` for a mark, and for a record that has moved. Keeps any other record. */
   delete(key: string): void {
-    const twin = twinOf(key);
-    if (twin === undefined || this.#table.has(twin)) this.#table.delete(key);
+    const oppositeKey = oppositeKeyOf(key);
+    if (oppositeKey === undefined || this.#table.has(oppositeKey)) this.#table.delete(key);
     else this.#missing.add(key);
   }
 

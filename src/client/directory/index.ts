@@ -6,7 +6,7 @@
  * `reason.ts`, consumers `catalog.ts` with its `grace.ts`, and operators `rows.ts` and `drain.ts`.
  */
 export { Catalog, type CatalogOptions, type CatalogView } from "./catalog.ts";
-export { drain, drainOrder, type Found, recordOf, undrain } from "./drain.ts";
+export { drain, drainOrder, type StoredRecord, recordOf, undrain } from "./drain.ts";
 export {
   addressProblem,
   type Drain,
@@ -30,5 +30,5 @@ export {
 export { StoredReason } from "./reason.ts";
 export { Registrar, type RegistrarOptions } from "./registrar.ts";
 export { countStates, type Row, rowsOf, type State, STATES } from "./rows.ts";
-export { standingsOf, standingsTxn, unchangedRecord } from "./standing.ts";
+export { instanceKeysOf, instanceKeysTxn, unchangedRecord } from "./instance-keys.ts";
 export { type Listing, listingOf, listingsOf, Table } from "./table.ts";

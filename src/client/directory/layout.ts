@@ -33,8 +33,8 @@ const ROOTS = { down: "services-down/", mark: "services-drained/", up: "services
 const NO_TAGS: Instance["tags"] = Object.freeze([]);
 const NO_METADATA: Instance["metadata"] = Object.freeze({});
 
-export type Shelf = keyof typeof ROOTS;
-export const SHELVES = Object.keys(ROOTS) as readonly Shelf[];
+export type KeyRoot = keyof typeof ROOTS;
+export const KEY_ROOTS = Object.keys(ROOTS) as readonly KeyRoot[];
 
 /** One range, so that one watch sees a move whole. It also has strangers, such as `services.json`. */
 export const DIRECTORY: KeyRange = {
@@ -46,8 +46,8 @@ export type Named = Pick<Instance, "service" | "address">;
 type Txn = Init<api.TxnRequest>;
 
 /** The parts of a key. Go's programs choose `id` freely; for all others it is the address. */
-export interface Place {
-  readonly shelf: Shelf;
+export interface KeyParts {
+  readonly root: KeyRoot;
   readonly service: string;
   readonly id: string;
 }
@@ -61,20 +61,20 @@ export class BrokenRecord extends Error {
   }
 }
 
-export function keyOf(shelf: Shelf, { service, address }: Named): Uint8Array {
-  return textToBytes(`${ROOTS[shelf]}${service}/${address}`);
+export function keyOf(root: KeyRoot, { service, address }: Named): Uint8Array {
+  return textToBytes(`${ROOTS[root]}${service}/${address}`);
 }
 
 /** Undefined for a key outside the directory. */
-export function placeOf(key: string): Place | undefined {
-  const shelf = SHELVES.find((each) => key.startsWith(ROOTS[each]));
-  if (shelf === undefined) return undefined;
-  const [service = "", ...rest] = key.slice(ROOTS[shelf].length).split("/");
-  return { shelf, service, id: rest.join("/") };
+export function keyPartsOf(key: string): KeyParts | undefined {
+  const root = KEY_ROOTS.find((each) => key.startsWith(ROOTS[each]));
+  if (root === undefined) return undefined;
+  const [service = "", ...rest] = key.slice(ROOTS[root].length).split("/");
+  return { root, service, id: rest.join("/") };
 }
 
 /** The key that a record has on the other shelf. Undefined for a key that holds no record. */
-export function twinOf(key: string): string | undefined {
+export function oppositeKeyOf(key: string): string | undefined {
   if (key.startsWith(ROOTS.up)) return ROOTS.down + key.slice(ROOTS.up.length);
   return key.startsWith(ROOTS.down) ? ROOTS.up + key.slice(ROOTS.down.length) : undefined;
 }
@@ -98,7 +98,7 @@ export function encodeMark({ reason, since }: Drain): Uint8Array {
 }
 
 /** The instance with its owner's verdict, wherever the record lies. Throws the problem. */
-export function decodeRecord({ service, id }: Place, value: Uint8Array): Instance {
+export function decodeRecord({ service, id }: KeyParts, value: Uint8Array): Instance {
   refuse(id === "" ? "its form is not ROOT/NAME/ADDRESS" : nameProblem(service));
   const { Addr, Metadata, Version, Tags, Meta, Health, Reason } = objectOf(value);
   if (typeof Addr !== "string") throw new Error('an instance is JSON with a text "Addr"');
@@ -113,7 +113,7 @@ export function decodeRecord({ service, id }: Place, value: Uint8Array): Instanc
 }
 
 /** Owners only ask whether a mark exists, so any value drains. Throws for a wrong key. */
-export function decodeMark({ service, id }: Place, value: Uint8Array): Drain {
+export function decodeMark({ service, id }: KeyParts, value: Uint8Array): Drain {
   refuse(nameProblem(service) ?? addressProblem(id));
   try {
     const { Reason, Since } = objectOf(value);
@@ -146,7 +146,7 @@ export function removeTxn(instance: Named): Txn {
 
 /** Reads all keys of one service at one revision, for `listingOf`. */
 export function readTxn(service: string): Txn {
-  const prefixes = SHELVES.map((shelf) => keyOf(shelf, { service, address: "" }));
+  const prefixes = KEY_ROOTS.map((root) => keyOf(root, { service, address: "" }));
   return { success: prefixes.map((key) => ({ requestRange: { key, rangeEnd: prefixEnd(key) } })) };
 }
 

@@ -13,16 +13,16 @@ import {
 } from "../core/index.ts";
 import { keepAliveOnce, StandingLease } from "../recipes/index.ts";
 import { type Offer, offerProblem } from "./instance.ts";
-import { LastingFailures } from "./lasting.ts";
+import { RepeatedFailures } from "./repeated-failures.ts";
 import { isPassing, type Named, storeTxn } from "./layout.ts";
 import {
   hasRival,
   isStored,
-  type Standing,
-  standingsOf,
-  standingsTxn,
+  type InstanceKeys,
+  instanceKeysOf,
+  instanceKeysTxn,
   withdrawals,
-} from "./standing.ts";
+} from "./instance-keys.ts";
 
 /** Instances of one transaction. Each takes three of the 128 operations that members permit. */
 const BATCH_SIZE = 40;
@@ -41,7 +41,7 @@ export interface RegistrarOptions {
 }
 
 /** An instance that the registrar answers for. */
-interface Charge extends Named {
+interface OwnedInstance extends Named {
   /** Undefined for an instance that is to be removed. */
   readonly offer: Offer | undefined;
   /** False until the offer has been stored on the present lease. Until then it displaces rivals. */
@@ -62,10 +62,10 @@ export class Registrar {
   readonly #client: Client;
   readonly #onError: (error: Error) => void;
   readonly #lease: StandingLease;
-  /** Short enough to keep a borrowed lease alive: see `#makeDo`. */
+  /** Short enough to keep a borrowed lease alive: see `#fallBackWhenFull`. */
   readonly #fullRetryMs: number;
   /** By `idOf`. The audit takes them from the front, and puts them at the end. */
-  readonly #charges = new Map<string, Charge>();
+  readonly #instances = new Map<string, OwnedInstance>();
   /** Those to compare with the cluster in the next round. */
   readonly #due = new Set<string>();
   /** Those that may be on the lease. A refused removal of one of them is tried again. */
@@ -74,7 +74,7 @@ export class Registrar {
   readonly #running: Promise<void>;
   #pause = new AbortController();
   #flushes: PromiseWithResolvers<void>[] = [];
-  readonly #failures = new LastingFailures();
+  readonly #failures = new RepeatedFailures();
 
   constructor(client: Client, { ttlSeconds, onError }: RegistrarOptions) {
     this.#client = client;
@@ -84,14 +84,14 @@ export class Registrar {
       ttlSeconds,
       onEnd: () => this.#pause.abort(),
       // Only a broken stream is a sure sign of a restore from a backup.
-      onStream: () => this.#review(this.#charges.keys()),
+      onStream: () => this.#review(this.#instances.keys()),
     });
     this.#running = this.#run();
   }
 
   /** Whether all that was set is stored, and the lease is sure to live. */
   get isRegistered(): boolean {
-    return this.#charges.size === 0 || (this.#lease.isAlive && this.#isSettled);
+    return this.#instances.size === 0 || (this.#lease.isAlive && this.#isSettled);
   }
 
   /**
@@ -101,20 +101,20 @@ export class Registrar {
   set(offer: Offer): void {
     const problem = offerProblem(offer);
     if (problem !== undefined) throw new TypeError(problem);
-    const old = this.#charges.get(idOf(offer));
+    const old = this.#instances.get(idOf(offer));
     if (isDeepStrictEqual(old?.offer, offer)) return;
     const copy = structuredClone(offer);
     if (!old || !isDeepStrictEqual({ ...old.offer, reason: "" }, { ...offer, reason: "" }))
       return this.#change(offer, copy);
     // A new reason alone does not take the instance back from another owner.
-    this.#charges.set(idOf(offer), { ...old, offer: copy });
+    this.#instances.set(idOf(offer), { ...old, offer: copy });
     this.#review([idOf(offer)]);
   }
 
   /** Withdraws an instance soon, unless another owner has taken it over. */
   remove(service: string, address: string): void {
     const named = { service, address };
-    if (this.#charges.has(idOf(named))) this.#change(named, undefined);
+    if (this.#instances.has(idOf(named))) this.#change(named, undefined);
   }
 
   /**
@@ -141,13 +141,13 @@ export class Registrar {
   }
 
   get #isSettled(): boolean {
-    return Array.from(this.#charges.values()).every(({ isSettled }) => isSettled);
+    return Array.from(this.#instances.values()).every(({ isSettled }) => isSettled);
   }
 
   #change({ service, address }: Named, offer: Offer | undefined): void {
-    const charge = { service, address, offer, isSettled: false };
-    this.#charges.set(idOf(charge), charge);
-    this.#review([idOf(charge)]);
+    const owned = { service, address, offer, isSettled: false };
+    this.#instances.set(idOf(owned), owned);
+    this.#review([idOf(owned)]);
   }
 
   #review(ids: Iterable<string>): void {
@@ -176,7 +176,7 @@ export class Registrar {
         else if (!signal.aborted) this.#fail(error);
         // A full database may last for hours, but a change must not wait.
         if (isFull(error)) await sleep(this.#fullRetryMs, this.#pause.signal);
-        else await sleep(isFleeting(error) ? RETRY_MS : CALL_MS, signal);
+        else await sleep(isTransient(error) ? RETRY_MS : CALL_MS, signal);
       }
     }
     this.#closing.abort();
@@ -185,25 +185,25 @@ export class Registrar {
   }
 
   #planAudit(): void {
-    for (const [id, { isSettled }] of this.#charges) if (!isSettled) this.#due.add(id);
-    for (const [id, charge] of Array.from(this.#charges).slice(0, BATCH_SIZE)) {
-      this.#charges.delete(id);
-      this.#charges.set(id, charge);
+    for (const [id, { isSettled }] of this.#instances) if (!isSettled) this.#due.add(id);
+    for (const [id, owned] of Array.from(this.#instances).slice(0, BATCH_SIZE)) {
+      this.#instances.delete(id);
+      this.#instances.set(id, owned);
       this.#due.add(id);
     }
   }
 
   /** A full database fails the round only at its end, because each batch has deletes to make. */
   async #round(): Promise<void> {
-    if (this.#charges.size === 0) return;
+    if (this.#instances.size === 0) return;
     let full = this.#lease.isRenewed ? undefined : await noteFull(this.#obtainLease());
     const due = Array.from(this.#due);
     for (let at = 0; at < due.length; at += BATCH_SIZE) {
       const ids = due.slice(at, at + BATCH_SIZE);
-      const batch = ids.flatMap((id) => this.#charges.get(id) ?? []);
+      const batch = ids.flatMap((id) => this.#instances.get(id) ?? []);
       for (const id of ids) this.#due.delete(id);
       try {
-        full = (await noteFull(this.#reconcileApart(batch))) ?? full;
+        full = (await noteFull(this.#reconcileOrSplit(batch))) ?? full;
       } catch (error) {
         for (const id of ids) this.#due.add(id);
         throw error;
@@ -214,97 +214,97 @@ export class Registrar {
 
   #obtainLease(): Promise<void> {
     return this.#lease.obtain(this.#context(), () => {
-      for (const [id, charge] of this.#charges) {
-        charge.isSettled = false;
+      for (const [id, owned] of this.#instances) {
+        owned.isSettled = false;
         this.#due.add(id);
       }
     });
   }
 
   /** Halves a refused batch, so that a forbidden instance or a lower limit stops no other. */
-  async #reconcileApart(batch: readonly Charge[]): Promise<void> {
+  async #reconcileOrSplit(batch: readonly OwnedInstance[]): Promise<void> {
     try {
       await this.#reconcile(batch);
     } catch (error) {
-      if (!(error instanceof StatusError) || isFleeting(error) || isFull(error)) throw error;
+      if (!(error instanceof StatusError) || isTransient(error) || isFull(error)) throw error;
       if (batch.length > 1) {
         const half = batch.length >>> 1;
-        await this.#reconcileApart(batch.slice(0, half));
-        return this.#reconcileApart(batch.slice(half));
+        await this.#reconcileOrSplit(batch.slice(0, half));
+        return this.#reconcileOrSplit(batch.slice(half));
       }
-      const charge = batch[0]!;
-      if (this.#charges.get(idOf(charge)) !== charge) return;
-      if (!charge.offer && !this.#written.has(idOf(charge))) return this.#settle(charge);
-      this.#report(charge, error);
+      const owned = batch[0]!;
+      if (this.#instances.get(idOf(owned)) !== owned) return;
+      if (!owned.offer && !this.#written.has(idOf(owned))) return this.#settle(owned);
+      this.#report(owned, error);
       for (const flush of this.#flushes.splice(0)) flush.reject(error);
     }
   }
 
-  async #reconcile(batch: readonly Charge[]): Promise<void> {
+  async #reconcile(batch: readonly OwnedInstance[]): Promise<void> {
     if (batch.length === 0) return;
     const lease = this.#lease.id;
-    const found = standingsOf(await this.#call(standingsTxn(batch)));
+    const found = instanceKeysOf(await this.#call(instanceKeysTxn(batch)));
     const removals = batch.flatMap(({ offer }, at) =>
       offer ? [] : withdrawals(found[at]!, lease),
     );
     await this.#write(removals);
-    const unstored = new Map<Charge, Standing>();
-    for (const [at, charge] of batch.entries()) {
-      const [{ offer }, standing] = [charge, found[at]!];
-      if (offer === undefined || isStored(offer, standing, lease)) this.#settle(charge);
-      else if (charge.isSettled && hasRival(standing, lease))
-        this.#report(charge, new Error(RIVAL));
-      else unstored.set(charge, standing);
+    const unstored = new Map<OwnedInstance, InstanceKeys>();
+    for (const [at, owned] of batch.entries()) {
+      const [{ offer }, instanceKeys] = [owned, found[at]!];
+      if (offer === undefined || isStored(offer, instanceKeys, lease)) this.#settle(owned);
+      else if (owned.isSettled && hasRival(instanceKeys, lease))
+        this.#report(owned, new Error(RIVAL));
+      else unstored.set(owned, instanceKeys);
     }
-    for (const charge of unstored.keys()) {
-      charge.isSettled = false;
-      this.#written.add(idOf(charge));
+    for (const owned of unstored.keys()) {
+      owned.isSettled = false;
+      this.#written.add(idOf(owned));
     }
     try {
-      if (lease === undefined) return await this.#makeDo(unstored);
+      if (lease === undefined) return await this.#fallBackWhenFull(unstored);
       await this.#write(Array.from(unstored.keys(), ({ offer }) => storeTxn(offer!, lease)));
     } catch (error) {
-      if (isFull(error)) await this.#makeDo(unstored);
+      if (isFull(error)) await this.#fallBackWhenFull(unstored);
       throw error;
     }
-    for (const charge of unstored.keys()) this.#settle(charge);
+    for (const owned of unstored.keys()) this.#settle(owned);
   }
 
   /**
    * A full database refuses grants and puts, but deletes and renews. So a failing instance leaves
    * without a trace, and a passing one stays on the lease of the owner before this one.
    */
-  async #makeDo(unstored: ReadonlyMap<Charge, Standing>): Promise<void> {
+  async #fallBackWhenFull(unstored: ReadonlyMap<OwnedInstance, InstanceKeys>): Promise<void> {
     const success: Init<api.RequestOp>[] = [];
     const borrowed = new Set<bigint>();
-    for (const [charge, standing] of unstored) {
-      this.#due.add(idOf(charge));
-      const { up } = standing;
+    for (const [owned, instanceKeys] of unstored) {
+      this.#due.add(idOf(owned));
+      const { up } = instanceKeys;
       if (up === undefined) continue;
-      if (!isPassing(charge.offer!)) success.push({ requestDeleteRange: { key: up.key } });
-      else if (hasRival(standing, this.#lease.id)) borrowed.add(up.lease);
+      if (!isPassing(owned.offer!)) success.push({ requestDeleteRange: { key: up.key } });
+      else if (hasRival(instanceKeys, this.#lease.id)) borrowed.add(up.lease);
     }
     if (success.length > 0) await this.#call({ success });
     for (const id of borrowed) await within(keepAliveOnce(this.#client, id), this.#context());
   }
 
-  #settle(charge: Charge): void {
-    [charge.isSettled, charge.problem] = [true, undefined];
-    const id = idOf(charge);
-    if (charge.offer !== undefined || this.#charges.get(id) !== charge) return;
-    this.#charges.delete(id);
+  #settle(owned: OwnedInstance): void {
+    [owned.isSettled, owned.problem] = [true, undefined];
+    const id = idOf(owned);
+    if (owned.offer !== undefined || this.#instances.get(id) !== owned) return;
+    this.#instances.delete(id);
     this.#written.delete(id);
   }
 
-  #report(charge: Charge, cause: Error): void {
-    if (charge.problem === cause.message) return;
-    charge.problem = cause.message;
-    this.#onError(new Error(`${charge.service} at ${charge.address}: ${cause.message}`, { cause }));
+  #report(owned: OwnedInstance, cause: Error): void {
+    if (owned.problem === cause.message) return;
+    owned.problem = cause.message;
+    this.#onError(new Error(`${owned.service} at ${owned.address}: ${cause.message}`, { cause }));
   }
 
   #fail(error: StatusError): void {
-    if (this.#failures.isNews(error)) this.#onError(error);
-    if (!isFleeting(error)) for (const flush of this.#flushes.splice(0)) flush.reject(error);
+    if (this.#failures.isNew(error)) this.#onError(error);
+    if (!isTransient(error)) for (const flush of this.#flushes.splice(0)) flush.reject(error);
   }
 
   async #write(txns: readonly Init<api.TxnRequest>[]): Promise<void> {
@@ -326,7 +326,7 @@ const isFull = (error: unknown): error is StatusError =>
   error instanceof StatusError && errorNameOf(error) === "noSpace";
 
 /** Whether the same call may succeed in a moment. */
-const isFleeting = (error: StatusError): boolean =>
+const isTransient = (error: StatusError): boolean =>
   error.isOutage || error.is("leaseNotFound") || error.is("tooManyRequests");
 
 /** Resolves to the error of a full database, where the work would reject with it. */

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from "node:util";
 import { bytesToAnyText, crc32c } from "../../common/base/index.ts";
 import type { api } from "../../wire/proto/index.ts";
 import type { Drain, Instance } from "./instance.ts";
-import { BrokenRecord, decodeMark, decodeRecord, type Place, placeOf } from "./layout.ts";
+import { BrokenRecord, decodeMark, decodeRecord, type KeyParts, keyPartsOf } from "./layout.ts";
 
 /** What the keys of one service say. Each list is in the order of its addresses. */
 export interface Listing {
@@ -37,14 +37,14 @@ export class Table {
   }
 
   has(key: string): boolean {
-    return this.#rows.get(placeOf(key)?.service ?? "")?.has(key) === true;
+    return this.#rows.get(keyPartsOf(key)?.service ?? "")?.has(key) === true;
   }
 
   /** A broken value is reported once, and the key keeps its last good one. Returns the key's text. */
   put(pair: Pair): string {
     const key = bytesToAnyText(pair.key);
-    const place = placeOf(key);
-    const row = place && this.#decode(key, place, pair.value);
+    const parts = keyPartsOf(key);
+    const row = parts && this.#decode(key, parts, pair.value);
     if (row === undefined) return key;
     this.#broken.delete(key);
     const rows = this.#rows.get(row.service) ?? new Map<string, Instance | Drain>();
@@ -56,7 +56,7 @@ export class Table {
 
   delete(key: string): void {
     this.#broken.delete(key);
-    const { service = "" } = placeOf(key) ?? {};
+    const { service = "" } = keyPartsOf(key) ?? {};
     const rows = this.#rows.get(service);
     if (rows?.delete(key) !== true) return;
     if (rows.size === 0) this.#rows.delete(service);
@@ -81,12 +81,12 @@ export class Table {
     return { instances, healthy, drains: sorted(drains.values()) };
   }
 
-  #decode(key: string, place: Place, value: Uint8Array): Instance | Drain | undefined {
+  #decode(key: string, parts: KeyParts, value: Uint8Array): Instance | Drain | undefined {
     try {
-      if (place.shelf === "mark") return decodeMark(place, value);
-      const instance = decodeRecord(place, value);
+      if (parts.root === "mark") return decodeMark(parts, value);
+      const instance = decodeRecord(parts, value);
       // The place decides, as it does for Go's resolver.
-      const isUp = place.shelf === "up";
+      const isUp = parts.root === "up";
       if (isUp === (instance.health === "passing")) return instance;
       return { ...instance, health: isUp ? "passing" : "drained", reason: "" };
     } catch (error) {

@@ -13,8 +13,8 @@ import {
   offerProblem,
   readTxn,
   removeTxn,
-  standingsOf,
-  standingsTxn,
+  instanceKeysOf,
+  instanceKeysTxn,
   storeTxn,
   Table,
   unchangedRecord,
@@ -118,8 +118,11 @@ export async function register(request: ApiRequest): Promise<void> {
     const health = isDrained ? "drained" : (offer.health ?? "passing");
     reply.json({ revision, ttl: lease?.ttlSeconds, health });
   };
-  const standing = standingsOf(await session.call(READ, standingsTxn([offer])))[0]!;
-  const [record, isDrained] = [unchangedRecord(offer, standing), standing.mark !== undefined];
+  const instanceKeys = instanceKeysOf(await session.call(READ, instanceKeysTxn([offer])))[0]!;
+  const [record, isDrained] = [
+    unchangedRecord(offer, instanceKeys),
+    instanceKeys.mark !== undefined,
+  ];
   if (record !== undefined) {
     const renewed = ttlSeconds && (await leases.renew(record.lease, ttlSeconds));
     if (renewed) return answer(record.modRevision, isDrained, renewed);

@@ -8,7 +8,7 @@ import {
   DIRECTORY,
   drain,
   drainOrder,
-  type Found,
+  type StoredRecord,
   type Listing,
   type Named,
   nameProblem,
@@ -112,7 +112,7 @@ export async function showService(request: ApiRequest): Promise<ServiceAnswer> {
 
 /** The record of each row. Of two for one address, the one that gets traffic counts. */
 async function recordsOf(pairs: readonly api.KeyValue[], rows: readonly Row[]) {
-  const byAddress = new Map<string, Found>();
+  const byAddress = new Map<string, StoredRecord>();
   await eachInSlices(pairs, (pair) => {
     const record = recordOf(pair);
     if (record && !byAddress.get(record.address)?.isUp) byAddress.set(record.address, record);
@@ -121,7 +121,7 @@ async function recordsOf(pairs: readonly api.KeyValue[], rows: readonly Row[]) {
 }
 
 /** A record gets a new key when it gains or loses traffic, and keeps it when its owner restarts. */
-function detailsOf(row: Row, record: Found | undefined, createdMs: number): InstanceDetails {
+function detailsOf(row: Row, record: StoredRecord | undefined, createdMs: number): InstanceDetails {
   const { address, health, tags, metadata, reason, drainedSince = "" } = row;
   const { createRevision = 0, lease = 0n } = record?.pair ?? {};
   return {

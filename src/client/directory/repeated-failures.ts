@@ -2,10 +2,10 @@
 const MESSAGES_MAX = 16;
 
 /** Tells which failures are news. The attempts of an outage fail in a few ways, over and over. */
-export class LastingFailures {
+export class RepeatedFailures {
   readonly #messages = new Set<string>();
 
-  isNews({ message }: Error): boolean {
+  isNew({ message }: Error): boolean {
     if (this.#messages.has(message) || this.#messages.size >= MESSAGES_MAX) return false;
     this.#messages.add(message);
     return true;
