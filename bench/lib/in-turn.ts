@@ -1,6 +1,6 @@
 /** Small puts for members whose CPU times are compared. */
 import { randomBytes } from "node:crypto";
-import { Client, dial, kv, LASTING_CLIENT } from "../../src/client/core/index.ts";
+import { Client, dial, kv, LONG_LIVED_CLIENT } from "../../src/client/core/index.ts";
 import type { Member } from "../../test/lib/processes.ts";
 import { inWaves } from "../../test/lib/waves.ts";
 
@@ -9,7 +9,7 @@ export const WARM_UP_PUTS = 30_000;
 const ROUND_PUTS = 200;
 
 export const clientOf = ({ endpoint }: Pick<Member, "endpoint">): Client =>
-  new Client({ ...LASTING_CLIENT, endpoints: [endpoint], dial });
+  new Client({ ...LONG_LIVED_CLIENT, endpoints: [endpoint], dial });
 
 /** Gives each client the same `count` puts of 256 random bytes, `atOnce` at a time. */
 export async function putSmall(

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
 import { describe, test, type TestContext } from "node:test";
-import { Client, dial, kv, LASTING_CLIENT } from "../../src/client/core/index.ts";
+import { Client, dial, kv, LONG_LIVED_CLIENT } from "../../src/client/core/index.ts";
 import type { Diagnosis, Report } from "../../src/client/doctor/index.ts";
 import { runCtl } from "../../src/commands/quordctl/testkit.ts";
 import { type Kind, peer } from "../lib/binaries.ts";
@@ -44,7 +44,7 @@ function writer(
   t: TestContext,
   { endpoint }: Member,
 ): (key: string, bytes?: number) => Promise<unknown> {
-  const client = new Client({ ...LASTING_CLIENT, endpoints: [endpoint], dial });
+  const client = new Client({ ...LONG_LIVED_CLIENT, endpoints: [endpoint], dial });
   t.after(() => client.close());
   return (key, bytes = 1) =>
     client.call(kv.put, { key: Buffer.from(key), value: Buffer.alloc(bytes) });

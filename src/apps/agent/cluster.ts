@@ -9,7 +9,7 @@ import {
   type ClientTls,
   type ConnectionEvent,
   dial,
-  LASTING_CLIENT,
+  LONG_LIVED_CLIENT,
   StatusError,
 } from "../../client/core/index.ts";
 import { Catalog, Registrar } from "../../client/directory/index.ts";
@@ -17,7 +17,7 @@ import { gauge } from "../shared/index.ts";
 import { type ClusterSettings, passwordOf } from "./cluster-settings.ts";
 import { followTls } from "./tls.ts";
 
-const CLIENT_OPTIONS = { ...LASTING_CLIENT, timeoutMs: 5_000, silenceMs: 5_000 };
+const CLIENT_OPTIONS = { ...LONG_LIVED_CLIENT, timeoutMs: 5_000, silenceMs: 5_000 };
 
 interface ClusterOptions {
   readonly stateDir: string | undefined;

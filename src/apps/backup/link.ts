@@ -8,7 +8,7 @@ import {
   Deadline,
   describeError,
   kv,
-  LASTING_CLIENT,
+  LONG_LIVED_CLIENT,
   maintenance,
   type MessageStream,
   StatusError,
@@ -42,7 +42,7 @@ export class Link {
     this.#signal = AbortSignal.any([signal, this.#ended.signal]);
     let dials = 0;
     this.#client = new Client({
-      ...LASTING_CLIENT,
+      ...LONG_LIVED_CLIENT,
       ...user,
       endpoints: [endpoint],
       lookUp: undefined,

@@ -54,7 +54,7 @@ export class Balancer {
   #retired: ClientConnection[] = [];
   readonly #waiters = new Set<PromiseWithResolvers<void>>();
   readonly #closing = new AbortController();
-  #turn = Math.floor(Math.random() * 2 ** 20);
+  #roundRobin = Math.floor(Math.random() * 2 ** 20);
   #lastError: string | undefined;
 
   constructor(options: BalancerOptions) {
@@ -103,7 +103,7 @@ export class Balancer {
     this.#resolveDue();
     let demoted: Slot | undefined;
     for (let left = this.#slots.length; left > 0; left--) {
-      const slot = this.#slots[this.#turn++ % this.#slots.length]!;
+      const slot = this.#slots[this.#roundRobin++ % this.#slots.length]!;
       const { open } = slot;
       // A server that could not be reached may be back.
       if (open === undefined) this.#connectAll();
@@ -133,7 +133,7 @@ export class Balancer {
     const slot = this.#slots.find((each) => each.connections.includes(connection));
     if (slot === undefined) return;
     slot.demote();
-    this.#doubtAddresses();
+    this.#refreshAddressesSoon();
     const { leaderlessMs = Infinity } = this.#options;
     if (!error.is("noLeader") || performance.now() - slot.demotedSince < leaderlessMs) return;
     slot.demotedSince = performance.now();
@@ -161,8 +161,8 @@ export class Balancer {
     return new StatusError(CODE.unavailable, `${UNREACHABLE}: ${why}`, true);
   }
 
-  #doubtAddresses(): void {
-    for (const resolver of this.#resolvers) resolver.doubt();
+  #refreshAddressesSoon(): void {
+    for (const resolver of this.#resolvers) resolver.refreshSoon();
   }
 
   #resolveDue(): void {
@@ -213,7 +213,7 @@ export class Balancer {
     const { target } = slot;
     const { dial, onConnection } = this.#options;
     const onLost = (reason: string): void => {
-      this.#doubtAddresses();
+      this.#refreshAddressesSoon();
       if (this.#slots.includes(slot)) onConnection?.({ kind: "lost", target, reason });
     };
     const { signal } = this.#closing;
@@ -246,7 +246,7 @@ export class Balancer {
       ({ target, problem = "" }) => target.ip !== undefined && isTlsRefusal(problem),
     );
     this.#lastError = (refused ?? slot).problem;
-    this.#doubtAddresses();
+    this.#refreshAddressesSoon();
     this.#options.onConnection?.({ kind: "failed", target: slot.target, reason: error.message });
     const backoff = Math.min(BACKOFF_FIRST_MS * 2 ** slot.failures++, BACKOFF_MAX_MS);
     slot.timer = after(backoff * (1 - Math.random() / 2), () => {

@@ -164,7 +164,7 @@ export class Client {
           this.#options.onFailedAttempt?.({ path, attempt, error, peer: connection?.peer });
         }
         if (call === undefined || context.signal?.aborted === true) throw error;
-        const mayRetry = this.#learn(error, connection!, call) || isTransient(method, error);
+        const mayRetry = this.#noteFailure(error, connection!, call) || isTransient(method, error);
         if (!mayRetry || attempt + 1 >= attemptsMax || context.deadline?.expired) throw error;
         cause = error;
       }
@@ -208,7 +208,7 @@ export class Client {
         const bytes = await stream.next();
         return bytes === undefined ? undefined : this.#leave(method, bytes);
       },
-      report: (error) => this.#learn(error, connection, call),
+      report: (error) => this.#noteFailure(error, connection, call),
     };
   }
 
@@ -266,7 +266,11 @@ export class Client {
    * Draws the lessons of a failure for later calls. Returns true if the member has done nothing
    * with the call, and another attempt may succeed.
    */
-  #learn(error: StatusError, connection: ClientConnection, { metadata }: CallOptions): boolean {
+  #noteFailure(
+    error: StatusError,
+    connection: ClientConnection,
+    { metadata }: CallOptions,
+  ): boolean {
     if (isStaleToken(error.message)) {
       const { token = "" } = metadata;
       // The user of a certificate has no token, and gets the current revision with each call.

@@ -7,7 +7,7 @@ import { nameToLookUp } from "./channel/socket.ts";
 /** Addresses are used for this long. The system's resolver does not tell the TTL of a record. */
 const FRESH_MS = 30_000;
 /** The same after a failure, which may mean that a member has moved. */
-const DOUBTED_MS = 1_000;
+const AFTER_FAILURE_MS = 1_000;
 const LOOK_UP_MS = 5_000;
 /** Further addresses of one name get no connection. */
 const ADDRESSES_MAX = 32;
@@ -26,7 +26,7 @@ export class Resolver {
   readonly #lookUp: ((signal: AbortSignal) => ReturnType<LookUp>) | undefined;
   /** Infinity during a look-up. */
   #resolvedAt = -Infinity;
-  #isDoubted = false;
+  #needsRefresh = false;
 
   constructor(endpoint: string, lookUp: LookUp | undefined) {
     const name = lookUp && nameToLookUp(parseEndpoint(endpoint));
@@ -37,19 +37,21 @@ export class Resolver {
 
   get isDue(): boolean {
     if (this.#lookUp === undefined) return false;
-    return performance.now() - this.#resolvedAt >= (this.#isDoubted ? DOUBTED_MS : FRESH_MS);
+    return (
+      performance.now() - this.#resolvedAt >= (this.#needsRefresh ? AFTER_FAILURE_MS : FRESH_MS)
+    );
   }
 
   /** Brings the next look-up forward. */
-  doubt(): void {
-    this.#isDoubted = true;
+  refreshSoon(): void {
+    this.#needsRefresh = true;
   }
 
   /** Renews `targets`. While the name server fails, the known addresses stay. */
   async resolve(signal: AbortSignal): Promise<void> {
     const { endpoint } = this;
     this.#resolvedAt = Infinity;
-    this.#isDoubted = false;
+    this.#needsRefresh = false;
     const limits = { signal, deadline: Deadline.in(LOOK_UP_MS) };
     const found = await within(this.#lookUp!(signal), limits).catch(() => []);
     const ips = [...new Set(found.map(({ address }) => address))].slice(0, ADDRESSES_MAX);

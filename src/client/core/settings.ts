@@ -4,7 +4,7 @@ import { systemLookUp } from "../../wire/sockets/index.ts";
 const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
 
 /** Options of a `Client` that lives as long as its program, as in `quord/client` and the agent. */
-export const LASTING_CLIENT = {
+export const LONG_LIVED_CLIENT = {
   tls: undefined,
   lookUp: systemLookUp,
   prefersLeader: true,

@@ -26,8 +26,8 @@ export class Slot {
   }
 
   get open(): ClientConnection | undefined {
-    const roomy = this.connections.find(({ usable, isFull }) => usable && isFull !== true);
-    return roomy ?? this.usable[CONNECTIONS_MAX - 1];
+    const notFull = this.connections.find(({ usable, isFull }) => usable && isFull !== true);
+    return notFull ?? this.usable[CONNECTIONS_MAX - 1];
   }
 
   get usable(): ClientConnection[] {

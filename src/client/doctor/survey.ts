@@ -9,7 +9,7 @@ import {
   insight,
   isTlsRefusal,
   maintenance,
-  MemberLines,
+  MemberConnections,
   parseEndpoint,
   StatusError,
   tlsFor,
@@ -85,7 +85,7 @@ export interface SurveyOptions {
 export class Survey {
   readonly patienceMs: number;
   readonly #model: Client;
-  readonly #lines: MemberLines;
+  readonly #connections: MemberConnections;
   readonly #wholeCluster: boolean;
   readonly #tls: ClientTls | undefined;
   /** The members behind the user's endpoints, which may work where the advertised URLs do not. */
@@ -102,8 +102,8 @@ export class Survey {
     this.#tls = tls;
     // With `leaderlessMs`, a member without a leader refuses a sign-in, and does not hold it.
     const changes = { lookUp: undefined, onFailedAttempt: undefined, leaderlessMs: Infinity };
-    this.#lines = new MemberLines(model, changes);
-    model.closed.addEventListener("abort", () => this.#lines.close());
+    this.#connections = new MemberConnections(model, changes);
+    model.closed.addEventListener("abort", () => this.#connections.close());
   }
 
   /** Finds the members. Returns those of the user's endpoints that have not answered. */
@@ -197,7 +197,7 @@ export class Survey {
     const first = await this.#read(target);
     if (first.status === undefined) return first;
     const begun = performance.now();
-    const activity = await this.#lines
+    const activity = await this.#connections
       .call(first.endpoint, insight.activity, request, request.durationMs + this.patienceMs)
       .catch(asStatusError);
     const hasFailed = activity instanceof StatusError;
@@ -236,7 +236,7 @@ export class Survey {
   }
 
   #call<R>(endpoint: string, method: Unary<object, R>): Promise<R> {
-    return this.#lines.call(endpoint, method, {}, this.patienceMs);
+    return this.#connections.call(endpoint, method, {}, this.patienceMs);
   }
 
   /** Takes the first list that a source gives. Without any, the members stay as they were. */
@@ -256,7 +256,7 @@ export class Survey {
         peerUrls: peerURLs,
       }))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
-    this.#lines.close([this.#model.endpoints, ...this.#advertised.values()].flat());
+    this.#connections.close([this.#model.endpoints, ...this.#advertised.values()].flat());
   }
 
   /** A learner refuses `MemberList`, and a gRPC proxy answers it with proxies, which have no id. */

@@ -1,4 +1,4 @@
-import { dial, LASTING_CLIENT, Client as RpcClient } from "../core/index.ts";
+import { dial, LONG_LIVED_CLIENT, Client as RpcClient } from "../core/index.ts";
 import type { Client } from "./api/client.ts";
 import type { ClientOptions, ConnectionState } from "./api/connection.ts";
 import type { QuordError } from "./api/errors.ts";
@@ -36,7 +36,7 @@ export function connect(options: ClientOptions): Client {
   const limits = { timeoutMs: duration(timeoutMs, "timeoutMs"), signal: () => rpc.closed };
   const tls = tlsOf(options, limits);
   const rpc: RpcClient = new RpcClient({
-    ...LASTING_CLIENT,
+    ...LONG_LIVED_CLIENT,
     attemptsMax: Infinity,
     ...loginOf(options, limits, (message) => monitor.failed("error", message)),
     endpoints,

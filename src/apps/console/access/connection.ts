@@ -7,7 +7,7 @@ import {
   type ClientTls,
   type Credentials,
   dial,
-  LASTING_CLIENT,
+  LONG_LIVED_CLIENT,
   StatusError,
 } from "../../../client/core/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";
@@ -56,7 +56,7 @@ export function userClient(connection: Connection, name: string, password: strin
 
 function optionsOf({ endpoints, tls, limits }: Connection): ClientOptions {
   return {
-    ...LASTING_CLIENT,
+    ...LONG_LIVED_CLIENT,
     connectWaitMs: CONNECT_WAIT_MS,
     silenceMs: SILENCE_MS,
     ...limits,

@@ -60,7 +60,7 @@ class Instances extends Mirror implements Service {
   readonly #onChange: DiscoverOptions["onChange"];
   readonly #byKey = new Map<string, Instance>();
   /** Consumers that start together begin at different instances. */
-  #turn = Math.floor(Math.random() * 2 ** 20);
+  #roundRobin = Math.floor(Math.random() * 2 ** 20);
   #hasListed = false;
 
   constructor(core: Core, prefix: string, options: DiscoverOptions) {
@@ -69,7 +69,7 @@ class Instances extends Mirror implements Service {
   }
 
   pick(): Instance | undefined {
-    return this.instances[this.#turn++ % this.instances.length];
+    return this.instances[this.#roundRobin++ % this.instances.length];
   }
 
   async wait(options: CallOptions = {}): Promise<Instance> {

@@ -5,7 +5,7 @@ import {
   cluster,
   isTlsRefusal,
   maintenance,
-  MemberLines,
+  MemberConnections,
   StatusError,
   type Unary,
 } from "../../../client/core/index.ts";
@@ -20,7 +20,7 @@ type Answer = api.StatusResponse | StatusError;
 export class MemberPoller {
   readonly #client: Client;
   readonly #timeoutMs: number;
-  readonly #connections: MemberLines;
+  readonly #connections: MemberConnections;
   #endpoints: readonly string[];
   /** From the first answer. An advertised `localhost` may lead to another cluster. */
   #clusterId: bigint | undefined;
@@ -28,7 +28,7 @@ export class MemberPoller {
   /** `client` has the user's endpoints and credentials. `timeoutMs` is for each call. */
   constructor(client: Client, timeoutMs: number) {
     this.#client = client;
-    this.#connections = new MemberLines(client);
+    this.#connections = new MemberConnections(client);
     this.#timeoutMs = timeoutMs;
     this.#endpoints = client.endpoints;
   }

@@ -9,16 +9,16 @@ import { Deadline } from "./deadline.ts";
 const ATTEMPTS_MAX = 2;
 
 /** The connection to one endpoint. `failed` aborts when an attempt to connect fails. */
-interface Line {
+interface MemberConnection {
   readonly client: Client;
   failed: AbortController;
 }
 
 /** Calls to chosen endpoints, without fail-over, each on a connection of its own. */
-export class MemberLines {
+export class MemberConnections {
   readonly #model: Client;
   readonly #changes: Partial<ClientOptions>;
-  readonly #lines = new Map<string, Line>();
+  readonly #connections = new Map<string, MemberConnection>();
 
   /** The lines have the credentials and the options of `model`, but for `changes`. */
   constructor(model: Client, changes: Partial<ClientOptions> = {}) {
@@ -35,7 +35,7 @@ export class MemberLines {
   ): Promise<R> {
     // Nobody would close a line that is opened now.
     if (this.#model.isClosed) throw canceled();
-    const { client, failed } = this.#line(endpoint);
+    const { client, failed } = this.#connectionTo(endpoint);
     const context = { deadline: Deadline.in(timeoutMs), signal: failed.signal };
     return client.call(method, request, context).catch((error: unknown) => {
       throw failed.signal.aborted ? failed.signal.reason : error;
@@ -43,20 +43,20 @@ export class MemberLines {
   }
 
   isConnected(endpoint: string): boolean {
-    return this.#lines.get(endpoint)?.client.isConnected === true;
+    return this.#connections.get(endpoint)?.client.isConnected === true;
   }
 
   /** Closes the lines to all endpoints but `kept`. A later call opens its line again. */
   close(kept: readonly string[] = []): void {
-    for (const [endpoint, { client }] of this.#lines) {
+    for (const [endpoint, { client }] of this.#connections) {
       if (kept.includes(endpoint)) continue;
       client.close();
-      this.#lines.delete(endpoint);
+      this.#connections.delete(endpoint);
     }
   }
 
-  #line(endpoint: string): Line {
-    const line: Line = this.#lines.get(endpoint) ?? {
+  #connectionTo(endpoint: string): MemberConnection {
+    const connection: MemberConnection = this.#connections.get(endpoint) ?? {
       failed: new AbortController(),
       client: this.#model.fork({
         ...this.#changes,
@@ -64,13 +64,13 @@ export class MemberLines {
         attemptsMax: ATTEMPTS_MAX,
         onConnection: (event) => {
           if (event.kind !== "failed") return;
-          line.failed.abort(new StatusError(CODE.unavailable, event.reason));
-          line.failed = new AbortController();
+          connection.failed.abort(new StatusError(CODE.unavailable, event.reason));
+          connection.failed = new AbortController();
         },
       }),
     };
-    this.#lines.set(endpoint, line);
-    return line;
+    this.#connections.set(endpoint, connection);
+    return connection;
   }
 }
 
