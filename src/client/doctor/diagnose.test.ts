@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { api, decodeMessage, encodeMessage, type Init } from "../../wire/proto/index.ts";
 import { diagnose } from "./diagnose.ts";
-import type { CertificateFacts, Examination, Patient } from "./examine.ts";
+import type { CertificateFacts, Examination, ExaminedMember } from "./examine.ts";
 import { type Metrics, parseMetrics } from "./metrics.ts";
-import type { Silence } from "./survey.ts";
+import type { EndpointError } from "./survey.ts";
 
 const DAY = 86_400_000;
 const NOW = Date.UTC(2030, 0, 1);
@@ -21,7 +21,7 @@ const syncs = (fast: number, slow: number, stalled: number): Pick<Metrics, "logS
 });
 
 /** A healthy member of a fresh cluster, whose leader is m1. */
-function member(id: number, { status, metrics }: Changes = {}): Patient {
+function member(id: number, { status, metrics }: Changes = {}): ExaminedMember {
   const usual = { header: { revision: 1 }, leader: 1n, version: "3.7.3", dbSizeQuota: QUOTA };
   return {
     ...target(id),
@@ -38,38 +38,41 @@ function member(id: number, { status, metrics }: Changes = {}): Patient {
   };
 }
 
-function target(id: number): Patient {
+function target(id: number): ExaminedMember {
   const place = { endpoint: `m${id}:1`, peerUrls: [`http://m${id}:2`] };
   return { id: BigInt(id), name: `m${id}`, ...place, isLearner: false, certificates: [] };
 }
 
-const silent = (id: number, kind: Silence["kind"]): Patient => ({
+const silent = (id: number, kind: EndpointError["kind"]): ExaminedMember => ({
   ...target(id),
   error: { kind, reason: "why" },
 });
 
-const of = (members: Patient[], rest: Partial<Examination> = {}) =>
-  diagnose({ nowMs: NOW, members, strays: [], ownCertificates: [], ...rest });
+const of = (members: ExaminedMember[], rest: Partial<Examination> = {}) =>
+  diagnose({ nowMs: NOW, members, failedEndpoints: [], ownCertificates: [], ...rest });
 
-const brief = (members: Patient[]): string =>
+const brief = (members: ExaminedMember[]): string =>
   of(members)
     .findings.map(({ level, check }) => `${level} ${check}`)
     .join(", ");
 
-const store = (revision: number, metrics: Partial<Metrics>, dbSizeInUse = 0): Patient[] => [
+const store = (revision: number, metrics: Partial<Metrics>, dbSizeInUse = 0): ExaminedMember[] => [
   member(1, { status: { header: { revision }, dbSizeInUse }, metrics }),
 ];
 
 const [m1, m2, m3] = [member(1), member(2), member(3)];
-const lost = (id: number): Patient => member(id, { status: { leader: 0n } });
-const sees = (one: Patient, ...ids: number[]): Patient => ({ ...one, peers: ids.map(BigInt) });
-const away = (...ids: number[]): Patient[] => ids.map((id) => silent(id, "down"));
+const lost = (id: number): ExaminedMember => member(id, { status: { leader: 0n } });
+const sees = (one: ExaminedMember, ...ids: number[]): ExaminedMember => ({
+  ...one,
+  peers: ids.map(BigInt),
+});
+const away = (...ids: number[]): ExaminedMember[] => ids.map((id) => silent(id, "down"));
 const ahead = member(1, { status: { raftIndex: 5010, raftAppliedIndex: 5010 } });
 const at = (id: number, index: number) => member(id, { status: { raftAppliedIndex: index } });
 const weekOld = { startedAtMs: NOW - 7 * DAY };
 
 // biome-ignore format: a table
-const CASES: readonly (readonly [story: string, members: Patient[], findings: string])[] = [
+const CASES: readonly (readonly [story: string, members: ExaminedMember[], findings: string])[] = [
   ["a fresh member", [m1], ""],
   ["three fresh members", [m1, m2, m3], ""],
   ["two voters", [m1, m2], "warning voters"],
@@ -134,7 +137,7 @@ test("a member that the others reach is not down, but unchecked", () => {
 });
 
 test("a member is called down, and its replacement is mentioned, only on the leader's word", () => {
-  const said = (...others: Patient[]) => {
+  const said = (...others: ExaminedMember[]) => {
     const { title, next } = of([...others, ...away(3)]).findings.at(-1)!;
     return [title, next.includes("member replace")];
   };
@@ -145,7 +148,7 @@ test("a member is called down, and its replacement is mentioned, only on the lea
 });
 
 test("the cluster is said to have no leader only if the silent members are no majority", () => {
-  const title = (...members: Patient[]) => of(members).findings[0]!.title;
+  const title = (...members: ExaminedMember[]) => of(members).findings[0]!.title;
   assert.equal(title(lost(1), lost(2), ...away(3)), "The cluster has no leader");
   assert.equal(title(lost(1), ...away(2, 3)), "No leader is known to m1");
 });

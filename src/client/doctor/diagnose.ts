@@ -1,4 +1,4 @@
-import type { Examination, Patient } from "./examine.ts";
+import type { Examination, ExaminedMember } from "./examine.ts";
 import { certificates } from "./rules/certificates.ts";
 import { type Finding, LEVELS, listOf, nameOf, type Unchecked } from "./rules/finding.ts";
 import { absences, endpoints, lag, leader, learners, versions, voters } from "./rules/members.ts";
@@ -44,8 +44,10 @@ export function diagnose(examination: Examination): Diagnosis {
   return { verdict: worst === "note" ? "healthy" : worst, findings, unchecked };
 }
 
-function uncheckedOf({ members, strays }: Examination): Unchecked[] {
-  const refusals = strays.filter(({ error }) => ["denied", "refused"].includes(error.kind));
+function uncheckedOf({ members, failedEndpoints }: Examination): Unchecked[] {
+  const refusals = failedEndpoints.filter(({ error }) =>
+    ["denied", "refused"].includes(error.kind),
+  );
   const gaps: Gap[] = [
     ...members.flatMap((member) => gapOf(member, members) ?? []),
     ...refusals.map(({ endpoint, error }) => ({ what: ALL, of: endpoint, cause: error.reason })),
@@ -77,7 +79,7 @@ interface Gap extends Unchecked {
 
 const ALL = "The state of";
 
-function gapOf(member: Patient, all: readonly Patient[]): Gap | undefined {
+function gapOf(member: ExaminedMember, all: readonly ExaminedMember[]): Gap | undefined {
   const { error, metricsError, endpoint } = member;
   const of = nameOf(member);
   if (metricsError !== undefined) {

@@ -1,21 +1,21 @@
 import { parseCertificate, pemBlocks } from "../../wire/x509/index.ts";
 import { type ClientTls, fetchPage } from "../core/index.ts";
 import { type Metrics, parseMetrics } from "./metrics.ts";
-import type { Connections, Miss, Reading, Survey } from "./survey.ts";
+import type { Connections, FailedEndpoint, Reading, Survey } from "./survey.ts";
 
 /** All that can be learned of a cluster at one moment, from its client ports. */
 export interface Examination {
   /** Since 1970. */
   readonly nowMs: number;
-  readonly members: readonly Patient[];
+  readonly members: readonly ExaminedMember[];
   /** The user's endpoints that have not answered, but for those of a member without a status. */
-  readonly strays: readonly Miss[];
+  readonly failedEndpoints: readonly FailedEndpoint[];
   /** The certificates that this client shows, its own first. */
   readonly ownCertificates: readonly CertificateFacts[];
 }
 
 /** A member that has a `status` also has `metrics` or a `metricsError`. */
-export interface Patient extends Reading {
+export interface ExaminedMember extends Reading {
   readonly metrics?: Metrics;
   readonly metricsError?: string;
   /** The ids of the members to which this one says that it is connected; undefined if it is silent. */
@@ -44,17 +44,19 @@ export interface ExamineOptions {
 
 /** Changes nothing, and never rejects for the failure of a member. */
 export async function examine(survey: Survey, options: ExamineOptions): Promise<Examination> {
-  const { readings, strays } = await survey.look();
+  const { readings, failedEndpoints } = await survey.look();
   const results = await Promise.all(readings.map((each) => examineMember(each, survey, options)));
-  const told = results.flatMap(({ connections }) => connections);
+  const reported = results.flatMap(({ connections }) => connections);
   const members = results.map(({ member }) =>
-    Object.assign(member, { peers: told.find(({ memberId }) => memberId === member.id)?.peers }),
+    Object.assign(member, {
+      peers: reported.find(({ memberId }) => memberId === member.id)?.peers,
+    }),
   );
   const own = pemBlocks(options.tls?.certificate ?? "").filter(
     ({ type }) => type === "CERTIFICATE",
   );
   const ownCertificates = own.flatMap(({ der }) => factsOf(der));
-  return { nowMs: Date.now(), members, strays, ownCertificates };
+  return { nowMs: Date.now(), members, failedEndpoints, ownCertificates };
 }
 
 /** Through a load balancer, the `connections` may be those of other members. */
@@ -62,17 +64,17 @@ async function examineMember(
   reading: Reading,
   survey: Survey,
   options: ExamineOptions,
-): Promise<{ member: Patient; connections: Connections[] }> {
+): Promise<{ member: ExaminedMember; connections: Connections[] }> {
   const { id, endpoint, status, error } = reading;
   const bare = { ...reading, certificates: [] };
   // Metrics need no rights, so a member that has denied its status still names its peers there.
   if (status === undefined && error?.kind !== "denied") return { member: bare, connections: [] };
-  const [told, page] = await Promise.all([
+  const [reported, page] = await Promise.all([
     survey.connections(endpoint),
     readMetrics(endpoint, options, survey.patienceMs),
   ]);
   const { metrics, certificates } = page;
-  const connections = [told ?? [], metrics ? connectionsIn(metrics) : []].flat();
+  const connections = [reported ?? [], metrics ? connectionsIn(metrics) : []].flat();
   if (status === undefined) return { member: bare, connections };
   if (metrics === undefined || metrics.memberId === id.toString(16)) {
     return { member: { ...reading, ...page }, connections };
@@ -90,7 +92,7 @@ async function readMetrics(
   endpoint: string,
   { tls, metricsRefusal }: ExamineOptions,
   timeoutMs: number,
-): Promise<Pick<Patient, "metrics" | "metricsError" | "certificates" | "allowsAllOrigins">> {
+): Promise<Pick<ExaminedMember, "metrics" | "metricsError" | "certificates" | "allowsAllOrigins">> {
   let certificates: CertificateFacts[] = [];
   let allowsAllOrigins = false;
   if (metricsRefusal) return { certificates, metricsError: metricsRefusal };

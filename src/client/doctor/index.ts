@@ -13,9 +13,9 @@ export {
   type WatcherRow,
 } from "./activity.ts";
 export { type Diagnosis, diagnose } from "./diagnose.ts";
-export { type Examination, examine, type Patient } from "./examine.ts";
+export { type Examination, examine, type ExaminedMember } from "./examine.ts";
 export type { Finding, Unchecked } from "./rules/finding.ts";
 export { lagOf, programOf } from "./rules/members.ts";
 export { presenceOf } from "./rules/presence.ts";
 export { alarmsOf, quotaOf } from "./rules/storage.ts";
-export { type Reading, roleOf, type Silence, Survey } from "./survey.ts";
+export { type Reading, roleOf, type EndpointError, Survey } from "./survey.ts";

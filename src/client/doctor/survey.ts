@@ -27,7 +27,7 @@ export interface Target {
 }
 
 /** Why an endpoint has not told what it was asked. */
-export interface Silence {
+export interface EndpointError {
   readonly kind:
     | "unstarted"
     /** No connection, or no answer in time. */
@@ -48,9 +48,9 @@ export interface Silence {
 }
 
 /** An endpoint that has not told its status. */
-export interface Miss {
+export interface FailedEndpoint {
   readonly endpoint: string;
-  readonly error: Silence;
+  readonly error: EndpointError;
 }
 
 /** A member's answers. It has either a `status` or an `error`. */
@@ -59,7 +59,7 @@ export interface Reading extends Target {
   readonly revisionsPerSecond?: number;
   /** Undefined for a server without quord's own service. */
   readonly activity?: api.ActivityResponse | undefined;
-  readonly error?: Silence;
+  readonly error?: EndpointError;
 }
 
 /** What one member knows of the others. */
@@ -70,7 +70,7 @@ export interface Connections {
 }
 
 /** The status that an endpoint has told, or why it has told none. */
-type Answer = { readonly endpoint: string; readonly status: api.StatusResponse } | Miss;
+type Answer = { readonly endpoint: string; readonly status: api.StatusResponse } | FailedEndpoint;
 
 export interface SurveyOptions {
   /** How long to wait for each answer of a member. */
@@ -107,7 +107,7 @@ export class Survey {
   }
 
   /** Finds the members. Returns those of the user's endpoints that have not answered. */
-  async open(): Promise<Miss[]> {
+  async open(): Promise<FailedEndpoint[]> {
     return (await this.#open()).misses;
   }
 
@@ -115,9 +115,9 @@ export class Survey {
    * The status of all members at one moment, and the user's endpoints that have not answered, but
    * for the URLs of members whose readings already tell of that.
    */
-  async look(): Promise<{ readings: Reading[]; strays: Miss[] }> {
+  async look(): Promise<{ readings: Reading[]; failedEndpoints: FailedEndpoint[] }> {
     const { found, misses } = await this.#open();
-    if (!this.#hasList) return { readings: found, strays: misses };
+    if (!this.#hasList) return { readings: found, failedEndpoints: misses };
     const answers: Answer[] = [];
     const ask = async (url: string): Promise<Answer> => {
       const answer = misses.find(({ endpoint }) => isSame(endpoint, url)) ?? (await this.#ask(url));
@@ -134,8 +134,10 @@ export class Survey {
     const urls = readings
       .filter((reading) => !hasStatus(reading))
       .flatMap(({ id, endpoint }) => [endpoint, this.#advertised.get(id) ?? []].flat());
-    const strays = misses.filter((miss) => !urls.some((url) => isSame(url, miss.endpoint)));
-    return { readings, strays };
+    const failedEndpoints = misses.filter(
+      (miss) => !urls.some((url) => isSame(url, miss.endpoint)),
+    );
+    return { readings, failedEndpoints };
   }
 
   /** Undefined if nobody tells: etcd shows its connections only in its metrics. */
@@ -149,10 +151,10 @@ export class Survey {
     return this.#advertised.size > 0;
   }
 
-  async #open(): Promise<{ found: Reading[]; misses: Miss[] }> {
+  async #open(): Promise<{ found: Reading[]; misses: FailedEndpoint[] }> {
     const answers = await Promise.all(this.#model.endpoints.map((each) => this.#ask(each)));
     const clusterId = answers.find((each) => "status" in each)?.status.header!.clusterId;
-    const misses: Miss[] = [];
+    const misses: FailedEndpoint[] = [];
     const found = new Map<bigint, Reading>();
     for (const answer of answers) {
       const { endpoint } = answer;
@@ -202,7 +204,7 @@ export class Survey {
       .catch(asStatusError);
     const hasFailed = activity instanceof StatusError;
     if (hasFailed && activity.code !== CODE.unimplemented) {
-      return { ...target, error: silenceOf(activity) };
+      return { ...target, error: endpointErrorOf(activity) };
     }
     await interval;
     const last = await this.#read(target);
@@ -231,7 +233,7 @@ export class Survey {
   #ask(endpoint: string): Promise<Answer> {
     return this.#call(endpoint, maintenance.status).then(
       (status) => ({ endpoint, status }),
-      (error: unknown) => ({ endpoint, error: silenceOf(asStatusError(error)) }),
+      (error: unknown) => ({ endpoint, error: endpointErrorOf(asStatusError(error)) }),
     );
   }
 
@@ -289,12 +291,12 @@ export function roleOf({ id, status }: Reading): "leader" | "follower" | "learne
 
 export const hasLeader = ({ status }: Reading): boolean => (status?.leader ?? 0n) !== 0n;
 
-const UNSTARTED: Silence = { kind: "unstarted", reason: "has not started yet" };
-const PLAIN: Silence = {
+const UNSTARTED: EndpointError = { kind: "unstarted", reason: "has not started yet" };
+const PLAIN: EndpointError = {
   kind: "plain",
   reason: "no URL with TLS is advertised; name it in --endpoints to ask without",
 };
-const FOREIGN: Silence = { kind: "stranger", reason: "it belongs to another cluster" };
+const FOREIGN: EndpointError = { kind: "stranger", reason: "it belongs to another cluster" };
 
 const hasStatus = ({ status }: Reading): boolean => status !== undefined;
 
@@ -335,7 +337,7 @@ function unlisted(endpoint: string, status: api.StatusResponse): Reading {
 
 const targetOf = ({ status: _status, ...target }: Reading): Target => target;
 
-function silenceOf(error: StatusError): Silence {
+function endpointErrorOf(error: StatusError): EndpointError {
   const name = errorNameOf(error);
   // gRPC puts the cause of a failed connection behind more words than a line of a terminal holds.
   const cause = /transport: (?:Error while dialing: )?(.*)/.exec(error.message)?.[1];

@@ -5,7 +5,7 @@ import {
   examine,
   lagOf,
   makeReport,
-  type Patient,
+  type ExaminedMember,
   presenceOf,
   programOf,
   quotaOf,
@@ -47,7 +47,7 @@ async function isRoot({ client, context }: ApiRequest): Promise<boolean> {
   return !(answer instanceof StatusError);
 }
 
-function memberInfo(member: Patient, all: readonly Patient[]): MemberInfo {
+function memberInfo(member: ExaminedMember, all: readonly ExaminedMember[]): MemberInfo {
   const { id, name, endpoint, status, metrics, error } = member;
   const isLeaderless = status?.leader === 0n || error?.kind === "leaderless";
   const isDown = ["down", "disconnected", "unstarted"].includes(presenceOf(member, all));

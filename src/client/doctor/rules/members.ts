@@ -1,16 +1,18 @@
 /** Findings on who is in the cluster, and who answers. */
-import type { Examination, Patient } from "../examine.ts";
-import { hasLeader, type Miss, type Reading, roleOf } from "../survey.ts";
+import type { Examination, ExaminedMember } from "../examine.ts";
+import { hasLeader, type FailedEndpoint, type Reading, roleOf } from "../survey.ts";
 import { counted, type Finding, listOf, nameOf, namesOf } from "./finding.ts";
 import { isAbsent, majorityOf, presenceOf } from "./presence.ts";
 
 /** etcd refuses requests at a member that has this many committed entries left to apply. */
 const LAG_ENTRIES_MAX = 5000;
 
-export function leader({ members, strays }: Examination): Finding[] {
+export function leader({ members, failedEndpoints }: Examination): Finding[] {
   const lost = [
     ...members.filter(isLeaderless).map(nameOf),
-    ...strays.filter(({ error }) => error.kind === "leaderless").map(({ endpoint }) => endpoint),
+    ...failedEndpoints
+      .filter(({ error }) => error.kind === "leaderless")
+      .map(({ endpoint }) => endpoint),
   ];
   if (lost.length === 0) return [];
   if (members.some(hasLeader)) {
@@ -38,7 +40,7 @@ export function leader({ members, strays }: Examination): Finding[] {
   ];
 }
 
-const isLeaderless = (member: Patient): boolean =>
+const isLeaderless = (member: ExaminedMember): boolean =>
   member.status === undefined ? member.error?.kind === "leaderless" : !hasLeader(member);
 
 export function absences({ members }: Examination): Finding[] {
@@ -63,8 +65,8 @@ export function absences({ members }: Examination): Finding[] {
 
 /** Says no more about an absent member than is known. */
 function absenceOf(
-  member: Patient,
-  all: readonly Patient[],
+  member: ExaminedMember,
+  all: readonly ExaminedMember[],
 ): { title: string; seen: string; next: string } {
   const name = nameOf(member);
   const presence = presenceOf(member, all);
@@ -101,12 +103,12 @@ function absenceOf(
 }
 
 /** Endpoints that do not work for this client, although their members may run. */
-export function endpoints({ members, strays }: Examination): Finding[] {
-  const misses: Miss[] = [
+export function endpoints({ members, failedEndpoints }: Examination): Finding[] {
+  const misses: FailedEndpoint[] = [
     ...members.flatMap(({ endpoint, error }) => (error?.kind === "tls" ? { endpoint, error } : [])),
-    ...strays.filter(({ error }) => ["down", "tls", "stranger"].includes(error.kind)),
+    ...failedEndpoints.filter(({ error }) => ["down", "tls", "stranger"].includes(error.kind)),
   ];
-  const isAnyThere = [...members, ...strays].some(
+  const isAnyThere = [...members, ...failedEndpoints].some(
     ({ error }) => error?.kind !== "down" && error?.kind !== "tls" && error?.kind !== "unstarted",
   );
   return misses.map(({ endpoint, error: { kind, reason } }) => ({
@@ -192,7 +194,7 @@ export function voters({ members }: Examination): Finding[] {
 }
 
 /** `quord 0.1.0` or `etcd 3.7.3`. Only the metrics tell them apart; without, it is `API 3.7.3`. */
-export function programOf({ status, metrics }: Patient): string {
+export function programOf({ status, metrics }: ExaminedMember): string {
   if (metrics?.quordVersion) return `quord ${metrics.quordVersion}`;
   return `${metrics ? "etcd" : "API"} ${status?.version}`;
 }

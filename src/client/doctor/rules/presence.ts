@@ -1,5 +1,5 @@
 /** Tells "this machine cannot reach the member" from "the member is down". */
-import type { Patient } from "../examine.ts";
+import type { ExaminedMember } from "../examine.ts";
 import { roleOf } from "../survey.ts";
 
 export type Presence =
@@ -18,7 +18,7 @@ export type Presence =
 
 export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
 
-export function presenceOf(member: Patient, all: readonly Patient[]): Presence {
+export function presenceOf(member: ExaminedMember, all: readonly ExaminedMember[]): Presence {
   if (hasAnswered(member)) return "running";
   const witnesses = all.filter(({ peers }) => peers !== undefined);
   if (witnesses.some(({ peers }) => peers?.includes(member.id))) return "running";
@@ -26,7 +26,7 @@ export function presenceOf(member: Patient, all: readonly Patient[]): Presence {
   const voters = all.filter(({ isLearner }) => !isLearner);
   const majority = majorityOf(voters.length);
   // A leader that is cut off still calls itself the leader for a moment.
-  const leads = (one: Patient): boolean =>
+  const leads = (one: ExaminedMember): boolean =>
     roleOf(one) === "leader" &&
     voters.filter(({ id }) => id === one.id || one.peers?.includes(id)).length >= majority;
   if (witnesses.some(leads)) return "down";
@@ -37,10 +37,10 @@ export function presenceOf(member: Patient, all: readonly Patient[]): Presence {
 }
 
 /** Whether there is reason to believe that the cluster has to do without the member. */
-export function isAbsent(member: Patient, all: readonly Patient[]): boolean {
+export function isAbsent(member: ExaminedMember, all: readonly ExaminedMember[]): boolean {
   return !["running", "unknown"].includes(presenceOf(member, all));
 }
 
 /** A refusal is an answer, too, and so is a failed handshake of TLS. */
-const hasAnswered = ({ error, peers }: Patient): boolean =>
+const hasAnswered = ({ error, peers }: ExaminedMember): boolean =>
   peers !== undefined || !["down", "stranger", "plain", "unstarted"].includes(error?.kind ?? "");

@@ -1,7 +1,7 @@
 /** Findings on the database and the disk under it. */
 import { formatBytes } from "../../../common/base/index.ts";
 import { fail } from "../../../wire/proto/index.ts";
-import type { Examination, Patient } from "../examine.ts";
+import type { Examination, ExaminedMember } from "../examine.ts";
 import type { Buckets } from "../metrics.ts";
 import { counted, DAY_MS, type Finding, nameOf, namesOf, percentOf, spanOf } from "./finding.ts";
 
@@ -33,7 +33,7 @@ export interface Alarm {
 }
 
 /** Alarms are read from the statuses, because listing them needs a leader. */
-export function alarmsOf(members: readonly Patient[]): Alarm[] {
+export function alarmsOf(members: readonly ExaminedMember[]): Alarm[] {
   const texts = new Set(members.flatMap(({ status }) => status?.errors ?? []));
   return [...texts].flatMap((text) => {
     const [, digits = "0", type] = /(?:memberID:(\d+)\s+)?alarm:(\w+)/.exec(text) ?? [];
@@ -65,14 +65,14 @@ export function alarms({ members }: Examination): Finding[] {
 }
 
 /** In bytes. Undefined if the member has no quota, or does not tell it. */
-export function quotaOf({ status, metrics }: Patient): number | undefined {
+export function quotaOf({ status, metrics }: ExaminedMember): number | undefined {
   // The status has the quota since etcd 3.6.
   const bytes = status?.dbSizeQuota || metrics?.quotaBytes || 0;
   return bytes > 0 ? bytes : undefined;
 }
 
 export function quota({ members }: Examination): Finding[] {
-  const shareOf = (member: Patient): number =>
+  const shareOf = (member: ExaminedMember): number =>
     (member.status?.dbSize ?? 0) / (quotaOf(member) ?? Infinity);
   const full = members.filter((member) => shareOf(member) >= QUOTA_SHARE.warning);
   if (full.length === 0) return [];
@@ -97,7 +97,7 @@ export function quota({ members }: Examination): Finding[] {
 export function compaction({ members, nowMs }: Examination): Finding[] {
   const known = members.filter(({ metrics }) => metrics !== undefined);
   if (known.length === 0) return [];
-  const revisionOf = ({ status }: Patient): number => status!.header!.revision;
+  const revisionOf = ({ status }: ExaminedMember): number => status!.header!.revision;
   const member = known.reduce((a, b) => (revisionOf(b) > revisionOf(a) ? b : a));
   const { compactedRevision, keys } = member.metrics!;
   // Each revision has written a value, and at most one for each key is current.
@@ -126,14 +126,14 @@ export function compaction({ members, nowMs }: Examination): Finding[] {
 }
 
 /** A member says so in its status, or with the refusal of a sign-in, which needs its log. */
-export function stalledDisks({ members, strays }: Examination): Finding[] {
+export function stalledDisks({ members, failedEndpoints }: Examination): Finding[] {
   const { message } = fail("diskStalled");
   const reports = [
     ...members.map((member) => ({
       name: nameOf(member),
       texts: [...(member.status?.errors ?? []), member.error?.reason ?? ""],
     })),
-    ...strays.map(({ endpoint, error }) => ({ name: endpoint, texts: [error.reason] })),
+    ...failedEndpoints.map(({ endpoint, error }) => ({ name: endpoint, texts: [error.reason] })),
   ];
   return reports.flatMap(({ name, texts }): Finding[] => {
     const text = texts.find((each) => each.startsWith(message));
@@ -167,7 +167,7 @@ export function disk({ members }: Examination): Finding[] {
 }
 
 /** A sentence on the member's syncs, if they are slow. */
-function slownessOf(member: Patient): string | undefined {
+function slownessOf(member: ExaminedMember): string | undefined {
   const syncs = member.metrics?.logSyncs;
   if (syncs === undefined) return undefined;
   const limit = SLOW_SYNCS.find(

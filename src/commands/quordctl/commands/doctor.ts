@@ -31,7 +31,7 @@ quordctl doctor --write-out=json`,
     const look = () => examine(new Survey(client, { patienceMs, tls }), { tls });
     let examination = await look();
     // A load balancer may have given the connection to the one member that is down.
-    const isSilent = examination.strays.every(({ error }) => error.kind === "down");
+    const isSilent = examination.failedEndpoints.every(({ error }) => error.kind === "down");
     if (examination.members.length === 0 && isSilent) examination = await look();
     const diagnosis = diagnose(examination);
     const { members, nowMs } = examination;

@@ -1,7 +1,12 @@
 import { deferred, formatDuration } from "../../../common/base/index.ts";
 import { boolFlag, durationFlag, EXIT, Exit, intFlag } from "../../../common/command-line/index.ts";
 import { api } from "../../../wire/proto/index.ts";
-import { makeReport, type Report, type Silence, Survey } from "../../../client/doctor/index.ts";
+import {
+  makeReport,
+  type Report,
+  type EndpointError,
+  Survey,
+} from "../../../client/doctor/index.ts";
 import type { Ctl } from "../ctl.ts";
 import { badArgs, define } from "../define.ts";
 import { layOut } from "../top/layout.ts";
@@ -71,7 +76,7 @@ async function measure(survey: Survey, request: api.ActivityRequest): Promise<Re
   return makeReport(readings, new Date());
 }
 
-function checkRights(error: Silence | undefined): void {
+function checkRights(error: EndpointError | undefined): void {
   if (error?.kind !== "denied") return;
   throw new Exit(EXIT.error, `top needs a user with the role root: ${error.reason}`);
 }
