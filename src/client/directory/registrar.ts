@@ -11,7 +11,7 @@ import {
   StatusError,
   within,
 } from "../core/index.ts";
-import { keepAliveOnce, StandingLease } from "../recipes/index.ts";
+import { keepAliveOnce, ResumableLease } from "../recipes/index.ts";
 import { type Offer, offerProblem } from "./instance.ts";
 import { RepeatedFailures } from "./repeated-failures.ts";
 import { isPassing, type Named, storeTxn } from "./layout.ts";
@@ -61,7 +61,7 @@ interface OwnedInstance extends Named {
 export class Registrar {
   readonly #client: Client;
   readonly #onError: (error: Error) => void;
-  readonly #lease: StandingLease;
+  readonly #lease: ResumableLease;
   /** Short enough to keep a borrowed lease alive: see `#fallBackWhenFull`. */
   readonly #fullRetryMs: number;
   /** By `idOf`. The audit takes them from the front, and puts them at the end. */
@@ -80,7 +80,7 @@ export class Registrar {
     this.#client = client;
     this.#onError = onError;
     this.#fullRetryMs = Math.min((ttlSeconds * 1_000) / 3, CALL_MS);
-    this.#lease = new StandingLease(client, {
+    this.#lease = new ResumableLease(client, {
       ttlSeconds,
       onEnd: () => this.#pause.abort(),
       // Only a broken stream is a sure sign of a restore from a backup.

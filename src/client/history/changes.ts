@@ -86,14 +86,14 @@ export async function changesPage(
     if (answer !== undefined) {
       if (minRevision - 1 > answer.header!.revision) throw new FutureRevision(minRevision - 1);
       const start = from ?? cursorAt(until ?? answer.header!.revision);
-      return pageOf({ ...answer, next: cursorBehind(answer, start) }, { hasTimes: true });
+      return pageOf({ ...answer, next: cursorAfter(answer, start) }, { hasTimes: true });
     }
   }
   if (sinceMs > 0 || author) throw new TimesUnknown();
   return pageOf(await replayPage(source, { range, ...shared, limit }, from), { hasTimes: false });
 }
 
-function cursorBehind({ changes, cursor }: api.ChangesResponse, start: Cursor): Cursor | undefined {
+function cursorAfter({ changes, cursor }: api.ChangesResponse, start: Cursor): Cursor | undefined {
   if (cursor.length === 0) return undefined;
   const last = changes.at(-1)?.kv;
   return { ...start, ...(last && { revision: last.modRevision, key: last.key }), ofMember: cursor };

@@ -74,7 +74,7 @@ export class Mutex {
       if (signal.aborted) throw canceled();
       if (owner?.createRevision === this.createRevision) return header!.revision;
       if (!waits) return 0;
-      return await this.#waitForTurn(signal);
+      return await this.#waitUntilFirst(signal);
     } catch (error) {
       throw this.#session.signal.aborted ? new SessionExpired() : error;
     }
@@ -134,7 +134,7 @@ export class Mutex {
   }
 
   /** Each client watches only the key before its own, so that a release wakes one client. */
-  async #waitForTurn(signal: AbortSignal): Promise<number> {
+  async #waitUntilFirst(signal: AbortSignal): Promise<number> {
     for (;;) {
       const { revision, ahead } = await this.place(signal);
       if (ahead === undefined) return revision;

@@ -2,7 +2,7 @@ import { bytesToText, textToBytes } from "../../common/base/index.ts";
 import { sleep } from "../../common/timers/index.ts";
 import { fail } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, Deadline, kv, StatusError } from "../core/index.ts";
-import { StandingLease } from "./standing-lease.ts";
+import { ResumableLease } from "./resumable-lease.ts";
 import { waitWhile } from "./waiting.ts";
 
 const HEARTBEATS_PER_TTL = 6;
@@ -42,8 +42,8 @@ export interface RegistrationOptions {
   /** The keys to keep, at least one. */
   readonly pairs: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
   /** Asked at each heartbeat. While it says no, the keys are withdrawn. */
-  isWell?(): Promise<boolean>;
-  /** Called when the keys are stored, and whenever `isWell` has said no. */
+  isHealthy?(): Promise<boolean>;
+  /** Called when the keys are stored, and whenever `isHealthy` has said no. */
   onState(): void;
   /** Called with each failure. Another attempt follows. */
   onError(error: StatusError): void;
@@ -59,7 +59,7 @@ export class Registration {
   readonly #options: RegistrationOptions;
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
-  readonly #lease: StandingLease;
+  readonly #lease: ResumableLease;
   /** Whether the keys were on the lease at the last look. */
   #hasKeys = false;
   /** Aborted when the keys may be missing. */
@@ -69,7 +69,7 @@ export class Registration {
     this.#client = client;
     this.#options = options;
     const { ttlSeconds } = options;
-    this.#lease = new StandingLease(client, { ttlSeconds, renewalsPerTtl: HEARTBEATS_PER_TTL });
+    this.#lease = new ResumableLease(client, { ttlSeconds, renewalsPerTtl: HEARTBEATS_PER_TTL });
     this.#running = this.#run();
   }
 
@@ -94,10 +94,10 @@ export class Registration {
     const heartbeatMs = this.#heartbeatMs;
     while (!signal.aborted && !this.#client.isClosed) {
       try {
-        const isWell = (await this.#options.isWell?.()) ?? true;
+        const isHealthy = (await this.#options.isHealthy?.()) ?? true;
         const context = { signal, deadline: Deadline.in(WRITE_MS), requireLeader: true };
-        await (isWell ? this.#store(context) : this.#withdraw(context));
-        if (!signal.aborted) await sleep(heartbeatMs, isWell ? this.#stored.signal : signal);
+        await (isHealthy ? this.#store(context) : this.#withdraw(context));
+        if (!signal.aborted) await sleep(heartbeatMs, isHealthy ? this.#stored.signal : signal);
       } catch (error) {
         if (!(error instanceof StatusError)) throw error;
         if (error.is("leaseNotFound")) this.#lease.release();

@@ -2,7 +2,7 @@ import type { api } from "../../wire/proto/index.ts";
 import { type CallContext, type Client, Deadline, lease, StatusError } from "../core/index.ts";
 import { keepAlive } from "./keep-alive.ts";
 
-const RENEWALS_PER_DOUBT = 6;
+const RENEWALS_PER_RESTORE_CHECK = 6;
 
 /**
  * Time for one attempt of a session's write. A member that has forwarded a write to a failed leader
@@ -22,7 +22,7 @@ export class Session {
    * Called when the cluster may have been restored: at each new stream of renewals, and every two
    * TTLs, because a proxy keeps that stream open.
    */
-  onDoubt = (): void => {};
+  onPossibleRestore = (): void => {};
   readonly #ending = new AbortController();
   #expiry: Deadline;
 
@@ -75,12 +75,12 @@ export class Session {
   }
 
   async #renew(): Promise<void> {
-    const onStream = (): void => this.onDoubt();
+    const onStream = (): void => this.onPossibleRestore();
     const options = { signal: this.signal, expiry: this.#expiry, onStream };
     let renewals = 0;
     for await (const answer of keepAlive(this.client, this.leaseId, options)) {
       this.#expiry = answer.expiry;
-      if (++renewals % RENEWALS_PER_DOUBT === 0) this.onDoubt();
+      if (++renewals % RENEWALS_PER_RESTORE_CHECK === 0) this.onPossibleRestore();
     }
   }
 }

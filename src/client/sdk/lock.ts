@@ -9,11 +9,11 @@ import { bytesOf, checkElectionOptions, checkOptions, ttlOf } from "./arguments.
 import type { Core } from "./core.ts";
 import { KeptLease, REVOKE_MS } from "./lease.ts";
 import { allOf, compare, op } from "./operations.ts";
-import { beginTurn } from "./turns.ts";
+import { beginLockEntry } from "./lock-entries.ts";
 import { TxnBuilder } from "./txn.ts";
 import { RELEASED, withLockOf } from "./with-lock.ts";
 
-interface Wish {
+interface LockRequest {
   readonly name: Bytes;
   readonly value: Bytes;
   readonly waits: boolean;
@@ -24,14 +24,14 @@ interface Wish {
 /** Takes a lock, or the lead of an election. Undefined if it is taken and the wish is not to wait. */
 export async function acquire(
   core: Core,
-  wish: Wish,
+  request: LockRequest,
   options: LeaseOptions,
 ): Promise<Leadership | undefined> {
   checkOptions(options, "ttl");
   const ttl = ttlOf(options);
-  const timeoutMs = options.timeoutMs ?? (wish.waits ? Infinity : undefined);
+  const timeoutMs = options.timeoutMs ?? (request.waits ? Infinity : undefined);
   const { signal, close } = core.lifetime(options.signal);
-  const taking = take(core, wish, { ttl, signal });
+  const taking = take(core, request, { ttl, signal });
   try {
     return await core.wait(taking, { signal, timeoutMs });
   } catch (error) {
@@ -46,18 +46,18 @@ export async function acquire(
 /** A waiter that has lost its own lease, as in a long outage, joins the queue again. */
 async function take(
   core: Core,
-  wish: Wish,
+  request: LockRequest,
   { ttl, signal }: { ttl: number; signal: AbortSignal },
 ): Promise<HeldLock | undefined> {
-  const { session, waits } = wish;
-  const [name, value] = [bytesOf(wish.name, "the name"), bytesOf(wish.value, "the value")];
+  const { session, waits } = request;
+  const [name, value] = [bytesOf(request.name, "the name"), bytesOf(request.value, "the value")];
   for (;;) {
     const lease = session ?? (await KeptLease.grant(core, { ttl, signal, timeoutMs: Infinity }));
-    const turn = session && beginTurn(session.session);
-    const mutex = new Mutex(lease.session, name, { value, suffix: turn?.suffix ?? "" });
+    const entry = session && beginLockEntry(session.session);
+    const mutex = new Mutex(lease.session, name, { value, suffix: entry?.suffix ?? "" });
     // If the key cannot be deleted, only the end of its lease lets the next holder in.
     const leave = (): Promise<void> => {
-      turn?.end();
+      entry?.end();
       return session ? mutex.unlock().catch(() => lease.session.close()) : lease.revoke();
     };
     try {

@@ -41,12 +41,12 @@ interface DetailedIssue extends Issue {
 
 /** Checks a tree that may hold `Ambiguous` values. Rejects if the schema throws. */
 export async function checkReadings(tree: unknown, schema: Schema): Promise<Verdict> {
-  const verdict = await checkInTurn(tree, schema);
+  const verdict = await checkWithFallbacks(tree, schema);
   if (verdict.issues) return verdict;
   const swapped = swapDoubtful(tree, verdict.value);
   if (swapped === tree) return verdict;
   await new Promise(setImmediate);
-  const better = await checkInTurn(swapped, schema).catch(() => verdict);
+  const better = await checkWithFallbacks(swapped, schema).catch(() => verdict);
   return better.issues ? verdict : better;
 }
 
@@ -75,7 +75,7 @@ function isDoubtful({ first, second }: Ambiguous, output: unknown): boolean {
   return typeof second === "string" ? output !== second.trim() : output === String(second);
 }
 
-async function checkInTurn(tree: unknown, schema: Schema): Promise<Verdict> {
+async function checkWithFallbacks(tree: unknown, schema: Schema): Promise<Verdict> {
   const refused = new Map<Ambiguous, Issue>();
   for (let checks = 1; ; checks++) {
     const verdict = await schema["~standard"].validate(resolve(tree, refused));

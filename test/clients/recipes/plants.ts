@@ -31,7 +31,7 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     name: "released-lock-stays",
     what: "a session keeps the key of a released lock that a restore has brought back",
     fault: "restore",
-    edits: [{ file: "client/sdk/turns.ts", find: "if (hasEnded)", replace: "if (false)" }],
+    edits: [{ file: "client/sdk/lock-entries.ts", find: "if (hasEnded)", replace: "if (false)" }],
   },
   {
     name: "former-holder-ignored",
@@ -73,7 +73,7 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     fault: "full-restart",
     edits: [
       {
-        file: "client/recipes/standing-lease.ts",
+        file: "client/recipes/resumable-lease.ts",
         find: "if (ID !== undefined) held =",
         replace: "if (false) held =",
       },
@@ -107,6 +107,6 @@ export const RECIPE_PLANTS: readonly (Plant & { readonly fault: FaultName })[] =
     name: "lease-taken-for-granted",
     what: "a registration keeps a lease that a restore has undone",
     fault: "restore",
-    edits: [{ file: "client/recipes/standing-lease.ts", find: " || held.TTL < 0", replace: "" }],
+    edits: [{ file: "client/recipes/resumable-lease.ts", find: " || held.TTL < 0", replace: "" }],
   },
 ];

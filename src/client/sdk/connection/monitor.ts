@@ -62,7 +62,7 @@ export class Monitor {
     const error = new UnavailableError(message, CODE.unavailable, false);
     if (level === "error" || !this.#isMisconfigured) this.lastError = error;
     this.#isMisconfigured ||= level === "error" && this.state !== "connected";
-    if (this.#isNews(message)) this.log({ level, message, error });
+    if (this.#isNew(message)) this.log({ level, message, error });
   }
 
   log(entry: LogEntry): void {
@@ -99,7 +99,7 @@ export class Monitor {
     notify(this.#listeners.onStateChange, state);
   }
 
-  #isNews(message: string): boolean {
+  #isNew(message: string): boolean {
     // The local port, and the time in a verdict on a certificate, differ between attempts.
     const key = message.replace(/:\d+->|current time \S+/, "");
     const now = performance.now();

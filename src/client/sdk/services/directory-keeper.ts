@@ -18,7 +18,7 @@ interface DirectoryKeeperOptions {
 export class DirectoryKeeper {
   readonly #registrar: Registrar;
   readonly #closing = new AbortController();
-  #isWell = false;
+  #isHealthy = false;
 
   constructor(client: Client, offer: Offer, options: DirectoryKeeperOptions) {
     this.#registrar = new Registrar(client, {
@@ -31,7 +31,7 @@ export class DirectoryKeeper {
   }
 
   get isRegistered(): boolean {
-    return this.#isWell && this.#registrar.isRegistered;
+    return this.#isHealthy && this.#registrar.isRegistered;
   }
 
   close(): Promise<void> {
@@ -45,10 +45,10 @@ export class DirectoryKeeper {
     for (let isFirst = true; !signal.aborted; isFirst = false) {
       const found = await options.diagnose?.();
       const nowMs = performance.now();
-      this.#isWell = found === undefined;
+      this.#isHealthy = found === undefined;
       stored = found === undefined ? undefined : (stored ?? new StoredReason(found, nowMs));
       const reason = found && stored?.update(found, nowMs);
-      this.#registrar.set({ ...offer, health: this.#isWell ? "passing" : "failing", reason });
+      this.#registrar.set({ ...offer, health: this.#isHealthy ? "passing" : "failing", reason });
       // A refusal also goes to `onError`.
       if (isFirst) this.#registrar.flush().then(options.onState, () => {});
       if (options.diagnose === undefined) return;

@@ -80,7 +80,7 @@ export async function register(
     if (error instanceof UnavailableError) outage = error;
     else first.reject(error);
   };
-  const diagnose = check && (() => illnessOf(check, ttlSeconds, signal));
+  const diagnose = check && (() => checkFailureOf(check, ttlSeconds, signal));
   const common = {
     ttlSeconds,
     onState: () => first.resolve(),
@@ -91,7 +91,7 @@ export async function register(
     : new Keeper(core.rpc, {
         ...common,
         pairs: [{ key, value: encodeEndpoint({ address, metadata }) }, ...more],
-        ...(diagnose && { isWell: async () => (await diagnose()) === undefined }),
+        ...(diagnose && { isHealthy: async () => (await diagnose()) === undefined }),
       });
   try {
     await core.wait(first.promise, { signal, timeoutMs });
@@ -117,7 +117,7 @@ function refuseUnfit(offer: Offer, { skydns }: RegisterOptions): void {
 }
 
 /** Undefined if the check passes. */
-async function illnessOf(
+async function checkFailureOf(
   check: () => unknown,
   ttlSeconds: number,
   signal: AbortSignal,

@@ -10,31 +10,31 @@ const FIRST = Math.floor((1 + Math.random()) * 2 ** 40);
 let next = FIRST;
 const open = new Set<number>();
 
-export interface Turn {
+export interface LockEntry {
   /** The end of the lock's key. */
   readonly suffix: string;
   /** Call when the lock is neither held nor waited for any more. */
   end(): void;
 }
 
-export function beginTurn(session: Session): Turn {
-  const turn = next++;
-  open.add(turn);
+export function beginLockEntry(session: Session): LockEntry {
+  const id = next++;
+  open.add(id);
   // A user who may not read all keys of the lease goes without this.
-  session.onDoubt = () => void deleteEndedTurns(session).catch(() => {});
-  return { suffix: `-${turn}`, end: () => open.delete(turn) };
+  session.onPossibleRestore = () => void deleteEndedEntries(session).catch(() => {});
+  return { suffix: `-${id}`, end: () => open.delete(id) };
 }
 
 /**
  * A restore from a backup brings back the keys of released locks. They would block these locks for
  * as long as the session renews its lease.
  */
-async function deleteEndedTurns({ client, leaseId: ID, signal }: Session): Promise<void> {
+async function deleteEndedEntries({ client, leaseId: ID, signal }: Session): Promise<void> {
   const mark = `/${BigInt.asUintN(64, ID).toString(16)}-`;
   const { keys } = await client.call(lease.timeToLive, { ID, keys: true }, { signal });
   for (const key of keys) {
-    const turn = Number(bytesToText(key).split(mark).slice(1).at(-1));
-    const hasEnded = turn >= FIRST && turn < next && !open.has(turn);
+    const id = Number(bytesToText(key).split(mark).slice(1).at(-1));
+    const hasEnded = id >= FIRST && id < next && !open.has(id);
     if (hasEnded) await client.call(DELETE, { key }, { signal });
   }
 }

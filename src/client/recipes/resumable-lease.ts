@@ -4,7 +4,7 @@ import { keepAlive, type KeepAliveOptions } from "./keep-alive.ts";
 /** A lease that may have expired still gets this long for a renewal: only the cluster knows. */
 const LAST_CHANCE_MS = 2_000;
 
-export interface StandingLeaseOptions
+export interface ResumableLeaseOptions
   extends Pick<KeepAliveOptions, "renewalsPerTtl" | "onStream"> {
   readonly ttlSeconds: number;
   /** The renewals have ended, so `obtain` is due. */
@@ -16,17 +16,17 @@ export interface StandingLeaseOptions
  * TTL again, and a full database renews leases but grants none. So unlike a `Session`, this lease
  * is given up only when the cluster says that it is gone.
  */
-export class StandingLease {
+export class ResumableLease {
   /** Undefined while there is no lease. */
   id: bigint | undefined;
   readonly #client: Client;
-  readonly #options: StandingLeaseOptions;
+  readonly #options: ResumableLeaseOptions;
   /** The lease is sure to live until then. */
   #expiry = Deadline.in(0);
   /** Ends the renewals. Undefined while there are none. */
   #renewing: AbortController | undefined;
 
-  constructor(client: Client, options: StandingLeaseOptions) {
+  constructor(client: Client, options: ResumableLeaseOptions) {
     this.#client = client;
     this.#options = options;
   }
