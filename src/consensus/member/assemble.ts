@@ -62,7 +62,8 @@ export interface Context extends Ports, MemberConfig, MemberOptions {
   readonly every: (ms: number, work: () => void) => void;
   readonly stopProcess: (error: unknown) => void;
 
-  // From the loop, the reads and the page file, which are made after some of their users.
+  // These functions call the loop, the reads and the page file, which are created after some of
+  // their users.
   readonly wake: () => void;
   readonly propose: (field: number, request: Uint8Array, waiter: ProposalWaiter) => void;
   /** Resolves to undefined when the request was applied. */
@@ -71,7 +72,7 @@ export interface Context extends Ports, MemberConfig, MemberOptions {
   readonly committed: () => Promise<void>;
 }
 
-/** Parts of the way of a write, see `RaftLoop`. */
+/** The parts that a write passes through, see `RaftLoop`. */
 interface WriteParts {
   readonly loop: RaftLoop;
   readonly proposals: Proposals;
@@ -297,7 +298,7 @@ function newLeaseParts(base: Base, { loop }: WriteParts): LeaseParts {
   const leaseExpiry = new LeaseExpiry({
     ...base,
     lessor: base.state.lessor,
-    // The lease may have been renewed at another leader, which therefore must not propose this.
+    // A revoke must not be forwarded to another leader, at which the lease may have been renewed.
     propose: (field, request, waiter) => loop.proposeAsLeader(field, request, waiter),
   });
   const renewals = new LeaseRenewals({ ...base, leaseExpiry });

@@ -65,7 +65,10 @@ export class Events implements LoopEvents, ApplierEvents {
 
   // ---- the disk
 
-  /** While this member cannot apply entries, its clients and the lead belong at another one. */
+  /**
+   * While this member cannot apply entries, its clients and the leadership should move to another
+   * member.
+   */
   refusalChanged(refusal: Failure | undefined): void {
     const { context, proposals, changes, reads } = this.#parts();
     context.node.abstain(refusal !== undefined);

@@ -4,7 +4,7 @@
  * through the ports that it is given.
  *
  * In the order in which to read:
- * - `raft-loop.ts`: the way of each write, from its client to the state and back;
+ * - `raft-loop.ts`: the path of each write, from its client to the state and back;
  *   `writes/` has the parts that this file names.
  * - `reads/`: how a read knows that it sees every write before it.
  * - `leader/`: who leads, elections, and handing the lead over.
@@ -13,7 +13,7 @@
  * - `storage/`: commits of the page file, the end of the log, compaction, snapshots, the quota,
  *   and whether the disk is stalled.
  * - `checks/`: comparing the members' data; figures and log lines about requests.
- * - `work/`: long work in slices, turns among it, work at intervals.
+ * - `work/`: long work in slices, its scheduling, and work at intervals.
  * - `assemble.ts` joins all parts, `events.ts` says what they do when the loop has news,
  *   `schedule.ts` what is done at intervals, and `member.ts` is what services call.
  */

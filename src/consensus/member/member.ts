@@ -94,7 +94,7 @@ export class Member {
     this.#reads.linearizable(waiter);
   }
 
-  /** The same as a promise, which resolves to undefined, or to the error. */
+  /** `linearizable` as a promise, which resolves to undefined, or to the error. */
   caughtUp(): Promise<Failure | undefined> {
     return this.#reads.caughtUp();
   }

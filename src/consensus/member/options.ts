@@ -22,7 +22,10 @@ export interface MemberConfig {
   readonly compactionPauseMs: number;
   readonly warningApplyMs: number;
   readonly warningUnaryMs: number;
-  /** After so many bytes of entries the log gets a snapshot record. Some entries before it stay. */
+  /**
+   * After this many bytes of entries the log gets a snapshot record. Some entries before it are
+   * kept.
+   */
   readonly snapshotBytes: number;
   readonly snapshotCatchUpBytes: number;
   /** See `AutoCompactor`. Retention 0: no automatic compaction. */
@@ -30,7 +33,7 @@ export interface MemberConfig {
   readonly autoCompactionRetention: number;
   /** How often the leader compares the data of all members; 0: never. */
   readonly corruptCheckMs: number;
-  /** The same by the hashes of compactions, if `checksCompactHashes`. */
+  /** How often the leader compares the hashes of compactions, if `checksCompactHashes`. */
   readonly compactHashCheckMs: number;
   readonly checksCompactHashes: boolean;
   /** Whether the NOSPACE alarm is cleared automatically when there is space again. */
@@ -66,7 +69,10 @@ export interface MemberOptions {
   readonly onRemoved?: () => void;
   /** A snapshot of the leader replaced the state. `onRevision` was not called for its revisions. */
   readonly onRestored?: () => void;
-  /** Checks the token of a request that another member forwards. Undefined: root has sent it. */
+  /**
+   * Checks the token of a request that another member forwards. Resolves to undefined if it has
+   * root's rights.
+   */
   readonly refusalOfRoot?: ((token?: string) => Promise<Failure | undefined>) | undefined;
   /** Sends the replies that were written. */
   readonly flush: () => void;

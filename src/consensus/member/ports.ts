@@ -28,8 +28,8 @@ export interface LogPort {
   /** Writes and syncs a `.snap` file, and then the snapshot record of the log. */
   saveSnapshot(meta: SnapshotMeta, v2json: Uint8Array): Promise<void>;
   /**
-   * The same for a received snapshot, whose page file is there already, together with the hard
-   * state that commits it. After a crash, the log has both or neither.
+   * Like `saveSnapshot`, for a received snapshot whose page file is already on disk. Also writes
+   * the hard state that commits the snapshot. After a crash, the log has both or neither.
    */
   installSnapshot(snapshot: Snapshot, hardState: HardState): Promise<void>;
   /**
@@ -48,8 +48,8 @@ export interface PageFilePort {
   /** Writes a commit: pages, sync, meta page, sync. Meanwhile the cache already has its pages. */
   write(commit: Commit): Promise<void>;
   /**
-   * Cuts the file towards so many pages, see `Db.readInPages`. Resolves to true if more is left to
-   * cut. Never called during a write.
+   * Truncates the file by one step towards this many pages, see `Db.readInPages`. Resolves to true
+   * if more is left to cut. Never called during a write.
    */
   shrink(sizeInPages: number): Promise<boolean>;
   /** Loads a page that the cache did not have. */
@@ -204,7 +204,10 @@ export interface NetworkPort {
   promote(peer: bigint, learner: bigint, token?: string): Promise<PeerReply<string>>;
   /** Renews a lease at the leader. The value is its TTL in seconds. */
   renewLease(peer: bigint, lease: bigint, timeoutMs: number): Promise<PeerReply<number>>;
-  /** Renews a batch of leases at the leader. The value is empty if the leader knows no batches. */
+  /**
+   * Renews a batch of leases at the leader. The value is empty if the leader does not support
+   * batches.
+   */
   renewLeases(
     peer: bigint,
     leases: readonly bigint[],
@@ -222,14 +225,14 @@ export interface NetworkPort {
 }
 
 /**
- * What the links call on the member. Requests from `membersJson` on are answered by this member
- * alone. They are not forwarded, so they cannot go in circles.
+ * What the links call on the member. The methods from `membersJson` on are answered by this member
+ * alone. They are never forwarded, so a request cannot go in circles.
  */
 export interface PeerInbox {
   readonly ids: { readonly clusterId: bigint; readonly memberId: bigint };
   /**
-   * A raft message of another member, which keeps its bytes. If too many are waiting, it is
-   * dropped, and raft sends it again.
+   * Takes a raft message of another member, and keeps its bytes. If too many messages are waiting,
+   * this one is dropped, and raft sends it again.
    */
   receive(message: Message): void;
   isRemoved(id: bigint): boolean;
@@ -261,9 +264,9 @@ export interface TimePort {
   /** Monotonic milliseconds. */
   now(): number;
   /**
-   * Whether this turn of the event loop has used its time, about 4 ms. With `since`, the time when
-   * the caller continued, also false until the caller has run for 2 ms: a guaranteed share of each
-   * turn.
+   * Whether this turn of the event loop has used its time, about 4 ms. `since` is the time at which
+   * the caller resumed. If it is given, the result is false until the caller has run for 2 ms,
+   * which guarantees the caller a share of each turn.
    */
   turnIsSpent(since?: number): boolean;
   /** Resolves in a later turn, after others that wait. */
@@ -284,7 +287,7 @@ export interface ErrorLogger extends BasicLogger {
 
 export interface FullLogger extends ErrorLogger {
   debug(message: string, fields?: object): void;
-  /** Whether lines of a level are written. Saves building fields for nothing. */
+  /** Whether a level is logged. Lets callers skip building fields that would not be written. */
   isOn(level: "debug"): boolean;
 }
 

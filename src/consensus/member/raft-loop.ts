@@ -38,9 +38,9 @@ const ANSWERED_AFTER_WRITE: ReadonlySet<number> = new Set([
 export interface LoopEvents {
   /** There is another leader, or this member has another role. */
   leaderChanged(state: SoftState): void;
-  /** Raft has answered questions for a read index. */
+  /** Raft has answered requests for a read index. */
   readsConfirmed(states: readonly ReadState[]): void;
-  /** Another member asks for a read index. False: raft must answer. */
+  /** Another member asks for a read index. Returns false if the message must be passed to raft. */
   readIndexAsked(message: Message): boolean;
   /** Another member has answered a heartbeat. */
   heartbeatAnswered(by: bigint): void;
@@ -78,16 +78,16 @@ export interface RaftLoopOptions {
 }
 
 /**
- * The way of each write: from the client to the logs of a majority of members, into the state, and
- * back to the client. The loop runs in turns. A turn does not wait: it starts writes, and later
- * turns continue when the writes have ended.
+ * The path of each write: from the client to the logs of a majority of members, into the state, and
+ * back to the client. The loop runs in passes. A pass does not wait: it starts writes, and later
+ * passes continue when the writes have ended.
  *
  * 1. Gather: `propose` stores a request and the client that waits for its reply. Requests that
  *    arrive while the log is being written gather, and share the next write (group commit).
- * 2. Propose: a turn gives raft the messages of other members, and then all gathered requests.
+ * 2. Propose: a pass gives raft the messages of other members, and then all gathered requests.
  * 3. Ready: raft returns work: messages to send, entries to write, and entries to apply.
  * 4. Write: the entries are written to the log and synced, in one write. Meanwhile they are sent to
- *    the other members, and more turns run. Raft is told when the write is durable.
+ *    the other members, and more passes run. Raft learns when the write is durable.
  * 5. Apply: an entry is committed when a majority has written it. A later Ready contains it, and
  *    `apply/state.ts` changes the state.
  * 6. Reply: the client gets the result. The replies of a batch of entries are sent together.
@@ -102,12 +102,12 @@ export class RaftLoop {
   readonly #log: LogWriter;
   readonly #events: LoopEvents;
   #isStarted = false;
-  /** A turn is scheduled. */
+  /** Whether a pass of the loop is scheduled. */
   #isScheduled = false;
   #isTurning = false;
-  /** How often gathered requests were proposed. */
+  /** How many times gathered requests were proposed. */
   #offers = 0;
-  /** This turn follows the end of a write that began after the last of these times. */
+  /** Whether this pass follows the end of a write that began after requests were last proposed. */
   #hasWritten = false;
 
   constructor(options: RaftLoopOptions) {
@@ -146,7 +146,7 @@ export class RaftLoop {
     else waiter.fail(failure);
   }
 
-  /** The same as a promise, which resolves to undefined when the request was applied. */
+  /** `propose` as a promise, which resolves to undefined when the request was applied. */
   proposeOnce(field: number, request: Uint8Array): Promise<Failure | undefined> {
     const { promise, resolve } = deferred<Failure | undefined>();
     this.propose(field, request, {
@@ -156,7 +156,7 @@ export class RaftLoop {
     return promise;
   }
 
-  /** The same for requests that only the leader may make, such as to revoke an expired lease. */
+  /** `propose` for requests that only the leader may make, such as to revoke an expired lease. */
   proposeAsLeader(field: number, request: Uint8Array, waiter: ProposalWaiter): void {
     const { term, leads } = this.#position();
     if (!leads) return waiter.fail(fail("notLeader"));
@@ -187,13 +187,14 @@ export class RaftLoop {
   /** Adds a message of another member. */
   receive(m: Message): void {
     const { isStopped, diskMonitor } = this.#options;
-    // Entries and answers would pile up until the disk returns. Raft sends these messages again.
+    // While the disk is stalled, these messages are dropped: their entries and answers would pile
+    // up. Raft sends them again.
     if (isStopped() || (diskMonitor.isBlocking && ANSWERED_AFTER_WRITE.has(m.type))) return;
     if (this.#received.add(m)) this.wake();
     else this.#events.messageDropped(m);
   }
 
-  /** Schedules a turn, which runs after the input that has already arrived was read. */
+  /** Schedules a pass, which runs after the input that has already arrived was read. */
   wake(): void {
     if (this.#isScheduled || !this.#isStarted || this.#options.isStopped()) return;
     this.#isScheduled = true;
@@ -251,7 +252,7 @@ export class RaftLoop {
   /** Without a leader, requests wait for the next one, or until they time out. */
   #canPropose(): boolean {
     if (!this.#proposals.hasGathered && !this.#changes.hasGathered) return false;
-    // Raft is asked because `leadership` does not know of elections since the last Ready.
+    // Raft is asked directly, because `leadership` does not know of elections since the last Ready.
     const { softState, leadTransferee } = this.#node.status();
     return softState.lead !== 0n && leadTransferee === 0n;
   }
@@ -282,7 +283,10 @@ export class RaftLoop {
     if (apply !== undefined) this.#apply(apply);
   }
 
-  /** A proposal that comes back from a former leader keeps its first term. */
+  /**
+   * Whether this member's proposal still needs its term. One that comes back from a former leader
+   * keeps the term that it has.
+   */
   #isOwnProposal({ type, from, logTerm }: Message): boolean {
     return type === MESSAGE_TYPE.prop && from === this.#options.memberId && logTerm === 0;
   }
@@ -315,7 +319,8 @@ export class RaftLoop {
   // ---- 6. reply
 
   /**
-   * Sends the result of the entry in `state.request` to its client, if that waits at this member.
+   * Sends the result of the entry in `state.request` to its client, if the client waits at this
+   * member.
    */
   reply(applied: Applied): void {
     const { state, spawn } = this.#options;

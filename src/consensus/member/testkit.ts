@@ -2,7 +2,7 @@ import { type Failure } from "../../wire/proto/index.ts";
 import type { Applied } from "../../state/apply/index.ts";
 import type { ProposalWaiter } from "./writes/proposals.ts";
 
-/** A waiter that writes down what it is told. */
+/** A waiter that records its results. */
 export function recorder() {
   const told: string[] = [];
   return {
@@ -13,7 +13,7 @@ export function recorder() {
   };
 }
 
-/** The result of an entry that has none to tell. */
+/** The result of an entry that has neither an error nor a reply. */
 export const DONE: Applied = { error: undefined, message: undefined };
 
 interface Proposed {

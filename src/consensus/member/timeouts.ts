@@ -4,5 +4,8 @@ export const requestTimeoutMs = (electionMs: number): number => 5000 + 2 * elect
 /** How long connecting to another member may take (etcd: `peerDialTimeout`). */
 export const dialTimeoutMs = (electionMs: number): number => 1000 + electionMs;
 
-/** For how long a new leader takes proposals of the term before, which its predecessor passes on. */
+/**
+ * For how long a new leader accepts proposals of the previous term, which the former leader
+ * forwards.
+ */
 export const lateProposalMs = (electionMs: number): number => electionMs / 5;

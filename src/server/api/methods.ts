@@ -72,7 +72,7 @@ function stream(needs: Need, handler: StreamHandler): StreamMethod {
 const onEntries = <M extends Method>(method: M): M => ({ ...method, waitsFor: "entries" });
 const onPageFile = <M extends Method>(method: M): M => ({ ...method, waitsFor: "page file" });
 
-/** A stream of answers to one request. The texts are those of grpc-go's `stream.go`. */
+/** A stream of answers to one request. The error texts are those of grpc-go's `stream.go`. */
 function serverStream(needs: Need, handler: WaitingHandler): StreamMethod {
   return stream(needs, (context, call) => {
     let requests = 0;

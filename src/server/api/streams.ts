@@ -23,7 +23,7 @@ export async function whileOpen<T>(call: ServerCall, waiting: Promise<T>): Promi
 
 /**
  * Sends a message, whose bytes then belong to the call unless they are copied. Resolves when the
- * client has room for the next message, or the call has ended.
+ * client has capacity for the next message, or the call has ended.
  */
 export async function sendPaced(
   call: ServerCall,

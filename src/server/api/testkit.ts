@@ -10,7 +10,9 @@ import type { Failure } from "../../wire/proto/index.ts";
 
 function ignore(): void {}
 
-/** A call of a test, without a network. Keeps what the server sends; has room up to `bytesMax`. */
+/**
+ * A call for tests, without a network. It keeps what the server sends, and is full at `bytesMax`.
+ */
 export class FakeCall implements ServerCall {
   readonly path: string;
   readonly metadata: Metadata;

@@ -17,7 +17,8 @@ export interface UnaryCall extends ProposalWaiter {
   /** False when the client does not wait for the reply any more. */
   readonly isOpen: boolean;
   /**
-   * Runs `work`, which makes the reply, once the client has room; never if the call ends before.
+   * Runs `work`, which makes the reply, once the connection has capacity for it; never if the call
+   * ends before.
    */
   whenCapacity(work: () => void): void;
   /**
@@ -104,7 +105,7 @@ export class TimedCall extends RemoteCall {
   }
 }
 
-/** Replies with what an entry of the log came to. */
+/** Replies with the result of an applied entry. */
 export function settle(call: Pick<UnaryCall, "reply" | "fail">, applied: Applied): void {
   const { error, message, isOwned } = applied;
   if (error !== undefined) call.fail(fail(error));

@@ -14,7 +14,7 @@ export interface AccessOptions {
   readonly hostWhitelist: readonly string[];
   readonly cors: readonly string[];
   /**
-   * Adds the origins on loopback, and the hosts that no DNS answer can change. An empty list then
+   * Also allows origins on loopback, and hosts that no DNS answer can redirect. An empty list then
    * allows only those.
    */
   readonly hasLoopbackPages?: boolean;
@@ -48,15 +48,16 @@ export class Access {
   }
 
   /**
-   * False for the request of a web page that may not call, on any port. CORS alone would not do: a
-   * browser sends a simple POST without asking, and has no CORS for a WebSocket (RFC 6455 §10.2).
+   * False if the request comes from a web page that may not call, on any port. CORS alone is not
+   * enough: a browser sends a simple POST without a preflight, and has no CORS for a WebSocket (RFC
+   * 6455 §10.2).
    */
   admits(head: Head): boolean {
     if (this.#hasLoopbackPages && this.refuse(head) !== undefined) return false;
     return this.#origins === undefined || !isFromPage(head) || this.#isNamedIn(head);
   }
 
-  /** Whether the list has this very origin. `*` names none. */
+  /** Whether this origin is allowed explicitly. A `*` in the list does not count. */
   namesOrigin(origin: string): boolean {
     if (this.#origins?.has(origin) === true) return true;
     return this.#hasLoopbackPages && isLoopback(URL.parse(origin)?.hostname ?? "");
@@ -81,7 +82,10 @@ export function isFromPage(head: Head): boolean {
   return head.field("origin") !== undefined || (site !== "none" && site !== "same-origin");
 }
 
-/** Whether the request names an IP address, `localhost` or one of `names`. No DNS answer changes those. */
+/**
+ * Whether the request's host is an IP address, `localhost` or one of `names`. A foreign web page
+ * cannot get such a host by DNS rebinding.
+ */
 export function hasKnownHost(head: Head, names: readonly string[]): boolean {
   const host = (head.field("host") ?? "localhost").toLowerCase().replace(/:\d*$/, "");
   const isAddress = isIP(host.replace(/^\[(.*)\]$/, "$1")) !== 0;
@@ -98,7 +102,10 @@ function isLoopback(host: string): boolean {
   return host === "[::1]" || host === "localhost" || host.endsWith(".localhost");
 }
 
-/** `--cors` demands a port. Browsers leave the default one out, and write the host in lower case. */
+/**
+ * An origin as browsers send it: without the default port, which `--cors` demands, and in lower
+ * case.
+ */
 function asBrowsersSend(origin: string): string {
   return /^https?:/i.test(origin) ? (URL.parse(origin)?.origin ?? origin) : origin;
 }

@@ -1,31 +1,42 @@
 import { ByteCollector } from "../../common/base/index.ts";
 
-/** Bytes of all long bodies of the process. A single body may have more, if its own limit says so. */
+/**
+ * Memory for all long request bodies of the process together. A single body may take more, if its
+ * own limit is higher.
+ */
 const HELD_BYTES_MAX = 128 * 1024 * 1024;
-/** A body up to this length does not count, so that long uploads keep out no heartbeat. */
+/**
+ * A body up to this length does not count towards `HELD_BYTES_MAX`, so that long uploads cannot
+ * lock out heartbeats.
+ */
 const SHORT_BODY_BYTES = 16 * 1024;
 
-/** Why there is no body, if those of other requests have left no room for it. */
+/** The reason for a missing body, if the bodies of other requests have left no space for it. */
 export const TOO_MANY_BODIES = "too many long request bodies are under way";
 
 let heldBytes = 0;
-/** Long bodies that no handler has taken yet. The first has been silent for the longest time. */
+/**
+ * Long bodies that no handler has taken yet, beginning with the one that has been silent longest.
+ */
 const arriving = new Set<Body>();
 
-/** Collects a body, up to its own limit and the bound for all. The rest is read and dropped. */
+/**
+ * Collects a request body, within its own limit and `HELD_BYTES_MAX`. Further bytes are read and
+ * dropped.
+ */
 export class Body {
   readonly #bytesMax: number;
   /** Undefined once the body is released. */
   #chunks: ByteCollector | undefined = new ByteCollector();
   #length = 0;
-  /** Its part of `heldBytes`. */
+  /** This body's share of `heldBytes`. */
   #held = 0;
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
-  /** Whether it counts against the bound for all. */
+  /** Whether this body counts towards `HELD_BYTES_MAX`. */
   get isLong(): boolean {
     return this.#length > SHORT_BODY_BYTES;
   }
@@ -52,7 +63,10 @@ export class Body {
     this.#chunks = undefined;
   }
 
-  /** Counts what has arrived. Returns whether there is room for it. Stalled uploads give way. */
+  /**
+   * Counts the bytes that have arrived, and returns whether they fit. To make space, it drops the
+   * uploads that have been silent longest.
+   */
   #hold(): boolean {
     if (!this.isLong) return true;
     heldBytes += this.#length - this.#held;

@@ -52,8 +52,9 @@ export interface Exchange extends RequestHead {
     end: (problem?: string) => void,
   ): void;
   /**
-   * For a request that was read, and whose response may take any time. Its body ceases to count
-   * against the bound for all, and it gives back its place among the answers of its connection.
+   * Call this for a request that has been read, and whose response may take any time. Its body no
+   * longer counts towards the limit for all bodies, and the request no longer counts among the few
+   * answers that its connection works on at a time.
    */
   releaseCapacity(): void;
   /** See `ServerCall`. Several pieces of work may wait at once. */
@@ -220,9 +221,12 @@ export class Http2Exchange implements Exchange {
   readonly tls: TlsClient | undefined;
   readonly #call: PlainCall;
   #body: Body | undefined;
-  /** The request has its place among the answers in the making, until its end or `releaseCapacity`. */
+  /**
+   * Whether this request is one of the few answers that the connection works on at a time. It stays
+   * so until its end or `releaseCapacity`.
+   */
   #hasCapacity = false;
-  /** Work that waits for that place. */
+  /** Work that waits until `#hasCapacity` is true. */
   readonly #waiting: (() => void)[] = [];
 
   constructor(call: PlainCall, tls?: TlsClient) {
@@ -264,7 +268,8 @@ export class Http2Exchange implements Exchange {
     const body = (this.#body = new Body(bytesMax));
     this.#call.onData = (bytes) => body.add(bytes);
     const take = (): void => done(body.whole());
-    // A client that reads no answers never has room. Until it is taken, its body can give way.
+    // A long body is taken only when the connection has capacity, which never happens if the client
+    // reads no answers. Until then, the body can be dropped in favour of others.
     this.#call.onEnd = () => (body.isLong ? this.whenCapacity(take) : take());
   }
 

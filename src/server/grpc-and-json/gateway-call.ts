@@ -26,9 +26,9 @@ import { PartWriter } from "./part-writer.ts";
 const AT_ONCE_BYTES = 64 * 1024;
 
 /**
- * How long a client that has ended its half of the connection may wait for a reply. It may also
- * have disconnected: so a client that waits for a lock or an election gets less time, because it
- * holds up those behind it.
+ * How long a client that has closed its sending side may wait for a reply. Such a client may in
+ * fact have disconnected. So one that waits for a lock or an election gets less time, because it
+ * holds up the clients after it in the queue.
  */
 const HALF_CLOSED_MS = 5000;
 const HALF_CLOSED_IN_QUEUE_MS = 50;
@@ -151,7 +151,10 @@ export class GatewayCall implements ServerCall {
     this.#writer.finish(() => this.#reply.exchange.end());
   }
 
-  /** A stream has no end by itself, so it is cancelled at once. */
+  /**
+   * The client has closed its sending side. A stream never ends by itself, so it is cancelled at
+   * once.
+   */
   #halfClosed(): void {
     const { type, method } = this.#route;
     const isInQueue = METHODS.get(method)?.kind === "waiting";
@@ -183,7 +186,7 @@ function whole(parts: Iterable<string>): string {
   return [...parts].join("");
 }
 
-/** Copies a message that is converted later if its buffer is going to be reused. */
+/** Keeps a message for later conversion: copies it, unless its buffer now belongs to the call. */
 export function kept(message: Message, ownership: Ownership | undefined): Message {
   if (ownership === "owned" || ownership === "recycled") return message;
   return message instanceof Uint8Array ? copyBytes(message) : message.map(copyBytes);

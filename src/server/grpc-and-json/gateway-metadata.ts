@@ -3,7 +3,7 @@ import type { RequestHead } from "./exchange.ts";
 
 const PREFIX = "grpc-metadata-";
 
-/** Registered HTTP fields. Calls see them with a prefix. */
+/** Registered HTTP fields. In the metadata of a call, their names get a prefix. */
 const PERMANENT = new Set([
   "accept",
   "accept-charset",

@@ -1,7 +1,7 @@
 import type { CallType } from "../../wire/grpc/index.ts";
 import { api, type Schema } from "../../wire/proto/index.ts";
 
-/** The method behind a path of the gateway, and its messages. */
+/** The gRPC method for a path of the gateway, and its messages. */
 export interface Route {
   readonly method: string;
   readonly type: CallType;

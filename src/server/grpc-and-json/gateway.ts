@@ -39,7 +39,8 @@ export class Gateway {
     this.#onCall = options.onCall;
     this.#stats = options.stats;
     this.#messageBytesMax = options.messageBytesMax;
-    // A request is longer as JSON with base64. etcd reads bodies of any length.
+    // A request is longer as JSON with base64, so twice the limit is allowed. etcd reads bodies of
+    // any length.
     this.#bodyBytesMax = 2 * options.messageBytesMax;
   }
 
@@ -80,13 +81,14 @@ export class Gateway {
       return reply.fail({ code: CODE.invalidArgument, message: read.text });
     }
     const call = this.#begin(route, exchange, reply, timeoutMs);
-    // Such a call waits for other clients. From here on it holds no more than one over gRPC.
+    // Such a call may wait long for other clients. From here on it holds no more resources than a
+    // call over gRPC.
     if (route.type !== "unary" || METHODS.get(route.method)?.kind === "waiting")
       exchange.releaseCapacity();
     const message = read.kind === "message" ? read.message : EMPTY_BYTES;
     if (call.isOpen) this.#receive(call, message);
     if (call.isOpen) call.onHalfClose(call);
-    // The call listens only now.
+    // Repeats a half-close that came during parsing, before the call was listening for it.
     if (isHalfClosed) exchange.onHalfClosed();
   }
 

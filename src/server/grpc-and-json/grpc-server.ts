@@ -41,7 +41,7 @@ export interface GrpcServerOptions {
   readonly streamsMax?: number;
   readonly keepalive?: KeepaliveOptions;
   readonly pingPolicy?: PingPolicy;
-  /** Called with an exception of the program. The connection that it was serving is closed. */
+  /** Called with an unexpected exception. The connection on which it occurred is closed. */
   readonly onError?: (error: unknown) => void;
 }
 
@@ -254,7 +254,7 @@ class SocketConnection implements Worker {
   flush(): void {
     writeOutput(this.#socket, this.grpc);
     if (this.grpc.closeReason !== undefined) this.#end();
-    // The client may have room for an answer that waited.
+    // The connection may now have capacity for an answer that has waited.
     else if (this.grpc.canGoOn) this.#server.intake.wait(this);
   }
 
@@ -290,7 +290,8 @@ class SocketConnection implements Worker {
   }
 
   #readPiece(): void {
-    // A piece ends with a frame, because a frame in two parts would be copied.
+    // A piece ends at a frame boundary, because a frame that is split in two would have to be
+    // copied.
     const used = this.grpc.receive(this.#input, performance.now(), SHORT_BYTES);
     this.#input = used === this.#input.length ? EMPTY_BYTES : this.#input.subarray(used);
     this.#server.received();

@@ -15,8 +15,9 @@ const LOOK_MS = 10_000;
 /** How long a client may take to read the last bytes of a closed connection. */
 const LINGER_MS = 1000;
 /**
- * So many bytes leave the kernel at once. Of more it may still have a part, which it discards if a
- * closed socket gets input: old clients send a line end after their request.
+ * The kernel sends this many bytes at once. Of a longer response it may still hold a part, which it
+ * discards if the closed socket gets input. That happens: old clients send a line end after their
+ * request.
  */
 const FIRST_FLIGHT_BYTES = 8 * 1024;
 
@@ -80,7 +81,10 @@ class SocketConnection implements Worker {
   #isGivenAway = false;
   #isEnded = false;
   #isFlushing = false;
-  /** Work that waits for a turn with time for it. A request may make several reads at once. */
+  /**
+   * Work that waits for a turn of the event loop with time left. One request may queue several
+   * reads.
+   */
   readonly #work: (() => void)[] = [];
 
   constructor(socket: Socket, server: Http1Server, ready: () => void) {
@@ -183,7 +187,7 @@ class SocketConnection implements Worker {
     if (this.#isEnded) return;
     this.#isEnded = true;
     const socket = this.#socket;
-    // TLS has yet to write its last record.
+    // A TLS socket never counts as short: it has yet to write its last record.
     const isShort = socket.bytesWritten <= FIRST_FLIGHT_BYTES && !("encrypted" in socket);
     const isSent = isShort && socket.writableLength === 0;
     if (isSent && this.#http.isClientDone) return void socket.destroy();

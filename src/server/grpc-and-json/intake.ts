@@ -1,4 +1,6 @@
-/** Bytes of a connection that are read at once. They hold some dozen small requests. */
+/**
+ * Bytes that are read from a connection in one piece of work. They hold a few dozen small requests.
+ */
 export const SHORT_BYTES = 4096;
 
 /**
@@ -9,8 +11,8 @@ export interface Worker {
   /** Does one piece of work. Returns whether there is more to do now. */
   goOn(): boolean;
   /**
-   * Its part of this turn is over, also if no work is left. Sends the output so far, and stops
-   * reading the socket if input waits.
+   * Called when the worker's share of this turn is over, even if no work is left. Sends the output
+   * so far, and stops reading the socket if input waits.
    */
   pause(): void;
 }
@@ -26,8 +28,8 @@ export interface TurnBudget {
 /**
  * Divides each turn of the event loop fairly among the connections. Requests are served at once
  * while the turn has time. The rest waits in a queue, from which each connection gets one piece of
- * work at a time. So a client that sends much waits for itself, and other clients do not wait for
- * it. `member/work/job-scheduler.ts` divides the turns among long jobs, such as big ranges.
+ * work at a time. So a client that sends much delays only itself. `member/work/job-scheduler.ts`
+ * divides the turns among long jobs, such as big ranges.
  */
 export class Intake {
   readonly #budget: TurnBudget;
@@ -69,8 +71,9 @@ export class Intake {
   }
 
   /**
-   * Does the last work for a connection whose client has gone: now, or when a turn has time.
-   * Closing a thousand connections with TLS in one turn would delay the heartbeats.
+   * Runs work now if this turn has time, or else in a later one. For example, the last work for a
+   * connection whose client has gone: closing a thousand TLS connections in one turn would delay
+   * the heartbeats.
    */
   whenTime(work: () => void): void {
     if (this.hasTime) return work();

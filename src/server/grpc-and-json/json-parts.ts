@@ -24,7 +24,7 @@ export function jsonParts(schema: Schema<object>, message: Message): Generator<s
   return inParts(jsonPieces(exactly(schema), message));
 }
 
-/** Joins short texts to parts that are worth a write. */
+/** Joins short texts into parts that are long enough to be worth a write. */
 export function* inParts(pieces: Iterable<string>): Generator<string, void> {
   let text = "";
   for (const piece of pieces) {

@@ -28,7 +28,7 @@ export class PartWriter {
     exchange.onDrain = () => this.#runLater();
   }
 
-  /** Whether there is room for more. */
+  /** Whether the writer has capacity for more parts. */
   get hasCapacity(): boolean {
     return this.#waiting.length === 0 && this.#exchange.bufferedBytes < BUFFERED_BYTES_MAX;
   }

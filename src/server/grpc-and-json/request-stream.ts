@@ -5,7 +5,10 @@ import { type Intake, SHORT_BYTES, type Worker } from "./intake.ts";
 import { JsonFeed } from "./json-feed.ts";
 import { BUFFERED_BYTES_MAX } from "./part-writer.ts";
 
-/** So many requests of the longest kind may wait to be read. With more the sink overflows. */
+/**
+ * The input that may wait, in requests of the maximum length. With more, `overflow` of the sink is
+ * called.
+ */
 const WAITING_REQUESTS_MAX = 4;
 /** How often the stream looks whether a client has read its answers. */
 const LOOK_MS = 20;
@@ -31,7 +34,7 @@ interface Options {
 
 /**
  * Reads the JSON requests of a stream in order. A short piece is read at once. A long request, or a
- * body of a million short ones, takes turns with other work.
+ * body of a million short ones, is read in slices, between other work.
  */
 export class RequestStream implements Worker {
   readonly #options: Options;

@@ -10,7 +10,7 @@ import { CLOSE, frameHead, FrameReader, OPCODE } from "./web-socket-frames.ts";
 /** Appended to the client's key before it is hashed (RFC 6455 §1.3). */
 const GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 const NEWLINE = 0x0a;
-/** Bytes that are read at a time. They hold some dozen messages. */
+/** Bytes that are read at a time. They hold a few dozen messages. */
 const PIECE_BYTES = 2048;
 /** How long a client may take to read the last bytes of a closed connection. */
 const LINGER_MS = 1000;
@@ -67,7 +67,7 @@ export class WebSocketExchange extends Http1Head implements Exchange, Worker {
   /** The first frame of a message was sent, and not its last. */
   #isInMessage = false;
   #isOver = false;
-  /** The socket takes output again, and the call has not been told. */
+  /** The socket takes output again, and `onDrain` has not been called yet. */
   #hasDrained = false;
 
   constructor(head: Http1Head, socket: Socket, { accept, protocol }: Handshake) {

@@ -29,10 +29,13 @@ export interface Pages {
   find(path: string): PageMaker | undefined;
 }
 
-/** Answers all requests below a path by rules of its own: no redirects, no CORS, no check of hosts. */
+/**
+ * Answers all requests under a path by its own rules: `Web` applies no redirects, CORS or host
+ * check to them.
+ */
 export interface Mount {
   readonly bodyBytesMax: number;
-  /** `body` is a text if there is none, see `Exchange.readBody`. */
+  /** If the body could not be read, `body` is a text that says why: see `Exchange.readBody`. */
   serve(exchange: Exchange, body: Uint8Array | string): void;
 }
 
@@ -121,8 +124,8 @@ export class Web {
   }
 
   /**
-   * The gateway never takes a certificate's common name as the user (CVE-2018-16886). As by etcd, a
-   * client that may expect otherwise is refused.
+   * The gateway never takes a certificate's common name as the user (CVE-2018-16886). As in etcd, a
+   * client whose certificate has a common name is refused while authentication is on.
    */
   #hasIgnoredName({ tls }: RequestHead, path: string): boolean {
     if ((tls?.commonName ?? "") === "") return false;
@@ -136,7 +139,8 @@ export class Web {
     else if (page.isGetOnly && exchange.method !== "GET") {
       send(exchange, errorPage(405, NOT_ALLOWED), { ...fields, Allow: "GET" });
     } else {
-      // Many clients may get the same page at once, so that each answer waits for its turn.
+      // Many clients may wait for the same page, so each answer waits until its connection has
+      // capacity.
       const answer = (made: Page) => exchange.whenCapacity(() => send(exchange, made, fields));
       page.make(exchange).then(answer, this.#options.onError);
     }
@@ -192,7 +196,7 @@ const EMPTY: Page = { status: 200, fields: {}, body: "" };
 const BAD_REQUEST = errorPage(400, "400 Bad Request");
 
 function redirect({ method, rawQuery }: RequestHead, path: string): Page {
-  // Go's server escapes the path twice.
+  // The path is escaped twice, as Go's server does.
   const location = encodeURI(encodeURI(path)) + (rawQuery === "" ? "" : `?${rawQuery}`);
   const hasBody = method === "GET";
   const type = hasBody || method === "HEAD" ? { "Content-Type": "text/html; charset=utf-8" } : {};

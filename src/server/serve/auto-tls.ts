@@ -9,7 +9,7 @@ import { parseKeyPair, selfSign } from "../../wire/x509/index.ts";
 import { type Config, FlagError } from "../config/index.ts";
 
 const YEAR_MS = 365 * 24 * 3600 * 1000;
-/** The latest end of a certificate (RFC 5280 §4.1.2.5). */
+/** The latest expiry date that a certificate can have (RFC 5280 §4.1.2.5). */
 const UNTIL_MAX = Date.UTC(9999, 11, 31, 23, 59, 59);
 
 type Side = "client" | "peer";
@@ -70,7 +70,10 @@ export function selfSigned(
   return files;
 }
 
-/** The error with which a port refuses a pair is Go's, and names no file. */
+/**
+ * Logs which files are damaged. The error with which the port will refuse them has Go's text, which
+ * names no file.
+ */
 function reportDamage({ certFile, keyFile }: PairFiles, logger: Logger): void {
   try {
     parseKeyPair({ cert: String(readPem(certFile)), key: String(readPem(keyFile)) });

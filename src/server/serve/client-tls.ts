@@ -10,7 +10,10 @@ const IGNORED_FILES =
 const IGNORED_CERT_AUTH =
   "scheme is http or unix while --client-cert-auth is enabled; ignoring client cert auth for this URL";
 
-/** TLS for the ports of clients and of metrics. Probes of the latter do not wait behind clients. */
+/**
+ * TLS for the client ports and for the metrics ports. They are separate, so that handshakes of
+ * health probes do not queue after those of clients.
+ */
 export interface PortsTls {
   readonly clients: Secure;
   readonly metrics: Secure;

@@ -18,13 +18,14 @@ import {
 
 const COST = { min: 4, max: 31, default: 10 };
 const JWT_OPTIONS = new Set(["sign-method", "pub-key", "priv-key", "ttl"]);
-/** Time between two looks at the files of the keys. */
+/** Time between two checks whether the key files have changed. */
 const KEYS_CHECK_MS = 1000;
 const INVALID = fail("invalidAuthOptions").message;
 
 /**
- * Makes passwords and tokens as `--bcrypt-cost` and `--auth-token` ask. Throws FlagError. The files
- * of keys are followed until `ended`, or else as long as the process runs.
+ * Creates the password hasher and the token provider that `--bcrypt-cost` and `--auth-token` ask
+ * for. Throws FlagError. Key files are reloaded when they change, until `ended` aborts or the
+ * process ends.
  */
 export function openCredentials(
   { auth }: Config,
@@ -84,7 +85,8 @@ function jwtTokens(
   let ttlMs: number;
   try {
     ttlMs = parseDurationMs(options.get("ttl") || "5m");
-    // etcd reports a file that it cannot read as a wrong option, and a wrong key otherwise.
+    // The files are read here, because etcd reports an unreadable file as an invalid option, and a
+    // wrong key with another error.
     for (const file of files) readFileNow(file);
     if (!JWT_METHODS.has(method)) throw new Error("auth: invalid auth signature method");
   } catch (cause) {
@@ -98,7 +100,7 @@ function jwtTokens(
     load: ({ read }) => readJwtKeys({ method, publicKeyFile, privateKeyFile }, read),
     logger,
   });
-  // Wrong keys must end the start, not the first log-in.
+  // Loads the keys now, so that wrong keys fail the start and not the first log-in.
   keys.current();
   const timer = every(KEYS_CHECK_MS, () => (ended?.aborted ? timer.stop() : void keys.refresh()));
   timer.unref();

@@ -18,14 +18,19 @@ import {
 import type { Guard, PeerLogger } from "../../consensus/peer/index.ts";
 import { startError } from "../config/index.ts";
 
-/** The file lies beside the log, so that it is copied, moved and deleted with the votes. */
+/**
+ * The file is in the log's directory, so that it is copied, moved and deleted together with the
+ * member's votes.
+ */
 const FILE = "directory-ids";
 const UNFINISHED = `${FILE}.tmp`;
 
-/** The term of the entries that name the founders. Leaders have higher ones. */
+/**
+ * The term of the entries that add the founding members. Every elected leader has a higher term.
+ */
 const FIRST_TERM = 1;
 
-/** Least time between two lines about refusals. A refused peer asks twenty times a second. */
+/** Least time between two log lines about refusals. A refused peer asks twenty times a second. */
 const LOG_MS = 5000;
 
 /**
@@ -66,12 +71,17 @@ export class DirectoryGuard implements Guard {
     if (this.#stored === undefined) await this.#save();
   }
 
-  /** Rejects with FlagError if a peer shows, before this member serves, that its id has served. */
+  /**
+   * Rejects with FlagError if, before this member serves, a peer shows that this member's id has
+   * already served on another directory.
+   */
   get refused(): Promise<never> {
     return this.#refusal.promise;
   }
 
-  /** The cluster has taken this member in. Returns whether that is new to the directory. */
+  /**
+   * Records that this member serves on this directory. Returns whether that was not yet recorded.
+   */
   noteServing(): boolean {
     return this.#remember(this.#known.id, this.#known.own);
   }
@@ -92,7 +102,8 @@ export class DirectoryGuard implements Guard {
       if (isPeer && reported.served.has(id)) this.#remember(id, reported.own);
       return undefined;
     }
-    // A member that serves has a quorum behind it, which one returning member must not stop.
+    // Only a member that has never served stops itself. One that serves was accepted by a quorum,
+    // and a single returning member must not stop it.
     if (twice === this.#known.id && !this.#known.served.has(twice)) {
       this.#refusal.reject(startError(alreadyServedText(twice)));
     }
@@ -118,7 +129,10 @@ export class DirectoryGuard implements Guard {
     return true;
   }
 
-  /** Writes wait for each other. There is one for each member that was met. */
+  /**
+   * Writes the file after earlier writes have ended. There is one write for each member that is
+   * recorded.
+   */
   #save(): Promise<void> {
     this.#saved = this.#saved
       .then(() => this.#write())

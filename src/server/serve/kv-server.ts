@@ -16,13 +16,13 @@ export interface KvServerOptions
    * Size at which responses to watches with `fragment` are split; by default the largest message.
    */
   readonly fragmentBytes?: number;
-  /** Called with each revision before the watches are told. */
+  /** Called with each revision before the watches get it. */
   readonly onRevision?: (changes: ChangeList) => void;
   /** Called when a snapshot of the leader has replaced the store. */
   readonly onRestored?: (revision: number) => void;
 }
 
-/** Steps of a random fraction. */
+/** The number of different values that a random fraction can have. */
 const FRACTIONS = 1000;
 
 /**

@@ -66,7 +66,10 @@ export class Links {
     }
   }
 
-  /** This member looks for its cluster: until it serves, it tells others that it knows none. */
+  /**
+   * Call while this member looks for its cluster. Until it serves, it answers peers that it knows
+   * of none.
+   */
   beginBootstrap(): void {
     this.#port.beginBootstrap();
   }

@@ -36,15 +36,15 @@ export interface Running {
   readonly ready: Promise<void>;
   /** Resolves when the member was removed from its cluster, and has to stop. */
   readonly removed: Promise<void>;
-  /** Whether the limit of memory leaves room for more garbage. */
+  /** Whether the memory limit is high enough to let more garbage pile up between collections. */
   readonly isMemoryAmple: boolean;
   stop(): Promise<void>;
 }
 
 /**
- * Runs a member as a process: opens the ports, starts the server behind them, and serves metrics.
- * Resolves when the server is there; `ready` may take longer, as a new cluster waits for its
- * members. `beforeReady` is called before the log says that clients are served.
+ * Runs a member as a process: opens the ports, starts the server, and serves metrics. Resolves when
+ * the server is open; `ready` may take longer, as a new cluster waits for its members.
+ * `beforeReady` is called before the log says that clients are served.
  */
 export async function serve(
   settings: Config,

@@ -83,7 +83,7 @@ export class TestServer {
     return code === 0 ? decodeMessage(reply, concatBytes(call.sent)) : message;
   }
 
-  /** Lists all keys for a client that resets the call before its turn. */
+  /** Lists all keys for a client that resets the call before it is served. */
   async listForNobody(): Promise<void> {
     const call = this.begin("/etcdserverpb.KV/Range", [api.RangeRequest, ALL]);
     call.end({ code: 1, message: "reset" });

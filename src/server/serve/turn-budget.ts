@@ -3,10 +3,13 @@ import type { Member } from "../../consensus/member/index.ts";
 import { loopTime } from "../process/index.ts";
 import type { TurnBudget } from "../grpc-and-json/index.ts";
 
-/** When more proposals wait, requests of busy clients are read only every `BEHIND_MS`. */
+/** When more proposals than this wait, requests of busy clients are read only every `BEHIND_MS`. */
 const PROPOSALS_AHEAD_MAX = 1000;
 const BEHIND_MS = 5;
-/** Time for requests of busy clients in one turn, without and with writes that wait. */
+/**
+ * Time for requests of busy clients in one turn of the event loop: when no write waits, and when
+ * one does.
+ */
 const TURN_MS = 4;
 const TURN_MS_BESIDE_WRITES = 1;
 

@@ -11,7 +11,7 @@ const { NONE, NOSPACE, CORRUPT } = api.ALARM_TYPE;
 export class Alarms {
   #bucket: Bucket;
   #raised: api.AlarmMember[] = [];
-  /** A member has no room left. Then requests that need room are refused. */
+  /** A member has no space left. Requests that need space are then refused. */
   hasNoSpace = false;
   /** The data of a member differ from the others'. Then nearly all writes are refused. */
   hasCorrupt = false;
@@ -44,7 +44,7 @@ export class Alarms {
     return this.#raised.find(({ memberID, alarm }) => memberID === memberId && alarm === type);
   }
 
-  /** Applies an alarm request. Returns the alarms that it is about. */
+  /** Applies an alarm request. Returns the alarms that the reply lists. */
   apply({ action, memberID, alarm }: api.AlarmRequest): readonly api.AlarmMember[] {
     switch (action) {
       case api.ALARM_ACTION.GET:

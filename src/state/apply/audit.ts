@@ -31,7 +31,7 @@ import {
 import { applyClusterRequest } from "./cluster-requests.ts";
 import { clearPasswordIn, refuseClearPassword, Unsupported, v2Keys } from "./unsupported.ts";
 
-/** The right members after the entry with this index and term. */
+/** The correct member list after the entry with this index and term. */
 export interface Correction {
   readonly roster: Roster;
   readonly index: number;
@@ -45,7 +45,10 @@ interface Stored {
   readonly storedIndex: number;
 }
 
-/** Whether an etcd that does not rely on the page file's members may have written them. */
+/**
+ * Whether the page file may come from an older etcd, which does not rely on the member list in it
+ * and may have left that list wrong.
+ */
 export function isOfOlderRelease({ version, storageVersion }: Members): boolean {
   return isBelow(version, CLUSTER_VERSION) || isBelow(storageVersion, CLUSTER_VERSION);
 }
@@ -60,7 +63,10 @@ export class Audit {
   unsendableIndex = 0;
   readonly #stored: Stored;
   readonly #learnersMax: number;
-  /** The members after the entries that were read, over a page file that is never written. */
+  /**
+   * The members after the entries that were read. They are kept in a page file in memory that is
+   * never written.
+   */
   readonly #members = new Members({
     db: Db.create({ pageSize: 4096, source: { read: () => undefined } }),
   });
@@ -91,8 +97,8 @@ export class Audit {
   }
 
   /**
-   * The faults of the page file's members, as sentences. Before 3.5, a page file may have changes
-   * of entries beyond its index, which is no fault.
+   * What is wrong with the member list in the page file, as sentences. Before 3.5, a page file may
+   * contain changes of entries after its index; that is not a fault.
    */
   get faults(): string[] {
     const stored = this.#stored.members.roster();
@@ -109,8 +115,9 @@ export class Audit {
   }
 
   /**
-   * Some releases leave the removed members out of their snapshots, so those of the page file count
-   * too. Before 3.5 they do not, because the page file may have removals beyond its index.
+   * Some releases leave the removed members out of their snapshots, so the removals in the page
+   * file count too. Before 3.5 they do not, because the page file may contain removals of entries
+   * after its index.
    */
   #correctionAt({ index, term }: Pick<Entry, "index" | "term">): Correction {
     const { members, storedIndex } = this.#stored;
@@ -126,10 +133,11 @@ export class Audit {
     const { members, storedIndex } = this.#stored;
     const change = readChange(decodeConfChange(data));
     const wasAdded = members.known(change.id) !== undefined || members.isRemoved(change.id);
-    // Earlier releases of quord took snapshots during a replay, with the members of a later entry.
-    // An addition that the cluster refused could pass among those members.
+    // Earlier releases of quord took snapshots during a replay, with the member list of a later
+    // entry. Checked against that list, an addition that the cluster had refused could be accepted.
     if (this.#isOwnSnapshot && index <= storedIndex && change.kind === "add" && !wasAdded) return;
-    // The limit of learners may have been another one then. The page file shows the outcome.
+    // The limit of learners may have been different at that time, so the page file decides whether
+    // the member was added.
     const limitThen = wasAdded ? Number.POSITIVE_INFINITY : Math.min(1, this.#learnersMax);
     const learnersMax = index > storedIndex ? this.#learnersMax : limitThen;
     const refusal = refusalOf(change, this.#members, { learnersMax });

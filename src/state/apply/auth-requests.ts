@@ -57,7 +57,8 @@ export class AuthRequests {
     if (!isEnabled) return refuse("authNotEnabled");
     const user = users.get(name);
     if (user === undefined || user.options?.noPassword) return refuse("authFailed");
-    // A member that signs JWTs sends no letters. Anybody could guess a token without them.
+    // A member that signs JWTs sends no random part, and no simple token is made: anybody could
+    // guess it.
     if (simpleToken === "") return reply();
     const token = tokens.assign(name, simpleToken, index);
     return reply((w) => w.bytesField(2, textToBytes(token)));

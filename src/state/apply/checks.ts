@@ -42,7 +42,7 @@ export function* checkTxn(request: TxnRequest, opsMax: number): Slices<Refusal> 
   return refusal ?? ((yield* hasOverlaps(request)) ? "duplicateKey" : undefined);
 }
 
-/** To check one operation or compare. */
+/** The time that checking one operation or compare takes. */
 const OP_NANOSECONDS = 200;
 
 /** Checks the sizes and operations of this level, then nested txns with the rest of the limit. */
@@ -70,7 +70,7 @@ function checkOp(op: Exclude<RequestOp, { kind: "txn" }>): Refusal {
     case "delete":
       return checkDeleteRange(op.delete);
     case "none":
-      // The key is not missing, but etcd answers so.
+      // This error is misleading, but it is the one that etcd returns.
       return "keyNotFound";
   }
 }

@@ -40,7 +40,7 @@ export function applyClusterRequest(members: Members, request: ClusterRequest): 
 /** etcd 3.5 logs the cluster's version, and a member's name and URLs, as puts of the v2 API. */
 function applyV2Request(members: Members, { body, store }: ClusterRequest): boolean {
   const { method, path, value } = decodeMessage(V2Request, body);
-  // Without keys, there is nothing to expire, read or delete.
+  // quord has no v2 keys, so there is nothing to expire, read or delete.
   if (method === "SYNC" || method === "QGET" || method === "DELETE") return false;
   if (path === "/0/version") return setVersion(members, value, { store });
   const id = /^\/0\/members\/([0-9a-f]+)\/attributes$/.exec(path)?.[1];

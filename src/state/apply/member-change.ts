@@ -21,7 +21,10 @@ export interface MemberChange extends ChangeEffect {
 
 interface ChangeRules {
   readonly members: Members;
-  /** Raft started with the members in the page file, so it must not get their changes again. */
+  /**
+   * Whether the entry is replayed. Raft started with the members in the page file, so it must not
+   * get such a change again.
+   */
   readonly isReplayed: boolean;
   readonly learnersMax: number;
   /** Gives raft the change, and returns raft's new configuration. */

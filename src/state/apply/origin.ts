@@ -4,15 +4,17 @@ import type { Origin } from "../times/index.ts";
 
 /** When, by whom and why the request of an entry was made. */
 export function originOf({ timeMs, user, cause, field }: InternalRequest): Origin {
-  // The leader revokes an expired lease in the name of root, who has not done it.
+  // The leader revokes an expired lease in the name of root, but root is not recorded as the
+  // author.
   if (cause === api.CAUSE.LEASE_EXPIRED) return { timeMs, author: "", cause };
   const usual = field === REQUEST.leaseRevoke ? api.CAUSE.LEASE_REVOKED : api.CAUSE.REQUEST;
   return { timeMs, author: user, cause: cause || usual };
 }
 
 /**
- * Whether the request may be the end of a lease as well as a user's call. A leader of etcd marks
- * neither, and may have lost its term by the time that it proposes the revoke.
+ * Whether the request could be either the expiry of a lease or a user's revoke. A leader of etcd
+ * does not mark which it is, and may have lost the leadership by the time that it proposes the
+ * revoke.
  */
 export function hasUnclearOrigin({ timeMs, user, field }: InternalRequest): boolean {
   return field === REQUEST.leaseRevoke && timeMs === 0 && (user === ROOT || user === "");

@@ -69,9 +69,9 @@ class Writes {
   readonly #budget: SliceBudget;
   readonly #written: RangeCounts;
   /**
-   * Deletes with the range end "\0". As in etcd, such a range contains nothing in this check. But a
-   * put that keeps the old value or lease would find none after the delete (etcd crashes then), so
-   * for that put the range counts.
+   * Counts deletes with the range end "\0". As in etcd, such a range counts as empty in this check.
+   * The exception is a put that keeps the old value or lease: it would find none after the delete
+   * (etcd crashes then), so it does clash with the range.
    */
   readonly #deletedToEnd: RangeCounts;
 

@@ -23,7 +23,7 @@ export class PermissionCheck {
   readonly #rights: Rights;
   readonly #lessor: Lessor;
   readonly #budget = new SliceBudget();
-  /** Leases that have passed: each put of a txn may name the same one. */
+  /** Leases that have passed the check already: each put of a txn may name the same one. */
   readonly #usable = new Set<bigint>();
 
   constructor(rights: Rights, lessor: Lessor) {

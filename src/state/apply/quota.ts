@@ -3,7 +3,7 @@ import type { PutRequest, TxnRequest } from "../../wire/proto/index.ts";
 import type { Db } from "../../storage/bolt/index.ts";
 
 /**
- * The default, which also applies for 0, and the highest advisable quota (etcd:
+ * The default quota, which 0 also stands for, and the highest advisable one (etcd:
  * `storage/quota.go`).
  */
 export const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3;
@@ -42,10 +42,10 @@ export function costOfPut({ key, value }: Pick<PutRequest, "key" | "value">): nu
   return KEY_VALUE_OVERHEAD + key.length + value.length;
 }
 
-/** To look at one operation of a txn. */
+/** The time that looking at one operation of a txn takes. */
 const OP_NANOSECONDS = 200;
 
-/** The cost of the more expensive branch, whichever will run. */
+/** The cost of the more expensive branch, since either branch may run. */
 export function* costOfTxn(
   { success, failure }: TxnRequest,
   budget = new SliceBudget(),

@@ -9,7 +9,7 @@ export type Message = Uint8Array | readonly Uint8Array[];
 
 /**
  * Encodes replies. A small reply is a view of a buffer that the next reply reuses, so it must be
- * sent before.
+ * sent before the next one is encoded.
  */
 export class Replies {
   readonly #header: HeaderWriter;

@@ -1,6 +1,7 @@
 /**
  * A rollback is an ordinary txn, so that etcd and older members apply it, too. This file makes that
- * txn. Its size counts alike in both directions: a rollback within the limits can be undone.
+ * txn. The size limit covers both the txn and its inverse, so a rollback within the limits can
+ * itself be rolled back.
  */
 import {
   Arena,
@@ -23,18 +24,21 @@ import { decodeKeyValue, type KeyValue, type Store } from "../../storage/mvcc/in
 import type { Lessor } from "../lease/index.ts";
 
 const LIMITS = api.ROLLBACK_LIMITS;
-/** More than the tags, lengths and numbers of a compare, or of a put with a lease. */
+/** Upper bounds for the tags, lengths and numbers of a compare, and of a put with a lease. */
 const COMPARE_BYTES = 16;
 const OPERATION_BYTES = 32;
-/** To read and copy a record, and to encode a compare or an operation. A byte adds one more. */
+/**
+ * The time to read and copy a record, and to encode a compare or an operation. Each byte adds a
+ * nanosecond.
+ */
 const RECORD_NANOSECONDS = 5000;
 const ENCODE_NANOSECONDS = 3000;
 
 export interface RollbackQuery extends Required<KeyRange> {
   readonly to: number;
-  /** The plan leads from this revision to `to`, which is not later. */
+  /** The plan takes the keys from their state at this revision back to `to`, which is not later. */
   readonly seen: number;
-  /** Whether a change in the range after `seen` refuses the plan. */
+  /** Whether the plan is refused if a key of the range has changed after `seen`. */
   readonly isStrict: boolean;
 }
 
@@ -48,7 +52,7 @@ export class RollbackPlan {
   readonly counts = { created: 0, updated: 0, deleted: 0 };
   /** Keys that stay as they are because their lease is gone: one such put would fail the txn. */
   readonly skipped: Uint8Array[] = [];
-  /** At least the length of the txn, and of the txn that undoes it. */
+  /** An upper bound for the length of the txn, and of the txn that undoes it. */
   bytes: number;
   readonly #store: Store;
   readonly #lessor: Lessor;
@@ -80,15 +84,16 @@ export class RollbackPlan {
   }
 
   /**
-   * The encoded TxnRequest. The compare of the range sees each put after `seen`, but no deletion:
-   * so each key that exists has a compare of its own.
+   * The encoded TxnRequest. One compare of the whole range detects any put after `seen`, but no
+   * deletion. So each key that exists also has a compare of its own.
    */
   *encode(): Slices<Uint8Array> {
     const { key, rangeEnd, seen } = this.#query;
     const { MOD, VERSION } = api.COMPARE_TARGET;
     const { LESS, GREATER } = api.COMPARE_RESULT;
     const w = new Writer(this.bytes);
-    // Messages that follow each other are one message, with the lists of all.
+    // The txn is encoded in parts: protobuf reads concatenated messages as one, with their lists
+    // joined.
     const isSpentBy = (part: Init<api.TxnRequest>): boolean => {
       const bytes = encodeMessage(api.TxnRequest, part);
       w.raw(bytes);
@@ -108,7 +113,10 @@ export class RollbackPlan {
     return w.view();
   }
 
-  /** The encoded RollbackResponse, but for its header and revision. All keys may be skipped. */
+  /**
+   * The encoded RollbackResponse, without its header and revision. It takes slices, since all keys
+   * may be listed as skipped.
+   */
   *encodeOutcome(): Slices<Uint8Array> {
     const w = new Writer();
     w.raw(encodeMessage(api.RollbackResponse, { ...this.counts, hasLease: this.#hasLease }));
@@ -149,7 +157,7 @@ export class RollbackPlan {
     return undefined;
   }
 
-  /** The pair is a copy, because the next read ends the view. */
+  /** The pair is copied, because the store's view of it is valid only until the next read. */
   *#read(key: Uint8Array, revision: number): Slices<KeyValue | undefined> {
     const record = yield* retry(() => this.#store.previousOf(key, revision + 1));
     this.#budget.spend(RECORD_NANOSECONDS + (record?.length ?? 0));

@@ -77,8 +77,8 @@ export interface StateOptions {
 const CHECKPOINTS_PERSIST_VERSION = "3.6.0";
 
 /**
- * Requests that are refused while the CORRUPT alarm is raised (etcd: `corrupt.go`). The services
- * refuse others before.
+ * Requests that are refused while the CORRUPT alarm is raised (etcd: `corrupt.go`). The handlers
+ * refuse other requests before these reach the log.
  */
 const CORRUPT_REFUSES: ReadonlySet<number> = new Set([
   REQUEST.range,
@@ -442,7 +442,7 @@ export class State {
 }
 
 /**
- * Refuses a request that needs room while the NOSPACE alarm is raised. Otherwise the request is
+ * Refuses a request that needs space while the NOSPACE alarm is raised. Otherwise the request is
  * applied, as on all other members. When that exceeds this member's own quota, the client still
  * gets the error, and the member that answers the client raises the alarm.
  */

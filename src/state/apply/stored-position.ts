@@ -36,7 +36,7 @@ export class StoredPosition {
     return this.#term;
   }
 
-  /** The members were restored with the changes up to this entry, which a replay must skip. */
+  /** The restored member list contains the changes up to this entry, so a replay must skip them. */
   get membersIndex(): number {
     return this.#membersIndex;
   }
@@ -53,7 +53,10 @@ export class StoredPosition {
     this.#membersIndex = this.#index;
   }
 
-  /** Also fills in configuration and term, which etcd before 3.5 left out. Throws PageMiss. */
+  /**
+   * Takes over the position of a corrected member list. Also fills in configuration and term, which
+   * etcd before 3.5 left out. Throws PageMiss.
+   */
   correct({ roster, index, term }: Correction): void {
     this.#membersIndex = index;
     this.#confState = confStateOf(roster.members);

@@ -1,17 +1,19 @@
 import { Writer } from "../../wire/proto/index.ts";
 import type { Applied } from "./applied.ts";
 
-/** More than the longest ResponseHeader. */
+/** Space that is reserved for the header: more than the longest ResponseHeader. */
 const HEADER_SPACE_BYTES = 64;
-/** A reply may be so much longer than the page file. Only a txn that repeats pairs gets there. */
+/**
+ * A reply may be this much longer than the page file. Only a txn that repeats pairs reaches that.
+ */
 const EXCESS_BYTES_MAX = 128 * 1024 * 1024;
 /** The longest message of gRPC. */
 const BYTES_MAX = 2 ** 31 - 1;
 
 /**
  * The reply to a txn, in a buffer of its own, because other replies are made between its slices.
- * The header is known last and goes into room before the fields: a reply can have a hundred
- * megabytes, and a copy of those would hold the event loop.
+ * The header is known last and goes into space reserved before the fields: a reply can have a
+ * hundred megabytes, and copying those would block the event loop.
  */
 export class TxnReply {
   readonly #bytesMax: number;
@@ -27,7 +29,7 @@ export class TxnReply {
     this.#fields.length = HEADER_SPACE_BYTES;
   }
 
-  /** Takes the fields after the header. Undefined once the reply is dropped. */
+  /** The writer for the fields after the header. Undefined once the reply is dropped. */
   get fields(): Writer | undefined {
     return this.#fields;
   }

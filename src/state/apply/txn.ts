@@ -32,15 +32,21 @@ import type { TxnReply } from "./txn-reply.ts";
 const DETACHED_IN_A_SLICE = 2000;
 /** Keys of a lease that are deleted in one slice. */
 const DELETED_IN_A_SLICE = 200;
-/** To plan, check or run one operation or compare of a nested txn. */
+/** The time to plan, check or run one operation or compare of a nested txn. */
 const NESTED_NANOSECONDS = 5000;
-/** To compare, to check and to write one key. The txn of a rollback has thousands on one level. */
+/**
+ * The time to compare, to check and to write one key. The txn of a rollback has thousands on one
+ * level.
+ */
 const COMPARE_NANOSECONDS = 1500;
 const CHECK_NANOSECONDS = 300;
 const WRITE_NANOSECONDS = 4000;
-/** To copy a byte of a value. */
+/** The time to copy a byte of a value. */
 const BYTE_NANOSECONDS = 1;
-/** A walk over keys has a budget of its own, and may use most of a slice without yielding. */
+/**
+ * The time that is charged for a walk over keys. A walk has a budget of its own, and may use most
+ * of a slice without yielding.
+ */
 const WALK_NANOSECONDS = 200_000;
 
 /** Tag of DeleteRangeResponse.prev_kvs. */

@@ -3,11 +3,11 @@ import { SEE_GUIDE } from "../cluster/index.ts";
 
 /**
  * A log entry or a snapshot that this version cannot take over. Skipping it would make the members
- * differ. The message has the way out.
+ * differ. The message says what the operator can do.
  */
 export class Unsupported extends Error {}
 
-/** `found` says where the keys are. */
+/** The error for keys of the v2 API. `found` says where they are. */
 export function v2Keys(found: string): Unsupported {
   return new Unsupported(
     `${found} of the v2 API, which quord does not serve. With etcd, copy the keys that you need ` +
@@ -31,7 +31,7 @@ export function clearPasswordIn(field: number, body: Uint8Array): ClearPassword 
   const isAdd = field === REQUEST.authUserAdd;
   if (!isAdd && field !== REQUEST.authUserChangePassword) return undefined;
   const added = isAdd ? decodeMessage(withAnyText(api.AuthUserAddRequest), body) : undefined;
-  // Every release logs the password that came with this option, and none uses it.
+  // With `noPassword`, every release logs a password that came along, and none uses it.
   if (added?.options?.noPassword) return undefined;
   const { name, password, hashedPassword } =
     added ?? decodeMessage(withAnyText(api.AuthUserChangePasswordRequest), body);

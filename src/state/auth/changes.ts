@@ -18,7 +18,7 @@ import type { AuthStore } from "./store.ts";
 /** The name of a user or role is a key of the page file. */
 export const NAME_BYTES_MAX = KEY_BYTES_MAX;
 
-/** Gets a line for each change, with etcd's message and fields. */
+/** Logs each change, with etcd's message and fields. */
 export interface ChangeLogger {
   info(message: string, fields?: object): void;
 }
@@ -183,7 +183,7 @@ function withoutRole(user: api.User, role: string): api.User {
   return { ...user, roles: user.roles.filter((other) => other !== role) };
 }
 
-/** A grant replaces only the first permission with its key, so a range may stand twice. */
+/** A grant replaces only the first permission with the same key, so a range may occur twice. */
 function granted(permissions: readonly api.Permission[], perm: api.Permission): api.Permission[] {
   const first = permissions.findIndex(({ key }) => equalBytes(key, perm.key));
   if (first >= 0 && isSameRange(permissions[first]!, perm)) return permissions.with(first, perm);

@@ -1,7 +1,7 @@
 /**
  * Users, roles and their permissions: a part of the replicated state.
  *
- *   key-ranges.ts     sets of keys; `inverted-ranges.ts` has one corner of them
+ *   key-ranges.ts     sets of keys; `inverted-ranges.ts` handles one special case
  *   rights.ts         what one user may do
  *   records.ts        users and roles in the page file
  *   simple-tokens.ts  the tokens that members hand out through the log

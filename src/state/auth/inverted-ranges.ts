@@ -1,9 +1,9 @@
 /**
  * A range whose end is not above its key holds no keys, so allowing it gives nothing away. But a
  * transaction with this range may also write, and all members must then decide alike. etcd allows
- * the range if the search in its red-black tree of permissions reaches one that holds the key, and
- * that depends on the shape of the tree. So this file builds a tree of the same shape (Cormen et
- * al., Introduction to Algorithms, section 13.3; etcd `pkg/adt/interval_tree.go`).
+ * the range if the search in its red-black tree of permissions reaches a permission that holds the
+ * key, and that depends on the shape of the tree. So this file builds a tree of the same shape
+ * (Cormen et al., Introduction to Algorithms, section 13.3; etcd `pkg/adt/interval_tree.go`).
  */
 import { compareBytes } from "../../common/base/index.ts";
 

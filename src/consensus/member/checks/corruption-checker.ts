@@ -31,7 +31,10 @@ interface Answer {
   readonly reply: PeerReply<PeerHash>;
 }
 
-/** Fields of a log line that describe a hash. `of` begins their names, such as `local-member`. */
+/**
+ * Fields of a log line that describe a hash. `of` is the prefix of their names, such as
+ * `local-member`.
+ */
 function hashFields(of: string, { hash, compactRevision }: KvHash, revision: number): object {
   return {
     [`${of}-revision`]: revision,

@@ -6,7 +6,10 @@ const FROM_1_MS = exponentialBounds(0.001, 2, 14);
 const FROM_100_US = exponentialBounds(0.0001, 2, 20);
 const FROM_10_MS = exponentialBounds(0.01, 2, 15);
 
-/** Kinds of operations. Those that are written to the log have the numbers of their fields. */
+/**
+ * Kinds of operations. Those that go into the log are numbered by their field in the log's request
+ * message.
+ */
 export const OPERATION = { ...REQUEST, readonlyTxn: -1 } as const;
 
 /** How long operations took, by their kind, and separately for those that failed. */
@@ -94,7 +97,7 @@ export class MemberMetrics {
 
   /** Entries that took longer than `--warning-apply-duration`. */
   slowApplies = 0;
-  /** Questions for a read index that were repeated, and those that timed out. */
+  /** Requests for a read index that were repeated, and those that timed out. */
   slowReadIndexes = 0;
   readIndexesFailed = 0;
 

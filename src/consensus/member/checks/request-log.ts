@@ -50,10 +50,15 @@ export interface Trace {
   readonly steps: readonly (readonly [name: string, ms: number])[];
 }
 
-/** Longer refused requests are logged by their size: a stranger can send any number of them. */
+/**
+ * A refused request that is longer is logged only by its size: anybody can send any number of them.
+ */
 const SPELLED_BYTES_MAX = 16 * 1024;
 
-/** Log lines per second. Of further ones, one in a hundred is written, as etcd's log does. */
+/**
+ * Log lines per second that are all written. Of further ones, one in a hundred is written, as in
+ * etcd.
+ */
 const LINES_PER_SECOND = 100;
 
 /** The latest slow calls stay in memory, each with the beginning of its request. */
@@ -65,7 +70,7 @@ const KEPT_CHARS = 200;
  * Texts are built only for lines that are written: this must not make a slow server slower.
  */
 export class RequestLog {
-  /** Faster requests leave no line. At log level debug all requests do. */
+  /** Faster requests are not logged. At log level debug, all requests are. */
   readonly limitMs: number;
   readonly #entries: Sample;
   readonly #calls: Sample;
@@ -102,12 +107,14 @@ export class RequestLog {
     logger.warn("failed to apply request", fields);
   }
 
-  /** Whether to write a line about a call that took so long. */
+  /** Whether to log a call that took `ms`. */
   shouldLog(ms: number): boolean {
     return ms > this.limitMs && this.#calls.admits();
   }
 
-  /** The same for a read. `ownMs`: the part of its time that counts as applying. */
+  /**
+   * Whether to log a read that took `ms`. `ownMs` is the part of that time that counts as applying.
+   */
   shouldLogRead(ms: number, ownMs = ms): boolean {
     if (ms <= this.limitMs) return false;
     this.#count(ownMs);

@@ -8,14 +8,19 @@ import { connected, type VoterOptions } from "./voters.ts";
 const PEERS_LOOK_MS = 5000;
 const PEERS_LOOK_EVERY_MS = 50;
 
-/** How often a member campaigns early, before it leaves that to the election timeout. */
+/** How many times a member campaigns early, before it falls back to the election timeout. */
 const EARLY_CAMPAIGNS = 5;
-/** Early campaigns of a member begin this part of an election timeout apart. */
+/** The early campaigns of one member begin an election timeout divided by this number apart. */
 const CAMPAIGN_PARTS = 5;
-/** The first early campaigns of two members begin this part of an election timeout apart. */
+/**
+ * The first early campaigns of two members begin an election timeout divided by this number apart.
+ */
 const RANK_PARTS = 20;
 
-/** The same in ticks, where each member notices at its own next tick that it may campaign. */
+/**
+ * The same distance in ticks, for the case that each member notices only at its own next tick that
+ * it may campaign.
+ */
 const RANK_TICKS = 2;
 
 export interface ElectionsOptions extends VoterOptions {
@@ -30,20 +35,19 @@ export interface ElectionsOptions extends VoterOptions {
   /** Whether a member that starts may campaign sooner (`--initial-election-tick-advance`). */
   readonly electionTickAdvance: boolean;
   readonly isStopped: () => boolean;
-  /** Raft was told something: it may have work to hand out. */
+  /** Called after raft has got input, since raft may then have work to hand out. */
   readonly wake: () => void;
 }
 
 /**
  * Elections that do not wait for raft's election timeout, which is random and up to twice as long
  * as it was configured. An early candidate first asks whether the others would vote for it
- * (PreVote). Members that still hear of the leader refuse, and nothing has happened. Without
- * PreVote the question would force a new term on a leader that is well, so there are no early
- * elections.
+ * (PreVote). Members that still hear from the leader refuse, and nothing changes. Without PreVote a
+ * campaign would force a new term on a healthy leader, so there are no early elections.
  */
 export class Elections {
   readonly #options: ElectionsOptions;
-  /** Counts the reasons to campaign early or not: a newer one ends the campaigns before it. */
+  /** Numbers the series of early campaigns. Raising it ends the series that is under way. */
   #run = 0;
 
   constructor(options: ElectionsOptions) {
@@ -89,8 +93,9 @@ export class Elections {
   }
 
   /**
-   * A member that starts does not campaign for an election timeout: there may be a leader, and it
-   * hears of one within that time. Once it is connected to two peers, two ticks are enough.
+   * A member that starts does not campaign for an election timeout: if there is a leader, the
+   * member hears from it within that time. Once the member is connected to two peers, two ticks are
+   * enough, so this skips the other ticks.
    */
   async advance(): Promise<void> {
     const { state, node, time, logger, text, wake, isStopped } = this.#options;
@@ -116,7 +121,10 @@ export class Elections {
     wake();
   }
 
-  /** If there were a leader, this member would hear of it within a tick. */
+  /**
+   * Campaigns soon after a quorum is connected: a leader, if there were one, would be heard within
+   * a tick.
+   */
   #quorumConnected(): void {
     const { node, tickMs, preVote, electionTickAdvance } = this.#options;
     const rank = this.#rank();

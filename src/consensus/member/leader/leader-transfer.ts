@@ -92,9 +92,9 @@ export class LeaderTransfer {
   }
 
   /**
-   * Offers the lead to one voter after the other, for as long as `isUnfit` holds. To be called
-   * again while it does. The leader of two voters stays: the other cannot be elected without its
-   * vote, and it still confirms that member's reads.
+   * Offers the leadership to one voter after the other, for as long as `isUnfit` holds. Call it
+   * again while that holds. With only two voters the leader stays: the other cannot be elected
+   * without the leader's vote, and the leader can still confirm the other's reads.
    */
   async resign(isUnfit: () => boolean): Promise<void> {
     const { leadership, time, electionMs } = this.#options;

@@ -4,10 +4,12 @@ import { NONE, type Role, type SoftState } from "../../raft/index.ts";
 import type { TimePort } from "../ports.ts";
 import { hasQuorum, type VoterOptions } from "./voters.ts";
 
-/** After so many ticks without one, another member may have been elected (etcd: 3). */
+/**
+ * After this much time without a tick, in ticks, another member may have been elected (etcd: 3).
+ */
 const PAUSE_TICKS = 3;
 
-/** Pause between two attempts to reach the leader (etcd: as long). */
+/** Pause between two attempts to reach the leader, the same as in etcd. */
 const RETRY_MS = 50;
 
 export interface LeadershipOptions extends VoterOptions {
@@ -30,10 +32,10 @@ export class Leadership {
   isEstablished = false;
   /** A quorum was connected at the last tick: without it, the cluster cannot agree on anything. */
   isBacked = false;
-  /** When this member first heard of the last leader. */
+  /** When this member first heard of the most recent leader. */
   #ledSince: number | undefined;
   #tickedAt = 0;
-  /** How often the process was paused for long. */
+  /** How many times the process has stood still for `PAUSE_TICKS` or longer. */
   #pauses = 0;
   /** The value of `#pauses` when a quorum was last asked, and confirmed that this member leads. */
   #pausesConfirmed = 0;
@@ -70,7 +72,10 @@ export class Leadership {
     return this.#pauses;
   }
 
-  /** A quorum has confirmed that this member leads. It was asked after so many pauses. */
+  /**
+   * A quorum has confirmed that this member leads. `pauses` is the value of `pauses` when it was
+   * asked.
+   */
   confirmed(pauses: number): void {
     this.#pausesConfirmed = pauses;
   }
@@ -83,7 +88,7 @@ export class Leadership {
     this.isBacked = hasQuorum(this.#options);
   }
 
-  /** Takes over what raft says. Returns whether there is a leader that was not known before. */
+  /** Adopts the leader and the role that raft reports. Returns whether there is a new leader. */
   change({ lead, role }: SoftState): boolean {
     const isNew = lead !== NONE && lead !== this.leader;
     if (isNew) this.#ledSince = this.#options.time.now();
@@ -95,8 +100,8 @@ export class Leadership {
   }
 
   /**
-   * Why a request from that time was not answered (etcd: `parseProposeCtxErr`): it may have been
-   * lost with the leader before this one, or on a connection that broke.
+   * The error for a request that began at `since` and timed out (etcd: `parseProposeCtxErr`): it
+   * may have been lost with the previous leader, or on a connection that broke.
    */
   timeoutOf(since: number): Failure {
     const { electionMs } = this.#options;
@@ -124,7 +129,9 @@ export class Leadership {
     return connected.length >= Math.floor(members.length / 2) + 1;
   }
 
-  /** Resolves to the leader as soon as there is one, and to 0 if there is none until then. */
+  /**
+   * Resolves to the leader as soon as there is one, or to 0 if there is none by the time `until`.
+   */
   async #known(until: number): Promise<bigint> {
     const { time, tickMs, isStopped } = this.#options;
     while (!this.isKnown && time.now() < until && !isStopped()) await time.sleep(tickMs);

@@ -62,7 +62,7 @@ export function newWorld(
     }
     await new Promise((resolve) => setImmediate(resolve));
   };
-  /** A time in which the process stood still ends with a tick. */
+  /** Lets `ms` pass without a tick, as if the process stood still, and then ticks once. */
   const tickAfter = (ms: number) => {
     now += ms;
     elections.ticked();

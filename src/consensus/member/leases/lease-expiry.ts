@@ -6,11 +6,13 @@ import type { ProposalWaiter } from "../writes/proposals.ts";
 
 /**
  * Revokes that are proposed at a time. When half of them are done, the next ones follow: as fast as
- * the log allows, and with room for other requests.
+ * the log allows, but leaving capacity for other requests.
  */
 const REVOKES_MAX = 1000;
 
-/** Leases in a checkpoint entry. There is one such entry at a time (etcd: as many). */
+/**
+ * Leases in a checkpoint entry, the same number as in etcd. One such entry is under way at a time.
+ */
 const CHECKPOINTS_MAX = 1000;
 
 export interface LeaseExpiryOptions {

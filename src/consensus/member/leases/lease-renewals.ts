@@ -71,8 +71,8 @@ export class LeaseRenewals {
 
   /**
    * Renews leases at the leader, in one batch with those of other callers. Resolves to the TTLs of
-   * the first ones, up to one that needs `renew`. Those behind it need `renew`, too: their TTLs
-   * would be out of date by the time that it is their turn to be answered.
+   * the leases before the first one that needs `renew`. The leases after that one need `renew`,
+   * too: answers go out in order, and their TTLs would be out of date by then.
    */
   async renewTogether(ids: readonly bigint[]): Promise<readonly number[] | Failure> {
     const ttls = await this.#batches.add(ids);
@@ -116,7 +116,8 @@ export class LeaseRenewals {
     isGone?: (value: T) => boolean,
   ): Promise<PeerReply<T>> {
     const { leadership } = this.#options;
-    // etcd gives up after a second. A leader that applies later than that would then never answer.
+    // etcd gives up here after a second. quord does not: a leader that takes longer to apply would
+    // never answer.
     const value = leadership.isOwn ? await leadership.whileLeaderStays(here()) : undefined;
     if (value === undefined) return { kind: "refused", failure: fail("notPrimaryLessor") };
     if (isFailure(value)) {
@@ -146,7 +147,10 @@ export class LeaseRenewals {
     });
   }
 
-  /** Works when a quorum has confirmed the lead, and all that was committed by then is applied. */
+  /**
+   * Runs `work` once a quorum has confirmed this leader, and all that was committed by then is
+   * applied.
+   */
   async #asLeader<T>(work: () => T | Promise<T | Failure>): Promise<T | Failure> {
     const { state, leadership, caughtUp } = this.#options;
     const { pauses } = leadership;

@@ -2,7 +2,10 @@ import type { DiskMonitor } from "../storage/disk-monitor.ts";
 import { hasQuorumOf, type VoterOptions } from "../leader/voters.ts";
 import type { TimePort } from "../ports.ts";
 
-/** Each allowance lets the clock run for so many ticks, and at least so many milliseconds. */
+/**
+ * Each time that a quorum has answered, the lease clock may run for `ticks` ticks, and at least
+ * `leastMs`.
+ */
 const ALLOWANCE = { ticks: 3, leastMs: 300 };
 
 export interface LeaseTimeOptions extends VoterOptions {
@@ -17,7 +20,7 @@ export interface LeaseTimeOptions extends VoterOptions {
  */
 export class LeaseTime {
   readonly #options: LeaseTimeOptions;
-  /** The members that have answered a heartbeat since the last allowance. */
+  /** The members that have answered a heartbeat since the clock was last allowed to run on. */
   readonly #answered = new Set<bigint>();
 
   constructor(options: LeaseTimeOptions) {

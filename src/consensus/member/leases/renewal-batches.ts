@@ -27,7 +27,7 @@ export class RenewalBatches {
     this.#options = options;
   }
 
-  /** Resolves to the part of a batch's answer that is about these leases. */
+  /** Adds the leases to the open batch, and resolves to their part of its answer. */
   async add(ids: readonly bigint[]): Promise<PeerTtls | Failure> {
     assert(ids.length <= BATCH_RENEWALS_MAX, "the renewals fit into a batch");
     if (this.#open === undefined || this.#open.ids.length + ids.length > BATCH_RENEWALS_MAX) {

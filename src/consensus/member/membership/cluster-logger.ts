@@ -74,7 +74,7 @@ export class ClusterLogger {
     }
   }
 
-  /** An entry whose change the page file contained already. */
+  /** Logs a replayed entry whose change the page file contained already. */
   #replayed(change: Change): void {
     const isGone = change.kind === "update" && this.#members.known(change.id) === undefined;
     const message = isGone ? GONE : IGNORED[change.kind];
@@ -158,7 +158,7 @@ export class ClusterLogger {
   }
 }
 
-/** The message, and the beginning of the names of its fields. */
+/** For each kind of change: the log message, and the prefix of the names of its fields. */
 const CHANGE_MESSAGES = {
   add: ["added member", "added-peer"],
   update: ["updated member", "updated-remote-peer"],

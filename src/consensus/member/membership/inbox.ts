@@ -11,7 +11,7 @@ import type {
   SnapshotSink,
 } from "../ports.ts";
 
-/** What other members may ask and tell this member. */
+/** Receives the messages and requests of other members. */
 export class Inbox implements PeerInbox {
   readonly ids: { readonly clusterId: bigint; readonly memberId: bigint };
   readonly #parts: () => Parts;

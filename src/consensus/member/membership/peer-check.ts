@@ -10,7 +10,7 @@ import {
 } from "../../../state/cluster/index.ts";
 import type { NetworkPort, TimePort } from "../ports.ts";
 
-/** A member that does not tell its version delays the start by this time at most. */
+/** A member that does not report its version delays the start by this time at most. */
 const ANSWER_MS = 1000;
 
 export interface PeerCheckOptions {
@@ -39,7 +39,10 @@ export class PeerCheck {
     this.#led.resolve(true);
   }
 
-  /** Whether there are other members, and the cluster version does not vouch for them. */
+  /**
+   * Whether there are other members, and the cluster version is too low to prove that they are new
+   * enough.
+   */
   get isNeeded(): boolean {
     const { version } = this.#options.state.members;
     return isBelow(version, MIN_PEER_VERSION) && this.#others().length > 0;

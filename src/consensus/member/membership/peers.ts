@@ -28,7 +28,7 @@ export class Peers {
     this.#logger = options.logger;
   }
 
-  /** Takes the members from the state. */
+  /** Updates the links to match the member list in the state. */
   follow(): void {
     const members = this.#state.members.list();
     for (const id of this.#known) {

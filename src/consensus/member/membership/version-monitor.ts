@@ -42,7 +42,7 @@ export interface VersionMonitorOptions {
   readonly propose: (field: number, request: Uint8Array) => Promise<Failure | undefined>;
   /** Resolves to undefined when everything acknowledged before the call is applied here. */
   readonly caughtUp: () => Promise<Failure | undefined>;
-  /** Runs work while no entry is applied, and again if a page was missing. */
+  /** Runs work while no entry is being applied, and runs it again if it missed a page. */
   readonly change: (work: () => void) => Promise<void>;
   readonly spawn: (work: Promise<unknown>) => void;
   readonly every: (ms: number, work: () => void) => void;

@@ -24,7 +24,7 @@ export interface LinearizableReadsOptions {
   readonly requestTimeoutMs: number;
   readonly nextId: () => bigint;
   readonly send: (message: Message) => void;
-  /** Raft was asked: it may have messages to send. */
+  /** Called after raft was asked, since it may then have messages to send. */
   readonly asked: () => void;
   /** Sends the replies that were written. */
   readonly flush: () => void;
@@ -35,14 +35,14 @@ export interface LinearizableReadsOptions {
  * Linearizable reads (thesis §6.4). Before a read, raft is asked for the read index: the commit
  * index, confirmed by a quorum of members that still follow the leader. The read waits until this
  * index is applied here. It then sees every write that was acknowledged before it began. All reads
- * of a turn share one question.
+ * of a turn share one request to raft.
  */
 export class LinearizableReads {
   readonly #options: LinearizableReadsOptions;
   readonly #reads = new ReadQueue();
   #isScheduled = false;
   #askedAt = 0;
-  /** The context of the last question to raft. */
+  /** The context of the last request to raft for a read index. */
   #context = 0n;
 
   constructor(options: LinearizableReadsOptions) {
@@ -59,7 +59,7 @@ export class LinearizableReads {
     else waiter.fail(refusal);
   }
 
-  /** The same as a promise: resolves to undefined, or to the error. */
+  /** `linearizable` as a promise, which resolves to undefined, or to the error. */
   caughtUp(): Promise<Failure | undefined> {
     const { promise, resolve } = deferred<Failure | undefined>();
     this.linearizable({ ready: () => resolve(undefined), fail: resolve });
@@ -67,8 +67,9 @@ export class LinearizableReads {
   }
 
   /**
-   * Another member asks for the read index. It gets the answer to the next question of this leader:
-   * one heartbeat confirms the reads of all members. False: raft must answer.
+   * Another member asks for the read index. It gets the index of this leader's next batch, so one
+   * heartbeat confirms the reads of all members. Returns false if the message must be passed to
+   * raft.
    */
   answer({ from, entries }: Message): boolean {
     const { leadership, node, memberId, send } = this.#options;
@@ -107,7 +108,10 @@ export class LinearizableReads {
     this.askAgain();
   }
 
-  /** Asks again with a new context. A question is lost with its leader, or if there was none. */
+  /**
+   * Asks raft again, with a new context. A request is lost if its leader fails, or if there was no
+   * leader.
+   */
   askAgain(): void {
     const { nextId, metrics, isStopped } = this.#options;
     if (!this.#reads.isAsking || isStopped()) return;
@@ -133,7 +137,7 @@ export class LinearizableReads {
     asked();
   }
 
-  /** Raft has answered questions. */
+  /** Raft has answered requests for a read index. */
   confirm(states: readonly ReadState[]): void {
     if (states.length === 0) return;
     for (const { context, index } of states) {

@@ -10,7 +10,7 @@ export interface ReadWaiter {
 export type IndexWaiter = (index: number) => void;
 
 interface Batch {
-  /** The contexts with which raft was asked. An answer to any of them is good. */
+  /** The contexts with which raft was asked. An answer to any of them serves the batch. */
   readonly contexts: bigint[];
   readonly since: number;
   readonly waiters: ReadWaiter[];
@@ -23,7 +23,7 @@ interface Batch {
 const WAITING_MAX = 100_000;
 
 /**
- * Questions of other members that may wait. Further ones are dropped, and those members ask again.
+ * Requests of other members that may wait. Further ones are dropped, and those members ask again.
  */
 const OTHERS_MAX = 1000;
 
@@ -59,7 +59,7 @@ export class ReadQueue {
     return undefined;
   }
 
-  /** Adds a question of another member. */
+  /** Adds the request of another member for a read index. */
   addOther(waiter: IndexWaiter): void {
     if (this.#others.length < OTHERS_MAX) this.#others.push(waiter);
   }

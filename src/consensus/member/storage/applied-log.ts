@@ -8,7 +8,7 @@ import type { LogPort, TimePort } from "../ports.ts";
 const SLICE_ENTRIES = 2048;
 const SLICE_BYTES = 256 * 1024;
 
-/** An entry that cannot be read for so long counts as gone, so that a backup begins anew. */
+/** An entry that has been unreadable for this long counts as gone, so that a backup starts over. */
 const UNREADABLE_MS_MAX = 60_000;
 
 /** A file of the log cannot be read now. A later attempt may succeed. */
@@ -23,19 +23,25 @@ export interface AppliedLogOptions {
   readonly time: Pick<TimePort, "now">;
 }
 
-/** Reads applied entries for backups. A reader keeps no entry from being dropped. */
+/** Reads applied entries for backups. A reader does not keep the log from dropping entries. */
 export class AppliedLog {
   /** The last entry that can be read, and the revision of the store right after it. */
   end = { index: 0, revision: 0 };
   readonly #options: AppliedLogOptions;
-  /** When an entry first could not be read, by its index. Each backup may be stuck at its own. */
+  /**
+   * When each entry first failed to be read, by index. Several backups may be stuck at different
+   * entries.
+   */
   readonly #unreadableSince = new Map<number, number>();
 
   constructor(options: AppliedLogOptions) {
     this.#options = options;
   }
 
-  /** Call after a batch: within a long entry, the revision may be ahead of the applied index. */
+  /**
+   * Updates `end`. Call it only after a batch: within a long entry, the revision may be ahead of
+   * the applied index.
+   */
   applied(): void {
     const { state, storage } = this.#options;
     if (state.appliedIndex > storage.lastIndex) return;
@@ -64,7 +70,7 @@ export class AppliedLog {
       if (next > last) return;
       const from = next;
       for await (const entries of this.#readFiles(from)) {
-        // One hard state may commit many entries at once.
+        // The entries may need several slices, since one hard state may commit many at once.
         const first = next;
         const upTo = Math.min(last, first + entries.length - 1);
         do yield packUpTo(upTo, (index) => entries[index - first]!);
@@ -90,7 +96,10 @@ export class AppliedLog {
     }
   }
 
-  /** Notes a failed read. Old notes go, so that a later failure gets its full time again. */
+  /**
+   * Records a failed read, and returns whether the entry counts as gone. Old records are dropped,
+   * so that a later failure gets its full time again.
+   */
   #isGone(index: number, nowMs: number): boolean {
     const since = this.#unreadableSince;
     for (const [other, ms] of since) if (nowMs - ms > 2 * UNREADABLE_MS_MAX) since.delete(other);

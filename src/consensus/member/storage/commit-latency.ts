@@ -4,7 +4,7 @@ interface Sample {
   readonly tick: number;
 }
 
-/** Samples that wait for their commit. While there are so many, no further ones are taken. */
+/** Samples that may wait for their commit. While there are this many, no further ones are taken. */
 const SAMPLES_MAX = 1000;
 
 /**
@@ -17,7 +17,10 @@ export class CommitLatency {
   #lastIndex = 0;
   #latestTicks = 0;
 
-  /** What the latest commit took, or what the next one has taken so far if that is more. */
+  /**
+   * The ticks that the latest commit took, or that the pending one has taken so far, if that is
+   * more.
+   */
   get ticks(): number {
     const oldest = this.#samples[0];
     return Math.max(this.#latestTicks, oldest === undefined ? 0 : this.#tick - oldest.tick);

@@ -7,9 +7,10 @@ import type { Slicer } from "../work/slices.ts";
 type Job = ReturnType<Store["runCompaction"]>;
 
 /**
- * Compaction is slower while clients write, as long as no client waits for it: pauses between
- * batches are longer, and there is a pause after each slice, so that a request waits for one slice
- * at most. After `maxMs` compaction hurries, to end before the next one is due.
+ * Compaction slows down while clients write, unless a client waits for it. Pauses between batches
+ * are then `pauses` times as long, and each slice is followed by a pause, so that a request waits
+ * for one slice at most. After `maxMs` compaction runs at full speed, to end before the next one is
+ * due.
  */
 const CALM = { pauses: 4, slicePauseMs: 10, maxMs: 120_000 };
 
@@ -102,8 +103,8 @@ export class Compactor {
   }
 
   /**
-   * Returns the pause before the next batch. Requests were served between the slices of this batch,
-   * too, so in a hurry its own time counts as pause.
+   * Returns the pause before the next batch. At full speed, the time that this batch took counts
+   * towards the pause, since requests were served between its slices too.
    */
   #endBatch({ mayTakeLong }: { readonly mayTakeLong: boolean }): number {
     const now = this.#time.now();
@@ -122,8 +123,8 @@ export class Compactor {
   }
 
   #rest(pauseMs: number): void {
-    // A timer may fire a little early, so a comparison with the clock could find the pause
-    // unfinished.
+    // A flag marks the pause. A timer may fire a little early, so a comparison with the clock could
+    // find the pause unfinished.
     this.#isResting = true;
     void this.#time.sleep(pauseMs).then(() => {
       this.#isResting = false;

@@ -4,7 +4,7 @@ import type { RawNode } from "../../raft/index.ts";
 import type { DiskCall, DiskPort, ErrorLogger, TextPort } from "../ports.ts";
 import { CommitLatency } from "./commit-latency.ts";
 
-/** A disk works again when no call was overdue for so many election timeouts. */
+/** A disk counts as working again when no call was overdue for this many election timeouts. */
 const RECOVERY_TIMEOUTS = 2;
 
 export interface DiskMonitorOptions {
@@ -17,7 +17,10 @@ export interface DiskMonitorOptions {
   readonly tickMs: number;
   readonly electionMs: number;
   readonly requestTimeoutMs: number;
-  /** A number for the oldest write of the log that is not durable; undefined without one. */
+  /**
+   * The serial number of the oldest write of the log that is not durable; undefined if there is
+   * none.
+   */
   readonly oldestWrite: () => number | undefined;
   /** How long the latest commit of the page file took to write. */
   readonly pageCommitMs: () => number;
@@ -30,7 +33,10 @@ type Condition =
   | { readonly kind: "hanging"; readonly call: DiskCall }
   /** The call has held up entries for too long, and is still under way. */
   | { readonly kind: "blocking"; readonly call: DiskCall }
-  /** The call has ended. A disk that is slow for each call must not count as working in between. */
+  /**
+   * The call has ended. This phase keeps a disk that is slow on every call from counting as working
+   * between the calls.
+   */
   | { readonly kind: "recovering"; readonly call: DiskCall; readonly ticksLeft: number };
 
 /** Counts for how many ticks in a row a value has been the same. Undefined does not count. */
@@ -62,7 +68,10 @@ export class DiskMonitor {
   readonly #write = new Streak();
   readonly #applying = new Streak();
   #condition: Condition = { kind: "working" };
-  /** The error for calls of clients. There is none if no other voter could take them. */
+  /**
+   * The error with which calls of clients are refused. Undefined also if no other voter could take
+   * them.
+   */
   refusal: Failure | undefined;
   /** How often the disk has stalled since the start. */
   stalls = 0;
@@ -82,7 +91,10 @@ export class DiskMonitor {
     return this.#condition.kind === "blocking";
   }
 
-  /** Whether committed entries have waited to be applied since the tick before. */
+  /**
+   * Whether the applied index has stood still since the previous tick, although committed entries
+   * wait.
+   */
   get isApplyingStuck(): boolean {
     return this.#applying.ticks > 1;
   }
@@ -130,8 +142,10 @@ export class DiskMonitor {
   }
 
   /**
-   * The commits of the cluster tell how fast the logs of the others are. Nothing tells that of
-   * their page files, so a wait for the page file may last longer, by how slow it has been itself.
+   * Whether the oldest file call has delayed entries for too long. For the log, the limit follows
+   * from the cluster's commit latency, which shows how fast the other members' logs are. Nothing
+   * shows that for their page files, so the limit for the page file is higher, by how slow its own
+   * last commit was.
    */
   #holdsUpEntries(): boolean {
     const { pageCommitMs, tickMs } = this.#options;

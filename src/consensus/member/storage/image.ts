@@ -93,13 +93,14 @@ export class HashedImage {
     try {
       for (let block = await reading; block.length > 0; block = await reading) {
         reading = readNext();
-        // A failure is thrown when the block is due, which may be many turns later.
+        // Avoids an unhandled rejection. The failure is thrown when the block is awaited, which may
+        // be many turns later.
         reading.catch(() => {});
         this.#hash.update(block);
         yield block;
       }
     } finally {
-      // The caller closes the file next.
+      // The read under way must end first, because the caller closes the file next.
       await reading;
     }
   }

@@ -33,8 +33,8 @@ export interface LogSnapshotterOptions {
   /** The index of the newest snapshot record of the log. */
   readonly snapshotIndex: number;
   /**
-   * An entry of an old etcd that other members could not apply. The log is cut behind it as soon
-   * as possible, so that they get a snapshot instead.
+   * The index of an entry of an old etcd that other members could not apply. The log is cut after
+   * it as soon as possible, so that they get a snapshot instead.
    */
   readonly unsendableIndex?: number;
   readonly snapshotData: SnapshotData;
@@ -82,7 +82,8 @@ export class LogSnapshotter {
     const { state, snapshotEntries, snapshotBytes, spawn, unsendableIndex = 0 } = this.#options;
     const { appliedIndex, appliedTerm } = state;
     if (this.#saving !== undefined || appliedIndex === this.#snapshotIndex) return;
-    // During a replay the members are those of a later entry. etcd 3.5 would start from them.
+    // No record is made while the log is replayed. The member list is then that of a later entry,
+    // and etcd 3.5 would start from it.
     if (appliedIndex < state.storedIndex) return;
     const isDue =
       state.wantsSnapshot ||

@@ -7,8 +7,8 @@ import type { PageFilePort, TimePort } from "../ports.ts";
 import type { Slicer } from "../work/slices.ts";
 
 /**
- * A commit is due after so many bytes, if not earlier by the number of operations. Writing them
- * needs as much memory again.
+ * A commit is due after this many bytes of changes, or earlier by the number of operations. Writing
+ * them needs the same amount of memory again.
  */
 const PENDING_BYTES_MAX = 32 * 1024 * 1024;
 /** Pages that each commit moves away from the end of the file, so that the file can shrink. */
@@ -152,7 +152,7 @@ export class PageCommitter {
     yield* this.#db.shrink(pagesMax);
   }
 
-  /** The write must begin in this function: reads after it need the new pages from the file. */
+  /** The write must begin in this function: later reads get the new pages from the file. */
   *#commit(): Slices<void> {
     const { time, stopProcess } = this.#options;
     const position = this.#position();

@@ -43,7 +43,10 @@ export class QuotaAlarm {
     return this.#raising;
   }
 
-  /** The same, after an entry was applied for which there was no space. */
+  /**
+   * Like `raise`, with a warning in the log. Call it after an entry was applied for which there was
+   * no space.
+   */
   raiseFor(error: string): Promise<void> {
     const { logger, text, state } = this.#options;
     if (this.#raising === undefined) {

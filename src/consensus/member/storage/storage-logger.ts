@@ -3,8 +3,8 @@ import type { CompactionResult } from "../../../storage/mvcc/index.ts";
 import type { BasicLogger, PageFilePort, TextPort, TimePort } from "../ports.ts";
 
 /**
- * Sending a snapshot to a client is slow if it takes longer than this, and is slower than this
- * rate.
+ * Sending a snapshot to a client counts as slow if it takes longer than this time, and is also
+ * below the rate that follows.
  */
 const SENDING_MS = 30_000;
 const SENDING_BYTES_PER_MS = (100 * 1024 * 1024) / 1000;
@@ -87,7 +87,7 @@ export class StorageLogger {
     };
   }
 
-  /** A client that does not read keeps pages in use that could be reused. */
+  /** Warns of a slow transfer: a client that does not read keeps pages from being reused. */
   async #warnOfSending(bytes: number, begun: number, isOver: () => boolean): Promise<void> {
     const { logger, text, time } = this.#options;
     for (;;) {

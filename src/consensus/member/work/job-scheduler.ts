@@ -79,7 +79,7 @@ export class SharedScheduler {
     return job;
   }
 
-  /** Moves a job behind the other long jobs that progress, and before those that do not yet. */
+  /** Moves a job to the end of the long jobs that progress, but before those that do not yet. */
   #rotate(job: SharedJob): void {
     this.#long.splice(this.#long.indexOf(job), 1);
     this.#long.splice(LONG_AT_ONCE - 1, 0, job);
@@ -117,7 +117,9 @@ class SharedJob implements Job {
   }
 }
 
-/** A turn for every job: for work that must not wait for the jobs of requests. */
+/**
+ * Lets every job continue in the next turn. For work that must not wait for the jobs of requests.
+ */
 export class DedicatedScheduler {
   readonly #job: Job;
 

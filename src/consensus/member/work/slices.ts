@@ -53,7 +53,8 @@ export class Slicer {
 
   /**
    * Pauses between two slices of background work: loads the missing page, or waits for the next
-   * turn even if this one is not spent. Requests that are being served then get short turns.
+   * turn even if this one is not spent. That keeps the turns short for the requests that are being
+   * served.
    */
   async giveWay(miss: PageMiss | undefined, pausing?: () => void): Promise<void> {
     pausing?.();
@@ -69,7 +70,8 @@ export class Slicer {
   async #pause(job: Job, miss: PageMiss | undefined, pausing?: () => void): Promise<void> {
     pausing?.();
     if (miss !== undefined) await this.#pageFile.load(miss.page);
-    // The pages for many jobs may be loaded in the same turn.
+    // The turn is checked after a load too, since the pages of many jobs may arrive in the same
+    // turn.
     if (miss === undefined || this.#time.turnIsSpent()) await job.next();
   }
 }

@@ -217,8 +217,8 @@ export class Applier {
   }
 
   /**
-   * Whether the entry is the first of the current term, led by this member. After a restart, those
-   * of earlier terms are applied again.
+   * Whether the entry is the first of the current term, and this member leads that term. After a
+   * restart, the first entries of earlier terms are applied again.
    */
   #beginsOwnTerm(entry: Entry): boolean {
     const { term, softState } = this.#options.node.status();

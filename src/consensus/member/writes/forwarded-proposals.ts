@@ -20,7 +20,7 @@ export interface ForwardedProposalsOptions {
 }
 
 /**
- * A proposal of this member as it leaves for the leader: with the current term in `logTerm`. Raft's
+ * Puts the current term into `logTerm` of a proposal that this member sends to the leader. Raft's
  * proposals have no term, and etcd neither reads nor changes that field of them.
  */
 export const withTerm = (m: Message, term: number): Message => ({ ...m, logTerm: term });
@@ -45,7 +45,9 @@ export class ForwardedProposals {
   #led = { term: 0, since: 0 };
   #waiting: { readonly message: Message; readonly until: number }[] = [];
   #waitingBytes = 0;
-  /** The log indices of each member's proposals that it does not know to be committed. */
+  /**
+   * For each member, the log indices of its proposals that it does not yet know to be committed.
+   */
   readonly #uncommitted = new Map<bigint, { from: number; readonly to: number }>();
 
   constructor({ node, time, wallMs, electionMs, diskMonitor }: ForwardedProposalsOptions) {
@@ -54,8 +56,8 @@ export class ForwardedProposals {
     this.#node = node;
     this.#time = time;
     this.#wallMs = wallMs;
-    // A proposal must not be written after its client was told of a timeout: it could overwrite a
-    // later write of that client. It was sent up to an election timeout ago.
+    // A proposal must not be written after its client has got a timeout: it could overwrite a later
+    // write of that client. The proposal may have been sent up to an election timeout ago.
     this.#waitMs = requestTimeoutMs(electionMs) - electionMs;
   }
 
@@ -80,7 +82,7 @@ export class ForwardedProposals {
     return this.#diskMonitor.isBlocking && this.#leads;
   }
 
-  /** Proposals of etcd and of earlier versions have no term, and are never outdated. */
+  /** Proposals of etcd and of earlier versions of quord have no term, and are never outdated. */
   #isOutdated({ logTerm }: Message): boolean {
     const { term } = this.#node.status();
     if (logTerm === 0 || logTerm >= term) return false;
@@ -88,13 +90,17 @@ export class ForwardedProposals {
     return this.#led.term === term && this.#time.now() - this.#led.since >= this.#lateMs;
   }
 
-  /** The leader adds its own time, so that a term has one clock, and etcd's proposals a time. */
+  /**
+   * The leader stamps forwarded entries with its own time, so that all times of a term come from
+   * one clock, and proposals of etcd get a time too.
+   */
   #stamped(m: Message): Message {
     if (!this.#leads) return m;
     const timeMs = this.#wallMs();
     const entries = m.entries.map((entry) => {
       const request = entry.type === ENTRY_TYPE.normal ? requestIn(entry.data) : undefined;
-      // With a time, members would store an author and a cause, too.
+      // An entry of unclear origin gets no time: with one, members would also store an author and a
+      // cause that may be wrong.
       if (request === undefined || hasUnclearOrigin(request)) return entry;
       return { ...entry, data: withStamp(this.#arena, entry.data, timeMs) };
     });
@@ -130,7 +136,8 @@ export class ForwardedProposals {
   }
 
   /**
-   * Whether this commit index, which is about to be sent to the member, commits a proposal of it.
+   * Whether this commit index, which is about to be sent to the member, commits one of the member's
+   * proposals.
    */
   commits(member: bigint, commit: number): boolean {
     const uncommitted = this.#uncommitted.get(member);

@@ -6,7 +6,7 @@ import { lateProposalMs } from "../timeouts.ts";
 import type { MemberChanges } from "./member-changes.ts";
 import type { Proposals } from "./proposals.ts";
 
-/** The clock of the leader may run slower than the clock of this member. */
+/** A factor for the wait, since the leader's clock may run slower than this member's. */
 const CLOCK_MARGIN = 1.25;
 
 export interface LostProposalsOptions {
@@ -22,7 +22,7 @@ type Phase =
   | { readonly kind: "settled" }
   /** The new leader still takes proposals that the former one passes on. */
   | { readonly kind: "arriving"; readonly until: number }
-  /** The new leader has taken the last of them. They are not after this index, as far as known. */
+  /** The new leader takes no more of them. As far as this member knows, none is after `index`. */
   | { readonly kind: "applying"; readonly index: number };
 
 /**
@@ -41,7 +41,7 @@ export class LostProposals {
     this.#options = options;
   }
 
-  /** The entries of requests may have been in the snapshot. Then no result will come for them. */
+  /** The snapshot may contain the entries of waiting requests. No result will come for those. */
   snapshotInstalled(): void {
     this.#options.proposals.forgetTerms();
     this.#options.changes.forgetTerms();
@@ -58,7 +58,8 @@ export class LostProposals {
     if (this.#phase.kind !== "applying" || state.appliedIndex < this.#phase.index) return;
     this.#phase = { kind: "settled" };
     for (const requests of [proposals, changes]) {
-      // A request whose term was forgotten has term 0, and its leader may never have failed.
+      // A request whose term was forgotten has term 0. It gets a plain timeout, since its leader
+      // may never have failed.
       requests.failBefore(1, fail("timeout"));
       requests.failBefore(this.#term, fail("timeoutDueToLeaderFail"));
     }

@@ -8,8 +8,8 @@ const JOINED_BYTES_MAX = 256 * 1024;
 
 /**
  * Removes messages that a later one to the same member replaces, and joins appends that follow one
- * another. In a turn raft answers each message that arrived, but the other member needs only the
- * last acknowledgement. (etcd does the same with acknowledgements.)
+ * another. In a pass of the loop, raft answers each message that arrived, but the other member
+ * needs only the last acknowledgement. (etcd does the same with acknowledgements.)
  */
 export function mergeMessages(messages: readonly Message[]): readonly Message[] {
   if (messages.length < 2) return messages;

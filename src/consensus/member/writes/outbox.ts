@@ -15,7 +15,7 @@ export interface OutboxOptions {
   readonly isStopped: () => boolean;
 }
 
-/** Messages to other members. They gather during a turn and are sent together. */
+/** Messages to other members. They gather during a pass of the raft loop, and are sent together. */
 export class Outbox {
   readonly #options: OutboxOptions;
   readonly #acks: AckFilter;
@@ -33,8 +33,9 @@ export class Outbox {
   }
 
   /**
-   * Sends the messages. A message that only brings a commit index waits for a moment, unless the
-   * other member needs the index for a client: most often the next message contains it.
+   * Sends the messages. A message that only brings a commit index waits for a moment, since the
+   * next message usually contains that index too. It does not wait if the other member needs the
+   * index to answer a client.
    */
   flush(): void {
     if (this.#messages.length === 0) return;

@@ -13,7 +13,10 @@ import type { MemberMetrics } from "../checks/metrics.ts";
 
 /** Waits for the result of a proposal. Either `settle` or `fail` is called, once. */
 export interface ProposalWaiter {
-  /** The server has made the request, within a bound of its own: `requestBytesMax` does not hold. */
+  /**
+   * The server itself has made the request, within a limit of its own: `requestBytesMax` does not
+   * apply.
+   */
   readonly isOwnRequest?: true;
   /** The entry was applied. Its reply is valid only during this call. */
   settle(applied: Applied): void;
@@ -60,11 +63,14 @@ export interface ProposalOptions {
   readonly member: number;
   /** The first sequence number: wall-clock milliseconds shifted by 8 bits (etcd: `pkg/idutil`). */
   readonly firstSequence: number;
-  /** The stamp does not count: a request that fits in etcd fits here. */
+  /**
+   * The size limit of a request. The timestamp does not count, so a request that fits in etcd fits
+   * here.
+   */
   readonly requestBytesMax: number;
   readonly wallMs: () => number;
   readonly timeoutMs: number;
-  /** The error for a request of that time that was proposed and has no result. */
+  /** The error for a request that began at `since`, was proposed, and has no result. */
   readonly timeoutOf: (since: number) => Failure;
   readonly metrics?: MemberMetrics;
   readonly slowMs: number;
@@ -159,7 +165,10 @@ export class Proposals {
     for (const pending of taken) this.#fail(pending, fail("proposalDropped"));
   }
 
-  /** Short requests overtake those that have to wait for the next write. */
+  /**
+   * Takes the requests for one write. Short requests may overtake long ones that must wait for the
+   * next write.
+   */
   #take(): Taken {
     const gathered = this.#gathered;
     this.#gathered = [];
@@ -213,7 +222,7 @@ export class Proposals {
       const failure = isProposed ? this.#options.timeoutOf(since) : fail("contextDeadlineExceeded");
       this.#fail(pending, failure);
     }
-    // Requests that were not proposed are the first ones here, too.
+    // The expired requests that were never proposed are the first ones in `#gathered`.
     if (withdrawn > 0) this.#gathered.splice(0, withdrawn);
   }
 

@@ -1,14 +1,17 @@
 import type { Message } from "../../../wire/proto/index.ts";
 
-/** How much may wait for a turn. Further messages are dropped, and raft sends them again. */
+/**
+ * How much may wait for a pass of the loop. Further messages are dropped, and raft sends them
+ * again.
+ */
 const WAITING_MAX = 10_000;
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 
-/** How much one turn takes. More would block the event loop for long. */
+/** How much one pass takes. More would block the event loop for long. */
 const TURN_MESSAGES_MAX = 1000;
 const TURN_BYTES_MAX = 2 * 1024 * 1024;
 
-/** Messages of other members that wait for the next turn of the loop. */
+/** Messages of other members that wait for the next pass of the raft loop. */
 export class ReceivedMessages {
   #waiting: Message[] = [];
   #bytes = 0;
@@ -17,7 +20,7 @@ export class ReceivedMessages {
     return this.#waiting.length === 0;
   }
 
-  /** Returns false if there is no room for the message. */
+  /** Returns false if the queue has no space for the message. */
   add(m: Message): boolean {
     const bytes = sizeOf(m);
     const isFull =
@@ -29,7 +32,7 @@ export class ReceivedMessages {
     return true;
   }
 
-  /** Removes the oldest messages: as many as a turn takes, and at least one. */
+  /** Removes the oldest messages: as many as a pass takes, and at least one. */
   take(): readonly Message[] {
     let count = 0;
     let bytes = 0;

@@ -28,7 +28,10 @@ import { countsOfTxn, foundByTxn, UNCOUNTED } from "../stats/slow-requests.ts";
 import { txnSpan } from "../stats/spans.ts";
 import type { UnaryCall } from "../unary-call.ts";
 
-/** A request of this length is kept in spare memory, which goes back when it is proposed. */
+/**
+ * A request of this length or more is copied into spare memory, which is given back when the
+ * request is proposed.
+ */
 const LONG_BYTES = 16 * 1024;
 
 /** Transactions that write go through the log; the others read the store as a Range does. */
@@ -42,7 +45,8 @@ export function txn(context: HandlerContext, request: Uint8Array, call: UnaryCal
   };
   const step = checked(context, kept, call).next();
   if (step.done === true) return proceed(step.value);
-  // The check begins again in its turn, so that only the bytes of the request wait.
+  // The check takes more than one slice. It is queued and later starts over, so that only the bytes
+  // of the request wait in memory.
   const checking = context.longChecks.add(kept.length, async () => {
     if (!call.isOpen) return;
     const decoded = await context.slicer.run(checked(context, kept, call));

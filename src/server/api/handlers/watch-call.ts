@@ -18,11 +18,13 @@ import type {
 import { watchSpan } from "../stats/spans.ts";
 import type { WatchService } from "./watch.ts";
 
-/** A client that sends requests and reads no replies is cut off when so many bytes wait for it. */
+/**
+ * A client that sends requests and reads no replies is cut off when this many bytes wait for it.
+ */
 const UNREAD_BYTES_MAX = 4 * 1024 * 1024;
 /** The lowest possible key. An empty key in a request stands for it. */
 const FIRST_KEY = Uint8Array.of(0);
-/** The watch id in responses that are about no watch. */
+/** The watch id in responses that concern no particular watch. */
 const NO_WATCH_ID = -1n;
 
 /** etcd's reasons for refusing a watch. */
@@ -132,7 +134,9 @@ export class WatchCall implements WatchSink {
     this.#reply({ watchId: NO_WATCH_ID, created: true, canceled: true, cancelReason });
   }
 
-  /** Replies even if the client has no room: only its own requests add replies. */
+  /**
+   * Replies even if the client's buffer is full: only the client's own requests cause such replies.
+   */
   #reply(control: WatchControl): void {
     this.#sendControl(this.#hub.revision, control);
     if (this.#call.bufferedBytes > UNREAD_BYTES_MAX) this.#call.end(fail("tooManyRequests"));
@@ -164,7 +168,8 @@ export class WatchCall implements WatchSink {
       parts.push(field);
       bytes += field.length;
     }
-    // The last fragment has no mark: the client knows by that that the event is complete.
+    // The last fragment lacks the field `fragment`, which tells the client that the response is
+    // complete.
     parts.splice(head.indexOf(FRAGMENT_FIELD), 1);
     return this.#sendParts(parts, bytes - FRAGMENT_FIELD.length);
   }

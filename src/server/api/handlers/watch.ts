@@ -83,7 +83,7 @@ export class WatchService {
     return w.view();
   }
 
-  /** Sends the parts as one message. Returns false when the call has no room for another. */
+  /** Sends the parts as one message. Returns false when the call has no capacity for another. */
   send(call: ServerCall, parts: readonly Uint8Array[], byteLength: number): boolean {
     const isSmall = byteLength <= SCRATCH_BYTES;
     const message = isSmall ? this.#scratch : spareMemory.take(byteLength);
@@ -96,7 +96,10 @@ export class WatchService {
   }
 }
 
-/** Newcomers begin when none has joined them for one step, or after 100 ms, as in etcd. */
+/**
+ * Pending watchers are admitted when no further one has come for one step, or after 100 ms, as in
+ * etcd.
+ */
 const GATHERING = { stepMs: 5, stepsMax: 20 };
 
 /** See `PendingWatchers` in `mvcc`. */

@@ -5,9 +5,15 @@ import type { ChangeList, WatchHub } from "../../../storage/mvcc/index.ts";
 import type { Member } from "../../../consensus/member/index.ts";
 import { PrefixTable } from "./prefix-table.ts";
 
-/** Each recording slows requests a little. Further callers get "too many requests". */
+/**
+ * Concurrent recordings, each of which slows requests a little. Further callers get "too many
+ * requests".
+ */
 const RECORDINGS_MAX = 8;
-/** A revision with more changes is estimated from this many, at even distances. */
+/**
+ * For a revision with more changes than this, the counts are estimated from this many, evenly
+ * spaced.
+ */
 const SAMPLED_CHANGES_MAX = 128;
 /** Cost of counting a watcher, in nanoseconds. */
 const WATCHER_COST = 1000;
@@ -61,7 +67,10 @@ export class Activity {
     this.#recordings.push({ ...request, call, done, begun, traffic, isReporting: false });
   }
 
-  /** Counts `bytes` of an answer for the prefix of `key`. Later parts of an answer are 0 `reads`. */
+  /**
+   * Counts `bytes` of an answer for the prefix of `key`. For later parts of an answer, pass 0 as
+   * `reads`.
+   */
   read(key: Uint8Array, bytes: number, reads = 1): void {
     for (const { traffic } of this.#recordings) {
       const row = traffic.rowOf(key);

@@ -3,9 +3,12 @@ import { bytesToKey, keyToBytes } from "../../../common/base/index.ts";
 const SLASH = 0x2f;
 /** Longer prefixes are cut. */
 const PREFIX_BYTES_MAX = 128;
-/** A table with this many rows adds its lighter half to the rest. */
+/**
+ * A table with this many rows merges its lighter half into the row for all other prefixes, "the
+ * rest".
+ */
 const ROWS_MAX = 512;
-/** Rows of a report, beside the rest. */
+/** Rows of a report, not counting the row for the rest. */
 const REPORTED_ROWS = 100;
 
 /**
@@ -43,9 +46,11 @@ export class PrefixTable<Name extends string> {
     this.#rest = { ...zero };
   }
 
-  /** The counters of a key's prefix, to be raised before the next call. */
+  /**
+   * The counters of a key's prefix. Increase them before the next call, which may evict the row.
+   */
   rowOf(key: Uint8Array): Counters<Name> {
-    // An empty key stands for the lowest one, and the empty prefix is taken by the rest.
+    // An empty key means the lowest key. It counts as "\0", since the empty prefix names the rest.
     const prefix = bytesToKey(prefixOf(key, this.#depth)) || "\0";
     let row = this.#rows.get(prefix);
     if (row === undefined) {

@@ -2,7 +2,9 @@ import { deferred } from "../../../common/base/index.ts";
 import type { ServerCall } from "../../../wire/grpc/index.ts";
 import { type Failure, fail } from "../../../wire/proto/index.ts";
 
-/** Jobs that may wait. At the bound the host with the most jobs loses its newest one. */
+/**
+ * Jobs that may wait. Above this bound, the newest job of the host with the most jobs is refused.
+ */
 export const JOBS_MAX = 2048;
 
 /** The call for which a job is done. */
@@ -20,8 +22,8 @@ export interface FairQueueOptions {
 }
 
 /**
- * Runs costly jobs one at a time. The hosts of the clients take turns, so that a flood from one
- * host delays a job of another host by two jobs at most.
+ * Runs costly jobs one at a time. The hosts of the clients are served round-robin, so that a flood
+ * from one host delays a job of another host by two jobs at most.
  */
 export class FairQueue {
   readonly #options: FairQueueOptions;
@@ -34,7 +36,10 @@ export class FairQueue {
     this.#options = options;
   }
 
-  /** Resolves to the result of `work`; to a failure at the bound, or if the call ends before. */
+  /**
+   * Resolves to the result of `work`; to a failure if the queue is full, or the call ends before
+   * `work` runs.
+   */
   run<T>(call: Requester, work: () => Promise<T>): Promise<T | Failure> {
     const { promise, resolve } = deferred<T | Failure>();
     const host = hostOf(call.caller.address);
@@ -59,7 +64,8 @@ export class FairQueue {
   async #runAll(): Promise<void> {
     this.#isRunning = true;
     for (const [host, jobs] of this.#waiting) {
-      // Oldest and newest alternate: behind a proxy, an honest client shares its host with a flood.
+      // A host's oldest and newest jobs alternate: behind a proxy, an honest client may share its
+      // host with a flood of requests.
       const job = (jobs.length % 2 === 0 ? jobs.shift() : jobs.pop())!;
       this.#count--;
       this.#waiting.delete(host);

@@ -8,13 +8,19 @@ import type { Caller } from "../../../wire/grpc/index.ts";
 import type { DeleteRangeRequest, TxnRequest } from "../../../wire/proto/index.ts";
 import type { HandlerContext } from "../context.ts";
 
-/** A tombstone in the index, the list of changes, the open transaction and its page... */
+/**
+ * Memory for deleting one key: its tombstone in the index, the list of changes, the open
+ * transaction and its page.
+ */
 const TOMBSTONE_BYTES = 160;
-/** ...of which all but the index have a copy of the key. */
+/**
+ * The list of changes, the transaction and the page each have a copy of the key; the index does
+ * not.
+ */
 const KEY_COPIES = 3;
-/** So many keys may always be deleted: that is the way out when memory is scarce. */
+/** This many keys may always be deleted: deleting is how memory is freed when it is scarce. */
 const FEW_KEYS = 4096;
-/** To count the keys of one range. */
+/** The time that counting the keys of one range takes. */
 const COUNT_NANOSECONDS = 2000;
 
 type Count = (request: DeleteRangeRequest) => number;
@@ -52,7 +58,7 @@ function fits({ memory, state }: HandlerContext, count: number): boolean {
   return memory.survives(count * (TOMBSTONE_BYTES + KEY_COPIES * state.store.meanKeyBytes));
 }
 
-/** Counts for the branch that deletes more, whichever will run. */
+/** The number of deleted keys in the branch that deletes more, since either branch may run. */
 function* countDeleted(request: TxnRequest, countOf: Count, budget: SliceBudget): Slices<number> {
   let most = 0;
   for (const branch of [request.success, request.failure]) {

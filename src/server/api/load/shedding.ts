@@ -15,8 +15,8 @@ export function mayRead(
 }
 
 /**
- * The slices of a read after the first. The read stops when memory is scarce, and when the client
- * does not wait any more; then nobody receives the refusal.
+ * Runs the remaining slices of a read, and stops with a refusal when memory is scarce. It also
+ * stops when the client no longer waits; nobody receives the refusal then.
  */
 export function* shedding<T>(
   slices: Slices<T>,

@@ -8,9 +8,10 @@ import type { Method } from "../methods.ts";
 const CALLS_PER_SLICE = 100;
 
 /**
- * Calls that would wait in silence while the disk is stalled, such as watches and locks. They are
- * refused or ended then, so that their clients go on at another member. Calls that wait only for a
- * proposal or a linearizable read are not kept here: the member itself refuses them.
+ * Tracks calls that would hang without an error while the disk is stalled, such as watches and
+ * locks. They are refused or ended then, so that their clients go on at another member. Calls that
+ * wait only for a proposal or a linearizable read are not kept here: the member itself refuses
+ * them.
  */
 export class DiskDependentCalls {
   readonly #member: Member;
@@ -51,7 +52,8 @@ export class DiskDependentCalls {
     for (const [call, method] of this.#calls) {
       if (this.#isStuck(method)) {
         this.#calls.delete(call);
-        // A lock or a campaign has stored its key, and a compaction may have been applied.
+        // The outcome may be unknown: a lock or a campaign has stored its key, and a compaction may
+        // have been applied.
         const mayHaveHappened = method.kind === "waiting" || WRITES.has(call.path);
         call.end(fail(mayHaveHappened ? "timeout" : "diskStalled"));
       }
@@ -62,9 +64,9 @@ export class DiskDependentCalls {
 }
 
 /**
- * etcd's Go client sends its calls to all endpoints in turn, and repeats a write only after this
- * error (etcd: `client/v3/retry.go`, `isSafeRetryMutableRPC`). With any other, a share of the writes
- * of Kubernetes would fail for as long as the disk is stalled.
+ * etcd's Go client sends its calls to all endpoints round-robin, and repeats a write only after
+ * this error (etcd: `client/v3/retry.go`, `isSafeRetryMutableRPC`). With any other, a share of the
+ * writes of Kubernetes would fail for as long as the disk is stalled.
  */
 const REPEATED_BY_GO: Failure = {
   code: CODE.unavailable,
@@ -75,7 +77,7 @@ const WRITES: ReadonlySet<string> = new Set(
   ["Put", "DeleteRange", "Txn", "Compact"].map((name) => `/etcdserverpb.KV/${name}`),
 );
 
-/** The failure of a unary call in the words at which its client tries another member. */
+/** The failure of a unary call, reworded if that makes the client try another member. */
 export function failureFor({ path, metadata }: ServerCall, failure: Failure): Failure {
   if (failure !== fail("diskStalled") || !WRITES.has(path)) return failure;
   const isGo = metadata.get("user-agent")?.includes("grpc-go/") === true;

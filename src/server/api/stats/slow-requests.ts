@@ -26,7 +26,7 @@ import {
  */
 export type Counts = Pick<CallStats, "request" | "response">;
 
-/** The pairs of a longer reply are not counted: passing over millions would hold the event loop. */
+/** The pairs of a longer reply are not counted: counting millions would block the event loop. */
 const COUNTED_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Tags of TxnResponse.responses, ResponseOp.response_range and RangeResponse.kvs. */
@@ -79,7 +79,7 @@ export function foundByTxn(message: Uint8Array): string {
 }
 
 /**
- * Decodes the header of a reply and its field 2, which stand before the others. The rest can hold
+ * Decodes only the header of a reply and its field 2, which come first. The other fields can hold
  * millions of pairs.
  */
 function decodeStart<T>(schema: Schema<T>, message: Uint8Array): T {
