@@ -172,7 +172,7 @@ class Bench {
   /** Members send, and a turn passes. */
   receive(...messages: Message[]): void {
     for (const m of messages) this.loop.receive(m);
-    this.loop.turn();
+    this.loop.runPass();
   }
 
   /** The oldest write ends well. */
@@ -199,14 +199,14 @@ class Bench {
         fail: ({ message }) => this.replies.push(`${text}: ${message}`),
       });
     }
-    this.loop.turn();
+    this.loop.runPass();
   }
 
   /** Wins an election, and its first entry is committed and applied. */
   async lead(): Promise<void> {
     const { preVoteResp, voteResp, appResp } = MESSAGE_TYPE;
     this.node.campaign();
-    this.loop.turn();
+    this.loop.runPass();
     await settled();
     this.receive(message({ type: preVoteResp, to: 1n, from: 2n, term: 1 }));
     await this.syncAll();
@@ -276,7 +276,7 @@ test("a vote is told when it is durable, not before (thesis §3.8)", async () =>
 test("a candidate counts its own vote when it is durable", async () => {
   const it = new Bench([1n]);
   it.node.campaign();
-  it.loop.turn();
+  it.loop.runPass();
   await settled();
   assert.equal(it.node.status().softState.role, "candidate");
   await it.sync();
@@ -485,7 +485,7 @@ async function forwardedAfter(ms: number): Promise<readonly (readonly [bigint, b
   const it = new Bench();
   await it.lead();
   it.node.transferLeader(2n);
-  it.loop.turn();
+  it.loop.runPass();
   it.takeSent();
   const { prop, heartbeat } = MESSAGE_TYPE;
   it.receive(message({ type: prop, to: 1n, from: 3n, entries: [entry(0, 0)] }));
@@ -493,7 +493,7 @@ async function forwardedAfter(ms: number): Promise<readonly (readonly [bigint, b
   it.now += ms;
   it.receive(message({ type: heartbeat, to: 1n, from: 2n, term: 2, commit: 1 }));
   it.forwarded.retry();
-  it.loop.turn();
+  it.loop.runPass();
   const proposals = it.takeSent().filter(({ type }) => type === prop);
   return proposals.map(({ to, from }) => [to, from]);
 }

@@ -104,7 +104,7 @@ export class RaftLoop {
   #isStarted = false;
   /** Whether a pass of the loop is scheduled. */
   #isScheduled = false;
-  #isTurning = false;
+  #isInPass = false;
   /** How many times gathered requests were proposed. */
   #offers = 0;
   /** Whether this pass follows the end of a write that began after requests were last proposed. */
@@ -200,15 +200,15 @@ export class RaftLoop {
     this.#isScheduled = true;
     this.#options.time.soon(() => {
       this.#isScheduled = false;
-      this.turn();
+      this.runPass();
     });
   }
 
   // ---- 2. propose
 
-  turn(): void {
-    if (this.#isTurning || this.#options.isStopped()) return;
-    this.#isTurning = true;
+  runPass(): void {
+    if (this.#isInPass || this.#options.isStopped()) return;
+    this.#isInPass = true;
     try {
       this.#step();
       this.#propose();
@@ -220,7 +220,7 @@ export class RaftLoop {
     } catch (error) {
       this.#options.stopProcess(error);
     } finally {
-      this.#isTurning = this.#hasWritten = false;
+      this.#isInPass = this.#hasWritten = false;
     }
   }
 
@@ -303,7 +303,7 @@ export class RaftLoop {
         else this.#outbox.add(m);
       }
       this.#hasWritten = offers === this.#offers;
-      this.turn();
+      this.runPass();
     });
   }
 
@@ -312,7 +312,7 @@ export class RaftLoop {
   #apply({ entries, responses }: Message): void {
     this.#options.applier.push(entries, () => {
       for (const m of responses) this.#node.step(m);
-      this.turn();
+      this.runPass();
     });
   }
 
@@ -344,7 +344,7 @@ export class RaftLoop {
   /** Sends a message that does not come from a Ready. */
   send(m: Message): void {
     this.#outbox.add(m);
-    if (!this.#isTurning) this.#outbox.flush();
+    if (!this.#isInPass) this.#outbox.flush();
   }
 
   /**

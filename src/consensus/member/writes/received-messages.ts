@@ -8,8 +8,8 @@ const WAITING_MAX = 10_000;
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 
 /** How much one pass takes. More would block the event loop for long. */
-const TURN_MESSAGES_MAX = 1000;
-const TURN_BYTES_MAX = 2 * 1024 * 1024;
+const PASS_MESSAGES_MAX = 1000;
+const PASS_BYTES_MAX = 2 * 1024 * 1024;
 
 /** Messages of other members that wait for the next pass of the raft loop. */
 export class ReceivedMessages {
@@ -38,7 +38,7 @@ export class ReceivedMessages {
     let bytes = 0;
     for (const m of this.#waiting) {
       const size = sizeOf(m);
-      if (count > 0 && (count >= TURN_MESSAGES_MAX || bytes + size > TURN_BYTES_MAX)) break;
+      if (count > 0 && (count >= PASS_MESSAGES_MAX || bytes + size > PASS_BYTES_MAX)) break;
       bytes += size;
       count++;
     }
