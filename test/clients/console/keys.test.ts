@@ -36,7 +36,7 @@ test("a search in values ignores the case of ASCII only, and shows whole charact
   const { revision } = await client.put("a/url", `${"€".repeat(9)}.DB-1.${"€".repeat(30)}`);
   await client.put("a/db-1", "only the name");
   await client.put("b/outside", "db-1");
-  // The first byte differs from that of another value only in the bit that tells "A" from "a".
+  // 0xe3 differs from 0xc3 only in the bit that tells "a" from "A", but must not match it.
   await client.put("a/bytes", Uint8Array.of(0xe3, 0x80));
   const { found, names } = await search(caller, "prefix=a/&q=db-1");
   assert.deepEqual(names, ["a/url"]);

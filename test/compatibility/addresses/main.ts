@@ -1,7 +1,7 @@
 /**
- * Addresses as machines have them, for etcd and for quord: names with two of them, one family
- * alone, zones, ports in use, search domains, proxies. What users see must be the same. It runs in
- * a network of its own, and needs root for that.
+ * Compares how etcd and quord handle addresses: names with two addresses, machines with one address
+ * family, zones, ports in use, search domains, and proxies. Users must see the same from both. The
+ * check runs in a network namespace, and needs root for that.
  *
  *   npm run suite -- addresses [--only REGEXP]
  */

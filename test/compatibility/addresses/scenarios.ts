@@ -11,9 +11,9 @@ import { writeOverSlowLink } from "./slow-link.ts";
 
 export interface Scenario {
   readonly name: string;
-  /** What a user of one side sees, which must be the same on both. */
+  /** Returns what a user of one side sees, which must be the same for both sides. */
   readonly see: (side: Side, machine: Machine) => Promise<string>;
-  /** What is to be seen of quord, where etcd does less. */
+  /** The expected result for quord, where quord does more than etcd. */
   readonly quord?: string;
 }
 
@@ -21,7 +21,10 @@ const ADVERTISED = "--advertise-client-urls=http://localhost:2379";
 const BOTH = ["127.0.0.1 localhost", "::1 localhost ip6-localhost"];
 const PORTS = { client: 2379, http: 2378, metrics: 2381, peer: 2380 } as const;
 
-/** What is seen while a server with these flags runs, or why it does not. */
+/**
+ * Returns the result of `see` while a server with these flags runs, or the reason why it did not
+ * start.
+ */
 async function during(side: Side, flags: readonly string[], see: () => Promise<string>) {
   const server = await side.start(...flags);
   const seen = server.problem ?? (await see());
@@ -74,7 +77,7 @@ const refused = [
   ["--listen-client-urls=unix:///no/such/folder/s", ADVERTISED],
 ].map((flags) => ({ name: `refused: ${flags[0]}`, see: (side: Side) => open(side, ...flags) }));
 
-/** What the commands of a client come to. */
+/** Runs commands of the client, and returns their outcomes. */
 async function commands(side: Side, lines: readonly string[]): Promise<string> {
   const ends: string[] = [];
   for (const line of lines) ends.push(`${line}: ${await side.ctl(line)}`);
@@ -295,12 +298,12 @@ export const SCENARIOS: readonly Scenario[] = [
   slow,
 ];
 
-/** Before each scenario. */
+/** Resets the machine before each scenario. */
 export function prepare(machine: Machine): void {
   machine.hosts = BOTH;
 }
 
-/** A link with an address that has a zone. */
+/** Adds a network interface with an IPv6 address that needs a zone. */
 export function addLink(): void {
   must("ip link add name line0 type veth peer name line1");
   for (const end of ["line0", "line1"]) must(`ip link set dev ${end} up`);

@@ -12,7 +12,7 @@ const CONNECT_MS_MAX = 1_000;
 
 /** A server that serves, or has ended. */
 export interface Started {
-  /** Why it did not start, as the last line of its log has it. */
+  /** Why the server did not start, from the last line of its log. */
   readonly problem: string | undefined;
   stop(): Promise<void>;
 }
@@ -49,7 +49,7 @@ export class Side {
     return { problem: log.includes(READY) ? undefined : problemOf(log), stop };
   }
 
-  /** Runs a command of the client with such variables: `ok`, or what it said. */
+  /** Runs a command of the client with these variables. Returns `ok`, or the client's error. */
   async ctl(line: string, env: Readonly<Record<string, string>> = {}): Promise<string> {
     const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
     const limits = ["--dial-timeout=2s", "--command-timeout=4s"];
@@ -64,7 +64,7 @@ function problemOf(log: string): string {
   return line.startsWith("{") ? String((JSON.parse(line) as { error?: string }).error) : line;
 }
 
-/** Whether somebody listens there. */
+/** Whether the port accepts connections. */
 export function isOpen(host: string, port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });
@@ -78,7 +78,10 @@ export function isOpen(host: string, port: number): Promise<boolean> {
   });
 }
 
-/** Sends a request and the end of all requests: the status of the answer, or what came instead. */
+/**
+ * Sends a request and half-closes the connection. Returns the status of the answer, or what came
+ * instead.
+ */
 export function askAndEnd(port: number, request: string): Promise<string> {
   return new Promise((resolve) => {
     let answer = "";

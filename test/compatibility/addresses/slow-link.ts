@@ -16,8 +16,8 @@ function begin(program: string, args: readonly string[]): ChildProcess {
 }
 
 /**
- * Three members on a link of 300 ms there and back, whose names have addresses of IPv6, too, where
- * nobody is. Resolves with what a write comes to.
+ * Starts three members on a link with a round trip of 300 ms. Their names also have IPv6 addresses,
+ * at which nothing answers. Resolves with the outcome of a write.
  */
 export async function writeOverSlowLink(machine: Machine): Promise<string> {
   machine.hosts = [
@@ -45,7 +45,7 @@ export async function writeOverSlowLink(machine: Machine): Promise<string> {
   return code === 0 ? "ok" : stderr;
 }
 
-/** Those of a member; the cluster follows. */
+/** The flags of a member. The caller appends the value of `--initial-cluster`. */
 const flagsOf = (n: number): string[] => [
   `--name=m${n}`,
   `--data-dir=${join(freshDir(), "data")}`,
@@ -58,7 +58,7 @@ const flagsOf = (n: number): string[] => [
   "--initial-cluster",
 ];
 
-/** The new network of a process that has just begun. */
+/** Waits until a process that has just started is in its new network namespace. */
 async function entered(place: readonly string[]): Promise<void> {
   while (
     must("readlink /proc/self/ns/net") ===

@@ -79,7 +79,7 @@ const MEMBERS: Scenario = {
   ],
 };
 
-/** What a quord of one member says to these; one line of each kind. */
+/** Commands that a cluster of one refuses, with one command line of each kind. */
 const REFUSED: Scenario = {
   name: "alike whatever the server",
   lines: [
@@ -227,7 +227,7 @@ const AUTH: Scenario = {
     ...FORMS.map((form) => `user revoke-role u-${form} r -w ${form}`),
     "user revoke-role u-json r",
     "user revoke-role u-json",
-    // Beside a format for programs, quordctl asks its questions on standard error.
+    // With an output format for programs, quordctl prints its prompts on standard error.
     ...FORMS.map(
       (form): Line => ({
         line: `user passwd u-json -w ${form} --interactive=${form === "simple"}`,
@@ -244,7 +244,7 @@ const AUTH: Scenario = {
     "user delete",
     "user nothing",
     "user",
-    // Authentication on: who may what.
+    // With authentication on: who may do what.
     "user add root:rootpw",
     "auth enable",
     "user get root",
@@ -296,7 +296,7 @@ const AUTH: Scenario = {
   ],
 };
 
-/** Runs a command of its own under the lock; quotes are for the shell within. */
+/** Commands that run under a lock. The quotes are for the inner shell. */
 const LOCKS: Scenario = {
   name: "locks and elections",
   lines: [

@@ -2,11 +2,11 @@
 import { inReadableForms, type Line, NOBODY, type Scenario, stores } from "./side.ts";
 import { CANDIDATE_GIVES_UP, untilShown, untilWatchers, waitersFor } from "./waits.ts";
 
-/** Answers that come in no order. */
+/** Marks commands whose output has no fixed order. */
 const inAnyOrder = (lines: readonly string[]): Line[] =>
   lines.map((line) => ({ line, sorted: true }));
 
-/** What may be asked of many members at once. */
+/** Commands that can be sent to many members at once. */
 const ASKED: readonly (string | Line)[] = [
   ...inReadableForms("member list"),
   "member list --hex",
@@ -56,7 +56,7 @@ const ASKED: readonly (string | Line)[] = [
   { line: "watch a --rev 4", until: "4" },
 ];
 
-/** Endpoints of which some are not there. */
+/** Commands with endpoints of which some are unreachable. */
 const FAILING: readonly (string | Line)[] = [
   `get a --endpoints ${NOBODY},{e2}`,
   `put a 5 --endpoints {e3},${NOBODY}`,
@@ -137,7 +137,7 @@ const CHANGES: readonly (string | Line)[] = [
   "member remove {learner}",
 ];
 
-/** Before anything with a lease that ends by itself, since the log's last index is shown. */
+/** These show the last index of the log, so they must run before any lease can expire. */
 const OLDER: readonly (string | Line)[] = [
   ...inReadableForms("downgrade validate 3.6"),
   "downgrade validate 3.6 --endpoints {e2}",
@@ -153,7 +153,7 @@ const OLDER: readonly (string | Line)[] = [
   ...inReadableForms("downgrade cancel"),
 ];
 
-/** One member is dead, and then only one is left, which leads no more. */
+/** First one member is dead. Then only one is left, and it is no longer the leader. */
 const DYING: readonly (string | Line)[] = [
   { line: "put after one", kills: 3 },
   "get after",
@@ -202,10 +202,14 @@ const ALONE: readonly (string | Line)[] = [
   { line: "watch before --endpoints {e1}", silent: true },
 ];
 
-/** What waits on a member that dies goes on with another one. Quotes are for the shell within. */
+/**
+ * Commands that wait at a member that dies must continue at another one. The quotes are for the
+ * inner shell.
+ */
 const MOVING: readonly Line[] = [
   {
-    // The tools must outlast the lock's TTL behind the kill, so that sleep may be any longer.
+    // The tools must run for longer than the lock's TTL after the kill. The sleep is only a
+    // minimum.
     line:
       "lock x -- sh -c 'cd {dir}; $CTL watch a >w & w=$!; $CTL lock k --ttl 3 >l & l=$!; " +
       `$CTL elect e leads >e & e=$!; ${untilShown("l", "k/")}; ${untilShown("e", "leads")}; ` +

@@ -15,7 +15,10 @@ const HEALTHY_MS = 6_000;
 /** A new cluster's first leader has term 2, and each of two transfers adds one. */
 const TERM_FIRST = 2n;
 
-/** Where the ids of the members lead: they depend on the addresses for peers, and on the token. */
+/**
+ * The hash from which the ids of members come. They depend on the peer URLs and the cluster's
+ * token.
+ */
 const digest = (...parts: (string | Uint8Array)[]) => {
   const hash = createHash("sha1");
   for (const part of parts) hash.update(part);
@@ -25,7 +28,7 @@ const digest = (...parts: (string | Uint8Array)[]) => {
 /** Three members, sorted by their ids. The first one leads, from term 4 on. */
 export interface Cluster3 {
   readonly members: readonly Member[];
-  /** As hexadecimals. */
+  /** The members' ids, in hexadecimal. */
   readonly ids: readonly string[];
   readonly clusterId: string;
 }
@@ -35,7 +38,7 @@ interface Planned {
   readonly id: Buffer;
 }
 
-/** Addresses whose ids have all their digits: columns must come out equally wide. */
+/** Chooses addresses whose ids have no leading zero, so that columns are equally wide. */
 async function plan(): Promise<{ planned: Planned[]; clusterId: Buffer }> {
   for (;;) {
     const planned: Planned[] = [];
@@ -76,7 +79,7 @@ export async function startCluster(kind: Kind, flags: readonly string[]): Promis
     await sleep(Math.max(0, healthyAt - performance.now()));
     return cluster;
   }
-  // It took more than one election: another one may not.
+  // The cluster needed more than one election, so its term is wrong. A new cluster may not.
   await stopCluster(cluster);
   return startCluster(kind, flags);
 }
@@ -86,8 +89,8 @@ export async function stopCluster({ members }: Cluster3): Promise<void> {
 }
 
 /**
- * Makes the first member of a new cluster its leader when all are there, always by two transfers,
- * so that terms are equal. False: the term is another than it should be.
+ * Makes the first member the leader once all members run. It always takes two transfers, so that
+ * both clusters have the same term. Returns false if the term is not the expected one.
  */
 export async function settleLeader(
   members: readonly { readonly endpoint: string }[],
@@ -119,7 +122,7 @@ export async function settleLeader(
 const status = (client: Client): Promise<StatusResponse> =>
   client.call(Maintenance.method.status, {});
 
-/** Waits for what a new cluster does by itself: names, addresses, versions. */
+/** Waits until the members of a new cluster have published their names, addresses and versions. */
 async function untilAllTold(client: Client): Promise<void> {
   const deadline = performance.now() + FORM_MS;
   for (;;) {
@@ -131,7 +134,7 @@ async function untilAllTold(client: Client): Promise<void> {
   }
 }
 
-/** Brings two logs to the same length, by requests that leave no trace but an entry. */
+/** Brings two logs to the same length, with requests that only add an entry. */
 export async function evenOut(clusters: readonly Cluster3[]): Promise<void> {
   const clients = clusters.map(({ members }) => new Client(members[0]!.endpoint));
   const lengths = await Promise.all(

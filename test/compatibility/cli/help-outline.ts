@@ -7,10 +7,10 @@
 /** `  -w, --write-out string   `: the name of a flag, and of the type of its value. */
 const FLAG = /^ {2}(?:-\w, | {4})--[\w-]+(?: \w+)?/;
 const COMMAND = /^ {2}([a-z][\w-]*) /;
-/** What a program says of a wrong call, above or below the help text. */
+/** A program's error message for a wrong call, above or below the help text. */
 const ERROR = /^(Error: |Unknown help topic )/;
 
-/** Returns other texts as they are. */
+/** Reduces a help text to its outline. Returns other texts unchanged. */
 export function helpOutline(text: string): string {
   const lines = text.split("\n");
   const isHelp = lines.some((line) => line === "Usage:" || FLAG.test(line));

@@ -1,5 +1,5 @@
 /**
- * Scenarios of keys: the corners of every flag, watches, leases, transactions, variables and help.
+ * Scenarios of keys: edge cases of every flag, watches, leases, transactions, variables and help.
  */
 import { inAllForms, inReadableForms, type Line, type Scenario } from "./side.ts";
 

@@ -125,7 +125,7 @@ const LINES: readonly (string | Line)[] = [
   "lease revoke",
   "lease",
   "lease nothing",
-  // Watching: what was, until the last of it has come.
+  // Watches of past events, each until its last event has arrived.
   "put w1 a",
   "put w1 b",
   "del w1",
@@ -152,7 +152,7 @@ const LINES: readonly (string | Line)[] = [
   "compaction",
   "get k1 --rev 3",
   { line: "watch w2 --rev 3", silent: true },
-  // The leased key, whose lease id each server chose for itself, must be out of what is hashed.
+  // Each server chose its own id for the lease, so the leased key is compacted away before hashing.
   "compaction 41 --physical",
   // The cluster.
   ...inAllForms("endpoint status"),
@@ -176,7 +176,7 @@ const LINES: readonly (string | Line)[] = [
   "snapshot save {dir}/snapshot.db",
   "snapshot save",
   "snapshot save {dir}/no/such/place.db",
-  // Itself.
+  // The tool itself.
   "version",
   "version -w json",
   "nothing",
@@ -192,7 +192,7 @@ const LINES: readonly (string | Line)[] = [
   "get k1 --user nobody:wrong",
 ];
 
-/** Answers without anything in them, and members that do not answer. */
+/** Empty answers, and members that do not answer. */
 const EMPTY: readonly (string | Line)[] = [
   "get a --prefix",
   "del a --prefix",
@@ -218,7 +218,7 @@ const AT_TERMINAL: readonly Line[] = [
   "snapshot save {dir}/snapshot.db",
 ].map((line): Line => ({ line, terminal: true }));
 
-/** What a terminal is asked. */
+/** Commands that prompt for a password at a terminal. */
 const ASKING: readonly Line[] = ["get a --user nobody", "get a --user nobody -w json"].map(
   (line) => ({ line, input: "secret\n", terminal: true }),
 );

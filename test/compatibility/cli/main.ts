@@ -1,8 +1,8 @@
 /**
- * The same command lines for etcd's tools and quord's, each against a server of its own that has
- * seen the same: standard output, standard error and exit code must be equal to the byte. Of help
- * texts, usage lines, commands and flags are compared; the sentences are quord's own, and their
- * examples are tried.
+ * Runs the same command lines with etcd's tools and quord's, each against its own server in the
+ * same state. Standard output, standard error and exit code must be equal to the byte. In help
+ * texts, only usage lines, commands and flags are compared. The sentences are quord's own, and
+ * their examples are run.
  *
  *   npm run suite -- cli [--only REGEXP] [--scene REGEXP] [--server etcd|quord]
  */
@@ -67,7 +67,7 @@ function firstDifference(a: string, b: string): number {
   return at;
 }
 
-/** What surrounds the difference. */
+/** The bytes around the first difference, in readable form. */
 function readable(bytes: string, at: number): string {
   const start = Math.max(0, at - 100);
   const shown = Buffer.from(bytes.slice(start, at + 300), "latin1").toString("utf8");

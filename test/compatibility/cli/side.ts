@@ -11,14 +11,18 @@ const EXTRAS =
   /^ *(console|diff|doctor|export|history|import|replace|rollback|run|service|top|--at(?: string)?|--human|restore(?=\n *save\n)|(?<=save\n {0,2})status)\n/gm;
 
 const TIMEOUT_MS = 20_000;
-/** Behind what is waited for the rest of a text may still be on its way. */
+/**
+ * How long a command keeps running after the awaited text, so that the rest of its output arrives.
+ */
 const REST_MS = 50;
-/** How long a command that should say nothing is given to say something, while it rests. */
+/**
+ * How long a command that must print nothing is observed. Only the time in which it is idle counts.
+ */
 const SILENCE_MS = 1_500;
-/** What takes its time is looked for this often. */
+/** The interval at which conditions are polled. */
 const LOOK_MS = 100;
 
-/** A command line with more to it than words. */
+/** A command line with options for how it is run and compared. */
 export interface Line {
   /**
    * Words after the program's name; a word in single quotes may hold spaces. `{lease}` stands for
@@ -34,21 +38,27 @@ export interface Line {
   readonly until?: string;
   /** What the command is ended with. */
   readonly signal?: NodeJS.Signals;
-  /** A command that would run for ever and say nothing. */
+  /** The command would run for ever without output, so it is ended after `SILENCE_MS`. */
   readonly silent?: true;
-  /** The member of a cluster, from 1 on, that is killed before. */
+  /** The member to kill before the command runs, counted from 1. */
   readonly kills?: number;
-  /** What another command shows in the end; it is asked until then, for what takes its time. */
+  /** A command that is repeated until its output has `shows`, to wait for a slow effect. */
   readonly settles?: { readonly line: string; readonly shows: string };
-  /** What comes in no order, or in the order of ids that cannot be made equal. */
+  /**
+   * The output is sorted, because it has no fixed order, or is ordered by ids that differ between
+   * the sides.
+   */
   readonly sorted?: true;
-  /** Runs at a terminal, which both outputs share: there nothing may stand beside them. */
+  /** The command runs at a terminal, which standard output and standard error share. */
   readonly terminal?: true;
-  /** More of the environment. `CTL` is there for every command: the tool with its endpoint. */
+  /** Additional variables. Every command gets `CTL`, which is the tool with its endpoint. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
-/** That the first member has moved its files to a version, which it does every few seconds. */
+/**
+ * A value for `settles`: waits until the first member has this storage version. A member updates
+ * that every few seconds.
+ */
 export const stores = (version: string) => ({
   line: "endpoint status --endpoints {e1} -w fields",
   shows: `"StorageVersion" : "${version}"`,
@@ -57,16 +67,16 @@ export const stores = (version: string) => ({
 /** Command lines that run one after the other against a fresh server. */
 export interface Scenario {
   readonly name: string;
-  /** The kinds of server it is for; all of them unless said. */
+  /** The kinds of server that the scenario runs against. The default is all. */
   readonly servers?: readonly ("etcd" | "quord")[];
-  /** Whether the server is a cluster of three. Commands are told of all its endpoints. */
+  /** Whether the server is a cluster of three. Commands get all its endpoints. */
   readonly cluster?: true;
   /** Flags of the server. */
   readonly flags?: readonly string[];
   readonly lines: readonly (string | Line)[];
 }
 
-/** Forms of output in which ids that a server draws can be made equal afterwards. */
+/** The output formats in which a server's random ids can be replaced afterwards. */
 const READABLE_FORMS = ["simple", "json", "fields", "table"];
 export const FORMS: readonly string[] = [...READABLE_FORMS, "protobuf"];
 
@@ -76,7 +86,7 @@ export const inAllForms = (line: string): string[] => FORMS.map((form) => `${lin
 export const inReadableForms = (line: string): string[] =>
   READABLE_FORMS.map((form) => `${line} -w ${form}`);
 
-/** Where nobody listens. */
+/** An address at which nothing listens. */
 export const NOBODY = "127.0.0.1:1";
 
 /** What a command has written, and its exit code or what ended it. */
@@ -86,7 +96,7 @@ export interface Shown {
   readonly code: string;
 }
 
-/** A server, or the members of one, and how their ids are to be read. */
+/** A server or a cluster, and the names that replace its ids and addresses in the output. */
 export interface Served {
   readonly members: readonly Member[];
   readonly ids?: readonly string[];
@@ -107,12 +117,14 @@ export function comparable(line: string, text: string, tidied: (text: string) =>
 export class Side {
   readonly #program: string;
   readonly #served: Served;
-  /** What is replaced before all else, by what. */
+  /**
+   * Pairs of a text and its replacement, which are applied before all other changes of the output.
+   */
   readonly #names: readonly (readonly [string, string])[];
   readonly #dir = freshDir();
   #lease = "0";
   #learner = "0";
-  /** The id of the member that was added last, as hexadecimals and as a number. */
+  /** The id of the member that was added last, in hexadecimal or in decimal. */
   #added = /^\b$/g;
 
   constructor(program: string, served: Served) {
@@ -229,7 +241,10 @@ export class Side {
   }
 }
 
-/** Time in which a command works, or waits for a core, is no silence: it may still be starting. */
+/**
+ * Ends a command after `SILENCE_MS` of idle time. Time in which it runs or waits for a core does
+ * not count, because it may still be starting.
+ */
 async function endAfterSilence(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   for (let silentMs = 0; silentMs < SILENCE_MS; ) {
     await sleep(LOOK_MS);
@@ -270,13 +285,13 @@ function withoutMember(text: string): string {
     .replaceAll(/(?<=Addr: ')127.0.0.1:CLIEN\d/g, "ANY");
 }
 
-/** Lines, or the objects of a list, that come in no order. */
+/** Sorts the lines, or the objects of a list, of an output that has no fixed order. */
 function inOrder(text: string): string {
   const lines = text.replaceAll(/(?<=^\[).*(?=\]$)/gm, (list) => sorted(list, /(?<=\}),(?=\{)/));
   return lines.split("\n").toSorted().join("\n");
 }
 
-/** The line of a table, as bytes: U+2500 in UTF-8, many times. */
+/** A horizontal rule of a table, as bytes: U+2500 in UTF-8, many times. */
 const TABLE_LINE = /(\u00e2\u0094\u0080)(\1)+/g;
 const MICRO = "\u00c2\u00b5s";
 
@@ -311,13 +326,13 @@ function tidy(text: string): string {
 const sorted = (list: string, separator: RegExp) => list.split(separator).toSorted().join(",");
 
 /**
- * One more attempt in the last moments of a command: there is one where the server's clock was
- * before the client's.
+ * Whether a log line reports a retry just before the command's deadline. That retry happens only if
+ * the server noticed the deadline before the client did.
  */
 const isLate = (line: string) =>
   line.includes("code = DeadlineExceeded") && !line.includes('"attempt":0,');
 
-/** A line of the client's log. */
+/** Normalizes a line of the client's log. */
 function tidyLog(line: string): string {
   return (
     line
@@ -328,7 +343,7 @@ function tidyLog(line: string): string {
       .replaceAll(/LocalAddr: '[^']*'/g, "LocalAddr: 'LOCAL'")
       // The list of members is asked of whichever of the endpoints is connected first.
       .replace(/(?<=Addr: ')127.0.0.1:CLIEN\d(?=.*"\/etcdserverpb.Cluster\/MemberList")/, "ANY")
-      // Whether the client's clock or the server's was first.
+      // The text depends on whether the client or the server noticed the deadline first.
       .replace(
         "stream terminated by RST_STREAM with error code: CANCEL",
         "context deadline exceeded",

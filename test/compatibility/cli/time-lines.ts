@@ -1,4 +1,4 @@
-/** Durations at their ends: nothing, less than that, a moment, and more than a timer of Node's takes. */
+/** Extreme durations: zero, negative, tiny, and longer than a timer of Node can wait. */
 import type { Line, Scenario } from "./side.ts";
 
 const FLAGS = ["dial-timeout", "command-timeout", "keepalive-time", "keepalive-timeout"];
@@ -25,7 +25,7 @@ const TIMES: Scenario = {
     ...[0, -5, 8_000_000, 9_000_000_000, 9_000_000_001].map((ttl) => `lock l --ttl=${ttl} echo in`),
     "lock l --dial-timeout=0s --command-timeout=0s echo in",
     ...LEASES,
-    // These get the least TTL, which the start of the next program may outlast.
+    // These leases get the minimum TTL, so they may expire before the next command has started.
     "lease grant 0",
     "lease grant 1",
     "lease grant 9000000001",

@@ -29,7 +29,7 @@ export const TOOL_SCENARIOS: readonly Scenario[] = [
       "make-mirror 127.0.0.1:1 --rev x",
       "make-mirror 127.0.0.1:1 --max-txn-ops -1",
       "make-mirror 127.0.0.1:1 --dest-user name --command-timeout 1s --dest-prefix a --no-dest-prefix",
-      // To itself, under another prefix, until it is ended from here.
+      // Mirrors the server to itself under another prefix, until the test ends the command.
       { line: "make-mirror {endpoint} --prefix p/ --dest-prefix q/", silent: true },
       "get q/ --prefix",
       { line: "make-mirror {endpoint} --prefix p/ --dest-prefix r/ --rev 4", silent: true },

@@ -108,7 +108,7 @@ const RESTORING = [
   "snapshot status {dir}/r3/member/snap/db",
   "snapshot restore {dir}/snapshot.db --data-dir {dir}/r4 --bump-revision 1000 --mark-compacted",
   "snapshot status {dir}/r4/member/snap/db",
-  // etcdutl carries out the compaction that is scheduled there: the file is another afterwards.
+  // etcdutl carries out the compaction that is scheduled in this file, and so changes the file.
   "hashkv {dir}/r4/member/snap/db",
   "snapshot restore {dir}/snapshot.db --data-dir {dir}/r5 --bump-revision 1000",
   "snapshot restore {dir}/snapshot.db --data-dir {dir}/r5 --mark-compacted",
@@ -186,7 +186,10 @@ const CHANGING = [
 
 export interface UtlScenario {
   readonly lines: readonly (string | UtlLine)[];
-  /** It shows sizes of files that the program wrote: how full it makes its pages is its affair. */
+  /**
+   * The output has sizes of files that the program wrote. They may differ, since each program fills
+   * its pages in its own way.
+   */
   readonly ownSizes?: true;
 }
 

@@ -77,7 +77,10 @@ async function run(program: string, dir: string, entry: UtlLine): Promise<Shown>
   return { stdout: tidied(stdout), stderr: tidied(stderr), code };
 }
 
-/** Lines of the log that only etcdutl has: bbolt's, its tries to read a directory, stacks. */
+/**
+ * Log lines that only etcdutl prints: those of bbolt, of its attempts to read a directory, and
+ * stacks.
+ */
 const OWN_LINES = [
   /^\S+\t\w+\tbbolt\t.*\n/gm,
   /^\S+\twarn\twal\/wal\.go:\d+\tretrying WAL snapshot scan.*\n/gm,

@@ -1,6 +1,6 @@
 /**
- * Commands of the shell that wait until a tool in the background has got somewhere. The first of
- * them runs this file: `node waits.ts COUNT ENDPOINTS` ends when the servers have so many watchers.
+ * Shell commands that wait until a tool in the background has reached some state. The first of them
+ * runs this file: `node waits.ts COUNT ENDPOINTS` ends when the servers have COUNT watchers.
  */
 import { metric } from "../../lib/cluster/metrics.ts";
 import { until } from "../../lib/until.ts";
@@ -9,15 +9,21 @@ import { until } from "../../lib/until.ts";
 export const untilWatchers = (count: number): string =>
   `"${process.execPath}" "${import.meta.filename}" ${count} {endpoints}`;
 
-/** The file, in the side's folder, takes a tool's output. Giving up shows as a difference. */
+/**
+ * Waits until a file in the side's folder, which gets a tool's output, has the text. A timeout
+ * shows up as a difference.
+ */
 export const untilShown = (file: string, text: string): string =>
   `timeout 15 sh -c "until grep -qs ${text} {dir}/${file}; do sleep 0.05; done" || ` +
   `echo never ${text} in $$`;
 
-/** A candidate waits behind the lock of the same name, and is ended there. */
+/** A candidate waits for a lock of the same name, and is ended while it waits. */
 export const CANDIDATE_GIVES_UP = `lock g -- sh -c '$CTL elect g v & p=$!; ${untilWatchers(1)}; kill $p; wait $p; echo $?'`;
 
-/** One line in which a second holder follows the first, and one in which it gives up. */
+/**
+ * Two command lines: in one a second holder gets the lock after the first, and in the other it
+ * gives up.
+ */
 export const waitersFor = (lock: string): string[] => [
   `lock ${lock} -- sh -c '$CTL lock ${lock} -- echo inner & ${untilWatchers(1)}; echo outer'`,
   `lock ${lock} -- sh -c '$CTL lock ${lock} & p=$!; ${untilWatchers(1)}; ` +

@@ -13,7 +13,7 @@ const post = (path: string, body: string, ...fields: string[]): Ask => ({
 });
 const by = (method: string, path: string): Ask => ({ method, path });
 
-/** What both servers are given first. */
+/** Requests that fill both servers first. */
 export const SEED: readonly Ask[] = [
   ...["a", "b", "ab", "ä"].map((key) =>
     post("/v3/kv/put", JSON.stringify({ key: base64(key), value: base64(`v-${key}`) })),
@@ -225,7 +225,10 @@ const HOST = "Host: a\r\n";
 const raw = (head: string): Ask => ({ path: "", raw: head });
 const field = (line: string): Ask => raw(`GET /health HTTP/1.1\r\n${HOST}${line}\r\n\r\n`);
 
-/** Heads that no client library would send; to a port where etcd has Go's server alone. */
+/**
+ * Request heads that no client library would send. They go to a port at which etcd has only Go's
+ * HTTP server.
+ */
 export const HEADS: readonly Ask[] = [
   ...["", " HTTP/0.9", " HTTP/1.11", " HTTP/2.0", " http/1.1", " HTTP/1.1 "].map((version) =>
     raw(`GET /health${version}\r\n${HOST}\r\n`),
@@ -261,7 +264,7 @@ const LOOKS: readonly Ask[] = [
   .flat()
   .map((path) => get(path));
 
-/** The probes while one alarm stands. */
+/** The health probes while one alarm is raised. */
 export const ONE_ALARM: readonly Ask[] = [
   post("/v3/maintenance/alarm", NOSPACE),
   ...LOOKS,
@@ -269,10 +272,10 @@ export const ONE_ALARM: readonly Ask[] = [
   post("/v3/maintenance/alarm", CORRUPT),
 ];
 
-/** Of two alarms it names one. */
+/** With two alarms raised, `/health` names only one of them. */
 export const HEALTH: Ask = get("/health");
 
-/** The other probes while two stand, and all of them when none does any more. */
+/** The other probes while two alarms are raised, and all probes after both are cleared. */
 export const TWO_ALARMS: readonly Ask[] = [
   ...LOOKS.filter(({ path }) => path !== HEALTH.path),
   post("/v3/kv/put", '{"key":"YQ=="}'),

@@ -47,9 +47,9 @@ const SERVER_WAS_FIRST =
 const GATEWAY_WAS_FIRST = '"code":4,"message":"context deadline exceeded"';
 
 /**
- * White space after commas and in Go's texts is chosen anew for each build of etcd, and checks of
- * a probe come in the order of a hash map. When a stream's time is over, etcd's gateway and the
- * server behind it both notice, and whoever is first words the error.
+ * Removes what varies in etcd. White space after commas and in Go's texts differs between builds,
+ * and the checks of a probe come in the order of a hash map. When a stream's deadline passes,
+ * etcd's gateway and the server behind it both notice, and the first one chooses the error's text.
  */
 function tidy(body: string): string {
   if (/^\[[+-]\]/.test(body)) return body.split("\n").sort().join("\n");
@@ -75,7 +75,7 @@ async function compare(
   }
 }
 
-/** Which of two alarms is named comes out of a hash map in etcd. */
+/** etcd takes the alarm that it names from a hash map, so either of the two is accepted. */
 async function compareEitherAlarm(members: readonly Member[]): Promise<void> {
   const [a, b] = await each(members, async (endpoint) => {
     const answer = await request(endpoint, cases.HEALTH);
@@ -160,7 +160,7 @@ async function sockets(members: readonly Member[]): Promise<void> {
   }
 }
 
-/** Python's most used client against both, where it is installed. */
+/** Runs Python's most used HTTP client against both servers, if it is installed. */
 function pool(members: readonly Member[]): void {
   const script = join(import.meta.dirname, "pool.py");
   const talk = (member: Member) => {
@@ -203,7 +203,7 @@ async function main(): Promise<void> {
   process.exit(differing === 0 ? 0 : 1);
 }
 
-/** Ports of their own for HTTP and for metrics. */
+/** Compares servers that have separate ports for HTTP and for metrics. */
 async function split(): Promise<void> {
   const ports = await Promise.all(KINDS.map(async () => [await freePort(), await freePort()]));
   const url = (port: number) => `http://127.0.0.1:${port}`;

@@ -1,4 +1,6 @@
-/** HTTP/1.1 and WebSocket by hand: every byte of a request is the caller's, and nothing is smoothed. */
+/**
+ * A raw client for HTTP/1.1 and WebSocket. The caller decides every byte, and nothing is corrected.
+ */
 import { connect } from "node:net";
 import { dechunk } from "../../lib/chunked.ts";
 
@@ -10,13 +12,13 @@ export interface Ask {
   readonly raw?: string;
   readonly method?: string;
   readonly path: string;
-  /** Lines as they are, besides those that every request has. */
+  /** Header lines that are sent as they are, besides the default ones. */
   readonly fields?: readonly string[];
   readonly body?: string;
   /** The body in chunks, cut at these places. */
   readonly cuts?: readonly number[];
   readonly version?: "1.0" | "1.1";
-  /** Of a response without an end: when enough of its body has come. */
+  /** For an endless response: returns true when enough of its body has arrived. */
   readonly until?: (body: string) => boolean;
 }
 
@@ -113,7 +115,9 @@ export function parse(bytes: Buffer): Answer {
 
 const KEY = "dGhlIHNhbXBsZSBub25jZQ==";
 
-/** Lines of a handshake in order; given ones take the place of those of their name. */
+/**
+ * The header lines of a handshake. Lines in `changed` replace the default ones of the same name.
+ */
 export function handshakeFields(changed: readonly string[] = []): string[] {
   const names = new Set(changed.map((line) => line.split(":")[0]));
   const usual = [
@@ -147,7 +151,7 @@ export function frame(payload: string, options: FrameOptions = {}): Buffer {
   return Buffer.from(isMasked ? [...head, ...key, ...hidden] : [...head, ...bytes]);
 }
 
-/** What a server's frames say: `opcode:payload` each, pieces of a message put together. */
+/** Decodes a server's frames into texts `opcode:payload`, and joins the fragments of a message. */
 export function readFrames(bytes: Buffer): string[] {
   const found: string[] = [];
   let begun = "";
@@ -167,7 +171,9 @@ export function readFrames(bytes: Buffer): string[] {
   return found;
 }
 
-/** Opens a WebSocket, sends frames, and tells what came back until `count` messages or the end. */
+/**
+ * Opens a WebSocket, sends frames, and returns what came back until `count` messages or the end.
+ */
 export async function socketTalk(
   endpoint: string,
   path: string,

@@ -4,8 +4,8 @@
  *
  *   npm run suite -- common [--program quord|etcd] [--others quord|etcd] [--only REGEXP]
  *
- * The suite makes clusters of three in which one member, or two, are of "the last release": these
- * are the others. With `--others etcd` the clusters mix both programs.
+ * The suite makes clusters of three in which one member, or two, are of "the last release":
+ * `--others` chooses their program. With `--others etcd` the clusters mix both programs.
  */
 import { join } from "node:path";
 import { parseArgs } from "node:util";

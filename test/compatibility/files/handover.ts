@@ -1,4 +1,4 @@
-/** One directory, servers of both kinds in turn, writes all the time. */
+/** quord and etcd alternately serve one data directory, under constant writes. */
 import { join } from "node:path";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -12,10 +12,10 @@ import { freePort, run, startMember } from "../../lib/processes.ts";
 
 const TURNS: readonly Kind[] = ["etcd", "quord", "etcd", "quord", "quord", "etcd", "quord", "etcd"];
 const LOAD_MS = 1_200;
-/** Low, so that each turn cuts segments and makes snapshots for the next to read. */
+/** Low, so that each server writes new segments and snapshots for the next one to read. */
 const FLAGS = ["--snapshot-count", "1000"];
 
-/** What a server says it stores, so that the next one can be asked the same. */
+/** The state that a server reports, for comparison with that of the next server. */
 async function stateOf(client: Client): Promise<unknown> {
   const { hash, hashRevision } = await client.call(Maintenance.method.hashKV, {});
   const { leases } = await client.call(Lease.method.leaseLeases, {});
@@ -39,7 +39,7 @@ export async function handedBackAndForth(parent: string): Promise<void> {
     const running = load.run();
     await client.call(Lease.method.leaseGrant, { ID: BigInt(turn + 1), TTL: 10_000n });
     await sleep(LOAD_MS);
-    // One turn in two ends with a kill in the middle of the load, the other in peace.
+    // Every other server is killed under load. The others are stopped cleanly.
     if (turn % 2 === 1) await member.kill();
     load.stop();
     await running;

@@ -8,7 +8,9 @@ import { spawnMember, startMember } from "../../lib/processes.ts";
 
 /** The fault would be to wait for the lock, so this limit only turns a hang into a failure. */
 const QUIT_WITHIN_MS = 60_000;
-/** etcd waits for the lock for ever; this long it must at least not serve. */
+/**
+ * etcd waits for the lock for ever. The check only verifies that it does not serve for this long.
+ */
 const STAY_OUT_MS = 3_000;
 
 export async function keepsOthersOut(

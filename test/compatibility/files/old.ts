@@ -1,6 +1,7 @@
 /**
- * Beside real old releases of etcd: quord keeps away from running clusters below 3.5, takes over
- * their stopped directories, and under `--max-cluster-version` gives a cluster back to 3.5 or 3.6.
+ * Tests with real old releases of etcd. quord refuses to join running clusters below 3.5, takes
+ * over their stopped directories, and under `--max-cluster-version` gives a cluster back to 3.5 or
+ * 3.6.
  *
  *   npm run suite -- old [--only REGEXP]
  */
@@ -37,7 +38,10 @@ const SCENARIOS: Readonly<Record<string, () => Promise<void>>> = {
   "held at 3.6, a cluster moves there and back": () => thereAndBack("etcd-3.6", "3.6"),
 };
 
-/** quord tries to get in on a member's directory, and as a new learner. */
+/**
+ * Checks that quord refuses a running old cluster, both on a member's directory and as a new
+ * learner.
+ */
 async function refuseRunning(): Promise<void> {
   const cluster = await grown("etcd-3.4.23");
   const node = cluster.nodes[2]!;

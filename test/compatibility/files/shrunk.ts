@@ -1,4 +1,6 @@
-/** A page file that became small by itself, and was killed on the way: etcd must be able to use it. */
+/**
+ * etcd must be able to use a page file that quord has shrunk by itself, with a kill in the middle.
+ */
 import assert from "node:assert/strict";
 import { statSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +13,7 @@ import { until } from "../../lib/until.ts";
 const MIB = 1024 * 1024;
 const KEYS = 1200;
 const VALUE = Buffer.alloc(50_000, "v");
-/** Reached when all is committed, while pages still move down, and when there is no more to gain. */
+/** Sizes of the file: when all writes are committed, while it shrinks, and when it has shrunk. */
 const LARGE_BYTES = 60 * MIB;
 const KILLED_AT_BYTES = 55 * MIB;
 const SMALL_BYTES = 45 * MIB;
@@ -27,7 +29,7 @@ async function fill(client: Client): Promise<void> {
   }
 }
 
-/** Nine keys of ten go, here and there, and then their history. */
+/** Deletes nine keys of ten, spread over the store, and compacts their history. */
 async function empty(client: Client): Promise<void> {
   let revision = 0n;
   for (let number = 0; number < KEYS; number++) {

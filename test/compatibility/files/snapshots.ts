@@ -59,7 +59,7 @@ async function handOver(dir: string, kinds: { from: Kind; to: Kind }): Promise<v
   assert.deepEqual(await restored(dir, file, kinds.to), before);
 }
 
-/** Both tools read the same facts from one file. */
+/** Checks that both tools report the same status of one file. */
 async function sameStatus(file: string): Promise<void> {
   for (const form of ["json", "simple", "table", "fields"]) {
     const args = ["snapshot", "status", file, "-w", form];

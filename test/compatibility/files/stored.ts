@@ -9,12 +9,12 @@ import { Client } from "../../lib/grpc.ts";
 import { run, startMember, type Member } from "../../lib/processes.ts";
 
 const STORED = join(ROOT, "test", "data", "etcd-3.7.3");
-/** Where the member that wrote the directory lived. */
+/** The ports of the member that wrote the directory. */
 const WRITER = { client: 14_379, peer: 14_380 };
 
 type Json = { readonly [field: string]: any };
 
-/** The expectations; numbers stay text, for ids do not fit into a number. */
+/** The expected answers. Numbers stay strings, because ids do not fit into a JavaScript number. */
 function expected(): Json {
   const text = readFileSync(join(STORED, "expect.json"), "utf8");
   type Context = { readonly source?: string };

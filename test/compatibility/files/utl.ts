@@ -7,7 +7,7 @@ import { Client } from "../../lib/grpc.ts";
 import { freePort, run, startMember } from "../../lib/processes.ts";
 
 const STORED = join(ROOT, "test", "data", "etcd-3.7.3");
-/** Where the member that wrote the directory lived. */
+/** The ports of the member that wrote the directory. */
 const WRITER = { client: 14_379, peer: 14_380 };
 
 async function utl(...args: string[]): Promise<string> {
@@ -31,7 +31,7 @@ async function statusAndHash(kind: Kind, options: Parameters<typeof startMember>
   return { revision: header!.revision, hash, compactRevision, count };
 }
 
-/** Down to 3.5 and defragmented; etcd opens it, and finds everything. */
+/** Migrates a directory down to 3.5 and defragments it. etcd must open it and find everything. */
 export async function etcdOpensMigrated(dir: string): Promise<void> {
   const untar = await run("tar", ["-xzf", join(STORED, "data-dir.tar.gz"), "-C", dir]);
   assert.equal(untar.code, 0, untar.stderr);
@@ -44,7 +44,7 @@ export async function etcdOpensMigrated(dir: string): Promise<void> {
   assert.equal(found.count, 914n);
 }
 
-/** Restored with a revision moved on: both kinds start there, and agree on all of it. */
+/** Restores with a bumped revision. quord and etcd must both start on the result and agree. */
 export async function bothOpenBumped(dir: string): Promise<void> {
   const results: unknown[] = [];
   for (const kind of ["etcd", "quord"] as const) {

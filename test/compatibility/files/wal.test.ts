@@ -22,8 +22,8 @@ import {
 import { peer } from "../../lib/binaries.ts";
 import { freePort, freshDir, run, startMember } from "../../lib/processes.ts";
 
-// Real etcd is started on a directory with nothing but a log that we wrote; then we go on with the
-// log that it leaves, and it with ours.
+// Real etcd starts on a directory that has only a log written by quord. Then quord continues the
+// log that etcd leaves, and etcd continues quord's.
 
 const skip = peer("etcd") === undefined && "real etcd is not there";
 

@@ -7,13 +7,15 @@ export interface Case {
   readonly file?: string;
   /** How that file is saved, if not as UTF-8. */
   readonly save?: (text: string) => Uint8Array;
-  /** Only the end must be equal: the words come from a library of one language. */
+  /**
+   * Only the exit status must be equal, because the message comes from a library of Go or of Node.
+   */
   readonly sameEnd?: boolean;
   /** What quord says instead, where it differs on purpose. */
   readonly quord?: string;
 }
 
-/** What a member needs to get past the checks, and to start beside others. */
+/** The flags with which a member passes the checks, and can start beside others. */
 const HERE = [
   ["--name=m", "--data-dir={dir}/data"],
   ["--listen-client-urls={client}", "--advertise-client-urls={client}"],
@@ -30,7 +32,7 @@ initial-cluster: "m={peer}"
 `;
 
 const line = (args: string): Case => ({ name: args, args: args.split(" ") });
-/** On top of what a member needs. */
+/** A case that adds flags to `HERE`. */
 const more = (args: string): Case => ({ name: args, args: [...HERE, ...args.split(" ")] });
 const withEnv = (env: Record<string, string>, args: readonly string[] = HERE): Case => ({
   name: JSON.stringify(env),
@@ -42,7 +44,7 @@ const inFile = (text: string): Case => ({
   args: ["--config-file={dir}/etcd.yaml"],
   file: text,
 });
-/** On top of a file that starts a member. */
+/** A case that adds text to a configuration file that starts a member. */
 const moreInFile = (text: string): Case => ({
   ...inFile(HERE_FILE + text),
   name: `file with ${text.trim().replaceAll("\n", "; ")}`,
@@ -103,7 +105,7 @@ const SYNTAX: readonly Case[] = [
   line("--cors=x"),
 ];
 
-/** Those for which 0 is no mistake. */
+/** The flags of durations for which 0 is valid. */
 const DURATIONS = [
   "backend-batch-interval",
   "grpc-keepalive-min-time",
@@ -231,7 +233,7 @@ const ENVIRONMENT: readonly Case[] = [
   withEnv({ ETCD_HEARTBEAT_INTERVAL: "0" }),
   withEnv({ ETCD_CONFIG_FILE: "/nowhere" }),
   withEnv({ ETCD_HELP: "1" }),
-  // As from a file of variables with line ends of Windows.
+  // As from a file of variables with Windows line endings.
   withEnv({ ETCD_SNAPSHOT_COUNT: "5\r" }),
   withEnv({ ETCD_LISTEN_METRICS_URLS: "http://127.0.0.1:1\r" }),
   withEnv({ ETCD_INITIAL_CLUSTER_STATE: "new\r" }),

@@ -16,7 +16,7 @@ import { CASES, type Case } from "./lines.ts";
 const TIMEOUT_MS = 20_000;
 const READY = "ready to serve client requests";
 
-/** What a start came to: `started`, or a status, and what was said above the level of information. */
+/** The outcome of a start: `started` or an exit status, and the messages above the level "info". */
 interface Outcome {
   readonly end: string;
   readonly said: readonly string[];
@@ -75,15 +75,15 @@ function watch(child: ChildProcess): Promise<{ end: string; output: string }> {
   });
 }
 
-/** Said of etcd's inside, not of the settings. */
+/** Messages about etcd's internals, not about the settings. They are not compared. */
 const ELSEWHERE = new Set([
-  // Said once more by the caller.
+  // etcd's calling code logs this error again.
   "bootstrap failed",
   "simple token is not cryptographically signed",
   "closing peer listener",
   "creating peer listener failed",
   "closing client listener",
-  // Of the first look at the version of a new database, which comes before or after `ready`.
+  // From the first check of a new database's version, which comes before or after `ready`.
   "Failed to detect schema version",
   "failed to update storage version",
 ]);
@@ -91,7 +91,9 @@ const ELSEWHERE = new Set([
 /** Messages of the level "info" that are compared. */
 const OF_SETTINGS = /environment variable|will be ignored|socket options|member local address/;
 
-/** Messages that matter, without time and place; of other text the first line. */
+/**
+ * The log messages that are compared, without time and caller, and the first line of other output.
+ */
 function said(output: string): string[] {
   const lines = output.split("\n").filter((line) => line !== "");
   const texts = lines.filter((line) => !line.startsWith("{"));
@@ -141,7 +143,7 @@ function agrees({ quord: expected, sameEnd }: Case, etcd: Outcome, quord: Outcom
   return isDeepStrictEqual({ ...etcd }, { ...quord });
 }
 
-/** The end, and the lines that the other program has not said in the same place. */
+/** The outcome, and the lines that the other program has not printed at the same position. */
 function show({ end, said }: Outcome, other: Outcome): string {
   return [end, ...said.filter((line, i) => line !== other.said[i])].join("\n         ");
 }

@@ -1,8 +1,8 @@
 /**
- * A cluster goes down to 3.6 and up again, member by member, as etcd's does: after the downgrade is
- * asked for, members of etcd 3.6 take the nodes with the data that is there, and then ours again.
+ * Downgrades a cluster to 3.6 and upgrades it again, member by member, as with etcd. After the
+ * downgrade is enabled, etcd 3.6 takes over each node with its data, and then quord does again.
  *
- *   npm run suite -- downgrade [--programs quord,quord,etcd]    who sits where before and after
+ *   npm run suite -- downgrade [--programs quord,quord,etcd]    the programs before and after
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { DowngradeRequest_DowngradeAction, Maintenance } from "../../lib/api.ts";

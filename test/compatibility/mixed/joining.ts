@@ -1,6 +1,7 @@
 /**
- * How soon a cluster serves when a member comes: the first one, the last of a quorum, one that was
- * away. Members of etcd, of quord, and of both go through the same; quord may not be slower.
+ * Measures how soon a cluster serves when a member starts: the first one, the last of a quorum, or
+ * one that was down. Clusters of etcd, of quord, and of both go through the same scenarios, and
+ * quord must not be slower.
  *
  *   npm run suite -- joining [--quick] [--rounds 3] [--only REGEXP]
  */
@@ -10,9 +11,12 @@ import { Cluster } from "../../lib/cluster/cluster.ts";
 import { readArguments, runCommand, say } from "../../lib/cluster/command.ts";
 import type { Program } from "../../lib/cluster/node.ts";
 
-/** Longer than a leader that lost its quorum goes on, and than it takes to notice. */
+/** Longer than a leader needs to notice that it has lost its quorum, and to step down. */
 const AWAY_MS = 4_000;
-/** Members are added to those that have been connected for so long (etcd: `HealthInterval`). */
+/**
+ * A member can be added only after the others have been connected for this long (etcd:
+ * `HealthInterval`).
+ */
 const CALM_MS = 5_500;
 /** Node.js needs longer to start than Go, and several at once on few cores far longer. */
 const GRACE_MS = 2_000;

@@ -1,7 +1,7 @@
 /**
- * What clients of etcd meet while members are replaced: in how many of `WALKS` walks of
- * `npm run suite -- mixed --to etcd` each was seen. Chance decides which of them one walk shows, so that
- * a comparison of two walks alone would find differences where there are none.
+ * The failures that clients of etcd get while members are replaced, each with the number of walks,
+ * out of `WALKS` of `npm run suite -- mixed --to etcd`, in which it was seen. Which of them one
+ * walk shows is random, so a comparison of only two walks would find false differences.
  */
 export const WALKS = 8;
 

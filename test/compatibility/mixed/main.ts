@@ -1,6 +1,7 @@
 /**
- * Three members of etcd become three of quord under load, one after the other, and go back; three
- * ways to do it. Then snapshots travel in both directions, and a member visits a 3.6 cluster.
+ * In a walk, three members of etcd are replaced by quord under load, one after the other, and then
+ * by etcd again. There are three methods of replacing a member. Afterwards snapshots are sent in
+ * both directions, and a member joins and leaves a cluster of etcd 3.6.
  *
  *   npm run suite -- mixed [--quick] [--seed N] [--walks 3] [--rate 250] [--to quord|etcd]
  *                    [--controls 1]
@@ -23,7 +24,7 @@ import { equalHashes, judge } from "../../lib/cluster/verdict.ts";
 /** Members that join must now and then need a snapshot. */
 const FLAGS = ["--snapshot-count", "1000", "--snapshot-catchup-entries", "200"];
 
-/** How a member gives way to the next. */
+/** The methods of replacing a member. */
 const METHODS = ["on the same directory", "removed and added", "through a learner"] as const;
 type Method = (typeof METHODS)[number];
 
@@ -55,18 +56,18 @@ async function replace(cluster: Cluster, node: ClusterNode, program: Program, me
 
 interface Walked {
   readonly failures: ReadonlyMap<string, number>;
-  /** Whom clients had asked that failed. */
+  /** For each kind of failure, the programs of the members at which it happened. */
   readonly failedAt: ReadonlyMap<string, ReadonlySet<string>>;
   readonly problems: readonly string[];
 }
 
-/** All members to a program and back, as often as asked for. */
+/** Replaces all members by a program and back, as many times as `--walks` says. */
 async function walk(to: Program): Promise<Walked> {
   const cluster = await Cluster.start({ programs: ["etcd", "etcd", "etcd"], flags: FLAGS });
   const load = new Load({ nodes: () => cluster.running(), seed: args.seed, perSecond });
   load.start();
   for (let number = 0; number < walks; number++) {
-    // A short run goes one way only, each member in another method.
+    // A quick run goes one way only, and uses another method for each member.
     const programs: readonly Program[] = args.isQuick ? [to] : [to, "etcd"];
     for (const program of programs) {
       for (const [at, node] of cluster.nodes.slice().entries()) {
@@ -87,7 +88,9 @@ async function walk(to: Program): Promise<Walked> {
   return { failures: load.failures, failedAt: load.failedAt, problems: blame([to], problems) };
 }
 
-/** Failures that clients met in our walk only; says where the others have been seen. */
+/**
+ * Returns the failures that clients got only in quord's walk. Prints where the others were seen.
+ */
 function unusual(ours: Walked, usual: readonly Walked[]): string[] {
   const problems: string[] = [];
   for (const [kind, count] of ours.failures) {

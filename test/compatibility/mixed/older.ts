@@ -1,4 +1,4 @@
-/** etcd 3.6: a member of ours joins and leaves its cluster, and opens its directory. */
+/** Tests with etcd 3.6: a member of quord joins and leaves its cluster, and opens its directory. */
 import { Client } from "../../lib/grpc.ts";
 import { Maintenance } from "../../lib/api.ts";
 import { Cluster } from "../../lib/cluster/cluster.ts";
@@ -15,7 +15,10 @@ function isMissing(what: string): boolean {
   return true;
 }
 
-/** Joins under load, leads, leaves; then the same with etcd 3.7, and what they said is compared. */
+/**
+ * A member joins under load, leads and leaves. Then etcd 3.7 does the same, and the versions that
+ * both report are compared.
+ */
 export async function olderCluster(to: Program): Promise<string[]> {
   if (isMissing("a 3.6 cluster")) return [];
   const problems: string[] = [];
@@ -77,7 +80,7 @@ export async function olderDirectory(to: Program): Promise<string[]> {
   return problems;
 }
 
-/** The versions, once the member has had its say about the cluster's. */
+/** The versions that a member reports after it has raised its storage version to 3.7. */
 async function settled(node: ClusterNode): Promise<string> {
   const client = new Client(node.endpoint);
   const until = performance.now() + 10_000;

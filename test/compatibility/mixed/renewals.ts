@@ -20,7 +20,10 @@ const ttlOf = (id: bigint): bigint => (id % 5n === 0n ? 0n : 600n + id);
 
 const requests = { batches: 0, singles: 0 };
 
-/** Stands before a peer port, and counts the requests for renewals. Resolves to its own port. */
+/**
+ * Starts a proxy for a peer port that counts the requests for renewals. Resolves to the proxy's
+ * port.
+ */
 async function counterBefore(port: number): Promise<number> {
   const server = createServer({ noDelay: true }, (from) => {
     const to = connect({ host: "127.0.0.1", port, noDelay: true });

@@ -25,14 +25,17 @@ const args = readArguments(["only"]);
 const only = new RegExp(args.text("only") ?? "");
 const key = Buffer.from("serving");
 
-/** Where quord does better, and is not asked to do worse. */
+/** Answers in which quord does better than etcd, and so may differ. */
 const BETTER: Readonly<Record<string, string>> = {
   "a transferee that is paused: move leader":
     "etcd waits as long as the client does, though the transfer is given up after a second",
   "a transferee that is paused: put meanwhile": "etcd drops it; here it waits for the leader",
 };
 
-/** What a request may hear that met the leader while it was going away: the moment decides. */
+/**
+ * The possible answers to a request that reached the leader while it was stopping. Timing decides
+ * which one comes.
+ */
 const WITH_THE_LEADER =
   /^(ok|14 etcdserver: (leader changed|request timed out(, possibly due to previous leader failure)?))$/;
 

@@ -1,4 +1,4 @@
-/** Snapshots between members: one that starts empty gets all from either kind of leader. */
+/** Snapshots between members: an empty member gets the whole state from a leader of either kind. */
 import { Cluster } from "../../lib/cluster/cluster.ts";
 import { say } from "../../lib/cluster/command.ts";
 import { Load } from "../../lib/cluster/load.ts";
@@ -9,7 +9,7 @@ import { judge } from "../../lib/cluster/verdict.ts";
 const FLAGS = ["--snapshot-count", "100", "--snapshot-catchup-entries", "10"];
 const PUTS_MIN = 500;
 
-/** A learner of each kind behind a leader of the other. */
+/** Adds an empty learner of each kind to a cluster whose leader is of the other kind. */
 export async function emptyLearners(other: Program): Promise<string[]> {
   const cluster = await Cluster.start({ programs: ["etcd", other, "etcd"], flags: FLAGS });
   const nodes = () => cluster.running();

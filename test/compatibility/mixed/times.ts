@@ -1,7 +1,8 @@
 /**
- * Times beside servers that know none. Under load, a cluster of quord 349ef9c is upgraded member by
- * member, etcd visits it, snapshots travel both ways, and the cluster goes back. The members check
- * each other for corruption all the while. `--quick` only goes up and back.
+ * Tests stored times together with servers that do not store them. Under load, a cluster of quord
+ * 349ef9c is upgraded member by member, etcd visits it, snapshots travel both ways, and the cluster
+ * goes back. The members check each other for corruption all the while. `--quick` only goes up and
+ * back.
  *
  *   npm run suite -- times [--quick] [--seed N]
  */
@@ -34,7 +35,7 @@ const within = () => ({ deadline: Date.now() + 60_000 });
 class Fixture {
   readonly cluster: Cluster;
   readonly load: Load;
-  /** Each time that any member has ever told, by revision. */
+  /** Every time that any member has ever reported, by revision. */
   readonly #told = new Map<bigint, bigint>();
 
   constructor(cluster: Cluster) {
@@ -124,7 +125,10 @@ async function timesAt(node: ClusterNode, revisions: bigint[]): Promise<bigint[]
   }
 }
 
-/** The tools of another server restore a snapshot with times, it serves that, and the times stay. */
+/**
+ * Restores a snapshot that has times with another server's tools, and serves it with that server.
+ * The times must survive.
+ */
 async function restoreBy(program: Program, utl: string, file: string, revision: bigint) {
   const cluster = await Cluster.start({ programs: [program] });
   const node = cluster.nodes[0]!;

@@ -58,7 +58,7 @@ async function logIn(
   for (const { client } of nodes) client.token = token;
 }
 
-/** Each member gives a token, and each member goes by that token. */
+/** Checks that every member issues a token, and that every member accepts that token. */
 async function checkPermissions(nodes: readonly ClusterNode[]): Promise<void> {
   for (const at of nodes) {
     await logIn(ALICE, at, nodes);

@@ -33,7 +33,7 @@ export interface Write {
 export class Kubernetes {
   /** In the order in which they ended. */
   readonly writes: Write[] = [];
-  /** Each new object gets a value of so many bytes. */
+  /** Each new object gets a value of this many bytes. */
   paddingBytes = 0;
   /** The last acknowledged revision of each object; undefined for a deleted object. */
   readonly #expected = new Map<string, string | undefined>();
@@ -116,7 +116,8 @@ export class Kubernetes {
         if (i % 3 === 2) object = await write("DELETE", `/${name}`).then(() => undefined);
         this.#expected.set(name, object?.metadata.resourceVersion);
       } catch (error) {
-        // After 404 or 409 the acknowledged creation is gone. After others the state is unknown.
+        // 404 or 409 would mean that an acknowledged creation is lost. After other errors the state
+        // is unknown.
         assert.doesNotMatch((error as Error).message, /^(PUT|DELETE) .*: 40[49] /);
       }
     }

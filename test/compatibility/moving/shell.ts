@@ -13,7 +13,7 @@ export interface Service {
   stop(signal?: NodeJS.Signals): Promise<void>;
 }
 
-/** Only turns a hang into a failure. */
+/** This limit only turns a hang into a failure. */
 const PATIENCE_MS = 120_000;
 
 /** The operator's shell. Its directory has certificates, data and logs, and outlives a failure. */

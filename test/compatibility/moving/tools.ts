@@ -7,7 +7,7 @@ import { debianEtcd, debianPrograms } from "../../lib/debian-etcd.ts";
 
 const KUBERNETES = "kubernetes-server=1.34.3";
 
-/** Finds quord, Debian's etcd and cfssl. */
+/** A PATH that finds quord, Debian's etcd and cfssl. */
 export const PATH = [
   join(ROOT, "bin"),
   debianEtcd("trixie"),

@@ -19,14 +19,15 @@ export function isSameRefusal(ours: Answer, theirs: Answer): boolean {
 export function avoidFaultsOfProxy(request: Message): void {
   if (request.$typeName === "etcdserverpb.RangeRequest") {
     const range = request as RangeRequest;
-    // Of these two mistakes, it names the other one than a member.
+    // If a request has both of these mistakes, etcd's proxy reports a different one than a member
+    // does.
     if (range.key.length === 0) range.sortOrder = range.sortTarget = 0;
-    // Its cache misses the changes of nested transactions and of revoked leases.
+    // The proxy's cache misses the changes of nested transactions and of revoked leases.
     range.serializable = false;
   } else if (request.$typeName === "etcdserverpb.TxnRequest") {
     const txn = request as TxnRequest;
     for (const branch of ["success", "failure"] as const) {
-      // An empty operation makes it panic.
+      // An empty operation makes etcd's proxy panic.
       txn[branch] = txn[branch].filter((op) => op.request.value !== undefined);
       for (const op of txn[branch]) avoidFaultsOfProxy(op.request.value!);
     }

@@ -132,7 +132,9 @@ function forgiveTies(request: RangeRequest, a: RangeResponse, b: RangeResponse):
   }
 }
 
-/** Status texts with Go's two kinds of space made one. */
+/**
+ * Replaces the non-breaking spaces that Go's protobuf puts into some status texts by plain ones.
+ */
 export function sameSpaces(text: string): string {
   return text.replaceAll("\u00a0", " ");
 }

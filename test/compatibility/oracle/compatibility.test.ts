@@ -1,4 +1,6 @@
-/** docs/reference/compatibility.md names everything that is there, in the state that it is in. */
+/**
+ * Checks that docs/reference/compatibility.md lists everything that exists, with its true state.
+ */
 import assert from "node:assert/strict";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -19,7 +21,7 @@ interface Row {
   /** What stands in backticks in the first cell. */
   readonly names: readonly string[];
   readonly state: string;
-  /** What shows it, or why. */
+  /** The evidence for the state, or the reason for it. */
   readonly reason: string;
   readonly line: string;
 }
@@ -98,7 +100,7 @@ for (const [program, main] of [
 
 const escaped = (text: string) => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, "\\$&");
 
-/** Every text in the sources, and what templates may become. */
+/** All string literals in the sources, and a pattern for each template literal. */
 function textsOf(folder: string): { literals: Set<string>; templates: RegExp[] } {
   const literals = new Set<string>();
   const templates: RegExp[] = [];

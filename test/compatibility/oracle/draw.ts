@@ -1,4 +1,4 @@
-/** Random parts of requests, from spaces small enough that requests meet. */
+/** Random parts of requests, drawn from sets so small that requests often touch the same keys. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import type { Prng } from "../../../src/common/base/index.ts";
 import type {
@@ -33,13 +33,16 @@ const VALUES: readonly Uint8Array[] = "0 1 2 value"
   .concat("", "\0\xff", "x".repeat(200), "y".repeat(3_000))
   .map(bytes);
 
-/** Draws requests; what it draws depends on the numbers and on what the model knows. */
+/** Draws requests. The result depends only on the random numbers and on the model. */
 export class Draw {
   readonly #prng: Prng;
   readonly #model: Model;
-  /** Keys to draw from. A transaction may keep to a few, so that its operations meet. */
+  /** The keys to draw from. A transaction may use only a few, so that its operations overlap. */
   #keys = KEYS;
-  /** Inside a transaction etcd 3.7.3 dies of one mixture, so each has only one of the two. */
+  /**
+   * etcd 3.7.3 panics if a transaction has both an open-ended delete and a put that ignores its
+   * value or lease. So each transaction gets only one of the two.
+   */
   #mixture: "anything" | "no ignored fields" | "no open ends" = "anything";
 
   constructor(prng: Prng, model: Model) {
@@ -82,7 +85,7 @@ export class Draw {
     return this.pick(VALUES);
   }
 
-  /** The end of a range: none, all from the key on, a prefix, or wherever it falls. */
+  /** The end of a range: none, all keys from the key on, the end of a prefix, or a random key. */
   rangeEnd(key: Uint8Array): Uint8Array {
     return this.weighted<() => Uint8Array>([
       [35, () => new Uint8Array(0)],
@@ -164,7 +167,10 @@ export class Draw {
     return { key, rangeEnd, prevKv: this.percent(40) };
   }
 
-  /** A comparison, true about half the time; sometimes of a range, a wrong member or no known kind. */
+  /**
+   * A comparison that is true about half the time. Sometimes it has a range, a value that does not
+   * fit its target, or an unknown kind.
+   */
   compare(): MessageInitShape<typeof CompareSchema> {
     const key = this.key();
     const known = this.#model.seen.get(bytesText(key));
@@ -246,7 +252,7 @@ export class Draw {
   }
 }
 
-/** Known numbers of an enum, and rarely one that nobody knows. */
+/** The known values of an enum and, with a low weight, an unknown one. */
 function enumValues<T extends number>(known: readonly T[], unknown: number): [number, T][] {
   return [...known.map((value): [number, T] => [20, value]), [1, unknown as T]];
 }

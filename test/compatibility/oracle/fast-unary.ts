@@ -1,6 +1,6 @@
 /**
- * Unary gRPC calls over node:http2: half the work of a whole gRPC client, and another one beside it
- * for the servers to get along with.
+ * Unary gRPC calls over node:http2. They cost half as much as with a full gRPC client, and they
+ * test the servers with a second implementation.
  */
 import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from "node:http2";
 import type { Answer, ClientTls } from "../../lib/grpc.ts";

@@ -1,4 +1,4 @@
-/** HTTP/1.1 as bytes on a socket: what node:http's client will not do. */
+/** Raw HTTP/1.1 on a socket, for what the client of node:http cannot do. */
 import { connect } from "node:net";
 import { dechunk } from "../../lib/chunked.ts";
 
@@ -52,7 +52,7 @@ function encode(
   return `${head.join("\r\n")}\r\n\r\n${framed}`;
 }
 
-/** Answers back to back; the one that is cut off is left out. */
+/** Parses consecutive answers, and leaves out a truncated last one. */
 function parse(bytes: Buffer, methods: readonly string[]): RawAnswer[] {
   const answers: RawAnswer[] = [];
   for (let at = 0; at < bytes.length && answers.length < methods.length; ) {

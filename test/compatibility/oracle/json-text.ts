@@ -31,7 +31,7 @@ function urlSafe(_: string, name: string, digits: string): string {
   return `"${name}":"${digits.replaceAll("+", "-").replaceAll("/", "_")}"`;
 }
 
-/** What comes last in an object, with a field behind it that nobody knows. */
+/** Inserts an unknown field before the closing brace `end` of an object. */
 function withUnknown(end: string, at: number, text: string): string {
   const comma = text[at - 1] === "{" ? "" : ",";
   return `${comma}"nobodyKnows":{"a":[1,"}",null]}${end}`;

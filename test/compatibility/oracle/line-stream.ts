@@ -1,4 +1,4 @@
-/** A response over HTTP/1.1 that goes on for long: one JSON text a line. */
+/** A long-running response over HTTP/1.1, with one JSON text on each line. */
 import { request, type ClientRequest, type IncomingMessage } from "node:http";
 import { once } from "node:events";
 

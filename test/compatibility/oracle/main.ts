@@ -9,10 +9,10 @@
  *
  * A difference prints the seed, the number of the request, the request and both answers. With
  * `--peer quord` quord is compared with itself, which needs no etcd and proves that it is
- * deterministic; with `--self` etcd is compared with itself, which proves that the comparison is.
- * The scenarios `users` and `jwt` send half of `--requests` each; `--skip random` runs scenarios
- * only. So do `proxy`, `proxies` and `namespace`, which go through grpc-proxies. With `--members 3`
- * each side is a cluster, and one that does not lead is asked.
+ * deterministic; with `--self` etcd is compared with itself, which proves that the comparison
+ * reports no false difference. The scenarios `users` and `jwt` send half of `--requests` each;
+ * `--skip random` runs scenarios only. So do `proxy`, `proxies` and `namespace`, which go through
+ * grpc-proxies. With `--members 3` each side is a cluster, and requests go to a follower.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -30,7 +30,7 @@ import { Session, type Step } from "./session.ts";
 import { Side } from "./side.ts";
 import { Difference, World } from "./world.ts";
 
-/** What may come next, how often, and what it is called for --skip and --only. */
+/** The groups of random steps: each has a weight, and a name for --skip and --only. */
 const GROUPS: readonly (readonly [number, string, Step])[] = [
   [300, "put", ({ world, draw }) => kv.put(world, draw)],
   [90, "delete", ({ world, draw }) => kv.deleteRange(world, draw)],
@@ -62,7 +62,7 @@ interface Options {
   readonly isChosen: (group: string) => boolean;
 }
 
-/** What happens once, before chance has its way: while the store is empty, and after. */
+/** Fixed requests that run once before the random ones, first on the empty store. */
 async function overture({ world }: Session, isChosen: Options["isChosen"]): Promise<void> {
   if (!isChosen("corners")) return;
   await corners.emptyStore(world);

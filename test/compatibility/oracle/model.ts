@@ -1,4 +1,7 @@
-/** What a generator needs to know to ask pointed questions; learnt from the answers alone. */
+/**
+ * What the generator knows about the store, to aim its requests. It is learnt from the answers
+ * alone.
+ */
 import type { Message } from "@bufbuild/protobuf";
 import type { KeyValue, RangeResponse, RequestOp, TxnRequest } from "../../lib/api.ts";
 import { bytesText } from "./plain.ts";
@@ -8,7 +11,7 @@ export class Model {
   revision = 1;
   /** Revision of the last compaction, or 0. */
   compacted = 0;
-  /** Keys as last seen; may be out of date, which is as useful to ask about. */
+  /** The keys as last seen. They may be out of date, which also makes useful requests. */
   readonly seen = new Map<string, KeyValue>();
   /** `performance.now()` when a compaction was begun whose reply did not wait for the work. */
   compactingSince = 0;
@@ -23,7 +26,10 @@ export class Model {
   readonly serverLeases = new Set<bigint>();
   #standIns = 0n;
 
-  /** A lease id no server would choose: names a lease with a different id on each side. */
+  /**
+   * Returns a placeholder for a lease whose id each server chooses itself. No server would choose
+   * this id.
+   */
   newStandIn(): bigint {
     this.#standIns += 1n;
     return 0x7000_0000_0000_0000n + this.#standIns;

@@ -45,7 +45,7 @@ export function differences(a: Plain, b: Plain, path = "", found: string[] = [])
   return found;
 }
 
-/** Of two long texts only where they part. */
+/** Shortens two long texts to the part around their first difference. */
 function aroundDifference(a: Plain, b: Plain): [Plain, Plain] {
   if (typeof a !== "string" || typeof b !== "string") return [a, b];
   let at = 0;

@@ -69,7 +69,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   quota: {
     flags: ["--quota-backend-bytes", `${QUOTA_BYTES}`, "--max-request-bytes", `${32 * MIB}`],
     isLong: false,
-    // Members come to the limit one after the other.
+    // In a cluster, the members would reach the quota at different times.
     isForOne: true,
     run: quota,
   },
@@ -81,7 +81,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   access: {
     flags: ["--host-whitelist", "good.example,127.0.0.1", "--cors", ORIGINS.join(",")],
     isLong: false,
-    // A text that names the address of the server.
+    // An answer has the server's address, which differs between clusters.
     isForOne: true,
     run: access,
   },
@@ -93,7 +93,10 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   },
 };
 
-/** Over the quota at the very same request, and then by filling the file, which no two fill alike. */
+/**
+ * Exceeds the quota, first with the same request on both sides, then by filling the file, which
+ * takes a different number of puts on each.
+ */
 async function quota(session: Session): Promise<void> {
   await armed(session, () => tripByPut(session));
   await armed(session, () => tripByTxn(session));
@@ -101,7 +104,9 @@ async function quota(session: Session): Promise<void> {
   await fill(session);
 }
 
-/** Random requests while the alarm stands, also over a restart, and after it was taken back. */
+/**
+ * Sends random requests while the alarm is raised, also across a restart, and after it is cleared.
+ */
 async function armed(session: Session, trip: () => Promise<void>): Promise<void> {
   const { world, draw, settle } = session;
   await random(session, 60);
@@ -127,7 +132,10 @@ async function tripByPut({ world }: Session): Promise<void> {
   await world.call(KV.method.put, { key: FILL, value });
 }
 
-/** The larger of the two branches counts, whichever would run; what is nested counts, too. */
+/**
+ * Exceeds the quota with a transaction. Its larger branch counts, whichever would run, and so do
+ * nested transactions.
+ */
 async function tripByTxn({ world }: Session): Promise<void> {
   const put = {
     case: "requestPut" as const,
@@ -139,8 +147,8 @@ async function tripByTxn({ world }: Session): Promise<void> {
 }
 
 /**
- * Puts to one side alone until it says no; how many those are depends on the page file. Returns its
- * revision then: the put that is refused last may have been carried out all the same.
+ * Puts to one side until it refuses. The number of puts depends on the page file. Returns the
+ * side's revision, because the refused put may have been applied all the same.
  */
 async function fillOne(side: Side): Promise<number> {
   const value = new Uint8Array(FILL_BYTES).fill(0x66);
@@ -194,7 +202,7 @@ async function compactAll({ world }: Session): Promise<void> {
   world.model.compacted = Number(revision);
 }
 
-/** Deletes as many small keys from the side that is behind. */
+/** Deletes small keys on the side with the lower revision, until both revisions are equal. */
 async function evenOut({ world }: Session, a: number, b: number): Promise<void> {
   if (Math.abs(a - b) >= PADS) {
     throw new Difference(`full at revisions ${a} and ${b}: too far apart to go on`);
@@ -203,14 +211,17 @@ async function evenOut({ world }: Session, a: number, b: number): Promise<void> 
   for (let pad = 0; pad < Math.abs(a - b); pad++) await remove(behind, padKey(pad));
 }
 
-/** A delete on one side, of which the other is told nothing. */
+/** Deletes on one side only. */
 async function remove(side: Side, key: Uint8Array, rangeEnd = new Uint8Array(0)): Promise<void> {
   const init = create(DeleteRangeRequestSchema, { key, rangeEnd });
   const request = toBinary(DeleteRangeRequestSchema, init);
   await side.fast.unary(pathOf(KV.method.deleteRange), request);
 }
 
-/** What has happened is compacted soon after it is the age of the retention, and nothing else. */
+/**
+ * Checks periodic compaction: revisions are compacted soon after they reach the age of the
+ * retention, and younger ones are not.
+ */
 async function periodic(session: Session): Promise<void> {
   const { world, draw } = session;
   // Both make their first compaction while there is nothing but revision 1.
@@ -228,14 +239,14 @@ async function periodic(session: Session): Promise<void> {
     }
     world.model.compacted = world.model.revision;
     await sleep(COMMIT_MS);
-    // How many compactions came since, and so whether the hash of the first is still remembered,
-    // is chance from the second burst on.
+    // From the second burst on, the number of compactions since the first is random, and so is
+    // whether its hash is still stored.
     if (burst === 0) await world.call(Maintenance.method.hashKV, { revision: 1n });
     await aroundCompaction(session);
   }
 }
 
-/** Which hosts may be asked for and which origins are let in: pages and the gateway alike. */
+/** Checks the allowed hosts and origins, for plain pages and for the gateway. */
 async function access({ world, draw }: Session): Promise<void> {
   for (const host of HOSTS) {
     for (const origin of ["", ...ORIGINS]) {
@@ -248,7 +259,9 @@ async function access({ world, draw }: Session): Promise<void> {
   }
 }
 
-/** Every five minutes all but the newest revisions go. */
+/**
+ * Checks compaction by revision: every five minutes, all but the newest revisions are compacted.
+ */
 async function revisions(session: Session): Promise<void> {
   const { world, draw } = session;
   for (let writes = 0; writes < 3 * RETENTION; writes++) await kv.put(world, draw);
@@ -277,7 +290,9 @@ async function compactedTo(sides: readonly Side[], revision: number, withinMs: n
   }
 }
 
-/** Reads on both sides of the border, watches from before it, and the hashes. */
+/**
+ * Compares reads on both sides of the compacted revision, watches from before it, and the hashes.
+ */
 async function aroundCompaction(session: Session): Promise<void> {
   const { world, draw } = session;
   const { compacted } = world.model;

@@ -17,15 +17,15 @@ import {
 } from "../../lib/processes.ts";
 
 export interface Server {
-  /** host:port for clients of the one that is asked. */
+  /** The client host:port of the member that gets the requests. */
   readonly endpoint: string;
   /** The same with TLS, where the flags name a certificate. */
   readonly tlsEndpoint?: string;
-  /** Also again, with the same data and addresses. */
+  /** Starts the server, or restarts it with the same data and addresses. */
   start(): Promise<void>;
-  /** Stops the one that is asked. */
+  /** Stops the member that gets the requests. */
   stop(): Promise<void>;
-  /** Stops all. */
+  /** Stops all members. */
   close(): Promise<void>;
   alive(): boolean;
   log(): string;
@@ -34,7 +34,7 @@ export interface Server {
 /** Starts what one side runs. */
 export type Maker = (kind: Kind, flags: readonly string[]) => Promise<Server>;
 
-/** Whether etcd reaches the disk is not the question here, and it waits for it every time. */
+/** etcd runs without syncs: durability is not tested here, and each write would wait for one. */
 const FLAGS: Readonly<Record<Kind, readonly string[]>> = {
   etcd: ["--unsafe-no-fsync"],
   quord: [],
@@ -96,7 +96,9 @@ export const single: Maker = async (kind, flags) => {
 const SIZE = 3;
 const TRIES_MAX = 10;
 
-/** The first leads; the last is asked, so that all that must goes through the leader. */
+/**
+ * Three members. The first leads, and the last gets the requests, so that it has to forward them.
+ */
 class Trio implements Server {
   readonly #cluster: Cluster;
   readonly #asked: ClusterNode;
@@ -132,7 +134,7 @@ class Trio implements Server {
   }
 }
 
-/** Peers that talk on the loopback of a namespace: both sides' have the same addresses. */
+/** The peers talk on the loopback of a namespace, so both sides can have the same addresses. */
 function trioFlags(number: number): string[] {
   const peer = (i: number) => `http://127.0.0.1:${ADVERTISED.peer + 2 * i}`;
   const members = Array.from({ length: SIZE }, (_, i) => `m${i + 1}=${peer(i)}`);
@@ -161,7 +163,10 @@ async function startTrio(
   throw new Error(`${kind}: no cluster with its first leader in its first term`);
 }
 
-/** Makers of threes, of which no two run at a time in one namespace. */
+/**
+ * Returns a maker of clusters of three. It alternates between two namespaces, so that the two
+ * running clusters never share one.
+ */
 export function trios(): Maker {
   const network = Network.make(2);
   let made = 0;

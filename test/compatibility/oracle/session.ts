@@ -1,4 +1,6 @@
-/** What is open on both servers beside the single requests, and how a comparison goes on. */
+/**
+ * A running comparison: the streams that are open on both servers, and the loop of random steps.
+ */
 import { Draw } from "./draw.ts";
 import { fragments } from "./steps/fragments.ts";
 import { Kube } from "./steps/kube.ts";
@@ -50,7 +52,7 @@ export class Session {
     this.keepAlives = new KeepAlives(this.world);
   }
 
-  /** All that can be compared at rest. */
+  /** Compares everything that can be compared while no request is in flight. */
   async thorough(): Promise<void> {
     await this.settle();
     await kv.checkpoint(this.world);
@@ -60,7 +62,7 @@ export class Session {
     await metrics(this.world);
   }
 
-  /** Steps drawn by their weights, until so many requests were sent. */
+  /** Runs steps, drawn by their weights, until `total` requests have been sent. */
   async run(steps: Steps, total: number): Promise<void> {
     const { world, draw } = this;
     let checkpointAt = world.requests + CHECKPOINT_EVERY;
@@ -74,7 +76,7 @@ export class Session {
       if (world.requests < restartAt) continue;
       restartAt = world.requests + RESTART_EVERY;
       await this.thorough();
-      // While nobody else watches: every one of these events is large.
+      // The other watches are closed first, because each of these events is large.
       this.close();
       await fragments(world);
       await this.restart();

@@ -15,7 +15,7 @@ export interface HttpAnswer {
   readonly body: string;
 }
 
-/** When, and how the body is framed and the connection kept, is each server's own affair. */
+/** Header fields that are not compared: the date, the framing of the body, and keep-alive. */
 const CONNECTION_FIELDS = new Set([
   "date",
   "connection",
@@ -72,7 +72,7 @@ export class Side {
     this.client.token = this.fast.token = token;
   }
 
-  /** Waits for what a new member does for itself: etcd decides the version of its storage late. */
+  /** Waits until a new member has set its storage version, which etcd does late. */
   async #settled(): Promise<void> {
     const isNew = ({ storageVersion }: StatusResponse) => /^3\.[0-6]|^$/.test(storageVersion);
     for (let tries = 0; tries < 100; tries++) {

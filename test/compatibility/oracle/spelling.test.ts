@@ -1,4 +1,4 @@
-/** Other spellings of a message: what they say must be what was meant. */
+/** Checks that the alternative encodings of a message decode to the original. */
 import { create, fromBinary, fromJsonString, toBinary } from "@bufbuild/protobuf";
 import assert from "node:assert/strict";
 import { test } from "node:test";

@@ -2,7 +2,10 @@
 
 const ANSWER_TIMEOUT_MS = 10_000;
 
-/** Opens, sends all messages, and closes once what came back is enough. Resolves to what came. */
+/**
+ * Opens a WebSocket, sends all messages, and closes it when enough has arrived. Resolves to what
+ * arrived.
+ */
 export function webSocket(
   url: string,
   messages: readonly string[],

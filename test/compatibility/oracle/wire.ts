@@ -1,7 +1,6 @@
 /**
- * Other encodings of a message: fields in another order, twice, unknown ones between them, numbers
- * longer than needed, a wrong wire type, the end cut off. Whatever a decoder makes of them, both
- * servers must make the same.
+ * Makes other encodings of a message: reordered, repeated or unknown fields, overlong numbers, a
+ * wrong wire type, or a truncated end. Both servers must treat each in the same way.
  */
 import type { Draw } from "./draw.ts";
 
@@ -51,7 +50,7 @@ function change(message: Uint8Array, draw: Draw): Uint8Array {
   ])();
 }
 
-/** The fields of a message; undefined when the bytes are none. */
+/** The fields of a message, or undefined if the bytes are not a valid message. */
 export function split(message: Uint8Array): Field[] | undefined {
   const fields: Field[] = [];
   let at = 0;
@@ -133,7 +132,7 @@ function otherType({ number, type }: Field, draw: Draw): Field {
     : { number, type: BYTES, value: draw.bytes(draw.below(4)) };
 }
 
-/** A number in more bytes than it needs, or a large or negative one; bytes that are no text. */
+/** Changes a value to an overlong, large or negative number, or to bytes that are not UTF-8. */
 function otherValue({ number, type, value }: Field, draw: Draw): Field {
   if (type === BYTES) return { number, type, value: Buffer.concat([value, draw.bytes(1)]) };
   if (type !== VARINT) return { number, type, value: draw.bytes(value.length) };

@@ -51,7 +51,10 @@ export class World {
     return outcome!;
   }
 
-  /** Calls that are on their way at once. What they tell is learnt in order: the seed decides all. */
+  /**
+   * Sends calls concurrently. The model learns their answers in the order of the requests, so a
+   * seed stays repeatable.
+   */
   async together<I extends DescMessage, O extends DescMessage>(
     method: Method<I, O>,
     inits: readonly MessageInitShape<I>[],
@@ -148,7 +151,7 @@ export class World {
     return answers;
   }
 
-  /** A message of a method in bytes of the caller's own making, which may be bad. */
+  /** Sends bytes that the caller has encoded, and that may be invalid, to a method. */
   async bytes<I extends DescMessage, O extends DescMessage>(
     method: Method<I, O>,
     bytes: Uint8Array,
@@ -238,7 +241,10 @@ export class World {
   }
 }
 
-/** A message of unusual bytes; what this library cannot make sense of counts as an empty one. */
+/**
+ * Decodes bytes that may be malformed. If the library cannot decode them, the result is an empty
+ * message.
+ */
 function decoded<D extends DescMessage>(schema: D, bytes: Uint8Array): MessageShape<D> {
   try {
     return fromBinary(schema, bytes);
@@ -249,7 +255,7 @@ function decoded<D extends DescMessage>(schema: D, bytes: Uint8Array): MessageSh
 
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString("hex");
 
-/** The head of an answer, as far as it must be equal. */
+/** The status and the header fields that must be equal. */
 const head = ({ status, fields }: HttpAnswer): Plain => ({ status, ...fields });
 
 /** A text in up to five pieces. */
@@ -264,7 +270,7 @@ function compact(json: string): string {
   return JSON.stringify(JSON.parse(json));
 }
 
-/** A request that names a lease by a stand-in, with the server's own id in place. */
+/** Replaces the stand-in for a lease in a request by the id that this server chose. */
 function withRealLease<M extends Message>(side: Side, request: M): M {
   const id = (request as { ID?: unknown }).ID;
   if (typeof id !== "bigint" || !request.$typeName.includes(".Lease")) return request;

@@ -21,7 +21,7 @@ export interface Ask {
 export interface Facts {
   readonly memberId: bigint;
   readonly clusterId: bigint;
-  /** A member that is there, and one that was. */
+  /** The ids of a current member, and of one that was removed. */
   readonly learner: bigint;
   readonly removed: bigint;
 }
@@ -84,7 +84,7 @@ function identity({ clusterId, learner }: Facts): Record<string, string> {
   };
 }
 
-/** Without `undefined` ones. */
+/** Merges header fields. A value of `undefined` removes its field. */
 function changed(
   fields: Record<string, string>,
   more: Record<string, string | undefined>,

@@ -40,7 +40,10 @@ function exchange(port: number, bytes: Buffer, isWhole: (all: Buffer) => boolean
   });
 }
 
-/** etcd keeps connections for a while that it said it would close. */
+/**
+ * Detects the end of a response from its bytes, because etcd keeps a connection open for a while
+ * after `Connection: close`.
+ */
 function isWhole(method: string): (all: Buffer) => boolean {
   return (all) => {
     const end = all.indexOf("\r\n\r\n");
@@ -65,7 +68,8 @@ async function answerOf(port: number, ask: Ask): Promise<string> {
   const { status, fields, body } = parse(
     await exchange(port, requestOf(ask), isWhole(ask.method ?? "GET")),
   );
-  // A stream goes on, a time has as many digits as it has, and a space is one byte or two.
+  // Lengths are not compared where they vary: streams do not end, times differ in their number of
+  // digits, and Go's spaces have one byte or two.
   const isOpen = status === 200 && ask.path.startsWith("/raft/stream/");
   const isVague = ask.path === "/raft/probing" || body.includes("(proto:");
   const shown = Object.entries(fields).filter(
@@ -83,7 +87,7 @@ function tidy(body: string): string {
     .replace(/127\.0\.0\.1:\d+->127\.0\.0\.1:\d+/g, "A->B");
 }
 
-/** What is asked of a lease or a member that nobody knows. */
+/** The scripted member's answers for unknown leases and members. */
 const REFUSALS: Partial<FakeInbox> = {
   ttl: { kind: "refused", failure: fail("leaseNotFound") },
   lease: { kind: "refused", failure: fail("leaseNotFound") },
@@ -138,7 +142,7 @@ async function main(): Promise<void> {
   process.exit(different === 0 ? 0 : 1);
 }
 
-/** The scripted member knows of its state what etcd tells. */
+/** The scripted member has no store, so it answers with the hash that etcd reports. */
 async function hashAt(client: Client, revision: number): Promise<PeerReply<PeerHash>> {
   try {
     const found = await client.call(Maintenance.method.hashKV, { revision: BigInt(revision) });

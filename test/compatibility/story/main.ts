@@ -1,6 +1,6 @@
 /**
- * `npm run suite -- stories`: plays the stories of `test/compatibility/story/` with etcd's own raft library. Fails where the
- * library's answer is another one.
+ * `npm run suite -- stories`: plays the stories of `test/compatibility/story/` with etcd's own raft
+ * library. Fails where the library's answer differs.
  *
  *   npm run suite -- stories --write    writes the library's answers into the stories
  */

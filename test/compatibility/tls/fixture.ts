@@ -15,7 +15,7 @@ import {
 } from "../../lib/processes.ts";
 import { pki } from "./certificates.ts";
 
-/** Tries something with the servers, and tells the outcome. */
+/** Tries something with the servers, and returns the outcome. */
 export type Probe = (fixture: Fixture) => Promise<string>;
 
 /** etcd's outcome is given only where quord differs on purpose: docs/reference/divergence.md. */
@@ -35,7 +35,9 @@ export interface Scenario {
 
 const START_MS_MAX = 60_000;
 
-/** Flags of both command line clients. A login on a full machine takes longer than the usual 2 s. */
+/**
+ * Flags of both command line clients. A login on a busy machine takes longer than the usual 2 s.
+ */
 export const PATIENT = "--dial-timeout=25s --command-timeout=25s";
 
 export class Fixture {
@@ -76,7 +78,7 @@ export class Fixture {
       .replaceAll(/#(\d)/g, (_, number) => String(this.#ports[number - 1]));
   }
 
-  /** The reverse of `fill`, so that outcomes of two stages can be compared. */
+  /** The reverse of `fill`, so that outcomes of two fixtures can be compared. */
   mark(text: string): string {
     const marked = text.replaceAll(`${this.#folder}/`, "@/");
     return this.#ports.reduce((all, port, i) => all.replaceAll(`:${port}`, `:#${i + 1}`), marked);

@@ -12,7 +12,7 @@ interface Way extends ConnectionOptions {
   readonly metadata?: Readonly<Record<string, string>>;
 }
 
-/** Opens an HTTP/2 connection that shows the certificate `who`, or none for "". */
+/** Opens an HTTP/2 connection that presents the certificate `who`, or none for "". */
 function open(fixture: Fixture, who: string, way: Way = {}): ClientHttp2Session {
   const at = fixture.fill(way.at ?? "#1");
   const socket = connect({
@@ -78,7 +78,7 @@ export function replacing(files: Readonly<Record<string, string>>, probe: Probe)
   };
 }
 
-/** Flags of curl and of both command line clients, to show the certificate `who`. */
+/** Flags of curl and of both command line clients that make them present the certificate `who`. */
 export function as(who: string): string {
   return `--cacert @/ca.crt ${who === "" ? "" : `--cert @/${who}.crt --key @/${who}.key`}`;
 }

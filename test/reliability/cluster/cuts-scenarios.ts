@@ -25,7 +25,7 @@ export interface Scenario {
   run(fixture: Fixture): Promise<string[]>;
 }
 
-/** The longest time that the members may take to elect a leader. */
+/** The longest time that the members may take to elect a leader, or to notice its loss. */
 const LEADER_MS_MAX = 5_000;
 const RETURN_MS = 3_000;
 

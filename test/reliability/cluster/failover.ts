@@ -7,8 +7,8 @@
  *       [--faults kill,stop,pause,cut,disk,follower-disk,busy,slow-disks,slower-disks]
  *       [--kills N] [--stops N] [--pauses N]
  *
- * `--quick` makes two trials of each fault, and no time decides: the callers only have to be served
- * again while the fault lasts.
+ * `--quick` makes two trials of each fault, and has no limits on time: the callers only have to be
+ * served again while the fault lasts.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { blame, readArguments, runCommand, say } from "../../lib/cluster/command.ts";

@@ -2,7 +2,8 @@
  * Runs the recoveries of docs/guides/recovery.md with real processes: from one surviving member,
  * and from a snapshot. Nothing that was acknowledged, or that the snapshot holds, may be missing.
  *
- *   npm run suite -- recovery [--programs quord,quord,quord]    who sits where after the loss
+ *   npm run suite -- recovery [--programs quord,quord,quord]    the members' programs after the
+ * loss
  */
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";

@@ -19,7 +19,7 @@ export async function statusStep(world: World, draw: Draw): Promise<void> {
   ])();
 }
 
-/** The health of the server as a whole, under the empty name, and of services nobody watches. */
+/** Checks the health of the whole server, which has the empty name, and of unknown services. */
 async function health(world: World, draw: Draw): Promise<void> {
   const name = Buffer.from(draw.pick(["", "etcdserverpb.KV", "nothing"]));
   const request =

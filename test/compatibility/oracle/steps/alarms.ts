@@ -1,4 +1,4 @@
-/** Alarms: raised and taken back for this member and for others, and what is answered meanwhile. */
+/** Raises and clears alarms for this member and for others, and compares the answers meanwhile. */
 import { Auth, Cluster, KV, Lease, Maintenance } from "../../../lib/api.ts";
 import { NO_MEMBER } from "./admin.ts";
 import type { Draw } from "../draw.ts";
@@ -9,7 +9,7 @@ import type { World } from "../world.ts";
 const NONE = 0;
 const NOSPACE = 1;
 const CORRUPT = 2;
-/** No alarm of etcd's, but one that it keeps and lists all the same. */
+/** A type of alarm that etcd does not define, but stores and lists all the same. */
 const UNKNOWN_TYPE = 7;
 
 const GET = 0;
@@ -18,7 +18,7 @@ const DEACTIVATE = 2;
 
 const STEPS_WHILE_ARMED = 8;
 
-/** Pages that tell of alarms. */
+/** Pages that report alarms. */
 const PAGES = ["/health", "/health?exclude=NOSPACE", "/health?exclude=NOSPACE&exclude=CORRUPT"]
   .concat("/health?exclude=CORRUPT&serializable=true", "/livez?verbose", "/readyz?verbose")
   .concat("/readyz/data_corruption", "/readyz?exclude=data_corruption", "/readyz");
@@ -33,7 +33,7 @@ async function alarm(world: World, action: number, memberID: bigint, type: numbe
   await world.call(Maintenance.method.alarm, request);
 }
 
-/** Takes every alarm back that is listed. */
+/** Clears every listed alarm. */
 export async function disarm(world: World): Promise<void> {
   for (const type of [NOSPACE, CORRUPT, UNKNOWN_TYPE]) {
     const request = { action: GET, alarm: type as never } as const;
@@ -42,7 +42,10 @@ export async function disarm(world: World): Promise<void> {
   }
 }
 
-/** Without space, or corrupt: what is refused, what goes on, and that it goes on afterwards. */
+/**
+ * Raises NOSPACE or CORRUPT, and compares which requests are refused, also after the alarm is
+ * cleared.
+ */
 export async function alarmStep(world: World, draw: Draw, settle: () => Promise<void>) {
   const own = await ownId(world);
   const members = [own, own, own, NO_MEMBER, 0n, 0xffff_ffff_ffff_ffffn];
@@ -56,7 +59,7 @@ export async function alarmStep(world: World, draw: Draw, settle: () => Promise<
   await armedStep(world, draw, settle);
 }
 
-/** Any request, whether or not an alarm stands. */
+/** Sends a random request, whether or not an alarm is raised. */
 export async function armedStep(world: World, draw: Draw, settle: () => Promise<void>) {
   const step = draw.weighted<() => Promise<unknown>>([
     [20, () => kv.put(world, draw)],
@@ -84,7 +87,7 @@ export async function armedStep(world: World, draw: Draw, settle: () => Promise<
   await step();
 }
 
-/** The alarms of several types stand in a hash map: which is told first is etcd's chance. */
+/** etcd keeps alarms of several types in a hash map, so the one that it reports first is random. */
 async function healthPage(world: World, draw: Draw): Promise<void> {
   const path = draw.pick(PAGES);
   const [a, b] = await world.http("GET", path);

@@ -9,7 +9,7 @@ import type { World } from "../world.ts";
 const NONE = new Uint8Array(0);
 const KEY = Buffer.from("bad");
 
-/** Methods that garbage cannot drive to something the comparison must not do. */
+/** Methods for which random bytes cannot form a request that would break the comparison. */
 const PATHS_FOR_GARBAGE = [
   ["KV/Range", "KV/Put", "KV/DeleteRange", "KV/Txn", "Lease/LeaseTimeToLive"],
   ["Maintenance/HashKV", "Cluster/MemberList", "Auth/UserGet", "Auth/RoleGet"],
@@ -98,7 +98,7 @@ async function tooManyOperations(world: World, draw: Draw): Promise<void> {
   ])();
 }
 
-/** Transactions inside transactions, more of them than anybody may have. */
+/** Transactions that are nested more deeply than the limit allows. */
 async function tooDeep(world: World, draw: Draw): Promise<void> {
   let txn: Uint8Array = new Uint8Array(0);
   for (let depth = draw.pick([30, 129, 400]); depth > 0; depth--) {

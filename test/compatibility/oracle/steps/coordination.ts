@@ -1,6 +1,6 @@
 /**
- * Locks and elections: who gets what, when, and what the others are told. Callers wait, give up,
- * lose their leases and meet under the same names, over gRPC and through the gateway.
+ * Compares locks and elections. Callers wait, give up, lose their leases and compete for the same
+ * names, over gRPC and through the gateway.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { create, fromBinary, toBinary, toJsonString } from "@bufbuild/protobuf";
@@ -22,13 +22,15 @@ import type { Side } from "../side.ts";
 import { Difference, type World } from "../world.ts";
 
 const STEPS = 800;
-/** Names, one of which begins like another; what is asked for lies under `c/` and `c/d/`. */
+/**
+ * Names of locks and elections. One is a prefix of another: the keys of `c/d` also lie under `c/`.
+ */
 const NAMES = ["c", "c/d", "e"];
 const LEASES = [0x11n, 0x12n, 0x13n, 0x14n, 0x15n, 0x16n];
 const NO_LEASE = 0x77n;
 const TTL = 3600n;
 const SETTLE_MS = 10_000;
-/** For what leaves no trace in the store. */
+/** The wait for an effect that cannot be observed in the store. */
 const UNSEEN_MS = 30;
 
 const WAITS = "waits";
@@ -45,7 +47,7 @@ interface Pending {
   readonly isLock: boolean;
   readonly prefix: string;
   readonly key: string;
-  /** When its key was made; 0 until that is known. */
+  /** The create revision of the call's key, or 0 until that is known. */
   created: number;
   isGivenUp: boolean;
   readonly outcomes: (Plain | undefined)[];
@@ -102,7 +104,7 @@ class Coordination {
     await this.#settle();
   }
 
-  /** Lets all go who wait, one after the other. */
+  /** Releases all waiting calls, one after the other. */
   async end(): Promise<void> {
     while (this.#kvs.length > 0) {
       await this.#world.call(KV.method.deleteRange, { key: this.#kvs[0]!.key });
@@ -143,7 +145,7 @@ class Coordination {
     return `${this.#draw.pick(NAMES)}/${this.#draw.pick([...LEASES, "x"]).toString(16)}`;
   }
 
-  /** Of one who leads or waits, now and then with a slip in it. */
+  /** The leader key of a leader or of a waiting candidate, sometimes with a wrong field. */
   #leaderKey() {
     const draw = this.#draw;
     if (draw.percent(3)) return undefined;
@@ -169,7 +171,7 @@ class Coordination {
     await this.#world.call(Lease.method.leaseGrant, { ID, TTL });
   }
 
-  /** Requests that are no messages, and one that says nothing. */
+  /** Sends malformed requests, and an empty one. */
   async #oddBytes(): Promise<void> {
     const method = this.#draw.pick([lock, unlock, campaign, proclaim, resign, leader]);
     const odd = this.#draw.pick(["ff", "0a05", "0aff", "1001"]);
@@ -197,7 +199,7 @@ class Coordination {
     return this.#world.sides.map((side) => (overGateway ? post : send)(side, method, init));
   }
 
-  /** A call that may wait: it is on its way when its key is there. */
+  /** Starts a call that may wait. It counts as started when its key exists. */
   async #begin<I extends DescMessage, O extends DescMessage>(
     method: DescMethod & { input: I; output: O },
     init: MessageInitShape<I>,
@@ -233,7 +235,7 @@ class Coordination {
     this.#pending.push(pending);
   }
 
-  /** Waits until everything has happened that must on both sides, and compares it. */
+  /** Waits until both sides have done all that is due, and compares the results. */
   async #settle(): Promise<void> {
     await this.#until(
       "all have moved on",
@@ -297,12 +299,15 @@ class Coordination {
     );
     const cancel = () => cancels.forEach((each) => each());
     this.#observers.push({ prefix: `${name}/`, seen, last, cancel });
-    // Whether it watches already leaves no trace.
+    // There is no way to see whether the observer's watch has begun.
     await sleep(UNSEEN_MS);
   }
 }
 
-/** A caller waits as long as somebody came before it; one who gave up has cleaned up. */
+/**
+ * Whether a call has reached its due state: it waits only if an earlier key exists, and if it was
+ * cancelled its key is gone.
+ */
 function hasMovedOn(
   { prefix, key, created, isGivenUp, isLock, outcomes }: Pending,
   i: number,
@@ -316,7 +321,7 @@ function hasMovedOn(
   return !isGivenUp || own === undefined || (!isLock && own.createRevision !== BigInt(created));
 }
 
-/** An observer has seen what the leader says, if there is one. */
+/** Whether an observer has seen the current leader's value, if there is a leader. */
 function hasSeen({ prefix, last }: Observer, i: number, kvs: Kvs): boolean {
   const first = kvs
     .filter((kv) => bytesText(kv.key).startsWith(prefix))
@@ -364,7 +369,7 @@ function post<I extends DescMessage, O extends DescMessage>(
   return { outcome, cancel: () => controller.abort() };
 }
 
-/** An election as lines of JSON. */
+/** Observes an election through the gateway, as lines of JSON. */
 async function observedLines(world: World): Promise<void> {
   const observed = async (side: Side) => {
     const ID = 0x99n;
@@ -389,7 +394,7 @@ async function observedLines(world: World): Promise<void> {
   world.same("/v3/election/observe", null, a!, b!);
 }
 
-/** Callers without a lease get one from the server: a minute, under whatever id. */
+/** Callers without a lease get one from the server, with a TTL of a minute and a random id. */
 async function ownLeases(world: World): Promise<void> {
   const own = async (side: Side) => {
     const { client } = side;

@@ -1,4 +1,4 @@
-/** Single requests that chance would not make: each is an odd corner of the API, asked once. */
+/** Edge cases of the API that random requests would not hit. Each is sent once. */
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { Auth, Cluster, KV, Lease, Maintenance, type RequestOpSchema } from "../../../lib/api.ts";
 import type { World } from "../world.ts";
@@ -11,7 +11,7 @@ const key = (text: string) => Buffer.from(text, "latin1");
 const MAX_INT64 = 0x7fff_ffff_ffff_ffffn;
 const MIN_INT64 = -MAX_INT64 - 1n;
 
-/** A store in which nothing has happened has borders of its own. */
+/** Edge cases of a store that has never been written to. */
 export async function emptyStore(world: World): Promise<void> {
   const { range, compact, txn, deleteRange } = KV.method;
   const { hashKV, hash } = Maintenance.method;
@@ -36,7 +36,7 @@ export async function emptyStore(world: World): Promise<void> {
   await world.call(hash, {});
 }
 
-/** What a wrong decoder or a rounded number would answer otherwise. */
+/** Messages that a faulty decoder or a rounded number would make a server answer differently. */
 export async function oddMessages(world: World): Promise<void> {
   const { range, put, txn } = KV.method;
   const bytes = (hex: string) => Buffer.from(hex.replaceAll(" ", ""), "hex");
@@ -66,7 +66,7 @@ export async function oddMessages(world: World): Promise<void> {
   }
   await world.bytes(put, bytes("0a01ff1201ff"));
   await world.call(KV.method.deleteRange, { key: bytes("ff") });
-  // Numbers next to one that JavaScript cannot tell apart.
+  // Neighbouring integers that a JavaScript number cannot tell apart.
   for (const revision of [2n ** 53n, 2n ** 53n + 1n, MAX_INT64, MIN_INT64]) {
     await world.call(range, { key: key("a"), revision });
     await world.call(range, { key: OPEN, rangeEnd: OPEN, minModRevision: revision });
@@ -76,7 +76,7 @@ export async function oddMessages(world: World): Promise<void> {
   }
 }
 
-/** Leases at the borders of their ids and times. */
+/** Leases with extreme ids and TTLs. */
 export async function oddLeases(world: World): Promise<void> {
   const { leaseGrant, leaseRevoke, leaseTimeToLive } = Lease.method;
   for (const ID of [-1n, MIN_INT64, 2n ** 53n, 2n ** 53n + 1n]) {
@@ -130,7 +130,7 @@ export async function ownWrites(world: World): Promise<void> {
   await send([remove(), nested(remove(), range())]);
 }
 
-/** Calls of the other services with numbers that mean nothing. */
+/** Calls of the other services with meaningless numbers. */
 export async function oddAdmin(world: World): Promise<void> {
   const { memberRemove, memberPromote } = Cluster.method;
   await world.call(memberRemove, { ID: 0n });

@@ -62,7 +62,7 @@ export async function fragments(world: World): Promise<void> {
   const [a, b] = await Promise.all(world.sides.map((side) => pieces(world, side, 2 * PUTS, write)));
   world.same("pieces of a large watch answer", null, a!, b!);
   await world.call(KV.method.deleteRange, { key: PREFIX, rangeEnd: prefixEnd(PREFIX) });
-  // Watches of the past need not carry all that again.
+  // Compacts, so that later watches of the past need not send these large events again.
   const { revision } = world.model;
   await world.call(KV.method.compact, { revision: BigInt(revision), physical: true });
   world.model.compacted = revision;

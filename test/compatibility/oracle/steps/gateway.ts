@@ -1,4 +1,7 @@
-/** JSON over HTTP/1.1 where it is not simply a method with another coat: streams, errors, endpoints. */
+/**
+ * The parts of the JSON gateway that are more than a gRPC method in JSON: streams, errors, and
+ * other endpoints.
+ */
 import type { DescMethod } from "@bufbuild/protobuf";
 import { Auth, Cluster, KV, Lease, Maintenance } from "../../../lib/api.ts";
 import { sameSpaces } from "../allowed.ts";
@@ -12,7 +15,7 @@ import type { World } from "../world.ts";
 
 const base64 = (text: string) => Buffer.from(text, "latin1").toString("base64");
 
-/** Bodies that are not what a range wants, or only just. */
+/** Bodies of a range that are invalid, or barely valid. */
 const BODIES = [
   ["", "{}", "null", "{", "[]", "7", '"a"', "nonsense", '{"key":}', '{"key":"*"}', '{"key":7}'],
   ['{"key":"YQ=="', '{"key":"YQ==","key":"Yg=="}', '{"Key":"YQ=="}', '{"unknown":1}'],
@@ -30,7 +33,7 @@ const BODIES = [
   ['{"serializable":null,"key":"YQ=="}', '{"serializable":1,"key":"YQ=="}', "{}{}", "[{}]"],
 ].flat();
 
-/** Transactions whose parts are out of shape. */
+/** Malformed bodies of transactions. */
 const TXN_BODIES = [
   ['{"success":[{}]}', '{"success":[null]}', '{"success":null}', '{"success":{}}'],
   ['{"compare":[{"key":"YQ==","target":"VERSION","version":"1","value":"Yg=="}]}'],
@@ -89,7 +92,10 @@ async function oddTxn(world: World, draw: Draw): Promise<void> {
   await post(world, "/v3/kv/txn", draw.pick(TXN_BODIES));
 }
 
-/** Methods that may be called with nothing said: they refuse, or change nothing that matters. */
+/**
+ * Methods that are safe to call with an empty request: they refuse it, or change nothing that
+ * matters.
+ */
 function harmless(): DescMethod[] {
   const except = new Set([
     "LeaseGrant",
@@ -107,7 +113,7 @@ async function emptyCall(world: World, draw: Draw): Promise<void> {
   await post(world, draw.pick(paths), draw.pick(["{}", "", "null", '{"unknown":[{}]}', "{", "[]"]));
 }
 
-/** A path that answers without the API behind it, or one that is not there. */
+/** Requests a page that does not use the API, or a path that does not exist. */
 export async function pageStep(world: World, draw: Draw): Promise<void> {
   const path = draw.pick(PAGES) + draw.pick(QUERIES);
   const method = draw.pick([
@@ -125,7 +131,7 @@ export async function pageStep(world: World, draw: Draw): Promise<void> {
   world.same(`${method} ${path}`, null, tidyPage(a.body), tidyPage(b.body));
 }
 
-/** JSON that says it is something else. */
+/** Sends JSON with another content type. */
 async function otherType(world: World, draw: Draw): Promise<void> {
   const types = ["text/plain", "application/x-www-form-urlencoded", "application/grpc", "a/b; c=d"];
   const fields = { "content-type": draw.pick(types), accept: draw.pick(["*/*", "text/html"]) };
@@ -151,7 +157,7 @@ async function pipeline(world: World, draw: Draw): Promise<void> {
   world.same("pipelined requests", JSON.stringify(requests), comparable(a!), comparable(b!));
 }
 
-/** What a watch of the past is asked, and how its end is known. */
+/** Draws the request for a watch of past events, with a test for the end of its output. */
 function pastWatch(world: World, draw: Draw) {
   const { revision, compacted } = world.model;
   const from = Math.max(compacted, 1, revision - draw.below(20));
@@ -178,7 +184,10 @@ async function watchLines(world: World, draw: Draw): Promise<void> {
   world.same("/v3/watch", body, lines(a.body), lines(b.body));
 }
 
-/** Replies as they are, events one by one: how many share a line is not promised. */
+/**
+ * Keeps replies as they are, and lists events one by one: etcd does not promise how many share a
+ * line.
+ */
 function watched(lines: readonly string[]): Plain[] {
   type Line = { result?: { events?: Plain[] } };
   return lines.flatMap((line) => {
@@ -187,7 +196,7 @@ function watched(lines: readonly string[]): Plain[] {
   });
 }
 
-/** Watches that are refused, of revisions and ranges that cannot be. */
+/** Watches of impossible revisions and ranges, which must be refused. */
 async function watchRefused(world: World, draw: Draw): Promise<void> {
   const create_request = draw.pick<object>([
     { key: base64("a"), start_revision: "-1" },
@@ -214,7 +223,10 @@ async function keepAliveLines(world: World, draw: Draw): Promise<void> {
   world.same("/v3/lease/keepalive", body, tidy(a.body), tidy(b.body));
 }
 
-/** The file differs; that it is all there, and what stands around it, does not. */
+/**
+ * The snapshots of the two servers differ, so only their completeness and the other fields are
+ * compared.
+ */
 async function snapshotLines(world: World): Promise<void> {
   const [a, b] = await world.post("/v3/maintenance/snapshot", () => "{}");
   const shape = (body: string): Plain => {
@@ -272,7 +284,7 @@ export function tidy(body: string): string {
   return sameSpaces(body).replaceAll(/,\s+(?=["[{\d])/g, ",");
 }
 
-/** Go tells the checks of a probe in the order of a hash map. */
+/** Sorts the checks of a probe, which etcd lists in the order of a hash map. */
 function tidyPage(body: string): string {
   return /^\[[+-]\]/.test(body) ? body.split("\n").sort().join("\n") : tidy(body);
 }

@@ -7,7 +7,7 @@ import type { World } from "../world.ts";
 const PREFIX = Buffer.from("/registry/pods/");
 const PODS = 40;
 const COMPACT_KEY = Buffer.from("compact_rev_key");
-/** One lease serves the events of a while, not each its own. */
+/** As in Kubernetes, the events of some period share one lease. */
 const EVENT_LEASE = 5_000n;
 
 export class Kube {

@@ -13,9 +13,9 @@ import type { Draw } from "../draw.ts";
 import { mutate } from "../wire.ts";
 import type { World } from "../world.ts";
 
-/** Reads do not disturb one another, so this many are on their way at once. */
+/** Reads do not disturb one another, so this many are in flight at once. */
 const READS_TOGETHER = 40;
-/** A compaction of a store this small is over long before, also on a busy machine. */
+/** The time within which a compaction of this small store ends, also on a busy machine. */
 const COMPACTION_MS = 1_000;
 
 export async function put(world: World, draw: Draw): Promise<void> {
@@ -35,7 +35,7 @@ export async function ranges(world: World, draw: Draw): Promise<void> {
   await world.together(KV.method.range, requests);
 }
 
-/** A request in an encoding that no client would choose, or that is not quite one. */
+/** Sends a request in an unusual or slightly invalid encoding. */
 export async function oddEncoding(world: World, draw: Draw): Promise<void> {
   const { put: Put, range: Range, deleteRange: DeleteRange, txn: Txn } = KV.method;
   const range = () => toBinary(RangeRequestSchema, create(RangeRequestSchema, draw.range()));
@@ -43,7 +43,7 @@ export async function oddEncoding(world: World, draw: Draw): Promise<void> {
   const remove = () =>
     toBinary(DeleteRangeRequestSchema, create(DeleteRangeRequestSchema, draw.deleteRange()));
   const txn = () => toBinary(TxnRequestSchema, create(TxnRequestSchema, draw.txn()));
-  /** One after the other, two messages are one: the later fields count. */
+  /** Two concatenated messages decode as one, in which the later fields win. */
   const twice = (encode: () => Uint8Array) =>
     draw.percent(15) ? Buffer.concat([encode(), encode()]) : mutate(encode(), draw);
   await draw.pick([
@@ -55,7 +55,7 @@ export async function oddEncoding(world: World, draw: Draw): Promise<void> {
   ])();
 }
 
-/** The same range as chunks, mostly without what a stream refuses. */
+/** Reads a range with RangeStream, mostly without the options that it refuses. */
 export async function rangeStream(world: World, draw: Draw): Promise<void> {
   const request = draw.range();
   if (draw.percent(80)) {
@@ -66,7 +66,10 @@ export async function rangeStream(world: World, draw: Draw): Promise<void> {
   await world.stream(KV.method.rangeStream, request);
 }
 
-/** Whether the hash of the last compacted revision is kept depends on when the work was done. */
+/**
+ * Waits for a running compaction. Whether the hash of the compacted revision is stored depends on
+ * its being done.
+ */
 async function compactionDone(world: World): Promise<void> {
   const left = COMPACTION_MS - (performance.now() - world.model.compactingSince);
   if (left > 0) await sleep(left);

@@ -1,4 +1,4 @@
-/** Leases: ids of our own and of the servers', all calls, and one that runs out. */
+/** Leases: ids that the client or the server chooses, all calls, and one expiry. */
 import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -38,7 +38,7 @@ async function grant(world: World, draw: Draw): Promise<void> {
   if (code === 0) world.model.leases.add(ID);
 }
 
-/** Times to live at the borders. What is granted for seconds is given back at once. */
+/** Grants leases with extreme TTLs. One that would expire within seconds is revoked at once. */
 async function grantOdd(world: World, draw: Draw): Promise<void> {
   const ID = BigInt(100 + draw.below(5));
   const { code } = await world.call(Lease.method.leaseGrant, { ID, TTL: draw.pick(ODD_TTLS) });
@@ -85,7 +85,7 @@ async function move(world: World, draw: Draw): Promise<void> {
   await allKeys(world);
 }
 
-/** What hangs on each lease. */
+/** Compares the keys that are attached to each lease. */
 export async function allKeys(world: World): Promise<void> {
   for (const ID of world.model.leases) {
     await world.call(Lease.method.leaseTimeToLive, { ID, keys: true });

@@ -3,7 +3,7 @@ import { LEFT_OUT } from "../../../../src/server/monitoring/metrics/testkit.ts";
 import type { Plain } from "../plain.ts";
 import type { World } from "../world.ts";
 
-/** Only alarms that stand are shown. */
+/** This family has samples only for raised alarms. */
 const ALARMS = "etcd_debugging_server_alarms";
 
 /** Families of which the sums over all labels are the same after the same requests. */

@@ -1,6 +1,6 @@
 /**
  * The traffic of Patroni: the JSON gateway over kept connections, base64 in all keys and values, a
- * leader's lock under a lease, members that tell of themselves, and a watch that waits for long.
+ * leader's lock under a lease, members that publish their state, and a watch that waits for long.
  */
 import { prefixEnd, type Draw } from "../draw.ts";
 import { LineStream } from "../line-stream.ts";
@@ -98,7 +98,7 @@ export class Patroni {
     });
   }
 
-  /** Where the leader is; only he who holds the lock may tell. */
+  /** Publishes the leader's position, on the condition that this member holds the lock. */
   async #updateLeader(name: string): Promise<void> {
     const leader = base64(`${SCOPE}leader`);
     const optime = base64(`${SCOPE}status`);
@@ -132,7 +132,7 @@ export class Patroni {
     });
   }
 
-  /** A member is gone: its lease, and all that hangs on it. */
+  /** Simulates the loss of a member: revokes its lease, and with it the attached keys. */
   async #dropLease(name: string): Promise<void> {
     const ID = await this.#lease(name);
     await this.#post("/v3/lease/revoke", { ID });
@@ -153,8 +153,8 @@ export class Patroni {
   }
 
   /**
-   * A last write, and both watches must have told of everything up to it, alike. While an alarm
-   * stands the write is refused, and this is left to the next time.
+   * Makes a last write, and checks that both watches have reported the same events up to it. While
+   * an alarm is raised the write is refused, and the check is left to the next call.
    */
   async settle(): Promise<void> {
     if (this.#watches.length === 0) return;

@@ -15,7 +15,7 @@ import { plain, type Plain } from "../plain.ts";
 import type { Side } from "../side.ts";
 import type { World } from "../world.ts";
 
-/** By then everything that will ever come has come. */
+/** All events must have arrived within this time. */
 const QUIET_TIMEOUT_MS = 20_000;
 const PROGRESS_EVERY_MS = 20;
 const CATCH_UP_MS = 300;
@@ -39,7 +39,7 @@ class Received {
   /** Replies to creations, of watchers and of refused ones. */
   created = 0;
   cancelled = 0;
-  /** What no order of arrival excuses. */
+  /** A violation that no order of arrival can explain, or "". */
   wrong = "";
   readonly duplex: Duplex;
   readonly #last = new Map<bigint, { revision: bigint; fragment: boolean }>();
@@ -90,11 +90,16 @@ export class WatchPair {
   readonly #received: readonly [Received, Received];
   /** Watchers that are open, by id. */
   readonly #open = new Set<bigint>();
-  /** How far the replies in each list have been taken note of. */
+  /** How many replies of each watcher have been processed. */
   readonly #noted = new Map<bigint, number>();
-  /** Watchers that a compaction ended: etcd keeps them, and tells no progress, until they are cancelled. */
+  /**
+   * Watchers that a compaction has ended. Until they are cancelled, etcd keeps them and reports no
+   * progress.
+   */
   readonly #compacted = new Set<bigint>();
-  /** The largest revision that a watcher waits for: no progress is told before. */
+  /**
+   * The highest start revision of a watcher. No progress is reported before the store reaches it.
+   */
   #startMax = 0;
 
   constructor(world: World) {
@@ -161,7 +166,8 @@ export class WatchPair {
     const deadline = performance.now() + QUIET_TIMEOUT_MS;
     for (;;) {
       this.#noteReplies();
-      // Not before both have said so: the cancellation of one that has not would be all it says.
+      // Compacted watchers are cancelled only after both servers have reported the compaction.
+      // Otherwise the slower server would report only the cancellation.
       if (this.#sameSoFar()) for (const id of this.#compacted) await this.#cancelNow(id);
       const told = this.#received.every(({ progress }) => progress === revision);
       if (this.#sameSoFar() && (told || this.#open.size === 0 || !canTell)) break;
@@ -234,7 +240,10 @@ export class WatchPair {
 export class Watches {
   readonly #world: World;
   #pairs: WatchPair[] = [];
-  /** Watchers of revisions to come keep a stream from telling its progress: they have their own. */
+  /**
+   * A separate stream for watchers of future revisions, because they keep a stream from reporting
+   * progress.
+   */
   #future!: WatchPair;
 
   constructor(world: World) {
@@ -294,7 +303,10 @@ export class Watches {
     };
   }
 
-  /** Both servers have sent the same on every stream. A compaction or a cancellation comes after. */
+  /**
+   * Waits until both servers have sent the same on every stream. It must precede a compaction or a
+   * cancellation.
+   */
   async settle(): Promise<void> {
     await Promise.all([...this.#pairs, this.#future].map((pair) => pair.settle()));
   }

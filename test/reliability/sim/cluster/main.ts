@@ -4,7 +4,7 @@
  *   npm run suite -- sim                          200 seeds of 40 simulated seconds
  *   npm run suite -- sim --seeds 5000 --from 1    as many as you like
  *   npm run suite -- sim --seed 7                 one seed again; --trace FILE keeps all of it
- *   npm run suite -- sim --seed 7 --shrink        the least that still goes wrong, as a trace
+ *   npm run suite -- sim --seed 7 --shrink        the smallest plan that still fails, as a trace
  *   npm run suite -- sim --progress               only seeds in which calls must finish in time
  *   npm run suite -- sim --planted [NAME ...]     finds each of the bugs in plants.ts
  */
