@@ -17,7 +17,10 @@ import { isTlsRefusal } from "./channel/socket.ts";
 const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 1_000;
 
-/** Begins the error of a call that was never sent. The grpc-proxy passes it on to its clients. */
+/**
+ * The start of the error message of a call that was never sent. The grpc-proxy passes the message
+ * on to its clients.
+ */
 export const UNREACHABLE = "no member is reachable";
 
 export interface BalancerOptions extends DialOptions {
@@ -25,7 +28,7 @@ export interface BalancerOptions extends DialOptions {
   readonly dial: Dial;
   /** A call that has waited this long for a connection fails as Unavailable. */
   readonly connectWaitMs?: number | undefined;
-  /** With this, each address of an endpoint's name counts as a member. */
+  /** If set, each IP address of an endpoint's host name counts as a separate member. */
   readonly lookUp?: LookUp | undefined;
   /**
    * A server that has refused calls for this long, for lack of a leader, is dialed again. Behind a
@@ -42,8 +45,8 @@ export type ConnectionEvent =
   | { readonly kind: "failed" | "lost"; readonly target: Target; readonly reason: string };
 
 /**
- * Keeps a connection to each server, opened by the first call and again after it has broken.
- * Calls take turns over the open connections; while there is none, a call waits for one. If
+ * Keeps a connection to each server, opened by the first call and again after it has broken. Calls
+ * go to the open connections in round-robin order; while there is none, a call waits for one. If
  * watches take all streams that a member permits on a connection, another one is opened.
  */
 export class Balancer {
@@ -93,12 +96,15 @@ export class Balancer {
     if (this.#waiters.size > 0) this.#connectAll();
   }
 
-  /** Breaks the calls that have stayed on the connections to earlier endpoints. */
+  /** Closes the retired connections now, which breaks the calls that are still on them. */
   closeRetired(): void {
     for (const connection of this.#retired.splice(0)) connection.close();
   }
 
-  /** The connection whose turn it is; undefined if none is open. */
+  /**
+   * The next connection in round-robin order. A suspect or demoted one is returned only if there is
+   * no other. Undefined if none is open.
+   */
   pick(): ClientConnection | undefined {
     this.#resolveDue();
     let demoted: Slot | undefined;
@@ -128,7 +134,7 @@ export class Balancer {
     }
   }
 
-  /** Prefers the other connections for a while. */
+  /** Makes `pick` avoid the server of this connection for a while, after it has failed a call. */
   demote(connection: ClientConnection, error: StatusError): void {
     const slot = this.#slots.find((each) => each.connections.includes(connection));
     if (slot === undefined) return;
@@ -199,7 +205,8 @@ export class Balancer {
     const { length } = this.#slots;
     const first = Math.floor(Math.random() * length);
     for (let i = 0; i < length; i++) this.#connect(this.#slots[(first + i) % length]!);
-    // A connection that was full may have room again, and then no other one is opened.
+    // A connection that was full may have a free stream again. No new connection opens then, so the
+    // waiting calls are woken here.
     if (this.#waiters.size > 0 && this.#slots.some((slot) => slot.open !== undefined)) this.#wake();
   }
 
@@ -241,7 +248,8 @@ export class Balancer {
   #failed(slot: Slot, error: Error): void {
     if (this.isClosed || !this.#slots.includes(slot)) return;
     slot.problem = error.message;
-    // A name often has an address without a server, whose error would hide a wrong certificate.
+    // A host name often has an address at which no server listens. A TLS error of another address
+    // is preferred, so that "connection refused" does not hide a wrong certificate.
     const refused = this.#slots.find(
       ({ target, problem = "" }) => target.ip !== undefined && isTlsRefusal(problem),
     );

@@ -47,11 +47,11 @@ export interface FailedAttempt {
 
 export interface ClientOptions extends BalancerOptions, Credentials {
   /**
-   * Time for signing in, and for the first renewal of a lease; 0 is no limit. The name is etcd's:
-   * opening a connection has a limit of its own, `timeoutMs`.
+   * The timeout for signing in, and for the first renewal of a lease; 0 is no limit. The name is
+   * etcd's: opening a connection has a limit of its own, `timeoutMs`.
    */
   readonly dialTimeoutMs?: number;
-  /** Attempts of one call; 100 by default. */
+  /** The most attempts of one call; 100 by default. */
   readonly attemptsMax?: number;
   /** A call goes to a member without a leader only after the other members have refused it. */
   readonly prefersLeader?: boolean;
@@ -108,7 +108,7 @@ export class Client {
     return view;
   }
 
-  /** A client like this one with connections of its own. */
+  /** A client with the same options and namespace as this one, but with connections of its own. */
   fork(changes: Partial<ClientOptions> = {}): Client {
     const fork = new Client({ ...this.#options, endpoints: this.endpoints, ...changes });
     fork.#namespace = this.#namespace;
@@ -121,9 +121,12 @@ export class Client {
     return this.fork({ ...changes, ...nobody, hidesCertificate: true });
   }
 
-  /** Signs in, if there are a user name and a password. Otherwise the first call does that. */
+  /**
+   * Signs in now, if the client has credentials. If this is not called, the first call signs in.
+   */
   authenticate(deadline: Deadline = Deadline.within(this.dialTimeoutMs)): Promise<void> {
-    // A member without a leader would hold the sign-in, and so would never be left.
+    // Without `requireLeader`, a member that has no leader would keep the sign-in waiting, and the
+    // client would never move to another member.
     const context = { deadline, requireLeader: this.#options.leaderlessMs !== undefined };
     return this.#login.signIn((user) => this.call(AUTHENTICATE, user, context));
   }
@@ -159,7 +162,8 @@ export class Client {
         return this.#leave(method, await connection.unary(path, bytes, call));
       } catch (error) {
         if (!(error instanceof StatusError) || this.isClosed) throw error;
-        // A server that stops says which calls it has not begun. That is routine (gRFC A6).
+        // A server that shuts down says which calls it has not begun. That is routine (gRFC A6), so
+        // such attempts are not reported.
         if (call === undefined || !error.isUnprocessed) {
           this.#options.onFailedAttempt?.({ path, attempt, error, peer: connection?.peer });
         }
@@ -193,7 +197,8 @@ export class Client {
     context: CallContext,
   ): Promise<MessageStream<Uint8Array, Uint8Array>> {
     if (context.deadline?.expired === true) throw late(true);
-    // Authentication may have been turned on since the last sign-in, and a stream is not repeated.
+    // Authentication may have been turned on since the last sign-in, and a refused stream is not
+    // retried. So a client whose token is empty signs in again.
     this.#login.expire("");
     if (this.#login.token === undefined) await this.#signIn(context);
     let connection: ClientConnection | undefined;
@@ -222,7 +227,10 @@ export class Client {
     return Object.assign(this.#balancer.lateError(), { cause: this.#login.askFailure });
   }
 
-  /** Sends all later calls to the voting members that the cluster lists, or to a choice of URLs. */
+  /**
+   * Sends all later calls to the voting members that the cluster lists, or to the URLs that
+   * `choose` returns for them.
+   */
   async sync(
     context: CallContext = {},
     choose = (urls: string[]): string[] => urls,
@@ -248,7 +256,10 @@ export class Client {
     this.#balancer.close();
   }
 
-  /** Other calls share the sign-in, so the limits of this call only end its wait. */
+  /**
+   * Waits for a sign-in. Other calls share that sign-in, so the deadline and the signal of this
+   * call end only the wait, not the sign-in.
+   */
   async #signIn(context: CallContext): Promise<void> {
     for (;;) {
       try {
@@ -263,8 +274,8 @@ export class Client {
   }
 
   /**
-   * Draws the lessons of a failure for later calls. Returns true if the member has done nothing
-   * with the call, and another attempt may succeed.
+   * Prepares later calls after a failure: drops a stale token, or demotes the member. Returns true
+   * if the member has done nothing with the call, and another attempt may succeed.
    */
   #noteFailure(
     error: StatusError,
@@ -273,7 +284,8 @@ export class Client {
   ): boolean {
     if (isStaleToken(error.message)) {
       const { token = "" } = metadata;
-      // The user of a certificate has no token, and gets the current revision with each call.
+      // A user who is identified by a certificate has no token. The member uses its current auth
+      // revision for each such call, so a retry can succeed.
       return this.#login.expire(token) || (token === "" && error.is("authOldRevision"));
     }
     const isLearner = error.is("notSupportedForLearner");
@@ -315,7 +327,7 @@ export class Client {
   }
 }
 
-/** Whether a call that the member may have executed is worth, and safe for, another attempt. */
+/** Whether a call that the member may have executed can safely be retried, and may then succeed. */
 function isTransient({ retry }: Unary<unknown, unknown>, error: StatusError): boolean {
   return retry === "repeatable" && error.isOutage;
 }
@@ -332,8 +344,8 @@ export function describeError(error: unknown, deadline: Deadline = Deadline.neve
 }
 
 /**
- * Encoding would replace each lone surrogate by U+FFFD, and make different passwords or names
- * equal. The error is that of etcd's client.
+ * Throws if a string field has a lone surrogate. Encoding would replace each by U+FFFD, and so make
+ * different passwords or names equal. The error is that of etcd's client.
  */
 function refuseBrokenTexts(request: object): void {
   if (Object.values(request).every((field) => typeof field !== "string" || field.isWellFormed()))

@@ -9,11 +9,17 @@ export interface CallContext {
   readonly deadline?: Deadline | undefined;
   /** Cancels the call, also at the member. */
   readonly signal?: AbortSignal | undefined;
-  /** Asked before each attempt is sent. Unlike `signal`, it leaves a running attempt alone. */
+  /**
+   * Called before each attempt is sent; false cancels the call. Unlike `signal`, it does not
+   * interrupt a running attempt.
+   */
   readonly isWanted?: (() => boolean) | undefined;
-  /** Time for one attempt. A repeatable call then goes to another member. */
+  /** The timeout of one attempt. After it, a repeatable call goes to another member. */
   readonly attemptMs?: number | undefined;
-  /** A member without a leader refuses the call, and ends the stream when it loses its leader. */
+  /**
+   * If true, a member without a leader refuses the call, and ends the stream when it loses its
+   * leader.
+   */
   readonly requireLeader?: boolean | undefined;
   /** A longer answer fails with ResourceExhausted before it is read. */
   readonly receiveBytesMax?: number | undefined;

@@ -3,8 +3,8 @@ import { UNREACHABLE } from "./balancer.ts";
 import type { StatusError } from "./calls/connection.ts";
 
 /**
- * Which of etcd's errors this is. Refusals of watches, and errors behind etcd's proxy, have their
- * text but not their code.
+ * Which of etcd's errors this is, judged by its message. A refused watch, and an error that has
+ * passed through etcd's proxy, have the usual message but not the usual code.
  */
 export function errorNameOf({ message }: StatusError): ErrorName | undefined {
   return errorNames.find((name) => message.endsWith(fail(name).message));

@@ -6,7 +6,7 @@ export interface Credentials {
   readonly password?: string | undefined;
   /** A token that stands for the user, instead of name and password. It is never renewed. */
   readonly token?: string | undefined;
-  /** Takes the place of the other fields. It is asked for a user or a token at each sign-in. */
+  /** If set, the other fields are ignored. It is called at each sign-in, for a user or a token. */
   readonly askCredentials?: (() => Promise<User | string>) | undefined;
 }
 
@@ -15,7 +15,10 @@ interface User {
   readonly password: string;
 }
 
-/** A given token that replaces a refused one, and is refused this soon, is wrong and not old. */
+/**
+ * If `askCredentials` replaces a refused token, and the new token is also refused within this time,
+ * the new one counts as wrong rather than expired. The call is then not retried.
+ */
 const NEW_TOKEN_MS = 1_000;
 
 /** Members send these errors before they do any work, so the call can always be repeated. */

@@ -5,7 +5,9 @@ import type { Client, ClientOptions } from "./client.ts";
 import { canceled } from "./context.ts";
 import { Deadline } from "./deadline.ts";
 
-/** A call is repeated only to renew its token. The caller repeats whole steps. */
+/**
+ * The second attempt is there to retry with a renewed token. Other retries are left to the caller.
+ */
 const ATTEMPTS_MAX = 2;
 
 /** The connection to one endpoint. `failed` aborts when an attempt to connect fails. */
@@ -20,7 +22,7 @@ export class MemberConnections {
   readonly #changes: Partial<ClientOptions>;
   readonly #connections = new Map<string, MemberConnection>();
 
-  /** The lines have the credentials and the options of `model`, but for `changes`. */
+  /** The connections have the credentials and the options of `model`, except for `changes`. */
   constructor(model: Client, changes: Partial<ClientOptions> = {}) {
     this.#model = model;
     this.#changes = changes;
@@ -33,7 +35,7 @@ export class MemberConnections {
     request: Init<Q>,
     timeoutMs: number,
   ): Promise<R> {
-    // Nobody would close a line that is opened now.
+    // Nobody would close a connection that is opened now.
     if (this.#model.isClosed) throw canceled();
     const { client, failed } = this.#connectionTo(endpoint);
     const context = { deadline: Deadline.in(timeoutMs), signal: failed.signal };
@@ -46,7 +48,7 @@ export class MemberConnections {
     return this.#connections.get(endpoint)?.client.isConnected === true;
   }
 
-  /** Closes the lines to all endpoints but `kept`. A later call opens its line again. */
+  /** Closes the connections to all endpoints except `kept`. A later call connects again. */
   close(kept: readonly string[] = []): void {
     for (const [endpoint, { client }] of this.#connections) {
       if (kept.includes(endpoint)) continue;
@@ -74,7 +76,7 @@ export class MemberConnections {
   }
 }
 
-/** Rethrows what is not the failure of a call. */
+/** Returns a `StatusError` as it is, and rethrows any other error. */
 export function asStatusError(error: unknown): StatusError {
   if (error instanceof StatusError) return error;
   throw error;

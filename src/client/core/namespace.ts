@@ -19,22 +19,25 @@ import { FROM_KEY, prefixEnd } from "./calls/kv.ts";
 
 /** Limit of nested transactions, which protects the stack. */
 const DEPTH_MAX = 1_000;
-/** From this length on, a nested message is not moved to make room for its length. */
+/**
+ * From this length on, a nested message gets five bytes for its length in advance, so that it need
+ * not be moved afterwards.
+ */
 const LONG_BYTES = 2 * 1024 * 1024;
 const LONG_LENGTH = new Uint8Array(5);
 const FIELD_NANOSECONDS = 400;
 const BYTE_NANOSECONDS = 0.5;
 
-/** The services whose keys are in the namespace. Permissions of roles name whole keys. */
+/** The services whose keys get the prefix. Auth is not among them: permissions name whole keys. */
 const SERVICES = /^\/(etcdserverpb\.(KV|Watch|Lease)|quordpb\.History)\//;
-/** In these services, all other fields of bytes hold keys. */
+/** In those services, every field of bytes holds a key, except the fields with these names. */
 const NOT_KEYS = new Set(["value", "cursor"]);
 
 /** Returns the new value of a field with a key; undefined drops the field. */
 type Rename = (key: Uint8Array, field: FieldInfo) => Uint8Array | undefined;
 
 /**
- * Puts a prefix before the keys of requests, and takes it from the keys of responses (etcd:
+ * Puts a prefix before the keys of requests, and removes it from the keys of responses (etcd:
  * `client/v3/namespace`). It works on encoded messages, so values are copied but never decoded.
  */
 export class Namespace {
@@ -49,12 +52,12 @@ export class Namespace {
     return this.prefix.length > 0 && SERVICES.test(path);
   }
 
-  /** Rewrites a request. A long one takes turns with other work. Rejects with ProtoError. */
+  /** Rewrites a request. A long one is rewritten in slices. Rejects with ProtoError. */
   enter(schema: Schema<unknown>, request: Uint8Array): Promise<Uint8Array> {
     return inTurns(this.#entering(schema, request));
   }
 
-  /** The same for the requests of a stream, which must keep their order. */
+  /** Like `enter`, but synchronous, because the requests of a stream must keep their order. */
   enterAtOnce(schema: Schema<unknown>, request: Uint8Array): Uint8Array {
     for (const slices = this.#entering(schema, request); ; ) {
       const step = slices.next();
@@ -104,8 +107,8 @@ function* renameKeys(
   };
   function* copy(schema: Schema<unknown>, reader: Reader, depth: number): Slices<void> {
     if (depth > DEPTH_MAX) throw new ProtoError("messages are nested too deep");
-    // In a transaction or a watch an empty key stands for the prefix itself, as in etcd. A key
-    // that the message does have comes later, and replaces this one.
+    // In a transaction or a watch an empty key stands for the prefix itself, as in etcd. So the
+    // prefix is written first. If the message has a key, that is written later and replaces it.
     const keyField =
       depth > 0 && schema !== api.KeyValue && schema.fields.find(({ name }) => name === "key");
     if (keyField) writeKey(EMPTY_BYTES, keyField);

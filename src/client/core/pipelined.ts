@@ -1,4 +1,4 @@
-/** Calls that are under way at a time. Each may hold an answer of the largest size in memory. */
+/** The most calls under way at a time. Each may hold an answer of the largest size in memory. */
 const WINDOW = 32;
 
 /** Yields the results of `work` in the order of the items, while the next items are worked on. */
@@ -10,7 +10,7 @@ export async function* pipelined<T, R>(
   const pending: Promise<R>[] = [];
   for await (const item of items) {
     const result = work(item);
-    // A failure is thrown when its turn comes, and must not count as unhandled until then.
+    // A failure is thrown when its result is yielded, and must not count as unhandled until then.
     result.catch(() => {});
     if (pending.push(result) === window) yield pending.shift()!;
   }

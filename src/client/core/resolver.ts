@@ -4,12 +4,12 @@ import { Deadline } from "./deadline.ts";
 import { parseEndpoint } from "./channel/endpoint.ts";
 import { nameToLookUp } from "./channel/socket.ts";
 
-/** Addresses are used for this long. The system's resolver does not tell the TTL of a record. */
+/** Addresses are used for this long. The system's resolver does not report the TTL of a record. */
 const FRESH_MS = 30_000;
-/** The same after a failure, which may mean that a member has moved. */
+/** After a failure, addresses are used only for this long, because a member may have moved. */
 const AFTER_FAILURE_MS = 1_000;
 const LOOK_UP_MS = 5_000;
-/** Further addresses of one name get no connection. */
+/** The most addresses of one name that are used. Any further ones are ignored. */
 const ADDRESSES_MAX = 32;
 
 /** One server: an endpoint, or one of the addresses of its name. */
@@ -18,13 +18,16 @@ export interface Target {
   readonly ip?: string | undefined;
 }
 
-/** The servers behind one endpoint. Without `lookUp`, the endpoint counts as one server. */
+/**
+ * Finds the servers that one endpoint stands for. Without `lookUp`, the endpoint counts as one
+ * server.
+ */
 export class Resolver {
   readonly endpoint: string;
   /** Empty until the first look-up has ended. */
   targets: readonly Target[];
   readonly #lookUp: ((signal: AbortSignal) => ReturnType<LookUp>) | undefined;
-  /** Infinity during a look-up. */
+  /** When the last look-up ended. Infinity during a look-up, so that no second one begins. */
   #resolvedAt = -Infinity;
   #needsRefresh = false;
 
@@ -42,7 +45,7 @@ export class Resolver {
     );
   }
 
-  /** Brings the next look-up forward. */
+  /** Makes the next look-up due sooner. */
   refreshSoon(): void {
     this.#needsRefresh = true;
   }
@@ -56,7 +59,7 @@ export class Resolver {
     const found = await within(this.#lookUp!(signal), limits).catch(() => []);
     const ips = [...new Set(found.map(({ address }) => address))].slice(0, ADDRESSES_MAX);
     if (ips.length > 0) this.targets = ips.map((ip) => ({ endpoint, ip }));
-    // Dialing the name itself reports why it has no address.
+    // No address is known. Dialing the name itself then fails with an error that says why.
     else if (this.targets.length === 0) this.targets = [{ endpoint }];
     this.#resolvedAt = performance.now();
   }

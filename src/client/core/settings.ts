@@ -1,6 +1,6 @@
 import { systemLookUp } from "../../wire/sockets/index.ts";
 
-/** The limits of messages are left to the members. */
+/** In effect no limit: the members enforce their own limits on the size of messages. */
 const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
 
 /** Options of a `Client` that lives as long as its program, as in `quord/client` and the agent. */
@@ -8,7 +8,7 @@ export const LONG_LIVED_CLIENT = {
   tls: undefined,
   lookUp: systemLookUp,
   prefersLeader: true,
-  // An ordinary election is over sooner, and makes no client connect again.
+  // An ordinary election takes less time than this, so it makes no client reconnect.
   leaderlessMs: 3_000,
   keepAliveMs: 0,
   keepAliveTimeoutMs: 0,

@@ -4,7 +4,7 @@ import type { Target } from "./resolver.ts";
 
 /** How long a member that has failed a call gets no calls, if there are other members. */
 const DEMOTED_MS = 1_000;
-/** Connections to one server. When all are full, calls wait for a free stream. */
+/** The most connections to one server. When all are full, calls wait for a free stream. */
 const CONNECTIONS_MAX = 64;
 
 /** One server and the connections to it. */
@@ -16,7 +16,7 @@ export class Slot {
   failures = 0;
   /** Why the last attempt to connect has failed; undefined after a success. */
   problem: string | undefined;
-  /** The server has been demoted without a break between these two times. */
+  /** The start and the end of the server's latest unbroken period of demotion. */
   demotedSince = 0;
   demotedUntil = 0;
   timer: Timer | undefined;

@@ -5,7 +5,10 @@ const WRITES = /\/(Put|DeleteRange|Txn|Rollback|Compact|LeaseRevoke)$/;
 
 /** Holds a client's writes back until its new watches know their first revision, and so see them. */
 export class WriteGate {
-  /** The end of all holds so far. A write waits for one promise, however many watches are new. */
+  /**
+   * Resolves when all holds so far have ended. So a write waits for one promise, however many
+   * watches are new.
+   */
   #opened: Promise<void> | undefined;
 
   /** Later writes wait until `work` has succeeded or failed. */
@@ -20,7 +23,10 @@ export class WriteGate {
     return this.#opened !== undefined && WRITES.test(path);
   }
 
-  /** Waits for the present holds, not for later ones. Rejects with `StatusError` at the limits. */
+  /**
+   * Waits for the present holds, not for later ones. Rejects with `StatusError` at the deadline or
+   * the signal of `context`.
+   */
   async pass(context: CallContext, lateError: () => Error): Promise<void> {
     if (this.#opened !== undefined) await within(this.#opened, context, lateError);
   }

@@ -1,6 +1,6 @@
 /**
- * The cache file of a catalog is text. Each line behind the first is a key and a value of the
- * layout, so that the file is read by the same rules as the cluster.
+ * The cache file of a catalog is text. Each line after the first holds a key and its value, as
+ * `layout.ts` defines them, so that the file is read by the same rules as the cluster.
  *
  *   {"version":1,"revision":812,"savedAt":1700000000000,"instances":1}
  *   services/api/10.0.0.7:80 {"Op":0,"Addr":"10.0.0.7:80","Metadata":null,"Version":1}
@@ -13,9 +13,9 @@ import { encodeRecord, isPassing, keyOf } from "./layout.ts";
 import type { Pair } from "./table.ts";
 
 const VERSION = 1;
-/** Writes begin at least this far apart, however often the directory changes. */
+/** The pause after each write of the file, however often the directory changes. */
 const SAVE_PAUSE_MS = 5_000;
-/** Other work runs after each piece of so many characters. */
+/** The file is written in pieces of this many characters. Other work runs between them. */
 const PIECE_LENGTH = 32 * 1024;
 const [NEWLINE, SPACE] = [0x0a, 0x20];
 
@@ -27,12 +27,15 @@ interface Source {
 
 interface Saved {
   readonly revision: number;
-  /** As `Date.now()`. */
+  /** When the file was saved, in milliseconds since 1970. */
   readonly savedAt: number;
   readonly pairs: Iterable<Pair>;
 }
 
-/** The last state on disk. Failures go to `onError`: the cluster is the real source. */
+/**
+ * Keeps the catalog's last state in a file. Failures only go to `onError`, because the file is just
+ * a cache of the cluster.
+ */
 export class CatalogFile {
   readonly #path: string;
   readonly #source: Source;
@@ -40,7 +43,9 @@ export class CatalogFile {
   readonly #closing = new AbortController();
   #isDue = false;
   #isFailing = false;
-  /** Undefined while no write, and no pause behind one, is under way. */
+  /**
+   * The loop that writes the file. Undefined unless a write, or the pause after one, is under way.
+   */
   #saving: Promise<void> | undefined;
 
   constructor(path: string, source: Source, onError: (error: Error) => void) {
@@ -70,7 +75,7 @@ export class CatalogFile {
     this.#saving ??= this.#saveWhileDue();
   }
 
-  /** Writes what is due at once. */
+  /** Writes any unsaved change now, without waiting for the end of the pause. */
   async close(): Promise<void> {
     this.#closing.abort();
     await this.#saving;
@@ -88,7 +93,8 @@ export class CatalogFile {
 
   async #save(): Promise<void> {
     const source = this.#source;
-    // A change replaces a service's array, so these stay as they are during the write.
+    // The catalog replaces a service's array and never edits it, so these arrays cannot change
+    // during the write.
     const services = Array.from(source.names(), (name) => source.instances(name));
     try {
       await replacePrivateFile(this.#path, piecesOf(source.revision, services));
@@ -118,7 +124,7 @@ function* piecesOf(revision: number, services: (readonly Instance[])[]): Generat
   yield piece;
 }
 
-/** Leaves out a last line that has no end. */
+/** Yields the lines of the file, except a last line that lacks its newline. */
 function* linesOf(file: Buffer): Generator<Buffer> {
   for (let at = 0, end; (end = file.indexOf(NEWLINE, at)) >= 0; at = end + 1)
     yield file.subarray(at, end);

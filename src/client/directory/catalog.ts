@@ -12,51 +12,55 @@ import { DIRECTORY } from "./layout.ts";
 import { type Listing, NOTHING, Table } from "./table.ts";
 
 const PAGE_SIZE = 500;
-/** Time for one read. */
+/** The timeout of one read. */
 const READ_MS = 5_000;
-/** An ordinary election, or the restart of one member, is over sooner. */
+/**
+ * The cluster must be unreachable for this long to count as an outage. An ordinary election, or the
+ * restart of one member, takes less time.
+ */
 const OUTAGE_MS = 2_500;
 
 /**
- * One watched copy of the whole directory. It shows the state of one revision, and for some seconds
- * after an outage also the instances whose owners may still return.
+ * A copy of the whole directory that one watch keeps up to date. The copy shows the state of one
+ * revision. For some seconds after an outage, it also shows instances that the cluster has lost,
+ * because their owners may still register them again.
  */
 export interface CatalogView {
-  /** False until the first read, or the cache file, is in. */
+  /** False until the first read of the cluster has ended, or the cache file has been loaded. */
   readonly isReady: boolean;
-  /** True while the copy does not follow the cluster. The last state stays. */
+  /** True while the copy gets no changes from the cluster. It then keeps its last state. */
   readonly isStale: boolean;
   readonly revision: number;
   /** The services that have an instance, in any health, in no order. */
   names(): Iterable<string>;
-  /** All instances, by address. A change replaces the array. */
+  /** All instances of a service, sorted by address. A change replaces the array. */
   instances(service: string): readonly Instance[];
-  /** The same for the passing ones. */
+  /** Like `instances`, but only those whose health is "passing". */
   healthy(service: string): readonly Instance[];
   /**
-   * Calls `onChange` with the services that have changed, and with none if only `isReady` or
-   * `isStale` has. Returns the function that ends the calls.
+   * Calls `onChange` with the names of the services that have changed. The set is empty if only
+   * `isReady` or `isStale` has changed. Returns a function that unsubscribes.
    */
   subscribe(onChange: (services: ReadonlySet<string>) => void): () => void;
 }
 
 export interface CatalogOptions {
-  /** Keeps the last state, for a start while the cluster is away. */
+  /** The path of a file that keeps the last state, for a start while the cluster is unreachable. */
   readonly cacheFile?: string | undefined;
   /**
-   * Gets `BrokenRecord`, failures of the cache file, and `StatusError` of the cluster. A failure
-   * that lasts is reported once, and the catalog goes on trying.
+   * Called with each `BrokenRecord`, with failures of the cache file, and with a `StatusError` of
+   * the cluster. A failure that repeats is reported once, and the catalog keeps trying.
    */
   readonly onError: (error: Error) => void;
 }
 
-/** Lists the directory once for each connection, and otherwise only watches it. */
+/** Reads the whole directory once for each watch stream, and then applies the watch's events. */
 export class Catalog implements CatalogView {
   isReady = false;
   revision = 0;
-  /** When the copy ceased to follow the cluster, as `Date.now()`. Undefined while it follows. */
+  /** When the copy became stale, in milliseconds since 1970. Undefined while it is not stale. */
   staleSince: number | undefined = Date.now();
-  /** Resolves when the cache file is in, or there is none to use. */
+  /** Resolves when the cache file has been loaded, or when there is no usable cache file. */
   readonly cacheLoaded: Promise<void>;
   readonly #client: Client;
   readonly #table: Table;
@@ -66,7 +70,7 @@ export class Catalog implements CatalogView {
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
   readonly #failures = new RepeatedFailures();
-  /** When the present absence of the cluster begins to count as an outage. */
+  /** If the cluster is still unreachable at this time, that counts as an outage. */
   #outageAt = Deadline.in(OUTAGE_MS);
   #grace: GracePeriod | undefined;
   #lastChange: Promise<unknown> = Promise.resolve();
@@ -104,7 +108,7 @@ export class Catalog implements CatalogView {
   /** Resolves when the cache file has the last state. The client stays open. */
   async close(): Promise<void> {
     this.#subscribers.clear();
-    // The next start counts the age of its state from this save.
+    // The next start takes the time of this save as the time at which its state became stale.
     if (!this.isStale) this.#file?.saveSoon();
     this.#closing.abort();
     await this.#running;
@@ -141,19 +145,22 @@ export class Catalog implements CatalogView {
     return { signal: this.#closing.signal, deadline: Deadline.in(READ_MS), requireLeader: true };
   }
 
-  /** What changes the table. */
+  /** The target of puts and deletes: the grace period while there is one, otherwise the table. */
   get #editor(): GracePeriod | Table {
     return this.#grace ?? this.#table;
   }
 
-  /** Runs a change of the table after those before it, so that none is published in part. */
+  /** Runs changes of the table one at a time, so that no half-made change is published. */
   #inOrder<T>(change: () => Promise<T>): Promise<T> {
     const result = this.#lastChange.then(change);
     this.#lastChange = result.catch(() => {});
     return result;
   }
 
-  /** Drops the records that are still missing. If the copy is stale by then, the next list does. */
+  /**
+   * Waits for the end of the grace period, and then drops the records that are still missing. If
+   * the copy is stale by then, the next `#list` drops them.
+   */
   async #endLater(grace: GracePeriod): Promise<void> {
     const { signal } = this.#closing;
     await grace.awaitOwners(signal);
@@ -166,7 +173,10 @@ export class Catalog implements CatalogView {
     });
   }
 
-  /** A list that fails leaves the table half changed. Nothing is published before the next list. */
+  /**
+   * Reads the whole directory into the table, and returns the revision of the read. A failure
+   * leaves the table half changed, but nothing is published until a later `#list` succeeds.
+   */
   async #list(): Promise<number> {
     const grace = this.isReady && this.#outageAt.expired ? new GracePeriod(this.#table) : undefined;
     this.#grace = grace ?? this.#grace;
@@ -195,7 +205,10 @@ export class Catalog implements CatalogView {
     await this.#publish({ revision: events.at(-1)!.kv!.modRevision, staleSince: undefined });
   }
 
-  /** Prepares the new listings in slices, and shows them all at once, with a new `state`. */
+  /**
+   * Builds the listings of changed services in slices, and then makes them visible all at once,
+   * together with the new `state`.
+   */
   async #publish(state?: Pick<Catalog, "revision" | "staleSince">): Promise<void> {
     const fresh = new Map<string, Listing>();
     await eachInSlices(this.#table.changed, (service) => {
@@ -217,7 +230,7 @@ export class Catalog implements CatalogView {
     this.#notify(new Set(fresh.keys()));
   }
 
-  /** A subscriber that throws is an uncaught exception, as with any listener. */
+  /** If a subscriber throws, that is an uncaught exception, as with any event listener. */
   #notify(services: ReadonlySet<string>): void {
     for (const onChange of this.#subscribers) queueMicrotask(() => onChange(services));
   }

@@ -14,7 +14,10 @@ import {
 } from "./layout.ts";
 import type { Listing } from "./table.ts";
 
-/** A record, and the key that it has on the other shelf. */
+/**
+ * The stored record of an instance. `oppositeKey` is the key to which the record would move: under
+ * `services-down/` if it is now under `services/`, and the other way round.
+ */
 export interface StoredRecord {
   readonly pair: api.KeyValue;
   readonly address: string;
@@ -27,7 +30,10 @@ export interface StoredRecord {
 
 type Ops = Init<api.RequestOp>[];
 
-/** An order for `drain`. A second drain of an address keeps what the first has noted. */
+/**
+ * Builds the argument of `drain`. If the address is drained already, the time of that drain is
+ * kept, and so is its reason unless a new one is given.
+ */
 export function drainOrder({ service, address }: Named, reason: string, before: Listing): Drain {
   const { since = new Date().toISOString().replace(/\.\d+/, ""), reason: noted = "" } =
     before.drains.find((each) => each.address === address) ?? {};
@@ -35,9 +41,9 @@ export function drainOrder({ service, address }: Named, reason: string, before: 
 }
 
 /**
- * Sets the mark that keeps owners from offering an address, and takes its records away from
- * consumers in the same transaction. The records stay on their owners' leases. Rejects with
- * `StatusError`.
+ * Drains an address. One transaction writes the drain mark, which stops owners from storing the
+ * address under `services/`, and moves its records to `services-down/`, where they get no traffic.
+ * The records stay on their owners' leases. Rejects with `StatusError`.
  */
 export function drain(client: Client, order: Drain, context: CallContext): Promise<void> {
   return change(client, order, context, (records) => [
@@ -46,13 +52,13 @@ export function drain(client: Client, order: Drain, context: CallContext): Promi
   ]);
 }
 
-/** Undoes `drain`. An instance that its owner calls failing stays down. */
+/** Undoes `drain`. An instance whose owner reports it as failing stays under `services-down/`. */
 export function undrain(client: Client, named: Named, context: CallContext): Promise<void> {
   return change(client, named, context, (records) => {
     const ops: Ops = [{ requestDeleteRange: { key: keyOf("mark", named) } }];
     for (const record of records) {
       if (record.isUp || record.verdict !== "passing") continue;
-      // An owner that knows no drains may have written a newer record meanwhile.
+      // An owner that ignores drain marks may have written a newer record under `services/`.
       const isOutdated = records.some(({ pair }) => equalBytes(pair.key, record.oppositeKey));
       ops.push(...(isOutdated ? [{ requestDeleteRange: { key: record.pair.key } }] : move(record)));
     }
@@ -63,7 +69,10 @@ export function undrain(client: Client, named: Named, context: CallContext): Pro
 const move = ({ pair, oppositeKey }: StoredRecord): Ops =>
   moveOps(pair.key, { key: oppositeKey, value: pair.value, lease: pair.lease });
 
-/** Plans again whenever an owner has written between the read and the transaction. */
+/**
+ * Reads the records of an address, and commits the operations that `plan` returns for them. Starts
+ * over if an owner has written between the read and the transaction.
+ */
 async function change(
   client: Client,
   named: Named,
@@ -92,7 +101,7 @@ async function change(
   }
 }
 
-/** What a key of `readTxn` holds. Undefined for a mark and for a broken record. */
+/** Decodes a pair from the answer to `readTxn`. Undefined for a drain mark or a broken record. */
 export function recordOf(pair: api.KeyValue): StoredRecord | undefined {
   const key = bytesToAnyText(pair.key);
   const parts = keyPartsOf(key)!;

@@ -2,18 +2,22 @@ import { sleep } from "../../common/timers/index.ts";
 import { oppositeKeyOf } from "./layout.ts";
 import type { Pair, Table } from "./table.ts";
 
-/** Time for owners to connect. Each further second must bring instances back. */
+/**
+ * The time for owners to reconnect. After it, the grace period goes on second by second, for as
+ * long as each second brings an instance back.
+ */
 const RETURN_MS = 3_000;
 const RETURN_SECONDS_MAX = 30;
 
 /**
- * The first seconds after an outage. A cluster that was frozen, restored, or cut off from all
- * owners comes back without leases. So a record that has vanished without a trace stays in the
- * table while its owner may still return. All other changes, such as a failed check, count at once.
+ * The grace period after an outage. A cluster that was frozen, restored, or cut off from all owners
+ * comes back without their leases, and so without their records. During the grace period, a record
+ * that is under neither of its two keys stays in the table, because its owner may still register it
+ * again. All other changes, such as a failed check, take effect at once.
  */
 export class GracePeriod {
   readonly #table: Table;
-  /** The keys that only the table still has. */
+  /** The keys that the table keeps although the cluster no longer has them. */
   readonly #missing = new Set<string>();
   #hasReturns = false;
 
@@ -26,7 +30,10 @@ export class GracePeriod {
     return this.#missing;
   }
 
-  /** As `Table.put`. An owner may return with another verdict, and so under the other key. */
+  /**
+   * Like `Table.put`. A missing record also counts as returned if it comes back under its opposite
+   * key, which happens when its health has changed.
+   */
   put(pair: Pair): string {
     const key = this.#table.put(pair);
     const oppositeKey = oppositeKeyOf(key);
@@ -38,14 +45,17 @@ export class GracePeriod {
     return key;
   }
 
-  /** As `Table.delete` for a mark, and for a record that has moved. Keeps any other record. */
+  /**
+   * Deletes a drain mark, or a record that has moved to its opposite key. Any other record stays in
+   * the table, and is noted as missing.
+   */
   delete(key: string): void {
     const oppositeKey = oppositeKeyOf(key);
     if (oppositeKey === undefined || this.#table.has(oppositeKey)) this.#table.delete(key);
     else this.#missing.add(key);
   }
 
-  /** Resolves when owners have ceased to return, or the signal aborts. */
+  /** Resolves when missing records have stopped coming back, or when the signal aborts. */
   async awaitOwners(signal: AbortSignal): Promise<void> {
     await sleep(RETURN_MS, signal);
     let secondsLeft = RETURN_SECONDS_MAX;

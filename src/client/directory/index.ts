@@ -2,8 +2,9 @@
  * The directory of services: one layout of keys that the agent, `/v1/`, quordctl, `quord/client`
  * and Go's gRPC resolver share. docs/reference/services.md describes it. In reading order:
  * `instance.ts` has the types and the rules for names; `layout.ts` the keys, records and
- * transactions; `table.ts` joins records to instances. Owners use `registrar.ts` and
- * `reason.ts`, consumers `catalog.ts` with its `grace.ts`, and operators `rows.ts` and `drain.ts`.
+ * transactions; `table.ts` joins records to instances. Owners (the processes that register
+ * instances) use `registrar.ts` and `reason.ts`, consumers `catalog.ts` with its `grace.ts`, and
+ * operators `rows.ts` and `drain.ts`.
  */
 export { Catalog, type CatalogOptions, type CatalogView } from "./catalog.ts";
 export { drain, drainOrder, type StoredRecord, recordOf, undrain } from "./drain.ts";

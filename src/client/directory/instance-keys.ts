@@ -3,7 +3,7 @@ import { api, type Init } from "../../wire/proto/index.ts";
 import type { Offer } from "./instance.ts";
 import { encodeRecord, isPassing, keyOf, type Named, type KeyRoot, KEY_ROOTS } from "./layout.ts";
 
-/** The keys of one instance, as the cluster has them. */
+/** The stored pairs of one instance, one for each root. A missing key is undefined. */
 export type InstanceKeys = Readonly<Record<KeyRoot, api.KeyValue | undefined>>;
 
 /** Reads the keys of instances at one revision, for `instanceKeysOf`. */
@@ -20,7 +20,10 @@ export function instanceKeysOf({ responses }: api.TxnResponse): InstanceKeys[] {
   });
 }
 
-/** The record to which `storeTxn` would write the same bytes, on whatever lease it is. */
+/**
+ * The stored record, if `storeTxn` would write the same value to the same key. Its lease may
+ * differ. Otherwise undefined.
+ */
 export function unchangedRecord(
   offer: Offer,
   instanceKeys: InstanceKeys,

@@ -17,7 +17,7 @@ export interface Instance {
   readonly reason: string;
 }
 
-/** An instance as its owner offers it. Every `Instance` is an offer. */
+/** An instance as its owner registers it. Every `Instance` is also a valid `Offer`. */
 export interface Offer {
   readonly service: string;
   readonly address: string;
@@ -34,11 +34,11 @@ export interface Drain {
   readonly service: string;
   readonly address: string;
   readonly reason: string;
-  /** RFC 3339. Empty if the mark does not say. */
+  /** When the drain began, in RFC 3339. Empty if the drain mark has no time. */
   readonly since: string;
 }
 
-/** Every agent holds every instance in memory. */
+/** The limit on an instance's tags and metadata. Every agent holds every instance in memory. */
 const DESCRIPTION_BYTES_MAX = 16 * 1024;
 const HOST_LENGTH_MAX = 253;
 
@@ -61,7 +61,7 @@ export function hostPortOf(address: string): HostPort | undefined {
   if (parts === undefined) return undefined;
   const { host, port } = parts;
   if (port < 1 || port > 65_535 || !address.endsWith(`:${port}`)) return undefined;
-  // A zone means nothing on another machine.
+  // An IPv6 zone, as in `%eth0`, means nothing on another machine, so it is refused.
   if (address.startsWith("[")) return isIP(host) === 6 && !host.includes("%") ? parts : undefined;
   return isIP(host) === 4 || isHostName(host) ? parts : undefined;
 }
@@ -77,14 +77,17 @@ export function offerProblem({ service, address, tags, metadata }: Offer): strin
   return `tags and metadata take ${bytes} bytes, but may take ${DESCRIPTION_BYTES_MAX}`;
 }
 
-/** A name that ends in a number is a mistyped IPv4 address. Containers' names have underscores. */
+/**
+ * Whether a text is a DNS name. A last label of only digits is refused, as a mistyped IPv4 address.
+ * Underscores are allowed, because the names of containers have them.
+ */
 export function isHostName(host: string): boolean {
   if (host.length > HOST_LENGTH_MAX) return false;
   const labels = host.replace(/\.$/, "").split(".");
   return labels.every((label) => /^\w[\w-]{0,62}$/.test(label)) && /\D/.test(labels.at(-1)!);
 }
 
-/** A user's or a stranger's text, fit for a message. */
+/** Shortens and quotes an untrusted text for an error message. */
 export function shown(text: string): string {
   return quoteText(text.length > 400 ? `${text.slice(0, 400)}…` : text);
 }

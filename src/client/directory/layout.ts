@@ -9,10 +9,10 @@
  *            "Tags":[],"Meta":{},"Health":"","Reason":""}
  *   mark    {"Version":1,"Reason":"","Since":""}
  *
- * Go's resolver takes every key under `services/NAME/`, so health has to be a place, not a field.
- * `Health` is only the owner's own verdict: it says where the record belongs when a drain ends.
- * `Metadata` stays null: older resolvers, such as 3.5.16, hand that field to gRPC, which compares it
- * with `==` and so panics on a map.
+ * Go's resolver sends traffic to every key under `services/NAME/`, so the key has to show the
+ * health; a field would not do. The field `Health` is only the owner's own verdict, and says where
+ * the record belongs when a drain ends. `Metadata` stays null: older resolvers, such as that of
+ * 3.5.16, hand the field to gRPC, which compares it with `==` and so panics on a map.
  */
 import { bytesToText, textToBytes } from "../../common/base/index.ts";
 import { api, type Init, type KeyRange } from "../../wire/proto/index.ts";
@@ -26,7 +26,10 @@ import {
   shown,
 } from "./instance.ts";
 
-/** A later version may add fields. A reader refuses a higher number. */
+/**
+ * The version of the record format. Later releases may add fields, which readers ignore. A reader
+ * refuses a record with a higher version.
+ */
 const VERSION = 1;
 const REASON_LENGTH_MAX = 500;
 const ROOTS = { down: "services-down/", mark: "services-drained/", up: "services/" } as const;
@@ -36,7 +39,10 @@ const NO_METADATA: Instance["metadata"] = Object.freeze({});
 export type KeyRoot = keyof typeof ROOTS;
 export const KEY_ROOTS = Object.keys(ROOTS) as readonly KeyRoot[];
 
-/** One range, so that one watch sees a move whole. It also has strangers, such as `services.json`. */
+/**
+ * One range covers all three roots, so that one watch sees both halves of a record's move. The
+ * range also contains unrelated keys, such as `services.json`.
+ */
 export const DIRECTORY: KeyRange = {
   key: textToBytes(ROOTS.down),
   rangeEnd: prefixEnd(textToBytes(ROOTS.up)),
@@ -45,7 +51,9 @@ export const DIRECTORY: KeyRange = {
 export type Named = Pick<Instance, "service" | "address">;
 type Txn = Init<api.TxnRequest>;
 
-/** The parts of a key. Go's programs choose `id` freely; for all others it is the address. */
+/**
+ * The parts of a key. `id` is the instance's address, except that Go programs may choose any text.
+ */
 export interface KeyParts {
   readonly root: KeyRoot;
   readonly service: string;
@@ -73,7 +81,10 @@ export function keyPartsOf(key: string): KeyParts | undefined {
   return { root, service, id: rest.join("/") };
 }
 
-/** The key that a record has on the other shelf. Undefined for a key that holds no record. */
+/**
+ * Maps a key under `services/` to the same key under `services-down/`, and the other way round.
+ * Undefined for any other key.
+ */
 export function oppositeKeyOf(key: string): string | undefined {
   if (key.startsWith(ROOTS.up)) return ROOTS.down + key.slice(ROOTS.up.length);
   return key.startsWith(ROOTS.down) ? ROOTS.up + key.slice(ROOTS.down.length) : undefined;
@@ -97,7 +108,10 @@ export function encodeMark({ reason, since }: Drain): Uint8Array {
   return textToBytes(JSON.stringify({ Version: VERSION, Reason: shortened(reason), Since: since }));
 }
 
-/** The instance with its owner's verdict, wherever the record lies. Throws the problem. */
+/**
+ * Decodes a record. Its `health` is the owner's verdict, whichever root the key is under. Throws an
+ * error that says what is wrong with the record.
+ */
 export function decodeRecord({ service, id }: KeyParts, value: Uint8Array): Instance {
   refuse(id === "" ? "its form is not ROOT/NAME/ADDRESS" : nameProblem(service));
   const { Addr, Metadata, Version, Tags, Meta, Health, Reason } = objectOf(value);
@@ -112,7 +126,10 @@ export function decodeRecord({ service, id }: KeyParts, value: Uint8Array): Inst
   return { service, address: Addr, tags, metadata, health, reason: textOrEmpty(Reason) };
 }
 
-/** Owners only ask whether a mark exists, so any value drains. Throws for a wrong key. */
+/**
+ * Decodes a drain mark. Owners only check that a mark exists, so a mark with any value drains.
+ * Throws for a malformed key.
+ */
 export function decodeMark({ service, id }: KeyParts, value: Uint8Array): Drain {
   refuse(nameProblem(service) ?? addressProblem(id));
   try {
@@ -124,8 +141,9 @@ export function decodeMark({ service, id }: KeyParts, value: Uint8Array): Drain 
 }
 
 /**
- * Stores an instance on a lease, where its health and an operator's mark say. `succeeded` is false
- * if it is drained. The offer must have no `offerProblem`.
+ * Stores an instance on a lease: under `services/` if it is passing and has no drain mark,
+ * otherwise under `services-down/`. The answer's `succeeded` is false if the instance is drained.
+ * The offer must have no `offerProblem`.
  */
 export function storeTxn(offer: Offer, lease: bigint): Txn {
   const value = encodeRecord(offer);
@@ -138,7 +156,7 @@ export function storeTxn(offer: Offer, lease: bigint): Txn {
   };
 }
 
-/** Deletes the record of an instance, whoever owns it. A drain stays. */
+/** Deletes the record of an instance, whoever owns it. Its drain mark is not deleted. */
 export function removeTxn(instance: Named): Txn {
   const keys = [keyOf("up", instance), keyOf("down", instance)];
   return { success: keys.map((key) => ({ requestDeleteRange: { key } })) };
@@ -169,17 +187,23 @@ function objectOf(value: Uint8Array): Record<string, unknown> {
   try {
     return (/\d{16}/.test(text) ? JSON.parse(text, keepDigits) : JSON.parse(text)) ?? {};
   } catch {
-    // The parser's message quotes the value.
+    // The parser's own message is not used, because it quotes the value.
     throw new Error("the value is not JSON");
   }
 }
 
-/** Go's programs put 64-bit ids into metadata, which a number would round. */
+/**
+ * A reviver that keeps large integers as text. Go programs put 64-bit ids into metadata, and a
+ * JavaScript number would round them.
+ */
 function keepDigits(_name: string, value: unknown, context?: { source?: string }): unknown {
   return Number.isInteger(value) && !Number.isSafeInteger(value) ? context?.source : value;
 }
 
-/** The fields of an object, each as text or JSON. Any other JSON becomes the field `value`. */
+/**
+ * Turns metadata into fields of text: a string stays as it is, and any other value becomes its
+ * JSON. Metadata that is not an object becomes one field named `value`.
+ */
 function textsOf(metadata: unknown): Instance["metadata"] {
   if (metadata === undefined || metadata === null) return NO_METADATA;
   const isObject = typeof metadata === "object" && !Array.isArray(metadata);

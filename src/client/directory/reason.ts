@@ -1,13 +1,17 @@
-/** A check that alternates between causes writes no more often than this. */
+/**
+ * The shortest time between two writes of a new cause, even if a check alternates between causes.
+ */
 const CAUSE_PAUSE_MS = 5_000;
-/** Other changes of the text wait this long at first, and twice as long each time. */
+/**
+ * The pause before a changed text with the same cause is stored. It doubles with each such write.
+ */
 const DETAIL_PAUSE_MS = { first: 60_000, max: 3_600_000 } as const;
 
 /**
- * The reason that is stored for an instance while it keeps failing. A check's text may hold a time
- * or a count that differs at each run, and each stored reason is a write to the cluster. So a new
- * cause replaces the reason when two runs in a row have had it, and other changes only rarely.
- * Times are milliseconds of a monotonic clock.
+ * Limits how often the reason of a failing instance is rewritten. A check's text may contain a time
+ * or a count that differs at each run, and each new reason is a write to the cluster. So a new
+ * cause (see `causeOf`) replaces the stored reason once two runs in a row have reported it, and
+ * other changes of the text are stored only rarely. Times are milliseconds of a monotonic clock.
  */
 export class StoredReason {
   #text: string;
@@ -35,7 +39,10 @@ export class StoredReason {
   }
 }
 
-/** A reason without its numbers, times and ids. A status of HTTP or of a program is kept. */
+/**
+ * The cause is the reason with its numbers, times and ids masked. An HTTP status or an exit status
+ * is not masked.
+ */
 function causeOf(reason: string): string {
   return reason.replace(/(status \d+)|[\w.:+-]+/g, (word, status?: string) =>
     status === undefined && /\d/.test(word) ? "#" : word,

@@ -24,29 +24,41 @@ import {
   withdrawals,
 } from "./instance-keys.ts";
 
-/** Instances of one transaction. Each takes three of the 128 operations that members permit. */
+/** The most instances in one transaction. Each takes three operations, and members permit 128. */
 const BATCH_SIZE = 40;
-/** So often one batch is compared with the cluster, and refused writes are tried again. */
+/**
+ * The interval of the audit, which compares one batch of instances with the cluster, and retries
+ * refused writes.
+ */
 const AUDIT_MS = 5_000;
 const RETRY_MS = 250;
-/** Time for one call. A write that went to a failed leader would otherwise take many seconds. */
+/**
+ * The timeout of one call. Without it, a write that went to a failed leader would take many
+ * seconds.
+ */
 const CALL_MS = 2_000;
 const RIVAL = "another owner has registered this instance, so this one stands by";
 
 export interface RegistrarOptions {
-  /** The instances leave this long after the last renewal. The lease is renewed thrice in a TTL. */
+  /**
+   * The instances expire this long after the last renewal. The lease is renewed three times in each
+   * TTL.
+   */
   readonly ttlSeconds: number;
-  /** Gets a failure that lasts once. The registrar goes on trying. */
+  /** Called with failures; a failure that repeats is reported once. The registrar keeps trying. */
   readonly onError: (error: Error) => void;
 }
 
-/** An instance that the registrar answers for. */
+/** An instance that this registrar has to keep in the directory, or to remove from it. */
 interface OwnedInstance extends Named {
   /** Undefined for an instance that is to be removed. */
   readonly offer: Offer | undefined;
-  /** False until the offer has been stored on the present lease. Until then it displaces rivals. */
+  /**
+   * False until the offer has been stored on the current lease. While false, the registrar
+   * overwrites another owner's record of the instance.
+   */
   isSettled: boolean;
-  /** What was last reported about this instance. */
+  /** The message that `onError` last got for this instance, so that it is not repeated. */
   problem?: string | undefined;
 }
 
@@ -54,21 +66,30 @@ interface OwnedInstance extends Named {
  * Keeps the instances of one owner in the directory, on one lease.
  *
  * The registrar reads before it writes, and writes only what differs. It needs no watch: an
- * operator's drain moves the record itself, and a slow audit finds keys that were deleted or
- * restored. The last owner to store a change holds an instance. An earlier owner stands by until
- * the record is gone, so two owners never fight.
+ * operator's drain moves the record without the owner's help, and a periodic audit finds keys that
+ * were deleted or restored. If two owners register the same instance, the last one to store a
+ * change holds it. The earlier owner waits until the record is gone, so the two never keep
+ * overwriting each other.
  */
 export class Registrar {
   readonly #client: Client;
   readonly #onError: (error: Error) => void;
   readonly #lease: ResumableLease;
-  /** Short enough to keep a borrowed lease alive: see `#fallBackWhenFull`. */
+  /**
+   * The pause between attempts while the database is full. It is short enough to keep the previous
+   * owner's lease alive: see `#fallBackWhenFull`.
+   */
   readonly #fullRetryMs: number;
-  /** By `idOf`. The audit takes them from the front, and puts them at the end. */
+  /**
+   * Keyed by `idOf`. The audit takes a batch from the front of the map, and moves it to the end.
+   */
   readonly #instances = new Map<string, OwnedInstance>();
-  /** Those to compare with the cluster in the next round. */
+  /** The ids of the instances to compare with the cluster in the next round. */
   readonly #due = new Set<string>();
-  /** Those that may be on the lease. A refused removal of one of them is tried again. */
+  /**
+   * The ids of the instances whose records may be on the lease. If the removal of one of these is
+   * refused, it is tried again.
+   */
   readonly #written = new Set<string>();
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
@@ -83,20 +104,21 @@ export class Registrar {
     this.#lease = new ResumableLease(client, {
       ttlSeconds,
       onEnd: () => this.#pause.abort(),
-      // Only a broken stream is a sure sign of a restore from a backup.
+      // Every restore from a backup breaks the stream, and no other sign of it is reliable. So all
+      // instances are checked for each new stream.
       onStream: () => this.#review(this.#instances.keys()),
     });
     this.#running = this.#run();
   }
 
-  /** Whether all that was set is stored, and the lease is sure to live. */
+  /** Whether all instances are stored, and the lease is known not to have expired. */
   get isRegistered(): boolean {
     return this.#instances.size === 0 || (this.#lease.isAlive && this.#isSettled);
   }
 
   /**
    * Adds or changes an instance, and stores it soon. Each new reason is a write, so pass a check's
-   * output through `StoredReason`. Throws TypeError with the `offerProblem`.
+   * output through `StoredReason`. Throws a TypeError if the offer has an `offerProblem`.
    */
   set(offer: Offer): void {
     const problem = offerProblem(offer);
@@ -118,8 +140,8 @@ export class Registrar {
   }
 
   /**
-   * Resolves when all changes are stored, and waits through outages for that. Rejects with
-   * `StatusError` when the cluster refuses one, or at `close`.
+   * Resolves when all changes are stored; during an outage it keeps waiting. Rejects with
+   * `StatusError` when the cluster refuses a change, or when the registrar is closed.
    */
   async flush(): Promise<void> {
     if (this.#closing.signal.aborted) throw canceled();
@@ -130,8 +152,9 @@ export class Registrar {
   }
 
   /**
-   * With `withdraw` the instances leave at once, or with the lease if the cluster is away. Without
-   * it they stay for at least two thirds of the TTL, in which the next owner can take them over.
+   * With `withdraw`, the instances are removed at once, or when the lease expires if the cluster is
+   * unreachable. Without `withdraw` they stay for at least two thirds of the TTL, and the next
+   * owner can take them over in that time.
    */
   async close({ withdraw }: { readonly withdraw: boolean }): Promise<void> {
     this.#closing.abort();
@@ -174,7 +197,8 @@ export class Registrar {
         if (!(error instanceof StatusError)) throw error;
         if (error.is("leaseNotFound")) this.#lease.release();
         else if (!signal.aborted) this.#fail(error);
-        // A full database may last for hours, but a change must not wait.
+        // The database may stay full for hours, so retries are slow. A change of an instance ends
+        // this pause early.
         if (isFull(error)) await sleep(this.#fullRetryMs, this.#pause.signal);
         else await sleep(isTransient(error) ? RETRY_MS : CALL_MS, signal);
       }
@@ -193,7 +217,10 @@ export class Registrar {
     }
   }
 
-  /** A full database fails the round only at its end, because each batch has deletes to make. */
+  /**
+   * Reconciles all due instances, batch by batch. If the database is full, the error is thrown only
+   * after the last batch, because every batch may have deletes, which still succeed.
+   */
   async #round(): Promise<void> {
     if (this.#instances.size === 0) return;
     let full = this.#lease.isRenewed ? undefined : await noteFull(this.#obtainLease());
@@ -221,7 +248,10 @@ export class Registrar {
     });
   }
 
-  /** Halves a refused batch, so that a forbidden instance or a lower limit stops no other. */
+  /**
+   * Reconciles a batch. A refused batch is tried again in halves, so that one forbidden instance,
+   * or a lower limit on operations, does not block the other instances.
+   */
   async #reconcileOrSplit(batch: readonly OwnedInstance[]): Promise<void> {
     try {
       await this.#reconcile(batch);
@@ -271,8 +301,9 @@ export class Registrar {
   }
 
   /**
-   * A full database refuses grants and puts, but deletes and renews. So a failing instance leaves
-   * without a trace, and a passing one stays on the lease of the owner before this one.
+   * Does what is still possible while the database is full: it refuses grants and puts, but accepts
+   * deletes and renewals. So the record of a failing instance is deleted instead of moved, and the
+   * record of a passing instance is kept alive by renewing the lease of its previous owner.
    */
   async #fallBackWhenFull(unstored: ReadonlyMap<OwnedInstance, InstanceKeys>): Promise<void> {
     const success: Init<api.RequestOp>[] = [];
@@ -329,7 +360,7 @@ const isFull = (error: unknown): error is StatusError =>
 const isTransient = (error: StatusError): boolean =>
   error.isOutage || error.is("leaseNotFound") || error.is("tooManyRequests");
 
-/** Resolves to the error of a full database, where the work would reject with it. */
+/** Resolves with the error if `work` fails because the database is full. Other errors reject. */
 function noteFull(work: Promise<void>): Promise<StatusError | undefined> {
   return work.then(
     () => undefined,

@@ -1,7 +1,13 @@
-/** Messages may name a connection's port, so an outage can have any number of them. */
+/**
+ * The most messages that are reported in one outage. A message may contain the port of a
+ * connection, so an outage can produce any number of different ones.
+ */
 const MESSAGES_MAX = 16;
 
-/** Tells which failures are news. The attempts of an outage fail in a few ways, over and over. */
+/**
+ * Remembers the failures of one outage, so that each is reported only once. The attempts during an
+ * outage fail with the same few messages over and over.
+ */
 export class RepeatedFailures {
   readonly #messages = new Set<string>();
 
@@ -11,7 +17,7 @@ export class RepeatedFailures {
     return true;
   }
 
-  /** An attempt has succeeded. */
+  /** Call when an attempt has succeeded. Forgets all failures, so they can be reported again. */
   end(): void {
     this.#messages.clear();
   }

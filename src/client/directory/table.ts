@@ -4,12 +4,12 @@ import type { api } from "../../wire/proto/index.ts";
 import type { Drain, Instance } from "./instance.ts";
 import { BrokenRecord, decodeMark, decodeRecord, type KeyParts, keyPartsOf } from "./layout.ts";
 
-/** What the keys of one service say. Each list is in the order of its addresses. */
+/** The instances and drains of one service. Each list is sorted by address. */
 export interface Listing {
   readonly instances: readonly Instance[];
   /** The passing instances. */
   readonly healthy: readonly Instance[];
-  /** Also those of addresses at which nothing is registered. */
+  /** Includes the drains of addresses at which no instance is registered. */
   readonly drains: readonly Drain[];
 }
 
@@ -17,13 +17,13 @@ export const NOTHING: Listing = { instances: [], healthy: [], drains: [] };
 
 export type Pair = Pick<api.KeyValue, "key" | "value">;
 
-/** The decoded keys of the directory. Only a mark has no `health`. */
+/** The decoded keys of the directory. A row without `health` is a drain mark. */
 export class Table {
   /** By service, then by key. */
   readonly #rows = new Map<string, Map<string, Instance | Drain>>();
   /** The checksums of the values that were reported as broken, by key. */
   readonly #broken = new Map<string, number>();
-  /** Services whose keys have changed. The reader takes them out. */
+  /** The services whose keys have changed. The user of the table clears this set. */
   readonly changed = new Set<string>();
   readonly #onBroken: (error: BrokenRecord) => void;
 
@@ -40,7 +40,10 @@ export class Table {
     return this.#rows.get(keyPartsOf(key)?.service ?? "")?.has(key) === true;
   }
 
-  /** A broken value is reported once, and the key keeps its last good one. Returns the key's text. */
+  /**
+   * Stores a pair, and returns its key as text. A broken value is reported once, and the key keeps
+   * its last good value.
+   */
   put(pair: Pair): string {
     const key = bytesToAnyText(pair.key);
     const parts = keyPartsOf(key);
@@ -63,7 +66,7 @@ export class Table {
     this.changed.add(service);
   }
 
-  /** Joins the keys of a service. An address that has several records is one instance. */
+  /** Builds the listing of a service. Several records with one address count as one instance. */
   listing(service: string): Listing {
     const drains = new Map<string, Drain>();
     const byAddress = new Map<string, Instance>();
@@ -85,7 +88,7 @@ export class Table {
     try {
       if (parts.root === "mark") return decodeMark(parts, value);
       const instance = decodeRecord(parts, value);
-      // The place decides, as it does for Go's resolver.
+      // The root of the key decides the health, as it does for Go's resolver.
       const isUp = parts.root === "up";
       if (isUp === (instance.health === "passing")) return instance;
       return { ...instance, health: isUp ? "passing" : "drained", reason: "" };
@@ -99,7 +102,7 @@ export class Table {
   }
 }
 
-/** The listings of all services that these pairs name, in the order of the names. */
+/** The listings of all services that occur in these pairs, sorted by name. */
 export function listingsOf(
   pairs: Iterable<Pair>,
   onBroken: (error: BrokenRecord) => void,

@@ -2,16 +2,19 @@ import { sleep } from "../../common/timers/index.ts";
 import type { api } from "../../wire/proto/index.ts";
 import { whyCanceled } from "./watch.ts";
 
-/** A burst ends at this size. Flow control holds further events back at the member. */
+/**
+ * A burst ends when it has this many events. Flow control holds further ones back at the member.
+ */
 const EVENTS_MAX = 2_000;
-/** A reader that took less time than this goes on in the next turn of the event loop. */
+/** A rest that is shorter than this needs no timer: it lasts one turn of the event loop. */
 const REST_MS_MIN = 2;
 const REST_MS_MAX = 250;
 
 /**
- * Gathers the events of a watch into bursts of whole revisions. The reader rests for as long as it
- * has worked on the last burst, so a slower reader gets larger bursts and leaves time to the rest
- * of the process. Ends with the responses or at a compaction. Throws `StatusError`.
+ * Gathers the events of a watch into bursts (batches of whole revisions). After each burst the
+ * generator rests for as long as the reader took to process it. So a slower reader gets larger
+ * bursts, and leaves time for other work in the process. Ends when the responses end, or at a
+ * compaction. Throws `StatusError`.
  */
 export async function* burstsOf(
   responses: AsyncIterator<api.WatchResponse, void>,

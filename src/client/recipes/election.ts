@@ -6,8 +6,8 @@ import { watchAfresh } from "./watch.ts";
 
 /**
  * Follows an election, whose candidates each hold a `Mutex` with a value. Yields the leader's key
- * at each new leader and each new value, and no key while nobody leads. Goes on until the signal
- * aborts. Throws `StatusError`.
+ * whenever the leader or its value changes, and a response without a key when there is no leader.
+ * Goes on until the signal aborts. Throws `StatusError`.
  */
 export async function* observeLeader(
   client: Client,
@@ -20,7 +20,7 @@ export async function* observeLeader(
   }
 }
 
-/** A revision alone does not name a change: a restored cluster uses revisions again. */
+/** Compares key and value as well as the revision, because a restored cluster reuses revisions. */
 function isSame(a: api.KeyValue | undefined, b: api.KeyValue | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
   return (
@@ -28,7 +28,10 @@ function isSame(a: api.KeyValue | undefined, b: api.KeyValue | undefined): boole
   );
 }
 
-/** Reads the leader for each new stream and after each reign, and follows its values in between. */
+/**
+ * Reads the leader for each new watch stream, and again when the leader's key is deleted. Between
+ * these reads, the watch supplies the leader's new values.
+ */
 async function* states(
   client: Client,
   name: Uint8Array,

@@ -10,7 +10,7 @@ type Step = Operation | Uint8Array;
 export interface GuardedTxn {
   readonly range: KeyRange;
   readonly revision: number;
-  /** Keys that must still exist: the comparison of the range sees every put, but no delete. */
+  /** Keys that must still exist. The comparison of the range notices every put, but no delete. */
   readonly present: readonly Uint8Array[];
   readonly operations: readonly Operation[];
 }
@@ -27,8 +27,8 @@ export class TxnOverLimit extends StatusError {
 
 /**
  * Makes all changes in one transaction, nested as deep as the server's limit needs, and returns the
- * revision after it. Undefined if others have written first: then nothing was changed. Rejects
- * with `TxnOverLimit`, or as `send` does.
+ * revision after it. Resolves with undefined, and changes nothing, if another client has changed
+ * the range first. Rejects with `TxnOverLimit`, or as `send` does.
  */
 export async function commitGuarded(
   send: (request: Init<api.TxnRequest>) => Promise<api.TxnResponse>,
@@ -75,16 +75,17 @@ function overSize(error: StatusError, request: Init<api.TxnRequest>): TxnOverLim
 }
 
 interface Shape {
-  /** The steps of one transaction, on any level. */
+  /** The most steps in one transaction, at any level of nesting. */
   readonly width: number;
-  /** The lowest `--max-txn-ops` that takes this shape. */
+  /** The lowest `--max-txn-ops` with which a server accepts this shape. */
   readonly opsMax: number;
 }
 
 /**
- * Ever deeper ways to nest so many steps. etcd bounds the sum of the widths on the way to an
- * operation, so its default of 128 takes 64 × 64 operations in two levels, and 42³ in three. No
- * call tells a server's bound. A refused transaction has done nothing, so each is tried in turn.
+ * The ways to nest `count` steps, from flat to deep. etcd limits the sum of the widths of the
+ * transactions that enclose an operation, so its default of 128 allows 64 × 64 operations in two
+ * levels, and 42³ in three. No call reports a server's limit. A refused transaction has changed
+ * nothing, so the caller tries one shape after the other.
  */
 function shapesFor(count: number): Shape[] {
   const shapes: Shape[] = [{ width: count, opsMax: count }];
@@ -109,7 +110,8 @@ function transactionOf(steps: readonly Step[]): Init<api.TxnRequest> {
   const { VERSION: target } = api.COMPARE_TARGET;
   const { GREATER: result } = api.COMPARE_RESULT;
   const keys = steps.filter((step) => step instanceof Uint8Array);
-  // A false comparison stops only its own transaction. An error stops those around it too.
+  // A false comparison fails only its own transaction, but an error also fails the enclosing ones.
+  // So the failure branch causes an error, by reading a future revision.
   const readFuture = { requestRange: { key: keys[0]!, revision: Number.MAX_SAFE_INTEGER } };
   return {
     compare: keys.map((key) => ({ key, target, result, version: 0 })),

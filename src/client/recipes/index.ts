@@ -1,7 +1,7 @@
 /**
- * What a client keeps up across connections: watches that resume, leases that are renewed, and on
- * these two, copies of ranges, sessions, locks, elections and registrations. `guarded-txn.ts`
- * writes many keys at once, unless their range has changed.
+ * State that a client maintains across connections: watches that resume, and leases that are
+ * renewed. Copies of ranges, sessions, locks, elections and registrations are built on these two.
+ * `guarded-txn.ts` writes many keys at once, unless their range has changed.
  */
 export { observeLeader } from "./election.ts";
 export { commitGuarded, type GuardedTxn, isTooLarge, TxnOverLimit } from "./guarded-txn.ts";

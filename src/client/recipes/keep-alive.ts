@@ -13,9 +13,9 @@ type Renewal = api.LeaseKeepAliveResponse;
 type Renewals = MessageStream<api.LeaseKeepAliveRequest, Renewal>;
 
 const RETRY_MS = 100;
-/** Time for the first answer, if the client has no `dialTimeoutMs`. */
+/** The timeout of the first renewal, if the client has no `dialTimeoutMs`. */
 const FIRST_ANSWER_MS = 5_000;
-/** A member has a third of the lease's remaining time for its answer, but at least this. */
+/** The timeout of a renewal is a third of the lease's remaining time, but at least this. */
 const ATTEMPT_MS_MIN = 400;
 
 /** Renews a lease once. Rejects with `StatusError`; a TTL of 0 says that the lease is gone. */
@@ -32,18 +32,22 @@ export async function keepAliveOnce(client: Client, id: bigint): Promise<Renewal
 
 export interface KeepAliveOptions {
   readonly signal?: AbortSignal | undefined;
-  /** The lease is known to live until then. By default the first answer has the dial timeout. */
+  /**
+   * The lease is known to live until this time. By default, the first renewal must succeed within
+   * `firstAnswerMs`.
+   */
   readonly expiry?: Deadline;
   /** 3 by default. */
   readonly renewalsPerTtl?: number | undefined;
-  /** Called at the first renewal over each stream. */
+  /** Called after the first successful renewal on each new stream. */
   readonly onStream?: () => void;
 }
 
 /**
- * Renews a lease, at another member when one fails or is slow. Yields each answer with the time
- * until which the lease is sure to live: its TTL from the moment when the request was sent. Ends
- * at that time, when the lease is gone, when the client is closed, or when the signal aborts.
+ * Keeps renewing a lease, and moves to another member when one fails or is slow. Yields each answer
+ * with the time until which the lease is sure to live: its TTL, counted from when the request was
+ * sent. Ends when that time passes without a renewal, when the lease is gone, when the client is
+ * closed, or when the signal aborts.
  */
 export async function* keepAlive(
   client: Client,

@@ -10,7 +10,7 @@ const RETRY_MS = 50;
 /** No other client writes the key, so deleting it twice does no harm. */
 const DELETE = { ...kv.deleteRange, retry: "repeatable" } as const;
 
-/** The session ended, or the key was deleted, before the turn of this client came. */
+/** The session ended, or the key was deleted, before this client got the lock. */
 export class SessionExpired extends Error {
   constructor() {
     super("mutex: session is expired");
@@ -20,7 +20,9 @@ export class SessionExpired extends Error {
 export interface MutexOptions {
   /** The value of the key. In an election it is the candidate's proposal. */
   readonly value?: Uint8Array;
-  /** Ends the key. Mutexes of one session exclude each other only if their suffixes differ. */
+  /**
+   * Appended to the key. Mutexes of one session exclude each other only if their suffixes differ.
+   */
   readonly suffix?: string;
 }
 
@@ -32,12 +34,12 @@ interface Place {
 }
 
 /**
- * One turn at a lock, or at the lead of an election, in the way of etcd's clients: each client puts
- * a key of its own below the name, and the key that was created first wins. The key is deleted with
- * the session's lease.
+ * One attempt to get a lock, or to lead an election. It works as in etcd's clients: each client
+ * puts a key of its own below the name, and the key that was created first wins. The key is deleted
+ * when the session's lease ends.
  */
 export class Mutex {
-  /** The prefix of the keys of all clients. */
+  /** The prefix that the keys of all clients of this lock share. */
   readonly queue: Uint8Array;
   /** The key of this client. */
   readonly key: Uint8Array;
@@ -46,7 +48,7 @@ export class Mutex {
   readonly #session: Session;
   readonly #context: CallContext;
   readonly #value: Uint8Array;
-  /** A request to create the key got no answer. A slow member may still apply it. */
+  /** True if a request to create the key got no answer. A slow member may still apply it. */
   #hasStrayRequest = false;
 
   constructor(session: Session, name: Uint8Array, options: MutexOptions = {}) {
@@ -99,7 +101,10 @@ export class Mutex {
     return { revision: header!.revision, own, ahead };
   }
 
-  /** Deletes the key. After the session, its lease does that. Rejects with `StatusError`. */
+  /**
+   * Deletes the key. Does nothing if the session has ended: the end of the lease deletes the key
+   * then. Rejects with `StatusError`.
+   */
   async unlock(): Promise<void> {
     const { client, signal } = this.#session;
     if (signal.aborted || (this.createRevision === 0 && !this.#hasStrayRequest)) return;
@@ -110,8 +115,8 @@ export class Mutex {
   }
 
   /**
-   * The comparison makes it safe to repeat the transaction. The caller's signal does not cancel it,
-   * so that its outcome is known.
+   * Creates this client's key. The comparison makes it safe to repeat the transaction. The caller's
+   * signal does not cancel the transaction, so that its outcome is always known.
    */
   async #enqueue(): Promise<api.TxnResponse> {
     const { client, leaseId: lease, signal } = this.#session;
@@ -144,7 +149,10 @@ export class Mutex {
     }
   }
 
-  /** Deletes the key whenever it comes back. It would block the lock while the session lives. */
+  /**
+   * Deletes the key whenever a late request creates it again. Otherwise the key would block the
+   * lock for as long as the session lives.
+   */
   async #sweep(): Promise<void> {
     const { client, signal } = this.#session;
     const request = { key: this.key, filters: [api.FILTER_TYPE.NODELETE] };

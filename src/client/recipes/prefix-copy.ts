@@ -5,14 +5,14 @@ import { type CallContext, type Client, Deadline, kv, pagesOf, prefixEnd } from 
 import { RangeFollower } from "./range-follower.ts";
 
 const PAGE_SIZE = 500;
-/** Time for one read. */
+/** The timeout of one read. */
 const READ_MS = 5_000;
-/** The pause after a change has made several prefixes be read again. */
+/** In a copy of several prefixes, the pause after all of them were read again for a change. */
 const READ_PAUSE_MS = 100;
 
 /** A key and its value, decoded once for all readers. */
 export interface TextPair {
-  /** The key's bytes as characters, which sort as the bytes do. */
+  /** The key with one character for each byte, so that these texts sort as the bytes do. */
   readonly key: string;
   readonly name: string;
   readonly value: string;
@@ -23,9 +23,9 @@ export function textPairOf({ key, value }: Pick<api.KeyValue, "key" | "value">):
 }
 
 /**
- * A watched copy of the keys of some prefixes. It always shows the state of one revision. Two
- * watches get the parts of one transaction at different times, so with several of them a change
- * only makes all prefixes be read again.
+ * A watched copy of the keys of some prefixes. It always shows the state of one revision. Each
+ * prefix has its own watch, and two watches get the parts of one transaction at different times. So
+ * with several prefixes, events are not applied: a change makes the copy read all prefixes again.
  */
 export class PrefixCopy {
   /** Why the last attempt to read has failed. */
@@ -39,7 +39,7 @@ export class PrefixCopy {
   #listedRevision = 0;
   #lastRead: Promise<unknown> = Promise.resolve();
 
-  /** Follows the cluster until the signal is aborted. `onChange` also tells of failures. */
+  /** Follows the cluster until the signal is aborted. `onChange` is also called after a failure. */
   constructor(client: Client, all: readonly string[], signal: AbortSignal, onChange: () => void) {
     [this.#client, this.#signal, this.#onChange] = [client, signal, onChange];
     const isInner = (one: string): boolean => all.some((it) => it !== one && one.startsWith(it));
@@ -49,12 +49,12 @@ export class PrefixCopy {
     for (const range of this.#ranges) void this.#followerOf(range).run();
   }
 
-  /** True before the first read, and while the cluster is away. */
+  /** True before the first read, and while the cluster is unreachable. */
   get isStale(): boolean {
     return this.#stale.size > 0;
   }
 
-  /** In no order. Later changes leave the array as it is. */
+  /** The pairs with a prefix, in no order. Later changes do not affect the returned array. */
   under(prefix: string): TextPair[] {
     return [...this.#pairs.values()].filter(({ name }) => name.startsWith(prefix));
   }
@@ -83,7 +83,10 @@ export class PrefixCopy {
     return { signal: this.#signal, deadline: Deadline.in(READ_MS), requireLeader: true };
   }
 
-  /** An older read must not replace a newer one. Each follower has at most one step waiting. */
+  /**
+   * Runs steps one at a time, so that an older read cannot replace a newer one. Each follower has
+   * at most one step waiting.
+   */
   #inOrder<T>(step: () => Promise<T>): Promise<T> {
     const result = this.#lastRead.then(step);
     this.#lastRead = result.catch(() => {});

@@ -9,26 +9,26 @@ const RETRY_MS = 500;
 
 /** The copy that a `RangeFollower` keeps up to date. */
 export interface Copy {
-  /** Ends the following. */
+  /** Stops the follower. */
   readonly signal: AbortSignal;
-  /** The limits of one read that begins now. */
+  /** The deadline and the signal for a read that begins now. */
   limits(): CallContext;
   /** Reads all keys linearizably, and resolves to the revision of that read. */
   list(): Promise<number>;
-  /** Takes the events of one or more whole revisions behind the list, in order. */
+  /** Applies the events of one or more whole revisions that came after `list`, in order. */
   apply(events: readonly api.Event[]): Promise<void>;
-  /** The stream has ended. The copy is stale until the next list. */
+  /** Called when the watch stream has ended. The copy is stale until the next `list`. */
   onStale(): void;
-  /** Another attempt follows. */
+  /** Called with each failure. The follower then tries again. */
   onError(error: Error): void;
 }
 
 /**
  * Lists a range of keys and watches it.
  *
- * The watch never resumes. No header shows that a cluster was restored from a backup once its
- * revision has caught up, but every restore breaks the stream. So the keys are listed again for
- * each new stream.
+ * The watch never resumes on a new stream, because the cluster may have been restored from a
+ * backup. Once the restored cluster has reached the old revision, no response header shows the
+ * restore, but every restore breaks the stream. So the keys are listed again for each new stream.
  */
 export class RangeFollower {
   readonly #client: Client;
@@ -61,10 +61,12 @@ export class RangeFollower {
     this.#watch?.close();
   }
 
-  /** The stream opens before the list is read, so that no restore fits between the two. */
+  /**
+   * The stream opens before the list is read, so that a restore after the read always breaks it.
+   */
   async #followStream(): Promise<void> {
     const [client, copy] = [this.#client, this.#copy];
-    // A watch waits for the cluster in silence. A read fails, and names the cause.
+    // A watch would wait silently for an unreachable cluster. This read fails, and names the cause.
     await client.call(kv.range, { key: this.#keys.key, countOnly: true }, copy.limits());
     this.#watch = new Watch(client, this.#keys, { signal: copy.signal, endsWithStream: true });
     const responses = this.#watch[Symbol.asyncIterator]();

@@ -7,7 +7,10 @@ import { waitWhile } from "./waiting.ts";
 
 const HEARTBEATS_PER_TTL = 6;
 const RETRY_MS = 250;
-/** Time for one write. A write that went to a failed leader would otherwise take many seconds. */
+/**
+ * The timeout of one write. Without it, a write that went to a failed leader would take many
+ * seconds.
+ */
 const WRITE_MS = 2_000;
 
 /** One instance of a service. */
@@ -30,7 +33,7 @@ export function decodeEndpoint(
   try {
     const { Addr, Metadata, Meta } = parse(bytesToText(value)) as Record<string, unknown>;
     if (typeof Addr !== "string") return undefined;
-    // Records of the directory have their metadata in a field that Go does not read.
+    // Records of `client/directory` keep their metadata in `Meta`, which Go does not read.
     return { address: Addr, metadata: Metadata ?? Meta ?? undefined };
   } catch {
     return undefined;
@@ -41,9 +44,9 @@ export interface RegistrationOptions {
   readonly ttlSeconds: number;
   /** The keys to keep, at least one. */
   readonly pairs: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
-  /** Asked at each heartbeat. While it says no, the keys are withdrawn. */
+  /** Called at each heartbeat. While it resolves to false, the keys are withdrawn. */
   isHealthy?(): Promise<boolean>;
-  /** Called when the keys are stored, and whenever `isHealthy` has said no. */
+  /** Called when the keys are stored, and whenever `isHealthy` has resolved to false. */
   onState(): void;
   /** Called with each failure. Another attempt follows. */
   onError(error: StatusError): void;
@@ -60,7 +63,7 @@ export class Registration {
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
   readonly #lease: ResumableLease;
-  /** Whether the keys were on the lease at the last look. */
+  /** Whether the keys were on the lease when they were last checked. */
   #hasKeys = false;
   /** Aborted when the keys may be missing. */
   #stored = new AbortController();
@@ -121,7 +124,7 @@ export class Registration {
     void this.#watchKeys(stored);
   }
 
-  /** Aborts `stored` when the keys may be missing, which includes that the watch has failed. */
+  /** Aborts `stored` when the keys may be missing, and also when the watch has failed. */
   async #watchKeys(stored: AbortController): Promise<void> {
     const { signal } = stored;
     const areThere = (): Promise<boolean> => {
@@ -131,7 +134,7 @@ export class Registration {
     try {
       await waitWhile(this.#client, this.#options.pairs[0]!.key, areThere, signal);
     } catch (error) {
-      // A user who may write the key but not read it goes without this watch.
+      // A user who may write the key but not read it cannot watch it, so a deletion goes unnoticed.
       if ((error as Error).message.endsWith(fail("permissionDenied").message)) return;
       await sleep(this.#heartbeatMs, signal);
     }

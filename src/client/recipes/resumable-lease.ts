@@ -1,20 +1,23 @@
 import { type CallContext, type Client, Deadline, lease, StatusError } from "../core/index.ts";
 import { keepAlive, type KeepAliveOptions } from "./keep-alive.ts";
 
-/** A lease that may have expired still gets this long for a renewal: only the cluster knows. */
+/**
+ * The least time for the first renewal, even if the lease may have expired by this process's clock.
+ * Only the cluster knows whether it has.
+ */
 const LAST_CHANCE_MS = 2_000;
 
 export interface ResumableLeaseOptions
   extends Pick<KeepAliveOptions, "renewalsPerTtl" | "onStream"> {
   readonly ttlSeconds: number;
-  /** The renewals have ended, so `obtain` is due. */
+  /** Called when the renewals have ended by themselves. The holder should call `obtain` again. */
   readonly onEnd?: () => void;
 }
 
 /**
- * A lease that its holder takes up again after an outage. A new leader gives every lease its whole
- * TTL again, and a full database renews leases but grants none. So unlike a `Session`, this lease
- * is given up only when the cluster says that it is gone.
+ * A lease whose renewals resume after an outage. Unlike a `Session`, this lease is given up only
+ * when the cluster says that it is gone. There are two reasons: a new leader gives every lease its
+ * whole TTL again, and a full database renews leases but grants no new ones.
  */
 export class ResumableLease {
   /** Undefined while there is no lease. */
@@ -42,8 +45,8 @@ export class ResumableLease {
   }
 
   /**
-   * Takes up the old lease if it has outlived an outage. Otherwise calls `onNone`, and has a new
-   * one granted. Rejects with `StatusError`.
+   * Resumes renewing the old lease if it still exists. Otherwise calls `onNone`, and asks for a new
+   * lease. Rejects with `StatusError`.
    */
   async obtain(context: CallContext, onNone: () => void): Promise<void> {
     const [ID, sentAt] = [this.id, performance.now()];
@@ -60,7 +63,7 @@ export class ResumableLease {
     void this.#renew(held.ID);
   }
 
-  /** Ends the renewals. The lease runs out, unless `obtain` takes it up again. */
+  /** Ends the renewals. The lease expires, unless `obtain` resumes them. */
   release(): void {
     this.#renewing?.abort();
     this.#renewing = undefined;

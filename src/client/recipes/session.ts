@@ -5,12 +5,15 @@ import { keepAlive } from "./keep-alive.ts";
 const RENEWALS_PER_RESTORE_CHECK = 6;
 
 /**
- * Time for one attempt of a session's write. A member that has forwarded a write to a failed leader
- * would wait for many seconds.
+ * The timeout of one attempt of a session's write. Without it, a member that has forwarded the
+ * write to a failed leader would wait for many seconds.
  */
 export const attemptMsFor = (ttlSeconds: number): number => Math.max(1_000, ttlSeconds * 250);
 
-/** Keeps a lease alive for as long as this process runs. After that, the lease and its keys go. */
+/**
+ * Keeps a lease alive for as long as this process runs. After that the lease expires, and its keys
+ * are deleted.
+ */
 export class Session {
   readonly client: Client;
   readonly leaseId: bigint;
@@ -19,8 +22,8 @@ export class Session {
   /** Resolves when the lease is lost, or the session closed. */
   readonly done: Promise<void>;
   /**
-   * Called when the cluster may have been restored: at each new stream of renewals, and every two
-   * TTLs, because a proxy keeps that stream open.
+   * Called when the cluster may have been restored from a backup: for each new stream of renewals,
+   * and also every two TTLs, because a proxy keeps that stream open through a restore.
    */
   onPossibleRestore = (): void => {};
   readonly #ending = new AbortController();
@@ -44,7 +47,8 @@ export class Session {
       const sentAt = performance.now();
       const grant = await client.call(lease.grant, { TTL: ttlSeconds }, context);
       const leftMs = grant.TTL * 1_000 - (performance.now() - sentAt);
-      // After a long wait for the cluster, too little of the TTL is certain. That lease expires.
+      // If the grant took more than half of the TTL, too little of it is certain to be left. That
+      // lease is left to expire, and another one is granted.
       if (leftMs > grant.TTL * 500) return new Session(client, grant, Deadline.in(leftMs));
     }
   }

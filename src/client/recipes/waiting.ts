@@ -17,8 +17,9 @@ export function oldestOf(prefix: Uint8Array): Init<api.RangeRequest> {
 }
 
 /**
- * Waits until a key is deleted, or `holds` resolves to false. `holds` reads the cluster, at the
- * start and whenever the watch may have missed something, for example a restore from a backup.
+ * Waits until a key is deleted, or `holds` resolves to false. `holds` should read the cluster. It
+ * is called at the start, and whenever the watch may have missed a change, such as a restore from a
+ * backup.
  */
 export async function waitWhile(
   client: Client,
@@ -33,7 +34,10 @@ export async function waitWhile(
   throw canceled();
 }
 
-/** Waits until a key is deleted. False if a compaction or a broken stream hides that. */
+/**
+ * Waits until a key is deleted, and resolves with true. Resolves with false if the watch ends
+ * first, through a compaction or a broken stream: the key may or may not exist then.
+ */
 export async function waitForDelete(
   client: Client,
   key: Uint8Array,

@@ -9,8 +9,8 @@ export interface WatchAnswer extends api.WatchResponse {
 }
 
 /**
- * A set of watches for commands, with the habits of etcd's Go client: an error is the last answer,
- * the confirmation of a watch is not shown, and a member without a leader ends its watches.
+ * A set of watches for commands, which behave like those of etcd's Go client: an error is the last
+ * answer, the confirmation of a watch is not shown, and a member without a leader ends its watches.
  */
 export class WatchClient {
   readonly #client: Client;
@@ -20,14 +20,17 @@ export class WatchClient {
     this.#client = client;
   }
 
-  /** Begins with the first read. Ends after an answer with an `error`, or after `close`. */
+  /**
+   * The watch starts when the generator is first read. It ends after an answer with an `error`, or
+   * after `close`.
+   */
   watch(request: Init<api.WatchCreateRequest>): AsyncGenerator<WatchAnswer, void> {
     const watch = new Watch(this.#client, request, { endsWithoutLeader: true });
     this.#watches.add(watch);
     return this.#answers(watch);
   }
 
-  /** Asks for an answer without events to each watch, with the revision that it has reached. */
+  /** Asks each watch for an answer without events, which has the revision that it has reached. */
   requestProgress(): void {
     for (const watch of this.#watches) watch.requestProgress();
   }

@@ -15,7 +15,10 @@ export const WATCH = streaming("/etcdserverpb.Watch/Watch", api.WatchRequest, ap
 const RESUME_STEP_MS = 25;
 const RESUME_MAX_MS = 250;
 
-/** With this metadata, quord's grpc-proxy ends a stream when its own watch at a member resumes. */
+/**
+ * If a stream has this metadata, quord's grpc-proxy ends the stream whenever the proxy's own watch
+ * at a member has to resume.
+ */
 export const NO_RESUME = "quord-no-resume";
 
 export interface WatchOptions extends Pick<CallContext, "signal" | "metadata"> {
@@ -23,7 +26,8 @@ export interface WatchOptions extends Pick<CallContext, "signal" | "metadata"> {
   readonly endsWithoutLeader?: boolean;
   /**
    * Ends the watch, as a compaction would, when the cluster has a new id or an earlier revision.
-   * After a restore from a backup, the watch would silently skip changes up to its old revision.
+   * Without this option, after a restore from a backup, the watch would silently skip changes up to
+   * its old revision.
    */
   readonly endsAfterRestore?: boolean;
   /** Ends the iterator, without an error, where the watch would resume on another stream. */
@@ -36,16 +40,19 @@ interface Watched extends Pick<Client, "call" | "isClosed"> {
 }
 
 /**
- * One watch that outlives its connections: it resumes at any member behind the last revision that
+ * One watch that outlives its connections: it resumes at any member, after the last revision that
  * it has yielded, so no event is missed and none comes twice. Each watch has a stream of its own,
- * so flow control holds back the member for a slow reader, and for that reader only.
+ * so flow control slows down only the watch whose reader is slow.
  *
  * The iterator yields the member's responses, with one `created` for each stream. It ends after a
  * response with `canceled`, and after `close` or the signal. It throws `StatusError` when another
  * attempt would fail, too.
  */
 export class Watch implements AsyncIterable<api.WatchResponse> {
-  /** All events before this revision were yielded. 0 until a watch without a start is created. */
+  /**
+   * All events before this revision have been yielded. For a watch without a start revision, it is
+   * 0 until a member has confirmed the watch.
+   */
   nextRevision: number;
   readonly #client: Watched;
   readonly #request: Init<api.WatchCreateRequest>;
@@ -72,7 +79,7 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
     this.#stream?.send({ progressRequest: {} });
   }
 
-  // The default reason is an exception, whose stack costs more than all the rest.
+  // Without a reason, `abort` makes an exception, whose stack costs more than the rest of closing.
   readonly close = (): void => this.#closing.abort("closed");
 
   async *[Symbol.asyncIterator](): AsyncGenerator<api.WatchResponse, void> {
@@ -83,7 +90,7 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
       while (yield* this.#followMember()) {
         const pauseMs = Math.min(++this.#failures * RESUME_STEP_MS, RESUME_MAX_MS);
         await sleep(pauseMs, this.#closing.signal);
-        // Before its first answer the watch goes on, so that the pauses grow during an outage.
+        // A watch that has had no answer yet keeps retrying, so that its pauses grow in an outage.
         if (this.#options.endsWithStream && this.#clusterId !== undefined) return;
       }
     } finally {
@@ -119,7 +126,10 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
     }
   }
 
-  /** A low revision may also come from a member that lags. A linearizable read tells which. */
+  /**
+   * Turns the confirmation into a cancellation if the cluster was replaced or restored. A low
+   * revision may also come from a member that lags, so a linearizable read decides which it is.
+   */
   async #checkHistory(
     created: api.WatchResponse,
     context: CallContext,
@@ -143,12 +153,14 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
   #advance({ header, created, canceled, events }: api.WatchResponse): void {
     this.#failures = 0;
     this.#clusterId ||= header?.clusterId ?? 0n;
-    // etcd's proxy confirms a shared watch with its start, which the cluster may not have reached.
+    // etcd's proxy confirms a shared watch with the watch's own start revision, which the cluster
+    // may not have reached yet.
     const revision = header?.revision ?? 0;
     const isEcho = created && revision === this.nextRevision;
     if (!isEcho) this.#highestRevision = Math.max(this.#highestRevision, revision);
     if (canceled || (created && this.nextRevision !== 0)) return;
-    // The header of a response with events may be ahead of the events that are still to come.
+    // The revision in the header may be higher than that of events which are still to come, so the
+    // last event counts if there is one.
     const reached = events.at(-1)?.kv?.modRevision ?? revision;
     this.nextRevision = Math.max(this.nextRevision, reached + 1);
   }
@@ -161,12 +173,13 @@ export class Watch implements AsyncIterable<api.WatchResponse> {
 }
 
 /**
- * Watches for a caller that keeps a state, until the signal aborts. Each stream starts at its
- * member's present revision with a response that has `created`. The caller then reads the state
- * linearizably, and skips events up to the revision of that read. Throws `StatusError`.
+ * A watch for a caller that keeps its own copy of some state. It runs until the signal aborts. Each
+ * stream starts at its member's present revision with a response that has `created`. The caller
+ * then reads the state linearizably, and skips events up to the revision of that read. Throws
+ * `StatusError`.
  *
- * A cluster that was restored from a backup may have its old id and revision, and other keys. A
- * broken stream is the only sure sign of that, so this watch never resumes.
+ * A cluster that was restored from a backup may have the same id and revision as before, but
+ * different keys. A broken stream is the only sure sign of a restore, so this watch never resumes.
  */
 export async function* watchAfresh(
   client: Client,
@@ -181,7 +194,7 @@ export async function* watchAfresh(
   }
 }
 
-/** The error behind a response with `canceled`. */
+/** The error for which a response has `canceled` set. */
 export function whyCanceled({ compactRevision, cancelReason }: api.WatchResponse): StatusError {
   if (compactRevision === 0 && cancelReason !== "")
     return new StatusError(CODE.unknown, cancelReason);

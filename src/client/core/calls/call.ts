@@ -40,12 +40,15 @@ export function streaming<Q, R>(
 export interface MessageStream<Q, R> {
   send(request: Init<Q>): void;
   end(): void;
-  /** Undefined when the server ended well. Rejects with `StatusError`. */
+  /**
+   * Undefined when the server has ended the stream without an error. Rejects with `StatusError`.
+   */
   next(): Promise<R | undefined>;
   cancel(): void;
   /**
    * Tells the client why the stream has failed, so that the next stream gets a new token or another
-   * member. Returns true if the cause is sure to be one of these two.
+   * member. Returns true if the token or the member was surely the cause, so that a new stream may
+   * succeed.
    */
   report(error: StatusError): boolean;
 }

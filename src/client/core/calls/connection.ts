@@ -13,7 +13,7 @@ export interface ClientConnection {
   stream(path: string, call: CallOptions): ByteStream;
   /** False once the connection is broken or the server closes it: dial again. */
   readonly usable: boolean;
-  /** The server's limit of streams is reached. */
+  /** True if the connection has as many open streams as the server allows. */
   readonly isFull?: boolean;
   /** The server is late with the answer to a probe, see `silenceMs`. */
   readonly isSuspect?: boolean;
@@ -36,7 +36,10 @@ export interface ByteStream {
   send(message: Uint8Array): void;
   /** Nothing more will be sent. */
   end(): void;
-  /** The next message, undefined when the server ended well. Rejects with `StatusError`. */
+  /**
+   * The next message; undefined if the server has ended the stream without an error. Rejects with
+   * `StatusError`.
+   */
   next(): Promise<Uint8Array | undefined>;
   cancel(): void;
 }
@@ -51,7 +54,7 @@ export interface ConnectionInfo {
 export interface DialOptions {
   /** Time to connect; 20 seconds if undefined. */
   readonly timeoutMs?: number;
-  /** Silence after which to ping the server; 0 never pings. */
+  /** The server is pinged after it has sent nothing for this time; 0 never pings. */
   readonly keepAliveMs: number;
   /** How long the answer to a ping may take; 0 is 20 seconds. */
   readonly keepAliveTimeoutMs: number;
@@ -63,12 +66,12 @@ export interface DialOptions {
   readonly ip?: string | undefined;
   /** Called once if an open connection ends for another reason than `close`. */
   readonly onLost?: ((reason: string) => void) | undefined;
-  /** Gives up connecting. */
+  /** Aborts the attempt to connect. */
   readonly signal?: AbortSignal;
   readonly receiveBytesMax: number;
   readonly sendBytesMax: number;
   readonly tls: ClientTls | undefined;
-  /** The server is not shown the certificate of `tls`. */
+  /** If true, the client certificate in `tls` is not sent to the server. */
   readonly hidesCertificate?: boolean;
 }
 
@@ -84,7 +87,7 @@ export type Dial = (endpoint: string, options: DialOptions) => Promise<ClientCon
 /** The status of a failed call. */
 export class StatusError extends Error {
   readonly code: number;
-  /** The server has not begun the call, so that any call can be sent to another server. */
+  /** True if the server has not begun the call. Even a write can then be sent to another server. */
   readonly isUnprocessed: boolean;
   /** An encoded google.rpc.Status, if the server has ended a unary call with one. */
   readonly details: Uint8Array | undefined;
@@ -96,12 +99,12 @@ export class StatusError extends Error {
     this.details = details;
   }
 
-  /** With its code, as gRPC libraries print it. */
+  /** The message with its status code, as gRPC libraries print it. */
   get withCode(): string {
     return `rpc error: code = ${codeName(this.code)} desc = ${this.message}`;
   }
 
-  /** Whether the member, or the way to it, has failed: the request itself may be right. */
+  /** Whether the member, or the connection to it, has failed. The request itself may be valid. */
   get isOutage(): boolean {
     const { code } = this;
     return code === CODE.unavailable || code === CODE.deadlineExceeded || code === CODE.canceled;

@@ -45,7 +45,10 @@ export class UnaryEvents implements ClientCallEvents {
   }
 }
 
-/** A long message is "owned": to copy it would hold the event loop. */
+/**
+ * Copies a message unless it is "owned". Long messages are, because copying one would block the
+ * event loop.
+ */
 function keep(message: Uint8Array, ownership: Ownership): Uint8Array {
   return ownership === "owned" ? message : copyBytes(message);
 }

@@ -30,7 +30,9 @@ const EXPIRE_MS = 20;
 const KEEP_ALIVE_MS_MIN = 10_000;
 /** How often to check whether a ping is due. */
 const TICK_MS = 1000;
-/** A shorter `silenceMs` would probe with more frames than a member permits. */
+/**
+ * With a `silenceMs` below this, probes are calls: members do not permit probe frames that often.
+ */
 const FRAME_SILENCE_MS_MIN = 250;
 /** Time to connect, and to answer a ping, as in grpc-go. */
 const TIMEOUT_MS = 20_000;
@@ -194,13 +196,14 @@ export class Channel implements ClientConnection {
   }
 
   /**
-   * A client at rest probes with a frame, and so makes no calls. While an answer is overdue, a call
-   * also tests the member behind a proxy, but it needs a free stream.
+   * Tests whether a silent server is alive. A client without unary calls probes with an HTTP/2
+   * frame, so an idle client makes no calls. While a unary call waits for its answer, the probe is
+   * a health call, which also tests the member behind a proxy. That call needs a free stream.
    */
   #probe(silenceMs: number): void {
     const prefersCall = this.#unaryCalls > 0 || silenceMs < FRAME_SILENCE_MS_MIN;
     if (this.isFull || !prefersCall) return this.#grpc.http.probe();
-    // A refusal is a sign of life, too.
+    // The result does not matter: even an error shows that the server is alive.
     this.unary(health.path, EMPTY_BYTES, { metadata: {} }).catch(() => {});
   }
 

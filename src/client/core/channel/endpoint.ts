@@ -3,7 +3,10 @@ import { PORT_MAX } from "../../../wire/sockets/index.ts";
 import type { ClientTls } from "../calls/connection.ts";
 
 const HOST_AND_PORT = /^[^/?#]*:(\d+)$/;
-/** Without the option `tls`, a scheme such as `htps` or `grpcs` would silently mean plain text. */
+/**
+ * Matches schemes such as `htps` or `grpcs`. Without the option `tls`, these would silently mean
+ * plain text.
+ */
 const UNKNOWN_SCHEME = /^(?!(?:https?|tcp|grpc|etcd):)[a-z]+:\/\//i;
 
 /** The parts of an endpoint. */

@@ -17,7 +17,10 @@ interface PageOptions {
   readonly onHeaders?: (headers: IncomingHttpHeaders) => void;
 }
 
-/** The text of a member's page, over HTTP/1.1. Rejects unless it comes in time, with status 200. */
+/**
+ * Fetches a page such as `/metrics` from a member, over HTTP/1.1. Rejects unless it comes in time,
+ * with status 200.
+ */
 export async function fetchPage(
   endpoint: string,
   path: string,

@@ -1,6 +1,6 @@
 import { every, type Timer } from "../../../common/timers/index.ts";
 
-/** The limit of silence has so many steps. The probe is sent at the second. */
+/** The time limit is divided into this many timer ticks. The probe is sent at the second tick. */
 const STEPS = 5;
 const PROBE_STEP = 2;
 
@@ -14,8 +14,8 @@ export interface SilencePorts {
 
 /**
  * Notices a server that is paused or cut off. Pings of HTTP/2 would take too long for that, because
- * servers disconnect a client that pings often. Silence is counted in ticks and not by the clock,
- * so a pause of this process is not blamed on the server.
+ * servers disconnect a client that pings often. The time without an answer is counted in timer
+ * ticks and not by the clock, so a pause of this process is not blamed on the server.
  */
 export class SilenceDetector {
   readonly #timer: Timer;

@@ -14,13 +14,13 @@ import { clientSide, type ClientSide, handshake, tlsText } from "../../../wire/t
 import type { Address } from "./endpoint.ts";
 import { type ClientTls, type ConnectionInfo, USER_AGENT } from "../calls/connection.ts";
 
-/** Wider than `splitHostPort`: an endpoint may have an IPv6 address without brackets. */
+/** Accepts more than `splitHostPort`: an endpoint may have an IPv6 address without brackets. */
 const HOST_AND_PORT = /^\[?([^\]]*?)\]?:(\d+)$/;
 
 interface SocketOptions {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
-  /** Takes the place of the host's addresses. */
+  /** If set, this address is dialed, and the host name is not looked up. */
   readonly ip?: string | undefined;
   /** The protocol that TLS negotiates; HTTP/2 by default. */
   readonly protocol?: "http/1.1";
@@ -39,8 +39,9 @@ export async function openSocket(
 }
 
 /**
- * The name of an endpoint that may stand for several servers. `localhost` is one machine, and an
- * HTTP proxy looks names up itself.
+ * The host name of an endpoint, if that name may stand for several servers. Undefined for a socket,
+ * an IP address and `localhost`, and for an endpoint that is reached through an HTTP proxy, which
+ * looks names up itself.
  */
 export function nameToLookUp({ socket, target }: Address): string | undefined {
   if (socket || !HOST_AND_PORT.test(target)) return undefined;
@@ -49,10 +50,10 @@ export function nameToLookUp({ socket, target }: Address): string | undefined {
   return isOneMachine || proxyOf(place) !== undefined ? undefined : place.host;
 }
 
-/** Whether a connection has failed for its settings of TLS, which waiting does not mend. */
+/** Whether a connection has failed because of TLS settings, so that retrying will not help. */
 export const isTlsRefusal = (reason: string): boolean => /\b(tls|x509|credentials): /.test(reason);
 
-/** grpc-go looks for an HTTPS proxy, with and without TLS. */
+/** As in grpc-go, the proxy for HTTPS is used whether or not the connection has TLS. */
 function proxyOf(place: HostPort): Proxy | undefined {
   return proxyFor({ scheme: "https", ...place }, process.env);
 }
@@ -107,14 +108,14 @@ function hostOf({ socket, serverName, target }: Address): string {
 
 const sides = new WeakMap<ClientTls, ClientSide>();
 
-/** Parses the texts once for all connections. */
+/** Parses the PEM texts only once, for all connections with these settings. */
 function sideOf(tls: ClientTls): ClientSide {
   const side = sides.get(tls) ?? clientSide(tls);
   sides.set(tls, side);
   return side;
 }
 
-/** Throws with Go's text. */
+/** Throws, with Go's error message, if the port is missing. */
 function hostAndPort(target: string): HostPort {
   const match = HOST_AND_PORT.exec(target);
   if (match === null) throw new Error(`dial tcp: address ${target}: missing port in address`);
