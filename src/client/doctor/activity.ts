@@ -1,7 +1,10 @@
 import { readableKey } from "../../common/base/index.ts";
 import { type Reading, roleOf } from "./survey.ts";
 
-/** One interval of a cluster. `top -w json` prints this object, so its names are interface. */
+/**
+ * One interval of a cluster. `top -w json` prints this object, so its field names are a public
+ * interface.
+ */
 export interface Report {
   /** The end of the interval, by RFC 3339. */
   readonly time: string;
@@ -29,7 +32,10 @@ export interface MemberRow {
   readonly watchers?: number;
 }
 
-/** An empty `prefix` stands for all that are not listed, here and in `WatcherRow`. */
+/**
+ * An empty `prefix` stands for all prefixes that have no row of their own, here and in
+ * `WatcherRow`.
+ */
 export interface PrefixRow {
   readonly prefix: string;
   readonly reads_per_second: number;
@@ -87,7 +93,10 @@ function memberRow(reading: Reading): MemberRow {
   };
 }
 
-/** Reads are added up. Every member applies every write, so only the most advanced one counts. */
+/**
+ * Reads are summed over all members. Every member applies every write, so writes are taken only
+ * from the member with the highest revision.
+ */
 function prefixRows(activities: readonly Activity[]): PrefixRow[] {
   const writer = activities.reduce((a, b) => (b.header!.revision > a.header!.revision ? b : a));
   const all = activities.flatMap((of) =>

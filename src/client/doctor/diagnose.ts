@@ -7,14 +7,16 @@ import { isAbsent, presenceOf } from "./rules/presence.ts";
 import { alarms, compaction, disk, quota, stalledDisks } from "./rules/storage.ts";
 
 export interface Diagnosis {
-  /** The worst level of the findings, notes aside; "unknown" if no member has told anything. */
+  /**
+   * The worst level of the findings, notes aside; "unknown" if no member has reported its status.
+   */
   readonly verdict: "healthy" | "warning" | "critical" | "unknown";
   /** The worst first. */
   readonly findings: readonly Finding[];
   readonly unchecked: readonly Unchecked[];
 }
 
-/** Among findings of one level, causes stand before their effects. */
+/** Among findings of one level, this order puts causes before their effects. */
 const RULES: readonly ((examination: Examination) => Finding[])[] = [
   certificates,
   stalledDisks,
@@ -32,7 +34,7 @@ const RULES: readonly ((examination: Examination) => Finding[])[] = [
   origins,
 ];
 
-/** A pure function: the time, too, is part of the examination. */
+/** Applies all rules. This is a pure function: even the current time comes from the examination. */
 export function diagnose(examination: Examination): Diagnosis {
   const findings = RULES.flatMap((rule) => rule(examination)).sort(
     (a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level),
@@ -72,7 +74,7 @@ function uncheckedOf({ members, failedEndpoints }: Examination): Unchecked[] {
   return unchecked;
 }
 
-/** What is unknown `of` one member or endpoint. */
+/** Something that could not be checked for one member or endpoint. `of` is its name. */
 interface Gap extends Unchecked {
   readonly of: string;
 }
@@ -87,7 +89,7 @@ function gapOf(member: ExaminedMember, all: readonly ExaminedMember[]): Gap | un
     const what = `The ${isTlsUnseen ? "certificate, the " : ""}disk and the compaction of`;
     return { what, of, cause: metricsError };
   }
-  // Findings tell of these.
+  // These errors are reported as findings, so they are not listed as unchecked.
   if (!error || error.kind === "tls" || error.kind === "leaderless" || isAbsent(member, all))
     return;
   if (error.kind !== "down" && error.kind !== "stranger")

@@ -5,12 +5,15 @@ import type { Connections, FailedEndpoint, Reading, Survey } from "./survey.ts";
 
 /** All that can be learned of a cluster at one moment, from its client ports. */
 export interface Examination {
-  /** Since 1970. */
+  /** The time of the examination, in milliseconds since 1970. */
   readonly nowMs: number;
   readonly members: readonly ExaminedMember[];
-  /** The user's endpoints that have not answered, but for those of a member without a status. */
+  /**
+   * The user's endpoints that have not answered. Endpoints of members in `members` that have no
+   * status are left out, because the member's `error` covers them.
+   */
   readonly failedEndpoints: readonly FailedEndpoint[];
-  /** The certificates that this client shows, its own first. */
+  /** The certificates that this client presents: its own first, then those of the authorities. */
   readonly ownCertificates: readonly CertificateFacts[];
 }
 
@@ -18,7 +21,9 @@ export interface Examination {
 export interface ExaminedMember extends Reading {
   readonly metrics?: Metrics;
   readonly metricsError?: string;
-  /** The ids of the members to which this one says that it is connected; undefined if it is silent. */
+  /**
+   * The ids of the members to which this one is connected. Undefined if it has not reported them.
+   */
   readonly peers?: readonly bigint[] | undefined;
   /** Whether its client port lets the scripts of all web pages read its answers. */
   readonly allowsAllOrigins?: boolean;
@@ -27,7 +32,7 @@ export interface ExaminedMember extends Reading {
 }
 
 export interface CertificateFacts {
-  /** The same for equal certificates. */
+  /** The serial number and the issuer. Equal certificates have the same id. */
   readonly id: string;
   /** The common name, or the serial number. */
   readonly name: string;
@@ -36,9 +41,9 @@ export interface CertificateFacts {
 }
 
 export interface ExamineOptions {
-  /** That of the survey's client. */
+  /** The TLS settings of the survey's client. */
   readonly tls: ClientTls | undefined;
-  /** Why no metrics may be fetched, if that is so. */
+  /** If set, no metrics are fetched, and this text is reported as the reason. */
   readonly metricsRefusal?: string | undefined;
 }
 
@@ -59,7 +64,10 @@ export async function examine(survey: Survey, options: ExamineOptions): Promise<
   return { nowMs: Date.now(), members, failedEndpoints, ownCertificates };
 }
 
-/** Through a load balancer, the `connections` may be those of other members. */
+/**
+ * Adds metrics and certificates to a reading. If the endpoint is a load balancer, the returned
+ * `connections` may be those of other members.
+ */
 async function examineMember(
   reading: Reading,
   survey: Survey,
@@ -67,7 +75,8 @@ async function examineMember(
 ): Promise<{ member: ExaminedMember; connections: Connections[] }> {
   const { id, endpoint, status, error } = reading;
   const bare = { ...reading, certificates: [] };
-  // Metrics need no rights, so a member that has denied its status still names its peers there.
+  // Metrics need no permission, so a member that has denied the status call still lists its peers
+  // in its metrics.
   if (status === undefined && error?.kind !== "denied") return { member: bare, connections: [] };
   const [reported, page] = await Promise.all([
     survey.connections(endpoint),
@@ -110,7 +119,10 @@ async function readMetrics(
   }
 }
 
-/** Nothing for a malformed certificate: the handshake has reported it, or does not need it. */
+/**
+ * Returns an empty list for a malformed certificate. Either the TLS handshake has reported that
+ * certificate already, or the handshake does not need it.
+ */
 function factsOf(der: Buffer): CertificateFacts[] {
   try {
     const { subject, issuer, serial, notBeforeMs, notAfterMs } = parseCertificate(der);

@@ -1,8 +1,8 @@
 /**
  * Looks at a cluster of quord or etcd from outside, for `quordctl top`, `quordctl doctor` and the
  * console. In reading order: `survey.ts` finds the members and asks each of them; `activity.ts`
- * joins their answers for `top`; `examine.ts` adds their connections, metrics and certificates; `diagnose.ts`
- * turns that into findings, by the pure functions in `rules/`.
+ * joins their answers for `top`; `examine.ts` adds their connections, metrics and certificates;
+ * `diagnose.ts` turns that into findings, by the pure functions in `rules/`.
  */
 export {
   makeReport,

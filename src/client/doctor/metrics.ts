@@ -3,7 +3,7 @@
 /** A histogram: upper bounds in seconds, ascending and without the infinite one. */
 export interface Buckets {
   readonly bounds: readonly number[];
-  /** How many took at most each bound. */
+  /** For each bound, how many operations took at most that long. */
   readonly counts: readonly number[];
   readonly total: number;
 }

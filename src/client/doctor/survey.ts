@@ -22,11 +22,11 @@ export interface Target {
   readonly name: string;
   readonly endpoint: string;
   readonly isLearner: boolean;
-  /** Empty until a member has told the list of members. */
+  /** Empty until some member has returned the list of members. */
   readonly peerUrls: readonly string[];
 }
 
-/** Why an endpoint has not told what it was asked. */
+/** Why a call to an endpoint has given no usable answer. */
 export interface EndpointError {
   readonly kind:
     | "unstarted"
@@ -47,7 +47,7 @@ export interface EndpointError {
   readonly reason: string;
 }
 
-/** An endpoint that has not told its status. */
+/** An endpoint that has not returned its status. */
 export interface FailedEndpoint {
   readonly endpoint: string;
   readonly error: EndpointError;
@@ -69,15 +69,15 @@ export interface Connections {
   readonly peers: readonly bigint[];
 }
 
-/** The status that an endpoint has told, or why it has told none. */
+/** The status that an endpoint has returned, or why it has returned none. */
 type Answer = { readonly endpoint: string; readonly status: api.StatusResponse } | FailedEndpoint;
 
 export interface SurveyOptions {
   /** How long to wait for each answer of a member. */
   readonly patienceMs: number;
-  /** That of the client. */
+  /** The TLS settings of the client. */
   readonly tls: ClientTls | undefined;
-  /** If false, only the members behind the user's endpoints are asked. */
+  /** If false, only the members that answer at the user's endpoints are asked. */
   readonly wholeCluster?: boolean;
 }
 
@@ -88,19 +88,23 @@ export class Survey {
   readonly #connections: MemberConnections;
   readonly #wholeCluster: boolean;
   readonly #tls: ClientTls | undefined;
-  /** The members behind the user's endpoints, which may work where the advertised URLs do not. */
+  /**
+   * The id of the member at each of the user's endpoints. These endpoints may work where the
+   * advertised URLs do not.
+   */
   readonly #given = new Map<string, bigint>();
   /** The client URLs that each member advertises, by its id. */
   #advertised = new Map<bigint, readonly string[]>();
   #targets: Target[] = [];
 
-  /** `model` has the user's endpoints and credentials. The survey ends when it is closed. */
+  /** `model` has the user's endpoints and credentials. Closing `model` ends the survey. */
   constructor(model: Client, { patienceMs, tls, wholeCluster = true }: SurveyOptions) {
     this.patienceMs = patienceMs;
     this.#model = model;
     this.#wholeCluster = wholeCluster;
     this.#tls = tls;
-    // With `leaderlessMs`, a member without a leader refuses a sign-in, and does not hold it.
+    // With `leaderlessMs`, a member without a leader refuses a sign-in, instead of keeping it
+    // waiting.
     const changes = { lookUp: undefined, onFailedAttempt: undefined, leaderlessMs: Infinity };
     this.#connections = new MemberConnections(model, changes);
     model.closed.addEventListener("abort", () => this.#connections.close());
@@ -112,8 +116,8 @@ export class Survey {
   }
 
   /**
-   * The status of all members at one moment, and the user's endpoints that have not answered, but
-   * for the URLs of members whose readings already tell of that.
+   * Reads the status of all members. Also returns the user's endpoints that have not answered,
+   * except for URLs of members whose reading has an error already.
    */
   async look(): Promise<{ readings: Reading[]; failedEndpoints: FailedEndpoint[] }> {
     const { found, misses } = await this.#open();
@@ -126,7 +130,8 @@ export class Survey {
     };
     const targets = this.#targets;
     const own = await Promise.all(targets.map((target) => this.#read(target, ask)));
-    // A load balancer may give a call to any member, so an answer counts for the one that sent it.
+    // A load balancer may give a call to any member, so each answer is credited to the member that
+    // it came from.
     const readings = targets.map(
       (target, i) =>
         [own[i]!, ...answers.map((answer) => readingOf(target, answer))].find(hasStatus) ?? own[i]!,
@@ -140,7 +145,10 @@ export class Survey {
     return { readings, failedEndpoints };
   }
 
-  /** Undefined if nobody tells: etcd shows its connections only in its metrics. */
+  /**
+   * The connections of the member at an endpoint. Undefined if the call fails, as it does at etcd,
+   * which shows its connections only in its metrics.
+   */
   async connections(endpoint: string): Promise<Connections | undefined> {
     const answer = await this.#call(endpoint, insight.peers).catch(asStatusError);
     if (answer instanceof StatusError) return undefined;
@@ -169,7 +177,8 @@ export class Survey {
     }
     const readings = [...found.values()];
     if (!this.#hasList) this.#targets = readings.map(targetOf);
-    // etcd 3.6 tells its status only to root, and the list of members to every user.
+    // etcd 3.6 gives its status only to root, but the list of members to every user. So an endpoint
+    // that has denied the status is still a source of the list.
     const denials = misses.filter(({ error }) => error.kind === "denied");
     const sources = [readings.filter(hasLeader), readings, denials].find(
       ({ length }) => length > 0,
@@ -215,8 +224,8 @@ export class Survey {
   }
 
   /**
-   * Asks at the user's endpoint for this member. Without one, or if another member answers there,
-   * asks at all URLs that the member advertises.
+   * Reads a member's status at the endpoint that the user gave for it. If the user gave none, or
+   * another member answers there, tries all URLs that the member advertises.
    */
   async #read(target: Target, ask = (url: string) => this.#ask(url)): Promise<Reading> {
     const { id, endpoint } = target;
@@ -241,7 +250,10 @@ export class Survey {
     return this.#connections.call(endpoint, method, {}, this.patienceMs);
   }
 
-  /** Takes the first list that a source gives. Without any, the members stay as they were. */
+  /**
+   * Asks all sources for the list of members, and takes the first answer. If none answers, the
+   * known members stay as they were.
+   */
   async #listMembers(sources: readonly { readonly endpoint: string }[]): Promise<void> {
     const lists = sources.map(({ endpoint }) => this.#membersAt(endpoint));
     const list = await Promise.any(lists).catch(() => undefined);
@@ -261,7 +273,10 @@ export class Survey {
     this.#connections.close([this.#model.endpoints, ...this.#advertised.values()].flat());
   }
 
-  /** A learner refuses `MemberList`, and a gRPC proxy answers it with proxies, which have no id. */
+  /**
+   * Falls back on quord's call `Peers` where `MemberList` is of no use: a learner refuses that
+   * call, and a gRPC proxy answers it with a list of proxies, which have no id.
+   */
   async #membersAt(endpoint: string): Promise<readonly api.Member[]> {
     const list = await this.#call(endpoint, cluster.memberList).catch(asStatusError);
     if (list instanceof StatusError) {
@@ -270,12 +285,18 @@ export class Survey {
     return (await this.#call(endpoint, insight.peers)).members;
   }
 
-  /** Members sort their URLs, so a plain one comes first. */
+  /**
+   * Picks the first URL that `#mayCall` allows. Members sort their URLs, so the very first is often
+   * one without TLS.
+   */
   #choose(urls: readonly string[]): string {
     return urls.find((url) => this.#mayCall(url)) ?? urls[0] ?? "";
   }
 
-  /** A password or a token that the user sends with TLS goes in clear only where the user says. */
+  /**
+   * If any of the user's endpoints has TLS, a URL without TLS is called only if the user has named
+   * it. This keeps passwords and tokens from being sent in clear text.
+   */
   #mayCall(url: string): boolean {
     const { endpoints } = this.#model;
     const hasTls = (each: string): boolean => tlsFor(parseEndpoint(each), this.#tls) !== undefined;
@@ -313,8 +334,8 @@ function readingOf(target: Target, answer: Answer): Reading {
 }
 
 /**
- * The first reading that has a status. If none has, one in which the member may have spoken itself,
- * as with a refusal, comes before those in which it has not.
+ * The first reading that has a status. If none has one, an error that may come from the member
+ * itself, such as a refusal, is preferred to errors that cannot.
  */
 async function bestOf(attempts: readonly Promise<Reading>[]): Promise<Reading> {
   const successes = attempts.map(async (attempt) =>
@@ -329,7 +350,7 @@ async function bestOf(attempts: readonly Promise<Reading>[]): Promise<Reading> {
   });
 }
 
-/** What a status tells of a member, before there is a list of members. */
+/** Builds a reading from a status alone, for use before the list of members is known. */
 function unlisted(endpoint: string, status: api.StatusResponse): Reading {
   const { header, isLearner } = status;
   return { id: header!.memberId, name: "", endpoint, isLearner, peerUrls: [], status };
@@ -339,7 +360,8 @@ const targetOf = ({ status: _status, ...target }: Reading): Target => target;
 
 function endpointErrorOf(error: StatusError): EndpointError {
   const name = errorNameOf(error);
-  // gRPC puts the cause of a failed connection behind more words than a line of a terminal holds.
+  // gRPC's message for a failed connection has more than a line of text before the cause, so only
+  // the cause is kept.
   const cause = /transport: (?:Error while dialing: )?(.*)/.exec(error.message)?.[1];
   const reason = cause?.replace(/"$/, "") ?? error.message;
   if (name === "permissionDenied" || name === "userEmpty") return { kind: "denied", reason };

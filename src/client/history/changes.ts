@@ -9,13 +9,16 @@ import { TimesUnknown } from "./times.ts";
 
 export interface ChangesQuery {
   readonly range: KeyRange;
-  /** Only changes behind this revision, or those that are not known to be before this time. */
+  /**
+   * For a revision: only changes after it. For a time: only changes that are not known to be before
+   * it.
+   */
   readonly since?: Point | undefined;
   /** Only changes up to this revision. */
   readonly until?: number | undefined;
   /** Only changes by this user. */
   readonly author?: string | undefined;
-  /** The most changes, from 1 to Infinity. */
+  /** The most changes to return, from 1 to Infinity. */
   readonly limit: number;
   readonly keysOnly?: boolean | undefined;
   readonly prevKv?: boolean | undefined;
@@ -27,8 +30,9 @@ export interface ChangesPage {
   /** For the next page; undefined on the last. */
   readonly cursor: string | undefined;
   /**
-   * Of the changes up to this revision, only those are left that made its values. Without
-   * `hasTimes` it is 0 until the list gets there, and those changes come in the order of keys.
+   * The revision of the last compaction. Of the changes up to it, only those that wrote a key's
+   * value at that revision are left. If `hasTimes` is false, this field is 0 until the list reaches
+   * the compaction, and those remaining changes come in key order.
    */
   readonly compactRevision: number;
   /** False if the server is etcd or an older quord. */
@@ -65,9 +69,9 @@ export async function* changePages(
 }
 
 /**
- * One page of changes, behind the cursor of the page before. Rejects with `StatusError`; with
- * `TimesUnknown` if the query needs times or authors, and the server keeps none; with
- * `FutureRevision` if `since` or `until` does not exist yet.
+ * One page of changes, continuing from `after`, the cursor of the previous page. Rejects with
+ * `StatusError`; with `TimesUnknown` if the query needs times or authors, and the server keeps
+ * none; with `FutureRevision` if `since` or `until` does not exist yet.
  */
 export async function changesPage(
   source: Source,

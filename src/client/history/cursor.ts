@@ -1,19 +1,22 @@
 import { EMPTY_BYTES } from "../../common/base/index.ts";
 
 /**
- * Where a list of changes goes on. In a mixed cluster the next page may come from etcd, so a cursor
- * always says its place in a way that `replay.ts` understands.
+ * The position at which a list of changes continues. In a mixed cluster the next page may come from
+ * etcd, so a cursor always includes the position in the form that `replay.ts` needs.
  */
 export interface Cursor {
-  /** No newer change is left. */
+  /** The list continues at this revision: all newer changes have been listed. */
   readonly revision: number;
   /** The key of the last change that was listed, if older ones of `revision` may be left. */
   readonly key: Uint8Array;
-  /** The cursor of the call Changes. Empty once a replay has taken over. */
+  /** The member's own cursor from the call `Changes`. Empty once `replay.ts` has taken over. */
   readonly ofMember: Uint8Array;
   /** How many revisions the next replay covers; 0 if none has run. */
   readonly span: number;
-  /** Above 0, what is left are the values of this revision behind `key`, in the order of keys. */
+  /**
+   * If above 0, the list has reached the compaction at this revision. Only the values of that
+   * revision remain, and they are listed in key order, from after `key`.
+   */
   readonly compactRevision: number;
 }
 
@@ -21,7 +24,7 @@ export function cursorAt(revision: number): Cursor {
   return { revision, key: EMPTY_BYTES, ofMember: EMPTY_BYTES, span: 0, compactRevision: 0 };
 }
 
-/** A text that needs no escapes in a URL. */
+/** Encodes a cursor as a text that needs no escapes in a URL. */
 export function cursorText({ revision, span, compactRevision, key, ofMember }: Cursor): string {
   const texts = [key, ofMember].map((bytes) => Buffer.from(bytes).toString("base64url"));
   return [revision, span, compactRevision, ...texts].join(".");

@@ -6,12 +6,18 @@ import { compareBytes, keyAfter } from "../../common/base/index.ts";
 import type { api, Init, KeyRange } from "../../wire/proto/index.ts";
 import { pipelined } from "../core/index.ts";
 
-/** Pages have no values. They are long, because etcd counts the rest of the range for each one. */
+/**
+ * Pages are read without values. They are long, because for each page etcd counts all remaining
+ * keys of the range.
+ */
 const PAGE_KEYS = 5000;
 
 export type Read = (request: Init<api.RangeRequest>) => Promise<api.RangeResponse>;
 
-/** A key at two revisions. It exists at one of them at least. A planned pair has revision 0. */
+/**
+ * The pairs of one key at two revisions; at least one of the two exists. A pair that is only
+ * planned, and not yet written, has revision 0.
+ */
 export interface KeyChange {
   readonly before: api.KeyValue | undefined;
   readonly after: api.KeyValue | undefined;
@@ -31,7 +37,7 @@ export function kindOf({ before, after }: KeyChange): "added" | "changed" | "del
 
 export const keyOf = ({ before, after }: KeyChange): Uint8Array => (after ?? before)!.key;
 
-/** The lease that the key gets, or else the one that it has; 0 without any. */
+/** The key's lease after the change, or else its lease before; 0 if it has neither. */
 export const leaseOf = ({ before, after }: KeyChange): bigint =>
   after?.lease || (before?.lease ?? 0n);
 
@@ -45,12 +51,12 @@ export async function* changedKeys(comparison: Comparison): AsyncGenerator<KeyCh
   }
 }
 
-/** The same with values. Only the values of changed keys are read. */
+/** Like `changedKeys`, but with values. Only the values of changed keys are read. */
 export function changedPairs(comparison: Comparison): AsyncGenerator<KeyChange, void> {
   return withValues(comparison, changedKeys(comparison));
 }
 
-/** Reads the values of changes, those of `window` keys at a time. */
+/** Reads the values of changes, for `window` keys at a time. */
 export function withValues(
   { read, from, to }: Comparison,
   changes: AsyncIterable<KeyChange> | Iterable<KeyChange>,
@@ -93,7 +99,7 @@ function* merged(olds: api.KeyValue[], news: api.KeyValue[]): Generator<KeyChang
   }
 }
 
-/** The end of a list comes behind all keys. */
+/** Undefined stands for the end of a list, and sorts after all keys. */
 function keyOrder(a: api.KeyValue | undefined, b: api.KeyValue | undefined): number {
   if (a === undefined) return 1;
   return b === undefined ? -1 : compareBytes(a.key, b.key);

@@ -13,7 +13,10 @@ export class FutureRevision extends StatusError {
 
 type Asked = Partial<api.RangeRequest & api.ChangesRequest & api.RollbackRequest>;
 
-/** A `FutureRevision` if a server has refused a revision of `request` as such, or else `error`. */
+/**
+ * If a server has refused `request` because it names a future revision, returns a `FutureRevision`
+ * with a hint. Otherwise returns `error`.
+ */
 export function withFutureHint<E>(error: E, request: unknown): E | FutureRevision {
   if (!(error instanceof StatusError) || !error.is("futureRev")) return error;
   const { revision, maxRevision, toRevision, seenRevision } = request as Asked;

@@ -3,8 +3,8 @@
  * way to a cluster; `times.ts` turns times into revisions and back; `diff.ts` compares two
  * revisions; `changes.ts` lists changes, newest first. etcd and older quord know no times, and have
  * no call that lists changes: for them `replay.ts` finds the changes with watches. `rollback.ts`
- * brings an earlier state back, by the rules of `rollback-writes.ts` where the client plans.
- * `future.ts` words the refusal of a revision that does not exist yet.
+ * brings an earlier state back, and uses `rollback-writes.ts` if the server cannot plan the
+ * rollback itself. `future.ts` has the error for a revision that does not exist yet.
  */
 export {
   type ChangesQuery,

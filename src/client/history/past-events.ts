@@ -5,17 +5,18 @@ import { whyCanceled } from "../recipes/index.ts";
 import type { Source, WatchStream } from "./source.ts";
 
 /**
- * A member ignores a request for progress while its watch is behind, so a silent watch asks again
- * and again. Before 3.4.31 and 3.5.13 etcd answers at once: the pause gives its replay, which runs
- * every 100 ms, time to begin.
+ * The interval at which a silent watch asks for its progress. It has to ask repeatedly, because a
+ * member ignores the request while the watch is behind. etcd before 3.4.31 and 3.5.13 answers at
+ * once even then, so the interval also gives etcd's catch-up loop, which runs every 100 ms, time to
+ * begin.
  */
 const ASK_MS = 150;
-/** A minute. etcd's grpc-proxy never answers. */
+/** The watch gives up after a minute of asking, because etcd's grpc-proxy never answers. */
 const ASKS_MAX = 400;
 
 interface Window extends KeyRange {
   readonly prevKv: boolean | undefined;
-  /** Revisions from 2 on. Both are included. */
+  /** The first and the last revision of the window, both included. They are at least 2. */
   readonly first: number;
   readonly last: number;
 }
@@ -31,7 +32,8 @@ export async function pastEvents(
 ): Promise<number> {
   const stream = await source.watch();
   try {
-    // A watch may start at the revision of a compaction, but may then miss its deletions.
+    // A watch may start at the revision of a compaction, but may then miss the deletions of that
+    // revision. Starting one revision earlier reports that compaction instead.
     stream.send({ createRequest: { ...watched, startRevision: first - 1, fragment: true } });
     for (;;) {
       const answer = await nextAnswer(stream);
@@ -62,7 +64,7 @@ async function nextAnswer(stream: WatchStream): Promise<api.WatchResponse> {
   return answer;
 }
 
-/** The refusal of a watch has the text of its error, but not the code. */
+/** A refused watch has the message of its error but not the code, so the code is looked up. */
 function refusalOf(answer: api.WatchResponse): StatusError {
   const error = whyCanceled(answer);
   const name = errorNameOf(error);

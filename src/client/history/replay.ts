@@ -1,7 +1,7 @@
 /**
  * Lists changes with etcd's own API. A watch replays them oldest first, so a page watches a window
  * of revisions and keeps the newest changes. The windows go back in time, and grow while they have
- * few changes. Behind the last window come the values that the compaction has left.
+ * few changes. After the oldest window come the values that the compaction has left.
  */
 import { copyBytes, EMPTY_BYTES, equalBytes, keyAfter } from "../../common/base/index.ts";
 import { api, type KeyRange } from "../../wire/proto/index.ts";
@@ -11,9 +11,12 @@ import { FutureRevision } from "./future.ts";
 import { pastEvents } from "./past-events.ts";
 import type { Source } from "./source.ts";
 
-/** A page ends at the change with which it reaches one of these. Each page costs etcd a scan. */
+/** A page ends with the change that reaches one of these limits. Each page costs etcd a scan. */
 const PAGE = { changes: 5000, bytes: 8 * 1024 * 1024 };
-/** etcd sends 1,000 revisions every 100 ms (`watchBatchMaxRevs`), so a smaller start saves nothing. */
+/**
+ * The revisions of the first window, and the largest factor by which a window grows. etcd sends
+ * 1,000 revisions every 100 ms (`watchBatchMaxRevs`), so a smaller first window saves nothing.
+ */
 const SPAN = { first: 1000, growth: 8 };
 
 interface ReplayQuery {
@@ -39,7 +42,8 @@ export async function replayPage(
 ): Promise<Replayed> {
   const bounded = { ...query, limit: Math.min(query.limit, PAGE.changes) };
   let cursor = from ?? cursorAt(await newestRevision(source, query));
-  // An empty page would cost a caller of `/v1/` a request. Empty windows grow, so they are few.
+  // Empty windows are skipped here, because an empty page would cost a caller of `/v1/` a request.
+  // Each empty window makes the next one larger, so there are few.
   while (cursor.compactRevision === 0) {
     const page = await replayWindow(source, bounded, cursor);
     if (page.changes.length > 0 || page.next === undefined) return page;
@@ -48,7 +52,9 @@ export async function replayPage(
   return leftValues(source, bounded, cursor);
 }
 
-/** The read fails for a revision that is compacted or in the future. */
+/**
+ * The revision at which the list begins. Rejects if `maxRevision` is compacted or in the future.
+ */
 async function newestRevision(source: Source, query: ReplayQuery): Promise<number> {
   const { range, minRevision, maxRevision } = query;
   const { header } = await source.call(kv.range, {
@@ -94,7 +100,10 @@ async function replayWindow(source: Source, query: ReplayQuery, at: Cursor): Pro
   return { changes, next, compactRevision };
 }
 
-/** In the order of keys: for the order of revisions, etcd would load the whole range for each page. */
+/**
+ * Lists the values that the compaction has left. They come in key order, because to sort by
+ * revision etcd would load the whole range for each page.
+ */
 async function leftValues(source: Source, query: ReplayQuery, at: Cursor): Promise<Replayed> {
   const { compactRevision } = at;
   const { range, limit, minRevision, keysOnly } = query;
@@ -157,7 +166,7 @@ function bytesOf({ kv: pair, prevKv }: api.Change): number {
 }
 
 function changeOf({ type, kv: pair, prevKv }: api.Event, { keysOnly }: ReplayQuery): api.Change {
-  // A key is a view of its response, and would keep the values in memory.
+  // The key is copied, because it is a view of the response and would keep all values in memory.
   const shown = (one: api.KeyValue | undefined) =>
     one && keysOnly ? { ...one, key: copyBytes(one.key), value: EMPTY_BYTES } : one;
   const unknown = { timeMs: 0, author: "", cause: api.CAUSE.UNKNOWN };

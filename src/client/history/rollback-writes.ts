@@ -1,4 +1,4 @@
-/** The writes of a rollback that the client plans: which of them count, and their transaction. */
+/** For a rollback that the client plans: chooses the writes, counts them, and commits them. */
 import { copyBytes, equalBytes } from "../../common/base/index.ts";
 import { api, type ErrorName, fail, type Init } from "../../wire/proto/index.ts";
 import { kv, lease, StatusError } from "../core/index.ts";
@@ -15,7 +15,7 @@ export interface RollbackCounts {
 }
 
 export interface RolledBack extends RollbackCounts {
-  /** The new revision; undefined if no key differed. A rollback to the one before undoes it. */
+  /** The new revision; undefined if no key differed. A rollback to `revision - 1` undoes it. */
   readonly revision: number | undefined;
 }
 
@@ -25,14 +25,14 @@ export class RollbackTally {
   #writes = 0;
   #bytes = 0;
   readonly #source: Source;
-  /** Whether a key can be put with a lease. The server is asked once for each. */
+  /** Whether each lease still exists, by id. The server is asked once for each lease. */
   readonly #alive = new Map([[0n, true]]);
 
   constructor(source: Source) {
     this.#source = source;
   }
 
-  /** Whether the change is a write. Rejects with `StatusError`. */
+  /** Counts the change, and returns whether it has to be written. Rejects with `StatusError`. */
   async admits(change: KeyChange): Promise<boolean> {
     if (isSame(change)) return false;
     const { before, after } = change;
@@ -47,7 +47,7 @@ export class RollbackTally {
     return true;
   }
 
-  /** The bound of one rollback that the writes so far exceed. */
+  /** The error for the rollback limit that the writes so far exceed; undefined if there is none. */
   get excess(): ErrorName | undefined {
     if (this.#writes > api.ROLLBACK_LIMITS.writes) return "rollbackTooMany";
     return this.#bytes > api.ROLLBACK_LIMITS.bytes ? "rollbackTooLarge" : undefined;
@@ -61,7 +61,9 @@ export class RollbackTally {
   }
 }
 
-/** Rejects with `StatusError`, also above the bounds of one rollback. */
+/**
+ * Plans the operations. Rejects with `StatusError`, also if they exceed the limits of a rollback.
+ */
 export async function planWrites(
   source: Source,
   changes: AsyncIterable<KeyChange>,

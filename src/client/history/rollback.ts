@@ -1,6 +1,7 @@
 /**
- * Gives a range the values that it had at a revision, in one new revision. quord plans that itself.
- * For etcd and older quord the plan is made here, and sent as one transaction within their limits.
+ * Gives a range the values that it had at a revision, in one new revision. A quord server plans and
+ * commits that itself. For etcd and older quord the plan is made here, and sent as one transaction
+ * within their limits.
  */
 import { bytesToKey } from "../../common/base/index.ts";
 import { api, type Init, type KeyRange } from "../../wire/proto/index.ts";
@@ -25,13 +26,15 @@ const DRY_RUN = { ...history.rollback, retry: "repeatable" } as const;
 export interface RollbackQuery {
   readonly range: KeyRange;
   readonly to: number;
-  /** The revision of a preview. A change in the range after it refuses the rollback. */
+  /**
+   * The revision of a preview. A change in the range after that revision makes the rollback fail.
+   */
   readonly seen?: number | undefined;
 }
 
 /**
- * What a rollback would do. As a query of `rollBack`, it does just that or is refused; but it also
- * skips the keys whose lease has ended since.
+ * What a rollback would do. If the preview is passed to `rollBack`, the rollback makes exactly
+ * these changes or is refused, except that it also skips keys whose lease has ended since.
  */
 export interface RollbackPreview extends RollbackQuery, RollbackCounts {
   readonly seen: number;
@@ -52,13 +55,14 @@ export async function previewRollback(
 }
 
 /**
- * Whether a rollback writes a key that has a lease, or gets one. Skipped keys do not count. That
- * takes one call, but at etcd and older quord a read of each key that differs. Rejects with
+ * Whether a rollback writes a key that has a lease, or gets one. Skipped keys do not count. At
+ * quord this takes one call; at etcd and older quord it reads each key that differs. Rejects with
  * `StatusError`.
  */
 export async function rollbackHasLease(source: Source, query: RollbackQuery): Promise<boolean> {
   const { range, to } = query;
-  // With `seen`, a later change would refuse the question. It refuses the rollback in any case.
+  // `seen` is left out, because with it a later change would make this dry run fail. The rollback
+  // itself still fails after such a change.
   const request = { ...range, toRevision: to, dryRun: true };
   const answer = await ifImplemented(source.call(DRY_RUN, request));
   if (answer?.hasLease !== undefined) return answer.hasLease;
@@ -70,7 +74,10 @@ export async function rollbackHasLease(source: Source, query: RollbackQuery): Pr
   return false;
 }
 
-/** The writes of a preview in key order, with values: from the pair seen to the pair of `to`. */
+/**
+ * The writes of a preview in key order, with values: `before` is the pair at the revision `seen`,
+ * and `after` the pair at `to`.
+ */
 export async function* rollbackChanges(
   source: Source,
   { range, to, seen, skipped }: Pick<RollbackPreview, "range" | "to" | "seen" | "skipped">,
@@ -94,7 +101,9 @@ export async function rollBack(source: Source, query: RollbackQuery): Promise<Ro
   return { revision: answer.revision || undefined, ...countsOf(answer) };
 }
 
-/** The revision that a plan leads from, once the query has passed the checks of a member. */
+/**
+ * Checks the query as a quord member would, and returns the revision from which the plan starts.
+ */
 async function checkedRevision(source: Source, query: RollbackQuery): Promise<number> {
   const count = async (revision: number | undefined): Promise<number> => {
     const answer = await source.call(kv.range, { ...query.range, revision, countOnly: true });

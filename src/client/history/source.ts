@@ -11,13 +11,16 @@ import { withFutureHint } from "./future.ts";
 
 export type WatchStream = Omit<MessageStream<api.WatchRequest, api.WatchResponse>, "report">;
 
-/** The calls of one caller, with its rights and limits. They reject with `StatusError`. */
+/**
+ * The way to call a cluster, with one caller's permissions and time limits. The methods reject with
+ * `StatusError`.
+ */
 export interface Source {
   call<Q, R>(method: Unary<Q, R>, request: Init<Q>): Promise<R>;
   watch(): Promise<WatchStream>;
 }
 
-/** `contextOf` is asked for each call and each watch, so that each has a deadline of its own. */
+/** `contextOf` is called for each call and each watch, so that each has a deadline of its own. */
 export function sourceOf(client: Client, contextOf: () => CallContext): Source {
   return {
     call: (method, request) =>

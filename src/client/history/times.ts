@@ -9,7 +9,10 @@ export interface Moment {
   readonly revision: number;
   /** When the revision was written; 0 if that is unknown, or the point was no time. */
   readonly timeMs: number;
-  /** Clocks have shown the point's time more than once. The revision is that of the last time. */
+  /**
+   * True if a clock went back, so that the time occurred more than once. The revision is that of
+   * the last occurrence.
+   */
   readonly clockWentBack: boolean;
 }
 
@@ -17,13 +20,14 @@ const NO_TIMES =
   "times and authors are unknown: the server is etcd, or an older quord; only revisions work";
 
 /**
- * Asks etcd for the latest revision without the right to any key. A member may answer an empty
- * transaction from an old state, but a nested one goes through the log. It changes nothing.
+ * A transaction that gets the latest revision from etcd, needs no permission for any key, and
+ * changes nothing. It is nested because that sends it through the log: a member may answer a plain
+ * empty transaction from an old state.
  */
 const LATEST = { ...kv.txn, retry: "repeatable" } as const;
 const NO_KEYS = { success: [{ requestTxn: {} }] };
 
-/** The server keeps no times and authors, or cannot tell the revision of a time. */
+/** The server keeps no times and authors, or cannot find the revision of a time. */
 export class TimesUnknown extends StatusError {
   constructor(message = NO_TIMES) {
     super(CODE.failedPrecondition, message);
@@ -34,8 +38,8 @@ export class TimesUnknown extends StatusError {
 export class BeforeHistory extends StatusError {}
 
 /**
- * The newest revision that is not later than a point. Only a time costs a call. Rejects with
- * `TimesUnknown`, `BeforeHistory` or another `StatusError`.
+ * The newest revision that is not later than a point. A call is made only if the point is a time.
+ * Rejects with `TimesUnknown`, `BeforeHistory` or another `StatusError`.
  */
 export async function resolvePoint(source: Source, point: Point): Promise<Moment> {
   if (point.kind === "revision") {
@@ -52,7 +56,7 @@ export async function resolvePoint(source: Source, point: Point): Promise<Moment
   return { revision, timeMs, clockWentBack };
 }
 
-/** The same for a rollback, which must not write on a guess: a time has to be unambiguous. */
+/** Like `resolvePoint`, but rejects an ambiguous time: a rollback must not write on a guess. */
 export async function resolveTarget(source: Source, point: Point): Promise<Moment> {
   const moment = await resolvePoint(source, point);
   if (!moment.clockWentBack) return moment;
@@ -60,7 +64,10 @@ export async function resolveTarget(source: Source, point: Point): Promise<Momen
   throw new TimesUnknown(`a clock went back over that time: ${advice}`);
 }
 
-/** As `resolvePoint`, but a revision gets its time, too, or rejects with `FutureRevision`. */
+/**
+ * Like `resolvePoint`, but also looks up the time of a revision. Rejects with `FutureRevision` if
+ * the revision does not exist yet.
+ */
 export async function momentOf(source: Source, point: Point): Promise<Moment> {
   if (point.kind === "time") return resolvePoint(source, point);
   const { revision } = point;
@@ -75,7 +82,7 @@ export async function timeOf(source: Source, revision: number): Promise<number> 
   return (await timesOf(source, [revision]))[0]!;
 }
 
-/** The same for up to 10,000 revisions, in one call. */
+/** Like `timeOf`, for up to 10,000 revisions, in one call. */
 export async function timesOf(source: Source, revisions: number[]): Promise<number[]> {
   const answer = await ifImplemented(source.call(history.times, { revisions }));
   return revisions.map((_, at) => answer?.timesMs[at] ?? 0);

@@ -27,7 +27,8 @@ export function rangeOf(keys: Keys): KeyRange {
   const key = orFirst(bytesOf(fields.from, "prefix or from"));
   if (!("to" in keys)) return { key, rangeEnd: FROM_KEY };
   const rangeEnd = bytesOf(fields.to, "to");
-  // No key is below these two ends, but members read them as "one key" and as "no end".
+  // An end of "" or "\0" means an empty range here, but members would read the first as "one key"
+  // and the second as "no end".
   return compareBytes(rangeEnd, FROM_KEY) <= 0 ? NO_KEYS : { key, rangeEnd };
 }
 
@@ -57,7 +58,7 @@ const CHECKS: Readonly<Record<string, (value: never, name: string) => unknown>> 
  * misspelled option would silently store a key without its TTL, or connect without its user.
  */
 export function checkNames(options: object, known: readonly string[]): void {
-  // An AbortController and a Request fit the type `CallOptions`.
+  // Any object with a `signal`, such as an AbortController or a Request, is a valid `CallOptions`.
   if (!isRecord(options) && !("signal" in Object(options)))
     throw new TypeError(`options are an object with ${known.join(", ")}, not ${kindOf(options)}`);
   const unknown = Object.keys(options).find(
@@ -72,17 +73,22 @@ export function checkNames(options: object, known: readonly string[]): void {
   }
 }
 
-/** The same for the options of a call, which include `CallOptions`. */
+/** Like `checkNames`, but also allows the names of `CallOptions`. */
 export function checkOptions<T extends object>(options: T, ...known: (keyof T & string)[]): void {
   checkNames(options, [...known, "signal", "timeoutMs"]);
 }
 
-/** Programs pass the options of `campaign` to the other calls of an election, which need no `ttl`. */
+/**
+ * Also allows `ttl`, because programs reuse the options of `campaign` for the other calls of an
+ * election, which ignore it.
+ */
 export function checkElectionOptions(options: object, ...known: string[]): void {
   checkNames(options, [...known, "ttl", "signal", "timeoutMs"]);
 }
 
-/** Refuses an argument after the last one. The index that `Array.map` adds is harmless. */
+/**
+ * Refuses an argument after the last one. A number is allowed, because `Array.map` passes an index.
+ */
 export function checkNoMore(extra: unknown, name: string): void {
   if (extra !== undefined && typeof extra !== "number")
     throw new TypeError(`${name} has got one argument too many: ${kindOf(extra)}`);
@@ -120,7 +126,7 @@ export function jsonOf(value: unknown, name: string): string {
   return json;
 }
 
-/** Takes ids with a sign, as members send them, and without, as quordctl shows them. */
+/** Accepts signed ids, as members send them, and unsigned ids, as quordctl shows them. */
 export function leaseIdOf(lease: { readonly id: bigint } | bigint): bigint {
   const id = typeof lease === "bigint" ? lease : lease?.id;
   if (typeof id !== "bigint")
@@ -165,7 +171,7 @@ export function callback<T>(value: T, name: string): T {
   throw wrong(name, "a function", value);
 }
 
-/** Goes by the shape, because test runners have signals of other realms. */
+/** Checks the fields and not the class, because test runners make signals in other realms. */
 function checkSignal(signal: AbortSignal, name: string): void {
   const methods = [signal.addEventListener, signal.removeEventListener];
   if (typeof signal.aborted !== "boolean" || methods.some((each) => typeof each !== "function"))
@@ -182,7 +188,10 @@ export function wrong(name: string, wanted: string, value: unknown, show = kindO
   return new TypeError(`${name} must be ${wanted}, not ${show(value)}`);
 }
 
-/** Arrays, maps, promises and signals are not: they would pass for an object without fields. */
+/**
+ * True only for ordinary objects. Arrays, maps, promises and signals would otherwise be taken for
+ * an object without fields.
+ */
 const isRecord = (value: unknown): value is Record<string, unknown> => kindOf(value) === "Object";
 
 function kindOf(value: unknown): string {

@@ -11,13 +11,17 @@ import { Space } from "./space.ts";
 
 export interface CacheOptions {
   /**
-   * Called after the cache has changed, but not for the first list. A burst comes in one call.
-   * After an outage or a restore, the changes are the differences between the two lists.
+   * Called after the cache has changed, but not for the first read. Changes that arrive together
+   * come in one call. After an outage or a restore the keys are read again, and the changes are the
+   * differences between the old and the new keys.
    */
   readonly onChange?: ((changes: readonly WatchEvent[], revision: number) => void) | undefined;
-  /** Called with failed reads, which are all retried. By default all but outages are warnings. */
+  /**
+   * Called with failed reads, which are all retried. By default, each failure except an outage is a
+   * process warning.
+   */
   readonly onError?: ((error: Error) => void) | undefined;
-  /** Time for each read. */
+  /** The timeout of each read. */
   readonly timeoutMs?: number | undefined;
   /** Closes the cache. */
   readonly signal?: AbortSignal | undefined;
@@ -33,8 +37,8 @@ export interface LiveCache extends LiveCopy, Iterable<Entry> {
 }
 
 /**
- * Lists keys and follows their changes, through outages, compactions and restores. Resolves with
- * the first list, or rejects with the error of that read.
+ * Lists keys and follows their changes, through outages, compactions and restores. Resolves after
+ * the first read, or rejects with the error of that read.
  */
 export async function watchCache(
   client: KeySpace,

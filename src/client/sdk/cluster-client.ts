@@ -10,7 +10,10 @@ import { wholeNumber } from "./arguments.ts";
 import type { Core } from "./core.ts";
 import { Space } from "./space.ts";
 
-/** All of a client but the state of its connection. `api/client.ts` describes the methods. */
+/**
+ * Implements all of `Client` except the state of its connection. `api/client.ts` describes the
+ * methods.
+ */
 export class ClusterClient extends Space implements Omit<Client, keyof Connection> {
   readonly members: Members;
   readonly users: Users;
@@ -36,7 +39,7 @@ export class ClusterClient extends Space implements Omit<Client, keyof Connectio
     await ask(this.#core, kv.compact, request, options);
   };
 
-  /** Bound, so that it can be the listener of a signal of the process. */
+  /** Bound to the client, so that it can be passed as it is to `process.on("SIGTERM", …)`. */
   readonly close = (): Promise<void> => this.#core.close();
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -22,7 +22,10 @@ export interface Lifetime {
   readonly close: () => Promise<void>;
 }
 
-/** Makes the calls of one key space: with the client's limits, and with public errors. */
+/**
+ * Makes the calls of one key space: applies the client's timeout, and turns failures into the
+ * public errors.
+ */
 export class Core {
   readonly rpc: Client;
   /** The whole prefix of the namespace. */
@@ -53,7 +56,7 @@ export class Core {
     }
   }
 
-  /** Waits for work within the limits of a call. */
+  /** Waits for work until the timeout or the signal of a call. */
   wait<T>(work: Promise<T>, options: CallOptions): Promise<T> {
     return within(work, this.contextOf(options), () => this.rpc.lateError()).catch((error) => {
       throw this.failure(error, options.signal);
@@ -65,13 +68,16 @@ export class Core {
     return { signal: signal ?? undefined, deadline, requireLeader: serializable !== true };
   }
 
-  /** The error that the caller gets for an error of the module `core`. */
+  /** Turns an error of the module `client/core` into the error that the caller gets. */
   failure(error: unknown, signal?: AbortSignal, kind?: { isWrite: boolean }): unknown {
     if (signal?.aborted === true) return signal.reason;
     return this.#shared.closing === undefined ? publicError(error, kind) : closed();
   }
 
-  /** Throws if the client is closed, or the signal has aborted. `cleanUp` runs once, at the end. */
+  /**
+   * Begins a `Lifetime`. Throws if the client is closed, or the signal has aborted. `cleanUp` runs
+   * once, at the end.
+   */
   lifetime(signal: AbortSignal | undefined, cleanUp?: () => Promise<unknown>): Lifetime {
     const { closers, closing } = this.#shared;
     signal?.throwIfAborted();

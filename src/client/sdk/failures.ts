@@ -22,7 +22,7 @@ const BY_CODE: Readonly<Record<number, typeof QuordError>> = {
   [CODE.resourceExhausted]: ResourceExhaustedError,
 };
 
-/** The public error for one of the module `core`. Other errors stay as they are. */
+/** The public error for an error of the module `client/core`. Other errors stay as they are. */
 export function publicError(error: unknown, { isWrite } = { isWrite: false }): unknown {
   if (error instanceof SessionExpired) return new LeaseLostError(error.message, CODE.notFound);
   if (!(error instanceof StatusError)) return error;
@@ -48,7 +48,10 @@ export function publicError(error: unknown, { isWrite } = { isWrite: false }): u
   return new (BY_CODE[code] ?? QuordError)(message, code);
 }
 
-/** The default for problems in the background. Outages mend themselves, and are not shown. */
+/**
+ * The default listener for failures in the background. It emits a process warning, except for
+ * outages, from which the client recovers by itself.
+ */
 export function warn(error: Error): void {
   if (!(error instanceof UnavailableError)) process.emitWarning(error.message, error.name);
 }

@@ -9,14 +9,17 @@ import { Ambiguous, checkReadings, pathOf } from "./readings.ts";
 const MAY_NOT_FIT = /\d{16}|\de[+-]?\d{3}/i;
 
 /**
- * A number that would lose digits stays text. All that `JSON.stringify` writes reads back the same.
- * Throws SyntaxError.
+ * Like `JSON.parse`, but a number that would lose digits is returned as text. Every number that
+ * `JSON.stringify` writes is still read back as that number. Throws SyntaxError.
  */
 export function parseJson(text: string): unknown {
   return parseWith(text, (value, source) => (String(value) === source ? value : source));
 }
 
-/** For `validate`: a long integer that a number can stand for has both readings. */
+/**
+ * Parses JSON for `validate`. A long integer that a number can represent becomes an `Ambiguous`
+ * value, so that the schema can take it as a number or as text.
+ */
 export function parseReadings(text: string): unknown {
   return parseWith(text, (value, source) => {
     const printsSame = String(value) === source;
@@ -43,7 +46,9 @@ function fits(value: number, source: string): boolean {
   return value === 0 ? !/^[-0.]*[1-9]/.test(source) : Number.isFinite(value);
 }
 
-/** Throws `ValidationError` for other encodings, whose text would be silently wrong. */
+/**
+ * Decodes UTF-8. Throws `ValidationError` for other encodings, which would decode to wrong text.
+ */
 export function utf8Of(subject: string, bytes: Uint8Array): string {
   if (isUtf8(bytes)) return bytesToText(bytes);
   throw invalid(subject, [{ message: "the text is not in UTF-8" }]);

@@ -7,7 +7,10 @@ import type { Lease, LeaseOptions } from "./api/leases.ts";
 import { checkOptions, ttlOf } from "./arguments.ts";
 import type { Core, Lifetime } from "./core.ts";
 
-/** A program that ends does not wait longer for a cluster that is away. */
+/**
+ * How long a caller waits for a lease to be revoked, so that an unreachable cluster does not hold
+ * up a program's exit.
+ */
 export const REVOKE_MS = 2_000;
 const REVOKE_MS_MAX = 60_000;
 
@@ -37,13 +40,14 @@ export class KeptLease implements Lease {
     const name = `the lease ${this.id.toString(16)}`;
     this.#life = core.lifetime(undefined, async () => {
       this.#ending.abort(new ClosedError(`${name} was revoked`, CODE.canceled));
-      // Each election prolongs the lease, so the attempts go on after the caller's wait.
+      // Each election of a leader extends the lease, so revoking goes on in the background after
+      // the caller has stopped waiting.
       const limits = { deadline: Deadline.in(REVOKE_MS_MAX), attemptMs: REVOKE_MS / 2 };
       await core.wait(session.revoke(limits), { timeoutMs: REVOKE_MS }).catch(() => {});
     });
     void session.done.then(() => {
       this.#ending.abort(new LeaseLostError(`${name} is lost`, CODE.notFound));
-      // A new leader may have prolonged the lease. Its locks are to pass on without that delay.
+      // A new leader may have extended the lease. Revoking it frees its locks without that delay.
       return this.revoke();
     });
   }

@@ -1,7 +1,7 @@
 /**
- * Calls `leave` as soon as the reader calls `return` or `throw`. A plain generator queues these
- * behind a pending `next`, and runs no `finally` before its first `next`. `leave` must end the wait
- * of the generator.
+ * Calls `leave` as soon as the reader calls `return` or `throw`. A plain generator would make these
+ * calls wait for a pending `next`, and runs no `finally` before its first `next`. `leave` must end
+ * the wait of the generator.
  */
 export function leavable<T>(
   items: AsyncGenerator<T, void>,

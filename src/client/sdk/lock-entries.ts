@@ -1,17 +1,20 @@
-/** Each lock of a session has a key of its own, so that tasks of a session exclude each other. */
+/**
+ * Each attempt of a session to get a lock is a lock entry, and has a key of its own. So tasks that
+ * share a session still exclude each other.
+ */
 import { bytesToText } from "../../common/base/index.ts";
 import { kv, lease } from "../core/index.ts";
 import type { Session } from "../recipes/index.ts";
 
 const DELETE = { ...kv.deleteRange, retry: "repeatable" } as const;
 
-/** The numbers begin at random, so that no other key of a lease is taken for a turn. */
+/** Entries are numbered from a random start, so that no other key of the lease looks like one. */
 const FIRST = Math.floor((1 + Math.random()) * 2 ** 40);
 let next = FIRST;
 const open = new Set<number>();
 
 export interface LockEntry {
-  /** The end of the lock's key. */
+  /** The suffix of the entry's key. */
   readonly suffix: string;
   /** Call when the lock is neither held nor waited for any more. */
   end(): void;
@@ -20,14 +23,14 @@ export interface LockEntry {
 export function beginLockEntry(session: Session): LockEntry {
   const id = next++;
   open.add(id);
-  // A user who may not read all keys of the lease goes without this.
+  // Errors are ignored: a user who may not read all keys of the lease gets no such clean-up.
   session.onPossibleRestore = () => void deleteEndedEntries(session).catch(() => {});
   return { suffix: `-${id}`, end: () => open.delete(id) };
 }
 
 /**
- * A restore from a backup brings back the keys of released locks. They would block these locks for
- * as long as the session renews its lease.
+ * Deletes the keys of entries that have ended. A restore from a backup brings back the keys of
+ * released locks. They would block these locks for as long as the session renews its lease.
  */
 async function deleteEndedEntries({ client, leaseId: ID, signal }: Session): Promise<void> {
   const mark = `/${BigInt.asUintN(64, ID).toString(16)}-`;

@@ -21,7 +21,10 @@ interface LockRequest {
   readonly session?: KeptLease;
 }
 
-/** Takes a lock, or the lead of an election. Undefined if it is taken and the wish is not to wait. */
+/**
+ * Takes a lock, or the lead of an election. Undefined if another client holds it and `waits` is
+ * false.
+ */
 export async function acquire(
   core: Core,
   request: LockRequest,
@@ -110,7 +113,8 @@ class HeldLock implements Leadership {
     const { core, lease, mutex } = parts;
     this.#parts = parts;
     this.token = mutex.createRevision;
-    // A restore can bring back the key of a former holder, beside this one.
+    // A restore can bring back the key of a former holder, so `held` also checks that the queue has
+    // no older key than this one.
     this.held = allOf(
       compare.createRevision(mutex.key, "=", this.token),
       compare.createRevision({ prefix: mutex.queue }, ">", this.token - 1),

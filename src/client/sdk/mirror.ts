@@ -27,7 +27,10 @@ export abstract class Mirror implements LiveCopy {
   readonly #waiters = new Set<() => void>();
   #entries = new Map<string, Entry>();
   #follower: RangeFollower | undefined;
-  /** The last state that `apply` is done with. Undefined while the copy is stale. */
+  /**
+   * The revision and the number of keys after the last finished `apply`. Undefined while the copy
+   * is stale.
+   */
   #applied: { readonly revision: number; readonly size: number } | undefined;
 
   constructor(core: Core, keys: KeyRange, options: MirrorOptions, cleanUp?: () => Promise<void>) {
@@ -55,7 +58,8 @@ export abstract class Mirror implements LiveCopy {
     await this.until(() => {
       if (this.#applied === undefined) return false;
       const { revision, size } = this.#applied;
-      // From the last put on the copy has all present keys, and more only until it sees deletes.
+      // Once the copy has reached the last put, it has every key that exists. Any further keys are
+      // ones whose deletes it has not seen yet, so an equal count means that it is up to date.
       return revision >= header!.revision || (revision >= lastPut && size === count);
     }, options);
   }
@@ -85,12 +89,13 @@ export abstract class Mirror implements LiveCopy {
   }
 
   /**
-   * Takes the changes up to a revision, in order. The changes that a list has found all carry the
-   * revision of the list, and there may be none.
+   * Applies the changes up to a revision, in order. After the keys were read again, `changes` are
+   * the differences from the old entries. These all carry the revision of that read, and may be
+   * none.
    */
   protected abstract apply(changes: readonly WatchEvent[], revision: number): void | Promise<void>;
 
-  /** By `bytesToKey` of their keys, because different binary keys may have the same text. */
+  /** Keyed by `bytesToKey` of their keys, because different binary keys may have the same text. */
   protected get entries(): ReadonlyMap<string, Entry> {
     return this.#entries;
   }
@@ -164,7 +169,8 @@ export abstract class Mirror implements LiveCopy {
   }
 
   async #publish(changes: readonly WatchEvent[], revision: number): Promise<void> {
-    // Listeners run before the `await` below returns, and must not find a new list stale.
+    // Listeners run before the `await` below returns. They must not see `isStale` just after the
+    // keys were read.
     this.#applied ??= NOTHING_YET;
     await this.apply(changes, revision);
     this.#applied &&= { revision, size: this.#entries.size };
@@ -186,7 +192,7 @@ function changeOf(
   return type === "put" ? { type, entry, ...common } : { type, entry: undefined, ...common };
 }
 
-/** After a restore, one revision may stand for another write. */
+/** Also compares lease and value, because a restored cluster reuses revisions for other writes. */
 function isSame(a: Entry, b: Entry | undefined): boolean {
   return a.modRevision === b?.modRevision && a.lease === b.lease && equalBytes(a.bytes, b.bytes);
 }

@@ -39,7 +39,7 @@ export function allOf(...comparisons: Comparison[]): Condition {
 /** An id above 2^53 has lost digits if it comes as a number. */
 const exactId = (id: bigint): bigint => leaseIdOf(Number.isSafeInteger(id) ? BigInt(id) : id);
 
-/** Makes each function refuse further arguments, as the second key in `exists("a", "b")`. */
+/** Makes each function refuse further arguments, such as the second key in `exists("a", "b")`. */
 function strict<T extends object>(owner: string, functions: T): T {
   const checked = Object.entries(functions).map(([name, make]) => [
     name,
@@ -78,8 +78,9 @@ function reading<Result>(
 }
 
 /**
- * The options after the keys; none for the index and the array that `Array.map` adds. Programs
- * share options with the call of the same name, so those that cannot change the result are allowed.
+ * The options that follow the keys. If `Array.map` is the caller, its index and array count as no
+ * options. Programs reuse the options of the client's method of the same name, so options that
+ * cannot change the result are allowed.
  */
 function optionsIn<T extends object>(
   [options = {}, array]: [(Partial<T> | undefined)?, unknown?],

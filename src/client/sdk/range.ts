@@ -70,7 +70,8 @@ export class PagedRange implements Range {
     try {
       return await read(this.#core, request, options);
     } catch (error) {
-      // This member lags behind the member of the first page. A linearizable read waits for it.
+      // This member may lag behind the one that served the first page. A linearizable read waits
+      // until it has caught up.
       if (!(error as Error).message.startsWith(fail("futureRev").message)) throw error;
       return read(this.#core, request, { ...options, serializable: false });
     }

@@ -1,11 +1,15 @@
 /**
- * People write `1.10` for a version and `123456` for a password, and only the schema knows that
- * these are no numbers. A Standard Schema cannot be inspected, so it gets the first reading of each
- * value, and then the second reading at the places that it has refused.
+ * Checks values that have two readings (interpretations), such as number and text. People write
+ * `1.10` for a version and `123456` for a password, and only the schema knows that these are not
+ * numbers. A Standard Schema cannot be inspected. So the schema first gets the first reading of
+ * each value, and is then run again with the second reading of the values that it has refused.
  */
 import type { Issue, Schema } from "./api/schema.ts";
 
-/** A schema may stop at its first issue. After so many checks the value counts as invalid. */
+/**
+ * A schema may stop at its first issue, so each refused value may need another check. After this
+ * many checks the value counts as invalid.
+ */
 const CHECKS_MAX = 100;
 /** The kinds of issues that come from a function of the program. */
 const OWN_RULES = new Set<unknown>(["custom", "check", "partial_check", "raw_check"]);
@@ -51,9 +55,10 @@ export async function checkReadings(tree: unknown, schema: Schema): Promise<Verd
 }
 
 /**
- * A schema that takes both readings refuses nothing, so only its output shows a wrong choice: the
- * text "1.1" for `1.10`, or text for a long number that prints the same. Puts the second reading
- * of these values first. Returns the node itself if it has none.
+ * A schema that accepts both readings reports no issue, so only its output shows that the wrong one
+ * was chosen: the text "1.1" for `1.10`, or a text for a long number that would print the same.
+ * Returns a tree in which such values have their readings swapped, or `node` itself if it has no
+ * such value.
  */
 function swapDoubtful(node: unknown, output: unknown): unknown {
   if (node instanceof Ambiguous) {
@@ -106,12 +111,13 @@ function resolve(node: unknown, refused: Refused): unknown {
   return Object.fromEntries(Object.keys(node).map((name) => [name, resolve(node[name], refused)]));
 }
 
-/** The values whose second reading may answer an issue. */
+/** The values whose second reading may resolve an issue. */
 function blamedBy(issue: DetailedIssue, tree: unknown): Ambiguous[] {
   const node = nodeAt(issue, tree);
   if (node instanceof Ambiguous) {
     if (Array.isArray(issue.values) && !issue.values.includes(node.second)) return [];
-    // As text, an object or a value that broke the program's own rule might slip past its checks.
+    // An object, or a value that broke one of the program's own rules, might pass the checks
+    // unnoticed as text. So it is retried as text only if the issue asks for text.
     const isRisky = isObject(node.first) || OWN_RULES.has(issue.code ?? issue.type);
     if (!isRisky || wantsText(issue)) return [node];
   }
@@ -135,7 +141,7 @@ function nodeAt(issue: Issue, tree: unknown): unknown {
   }, tree);
 }
 
-/** Valibot expects literals as `"a"` or `("a" | "b")`. */
+/** Whether an issue asks for text. Valibot writes expected literals as `"a"` or `("a" | "b")`. */
 function wantsText({ expected, message }: DetailedIssue): boolean {
   if (typeof expected === "string" && /^\(?"/.test(expected)) return true;
   return /\bstring\b/i.test(typeof expected === "string" ? expected : message);

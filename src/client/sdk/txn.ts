@@ -8,13 +8,13 @@ import type { Core } from "./core.ts";
 
 const READ_ONLY_TXN = { ...kv.txn, retry: "repeatable" } as const;
 
-/** What a `Comparison` is inside. */
+/** The internal form of a `Comparison`. */
 export interface Condition extends Comparison {
   /** The condition holds if all of these do. */
   readonly request: readonly Init<api.Compare>[];
 }
 
-/** What an `Operation` is inside. */
+/** The internal form of an `Operation`. */
 export interface Step<Result = unknown> extends Operation<Result> {
   readonly request: Init<api.RequestOp>;
   /** The namespace on which a nested transaction was begun. */

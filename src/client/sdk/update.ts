@@ -9,7 +9,10 @@ import { compare, op } from "./operations.ts";
 import { read } from "./range.ts";
 import { TxnBuilder } from "./txn.ts";
 
-/** Rivals pause for a random time, whose bound doubles with each conflict up to this one. */
+/**
+ * After a conflict, `update` pauses for a random time. The upper bound of that time doubles with
+ * each conflict, up to this value.
+ */
 const PAUSE_MS_MAX = 500;
 
 /** Reads, changes and writes a key, until no other write has come between. */
@@ -29,7 +32,8 @@ export async function update(
     const swap = new TxnBuilder(core)
       .if(compare.modRevision(key, "=", entry?.modRevision ?? 0))
       .do(op.put(key, value, { lease: lease ?? entry?.lease }), op.get(key));
-    // A key can be missing again after a creation, so a repeated creation could apply twice.
+    // A creation is never sent twice: if somebody deleted the key in between, both copies would
+    // apply.
     const answer = await (entry === undefined ? swap.commit(limits()) : settle(swap, limits));
     if (answer.succeeded) return answer.results[1];
     await core.wait(sleep(Math.random() * pauseMs), limits());
@@ -38,8 +42,8 @@ export async function update(
 
 /**
  * Commits a swap, and once more if its outcome is unknown: the comparison lets only one copy apply.
- * If the second copy fails, the first or a rival has won. Both may have written the same value, so
- * the outcome stays unknown.
+ * If the second copy fails, either the first copy or another client has written. Both may have
+ * written the same value, so the outcome stays unknown.
  */
 async function settle<S extends unknown[]>(
   swap: Txn<S>,

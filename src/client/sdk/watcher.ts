@@ -9,7 +9,10 @@ import { eventOf } from "./entry.ts";
 import { leavable } from "./leavable.ts";
 import { read } from "./range.ts";
 
-/** A quiet watch asks for its progress, so that it can resume behind compactions of other keys. */
+/**
+ * The interval at which a watch asks for its progress. A watch without events thus keeps a recent
+ * revision, and can resume even after a compaction.
+ */
 const PROGRESS_MS = 5_000;
 const FILTERS = { put: [api.FILTER_TYPE.NODELETE], delete: [api.FILTER_TYPE.NOPUT] } as const;
 
@@ -30,7 +33,8 @@ export class ResumingWatcher implements Watcher {
     this.#options = options;
     this.#life = core.lifetime(options.signal, () => this.#responses.return());
     this.#responses = this.#follow();
-    // The first response is the confirmation. A failure reaches the loop, if nobody awaits `ready`.
+    // The first response is the confirmation. If nobody awaits `ready`, the reader's loop throws
+    // the failure.
     this.ready = this.#responses.next().then(() => options.signal?.throwIfAborted());
     this.ready.catch(() => this.close());
   }
@@ -92,7 +96,10 @@ export class ResumingWatcher implements Watcher {
     }
   }
 
-  /** The cluster's revision. The member of the watch may lag, so its own would not do. */
+  /**
+   * The cluster's current revision, by a linearizable read. The watch's own member may lag, so that
+   * member's revision would not do.
+   */
   async #now(): Promise<number> {
     const limits = { signal: this.#life.signal, timeoutMs: Infinity };
     const answer = read(this.#core, { key: this.#keys.key, countOnly: true }, limits);

@@ -3,7 +3,10 @@ import { LockLostError } from "./api/errors.ts";
 import type { Locks } from "./api/leases.ts";
 import { callback } from "./arguments.ts";
 
-/** The work may release its lock early. The end of the session or the client is a failure. */
+/**
+ * The abort reason of a lock that its holder has released. `withLock` allows the work to release
+ * the lock early, but fails if the session or the client has ended.
+ */
 export const RELEASED = "the lock was released";
 
 /** Makes `withLock` from the `lock` of a key space or a session. */

@@ -5,20 +5,22 @@ import { join } from "node:path";
 import { assert } from "../../common/base/index.ts";
 import { api, decodeMessage, encodeMessage, type Init, Writer } from "../../wire/proto/index.ts";
 
-/** A page ends with the change that brings it to so many bytes. */
+/** A page ends with the change that brings it to this many bytes. */
 const PAGE_BYTES = 256 * 1024;
 
 /**
- * A list of changes of any length. Memory has its last page, and the others are in `TMPDIR`, in a
- * file without a name, which not even a killed process leaves behind. Methods reject with the
- * errors of the system.
+ * A list of changes of any length. The last page is in memory, and the others are in a file in
+ * `TMPDIR`. The file is unlinked as soon as it is created, so not even a killed process leaves it
+ * on disk. Methods reject with the errors of the file system.
  */
 export class ChangeFile {
   readonly #path = join(tmpdir(), `quord-changes-${randomUUID()}`);
   #handle: FileHandle | undefined;
   /** Where the pages in the file begin, and where the last one ends. */
   readonly #offsets = [0];
-  /** Messages that follow each other are one message, with the changes of all. */
+  /**
+   * The last page. Concatenated protobuf messages decode as one message that has all their changes.
+   */
   readonly #last = new Writer();
 
   async add(change: Init<api.Change>): Promise<void> {

@@ -23,7 +23,10 @@ export interface Plan {
   readonly changes: readonly KeyChange[];
   /** Keys that have their value already. */
   readonly unchanged: readonly Uint8Array[];
-  /** Keys that only their leases save from pruning: they belong to programs that are running. */
+  /**
+   * The number of keys that would be pruned, but are kept because they have a lease: such keys
+   * belong to running programs.
+   */
   readonly leased: number;
 }
 
@@ -41,8 +44,9 @@ export function pairsBelow(folder: Uint8Array, entries: readonly Entry[]): Pair[
 }
 
 /**
- * `wanted` is in key order. Other keys with the prefix `pruned` are to go. With the revision of an
- * earlier plan as `seen`, the result is that plan again. Rejects as `read` does.
+ * Plans an import. `wanted` is in key order. If `pruned` is given, other keys with that prefix are
+ * to be deleted. If `seen` is the revision of an earlier plan, the result is that plan again.
+ * Rejects as `read` does.
  */
 export async function planImport(
   read: Read,
@@ -91,10 +95,12 @@ export function haveSameChanges({ changes: a }: Plan, { changes: b }: Plan): boo
 }
 
 /**
- * Makes all changes in one revision, and returns it. Undefined if others have written first:
- * then nothing was changed, and a new plan is needed. Rejects like `commitGuarded`.
+ * Makes all changes in one revision, and returns it. Resolves with undefined if another client has
+ * changed the range first: then nothing was changed, and a new plan is needed. Rejects like
+ * `commitGuarded`.
  *
- * A changed key needs no guard of its own: its put keeps its lease, and so fails if it is gone.
+ * A changed key needs no check that it still exists: its put has `ignoreLease`, and such a put
+ * fails for a missing key.
  */
 export function commitImport(
   send: (request: Init<api.TxnRequest>) => Promise<api.TxnResponse>,

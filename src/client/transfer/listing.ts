@@ -23,7 +23,7 @@ export async function list(read: Read, range: KeyRange, wanted = 0): Promise<Lis
   return { revision, pairs };
 }
 
-/** The pairs below a folder, as a file names them. */
+/** The pairs below a folder, each named by its key without the folder, as in a file. */
 export function entriesOf(folder: Uint8Array, pairs: readonly api.KeyValue[]): Entry[] {
   return pairs.map(({ key, value }) => ({ name: key.subarray(folder.length), value }));
 }

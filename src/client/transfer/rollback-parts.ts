@@ -1,7 +1,7 @@
 /**
  * Writes a rollback in many transactions. Each key has a guard of its own, so that a key that
- * changes all the time cannot hold up the others. Nothing is remembered: a new plan lacks the
- * writes that were made, so it goes on where a killed process has stopped.
+ * changes all the time cannot hold up the others. No progress is stored. A new plan does not
+ * contain the writes that were already made, so it continues where a killed process has stopped.
  */
 import { copyBytes, quoteBytes } from "../../common/base/index.ts";
 import { api, type Init } from "../../wire/proto/index.ts";
@@ -19,13 +19,14 @@ export interface Outcome {
   /** `skipped`: its lease has ended since the plan. `kept`: somebody has changed the key since. */
   readonly kind: ReturnType<typeof kindOf> | "skipped" | "kept";
   readonly key: Uint8Array;
-  /** The revision after its part; 0 if it is skipped. */
+  /** The cluster's revision after the transaction that contained the write; 0 if it is skipped. */
   readonly revision: number;
 }
 
 /**
- * Rejects with `StatusError` unless the caller may make every write. A server checks the rights for
- * both branches of a transaction, and without a comparison it never takes the second.
+ * Rejects with `StatusError` unless the caller may make every write. The writes are sent in the
+ * failure branch of a transaction without comparisons: a server checks the permissions for that
+ * branch, but never runs it.
  */
 export async function checkRights(source: Source, plan: RollbackPlan): Promise<void> {
   const check = async (part: readonly KeyChange[]): Promise<void> => {
@@ -47,7 +48,10 @@ export async function* commitInParts(source: Source, plan: RollbackPlan): AsyncI
   for await (const part of partsOf(plan)) yield* commitPart(source, part);
 }
 
-/** A refused transaction has done nothing, so its halves are tried. */
+/**
+ * Commits a part. If it is too large, or names a lease that has ended, nothing was written, and its
+ * halves are tried separately.
+ */
 async function* commitPart(source: Source, part: readonly KeyChange[]): AsyncIterable<Outcome> {
   const keys = part.map((change) => copyBytes(keyOf(change)));
   try {
@@ -72,7 +76,7 @@ function aboutKey(key: Uint8Array, { code, message }: StatusError): StatusError 
   return new StatusError(code, `${quoteBytes(key)}: ${message}`);
 }
 
-/** A key that does not exist compares as one with the revision 0. */
+/** A write that is made only if the key is unchanged. A missing key has the mod revision 0. */
 function guarded(change: KeyChange): Init<api.RequestOp> {
   const { MOD: target } = api.COMPARE_TARGET;
   const { EQUAL: result } = api.COMPARE_RESULT;
@@ -94,7 +98,7 @@ async function* partsOf(plan: RollbackPlan): AsyncIterable<KeyChange[]> {
   if (part.length > 0) yield part;
 }
 
-/** No call tells the limits of a server. */
+/** A server's limits can be learned only from these errors: no call reports them. */
 function isOverLimit(error: unknown): error is StatusError {
   return error instanceof StatusError && (error.is("tooManyOps") || isTooLarge(error));
 }

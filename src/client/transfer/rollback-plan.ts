@@ -1,6 +1,7 @@
 /**
- * Plans the rollback of a range to a state that the cluster no longer has, such as a backup's.
- * Revisions say nothing there, since the cluster may be another one, so all values are compared.
+ * Plans the rollback of a range to a state that the cluster no longer has, such as a backup's. That
+ * state may come from another cluster, so its revisions cannot be compared, and all values are
+ * compared instead.
  */
 import { compareBytes, copyBytes, keyAfter } from "../../common/base/index.ts";
 import { api, type KeyRange } from "../../wire/proto/index.ts";
@@ -16,7 +17,10 @@ import {
 import type { ChangeFile } from "./change-file.ts";
 
 const PAGE_KEYS = 5000;
-/** A read cannot be limited in bytes, and each value may have the size of a request. */
+/**
+ * Values are read for this many keys at a time. A read cannot be limited in bytes, and each value
+ * may be as large as a request.
+ */
 const READ_KEYS = 16;
 const READS_MAX = 2;
 
@@ -33,8 +37,9 @@ export interface RollbackPlan {
 
 /**
  * Compares the cluster with what `readWanted` answers, and keeps the differences in `file`. The
- * cluster is read at no fixed revision, which a compaction could take away: the writes are guarded
- * in any case. Rejects with `StatusError`, or as `readWanted` and `file` do.
+ * cluster is not read at a fixed revision, because a compaction could remove that revision. This is
+ * safe, since the writes fail if their keys have changed. Rejects with `StatusError`, or as
+ * `readWanted` and `file` do.
  */
 export async function planRollback(
   source: Source,
@@ -60,7 +65,10 @@ export async function planRollback(
   return { range, header: header!, tally, present, writes };
 }
 
-/** False if the plan is above the bounds of any rollback. A server's limits may be lower. */
+/**
+ * False if the plan exceeds the limits of a rollback in one transaction. A server's own limits may
+ * be lower, so true is no guarantee.
+ */
 export function mayBeAtomic({ present, tally }: RollbackPlan): boolean {
   return present !== undefined && tally.excess === undefined;
 }
@@ -73,7 +81,10 @@ export async function commitAtOnce(source: Source, plan: RollbackPlan): Promise<
   return { ...done, skipped: [...tally.counts.skipped, ...done.skipped] };
 }
 
-/** etcd counts the rest of the range for each page, so the long pages have no values. */
+/**
+ * Yields all pairs of a range. For each page etcd counts all remaining keys, so the keys are listed
+ * in long pages without values, and the values are read in small ranges.
+ */
 async function* pairsOf(read: Read, range: KeyRange): AsyncGenerator<api.KeyValue, void> {
   const pages = pagesOf(range, { pageSize: PAGE_KEYS }, (rest) =>
     read({ ...rest, keysOnly: true }),
@@ -87,7 +98,7 @@ async function* pairsOf(read: Read, range: KeyRange): AsyncGenerator<api.KeyValu
   }
 }
 
-/** Each key of two lists in key order, with its pair in both. */
+/** Merges two lists that are in key order. Yields each key with its pair from each list. */
 async function* merged(
   befores: AsyncIterator<api.KeyValue, void>,
   afters: AsyncIterator<api.KeyValue, void>,

@@ -2,12 +2,18 @@
 import type { CertificateFacts, Examination } from "../examine.ts";
 import { DAY_MS, type Finding, namesOf, spanOf } from "./finding.ts";
 
-/** A certificate is due when less than `ms` are left, or for a short-lived one `share` of its life. */
+/**
+ * A certificate is reported when less than `ms` of its validity is left. A short-lived one is
+ * reported when less than `share` of its lifetime is left.
+ */
 const DUE = {
   warning: { ms: 30 * DAY_MS, share: 1 / 4 },
   critical: { ms: 7 * DAY_MS, share: 1 / 10 },
 };
-/** Programs renew such certificates. By the time alone, they would always be due. */
+/**
+ * A certificate with a shorter lifetime counts as short-lived. Programs renew such certificates,
+ * and the limits in `ms` would report them all the time.
+ */
 const SHORT_LIFE_MS = 7 * DAY_MS;
 
 const NEXT = {

@@ -1,9 +1,12 @@
 import type { Target } from "../survey.ts";
 
-/** From the worst. A note is worth reading, and asks for nothing today. */
+/** The levels, worst first. A note is worth reading, but needs no action today. */
 export const LEVELS = ["critical", "warning", "note"] as const;
 
-/** `doctor -w json` prints findings, so their names and those of the checks are interface. */
+/**
+ * `doctor -w json` prints findings, so these field names and the names of the checks are a public
+ * interface.
+ */
 export interface Finding {
   readonly check: Check;
   readonly level: (typeof LEVELS)[number];
@@ -30,7 +33,7 @@ export type Check =
   | "certificate"
   | "cors";
 
-/** Something of which nothing is known, good or bad. */
+/** Something that could not be checked, and why. */
 export interface Unchecked {
   readonly what: string;
   readonly cause: string;

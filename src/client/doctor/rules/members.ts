@@ -55,7 +55,8 @@ export function absences({ members }: Examination): Finding[] {
         ? "One more failure stops the cluster."
         : `The cluster survives ${counted(spare, "more failure")}.`;
   const count = `Without ${namesOf(absent)}, ${left} of ${counted(voters.length, "voter")} ${left === 1 ? "is" : "are"} left.`;
-  // While a member that answers has a leader, a majority runs, whatever this member sees of it.
+  // If any member that answers has a leader, a majority is running, however many members seem
+  // absent from here.
   const level = spare < 0 && !members.some(hasLeader) ? "critical" : "warning";
   return absent.map((member) => {
     const { title, seen, next } = absenceOf(member, members);
@@ -63,7 +64,7 @@ export function absences({ members }: Examination): Finding[] {
   });
 }
 
-/** Says no more about an absent member than is known. */
+/** The texts for an absent member. They claim only what its `Presence` proves. */
 function absenceOf(
   member: ExaminedMember,
   all: readonly ExaminedMember[],
@@ -193,7 +194,10 @@ export function voters({ members }: Examination): Finding[] {
   ];
 }
 
-/** `quord 0.1.0` or `etcd 3.7.3`. Only the metrics tell them apart; without, it is `API 3.7.3`. */
+/**
+ * `quord 0.1.0` or `etcd 3.7.3`. Only the metrics tell the two apart. Without metrics the result is
+ * `API 3.7.3`.
+ */
 export function programOf({ status, metrics }: ExaminedMember): string {
   if (metrics?.quordVersion) return `quord ${metrics.quordVersion}`;
   return `${metrics ? "etcd" : "API"} ${status?.version}`;

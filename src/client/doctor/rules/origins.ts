@@ -2,7 +2,7 @@
 import type { Examination } from "../examine.ts";
 import { type Finding, namesOf } from "./finding.ts";
 
-/** This is etcd's default, so it is only a note. */
+/** Allowing all origins is etcd's default, so the finding is only a note. */
 export function origins({ members }: Examination): Finding[] {
   const open = members.filter(({ allowsAllOrigins }) => allowsAllOrigins);
   if (open.length === 0) return [];

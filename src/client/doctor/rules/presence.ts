@@ -1,4 +1,4 @@
-/** Tells "this machine cannot reach the member" from "the member is down". */
+/** Whether a member runs. It distinguishes "this machine cannot reach it" from "it is down". */
 import type { ExaminedMember } from "../examine.ts";
 import { roleOf } from "../survey.ts";
 
@@ -9,11 +9,17 @@ export type Presence =
   | "unstarted"
   /** It does not answer here, and the leader has no connection to it. */
   | "down"
-  /** It does not answer here, and no member that tells is connected to it. The leader is silent. */
+  /**
+   * It does not answer here, and none of the members that report their connections is connected to
+   * it. No working leader is among those members.
+   */
   | "disconnected"
-  /** It does not answer here although most voters do, and no member tells its connections. */
+  /** It does not answer here although most voters do, and no member reports its connections. */
   | "unreachable"
-  /** Nothing is known: this machine may have no way to it, as at the end of a tunnel. */
+  /**
+   * Nothing is known: this machine may have no route to it, as when a tunnel leads to only one
+   * member.
+   */
   | "unknown";
 
 export const majorityOf = (voters: number): number => Math.floor(voters / 2) + 1;
@@ -36,11 +42,14 @@ export function presenceOf(member: ExaminedMember, all: readonly ExaminedMember[
   return doMostAnswer && member.error?.kind === "down" ? "unreachable" : "unknown";
 }
 
-/** Whether there is reason to believe that the cluster has to do without the member. */
+/** Whether there is reason to believe that the cluster is missing this member. */
 export function isAbsent(member: ExaminedMember, all: readonly ExaminedMember[]): boolean {
   return !["running", "unknown"].includes(presenceOf(member, all));
 }
 
-/** A refusal is an answer, too, and so is a failed handshake of TLS. */
+/**
+ * Whether the member has shown that it runs. A refused call counts, and so does a failed TLS
+ * handshake.
+ */
 const hasAnswered = ({ error, peers }: ExaminedMember): boolean =>
   peers !== undefined || !["down", "stranger", "plain", "unstarted"].includes(error?.kind ?? "");

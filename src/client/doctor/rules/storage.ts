@@ -6,17 +6,21 @@ import type { Buckets } from "../metrics.ts";
 import { counted, DAY_MS, type Finding, nameOf, namesOf, percentOf, spanOf } from "./finding.ts";
 
 const QUOTA_SHARE = { warning: 0.8, critical: 0.95 };
-/** With this share of the file free, a defragmentation is the first thing to do. */
+/** If at least this share of the file is free, the advice is to defragment. */
 const FREE_SHARE = 0.3;
 
-/** Old values from which the lack of compaction is a note, and after a day a warning. */
+/**
+ * With this many old values, the lack of compaction is a note. With the higher number it is a
+ * warning, after a day without compaction.
+ */
 const OLD_VALUES = { note: 1000, warning: 100_000 };
-/** With this share of the quota in use, it is a warning at once. */
+/** With this share of the quota in use, the lack of compaction is a warning at once. */
 const UNCOMPACTED_QUOTA_SHARE = 0.25;
 
 /**
  * A disk is slow if `share` of the log's syncs, and at least `count`, took longer than `seconds`.
- * Above 100 ms a sync outlasts a heartbeat. The counts keep a few syncs at the start from deciding.
+ * Above 100 ms a sync outlasts a heartbeat. `count` keeps a few slow syncs just after a member's
+ * start from causing a finding.
  */
 const SLOW_SYNCS = [
   { seconds: 0.128, share: 0.01, count: 10 },
@@ -64,7 +68,7 @@ export function alarms({ members }: Examination): Finding[] {
   });
 }
 
-/** In bytes. Undefined if the member has no quota, or does not tell it. */
+/** In bytes. Undefined if the member has no quota, or does not report it. */
 export function quotaOf({ status, metrics }: ExaminedMember): number | undefined {
   // The status has the quota since etcd 3.6.
   const bytes = status?.dbSizeQuota || metrics?.quotaBytes || 0;
@@ -100,15 +104,16 @@ export function compaction({ members, nowMs }: Examination): Finding[] {
   const revisionOf = ({ status }: ExaminedMember): number => status!.header!.revision;
   const member = known.reduce((a, b) => (revisionOf(b) > revisionOf(a) ? b : a));
   const { compactedRevision, keys } = member.metrics!;
-  // Each revision has written a value, and at most one for each key is current.
+  // A lower bound: each revision has written a value, and at most one for each key is current.
   const oldValues = revisionOf(member) - Math.max(1, compactedRevision) - keys;
-  // All members compact together, so the one that has run longest knows most.
+  // All members compact together, so the member that has run longest knows best how long ago the
+  // last compaction was.
   const since = known.map(({ metrics }) => metrics!.compactedAtMs || metrics!.startedAtMs || nowMs);
   const quietMs = nowMs - Math.min(...since);
   if (compactedRevision > 0 && quietMs < DAY_MS) return [];
   const { dbSizeInUse } = member.status!;
   const isLarge = dbSizeInUse >= (quotaOf(member) ?? Infinity) * UNCOMPACTED_QUOTA_SHARE;
-  // A few large values fill a database, too, if most of them are old.
+  // Even a few values can fill a database if they are large. That is reported if most are old.
   if (oldValues < OLD_VALUES.note && !(isLarge && oldValues > keys)) return [];
   const isOld = oldValues >= OLD_VALUES.warning && quietMs >= DAY_MS;
   return [
@@ -125,7 +130,10 @@ export function compaction({ members, nowMs }: Examination): Finding[] {
   ];
 }
 
-/** A member says so in its status, or with the refusal of a sign-in, which needs its log. */
+/**
+ * A member reports a stalled disk in its status. It may also refuse a sign-in for that reason,
+ * because a sign-in writes to its log.
+ */
 export function stalledDisks({ members, failedEndpoints }: Examination): Finding[] {
   const { message } = fail("diskStalled");
   const reports = [

@@ -17,7 +17,7 @@ export interface Status {
   readonly dbSize: number;
   /** Bytes that would be left after a defragmentation. */
   readonly dbSizeInUse: number;
-  /** Bytes at which the database is full. etcd 3.5 does not tell them. */
+  /** Bytes at which the database is full. etcd 3.5 does not report this. */
   readonly dbSizeQuota: number | undefined;
   /** Alarms, and the lack of a leader. */
   readonly errors: readonly string[];
@@ -93,7 +93,7 @@ export interface Roles {
   revoke(name: string, keys: Keys, options?: CallOptions): Promise<void>;
 }
 
-/** Whether members ask who calls. */
+/** Turns authentication on and off. */
 export interface Auth {
   isEnabled(options?: CallOptions): Promise<boolean>;
   /** Needs a user `root` with the role `root`. */

@@ -91,7 +91,7 @@ export interface KeySpace extends Locks<LeaseOptions> {
   session(options?: LeaseOptions): Promise<Session>;
   /** The entry of an election's leader; undefined if nobody leads. */
   leader(name: Bytes, options?: CallOptions): Promise<Entry | undefined>;
-  /** The same now, and after each change. */
+  /** Yields the entry of an election's leader now, and again after each change. */
   observe(name: Bytes, options?: Pick<CallOptions, "signal">): AsyncIterable<Entry | undefined>;
   /** A view in which all keys have this prefix. It shares the client's connections. */
   namespace(prefix: Bytes): KeySpace;

@@ -3,8 +3,8 @@ import type { Bytes } from "./keys.ts";
 
 export interface ClientOptions {
   /**
-   * Members or proxies: `host:port`, `http://…`, `https://…` or `unix:…`. A text may have commas.
-   * Each address of a name counts as a member.
+   * Members or proxies: `host:port`, `http://…`, `https://…` or `unix:…`. One text may list
+   * several, with commas between. Each address of a name counts as a member.
    */
   readonly endpoints: string | readonly string[];
   /** Also uses the client URLs of the voting members, as the cluster lists them. Off by default. */
@@ -18,7 +18,7 @@ export interface ClientOptions {
    * asked for each attempt to connect.
    */
   readonly tls?: Provided<TlsOptions> | undefined;
-  /** Time for a call with all its attempts; 10,000 by default. */
+  /** The timeout of a call with all its attempts; 10,000 by default. */
   readonly timeoutMs?: number | undefined;
   /** A member that answers nothing for this time is disconnected; 5,000 by default. */
   readonly silenceMs?: number | undefined;
@@ -52,7 +52,7 @@ export interface TlsOptions {
   readonly serverName?: string | undefined;
 }
 
-/** The part of a client that tells of its connections. */
+/** The part of a client that reports on its connections. */
 export interface Connection {
   readonly state: ConnectionState;
   /** The latest failure of a connection, a member or the credentials. It stays after a recovery. */

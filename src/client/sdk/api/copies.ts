@@ -1,6 +1,6 @@
 import type { CallOptions } from "./keys.ts";
 
-/** A copy of keys in this process. While the cluster is away, it keeps its last state. */
+/** A copy of keys in this process. While the cluster is unreachable, it keeps its last state. */
 export interface LiveCopy extends AsyncDisposable {
   /** True while changes cannot arrive: from a broken watch until the next read, and when closed. */
   readonly isStale: boolean;

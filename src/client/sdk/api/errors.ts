@@ -12,7 +12,7 @@ export class QuordError extends Error {
   }
 }
 
-/** The member, or the way to it, has failed. */
+/** The member, or the connection to it, has failed. */
 export class UnavailableError extends QuordError {
   override readonly name: string = "UnavailableError";
   /** True for a write that may have taken effect, or may still. The client has not repeated it. */
@@ -32,7 +32,7 @@ export class TimeoutError extends UnavailableError {
 /** A call needs a revision that a compaction has removed, or a time before the oldest one. */
 export class CompactedError extends QuordError {
   override readonly name = "CompactedError";
-  /** The oldest revision that is left. Members tell it to watches only. */
+  /** The oldest revision that is left. Members report it only to watches. */
   readonly compactRevision: number | undefined;
 
   constructor(message: string, code: number, compactRevision?: number) {
@@ -46,7 +46,9 @@ export class TimeUnknownError extends QuordError {
   override readonly name = "TimeUnknownError";
 }
 
-/** Keys have changed since the preview or the plan of a rollback, which has changed nothing. */
+/**
+ * A rollback was refused, and changed nothing, because keys had changed since its preview or plan.
+ */
 export class ConflictError extends QuordError {
   override readonly name = "ConflictError";
 }

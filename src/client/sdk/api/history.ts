@@ -8,7 +8,10 @@ export interface Moment {
   readonly time: Date | undefined;
   /** How a time was understood, as in `2026-03-01 10:05:00 +01:00 (Europe/Berlin)`. */
   readonly readAs: string | undefined;
-  /** Clocks have shown the time more than once. The revision is that of the last time. */
+  /**
+   * True if a clock went back, so that the time occurred more than once. The revision is that of
+   * the last occurrence.
+   */
   readonly clockWentBack: boolean;
 }
 
@@ -20,7 +23,7 @@ export interface HistoryOptions extends CallOptions {
   readonly until?: Point | undefined;
   /** Only changes by this user. */
   readonly by?: string | undefined;
-  /** Changes in all. */
+  /** The most changes to return, over all pages. */
   readonly limit?: number | undefined;
   /** Asks for the entry before each change. It is undefined if a compaction has removed it. */
   readonly previous?: boolean | undefined;
@@ -40,7 +43,10 @@ export type Change = WatchEvent & {
 export interface History extends AsyncIterable<Change> {
   /** False if the server is etcd or an older quord. */
   readonly hasTimes: boolean;
-  /** Of the changes up to this revision, only those are left that made its values. */
+  /**
+   * The revision of the last compaction. Of the changes up to it, only those that wrote a key's
+   * value at that revision are left.
+   */
   readonly compactRevision: number;
   toArray(): Promise<Change[]>;
 }
@@ -78,7 +84,9 @@ export interface PreviewOptions extends CallOptions {
 }
 
 export interface RollbackOptions extends PreviewOptions {
-  /** `seen` of a preview: a change of the keys after it refuses the rollback. */
+  /**
+   * The `seen` of a preview. If the keys have changed after that revision, the rollback is refused.
+   */
   readonly seen?: number | undefined;
 }
 
@@ -95,7 +103,10 @@ export interface RollbackCounts {
 export interface RollbackPreview extends RollbackCounts {
   readonly to: number;
   readonly seen: number;
-  /** Reads the writes, in the order of their keys: from the entry seen to the entry of `to`. */
+  /**
+   * Reads the writes, in the order of their keys: `before` is the entry at the revision `seen`, and
+   * `after` the entry at `to`.
+   */
   changes(): AsyncIterable<Difference>;
 }
 

@@ -20,7 +20,7 @@ export type Point = number | Date | string;
 export interface CallOptions {
   /** Cancels the call, which rejects with the signal's reason. A write may still take effect. */
   readonly signal?: AbortSignal | undefined;
-  /** Time for all attempts together, in place of the client's `timeoutMs`. */
+  /** The timeout of all attempts together, in place of the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;
 }
 
@@ -58,7 +58,7 @@ export interface ReadOptions extends CallOptions {
 export interface RangeOptions extends ReadOptions {
   /** Entries in one request; 1,000 by default. */
   readonly pageSize?: number | undefined;
-  /** Entries in all. */
+  /** The most entries to return, over all pages. */
   readonly limit?: number | undefined;
   /** Begins with the last key. Members may read the whole range for each page. */
   readonly descending?: boolean | undefined;

@@ -11,7 +11,10 @@ export interface Lease extends AsyncDisposable {
   readonly id: bigint;
   /** The seconds that were granted. Members raise a TTL that is too short, by default to 2. */
   readonly ttl: number;
-  /** False once the lease may have expired. It reads the clock, so it is right after a pause, too. */
+  /**
+   * False once the lease may have expired. It reads the clock, so it is correct even just after the
+   * process was suspended.
+   */
   readonly isAlive: boolean;
   /** Aborts with `LeaseLostError`, or with `ClosedError` if this program has ended the lease. */
   readonly signal: AbortSignal;
@@ -21,7 +24,9 @@ export interface Lease extends AsyncDisposable {
   revoke(): Promise<void>;
 }
 
-/** Ways to be the only one. They exclude `etcdctl lock`, `etcdctl elect` and Go's clients, too. */
+/**
+ * Locks and elections. They are compatible with `etcdctl lock`, `etcdctl elect` and Go's clients.
+ */
 export interface Locks<Options> {
   /** Waits for the lock, in the order of arrival. Without `timeoutMs` or `signal` it waits for ever. */
   lock(name: Bytes, options?: Options): Promise<Lock>;
@@ -45,7 +50,7 @@ export interface Lock extends AsyncDisposable {
   readonly token: number;
   /** A condition that holds exactly while the lock is held, for the same namespace. */
   readonly held: Comparison;
-  /** False once the lock may have passed on. */
+  /** False once another client may have got the lock. */
   readonly isHeld: boolean;
   /** Aborts with `LockLostError`, or with `ClosedError` after `release`. */
   readonly signal: AbortSignal;

@@ -45,7 +45,10 @@ export interface Operation<Result> {
 
 export type Relation = "=" | "!=" | "<" | ">";
 
-/** A condition on several keys holds if it holds for each. A missing key has the numbers 0. */
+/**
+ * A condition on several keys holds if it holds for each. For a missing key, the version, the
+ * revisions and the lease are 0.
+ */
 export interface Comparisons {
   exists(keys: Keys): Comparison;
   missing(keys: Keys): Comparison;

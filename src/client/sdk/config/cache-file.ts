@@ -2,10 +2,13 @@ import { readFileInTime, replacePrivateFile } from "../../../common/files/index.
 import { parseJson, utf8Of } from "../json.ts";
 import type { Leaves } from "./tree.ts";
 
-/** Version 1 lacks `namespace`. Any namespace may open it, and the next save claims it. */
+/**
+ * The version of the file format. Version 1 lacks `namespace`, so any namespace may load such a
+ * file, and the next save records the namespace.
+ */
 const VERSION = 2;
 
-/** The keys that a file stands for. */
+/** The namespace and the prefix whose keys a file holds. */
 interface Owner {
   /** In hexadecimal, because a namespace may be binary. */
   readonly namespace: string;
@@ -18,7 +21,10 @@ interface Snapshot {
   readonly texts: Readonly<Record<string, string>>;
 }
 
-/** The last good configuration on disk. Failures go to `onError`: the cluster is the real source. */
+/**
+ * The last good configuration on disk. Failures only go to `onError`, because the file is just a
+ * cache of the cluster.
+ */
 export class CacheFile {
   readonly #path: string;
   readonly #owner: Owner;

@@ -1,10 +1,15 @@
 import { invalid, parseReadings } from "../json.ts";
 import { Ambiguous } from "../readings.ts";
 
-/** Spares most plain texts a failed parse, whose exception is slow. */
+/**
+ * Texts that do not match are not parsed at all, because the exception of a failed parse is slow.
+ */
 const MAY_BE_JSON = /^(?:["[{]|(?:true|false|null|-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)$)/;
 
-/** One key of a configuration. It is parsed at most once, and not at all if a burst skips it. */
+/**
+ * One key of a configuration. It is parsed at most once, and not at all if a later change replaces
+ * it before a check.
+ */
 export interface Leaf {
   readonly path: readonly string[];
   /** Undefined if the value is not in UTF-8. */
@@ -12,7 +17,7 @@ export interface Leaf {
   value(): unknown;
 }
 
-/** Keys by their names behind the prefix. */
+/** Keys by their names without the prefix. */
 export type Leaves = ReadonlyMap<string, Leaf>;
 
 export function leafOf(name: string, text: string | undefined, values?: "json" | "text"): Leaf {
@@ -47,7 +52,10 @@ export function treeOf(subject: string, all: Leaves): unknown {
   return nest([...all.values()], 0);
 }
 
-/** JSON is the first reading, and the text as it was typed the second. Quotes leave no doubt. */
+/**
+ * A text that is JSON becomes an `Ambiguous` value: the parsed JSON is its first reading, and the
+ * text as it was typed is its second. A JSON string in quotes, and any other text, have only one.
+ */
 function jsonOrText(text: string): unknown {
   const bare = text.trim();
   if (!MAY_BE_JSON.test(bare)) return text;

@@ -16,26 +16,44 @@ import { deepFreeze, type Leaf, leafOf, type Leaves, treeOf } from "./tree.ts";
 
 /** A program that has a cached configuration waits this long for the cluster at its start. */
 const START_WITH_CACHE_MS = 2_000;
-/** Each revision of a burst is checked, if their number times the number of keys is at most this. */
+/**
+ * When several revisions arrive together, the state after each one is checked if the number of
+ * revisions times the number of keys is at most this. Otherwise they are checked as one change.
+ */
 const KEY_CHECKS_MAX = 2_000;
-/** A value may be a whole document. So many of its characters count as one more key. */
+/**
+ * A value may be a whole document. For `KEY_CHECKS_MAX`, this many of its characters count as one
+ * more key.
+ */
 const CHARACTERS_PER_KEY = 100;
 
 export interface ConfigOptions<T> {
-  /** Called after `value` has changed, but not for the first value. A burst may be one change. */
+  /**
+   * Called after `value` has changed, but not for the first value. Changes that arrive together may
+   * come in one call.
+   */
   readonly onChange?: ((value: T, revision: number) => void) | undefined;
   /** Called with a state that does not fit the schema. By default it is a process warning. */
   readonly onReject?: ((error: ValidationError, revision: number) => void) | undefined;
-  /** Called with failures of reading and caching. By default all but outages are warnings. */
+  /**
+   * Called with failures of reading and caching. By default, each failure except an outage is a
+   * process warning.
+   */
   readonly onError?: ((error: Error) => void) | undefined;
-  /** Keeps the last good state, for a start while the cluster is away or its state is invalid. */
+  /**
+   * The path of a file that keeps the last good state, for a start while the cluster is unreachable
+   * or its state is invalid.
+   */
   readonly cacheFile?: string | undefined;
   /**
    * By default a value is JSON if it parses and the schema accepts it, and the text as it was typed
    * otherwise. `"text"` parses nothing.
    */
   readonly values?: "json" | "text" | undefined;
-  /** Time to wait for the cluster at the start: the client's, or 2,000 with a usable cache. */
+  /**
+   * Time to wait for the cluster at the start: by default the client's `timeoutMs`, or 2,000 with a
+   * usable cache.
+   */
   readonly timeoutMs?: number | undefined;
   /** Closes the configuration. */
   readonly signal?: AbortSignal | undefined;
@@ -90,7 +108,7 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
   #starting: PromiseWithResolvers<void> | undefined = Promise.withResolvers();
   /** The keys in the cluster, valid or not. */
   #stored: Leaves | undefined;
-  /** The keys behind `value`. */
+  /** The keys from which `value` was built. */
   #adopted: Leaves | undefined;
 
   constructor(core: Core, prefix: string, schema: Schema<T>, options: ConfigOptions<T>) {
@@ -136,7 +154,10 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
     else for (const step of steps) await this.#advance([step]);
   }
 
-  /** A prefix that ends within a word takes whole names only: `shop/a`, but not `shopping/a`. */
+  /**
+   * Groups changes by revision. A prefix that ends in a letter or a digit matches whole names only:
+   * `shop` matches `shop/a`, but not `shopping/a`.
+   */
   #stepsOf(changes: readonly WatchEvent[]): Step[] {
     const prefix = this.#prefix;
     const isWord = /[\p{L}\p{N}]$/u.test(prefix);
@@ -186,7 +207,10 @@ class Follower<T> extends Mirror implements LiveConfig<T> {
     await this.#adopt(leaves, cached.revision, { isCached: true });
   }
 
-  /** Rejects with `ValidationError`. Each check has a turn of the event loop to itself. */
+  /**
+   * Checks a state, and makes it the current `value`. Rejects with `ValidationError`. Each check
+   * has a turn of the event loop to itself.
+   */
   async #adopt(
     leaves: Leaves,
     revision: number,

@@ -1,4 +1,4 @@
-/** Checks the options `user`, `token` and `tls`, and asks their functions. */
+/** Checks the options `user`, `token` and `tls`, and calls those that are functions. */
 import { bytesToText } from "../../../common/base/index.ts";
 import { CODE } from "../../../wire/proto/index.ts";
 import {
@@ -24,11 +24,14 @@ const PEM_START = "-----BEGIN ";
 /** The limits of one call of a function of the program. */
 interface Limits {
   readonly timeoutMs: number;
-  /** The signal of the client's end. */
+  /** Returns the signal that aborts when the client is closed. */
   readonly signal: () => AbortSignal;
 }
 
-/** A function that fails counts as an outage, so that watches and leases try again. */
+/**
+ * Turns the options `user` and `token` into credentials. If one is a function and fails, that
+ * counts as an outage, so that watches and leases try again.
+ */
 export function loginOf(
   { user, token }: ClientOptions,
   limits: Limits,
@@ -76,7 +79,7 @@ async function ask<T, R>(
   }
 }
 
-/** Both fields are required, so a further one cannot be a misspelling. */
+/** Unknown fields are allowed: both fields are required, so a misspelled one is noticed anyway. */
 function checkUser(user: { name: string; password: string }): typeof user {
   if (!(user?.name && user.password)) throw new TypeError("user needs a name and a password");
   return { name: text(user.name, "user.name"), password: text(user.password, "user.password") };
@@ -106,7 +109,7 @@ function pathOf(options: TlsOptions, part: "ca" | "cert" | "key"): string {
   if (path === "") return path;
   const name = `tls.${part}`;
   if (options[part] !== undefined) throw new TypeError(`give ${name} or ${name}File, not both`);
-  // The error of a missing file would print a private key.
+  // If PEM were taken for a path, the error about the missing file could print a private key.
   if (text(path, `${name}File`).includes(PEM_START))
     throw new TypeError(`${name}File is a path; PEM belongs in ${name}`);
   return path;

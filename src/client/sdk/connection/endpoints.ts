@@ -20,9 +20,10 @@ export function endpointsOf(options: ClientOptions | undefined): string[] {
 }
 
 /**
- * The given endpoints, and the listed URLs that are safe beside them. A client with TLS never turns
- * to plain text. A distant member that advertises `localhost`, as it does by default, would lead
- * the client to another cluster. The given endpoints stay, as they may be the only way in.
+ * The given endpoints, and the listed URLs that are safe beside them. A client with TLS never adds
+ * a URL without TLS. A URL on this machine is added only if a given endpoint is on this machine
+ * too: remote members advertise `localhost` by default, which would lead the client to another
+ * cluster. The given endpoints always stay, as they may be the only ones that work.
  */
 export function withMembers(
   given: { readonly endpoints: readonly string[]; readonly hasTls: boolean },

@@ -10,7 +10,10 @@ import type { ClientOptions, ConnectionState, LogEntry } from "../api/connection
 import { type QuordError, UnavailableError } from "../api/errors.ts";
 import { notify } from "../failures.ts";
 
-/** Longer than the balancer's pauses, so that these attempts alone keep no process alive. */
+/**
+ * The pause before a disconnected client connects again without a call. It is longer than the
+ * balancer's pauses, so that these attempts alone do not keep the process alive.
+ */
 const RECONNECT_MS = 2_000;
 /** A client that has never connected in this time probably has wrong endpoints. */
 const FIRST_CONNECTION_MS = 10_000;
@@ -29,7 +32,10 @@ export class Monitor {
   readonly #loggedAt = new Map<string, number>();
   #reconnect: Timer | undefined;
   #firstConnection: Timer | undefined;
-  /** `lastError` has the level `error`. Outages do not replace it until a connection opens. */
+  /**
+   * True while `lastError` has the level `error`. Outages do not replace that error until a
+   * connection opens.
+   */
   #isMisconfigured = false;
 
   constructor({ log, onStateChange }: Listeners) {
@@ -47,12 +53,15 @@ export class Monitor {
     this.failed(level, `${failure} to ${server}: ${event.reason}`);
     if (rpc.isConnected) return;
     this.#enter("disconnected");
-    // A program that waits for the state makes no call that would connect.
+    // A program that only waits for `state` to change makes no call, so this timer reconnects.
     this.#reconnect?.stop();
     this.#reconnect = after(RECONNECT_MS, () => rpc.connect()).unref();
   }
 
-  /** Callers get most errors themselves, but wait through the lack of a leader. */
+  /**
+   * Logs only the lack of a leader. Callers get most other errors themselves, but their calls
+   * silently wait for a leader.
+   */
   attemptFailed({ error, peer }: FailedAttempt): void {
     if (error.is("noLeader"))
       this.failed("warn", `${peer?.remote} refuses calls: ${error.message}`);
@@ -100,7 +109,7 @@ export class Monitor {
   }
 
   #isNew(message: string): boolean {
-    // The local port, and the time in a verdict on a certificate, differ between attempts.
+    // The local port, and the time in an error about a certificate, differ between attempts.
     const key = message.replace(/:\d+->|current time \S+/, "");
     const now = performance.now();
     if (now - (this.#loggedAt.get(key) ?? -Infinity) < REPEAT_MS) return false;

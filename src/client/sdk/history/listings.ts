@@ -1,4 +1,4 @@
-/** The past of keys, on the module `history`. `api/history.ts` describes the results. */
+/** The past of keys, built on the module `history`. `api/history.ts` describes the results. */
 import { describeTime } from "../../../common/points/index.ts";
 import type { api, KeyRange } from "../../../wire/proto/index.ts";
 import { kv } from "../../core/index.ts";

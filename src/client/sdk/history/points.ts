@@ -8,7 +8,7 @@ import type { CallOptions, Point as Argument, ReadOptions } from "../api/keys.ts
 import { wholeNumber, wrong } from "../arguments.ts";
 import type { Core } from "../core.ts";
 
-/** A text may come from a user, so a bad one is an `InvalidArgumentError`, and no TypeError. */
+/** A text may come from a user, so a bad one is an `InvalidArgumentError`, not a TypeError. */
 export function pointOf(value: Argument, name: string): Point {
   if (typeof value === "number") return { kind: "revision", revision: wholeNumber(value, name, 1) };
   const text = isDate(value) ? value.toJSON() : value;
@@ -21,7 +21,7 @@ export function pointOf(value: Argument, name: string): Point {
   }
 }
 
-/** Its errors are those of the module `core`. */
+/** The source rejects with the errors of the module `client/core`, not with the public ones. */
 export function sourceFor(core: Core, options: CallOptions): Source {
   return sourceOf(core.rpc, () => core.contextOf(options));
 }

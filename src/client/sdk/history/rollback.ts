@@ -1,4 +1,4 @@
-/** Rollbacks, on the module `history`. `api/history.ts` describes the results. */
+/** Rollbacks, built on the module `history`. `api/history.ts` describes the results. */
 import { bytesToText } from "../../../common/base/index.ts";
 import type { KeyRange } from "../../../wire/proto/index.ts";
 import * as history from "../../history/index.ts";

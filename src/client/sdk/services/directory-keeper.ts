@@ -6,7 +6,7 @@ const CHECKS_PER_TTL = 6;
 
 interface DirectoryKeeperOptions {
   readonly ttlSeconds: number;
-  /** Resolves to why the instance is ill; undefined if it is well. */
+  /** Resolves to the reason why the instance is failing; undefined if it is healthy. */
   readonly diagnose: (() => Promise<string | undefined>) | undefined;
   /** Called when the first verdict is stored. */
   onState(): void;
@@ -23,7 +23,7 @@ export class DirectoryKeeper {
   constructor(client: Client, offer: Offer, options: DirectoryKeeperOptions) {
     this.#registrar = new Registrar(client, {
       ttlSeconds: options.ttlSeconds,
-      // The cluster's own error has the code that the user's program may ask for.
+      // Passes on the cluster's own error, because the user's program may need its status code.
       onError: (error) =>
         options.onError(error instanceof StatusError ? error : (error.cause ?? error)),
     });

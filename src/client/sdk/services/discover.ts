@@ -24,21 +24,26 @@ export interface DiscoverOptions {
   readonly directory?: boolean | undefined;
   /** Called after `instances` has changed, but not for the first list. */
   readonly onChange?: ((instances: readonly Instance[]) => void) | undefined;
-  /** Called with failed reads and foreign keys. By default all but outages are warnings. */
+  /**
+   * Called with failed reads, and for keys whose value is not an instance. By default, each failure
+   * except an outage is a process warning.
+   */
   readonly onError?: ((error: Error) => void) | undefined;
   /** @deprecated Has no effect: an instance is listed for as long as its key exists. */
   readonly checkLeases?: boolean | undefined;
-  /** Time for reading the list. */
+  /** The timeout for reading the list. */
   readonly timeoutMs?: number | undefined;
   /** Closes the service. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The living instances of a service. While the cluster is away, the last known ones stay. */
+/**
+ * The living instances of a service. While the cluster is unreachable, the last known ones stay.
+ */
 export interface Service extends LiveCopy {
   /** In the order of their addresses. A change replaces the array. */
   readonly instances: readonly Instance[];
-  /** The instance whose turn it is; undefined if there is none. */
+  /** The next instance in round-robin order; undefined if there is none. */
   pick(): Instance | undefined;
   /** Like `pick`, but waits for an instance. Rejects with `TimeoutError`. */
   wait(options?: CallOptions): Promise<Instance>;
@@ -110,7 +115,10 @@ class Instances extends Mirror implements Service {
   }
 }
 
-/** Metadata that is too deep for the stack counts as changed. A throw would lose the whole burst. */
+/**
+ * Metadata that is too deep for the stack counts as changed. Throwing here would lose all changes
+ * that arrived with it.
+ */
 function isSame(a: Instance | undefined, b: Instance | undefined): boolean {
   try {
     return isDeepStrictEqual(a, b);

@@ -23,8 +23,8 @@ export interface RegisterOptions {
   /** JSON for consumers. */
   readonly metadata?: unknown;
   /**
-   * Asked six times in a TTL. The instance is withdrawn while the check returns false, throws, or
-   * takes more than half a TTL. In the `directory` operators then see it as failing.
+   * Called six times in each TTL. The instance is withdrawn while the check returns false, throws,
+   * or takes more than half a TTL. In the `directory` operators then see it as failing.
    */
   readonly check?: (() => boolean | Promise<boolean>) | undefined;
   /**
@@ -32,9 +32,12 @@ export interface RegisterOptions {
    * `directory`.
    */
   readonly skydns?: { readonly name: string; readonly path?: string | undefined } | undefined;
-  /** Called with failures, which are all retried. By default all but outages are warnings. */
+  /**
+   * Called with failures, which are all retried. By default, each failure except an outage is a
+   * process warning.
+   */
   readonly onError?: ((error: Error) => void) | undefined;
-  /** Time for the first registration. */
+  /** The timeout of the first registration. */
   readonly timeoutMs?: number | undefined;
   /** Closes the registration. */
   readonly signal?: AbortSignal | undefined;
@@ -49,7 +52,7 @@ export interface Registration extends AsyncDisposable {
 }
 
 /**
- * Keeps an instance in the directory of a service while this process is well, and registers it
+ * Keeps an instance in the directory of a service while this process is healthy, and registers it
  * again after an outage. Resolves when it is registered, or the first check has failed.
  */
 export async function register(
@@ -116,7 +119,7 @@ function refuseUnfit(offer: Offer, { skydns }: RegisterOptions): void {
     throw new TypeError("skydns and directory conflict: the agent serves the directory by DNS");
 }
 
-/** Undefined if the check passes. */
+/** Runs the check, and returns why it failed. Undefined if it passes. */
 async function checkFailureOf(
   check: () => unknown,
   ttlSeconds: number,
