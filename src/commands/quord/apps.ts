@@ -41,7 +41,9 @@ function commandsOf(name: string): Command<Output>[] {
   ];
 }
 
-/** `server.ts` reads its command lines itself. They are described here only for completion. */
+/**
+ * Adds the server's flags and commands, only for shell completion. `server.ts` parses them itself.
+ */
 async function withServer(root: Command<Output>): Promise<Command<Output>> {
   const { FLAG_GROUPS } = await import("../../server/config/index.ts");
   const flags = Object.values(FLAG_GROUPS)
@@ -74,7 +76,7 @@ export async function runApp(argv: readonly string[]): Promise<void> {
     groups: [],
     rootFlagsShown: false,
     helpFooter: "",
-    // etcd's proxies do so.
+    // etcd's gateway and grpc-proxy print a usage error twice, so quord's do too.
     repeatsUsageErrors: argv[0] !== "agent" && argv[0] !== "backup",
     context: () => stdout,
     out: (text: string) => stdout.write(text),

@@ -56,7 +56,7 @@ test("an empty directory does not take an id that has served, and the real one r
     c.start("quord", birthOf(nodes, state));
     await assertRefused(c);
   }
-  // Nobody answers at the start. The member that knows comes later.
+  // Nobody answers at the start. The member that knows this one starts later.
   await kill(a, b);
   c.start("quord", birthOf(nodes));
   await until(() => existsSync(fileOf(c)));

@@ -1,4 +1,7 @@
-/** The programs on the client do not load the member's code, which would cost them memory. */
+/**
+ * These commands are only clients of a cluster. They do not load the member's code, which would
+ * cost them memory.
+ */
 const APPS = [
   "agent",
   "backup",

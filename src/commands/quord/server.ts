@@ -87,7 +87,8 @@ async function main(argv: readonly string[]): Promise<void> {
   // Keeps the process alive until a signal or `exit`: timers of the member do not, and before the
   // ports are open nothing else might.
   after(Infinity, () => {});
-  // A script may stop the member as soon as it is ready. A leader has to hand over even then.
+  // A script may stop the member as soon as it is ready, and a leader must hand over its lead even
+  // then. So the signal handlers are installed from within `serve`.
   const running: Running = await serve(config, logger, die, () =>
     stopOnSignals({ logger, stop: () => running.stop(), die }),
   ).catch((error: unknown) => {
@@ -142,7 +143,10 @@ const LOADED =
   "loaded server configuration, other configuration command line flags and environment " +
   "variables will be ignored if provided";
 
-/** Also returns the settings that count: an old variable or key may name a log that is not there. */
+/**
+ * Opens the log, and returns the flags that remain in effect. If an obsolete variable or key names
+ * a log output that cannot be opened, that setting is dropped.
+ */
 function openLog(flags: ParsedFlags): { flags: ParsedFlags; opened: Logger } {
   const options = logOptions(flags);
   try {
@@ -162,8 +166,8 @@ function say({ level, message, fields }: Note): void {
 
 /**
  * Ends the process of a member that was removed from its cluster: with status 0, or with 1 if it
- * was started after the removal and never served. etcd does the same, apart from a race in the
- * latter.
+ * was started after the removal and never served. etcd does the same, except that its status in the
+ * second case depends on a race.
  */
 function endRemoved(
   running: Running,

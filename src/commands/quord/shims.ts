@@ -11,7 +11,8 @@ export async function writeShims(args: readonly string[]): Promise<void> {
   const [directory, ...rest] = args;
   if (directory === undefined || rest.length > 0)
     throw new FlagError("usage: quord shims DIR", "text");
-  // A link to a missing command could replace the executable itself, if that was renamed to etcd.
+  // Fails if a command is missing. The executable may have been renamed to `etcd`, and a link would
+  // then replace it.
   for (const command of Object.values(LAUNCHERS)) await stat(commandPath(command));
   makeDirectories(directory);
   for (const [name, command] of Object.entries(LAUNCHERS)) {

@@ -114,8 +114,8 @@ async function openDb(file: PageFile, status: number): Promise<Db> {
 }
 
 /**
- * Makes a function that locks an open database. It waits for up to `--timeout` (0 is for ever),
- * which it logs, and then throws `LockError`.
+ * Makes a function that locks an open database. If the file is in use, the function logs that,
+ * waits for up to `--timeout` (0 is for ever), and then throws `LockError`.
  */
 export function waitForLock(utl: Utl, path: string): (fd: number) => Promise<void> {
   const { timeout } = utl.flags;

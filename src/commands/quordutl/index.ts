@@ -1,6 +1,6 @@
 /**
  * quordutl works on backups and on the files of a stopped member. It begins in `main.ts`; quordctl
- * borrows two of its commands, and its way to read a backup.
+ * reuses two of its commands, and its code for reading a backup.
  */
 export { restore, statusOf35 } from "./commands/snapshot.ts";
 export { globalFlags, Utl } from "./utl.ts";

@@ -68,15 +68,16 @@ export interface RestoreOptions extends Targets {
   readonly snapshotPath: string;
   readonly skipHashCheck: boolean;
   /**
-   * The amount to add to the latest revision, below which all is marked as compacted; 0 changes
-   * nothing.
+   * The amount to add to the latest revision. All revisions below the sum are marked as compacted.
+   * 0 changes nothing.
    */
   readonly revisionBump: number;
 }
 
 /**
- * Throws `Exit` if the directories to make are there already. As in etcdutl, only the data directory
- * may be, if it is empty. With `ignored` both may be, if they have no other files than these.
+ * Throws `Exit` if the directories to make exist already. As in etcdutl, the data directory may
+ * exist if it is empty, and the log's directory must not exist. With `ignored`, both may exist if
+ * they contain only files with these names.
  */
 export async function checkTargets(
   { dataDir, walDir }: Targets,
@@ -141,7 +142,7 @@ export async function restore(
 }
 
 interface Content {
-  /** Without the digest at the end. */
+  /** The size of the file without the digest at its end. */
   readonly bytes: number;
   /** A file from a data directory has no digest. */
   readonly hasDigest: boolean;

@@ -11,7 +11,7 @@ export interface SchemaVersion {
   readonly minor: number;
 }
 
-/** The oldest version that can be recognised, and the first whose databases name it. */
+/** The oldest version that can be recognised. `FIRST_STORED` is the first that a database names. */
 export const SCHEMA_3_5: SchemaVersion = { major: 3, minor: 5 };
 const FIRST_STORED: SchemaVersion = { major: 3, minor: 6 };
 /** Versions to which a database can be migrated from the version before. */

@@ -49,7 +49,9 @@ export class Utl {
     this.#io.stderr.write(text);
   }
 
-  /** A long output waits for this, so that it does not fill memory. */
+  /**
+   * Resolves when the output so far is written. Long output awaits this, so as not to fill memory.
+   */
   async flushed(): Promise<void> {
     await this.#io.stdout.flushed?.();
   }
@@ -99,7 +101,7 @@ export class Utl {
     return new Progress({ out: this.#io.stderr, format: this.#format, what, total });
   }
 
-  /** The same for work that may take minutes, which shows in a log, too. */
+  /** Like `progress`, for work that may take minutes. This progress also shows in a log file. */
   longProgress(what: string, total?: number, show?: (amount: number) => string): Progress {
     const out = this.#io.stderr;
     return new Progress({ out, format: this.#format, what, total, show, isLogged: true });

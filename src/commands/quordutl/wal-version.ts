@@ -8,7 +8,7 @@ import { exitOnFileError } from "./database.ts";
 import { type SchemaVersion, schemaVersion } from "./schema.ts";
 
 /**
- * The oldest version that can read the log behind its last snapshot; undefined if all versions can.
+ * The oldest version that can read the log after its last snapshot; undefined if all versions can.
  * Throws `Exit`.
  */
 export async function versionForLog(directory: string): Promise<SchemaVersion | undefined> {

@@ -117,12 +117,14 @@ class Dev {
         .flatMap((line) => /^\w+( NAME)?/.exec(line)?.[0] ?? [])
         .join(", ")}`,
     );
-    // The console is loaded last, so that the cluster serves no later for it.
+    // The console is loaded last, so that it does not delay the start of the cluster.
     await this.#printConsoleLink();
     this.#listen();
   }
 
-  /** The cluster is of use without a console, so a failure is only told. */
+  /**
+   * Prints a link to the console. A failure is only printed: the cluster works without a console.
+   */
   async #printConsoleLink(): Promise<void> {
     this.#console ??= startConsole({
       connection: { endpoints: this.#members.map(({ client }) => client) },

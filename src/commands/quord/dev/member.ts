@@ -148,7 +148,7 @@ function abortAfter(ms: number): AbortSignal {
   return controller.signal;
 }
 
-/** The gateway's answer, which leaves out zeros. */
+/** The JSON gateway's answer to a status call. It leaves out fields that are zero. */
 interface Status {
   readonly header: { readonly member_id: string; readonly revision: string };
   readonly leader?: string;

@@ -54,7 +54,10 @@ export function readOptions(argv: readonly string[]): Options | undefined {
   return { members, dir, port, flags };
 }
 
-/** The shape in the options. A directory that holds a cluster allows no other than its own. */
+/**
+ * The number of members and the port. For a directory that holds a cluster already, the flags must
+ * agree with the stored values.
+ */
 function readShape(
   dir: string,
   asked: { readonly members?: string; readonly port?: string },

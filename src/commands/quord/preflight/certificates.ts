@@ -5,7 +5,10 @@ import { type Finding, note, ok, stop, stopsOf } from "./findings.ts";
 
 type Side = "client" | "peer";
 
-/** Loads the files of both sides as a start does, and verifies the member's own certificates. */
+/**
+ * Loads the files for clients and for peers as a member's start does, and verifies the member's own
+ * certificates.
+ */
 export function checkCertificates(config: Config): Finding[] {
   return (["client", "peer"] as const).flatMap((side) =>
     checkSide(side, config).map(({ level, text }) => ({ level, text: `${side}s: ${text}` })),

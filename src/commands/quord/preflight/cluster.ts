@@ -57,7 +57,7 @@ export async function checkCluster(
   return [...findings, ...checkWayBack(others[0]?.cluster ?? directory?.version ?? "", config)];
 }
 
-/** The other members by `--initial-cluster`. */
+/** The other members, as `--initial-cluster` names them. */
 async function namedPeers(config: Config): Promise<Peer[]> {
   if (config.discoverySrv.domain !== "") return [];
   const names = readNames(config.initialCluster);

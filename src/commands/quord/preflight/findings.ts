@@ -2,7 +2,10 @@ import { systemErrorText } from "../../../common/base/index.ts";
 import { Logger } from "../../../common/observe/index.ts";
 import { FlagError } from "../../../server/config/index.ts";
 
-/** One result of a check. A `stop` has to be mended before the move; a `note` is worth reading. */
+/**
+ * One result of a check. A `stop` has to be fixed before the move to quord; a `note` is worth
+ * reading.
+ */
 export interface Finding {
   readonly level: "ok" | "note" | "stop";
   readonly text: string;
@@ -14,7 +17,7 @@ export const stop = (text: string): Finding => ({ level: "stop", text });
 
 export const isStop = ({ level }: Finding): boolean => level === "stop";
 
-/** For steps of the start whose errors say all that the report needs. */
+/** A logger that writes nothing, for start-up steps whose errors say all that the report needs. */
 export const SILENT = new Logger({ level: "fatal", sinks: [] });
 
 /** One stop for each line of an error that would end the start. */

@@ -28,7 +28,10 @@ const memberFlags = (m: number) => [
   `--initial-advertise-peer-urls=http://127.0.0.1:${m}`,
 ];
 
-/** Revision 1 + n is from second n. Snapshots are at revisions 1 and 7; a segment has three puts. */
+/**
+ * Revision 1 + n is written at second n. Snapshots are at revisions 1 and 7; a segment has three
+ * puts.
+ */
 async function record(t: TestContext, dir: string, options: RecorderOptions = {}) {
   const recorder = await Recorder.open(dir, options);
   const { original } = recorder;

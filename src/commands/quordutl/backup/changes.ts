@@ -1,7 +1,8 @@
 /**
- * The changes of a range in a backup, newest first. From the newest snapshot to the oldest, the log
- * behind each one is replayed, and its changes wait in a file, which is then read backwards. Where
- * no log leads to a snapshot, that snapshot tells what compactions have left in it.
+ * The changes of a range in a backup, newest first. The snapshots are visited from the newest to
+ * the oldest. For each, the log after it is replayed, and the changes are collected in a file,
+ * which is then read backwards. If no log leads up to a snapshot, the changes come from the history
+ * inside that snapshot, as far as compactions have left it.
  */
 import { EMPTY_BYTES, readableKey } from "../../../common/base/index.ts";
 import { formatTime, shownZone } from "../../../common/points/index.ts";
@@ -27,14 +28,14 @@ export type Finding =
 
 type Findings<T = void> = AsyncGenerator<Finding, T>;
 
-/** More keys that have vanished in one gap are only counted. */
+/** The most keys that are named as having vanished in one gap. Further ones are only counted. */
 const NAMED_KEYS_MAX = 20;
 
-/** A snapshot, and what lies between it and the next one that has been listed. */
+/** A snapshot, and the log from it up to `next`, the later snapshot that was visited before it. */
 interface Stretch {
   readonly timeline: Timeline;
   readonly snapshot: Snapshot;
-  /** They lead to `lastIndex`. They may overlap, and go beyond it. */
+  /** The segments of the log up to `lastIndex`. They may overlap, and go beyond that index. */
   readonly segments: readonly Segment[];
   readonly lastIndex: number;
   readonly next: Snapshot | undefined;
@@ -43,29 +44,36 @@ interface Stretch {
 /** How far the replay of a stretch has come. */
 interface Reached {
   readonly revision: number;
-  /** Changes up to that revision but with a later time are of another history. */
+  /**
+   * A change with at most `revision`, but with a later time than this, belongs to another timeline.
+   */
   readonly timeMs: number;
   /** Undefined after a failure. */
   readonly replay: Replay | undefined;
 }
 
-/** `timelines` are in the order of the catalog. The caller counts for the limit. */
+/**
+ * `timelines` are in the order of the catalog. The caller applies the limit on the number of
+ * changes.
+ */
 export async function* changesIn(
   source: Source,
   timelines: readonly Timeline[],
   query: HistoryQuery,
 ): Findings {
-  /** All changes behind this snapshot are listed. */
+  /** All changes after this snapshot have been listed. */
   let next: Snapshot | undefined;
   for (const timeline of timelines.toReversed()) {
-    // Revisions that two timelines have may be the same changes, or different ones.
+    // Where two timelines overlap, the same revision may or may not be the same change. So the
+    // later timeline's snapshot lists its own history too.
     if (next !== undefined && next.revision < timeline.lastRevision) {
       yield* keptIn(source, next, query);
       next = undefined;
     }
     for (const snapshot of timeline.snapshots.toReversed()) {
       const stretch = stretchOf(timeline, snapshot, next);
-      // A second snapshot of one state has taken the place of the first, perhaps for a new key.
+      // A later snapshot of the same state has replaced this one, perhaps after a change of the
+      // encryption key.
       if (!isLast(stretch) && snapshot.index === next!.index) continue;
       if (!isAskedFor(stretch, query) || (yield* listStretch(source, stretch, query))) {
         next = snapshot;
@@ -93,7 +101,10 @@ function isLast({ timeline, next }: Pick<Stretch, "timeline" | "next">): boolean
   return next === undefined || !timeline.snapshots.includes(next);
 }
 
-/** Goes by the names of the objects, so that the other stretches cost nothing. */
+/**
+ * Whether a stretch may have changes between `since` and `until`. Only the names of the objects are
+ * used, so stretches outside that period are never downloaded.
+ */
 function isAskedFor(
   { snapshot, segments, next }: Stretch,
   { since, until }: HistoryQuery,
@@ -116,7 +127,10 @@ function isBeyond({ revision, lastMs }: Replay, { until }: HistoryQuery): boolea
   return until?.kind === "time" ? lastMs > until.timeMs : revision >= (until?.revision ?? Infinity);
 }
 
-/** False if the snapshot cannot be read: the log from the one before it may lead over it. */
+/**
+ * Yields the changes of a stretch. Returns false if its snapshot cannot be read; the log from the
+ * previous snapshot may then cover this stretch too.
+ */
 async function* listStretch(
   source: Source,
   stretch: Stretch,
@@ -157,8 +171,8 @@ async function* listStretch(
 }
 
 /**
- * The changes that a snapshot has in itself, down to those that the stretch before it has. True if
- * a compaction has removed some in between.
+ * Yields the changes in a snapshot's own history, except those that the replay of the earlier
+ * stretch has `reached`. Returns true if a compaction has removed changes between the two.
  */
 async function* keptIn(
   source: Source,
@@ -191,7 +205,7 @@ async function* keptIn(
   }
 }
 
-/** Keys that the one state has, and that were gone when the other was compacted. */
+/** Yields notes on the keys that `earlier` has, and that were gone when `later` was compacted. */
 async function* deletedBetween(earlier: Replay, later: Replay, { range }: HistoryQuery): Findings {
   const [from, to] = [earlier.revision, later.compactedRevision];
   const read = (request: Init<api.RangeRequest>) =>
@@ -206,7 +220,7 @@ async function* deletedBetween(earlier: Replay, later: Replay, { range }: Histor
   if (count > NAMED_KEYS_MAX) yield note(`  and ${count - NAMED_KEYS_MAX} more`);
 }
 
-/** A change without a time may be from any time, and by anybody. */
+/** A change without a time passes the filters on time and author, because it might match them. */
 function isWanted(change: api.Change, { since, until, author }: HistoryQuery): boolean {
   const [revision, timeMs] = [change.kv!.modRevision, change.timeMs];
   if (author && timeMs > 0 && change.author !== author) return false;
@@ -222,7 +236,10 @@ function shaped(change: api.Change, { keysOnly }: HistoryQuery): api.Change {
   return { ...change, kv: bare(change.kv), prevKv: bare(change.prevKv) };
 }
 
-/** Results in undefined if an object is at fault. The failure of a store or a disk ends the list. */
+/**
+ * Runs `work`. If an object of the backup is at fault, yields a failure and returns undefined. A
+ * failure of the object store or of the disk is thrown, and ends the list.
+ */
 async function* attempt<T>(work: () => Promise<T>): Findings<T | undefined> {
   try {
     return await work();

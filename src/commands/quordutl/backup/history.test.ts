@@ -19,7 +19,7 @@ async function setUp(t: TestContext, options: RecorderOptions = {}, shared?: str
   const { original, folder } = recorder;
   t.after(() => original.close());
   if (shared === undefined) t.after(() => rmSync(dir, { recursive: true }));
-  /** Revision n is from second n. */
+  /** Revision n is written at second n. */
   const tick = () => (original.nowMs = START_MS + 1000 * (original.revision + 1));
   const puts = (count: number, key = "k", value = "v") => {
     for (let i = 0; i < count; i++) original.put(key, `${value}${tick()}`);

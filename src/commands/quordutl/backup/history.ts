@@ -58,7 +58,7 @@ interface Style extends HistoryQuery {
   readonly signal: AbortSignal | undefined;
 }
 
-/** Goes on behind an object that cannot be read, and throws `Exit` for it at the end. */
+/** Prints the findings. After an unreadable object it goes on, and throws `Exit` at the end. */
 async function show(utl: Utl, findings: AsyncIterable<Finding>, style: Style): Promise<void> {
   const newPrinter = () => new HistoryPrinter({ ...style, zone: shownZone() });
   let printer = newPrinter();

@@ -16,7 +16,10 @@ interface Edge {
   readonly timeMs: number;
 }
 
-/** A stretch of a timeline. A gap lies between its edges, which can be restored themselves. */
+/**
+ * A stretch of a timeline. If it is a gap, only what lies between `from` and `to` is lost: these
+ * two can be restored.
+ */
 interface Stretch {
   readonly from: Edge;
   readonly to: Edge;
@@ -47,7 +50,7 @@ function stretchesOf(timeline: Timeline): Stretch[] {
   return timeline.spans.flatMap((span): Stretch[] => {
     const kept = { from: span.first, to: { revision: span.lastRevision, timeMs: span.lastMs } };
     const gap = timeline.gaps.find(({ after }) => after === span);
-    // Between the snapshots of etcd, a gap is no news.
+    // A backup of etcd has only snapshots, so the gaps between them are expected and not shown.
     if (gap === undefined || timeline.segments.length === 0) return [kept];
     return [kept, { from: kept.to, to: gap.until ?? end, gap: gapText(gap) }];
   });
@@ -57,7 +60,7 @@ function bytesOf({ snapshots, segments }: Timeline): number {
   return [...snapshots, ...segments].reduce((sum, { bytes }) => sum + bytes, 0);
 }
 
-/** None for a timeline that is not encrypted. */
+/** The encryption keys that a timeline needs; none if it is not encrypted. */
 function keysOf(timeline: Timeline): KeyNeed[] {
   return keyNeedsOf(timeline).filter(({ keyIds }) => keyIds.some((id) => id !== "plain"));
 }
@@ -96,7 +99,7 @@ function viewOf({ archive, catalog: { clusterId, timelines, retention } }: Sourc
     },
     json: () => ({
       clusterId: cluster,
-      // As `--retention` has it, 0 is for ever.
+      // As in `--retention`, 0 means for ever.
       retentionSeconds: retention && (retention.keepMs === Infinity ? 0 : retention.keepMs / 1000),
       timelines: timelines.map(jsonOf),
     }),

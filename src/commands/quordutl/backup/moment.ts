@@ -42,7 +42,10 @@ export interface Moment {
   readonly timeline: string;
   readonly index: number;
   readonly revision: number;
-  /** Of the last stamped entry, or else of the snapshot. Undefined if the revision is newer. */
+  /**
+   * The time of the last entry that has one, or else of the snapshot. Undefined if `revision` was
+   * written after that time.
+   */
   readonly timeMs: number | undefined;
   /** The last time that is known up to the moment. */
   readonly knownMs: number;
@@ -60,7 +63,9 @@ export function momentQueryOf({ at, timeline }: FlagValues<typeof MOMENT_FLAGS>)
   }
 }
 
-/** What to say of a revision above all that the timelines have; undefined for other points. */
+/**
+ * The message for a revision that is higher than any in the timelines; undefined for other points.
+ */
 export function futureNote(timelines: readonly Timeline[], point?: Target): string | undefined {
   if (point?.kind !== "revision" || timelines.length === 0) return undefined;
   const last = Math.max(...timelines.map(({ lastRevision }) => lastRevision));
@@ -70,8 +75,9 @@ export function futureNote(timelines: readonly Timeline[], point?: Target): stri
 }
 
 /**
- * Replays to the moment, in the file at `path` or in a temporary one, and closes it after `use`.
- * Warns of objects that it has to do without, and where the backup ends before the moment.
+ * Replays the backup up to the moment, into the file at `path` or a temporary one, and closes the
+ * replay after `use`. Warns if it has to skip unusable objects, or if the backup ends before the
+ * moment.
  */
 export async function atMoment<T>(
   source: Source,
@@ -104,11 +110,16 @@ export async function atMoment<T>(
 interface Reached {
   readonly plan: RestorePlan;
   readonly replay: Replay;
-  /** Each revision that the plan's entries have for the target. The replay is at the last one. */
+  /**
+   * Each revision that the target may mean in the plan's entries. The replay is at the last one.
+   */
   readonly revisions: readonly number[];
 }
 
-/** Throws if a time has several revisions. The caller closes the replay. */
+/**
+ * Replays up to the target. Throws if a time may mean several revisions. The caller closes the
+ * replay.
+ */
 async function reach(
   source: Source,
   query: MomentQuery & { readonly path?: string },
@@ -126,12 +137,15 @@ async function reach(
     if (!(error instanceof AmbiguousTime) || error.mayBeEarlier) throw error;
     const revisions = await candidatesOf(source, error, target);
     if (new Set(revisions).size > 1) throw ambiguity(target, revisions);
-    // Nothing was written while the clock was wrong.
+    // All candidates are the same revision: nothing was written while the clock was wrong.
     return attempt(error.plans[0]!);
   }
 }
 
-/** Each takes a replay. If there are too many, or one fails, the names have to do for an answer. */
+/**
+ * The revisions that an ambiguous time may mean. Each plan takes a replay. If there are too many
+ * plans, or a replay fails, the original error is thrown, which is based on object names alone.
+ */
 async function candidatesOf(
   source: Source,
   doubt: AmbiguousTime,
@@ -178,7 +192,10 @@ async function follow(
   }
 }
 
-/** Returns the revision at each place where the stamps pass the time. */
+/**
+ * Returns the revision at each point where the times of the entries cross `timeMs`. There are
+ * several if a clock went back.
+ */
 async function replayToTime(
   source: Source,
   replay: Replay,
@@ -201,7 +218,7 @@ async function replayToTime(
   return revisions;
 }
 
-/** Throws unless the backup shows that the change behind `index` is later than the time. */
+/** Throws unless the backup shows that the change after `index` is later than the time. */
 async function checkWhatFollows(
   { archive, utl }: Source,
   { timeline, span, snapshot, isPastEnd }: RestorePlan,
@@ -215,7 +232,8 @@ async function checkWhatFollows(
       `cannot restore ${describeTime(timeMs, zone)}: ${gapText(gap)}`,
     );
   }
-  // Names file an entry without a stamp under the time of its arrival, which may be much later.
+  // For an entry without a time, the segment's name records when the backup received the entry,
+  // which may be much later than the write.
   const segments = timeline.segments.filter(({ lastIndex }) => lastIndex <= span.lastIndex);
   await checkNextHasTime(readEntries(archive, segments, index)).catch((error: unknown) => {
     if (!(error instanceof ArchiveError)) throw error;

@@ -1,30 +1,34 @@
 /**
  * The revision at which a restored cluster begins. Clients may have seen revisions that the backup
  * lacks: those of the old cluster's last moments, and those of an earlier restore that was never
- * backed up. The members of a new cluster are restored one by one, and must all get the same.
+ * backed up. The members of a new cluster are restored one by one, and must all get the same
+ * revision.
  */
 import type { Catalog } from "../../../storage/archive/index.ts";
 
-/** Six times what a member makes when it takes puts as fast as it can. */
+/** Six times the rate of a member that takes puts as fast as it can. */
 const REVISIONS_PER_MS_MAX = 200;
 
 export interface RevisionOptions {
-  /** Above 0. */
+  /** The value of `--bump-revision`; always above 0. */
   readonly bump: number;
-  /** The restored one. */
+  /** The revision of the restored state. */
   readonly revision: number;
-  /** As in a `RestoreRecord`. */
+  /** The ids of the new cluster's founding and of this member, as in a `RestoreRecord`. */
   readonly founding: bigint;
   readonly member: bigint;
   /** The new cluster has no other member. */
   readonly isAlone: boolean;
-  /** Undefined if no clock may decide, because other members would read it at other times. */
+  /**
+   * The current time. Undefined if the clock must not affect the revision, as when other members
+   * are restored at other times and need the same result.
+   */
   readonly nowMs: number | undefined;
 }
 
 export interface NewRevision {
   readonly revision: number;
-  /** For users: why the members may differ, or why clients may have seen this revision. */
+  /** A warning for the user: the members may differ, or clients may have seen this revision. */
   readonly warning?: string | undefined;
 }
 
@@ -34,7 +38,8 @@ export function newRevisionOf(
 ): NewRevision {
   const restores = records.filter((record) => record.kind === "restore");
   const recorded = Math.max(0, ...restores.map(({ revision }) => revision));
-  // A drill, or a member with a mistyped flag, may be restored between the members of a cluster.
+  // Only records of this founding count here. A test restore, or one with a mistyped flag, may have
+  // run between the restores of this cluster's members.
   const own = restores.filter(({ founding }) => founding === query.founding);
   const shared = Math.max(0, ...own.map(({ revision }) => revision));
   const isAgain = own.some(
@@ -45,10 +50,12 @@ export function newRevisionOf(
     const how = "if clients have used it, give all members a --new-revision far above that";
     return { revision: shared, warning: shared < recorded ? `${what}; ${how}` : undefined };
   }
-  // The backup may still grow while the members are restored, and rounding hides that.
+  // The backup may still grow while the members are restored, and rounding up to a multiple of the
+  // bump keeps that from changing the result.
   const above = (revision: number): number => (Math.ceil(revision / query.bump) + 1) * query.bump;
   const known = Math.max(query.revision, ...timelines.map(({ lastRevision }) => lastRevision));
-  // Without a record, the time since the end of the backup bounds what an earlier restore has made.
+  // An earlier restore may have left no record. The age of the newest snapshot limits how many
+  // revisions such a cluster can have written.
   const byClock = above(known) + REVISIONS_PER_MS_MAX * ageMsOf(timelines, query.nowMs);
   const revision = Math.max(byClock, above(recorded));
   if (!isAgain || query.isAlone) return { revision };
@@ -56,7 +63,7 @@ export function newRevisionOf(
   return { revision, warning: `this member was restored before, at a lower revision; ${others}` };
 }
 
-/** Of the newest snapshot that is not from the future. */
+/** The age of the newest snapshot whose time is not in the future. */
 function ageMsOf(timelines: Catalog["timelines"], nowMs: number | undefined): number {
   if (nowMs === undefined) return 0;
   const ages = timelines.flatMap(({ snapshots }) => snapshots.map(({ timeMs }) => nowMs - timeMs));

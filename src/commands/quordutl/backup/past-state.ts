@@ -6,11 +6,14 @@ import { type SOURCE_FLAGS, withSource } from "./source.ts";
 
 export interface PastState extends Moment {
   readonly clusterId: bigint;
-  /** Answers without a header and a count. */
+  /** Reads a range of the past state. Its answers have no header and no count. */
   readonly read: Read;
 }
 
-/** Loads a moment of the backup that the first argument names, for `use` alone. Throws `Exit`. */
+/**
+ * Loads a moment of the backup that the first argument names, and keeps it only while `use` runs.
+ * Throws `Exit`.
+ */
 export async function withPastState<T>(
   invocation: Invocation<Utl>,
   flags: FlagValues<typeof SOURCE_FLAGS> & Parameters<typeof momentQueryOf>[0],
@@ -25,7 +28,7 @@ export async function withPastState<T>(
         return replay.range(request);
       };
       result = await use({ ...moment, clusterId: source.catalog.clusterId!, read });
-      // The caller must not go on to write after a signal that came behind its last read.
+      // The caller must not go on to write if a signal has come since its last read.
       source.archive.signal?.throwIfAborted();
     }),
   );

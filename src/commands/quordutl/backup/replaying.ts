@@ -1,4 +1,7 @@
-/** Feeds the objects of a backup to a `Replay`, and holds them to what their names promise. */
+/**
+ * Feeds the objects of a backup to a `Replay`, and checks that each has the index and the revision
+ * that its name states.
+ */
 import { randomUUID } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -57,7 +60,7 @@ export interface Stop {
   readonly cut?: (entries: readonly Entry[]) => readonly Entry[];
 }
 
-/** Applies the segments, each of which must have entries behind those before it. */
+/** Applies the segments, each of which must have entries beyond the end of the previous one. */
 export async function replaySegments(
   { utl, archive }: Source,
   replay: Replay,

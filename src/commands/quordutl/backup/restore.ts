@@ -22,15 +22,20 @@ import { isGiven, SOURCE_FLAGS, type Source, withSource } from "./source.ts";
 import { NO_CONTENT, Staging } from "./staging.ts";
 
 const BUMP_DEFAULT = 1_000_000_000;
-/** Revisions are exact numbers up to 2^53, and the new cluster needs some of them. */
+/**
+ * Revisions are exact only up to 2^53, and the new cluster needs some of that range for its writes.
+ */
 const BUMP_MAX = 10 ** 15;
-/** The lines of etcdutl would name the unfinished directory. */
+/** Logs nothing, because the log messages of a restore would name the temporary directory. */
 const SILENT = { log: () => {}, warn: () => {} };
 
 interface RestoreRequest extends MomentQuery, Targets {
   readonly founding: Founding;
   readonly bump: number;
-  /** Whether the clock may raise the revision: no other member needs it, and no flag sets it. */
+  /**
+   * Whether the clock may raise the revision. That is so if the cluster has one member, and
+   * `--bump-revision` is not given.
+   */
   readonly asksClock: boolean;
   /** From `--new-revision`; 0 without it. */
   readonly fixedRevision: number;
@@ -104,7 +109,10 @@ function badArgs(message: string): never {
   throw new Exit(EXIT.badArgs, message);
 }
 
-/** Tells later restores of this one. A destination may well be read only. */
+/**
+ * Stores a record of this restore in the destination, for later restores to read. A failure is not
+ * an error, because the destination may be read-only.
+ */
 async function record(
   { archive, utl }: Source,
   request: RestoreRequest,
@@ -184,8 +192,9 @@ function foundingIdOf(founding: Founding, { index, revision }: Moment): bigint {
 }
 
 /**
- * Each member is restored by itself, and "latest" or "15m ago" may mean another entry for each.
- * Raft would never notice that, but members with different cluster ids refuse each other.
+ * Makes the cluster id depend on the restored state. Each member is restored by itself, and
+ * "latest" or "15m ago" may mean a different entry for each. Raft would never notice that, but
+ * members with different cluster ids refuse each other.
  */
 function boundToState(founding: Founding, position: readonly number[]): Founding {
   if (founding.members.length === 1) return founding;

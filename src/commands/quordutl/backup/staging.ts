@@ -5,9 +5,12 @@ import { makeDirectories } from "../../../common/files/index.ts";
 import { lockFile } from "../../../storage/disk/index.ts";
 import { syncPath } from "../database.ts";
 
-/** The name of the place of work inside a directory that exists, and its ending beside a new one. */
+/**
+ * The name of the temporary directory inside a target that exists. For a new target, it is the
+ * suffix of a temporary directory beside the target.
+ */
 const UNFINISHED = ".restoring";
-/** A directory with only these is empty. The root of a new ext4 volume has the second. */
+/** A directory with only these entries counts as empty. A new ext4 volume has `lost+found`. */
 export const NO_CONTENT = [UNFINISHED, "lost+found"];
 
 /**
@@ -18,7 +21,10 @@ export class Staging {
   /** Where the content is made. */
   readonly path: string;
   readonly #target: string;
-  /** An existing target may be a mount point, which cannot be replaced. */
+  /**
+   * True if the target exists. It may be a mount point, which a rename cannot replace, so the
+   * temporary directory is then inside it.
+   */
   readonly #isInside: boolean;
   /** The topmost directory that this attempt has made. */
   #made: string | undefined;
@@ -46,12 +52,12 @@ export class Staging {
     }
   }
 
-  /** Gives the content, which must be synced, its name. `part` is the folder that has it. */
+  /** Moves the content of the folder `part` to the target. The content must be synced already. */
   async publish(part = this.path): Promise<void> {
     await syncPath(part);
     if (!this.#isInside) await rename(part, this.#target);
     else {
-      // A server takes `member` for the sign of a data directory, so that comes last.
+      // A server takes `member` for the sign of a data directory, so `member` is moved last.
       const names = await readdir(part);
       names.sort((a, b) => Number(a === "member") - Number(b === "member"));
       for (const name of names) await rename(join(part, name), join(this.#target, name));

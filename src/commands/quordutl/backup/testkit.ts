@@ -15,7 +15,7 @@ import { Original, SETTINGS } from "../../../server/replay/testkit.ts";
 export interface RecorderOptions {
   readonly clusterId?: bigint;
   readonly keyFile?: string;
-  /** False: snapshots only, as of etcd. */
+  /** If false, the backup has only snapshots, like a backup of etcd. */
   readonly hasLog?: boolean;
 }
 
@@ -48,12 +48,12 @@ export class Recorder {
     const at = { index: state.appliedIndex, revision, timeMs };
     const facts = { ...at, settings: this.#hasLog ? SETTINGS : undefined };
     const snapshot = await this.writer.putSnapshot(await this.original.snapshot(), facts);
-    // The store's clock is the original's, too.
+    // The file's time is set from the clock of the `Original` too.
     utimesSync(join(this.folder, snapshot.name), timeMs / 1000, timeMs / 1000);
     return snapshot;
   }
 
-  /** Goes on in a new run. All entries must have been shipped. */
+  /** Continues in a new run, with another encryption key. All entries must have been shipped. */
   changeKey(keyFile: string): void {
     const parent = { run: this.writer.run, index: this.original.state.appliedIndex };
     this.archive = openArchive(this.folder, { flags: {}, env: { QUORD_BACKUP_KEY_FILE: keyFile } });

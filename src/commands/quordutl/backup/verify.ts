@@ -13,12 +13,15 @@ import { defineSub } from "../define.ts";
 import { openSnapshot, replayToIndex } from "./replaying.ts";
 import { reasonOf, SOURCE_FLAGS, type Source, withSource } from "./source.ts";
 
-/** If retention deletes the newest snapshot before it is read, all begins anew, so many times. */
+/**
+ * If retention deletes the newest snapshot before it is read, the verification starts over. This is
+ * the most passes that it makes.
+ */
 const PASSES_MAX = 5;
 
 interface Finding {
   readonly timeline: string;
-  /** A gap is a stretch that was never stored, or that has expired: it is no damage. */
+  /** A gap is a stretch that was never stored, or that has expired: it does not count as damage. */
   readonly result: "ok" | "gap" | "failed";
   readonly text: string;
 }
@@ -56,7 +59,8 @@ quordutl backup verify backups`,
 
 /**
  * Goes on after a failure, so that the user learns which snapshots are still good. An object that
- * is deleted meanwhile is no failure in itself: a new list shows whether the backup still needs it.
+ * is deleted meanwhile is not a failure in itself: listing the objects again shows whether the
+ * backup still needs it.
  */
 async function* examine(first: Source, only: string | undefined): AsyncIterable<Finding> {
   let source = first;
@@ -74,7 +78,8 @@ async function* examine(first: Source, only: string | undefined): AsyncIterable<
     }
   }
   const absences = await absencesIn(source, only);
-  // A list takes time, so what is stored or deleted meanwhile may look like a loss, but only once.
+  // Listing the objects takes time, so one that is stored or deleted meanwhile may look lost. A
+  // loss is reported only if a second listing shows it too.
   const isLost = ({ result }: Finding): boolean => result === "failed";
   const again = absences.some(isLost) ? await absencesIn(await listedAgain(source), only) : [];
   yield* absences.filter((one) => !isLost(one) || again.some(({ text }) => text === one.text));
@@ -110,7 +115,10 @@ async function absencesIn(source: Source, only: string | undefined): Promise<Fin
   return findings;
 }
 
-/** Returns the snapshots at or behind which an object was deleted since the list. */
+/**
+ * Returns each snapshot that was itself deleted since the objects were listed, or that lost a
+ * segment after it in that time.
+ */
 async function* examineContent(
   source: Source,
   timeline: Timeline,
@@ -142,7 +150,9 @@ async function* examineContent(
 interface Stretch {
   readonly timeline: Timeline;
   readonly snapshot: Snapshot;
-  /** What the replay from the snapshot before has led to. */
+  /**
+   * The state that the replay from the previous snapshot has reached. This snapshot must equal it.
+   */
   readonly expected: Fingerprint | undefined;
   readonly lastIndex: number;
   /** Whether no snapshot follows with which the end could be compared. */

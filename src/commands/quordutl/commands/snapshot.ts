@@ -13,7 +13,10 @@ import {
 import { type SnapshotStatus, snapshotStatus } from "../status.ts";
 import type { Utl } from "../utl.ts";
 
-/** The default of a flag that scripts use. quord maps no files into memory. */
+/**
+ * The default of `--initial-memory-map-size`. The flag is accepted because scripts use it, but
+ * quord maps no files into memory.
+ */
 const MEMORY_MAP_BYTES = 10 * 1024 ** 3;
 
 export const restore = defineSub({
