@@ -6,9 +6,9 @@
  *   npm run suite -- mixed [--quick] [--seed N] [--walks 3] [--rate 250] [--to quord|etcd]
  *                    [--controls 1]
  *
- * The same walks are made with etcd in quord's place, so many times: no client may meet a failure
- * that it does not meet there, or that the record of such walks (known-failures.ts) does not name.
- * `--to etcd` makes only those, which tries the command itself.
+ * `--controls` says how often the same walks are made with etcd in quord's place. A client of quord
+ * may get only the failures that clients get there, or that known-failures.ts lists. `--to etcd`
+ * makes only the walks with etcd, which tests the command itself.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster } from "../../lib/cluster/cluster.ts";

@@ -4,9 +4,10 @@
  *
  *   npm run suite -- floods [--only REGEXP] [--seconds 10] [--kind quord,etcd] [--sample]
  *
- * The aim is 80 % of the puts, none longer than 200 ms, and 150 MiB. The command fails when quord
- * misses that by far: what lies between may be the machine's doing. `--sample` runs a few floods
- * for a moment, beside other checks: there only a failed put and the growth decide, and no time.
+ * The goal is 80 % of the usual rate of puts, no put longer than 200 ms, and at most 150 MiB of
+ * growth. The command fails only if quord misses that by far, since a smaller miss may be due to
+ * the machine. `--sample` runs a few short floods beside other checks. Then only a failed put or
+ * the growth can fail the run.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
