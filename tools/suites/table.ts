@@ -70,7 +70,7 @@ export const SUITES: Groups = {
     ["corruption", "cluster/corruption.ts", 2, "etcd", "a changed store is found out"],
     ["recovery", "cluster/recovery.ts", 1, "etcd", "the ways back from lost members"],
     ["replace", "cluster/replace.ts", 4, "etcd, openssl", "member replace, killed at each step"],
-    ["restore", "restore/main.ts", 1, "etcd", "restores: opened by etcd, killed, out of room"],
+    ["restore", "restore/main.ts", 1, "etcd", "restores: opened by etcd, killed, out of space"],
     ["backup-store", "backup-store/main.ts", 1, "etcd, micromamba, root", "backups in real S3"],
     ["backup", "backup/main.ts", 5, "etcd", "100 restores from a backup through kills"],
     ["soak", "cluster/soak.ts", 30, "etcd", "load, with a kill every 20 seconds"],

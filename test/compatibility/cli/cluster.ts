@@ -98,7 +98,7 @@ export async function settleLeader(
 ): Promise<boolean> {
   const clients = members.map(({ endpoint }) => new Client(endpoint));
   try {
-    await untilAllTold(clients[0]!);
+    await untilPublished(clients[0]!);
     const { raftTerm, leader } = await status(clients[0]!);
     if (raftTerm !== TERM_FIRST) return false;
     const at = ids.indexOf(leader);
@@ -123,7 +123,7 @@ const status = (client: Client): Promise<StatusResponse> =>
   client.call(Maintenance.method.status, {});
 
 /** Waits until the members of a new cluster have published their names, addresses and versions. */
-async function untilAllTold(client: Client): Promise<void> {
+async function untilPublished(client: Client): Promise<void> {
   const deadline = performance.now() + FORM_MS;
   for (;;) {
     const { members } = await client.call(Cluster.method.memberList, {});

@@ -63,7 +63,7 @@ interface Options {
 }
 
 /** Fixed requests that run once before the random ones, first on the empty store. */
-async function overture({ world }: Session, isChosen: Options["isChosen"]): Promise<void> {
+async function sendFixedRequests({ world }: Session, isChosen: Options["isChosen"]): Promise<void> {
   if (!isChosen("corners")) return;
   await corners.emptyStore(world);
   await corners.oddMessages(world);
@@ -73,7 +73,7 @@ async function overture({ world }: Session, isChosen: Options["isChosen"]): Prom
 }
 
 async function mainScenario(session: Session, { requests, isChosen }: Options): Promise<void> {
-  await overture(session, isChosen);
+  await sendFixedRequests(session, isChosen);
   const groups = GROUPS.filter(([, name]) => isChosen(name));
   const steps = groups.map(([weight, , step]) => [weight, step] as const);
   await session.run(steps, requests);

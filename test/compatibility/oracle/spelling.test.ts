@@ -51,7 +51,7 @@ test("changed encodings are messages mostly, and often the same one", () => {
       const told = (message: typeof read) => JSON.stringify(plain({ ...message, $unknown: [] }));
       if (told(read) === told(message)) same++;
     } catch {
-      // Cut off, or with a field number that nobody may use.
+      // The bytes are truncated, or have a forbidden field number.
     }
   }
   assert(readable > RUNS / 3 && same > RUNS / 10, `${readable} readable, ${same} the same`);

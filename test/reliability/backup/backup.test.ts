@@ -78,7 +78,7 @@ describe("a backup", { concurrency: true }, () => {
     await fixture.complete(backup);
     const { uploads } = fixture;
     await fixture.complete(backup);
-    assert.deepEqual([fixture.uploads, fixture.illnessOf(backup)], [uploads, undefined]);
+    assert.deepEqual([fixture.uploads, fixture.healthProblemOf(backup)], [uploads, undefined]);
   });
 
   test("takes snapshots at the interval, and deletes what has expired", async (t) => {
@@ -162,9 +162,11 @@ describe("a backup", { concurrency: true }, () => {
     );
     assert.ok(backup.status.bufferedBytes < BUFFER_BYTES_MAX + (2 << 20));
     backup.status.completeMs -= 3_600_000;
-    assert.match(fixture.illnessOf(backup)!, /^the backup is 1h.* old; the store is full$/);
+    assert.match(fixture.healthProblemOf(backup)!, /^the backup is 1h.* old; the store is full$/);
     fixture.outage = undefined;
-    await until(() => backup.status.revision === 41 && fixture.illnessOf(backup) === undefined);
+    await until(
+      () => backup.status.revision === 41 && fixture.healthProblemOf(backup) === undefined,
+    );
     const entries = await fixture.entries((await fixture.timelines())[0]!);
     assert.equal(entries.filter(({ data }) => data.length > 1 << 20).length, 40);
   });

@@ -62,7 +62,7 @@ class Fixture {
     return performance.now() + this.skippedMs;
   }
 
-  illnessOf({ status }: Runner): string | undefined {
+  healthProblemOf({ status }: Runner): string | undefined {
     return status.healthProblemAt(this.nowMs);
   }
 

@@ -65,11 +65,11 @@ describe("a backup", { concurrency: true }, () => {
       fixture.skippedMs += LIST_MS.first;
       await until(() => backup.status.losses === 1);
       assert.match(
-        fixture.illnessOf(backup)!,
+        fixture.healthProblemOf(backup)!,
         /cannot be restored: .*quord-v1.* (is missing|has 100 of)/,
       );
       fixture.outage = undefined;
-      await until(() => fixture.illnessOf(backup) === undefined);
+      await until(() => fixture.healthProblemOf(backup) === undefined);
       const mended = await latest(fixture.archive);
       assert.deepEqual([mended.revision, mended.names.length], [revision, 1]);
       assert.ok(!names.includes(mended.names[0]!));
@@ -111,7 +111,7 @@ describe("a backup", { concurrency: true }, () => {
     await until(async () => {
       fixture.skippedMs += 4 * PROBE_MS;
       await fixture.complete(backup);
-      return fixture.illnessOf(backup)?.includes("has not answered a check");
+      return fixture.healthProblemOf(backup)?.includes("has not answered a check");
     });
   });
 

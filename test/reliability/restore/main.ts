@@ -120,8 +120,8 @@ const CLAIMS: Readonly<Record<string, () => Promise<void>>> = {
   "quordctl import takes what get prints, byte for byte": importsWhatGetPrints,
   "SIGINT leaves nothing": () => survives("SIGINT"),
   "kill -9 leaves no data directory, and the next restore tidies up": () => survives("SIGKILL"),
-  "no room for the snapshot leaves nothing": () => fills(4),
-  "no room for the replay leaves nothing": () => fills(20_000),
+  "no space for the snapshot leaves nothing": () => fills(4),
+  "no space for the replay leaves nothing": () => fills(20_000),
 };
 await Promise.all(
   Object.entries(CLAIMS).map(async ([claim, check]) => {

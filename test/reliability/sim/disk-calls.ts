@@ -35,12 +35,12 @@ export type FaultKind = "EIO" | "ENOSPC" | "full" | "short" | "killed" | "cut";
 
 type Name = Exclude<keyof FileIo, "readSync" | "writeSync"> | "create";
 
-const TAKES_ROOM = new Set<string>(["write", "truncate", "create", "rename", "mkdir"]);
+const NEEDS_SPACE = new Set<string>(["write", "truncate", "create", "rename", "mkdir"]);
 
 /** The ways in which a call can fail. */
 export function waysOf(name: string): readonly FaultKind[] {
   if (name === "write") return ["EIO", "ENOSPC", "full", "short"];
-  if (TAKES_ROOM.has(name)) return ["EIO", "ENOSPC", "full"];
+  if (NEEDS_SPACE.has(name)) return ["EIO", "ENOSPC", "full"];
   return ["EIO"];
 }
 
@@ -53,7 +53,7 @@ interface OpenFile {
    * Failed syncs of the file that this descriptor has reported. Each descriptor reports each of
    * them once.
    */
-  failuresTold: number;
+  failuresReported: number;
 }
 
 /** The result of a call, and the changes that take effect when it ends. */
@@ -150,7 +150,7 @@ export class DiskCalls implements FileIo {
       if ((flags & constants.O_TRUNC) !== 0) file?.truncate(0);
       const fd = this.#nextFd++;
       const isSynced = (flags & constants.O_DSYNC) !== 0;
-      this.#open.set(fd, { path, file, isSynced, failuresTold: file?.failedSyncs ?? 0 });
+      this.#open.set(fd, { path, file, isSynced, failuresReported: file?.failedSyncs ?? 0 });
       return { value: fd };
     });
   }
@@ -226,7 +226,7 @@ export class DiskCalls implements FileIo {
 
   #failSync(opened: OpenFile): void {
     opened.file?.failSync(() => this.#random.oneIn(2));
-    opened.failuresTold++;
+    opened.failuresReported++;
   }
 
   truncate(fd: number, length: number): Promise<void> {
@@ -311,10 +311,10 @@ export class DiskCalls implements FileIo {
   /** Counts the call, and returns how it fails, if it does. */
   #fate(name: Name, what: string): FaultKind | undefined {
     this.trace.push(`${name} ${what}`);
-    const takesRoom = TAKES_ROOM.has(name);
+    const needsSpace = NEEDS_SPACE.has(name);
     const fillsUp = name === "write" && this.#fillsUp;
     if (fillsUp) this.#fillsUp = false;
-    if (fillsUp || (takesRoom && this.isFull)) return "ENOSPC";
+    if (fillsUp || (needsSpace && this.isFull)) return "ENOSPC";
     if (this.#fault === undefined || this.#isStruck) return undefined;
     const { nth, how, of } = this.#fault;
     if (of?.test(this.trace.at(-1)!) ?? true) this.#counted++;
@@ -363,7 +363,7 @@ function nothing(): undefined {}
 
 function hearsOfFailure(opened: OpenFile | undefined): boolean {
   const failedSyncs = opened?.file?.failedSyncs ?? 0;
-  if (opened === undefined || opened.failuresTold === failedSyncs) return false;
-  opened.failuresTold = failedSyncs;
+  if (opened === undefined || opened.failuresReported === failedSyncs) return false;
+  opened.failuresReported = failedSyncs;
   return true;
 }

@@ -26,11 +26,11 @@ function cpuMs({ accepts }: Parser, text: string): number {
 /** Prints the longest time of a parser, and returns whether all times were linear. */
 function isLinear(parser: Parser, prng: Prng): boolean {
   const { name, sample, bytesMax } = parser;
-  const room = bytesMax - 2 * textOf(sample).length;
+  const spareBytes = bytesMax - 2 * textOf(sample).length;
   let longestMs = 0;
   for (const stretch of stretchesOf(sample)) {
     for (const tail of ["", oddByte(prng)]) {
-      for (const bytes of PARTS_OF_LIMIT.map((part) => Math.floor(part * room))) {
+      for (const bytes of PARTS_OF_LIMIT.map((part) => Math.floor(part * spareBytes))) {
         const ms = cpuMs(parser, stretch(bytes, tail));
         longestMs = Math.max(longestMs, ms);
         if (ms <= allowedMs(bytes)) continue;

@@ -120,13 +120,13 @@ export class Agreement {
     for (let at = this.#model.history.length - 1; at >= 0; at--) {
       const change = this.#model.history[at]!;
       if (change.main <= before) break;
-      changes.unshift(asTold(change));
+      changes.unshift(asWatched(change));
     }
     this.#told.push({ at: this.#now(), changes });
   }
 }
 
-function asTold({ main, key, pair }: model.Change): Change {
+function asWatched({ main, key, pair }: model.Change): Change {
   if (pair === undefined) return { revision: main, key, pair: undefined };
   const { create, mod, version, value, lease } = pair;
   return {

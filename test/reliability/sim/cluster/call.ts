@@ -9,7 +9,7 @@ import type { Clock } from "./clock.ts";
 import type { Network } from "./network.ts";
 
 /** Bytes that may wait for a client to read. The limit is low, so that watches fall behind. */
-const ROOM_BYTES = 1500;
+const CAPACITY_BYTES = 1500;
 
 export interface Status {
   readonly code: number;
@@ -71,7 +71,7 @@ export class ClientCall implements ServerCall {
   #upAt = 0;
   #downAt = 0;
   /** The client reads nothing until then. */
-  #deafUntil = 0;
+  #readsAgainAt = 0;
 
   constructor(options: CallOptions) {
     this.#options = options;
@@ -107,8 +107,8 @@ export class ClientCall implements ServerCall {
   }
 
   /** Makes the client stop reading for some time. */
-  beDeaf(ms: number): void {
-    this.#deafUntil = this.#options.clock.now + ms;
+  stopReading(ms: number): void {
+    this.#readsAgainAt = this.#options.clock.now + ms;
   }
 
   // ---- the server's end
@@ -127,7 +127,7 @@ export class ClientCall implements ServerCall {
     if (!this.#isServerOpen) return false;
     const bytes = message instanceof Uint8Array ? copyBytes(message) : concatBytes(message);
     this.bufferedBytes += bytes.length;
-    if (this.bufferedBytes >= ROOM_BYTES) this.#isFull = true;
+    if (this.bufferedBytes >= CAPACITY_BYTES) this.#isFull = true;
     this.#down(() => {
       this.#left(bytes.length);
       if (this.#isClientOpen) this.#options.events.message(bytes);
@@ -151,8 +151,8 @@ export class ClientCall implements ServerCall {
     this.#isServerOpen = false;
     this.#isBroken = true;
     const { clock, network, host, client } = this.#options;
-    const isTold = how === "process" && network.isOpen(host.name, client);
-    clock.after(isTold ? network.delay() : KEEPALIVE_MS, () => this.#endClient(UNAVAILABLE));
+    const isNotified = how === "process" && network.isOpen(host.name, client);
+    clock.after(isNotified ? network.delay() : KEEPALIVE_MS, () => this.#endClient(UNAVAILABLE));
   }
 
   #up(work: () => void): void {
@@ -170,7 +170,7 @@ export class ClientCall implements ServerCall {
     const { clock, network, client, host } = this.#options;
     if (this.#isBroken) return;
     if (network.breaks(host.name, client)) return this.#break();
-    this.#downAt = Math.max(this.#downAt, clock.now + network.delay(), this.#deafUntil);
+    this.#downAt = Math.max(this.#downAt, clock.now + network.delay(), this.#readsAgainAt);
     clock.at(this.#downAt, () => this.#isBroken || work());
   }
 

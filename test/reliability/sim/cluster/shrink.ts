@@ -89,11 +89,11 @@ class Shrinking {
 }
 
 /** The lines of a trace that show what happened. */
-const TOLD = /(\*\*\*|!!!|boots|ends:|serves|became leader|asks|is answered|is refused|=>)/;
+const NOTABLE = /(\*\*\*|!!!|boots|ends:|serves|became leader|asks|is answered|is refused|=>)/;
 const LINES_MAX = 400;
 
 export function readable({ trace, violations }: Outcome): string {
-  const told = trace.filter((line) => TOLD.test(line));
+  const told = trace.filter((line) => NOTABLE.test(line));
   const left = told.length - LINES_MAX;
   const head = left > 0 ? [`… ${left} lines before; --trace FILE has all of them`] : [];
   return [...head, ...told.slice(-LINES_MAX), ...violations.map((v) => `VIOLATION ${v}`)].join(

@@ -51,7 +51,7 @@ export class Watcher {
       if (isSilent || this.#random.oneIn(25)) this.#call?.cancel();
       else if (this.#random.oneIn(3)) this.#ask({ progressRequest: {} });
       if (this.#options.isSlow && this.#random.oneIn(3))
-        this.#call?.beDeaf(this.#random.below(3000));
+        this.#call?.stopReading(this.#random.below(3000));
     }
   }
 

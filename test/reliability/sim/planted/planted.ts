@@ -1,5 +1,5 @@
 import type { Plant } from "./plant.ts";
-import { FOCUS, PLANTS, TOLD_BY } from "./plants.ts";
+import { FOCUS, PLANTS, FOUND_BY_TEST } from "./plants.ts";
 import { PROGRESS_FOCUS } from "./progress-plants.ts";
 import { failingTest, simulate } from "../cluster/processes.ts";
 
@@ -16,7 +16,7 @@ export async function findPlants(names: readonly string[], jobs: number): Promis
   let found = 0;
   const work = async () => {
     for (let plant = queue.shift(); plant !== undefined; plant = queue.shift()) {
-      const test = TOLD_BY[plant.name];
+      const test = FOUND_BY_TEST[plant.name];
       const told = test === undefined ? await bySimulation(plant) : await byTest(plant, test);
       if (told.isFound) found++;
       console.log(`${plant.name}: ${told.verdict}: ${plant.what}`);

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { RECIPE_PLANTS } from "../../../clients/recipes/plants.ts";
 import { BACKUP_PLANTS } from "../backup/plants.ts";
-import { FOCUS, PLANTS, TOLD_BY } from "./plants.ts";
+import { FOCUS, PLANTS, FOUND_BY_TEST } from "./plants.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
 
@@ -21,7 +21,8 @@ test("each planted bug has one place in the sources, as these are today", () => 
 test("faults and tests are named for bugs that there are", () => {
   const names = new Set(PLANTS.map(({ name }) => name));
   assert.equal(names.size, PLANTS.length);
-  for (const name of [...Object.keys(FOCUS), ...Object.keys(TOLD_BY)]) assert.ok(names.has(name));
-  for (const name of Object.keys(FOCUS)) assert.ok(!(name in TOLD_BY), `${name} has a test`);
-  for (const file of Object.values(TOLD_BY)) assert.ok(existsSync(join(ROOT, file)), file);
+  for (const name of [...Object.keys(FOCUS), ...Object.keys(FOUND_BY_TEST)])
+    assert.ok(names.has(name));
+  for (const name of Object.keys(FOCUS)) assert.ok(!(name in FOUND_BY_TEST), `${name} has a test`);
+  for (const file of Object.values(FOUND_BY_TEST)) assert.ok(existsSync(join(ROOT, file)), file);
 });

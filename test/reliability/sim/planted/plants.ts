@@ -492,7 +492,7 @@ export const FOCUS: Readonly<Record<string, string>> = {
  * Tests that find a bug which few seeds bring out: those need several things at once, such as a
  * crash between two calls, or an old leader's entry on a majority.
  */
-export const TOLD_BY: Readonly<Record<string, string>> = {
+export const FOUND_BY_TEST: Readonly<Record<string, string>> = {
   "needs-ignored": "test/security/users/methods.test.ts",
   "nested-txn-unchecked": "test/security/users/advisories.test.ts",
   "prev-kv-unchecked": "test/security/users/advisories.test.ts",
