@@ -295,7 +295,7 @@ export interface FullLogger extends ErrorLogger {
 export interface TextPort {
   duration(ms: number): string;
   bytes(count: number): string;
-  /** The wall-clock time so many milliseconds ago. */
+  /** The wall-clock time this many milliseconds ago. */
   timeAgo(ms: number): string;
 }
 

@@ -82,7 +82,7 @@ export function renewLease(route: PeerRoute, lease: bigint): Promise<PeerReply<n
   });
 }
 
-/** The value is empty if the other member knows no batches. */
+/** The value is empty if the other member does not support batches. */
 export function renewLeases(
   route: PeerRoute,
   leases: readonly bigint[],

@@ -15,7 +15,7 @@ import {
 //   0  nothing: a heartbeat of the link
 //   1  count ‖ count × (length ‖ raftpb.Entry) ‖ commit: entries that follow what came before
 //   2  length ‖ raftpb.Message
-// Both sides of msgapp remember term and index of the last entry; so do type 1 frames without them.
+// Both sides of msgapp remember term and index of the last entry, so type 1 frames omit them.
 
 /** The two kinds of stream, as their paths name them. */
 export type StreamKind = "message" | "msgapp";

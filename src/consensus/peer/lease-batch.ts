@@ -5,7 +5,7 @@
 import type { PeerTtls } from "../member/index.ts";
 
 export const BATCH_PATH = "/quord/leases";
-/** A longer request is refused. It has room for eight times the batches that members make. */
+/** A longer request is refused. This is eight times the size of the batches that members make. */
 export const BATCH_BYTES_MAX = 64 * 1024;
 const NUMBER_BYTES = 8;
 const SINGLY = -1;

@@ -11,7 +11,9 @@ export interface PeerLogger {
   error(message: string, fields?: object): void;
 }
 
-/** Judges other members of quord by the data directories on which members have served. */
+/**
+ * Admits or refuses other members of quord, by the data directories on which members have served.
+ */
 export interface Guard {
   /** What this member knows about directories. It is sent with each raft request and probe. */
   readonly text: string;

@@ -19,7 +19,10 @@ export class PeerCounter {
   }
 }
 
-/** Limit of peers, because unknown senders are counted, too. The oldest one is removed. */
+/**
+ * Most peers with a series of their own, needed because unknown senders are counted too. At the
+ * bound the oldest is removed.
+ */
 const NAMES_MAX = 1000;
 
 /** A histogram for each peer. */

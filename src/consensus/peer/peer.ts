@@ -41,11 +41,11 @@ export class Peer {
   /** Whether it was already reported that the peer's process has ended. */
   #isGone = false;
   #refusals = 0;
-  /** Since when the peer was silent, as a reader has found that has not reconnected yet. */
+  /** Since when the peer has been silent, according to a reader that has not reconnected yet. */
   #silentSince: number | undefined;
   /**
-   * False once the peer has refused a batch of renewals as unknown. A new stream may come from
-   * another program, so it is true again then.
+   * False once the peer has answered that it does not know batches of renewals. True again with a
+   * new stream, since the peer may have been replaced by another program.
    */
   mayKnowBatches = true;
 
@@ -90,7 +90,7 @@ export class Peer {
 
   /**
    * Queues a message, to be sent at the next `flush`. Reports the peer as unreachable if there is
-   * no room.
+   * no space in the queue.
    */
   send(m: Message): void {
     const { msgapp, message } = this.#writers;

@@ -31,7 +31,7 @@ export class Pipeline {
     this.#log("started HTTP pipelining with remote peer");
   }
 
-  /** Queues a message. Returns false if there is no room: the message is not sent. */
+  /** Queues a message. Returns false if the queue is full: the message is not sent. */
   send(m: Message): boolean {
     const isFull =
       this.#waiting.length >= PIPELINE_MESSAGES_MAX || this.#waitingBytes >= PIPELINE_BYTES_MAX;

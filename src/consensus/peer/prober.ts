@@ -62,7 +62,10 @@ export class Prober {
     this.#monitor.stop();
   }
 
-  /** Sends a probe for the sake of its fields. It is not measured: the peer may still be starting. */
+  /**
+   * Sends a probe only to deliver its header fields. It is not measured: the peer may still be
+   * starting.
+   */
   announce(): void {
     this.#ask(this.#urls[this.#url]!).catch(() => {});
   }

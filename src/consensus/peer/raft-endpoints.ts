@@ -44,7 +44,10 @@ function meetSender(transport: Transport, request: IncomingMessage): void {
   if (from !== undefined && urls) transport.meet(from, urls.split(","));
 }
 
-/** Why the guard refuses the sender. etcd and earlier versions of quord tell it nothing. */
+/**
+ * Why the guard refuses the sender. etcd and earlier versions of quord send nothing that it could
+ * check.
+ */
 function refusalOfSender(transport: Transport, request: IncomingMessage): string | undefined {
   const field = fieldOf(request);
   const from = idOf(field("x-server-from") ?? "");

@@ -3,9 +3,10 @@ import { hex, type Local } from "./local.ts";
 
 /**
  * Whether a peer is active: it is while this member reads at least one stream from it. Only these
- * streams show the present, because they carry heartbeats and end after a silence. A stream that
- * this member writes may stay open for minutes after a cut. The result of a request may be older
- * than the streams, and etcd, which goes by the last result, then takes a connected peer for lost.
+ * streams show the current state, because they carry heartbeats and end after a silence. A stream
+ * that this member writes may stay open for minutes after the network is cut. The result of a
+ * request may be older than the streams; etcd goes by the last result, and then takes a connected
+ * peer for lost.
  */
 export class PeerStatus {
   readonly #id: bigint;

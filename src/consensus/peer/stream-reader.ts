@@ -65,7 +65,10 @@ export class StreamReader {
     this.#stop.abort();
   }
 
-  /** The peer has shown that it runs, so a request that waits no longer gets the time of a start. */
+  /**
+   * The peer has shown that it runs, so a waiting request loses the long timeout for a peer that
+   * starts.
+   */
   expectAnswer(): void {
     this.#stream?.limitSilence();
   }
@@ -212,9 +215,9 @@ class Stream {
     const { socket } = connection;
     const stop = (): void => this.#fail("stream reader is stopped");
     signal.addEventListener("abort", stop);
-    // The request waits while the peer starts. A repeated request would leave this one with the
-    // peer, and a member of etcd may take either of them for the latest. So TCP checks meanwhile
-    // that the peer's system answers.
+    // The request waits while the peer starts, and is not repeated: the peer would then have two
+    // requests, and a member of etcd may take either for the latest. Meanwhile TCP keep-alives
+    // check that the peer's system answers.
     socket.setKeepAlive(true, timeoutMs, PROBE_MS, PROBES);
     socket.on("error", (error) => this.#fail(reasonOf(error)));
     socket.on("end", () => socket.destroy());

@@ -14,7 +14,7 @@ export const STREAM_BYTES_MAX = 16 * 1024 * 1024;
 const CHUNK_BYTES = 1024 * 1024;
 /** The buffer that a stream keeps. Longer chunks are made in spare memory. */
 const BUFFER_BYTES = 8 * 1024;
-/** More than the fields of a message or of an entry take, beside the data of entries. */
+/** An upper bound for the fields of a message or of an entry, without the data of entries. */
 const FIELDS_BYTES = 128;
 /** Longest write. On a slow network, shorter writes show in time that the peer still reads. */
 const WRITE_BYTES = 256 * 1024;
@@ -76,7 +76,7 @@ export class StreamWriter {
     socket.on("close", this.#onClose);
   }
 
-  /** Adds a message to the chunk. Returns false if there is no room: the message is not sent. */
+  /** Adds a message to the chunk. Returns false if the buffer is full: the message is not sent. */
   write(m: Message): boolean {
     if (this.#isClosed || this.#isFull()) return false;
     this.#makeSpaceFor(m);

@@ -63,7 +63,8 @@ function stepRole(raft: Raft, m: Message): Refusal | undefined {
 function admitNewerTerm(raft: Raft, m: Message): boolean {
   const { type } = m;
   const isRequest = type === MESSAGE_TYPE.vote || type === MESSAGE_TYPE.preVote;
-  // If the sender is this member's leader, it leads no more, so the request disturbs no leader.
+  // A vote request from this member's own leader is not ignored: that member leads no more, so no
+  // leader is disturbed.
   if (isRequest && inLease(raft) && m.from !== raft.lead && !isTransfer(m)) {
     const ticks = raft.config.electionTicks - raft.electionElapsed;
     raft.logger.info?.(

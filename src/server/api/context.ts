@@ -30,7 +30,7 @@ export interface MemoryPort {
   readonly hasHardLimit: boolean;
   /** Whether the process would stay below that hard limit with this many more bytes. */
   survives(bytes: number): boolean;
-  /** Whether a request that needs about so many more bytes may begin, or go on if it `hasBegun`. */
+  /** Whether a request that needs about this many more bytes may begin, or go on if it `hasBegun`. */
   admits(bytes: number, hasBegun?: boolean): boolean;
   /**
    * Like `admits`, for a request that can wait a moment: returns true at once, or a promise of the

@@ -27,7 +27,8 @@ import { routeTo } from "./route.ts";
 /** Timeout for asking one URL for the member list (etcd: `GetClusterFromRemotePeers`). */
 const MEMBERS_MS = 10_000;
 /**
- * The same while founding, when most likely no member runs yet (etcd: `BootstrapTimeoutEffective`).
+ * The timeout for the member list while founding, when most likely no member runs yet (etcd:
+ * `BootstrapTimeoutEffective`).
  */
 const FOUNDED_MS = 1000;
 
@@ -158,8 +159,8 @@ async function isCompatible(
   const peers = (await Promise.all(asked)).flat();
   checkVersions(peers, config);
   const versions = new Map(peers.map(({ id, cluster }) => [id, cluster]));
-  // The answer needs a quorum without this member, which does not serve yet. etcd asks in any case,
-  // and takes 7 s of silence for a no.
+  // The others are asked only if they have a quorum without this member, which does not serve yet.
+  // etcd asks in any case, and takes 7 s of silence for a no.
   const isDowngrading =
     areQuorumWithout(members, self) && (await isDowngradeEnabled(others, { config, logger }));
   const misfit = findVersionMismatch(versions, { isDowngrading });

@@ -8,7 +8,10 @@ import { fetchVersion } from "../../consensus/peer/index.ts";
 import { type Config, startError } from "../config/index.ts";
 import { routeTo } from "./route.ts";
 
-/** Members that start together do not answer each other yet, and all wait for this time. */
+/**
+ * Timeout for an answer. Members that start together do not answer each other yet, so they all wait
+ * this long.
+ */
 const VERSION_MS = 2000;
 
 /** Asks members for their versions at their peer URLs. Leaves out those that do not answer. */

@@ -3,7 +3,7 @@ import { dialTimeoutMs, requestTimeoutMs } from "../../consensus/member/index.ts
 import type { PeerRoute } from "../../consensus/peer/index.ts";
 import type { Config } from "../config/index.ts";
 
-/** How a member that has no links yet asks another member. */
+/** The route by which a member that has no links yet calls another member. */
 export function routeTo(
   urls: readonly string[],
   { electionMs, peerTls, localAddress }: Config,

@@ -12,7 +12,7 @@ const ELECTION_MS_MAX = 50_000;
 export const UNADVERTISED =
   "--advertise-client-urls is required when --listen-client-urls is set explicitly";
 
-/** Throws FlagError; `say` hears of settings that are allowed but not advised. */
+/** Throws FlagError. Calls `say` for settings that are allowed but not advised. */
 export function checkSettings(settings: Settings, gates: Features, say: OnNote): void {
   checkUrls(settings, say);
   checkBootstrapChoice(settings);
@@ -80,7 +80,10 @@ function checkBound(urls: readonly string[]): void {
   }
 }
 
-/** Also with an IPv6 zone, which etcd takes in advertised URLs and refuses here. */
+/**
+ * Also accepts an address with an IPv6 zone, which etcd accepts in advertised URLs but refuses
+ * here.
+ */
 const isAddress = (host: string): boolean => isIP(host.split("%", 1)[0]!) !== 0;
 
 /** The host of an URL, without its port; undefined for a path in the file system. */
@@ -170,7 +173,10 @@ export function checkTlsVersions(
   }
 }
 
-/** With a self-signed certificate etcd accepts everybody, so flags that restrict that are refused. */
+/**
+ * With a self-signed certificate etcd accepts every peer or client, so flags that would restrict
+ * them are refused.
+ */
 function checkAutoTls(settings: Settings, side: "client" | "peer"): void {
   const prefix = side === "peer" ? "peer-" : "";
   const files = settings.text(`${prefix}cert-file`) + settings.text(`${prefix}key-file`);

@@ -9,7 +9,7 @@ import { autoCompaction, intervals, peerTimes } from "./intervals.ts";
 import { localAddressIn } from "./local-address.ts";
 import { Settings } from "./settings.ts";
 
-/** Room for gRPC framing and metadata above the largest request (etcd: `grpcOverheadBytes`). */
+/** Space for gRPC framing and metadata above the largest request (etcd: `grpcOverheadBytes`). */
 export const GRPC_OVERHEAD_BYTES = 512 * 1024;
 
 /** All settings of a member, checked. Times in milliseconds, sizes in bytes. */
@@ -226,7 +226,8 @@ function listeners(
 
 function tlsSettings(settings: Settings, side: "client" | "peer"): TlsSettings {
   const prefix = side === "peer" ? "peer-" : "";
-  // Of the listeners for clients, only those for metrics compare addresses with certificates.
+  // Of the listeners for clients, only those for metrics check a client's address against its
+  // certificate.
   const comparer = side === "peer" ? "peer" : "metrics";
   return {
     certFile: settings.text(`${prefix}cert-file`),
@@ -304,12 +305,16 @@ function services(settings: Settings) {
   const isDebug = settings.text("log-level").toLowerCase() === "debug";
   const hasLoopbackPages = settings.isOn("loopback-pages");
   const cors = settings.text("cors") === "*" ? ["*"] : settings.urls("cors");
-  /** The default of both lists is `*`, which would leave nothing for `--loopback-pages` to refuse. */
+  /**
+   * With `--loopback-pages`, a list that was not set counts as empty. Its default `*` would allow
+   * everything.
+   */
   const isLeftOut = (name: "cors" | "host-whitelist"): boolean =>
     hasLoopbackPages && !(settings.isSet(name) && settings.text(name) !== "");
   return {
     hasGateway: settings.isOn("enable-grpc-gateway"),
-    // Who has closed the JSON API must not find another one open.
+    // By default the HTTP API follows the JSON gateway: an operator who has closed that must not
+    // find another API open.
     hasHttpApi: settings.isOn(
       settings.isSet("enable-http-api") ? "enable-http-api" : "enable-grpc-gateway",
     ),
@@ -357,7 +362,8 @@ const PEER_URLS = { listen: "listen-peer-urls", advertise: "initial-advertise-pe
 const CLIENT_URLS = { listen: "listen-client-urls", advertise: "advertise-client-urls" } as const;
 
 /**
- * Replaces the default `localhost` where the member listens on all addresses: peers need its host.
+ * The URLs to advertise. If the member listens on all addresses, the default `localhost` is
+ * replaced by the machine's address, which others need.
  */
 function advertised(
   settings: Settings,
@@ -373,7 +379,10 @@ function advertised(
   return [`http://${joinHostPort(host, Number(port))}`];
 }
 
-/** The member is alone without any flag about the cluster, and until discovery has found others. */
+/**
+ * The value of `--initial-cluster`. It names only this member if no flag describes a cluster, and
+ * also until discovery has found the others.
+ */
 function initialCluster(settings: Settings, name: string, peerUrls: readonly string[]): string {
   const alone = peerUrls.map((url) => `${name}=${url}`).join(",");
   if (settings.text("discovery-token") !== "") return alone;

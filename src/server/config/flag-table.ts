@@ -445,7 +445,7 @@ export const FLAG_GROUPS: Readonly<Record<string, Flags>> = {
   "Flags of etcd without effect": WITHOUT_EFFECT,
 };
 
-/** Were flags once. */
+/** Flags of earlier releases, which are accepted and ignored. */
 const FORMER = {
   "cluster-active-size": ignored,
   "cluster-remove-delay": ignored,

@@ -76,7 +76,10 @@ export interface ParsedFlags {
   readonly outdated: readonly string[];
   /** Whether the command line gives the removed flag `--discovery` a URL. */
   readonly hasV2Discovery: boolean;
-  /** `leftovers.ts` takes those that cannot be followed out of `given`. */
+  /**
+   * Old variables and keys that set their successors. `leftovers.ts` removes those that cannot be
+   * used from `given`.
+   */
   readonly leftovers: readonly Leftover[];
   readonly given: Given;
 }
@@ -106,7 +109,8 @@ export function parseFlags(
   const isRun = !parseBool(values.get("version") ?? "false");
   if (!isRun || configFileOf(values, env) !== undefined) {
     if (isRun) refuseIgnoredHold(values, env);
-    // The other flags do not count, so old ones among them are not refused.
+    // With `--version` or a configuration file the other flags are ignored, so old ones among them
+    // are not refused.
     const current = new Map([...values].filter(([name]) => !OLD_FLAGS.has(name)));
     return accept({ values: current, originOf: () => "line" }, "flags");
   }
@@ -124,7 +128,10 @@ export function accept(given: Given, source: ParsedFlags["source"]): ParsedFlags
   return flags;
 }
 
-/** Beside a file the flag would be ignored like all others, and the way back to etcd would close. */
+/**
+ * Refuses `--max-cluster-version` beside a configuration file. It would be ignored like all other
+ * flags, the cluster version would rise, and a return to the older etcd would become impossible.
+ */
 function refuseIgnoredHold(values: Values, env: Environment): void {
   const name = "max-cluster-version";
   if (!values.get(name) && !env[variableOf(name)]) return;
@@ -197,7 +204,8 @@ function addEnvironment(values: Values, env: Environment, say: OnNote): void {
     const variable = variableOf(name);
     const value = env[variable];
     if (given.has(variable) || used.has(variable) || !value) continue;
-    // No etcd ever used a malformed value, and 3.7 only warns of the unknown variable.
+    // A malformed value of an old variable is skipped: no etcd ever used one, and 3.7 only warns of
+    // an unknown variable.
     if (OLD_FLAGS.has(name) && valueProblem(syntaxOf(name)!, value) !== undefined) continue;
     used.add(variable);
     problem = readVariable(values, name, value, say) ?? problem;

@@ -31,7 +31,10 @@ export function intervals(settings: Settings, say: OnNote) {
   };
 }
 
-/** Peers send signs of life often enough for the minimum, so shorter timeouts are raised to it. */
+/**
+ * Timeouts below the minimum are raised to it: peers send keep-alives only often enough for the
+ * minimum.
+ */
 export function peerTimes(settings: Settings, say: OnNote) {
   const atLeast = (name: "raft-read-timeout" | "raft-write-timeout"): number => {
     const least = FLAGS[name].default;
@@ -52,7 +55,7 @@ function corruptCheckMs(settings: Settings): number {
   throw crash("non-positive interval for NewTicker", "corrupt-check-time", "0s or more", ms);
 }
 
-/** A value with which etcd crashes: its text, then the reason. */
+/** The error for a value with which etcd crashes: etcd's panic text, then the reason. */
 function crash(text: string, name: FlagName, must: string, ms: number): FlagError {
   const cause = `--${name} must be ${must} (set to ${formatDuration(ms)})`;
   return new FlagError(`${text}\n${cause}`, "panic");
@@ -99,7 +102,10 @@ export function autoCompaction(settings: Settings) {
 
 const HOUR_MS = 3_600_000;
 const NS_PER_MS = 1e6;
-/** With a shorter period etcd divides by zero: a tenth of it, in whole nanoseconds. */
+/**
+ * The shortest period. With a shorter one etcd divides by zero, since it takes a tenth of it in
+ * whole nanoseconds.
+ */
 const PERIOD_NS_MIN = 10;
 
 function retention(mode: CompactionMode, text: string): number {

@@ -1,6 +1,7 @@
 /**
- * etcd 3.7 ignores the variables and keys of older versions, and quord follows them. So one with
- * which the member could not start is ignored after all, with a warning.
+ * A leftover is a variable or a configuration key of an older etcd. etcd 3.7 ignores these, and
+ * quord obeys them. So a leftover with which the member could not start is ignored after all, with
+ * a warning.
  */
 import { systemErrorText } from "../../common/base/index.ts";
 import { readUsableAuthorities } from "../../wire/tls/index.ts";
@@ -47,8 +48,9 @@ function problemOf(flags: ParsedFlags): string | undefined {
 }
 
 /**
- * A member reads its peers' authorities even if it has no certificate, and so no port that they
- * guard. With a certificate the start must fail, because the port would let everybody in.
+ * A member reads `--peer-trusted-ca-file` even if it has no certificate, and so no TLS port for
+ * these authorities to guard. Only then may an unreadable file be ignored. With a certificate the
+ * start must fail, because the port would let everybody in.
  */
 function peerAuthoritiesProblem({
   certFile,

@@ -20,7 +20,7 @@ interface OldFlag {
 
 const NEEDLESS: Meaning = { is: "needless", advice: "remove it" };
 
-/** The value `unset` was the old flag's way to say nothing. */
+/** `unset` is the value of the old flag that meant "not set". */
 const renamed = (name: FlagName, unset = ""): OldFlag => ({
   kind: FLAGS[name].kind,
   meaning: (value) => (value === "" || value === unset ? NEEDLESS : { is: "flag", name, value }),
@@ -93,7 +93,8 @@ export const OLD_FLAGS: ReadonlyMap<string, OldFlag> = new Map([
 
     "enable-v2": removed("bool", (value) => !parseBool(value), NO_V2),
     "experimental-enable-v2v3": removed("string", isEmpty, NO_V2),
-    // Only the founding of a cluster used the URL, and `checkFounding` refuses that to the flag.
+    // The URL was used only to found a cluster. `checkFounding` refuses to found one if this flag
+    // is given.
     discovery: needless(
       "string",
       "remove it; --initial-cluster names the members of a new cluster",
@@ -109,7 +110,7 @@ export const OLD_FLAGS: ReadonlyMap<string, OldFlag> = new Map([
     "proxy-read-timeout": needless("uint"),
     "proxy-refresh-interval": needless("uint"),
     "proxy-write-timeout": needless("uint"),
-    // Let etcd 3.4 run in a cluster of version 3.5.
+    // This flag allowed etcd 3.4 to run in a cluster of version 3.5.
     "next-cluster-version-compatible": needless("bool"),
   }),
 ]);
@@ -122,7 +123,10 @@ const OLD_DEFAULTS: ReadonlyMap<string, string> = new Map<FlagName, string>([
   ["v2-deprecation", "not-yet"],
 ]);
 
-/** An old variable or key that sets its successor. etcd 3.7 starts whatever its value is. */
+/**
+ * An old variable or configuration key that sets the flag which has replaced it. etcd 3.7 ignores
+ * it, and so starts whatever its value is.
+ */
 export interface Leftover {
   /** The name of the old flag. */
   readonly name: string;
@@ -150,8 +154,8 @@ export interface Given {
 }
 
 /**
- * Turns old and current flags into current flags. Only the command line has problems: etcd 3.7
- * ignores old variables and keys, so one that cannot be followed gets a warning.
+ * Translates old and current flags into current flags. Only the command line can yield `problems`:
+ * etcd 3.7 ignores old variables and keys, so one that cannot be obeyed gets only a warning.
  */
 export function translate({ values: given, originOf }: Given): Translation {
   const hasV2Discovery = Boolean(given.get("discovery")) && originOf("discovery") === "line";
@@ -192,7 +196,10 @@ export function translate({ values: given, originOf }: Given): Translation {
   return result;
 }
 
-/** `conflict` is the advice for a successor that has another value already, and keeps it. */
+/**
+ * Sets the flag that has replaced an old one. If that flag already has another value, it keeps it,
+ * and `conflict` is the advice for the operator.
+ */
 function setSuccessor(
   values: Map<FlagName, string>,
   meaning: Extract<Meaning, { is: "flag" | "gate" }>,

@@ -2,8 +2,8 @@
 import { compareSync, genSaltSync, hashSync } from "bcryptjs";
 
 /**
- * Go takes any letter behind the major version, or none, and computes them all alike. It skips the
- * separators unread, and ignores all behind the digest, for example a line end.
+ * Go accepts any letter after the major version, or none, and computes them all alike. It skips the
+ * separators unread, and ignores everything after the digest, for example a line end.
  */
 const BCRYPT_TEXT =
   /^\$[012](?:\$|[^$].)(?<cost>[0+][4-9]|[12]\d|3[01]).(?<salt>[./A-Za-z\d]{22})(?<digest>[./A-Za-z\d]{31})/s;

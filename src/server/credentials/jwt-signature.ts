@@ -20,8 +20,8 @@ export async function verifySignature(
 }
 
 /**
- * Go takes a salt of any length, and OpenSSL and older Go libraries sign with the longest. jose
- * takes only the length of the hash.
+ * Verifies an RSA-PSS signature with a salt of any length, as Go does: OpenSSL and older Go
+ * libraries sign with the longest salt. jose accepts only a salt as long as the hash.
  */
 function verifyPss(
   method: string,

@@ -66,8 +66,9 @@ export interface Booted {
 }
 
 /**
- * Entries stay in memory from one snapshot record of the log to the next, and some longer, for slow
- * followers. etcd bounds their number alone, which for large entries means gigabytes.
+ * Entries stay in memory from one snapshot record of the log to the next, and some stay longer, for
+ * slow followers. This bounds their bytes. etcd bounds only their number, which for large entries
+ * means gigabytes.
  */
 const SNAPSHOT_BYTES = 64 * 1024 * 1024;
 const SNAPSHOT_CATCH_UP_BYTES = 16 * 1024 * 1024;
@@ -98,13 +99,15 @@ async function boot(
     bootstrap: options.bootstrap ?? (async () => foundByConfig(config)),
     checkPeers: options.checkPeers,
   });
-  // From here on files are changed: what has to be refused, `examine` has refused.
+  // From here on, files are changed. `examine` has already refused a directory that cannot be
+  // served.
   const { parts, bootstrap, pageFile, db, state } = found;
   const { ids } = parts;
   logQuota(logger, state.quota, config.quotaBytes);
   await removeUnfinished(dir, host.io);
   const metrics = new MemberMetrics();
-  // A member that has others must stay awake when its disk hangs, to send its clients to them.
+  // Only a lone voter may block its event loop on the disk. Any other member must stay responsive
+  // when its disk hangs, so that it can send its clients to the others.
   const mayBlock = (): boolean => !state.members.hasVoterBesides(ids.memberId);
   const walOptions = { ...walOptionsFor(dir, options, host, metrics), mayBlock };
   const { wal, opened } = await openLog(found, walOptions);

@@ -1,4 +1,6 @@
-/** Errors that damaged files cause become one that names the file and the way out. */
+/**
+ * Converts the errors that damaged files cause into one that names the file and says what to do.
+ */
 import { join } from "node:path";
 import { BoltError } from "../../storage/bolt/index.ts";
 import { type DataDir, DiskError } from "../../storage/disk/index.ts";
@@ -8,7 +10,7 @@ import { Unsupported } from "../../state/apply/index.ts";
 import { BootError, WAY_OUT } from "./refusals.ts";
 
 /**
- * The error to report for one that ends a member, at its start or later. Errors that do not come
+ * The error to report when `error` ends a member, at its start or later. Errors that do not come
  * from a damaged or unreadable file are returned as they are.
  */
 export function namingDamage(error: unknown, dir: Pick<DataDir, "snap" | "wal">): unknown {

@@ -49,9 +49,9 @@ export interface ExamineOptions {
 export interface Examined extends Opened {
   /** Undefined in a new directory. */
   readonly log: WalContent | undefined;
-  /** Set where the log does not name the cluster. */
+  /** Set if the log does not name the cluster. */
   readonly bootstrap: Bootstrap | undefined;
-  /** The member's own page file, where `pageFile` is a newer one that a leader sent. */
+  /** The member's own page file, if `pageFile` is a newer one that a leader sent. */
   readonly outdated: PageFile | undefined;
 }
 
@@ -84,7 +84,8 @@ export async function examine(dir: DataDir, options: ExamineOptions): Promise<Ex
     const isAgain = log !== undefined && isEmpty(log);
     const cluster = isAgain ? await bootstrapAgain(idsOf(log), bootstrap) : await begun;
     const ids = cluster?.ids ?? idsOf(log!);
-    // A log that is still empty has its votes, and its member may have published before a crash.
+    // Only a member without any log is refused. One with an empty log still has its votes, and may
+    // have published its name before a crash.
     if (isNew && cluster?.hasServed) throw startError(alreadyServedText(ids.memberId));
     const received = await openNewerSnapshot(own, log?.snapshot.index ?? 0, options);
     const common = { log, bootstrap: cluster };
@@ -95,7 +96,9 @@ export async function examine(dir: DataDir, options: ExamineOptions): Promise<Ex
   });
 }
 
-/** A process that goes on after a refusal must not keep the lock. */
+/**
+ * Closes the file if `work` fails: a process that goes on after a refusal must not keep the lock.
+ */
 async function closingOnRefusal<T>(file: PageFile, work: () => Promise<T>): Promise<T> {
   try {
     return await work();

@@ -36,15 +36,16 @@ export interface Inspection {
   readonly version: string;
   /** The members by raft's configuration; those of the page file if the directory is refused. */
   readonly members: readonly ClusterMember[];
-  /** The faults of the page file's members that a start mends, as sentences. */
+  /** The faults in the page file's member list that a start corrects, as sentences. */
   readonly corrections: readonly string[];
-  /** The reason for which a start would fail, with the way out; empty if there is none. */
+  /** The reason for which a start would fail, with what to do about it; empty if there is none. */
   readonly refusals: readonly string[];
 }
 
 /**
  * Files that change while they are read look damaged, each time at another place. So a refusal
- * counts when it repeats, and after `strict` different ones the log is read as one that grows.
+ * counts only when it repeats. After `strict` different refusals, the log is read in a mode that
+ * allows for its growth.
  */
 const ATTEMPTS = { strict: 2, max: 6 };
 
@@ -75,14 +76,14 @@ async function inspect(
   try {
     const path = join(dir.snap, "db");
     if (!(await walExists(io, dir.wal))) {
-      // A wrong --wal-dir leaves the data without their log.
+      // A page file without a log is refused: a wrong --wal-dir can cause that.
       if (statSync(path, { throwIfNoEntry: false })?.size) {
         refuseGap(await readPageFile(path, config), undefined, path);
       }
       return undefined;
     }
     const snapshots = new SnapshotFiles({ directory: dir.snap, io, kept: 0, warn: () => {} });
-    // The page file comes first: a running member keeps its log ahead of it.
+    // The page file is read first: a running member keeps its log ahead of the page file.
     let state = await readPageFile(path, config);
     const log = await readWal(io, dir.wal, { isGrowing });
     const { index } = log.snapshot;

@@ -44,7 +44,7 @@ export class LeaderSnapshots implements ReceivedPort {
         () => openState(file, parts),
         LEADERS_FAULT,
       );
-      // The caller refuses a page file that ends before its snapshot.
+      // A page file that ends before its snapshot is not corrected, since the caller refuses it.
       if (state.storedIndex >= index && isOfOlderRelease(state.members)) {
         await correctMembers(new Audit(state, snapshot, config), { state, pageFile: file, logger });
       }
@@ -60,7 +60,7 @@ export class LeaderSnapshots implements ReceivedPort {
     } catch (error) {
       await file.close();
       if (error instanceof Unsupported) {
-        // The leader would send the same content again and again.
+        // This is fatal: the leader would send the same content again and again.
         await this.discard(index);
         onFatal(error);
       }

@@ -80,10 +80,12 @@ export function logSync(logger: Logger, seconds: number): void {
   });
 }
 
-/** Time between two looks at the file calls of a start. */
+/** Time between two checks for file calls that hang during a start. */
 const START_LOOK_MS = 5000;
 
-/** Names each file call that holds up the start. Afterwards the member watches its own disk. */
+/**
+ * Logs each file call that holds up the start. After the start, the member monitors its own disk.
+ */
 export async function logHangsDuring(
   start: Promise<unknown>,
   io: Pick<WatchedIo, "oldestCall">,

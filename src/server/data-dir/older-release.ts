@@ -35,7 +35,8 @@ export async function auditDirectory(
   config: Config,
 ): Promise<Audit | undefined> {
   const meta = log.snapshot;
-  // A restore by etcdctl 3.4 writes this record, and keeps the versions of a newer backup.
+  // A restore by etcdctl 3.4 writes a record without voters, and keeps the versions of a newer
+  // backup, so the versions do not reveal it.
   const isOldRecord = meta.index > 0 && meta.confState.voters.length === 0;
   if (!isOldRecord && !isOfOlderRelease(state.members)) return undefined;
   let snapshot = { meta, data: EMPTY_BYTES };

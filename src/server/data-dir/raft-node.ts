@@ -31,7 +31,8 @@ export async function restoreLog(
   const confState = confStateOf(state.members.allKnown());
   storage.applySnapshot({ meta: { index, term, confState }, data: new Uint8Array(0) });
   state.appliedIndex = index;
-  // The first write of this log was torn: nothing was promised, and founders may be missing.
+  // The first write of this log was torn. Its entries are ignored: none was acknowledged, and
+  // founders may be missing from them.
   if (opened.hardState === undefined && index === 0) return { storage, snapshotIndex: 0 };
   if (config.forceNewCluster) {
     const { forceNewCluster } = await import("./force-new-cluster.ts");

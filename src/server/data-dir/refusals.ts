@@ -62,7 +62,9 @@ export function refuseLostMember(
   throw new BootError(`${path} is damaged: ${lack}. ${WAY_OUT}`);
 }
 
-/** The log continues a snapshot, and the page file ends before that. */
+/**
+ * The error for a log that continues a snapshot, with a page file that ends before that snapshot.
+ */
 export function missingData(path: string, storedIndex: number, snapshotIndex: number): BootError {
   return new BootError(
     `the page file (${path}) ends at entry ${storedIndex}, before the log's ` +

@@ -31,10 +31,10 @@ interface LinksOptions {
 
 const UNREACHED = { kind: "unreached", reason: "the member cannot be reached" } as const;
 
-/** So many messages wait for a paused member. Further ones are dropped, and raft sends again. */
+/** This many messages wait for a paused member. Further ones are dropped, and raft sends again. */
 const WAITING_MAX = 4096;
 
-/** Connects a member with the others in this process. Each message takes a turn of the loop. */
+/** Links a member to the others in this process. Each message takes an event loop turn. */
 export class MemoryLinks implements NetworkPort {
   readonly #inbox: PeerInbox;
   readonly #options: LinksOptions;

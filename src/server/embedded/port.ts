@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { type Acceptor, listenInProcess, parseAddress, Port } from "../../wire/sockets/index.ts";
 import { setFrozen, socketPair } from "./pipe.ts";
 
-/** So many connections wait for a member. Further ones are closed. */
+/** This many connections wait for a member. Further ones are closed. */
 const WAITING_MAX = 1024;
 
 /**

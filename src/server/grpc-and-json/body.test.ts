@@ -117,7 +117,7 @@ describe("with room for one more long body", () => {
     call.onData(PADDED);
     call.onEnd();
     assert.ok(hasCapacity());
-    // A request that has had its turn must not wait for a second one: it holds a place already.
+    // A request that has got capacity must not wait for it again: it holds a place already.
     waiting.shift()!();
     assert.deepEqual([served, waiting], [TOO_MANY_BODIES, []]);
   });

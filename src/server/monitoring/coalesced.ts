@@ -1,6 +1,6 @@
 import { sleep } from "../../common/timers/index.ts";
 
-/** So many calls run without a pause; after these, one call runs in each period. */
+/** This many calls run without a pause; after these, one call runs in each period. */
 const BURST = 4;
 const PERIOD_MS = 250;
 
@@ -14,7 +14,10 @@ export class Coalesced<T> {
   readonly #now: () => number;
   #next: Promise<T> | undefined;
   #latest: Promise<unknown> | undefined;
-  /** Each call moves this time forward by one period. */
+  /**
+   * The clock of the rate limit. Each run moves it forward by one period, and waits if it is more
+   * than `BURST` periods ahead.
+   */
   #paidAt = 0;
 
   constructor(

@@ -4,12 +4,16 @@ import { Script } from "node:vm";
 import { spareMemory } from "../../common/base/index.ts";
 import { after, every } from "../../common/timers/index.ts";
 
-/** The compiled code is kept for the next start when this one has settled: a stop may be a kill. */
+/**
+ * The compile cache is written this long after the start, and not only at the exit: the process may
+ * be killed.
+ */
 const COMPILE_CACHE_MS = 2000;
 
 /**
- * V8's other thread frees what compiling took when it has compiled all that waits. In a new member
- * that is busy at once 20 MB gather until then, and much of that never goes back to the system.
+ * By default, V8's compiler thread frees its memory only when it has compiled all that waits. In a
+ * new member that is busy at once, 20 MB pile up until then, and much of that never goes back to
+ * the system.
  */
 const FREEING = {
   atOnce: "--no-maglev-destroy-on-background",
@@ -17,16 +21,17 @@ const FREEING = {
 };
 
 /**
- * V8 collects the whole heap whenever new buffers amount to a part of it, and the heap is small:
- * with values of some KiB that takes a third of the CPU time. With V8's own largest factor, buffers
- * of 64 MiB gather first.
+ * V8 collects the whole heap whenever new buffers add up to a share of the heap's size, and the
+ * heap is small: with values of a few KiB, that takes a third of the CPU time. With V8's own
+ * largest growth factor, 64 MiB of buffers pile up first.
  */
 const GROWTH = { ample: "--heap-growing-percent=300", usual: "--heap-growing-percent=0" };
 
 /**
- * For a process on every machine, whose memory counts more than its highest rate. V8 collects the
- * young generation when a tenth is used, so the rest is never touched. And Maglev stays the last
- * compiler, where Node has it: TurboFan's own code is 5 MiB.
+ * The lean settings are for a process that runs on every machine, where memory matters more than
+ * peak throughput. V8 then collects the young generation when a tenth is used, so the rest is never
+ * touched. And Maglev, where Node has it, stays the highest compiler tier: TurboFan's own code is 5
+ * MiB.
  */
 const HAS_MAGLEV = Boolean(Reflect.get(process.config.variables, "v8_enable_maglev"));
 const SIZE = {
@@ -37,12 +42,12 @@ const SIZE = {
 /** New buffers of this size together make V8 collect garbage. */
 const OUTSIDE_BYTES = 65 * 1024 * 1024;
 
-/** How often V8 is shown that the process is at rest, see `showRest`. */
+/** How often V8 is shown that the process is idle, see `showRest`. */
 const REST_MS = 4000;
 
 /**
- * Sets V8 up for a long life, once the program is loaded: V8 takes compiled code from a file only
- * under the settings that it was written under, and these must be the usual ones.
+ * Sets V8's flags for a long-running process. Call it once the program is loaded: V8 accepts cached
+ * code only under the flags with which it was written, and those must be the default ones.
  */
 export function settleEngine({ isMemoryAmple = false, isLean = false } = {}): void {
   const growth = isMemoryAmple ? GROWTH.ample : GROWTH.usual;
@@ -56,7 +61,7 @@ export function settleEngine({ isMemoryAmple = false, isLean = false } = {}): vo
     flushCompileCache();
     setFlagsFromString(own);
   }).unref();
-  // Node writes then, too, what it has not written before.
+  // Node also writes to the compile cache at the exit, so the default flags must be back by then.
   process.on("exit", () => setFlagsFromString(usual));
   every(REST_MS, showRest).unref();
   every(REST_MS, () => spareMemory.dropIfUnused()).unref();

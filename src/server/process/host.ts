@@ -11,7 +11,8 @@ export interface Host {
   readonly lock: (fd: number, directory: string) => Promise<void>;
   readonly time: TimePort;
   /**
-   * Milliseconds since 1970, with a fraction. Request ids begin there, so no two runs share any.
+   * Milliseconds since 1970, with a fraction. Request ids start from this time, so no two runs
+   * share any.
    */
   readonly wallMs: () => number;
   /** A whole number in [0, bound). */

@@ -1,6 +1,6 @@
 /**
- * What a server has from the operating system: time, memory, open files, signals, and systemd.
- * When memory is scarce, `memory.ts` has requests refused.
+ * What a server gets from the operating system: time, memory, open files, signals, and systemd.
+ * `memory.ts` decides which requests are refused when memory is scarce.
  */
 export { collectGarbage, settleEngine } from "./engine.ts";
 export { type Host, machine } from "./host.ts";

@@ -8,24 +8,30 @@ const LIGHT_BYTES = 64 * 1024;
 /** Shares of the limit that heavy and light requests may fill. */
 const HEAVY_SHARE = 0.75;
 const LIGHT_SHARE = 0.85;
-/** The share for a read that has waited in vain: the allocator may hold free memory for good. */
+/**
+ * The share for a read that has waited without success. It is higher, since the allocator may never
+ * return free memory.
+ */
 const WAITED_SHARE = 0.8;
 /** Garbage is collected when memory has grown by this share of the limit since the last collection. */
 const GROWTH_SHARE = 1 / 16;
 /** Time between two collections while heavy requests are refused. */
 const COLLECT_MS = 1000;
-/** How old a measurement may be, and how old one may be that makes a request be refused. */
+/**
+ * The greatest age of a measurement, and its greatest age before a request is refused because of
+ * it.
+ */
 const SAMPLE_MS = 100;
 const SAMPLE_AGAIN_MS = 5;
 /** How long a heavy request waits for memory before it is refused, and how many may wait. */
 const WAIT_MS = 2000;
 const WAIT_STEP_MS = 20;
 const WAITING_MAX = 1000;
-/** Time between two lines of the log about refusals. */
+/** Time between two log lines about refusals. */
 const REPORT_MS = 10_000;
-/** Share of the limit that the page cache may take, and spare buffers as well. */
+/** Share of the limit that the page cache may take. Spare buffers may take the same again. */
 const CACHE_SHARE = 1 / 32;
-/** Enough for the entries of the log, the changes and the pages that come and go in a commit. */
+/** Spare buffers of this size are enough for the log entries, changes and pages of one commit. */
 const SPARE_BYTES_MAX = 128 * 1024 * 1024;
 /** With less memory than this, fewer entries of the log are kept in memory. */
 const AMPLE_BYTES = 1024 * 1024 * 1024;
@@ -100,8 +106,8 @@ export class MemoryGauge implements MemoryPort {
   }
 
   admits(bytes: number, hasBegun = false): boolean {
-    // The measurement shows what the earlier slices of a read really took, which is usually far
-    // less than they were promised.
+    // Measures again before it refuses a read that has begun: the earlier slices usually took far
+    // less memory than was reserved for them.
     if (hasBegun && this.#promised > 0 && !this.#hasCapacity(bytes, LIGHT_SHARE)) this.#measure(0);
     const share = hasBegun || bytes <= LIGHT_BYTES ? LIGHT_SHARE : HEAVY_SHARE;
     return this.#fits(bytes, share) || this.#refuse();
@@ -190,7 +196,7 @@ export function heldBytes(): number {
   return bytes || process.memoryUsage.rss();
 }
 
-/** Above this a limit of version 1 means that there is none. */
+/** In version 1 of control groups, a limit above this means that there is none. */
 const LIMIT_BYTES_MAX = 2 ** 60;
 
 /**
@@ -212,7 +218,10 @@ export function cgroupLimitBytes(root = "/"): number {
   return least;
 }
 
-/** In a container the path may be one of the host, of which only the root can be seen. */
+/**
+ * The lowest limit from `path` up to the root. In a container, the path may be one of the host, of
+ * which only the root is visible.
+ */
 function leastLimit(base: string, path: string, file: string): number {
   let least = Number.POSITIVE_INFINITY;
   const names = path.split("/").filter((name) => name !== "");
@@ -223,7 +232,7 @@ function leastLimit(base: string, path: string, file: string): number {
   return least;
 }
 
-/** The file, or nothing where there is none. */
+/** The text of the file; empty if it cannot be read. */
 function read(path: string): string {
   try {
     return readFileSync(path, "utf8");

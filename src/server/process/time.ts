@@ -26,7 +26,7 @@ export class LoopTime implements TimePort {
     return now - this.#turnBeganAt(now) >= ms;
   }
 
-  /** The first call in a turn marks its begin. */
+  /** The first call in a turn marks the beginning of that turn. */
   #turnBeganAt(now: number): number {
     if (this.#isMarked) return this.#turnBegan;
     this.#isMarked = true;
@@ -54,5 +54,5 @@ export class LoopTime implements TimePort {
   }
 }
 
-/** All sliced work of the process shares this instance, and with it the turns. */
+/** All sliced work of the process shares this instance, and so shares the time of each turn. */
 export const loopTime = new LoopTime();

@@ -107,7 +107,7 @@ function uint64(value: number): Uint8Array {
   return bytes;
 }
 
-/** Writes a log whose entries add the members, and a snapshot record behind these entries. */
+/** Writes a log whose entries add the members, and a snapshot record after these entries. */
 export async function writeLog(
   log: { readonly directory: string; readonly io: FileIo; readonly segmentBytes?: number },
   snapDir: string,

@@ -67,7 +67,7 @@ after(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** Begins a call whose client has no room after each message. */
+/** Begins a call whose client has no capacity after each message. */
 function begin(path: string): FakeCall {
   const call = new FakeCall(path);
   call.bytesMax = 0;

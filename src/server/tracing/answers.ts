@@ -39,7 +39,7 @@ export function readPartialSuccess(response: Uint8Array): PartialSuccess {
 /** The least time until a failed request may be sent again; undefined if it must not be. */
 export function retryDelayMs({ code, details }: StatusError): number | undefined {
   if (RETRYABLE.has(code)) return askedDelayMs(details) ?? 0;
-  // Without a delay, this status can mean that the request is too big for ever.
+  // Without a delay, this status can mean that the request is too big ever to be accepted.
   return code === Code.resourceExhausted ? askedDelayMs(details) : undefined;
 }
 

@@ -43,7 +43,8 @@ export function readEnvironment(env: Environment, onInvalid: OnInvalid): ExportS
       .filter(Boolean),
     load: ({ read }) => ({ tls: readTls(variables, read) }),
   });
-  // The operator hears of a bad file at the start, and not only with the first span.
+  // Reads the files now, so that a bad one is reported at the start, and not only with the first
+  // span.
   followed.current();
   return {
     resource: variables.pairs(["OTEL_RESOURCE_ATTRIBUTES"], attribute),

@@ -107,7 +107,9 @@ export class Exporter {
     this.#failures = 0;
   }
 
-  /** Chance spreads the attempts of the members that have lost the same collector. */
+  /**
+   * The pause is random, which spreads the attempts of members that have lost the same collector.
+   */
   #pause(askedMs: number): void {
     const grownMs = this.#settings.delayMs * BACKOFF_FACTOR ** this.#failures++;
     const backoffMs = Math.min(grownMs, BACKOFF_MS_MAX) * (1 - Math.random() / 2);

@@ -20,7 +20,7 @@ export class Tracer {
   readonly #ratio: number;
   readonly #exporter: Exporter;
 
-  /** Never throws: a bad setting costs a warning, and at worst the traces. */
+  /** Never throws: a bad setting gives a warning, and at worst no traces are sent. */
   constructor(settings: TracingSettings, env: Environment, logger: ExportLogger) {
     const { address, serviceName, instanceId, samplesPerMillion } = settings;
     const given = readEnvironment(env, (variable, error) =>

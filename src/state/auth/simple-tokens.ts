@@ -1,4 +1,4 @@
-/** Tokens of one user. A further log-in ends the user's token that was unused for the longest. */
+/** Tokens of one user. One more log-in revokes that user's least recently used token. */
 export const TOKENS_PER_USER_MAX = 50_000;
 
 /** A token in use moves to the end of its user's list at most this often. */
@@ -15,7 +15,7 @@ interface Token {
 }
 
 export interface TokenOptions {
-  /** A token ends when this member has not seen it for so long. */
+  /** A token expires when this member has not seen it for this long. */
   readonly tokenTtlMs: number;
   /** Monotonic milliseconds. */
   readonly clock: () => number;
@@ -52,7 +52,7 @@ export class SimpleTokens {
     return token.text;
   }
 
-  /** The user of a valid token. The time to live of the token begins anew. */
+  /** The user of a valid token. Using a token restarts its time to live. */
   use(text: string): string | undefined {
     const token = this.#byText.get(text);
     const now = this.#options.clock();

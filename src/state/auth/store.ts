@@ -12,7 +12,10 @@ export const NOBODY: Identity = { user: "", authRevision: 0 };
 const ENABLED = textToBytes("authEnabled");
 const REVISION = textToBytes("authRevision");
 
-/** Users, roles and tokens, and whether they count. `AuthChanges` has the rules for changes. */
+/**
+ * Users, roles and tokens, and whether authentication is on. `AuthChanges` has the rules for
+ * changes.
+ */
 export class AuthStore {
   isEnabled = false;
   /** Counts the changes of users and roles; 1 in a new cluster. */
@@ -64,7 +67,10 @@ export class AuthStore {
     return this.isEnabled && user !== undefined && equalBytes(user.password, hash);
   }
 
-  /** An identity from before the last change gets no keys, but may still administer, as in etcd. */
+  /**
+   * An identity from before the last change of users or roles may access no keys, but may still
+   * administer, as in etcd.
+   */
   rightsOf({ user, authRevision }: Identity): Rights {
     if (!this.isEnabled) return Rights.ALL;
     const rights = this.#rights.get(user) ?? this.#mergeRights(user);

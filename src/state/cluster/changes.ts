@@ -11,7 +11,10 @@ export type Change =
   | { readonly kind: "remove"; readonly id: bigint }
   | { readonly kind: "update"; readonly id: bigint; readonly peerUrls: readonly string[] };
 
-/** Throws on a change that no member of etcd or quord makes: the log has another origin. */
+/**
+ * Throws on a change that no member of etcd or quord makes, since some other program has then
+ * written the log.
+ */
 export function readChange({ type, nodeId: id, context }: ConfChange): Change {
   const text = bytesToText(context);
   switch (type) {

@@ -4,8 +4,9 @@
  * which directory each member has served. Two members refuse each other if what they know shows two
  * directories under one member id.
  *
- * A member only reports that it has served from the directory that has, and a directory keeps its
- * id. So no member is refused unless a member id that had served was taken by another directory.
+ * A member reports "I have served" only from the directory on which it did, and a directory keeps
+ * its id. So no member is refused unless a member id that had served was taken by another
+ * directory.
  */
 import { idFromHex, idToHex } from "./member.ts";
 
@@ -18,20 +19,27 @@ export interface Directories {
 }
 
 /**
- * Stands for a directory that was in use before it got an id. It may be one that had an id and has
- * lost it, so it proves nothing. Only a directory that began later is certainly another one.
+ * Stands for a directory that was in use before it got an id. It may once have had an id and lost
+ * it, so it is never taken for a second directory. Only a directory that was created later, with an
+ * id, is certainly a different one.
  */
 export const UNKNOWN_DIRECTORY = "unknown";
 
-/** Members whose directories are remembered. At the bound, the oldest of the others is forgotten. */
+/**
+ * Members whose directories are remembered. At this bound, the oldest record of another member is
+ * dropped.
+ */
 const SERVED_MAX = 64;
 
-/** A member, and what it knows. */
+/** A member, and what it knows about data directories. */
 export interface Witness extends Directories {
   readonly id: bigint;
 }
 
-/** A member id that has had two directories by what `a` and `b` know. That of `a` comes first. */
+/**
+ * A member id that has had two directories, according to what `a` and `b` know. The id of `a` is
+ * checked first.
+ */
 export function findTakenTwice(a: Witness, b: Witness): bigint | undefined {
   if (isOnOtherDirectory(a, b)) return a.id;
   if (isOnOtherDirectory(b, a)) return b.id;
@@ -76,7 +84,10 @@ export function directoriesFromText(text: string): Directories | undefined {
   return { own, served };
 }
 
-/** Why a member does not start under an id that has served. Runbooks search for etcd's first words. */
+/**
+ * Why a member may not start under an id that has served. The text begins as etcd's, which runbooks
+ * search for.
+ */
 export function alreadyServedText(id: bigint): string {
   const member = idToHex(id);
   return (

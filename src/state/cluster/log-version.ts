@@ -3,16 +3,16 @@ import { BYTES, ENTRY_TYPE, type Entry, ProtoError, Reader } from "../../wire/pr
 import { versionOf } from "./versions.ts";
 
 /**
- * The field of the only request that releases before 3.6 cannot read. It names the version that
- * can.
+ * The field of the only request that releases before 3.6 cannot read. The request names the lowest
+ * version that can.
  */
 const DOWNGRADE_VERSION_TEST = 9900 * 8 + BYTES;
 const VERSION = 1 * 8 + BYTES;
 const FIRST_WITH_TEST = 3006;
 
 /**
- * The lowest version that can read a log entry, as `versionOf` numbers it. Undefined when every
- * version can to which a downgrade is possible (etcd: `wal.MinimalEtcdVersion`).
+ * The lowest version that can read a log entry, as `versionOf` numbers it. Undefined if every
+ * possible target of a downgrade can read it (etcd: `wal.MinimalEtcdVersion`).
  */
 export function versionForEntry({ type, data }: Pick<Entry, "type" | "data">): number | undefined {
   if (type !== ENTRY_TYPE.normal) return undefined;

@@ -10,7 +10,10 @@ import {
 /** The end of each refusal that concerns a move from etcd. */
 export const SEE_GUIDE = "see docs/guides/moving.md";
 
-/** Build metadata of a semantic version, which etcd ignores when it compares versions. */
+/**
+ * Marks a version that `--max-cluster-version` holds down. It is build metadata of a semantic
+ * version, which etcd ignores when it compares versions.
+ */
 const HELD = "+held";
 
 /**
@@ -55,8 +58,9 @@ function isOldServer({ server }: PeerVersions): boolean {
 }
 
 /**
- * A member of 3.5 would pass the entries on to an old member that is silent now. Members of quord
- * would not, and they have an old cluster version until the last directory of a cluster has moved.
+ * Whether the peer is etcd in a cluster below 3.5. Such a peer would pass quord's entries on to an
+ * old member that does not answer now. Members of quord would not, and are exempt: they report an
+ * old cluster version until the last member has been moved to quord.
  */
 function isEtcdInOldCluster({ server, cluster }: PeerVersions): boolean {
   const isEtcd = isBelow(server, SERVER_VERSION) && !server.endsWith(HELD);

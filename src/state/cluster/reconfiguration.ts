@@ -47,7 +47,7 @@ export function refusalToAdd(
 ): ErrorName | undefined {
   const voters = votersOf(view);
   const { started, quorum } = votersAfter(view, "add");
-  // A second member may always join a single one: the cluster is being built up again.
+  // A second member may always join a single one, so that a cluster can be built up again.
   const isSecond = started === 1 && voters.length === 1;
   if (!isLearner && !isSecond && started < quorum) return "memberNotEnoughStarted";
   if (voters.length === 1 || countConnected(view) >= quorum) return undefined;

@@ -13,7 +13,9 @@ import type { Roster } from "./roster.ts";
 export interface V2Dump extends Roster {
   /** The keys and directories at the top of the v2 API, such as `/config`. */
   readonly keys: readonly string[];
-  /** Whether quord wrote the dump: etcd numbers the nodes that it creates from 1. */
+  /**
+   * Whether quord wrote the dump. It shows in the indices of the nodes, which etcd numbers from 1.
+   */
   readonly isOwn: boolean;
 }
 

@@ -9,7 +9,10 @@ export const FOREVER = Number.POSITIVE_INFINITY;
  */
 export const NO_KEYS: Set<string> = new Set();
 
-/** A lease, which is also an item in the queue of expiries. A renewal does not move it there. */
+/**
+ * A lease, which is also an item in the queue of expiries. A renewal does not move it within that
+ * queue.
+ */
 export interface Lease extends Timed {
   readonly id: bigint;
   readonly ttlSeconds: number;

@@ -62,7 +62,9 @@ export class Lessor {
   readonly #checkpointSeconds: number;
   #leases = new Map<bigint, Lease>();
   #leaseOfKey = new Map<string, Lease>();
-  /** All leases, on the leader only. A renewed lease is moved when its old deadline comes. */
+  /**
+   * All leases, on the leader only. A renewed lease is moved only when its old deadline is reached.
+   */
   readonly #expiries = new DeadlineQueue<Lease>();
   readonly #checkpoints = new DeadlineQueue<CheckpointDue>();
   /** Counts since the start: granted TTLs in seconds, and leases granted, revoked and renewed. */
@@ -128,7 +130,7 @@ export class Lessor {
     if (ttlSeconds > LEASE_TTL_SECONDS_MAX) return "leaseTtlTooLarge";
     if (this.#leases.has(id)) return "leaseExist";
     const lease = newLease(id, Math.max(ttlSeconds, this.ttlSecondsMin), 0);
-    // First, because this may throw PageMiss, and then nothing else has changed.
+    // Stored first: this may throw PageMiss, and then nothing else must have changed.
     this.#persist(lease);
     this.#leases.set(id, lease);
     this.granted++;

@@ -22,7 +22,7 @@ interface World {
   /** `type nodeId context` of each change that went to the log. */
   readonly changes: string[];
   readonly asked: bigint[];
-  /** What the log was told, but for what went well. */
+  /** The warnings and errors that were logged. */
   readonly lines: (readonly [level: string, message: string, fields: object])[];
   leader: bigint;
   answer: PeerReply<string>;

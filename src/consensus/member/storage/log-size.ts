@@ -22,7 +22,7 @@ export class LogSize {
     return this.#total - (this.#marks.findLast((mark) => mark.index <= index)?.total ?? 0);
   }
 
-  /** The lowest marked index that is followed by no more than so many bytes. */
+  /** The lowest marked index that is followed by no more than this many bytes. */
   indexWithin(bytes: number): number {
     return this.#marks.find((mark) => this.#total - mark.total <= bytes)?.index ?? 0;
   }

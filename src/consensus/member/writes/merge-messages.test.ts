@@ -19,7 +19,7 @@ function answer(fields: Partial<Message>): Message {
   return message({ type: appResp, to: 2n, term: 1, ...fields });
 }
 
-/** `index+entries` of each append, `commit` behind a slash. */
+/** `index+entries` of each append, `commit` after a slash. */
 function describe(messages: readonly Message[]): string[] {
   return messages.map((m) => `${m.index}+${m.entries.length}/${m.commit}`);
 }

@@ -56,7 +56,7 @@ type Created = (error: Error | null, socket?: Socket) => void;
 
 /**
  * Sends a request over HTTP/1.1. Rejects if there is no answer in time. If the peer closes a reused
- * connection just then, the request is repeated: all requests here may be.
+ * connection just then, the request is repeated; all requests here are safe to repeat.
  */
 export async function call(options: Call): Promise<Reply> {
   try {

@@ -1,5 +1,5 @@
 /**
- * The queue behind a lock or an election: one key for each client under a common prefix, in the
+ * The queue of a lock or an election: one key for each client under a common prefix, in the
  * order in which the keys were created. The client with the first key holds the lock, or leads.
  *
  *     my-lock/694d7f2a1b3c0a01   created at revision 7: holds the lock

@@ -12,7 +12,7 @@ const ROWS_MAX = 512;
 const REPORTED_ROWS = 100;
 
 /**
- * The first `depth` segments of a key, with the slash behind them: `/a/b/` for `/a/b/c/d` at depth
+ * The first `depth` segments of a key, with the slash after them: `/a/b/` for `/a/b/c/d` at depth
  * 2. The last segment is a name and no part of a prefix, unless the key has no other segment.
  */
 export function prefixOf(key: Uint8Array, depth: number): Uint8Array {

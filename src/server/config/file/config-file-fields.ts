@@ -70,7 +70,10 @@ const security = (prefix: "client" | "peer"): Group => {
   );
 };
 
-/** Go's decoder also fills etcd's own structure: the only way to name a revocation list in a file. */
+/**
+ * Go's decoder also fills etcd's internal TLS structure from the file. That is the only way to name
+ * a revocation list there.
+ */
 const tlsInfo = (key: string, side: "client" | "peer"): readonly [string, Group] => [
   key,
   group("TLSInfo", "transport.TLSInfo", `Config.${key}`, [

@@ -15,7 +15,7 @@ import { readYaml, type YamlFile } from "./yaml.ts";
 import { YamlError } from "./yaml-text.ts";
 
 export interface FileFlags extends ParsedFlags {
-  /** Keys that set nothing; etcd ignores them without a word. */
+  /** Keys that set nothing; etcd ignores them silently. */
   readonly unknownKeys: readonly string[];
   /** Parts of the file that may mean something else than their author thinks. */
   readonly warnings: readonly string[];
@@ -87,7 +87,8 @@ function readField(value: unknown, field: Field, result: Result): void {
     // Two keys limit the names in certificates. One that is empty must not lift the other's limit.
     if (text !== "" || !flag.includes("-cert-allowed-")) result.values.set(flag, text);
   } catch (error) {
-    // etcd 3.7 skips an old key of any type. A demand for certificates must not get lost, though.
+    // etcd 3.7 skips an old key even if its type is wrong, and so does quord. `ca-file` is the
+    // exception: a demand for client certificates must not get lost.
     if (!OLD_FLAGS.has(flag) || flag.endsWith("ca-file")) throw error;
     result.unknownKeys.push(flag);
   }

@@ -26,7 +26,7 @@ export interface Granted {
 }
 
 /**
- * The leases behind `?ttl=` of one key. A key may also have a lease of a lock or of another
+ * The leases made for `?ttl=` of one key. A key may also have a lease of a lock or of another
  * program, which must be neither renewed nor revoked. So the id of a lease says that it is ours,
  * and any member or agent can check that without keeping anything:
  *

@@ -6,7 +6,8 @@ export const DISK_ROWS: readonly EtcdRow[] = [
     "histogram",
     "etcd_debugging_disk_backend_commit_rebalance_duration_seconds",
     "The latency distributions of commit.rebalance called by bboltdb backend.",
-    // Pages of the file's end are moved; those that are nearly empty are merged by the spill.
+    // In quord this is the time to move pages away from the file's end. Nearly empty pages are
+    // merged during the spill.
     ({ member }) => member.metrics.storage.commitRebalance,
   ],
   [
@@ -73,7 +74,7 @@ export const DISK_ROWS: readonly EtcdRow[] = [
     "histogram",
     "etcd_disk_wal_write_duration_seconds",
     "The latency distributions of write called by WAL.",
-    // One call writes and syncs.
+    // In quord one call both writes and syncs.
     ({ member }) => member.metrics.storage.logSync,
   ],
   [
